@@ -35,6 +35,10 @@ heardof_core::bugs! {
     RemainderPositive "remainder-positive",
     /// The axiom of `join` claims that the result is one of its arguments.
     JoinIsArgument "join-is-argument",
+    /// The summary of a loop claims that at most one item changes a variable.
+    LoopChangesOnce "loop-changes-once",
+    /// The summary of a loop claims that its numbers are monotone, without a test of the step.
+    LoopStepSkipped "loop-step-skipped",
     /// The bound on altered messages is strict.
     FewerFaults "fewer-faults",
     /// The kernel after a round ignores the earlier rounds.

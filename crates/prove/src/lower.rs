@@ -37,6 +37,7 @@
 //! * `defined/FUNCTION:WHAT@LINE`: no subtraction below zero, no overflow, no `match` without an
 //!   arm, no rotation over more processes than there are
 //! * `enforced/SAFETY/ROUND`: if no process blocks in `ready`, the predicate holds
+//! * `loop/step@LINE`: an iteration preserves an inferred loop invariant (`summaries`)
 //!
 //! A goal that is a conjunction becomes a condition for each conjunct, numbered from 1.
 //!
@@ -109,6 +110,7 @@ mod signatures;
 mod simplify;
 mod sources;
 mod substitute;
+mod summaries;
 mod symbols;
 mod system;
 mod value;
@@ -231,6 +233,7 @@ fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String
             Assembly::good_rounds_end,
             Assembly::without_formula,
             Assembly::without_condition,
+            Assembly::loop_steps,
         ];
         for pass in passes {
             pass(&mut assembly);

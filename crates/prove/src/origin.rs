@@ -41,6 +41,8 @@ pub enum Origin<'a> {
     InitialStates,
     /// Anything else, with its whole label.
     Other(&'a str),
+    /// The exact meaning of code that has a summary. Only counterexamples use it.
+    Definition(&'a str),
 }
 
 impl<'a> Origin<'a> {
@@ -58,6 +60,7 @@ impl<'a> Origin<'a> {
             Origin::Sort,
             Origin::Order,
             Origin::Axiom,
+            Origin::Definition,
             Origin::Initial,
         ];
         let whole = [Origin::InitialStates, Origin::Kernel, Origin::Faults]
@@ -85,6 +88,7 @@ impl<'a> Origin<'a> {
             Origin::Sort(name) => ("sort ", name),
             Origin::Order(name) => ("order ", name),
             Origin::Axiom(name) => ("axiom ", name),
+            Origin::Definition(name) => ("definition of ", name),
             Origin::InitialStates => ("initial states", ""),
             Origin::Initial(name) => ("initial ", name),
             Origin::Kernel => ("round kernel", ""),
@@ -96,6 +100,11 @@ impl<'a> Origin<'a> {
     /// The name of the invariant, if it is one.
     pub fn invariant(self) -> Option<&'a str> {
         if let Origin::Invariant(name) = self { Some(name) } else { None }
+    }
+
+    /// The code that it defines, if that has a summary.
+    pub(crate) fn summarised(self) -> Option<&'a str> {
+        if let Origin::Definition(name) = self { Some(name) } else { None }
     }
 
     /// The name of the round, if it is a part of a round's relation.

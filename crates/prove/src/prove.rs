@@ -61,6 +61,8 @@ pub struct Shortcuts {
 
 /// Why a condition is unknown that [`Shortcuts::stop_at_refutation`] has cut short.
 const ABANDONED: &str = "given up early, because another condition has a counterexample";
+/// How the reason begins if a condition fails only for what a summary allows.
+const WEAK_SUMMARY: &str = "the summary of";
 
 /// The verdict on one condition.
 #[derive(Clone, Debug)]
@@ -374,6 +376,11 @@ impl Proof {
     /// Whether it is unknown only because [`Shortcuts::stop_at_refutation`] has cut it short.
     pub fn is_abandoned(&self) -> bool {
         matches!(&self.verdict, Verdict::Unknown(why) if why == ABANDONED)
+    }
+    /// Whether it is unknown because the summary of a loop or an operation allows a counterexample
+    /// that the code may not have.
+    pub fn has_weak_summary(&self) -> bool {
+        matches!(&self.verdict, Verdict::Unknown(why) if why.starts_with(WEAK_SUMMARY))
     }
     /// Whether some part of it is by the solver's own quantifiers.
     fn uses_solver_quantifiers(&self) -> bool {

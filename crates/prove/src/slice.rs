@@ -25,6 +25,7 @@ impl Slice {
         let fits = |h: &&Hypothesis| {
             let own = is_own(condition, h);
             match self {
+                _ if h.origin().summarised().is_some() => false,
                 Slice::All => true,
                 Slice::Lemmas if !is_invariant(h) => {
                     matches!(

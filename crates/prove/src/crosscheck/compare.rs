@@ -211,7 +211,9 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
                 .and_then(|()| self.differs(item, &taken, Mismatch::ExcludesStep(p))),
             Err(obstacle) => Err(obstacle.into()),
         }];
-        if let Some(sampler) = self.sampler.as_mut().filter(|_| update.is_complete) {
+        if let Some(sampler) =
+            self.sampler.as_mut().filter(|_| update.is_complete && !self.plan.is_approximate(item))
+        {
             let mut states = result.1.to_vec();
             states[p.index()] = sampler.mutated(&self.plan.algorithm.state, &states[p.index()]);
             if !update.states.contains(&states[p.index()]) {

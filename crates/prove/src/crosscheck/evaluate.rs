@@ -14,6 +14,8 @@
 //! Comparisons also suggest values for the auxiliary symbols in them, and each result records the
 //! choices that it depends on. The search in `witness` uses both.
 
+mod recursion;
+
 use super::Obstacle;
 use super::interval::{Interval, Sum};
 use super::plan::Plan;
@@ -113,6 +115,7 @@ pub(super) struct Evaluator<'a> {
     sets: Vec<Vec<i64>>,
     set_indices: BTreeMap<Vec<i64>, i64>,
     pub(super) choices: Vec<Choice>,
+    unfolded: recursion::Unfolded,
     /// The choices that the current result depends on.
     pub(super) depends_on: Choices,
     /// A logical clock. A memo is valid if it is newer than the window, and than the variables and
@@ -138,6 +141,7 @@ impl<'a> Evaluator<'a> {
             sets: vec![],
             set_indices: BTreeMap::new(),
             choices: vec![],
+            unfolded: recursion::Unfolded::default(),
             depends_on: 0,
             time: 0,
             window_time: 0,
@@ -156,12 +160,16 @@ impl<'a> Evaluator<'a> {
         self.window_time = self.tick();
         self.work_limit = self.work + work;
         self.visited.clear();
+        self.unfolded.known.clear();
         self.sets.clear();
         self.set_indices.clear();
     }
     /// Forgets the results that depend on choices.
     pub(super) fn choices_changed(&mut self) {
         self.choice_time = self.tick();
+        // Only the latest choice has changed, and later ones are undone.
+        let level = self.choices.len().saturating_sub(1);
+        self.unfolded.known.retain(|known| known.depends_on >> level == 0);
     }
     fn tick(&mut self) -> u64 {
         self.time += 1;
@@ -338,6 +346,10 @@ impl<'a> Evaluator<'a> {
     }
 
     fn apply(&mut self, window: &Window<'_>, fun: Fun, arguments: &[Term]) -> Evaluated<i64> {
+        if let Some(recursion) = self.plan.recursions[fun.0 as usize] {
+            let cell = Cell { fun, arguments: self.arguments(window, arguments)? };
+            return self.unfold(window, recursion, cell, arguments);
+        }
         let arguments = self.arguments(window, arguments)?;
         let symbol = (fun, self.terms.symbol(fun).result);
         match self

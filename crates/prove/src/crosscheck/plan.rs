@@ -2,7 +2,9 @@
 
 use crate::condition::Condition;
 use crate::lower::Lowering;
-use crate::lower::record::{Carrier, Fact, Meaning, Record, Selector, Source, Translated, Whole};
+use crate::lower::record::{
+    Carrier, Fact, Induction, Meaning, Record, Recursion, Selector, Source, Translated, Whole,
+};
 use crate::origin::Origin;
 use crate::term::{Fun, Term, TermNode, Terms, Var};
 use heardof_core::Machine;
@@ -52,6 +54,8 @@ pub(super) struct Plan<'a> {
     /// By the number of the symbol.
     meanings: Vec<Option<&'a Meaning>>,
     definitions: BTreeMap<Fun, Vec<Definition>>,
+    /// The definitions of the states of loops, by the number of the symbol.
+    pub(super) recursions: Vec<Option<Recursion>>,
     /// The numbers in the algorithm's source, in order.
     pub(super) literals: Vec<u64>,
     pub(super) max_processes: usize,
@@ -86,6 +90,7 @@ impl<'a> Plan<'a> {
             without_counterpart: vec![],
             meanings,
             definitions: BTreeMap::new(),
+            recursions: recursions(terms, record),
             literals: program.map(literals).unwrap_or_default(),
             has_requests: program.is_some_and(reads_requests),
             has_rings: record
@@ -112,6 +117,9 @@ impl<'a> Plan<'a> {
         // Facts come first: a wrong one is the cause if a translation disagrees as well.
         plan.items = plan.facts(&conditions, &translations);
         plan.items.extend(translations);
+        for induction in &record.sources.inductions {
+            plan.items.extend(plan.loop_steps(induction));
+        }
         plan.without_counterpart = plan.unlisted(&conditions);
         plan
     }
@@ -170,6 +178,29 @@ impl<'a> Plan<'a> {
             _ => (vec![], self.copies(&all)),
         };
         Some(Item { name, source: Some(source), conjunctions, obligations, axioms, copies })
+    }
+
+    /// The steps of inferred loop invariants, which hold in all states.
+    fn loop_steps(&self, induction: &Induction) -> Option<Item<'a>> {
+        let steps = induction.steps.iter();
+        let goals: Vec<Term> =
+            steps.flat_map(|step| self.splits(*step)).flatten().copied().collect();
+        (!goals.is_empty()).then(|| Item {
+            name: format!("steps of the loop in line {}", induction.at.line),
+            source: None,
+            copies: self.copies(&goals),
+            conjunctions: vec![goals],
+            obligations: vec![],
+            axioms: vec![],
+        })
+    }
+
+    /// Whether the formulas of a step may allow more than the algorithm does.
+    pub(super) fn is_approximate(&self, item: &Item<'_>) -> bool {
+        let mut formulas = item.conjunctions.concat();
+        formulas.extend(item.axioms.iter().map(|axiom| axiom.formula));
+        let mut approximations = self.record.sources.approximations.iter();
+        approximations.any(|(symbol, _)| self.terms.occurring(&formulas).contains(symbol))
     }
 
     /// The ways in which a goal was split into the goals of conditions.
@@ -269,6 +300,16 @@ impl<'a> Plan<'a> {
         }
         names
     }
+}
+
+fn recursions(terms: &Terms, record: &Record) -> Vec<Option<Recursion>> {
+    let mut found = vec![None; terms.symbols().count()];
+    for recursion in record.sources.inductions.iter().flat_map(|induction| &induction.recursions) {
+        if let TermNode::App(symbol, _) = terms.node(recursion.application) {
+            found[symbol.0 as usize] = Some(*recursion);
+        }
+    }
+    found
 }
 
 /// The outermost variables of an axiom to which it applies its symbol.

@@ -389,6 +389,12 @@ impl<'a> Assembly<'a> {
         {
             condition.missing.push(signatures::NAME.into());
         }
+        for (symbol, operation) in &self.world.sources.approximations {
+            let definition = Origin::Definition(operation).to_string();
+            if symbols.contains(symbol) && !condition.missing.contains(&definition) {
+                condition.missing.push(definition);
+            }
+        }
         if let (Some(phase), Some(round)) =
             (self.world.numbers.get("phase"), self.world.numbers.get("round"))
             && symbols.contains(phase)

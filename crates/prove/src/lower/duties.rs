@@ -196,10 +196,14 @@ impl<'a> Assembly<'a> {
         let phase = self.world.phase(Place::HERE);
         let before =
             (self.world.terms.clone(), self.world.rotations.clone(), self.world.facts.clone());
+        let loops = self.world.sources.inductions.len();
+        let approximations = self.world.sources.approximations.len();
         match Eval::new(&mut self.world).coordinator_obligations(function, phase) {
             // Nothing is owed: no symbol of a rotation stays behind that no formula mentions.
             Ok(obligations) if obligations.is_empty() => {
-                (self.world.terms, self.world.rotations, self.world.facts) = before
+                (self.world.terms, self.world.rotations, self.world.facts) = before;
+                self.world.sources.inductions.truncate(loops);
+                self.world.sources.approximations.truncate(approximations);
             }
             Ok(obligations) => obligations.iter().for_each(|o| {
                 self.owe(Subject::Algorithm, "coordinator", "coordinator", &draft, o)

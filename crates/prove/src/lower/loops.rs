@@ -4,7 +4,7 @@
 //! in the place of the variables that it changes (`cells`). That gives a recurrence, for which
 //! `recurrence` finds a closed form if it is a reduction or an element-wise update. What the body
 //! is follows from laws that `valid` verifies, not from how it is written. Every closed form is
-//! exact.
+//! exact. Any other loop gets a summary, by `induction` over its items.
 //!
 //! A loop that ends early runs over the items before the first one that ends it, and then once
 //! more.
@@ -14,12 +14,17 @@
 //! decides the result. So the loop is its body for that one item, the winner, of which an axiom
 //! says that it beats all others.
 
+mod candidates;
 mod cells;
+mod induction;
+mod orders;
 mod recurrence;
 mod selection;
+mod trace;
 mod valid;
+mod writers;
 
-use super::eval::{Eval, Obligation, trouble};
+use super::eval::{Eval, Obligation};
 use super::iterators::{Segment, Stream};
 use super::substitute::substitute;
 use super::value::Value;
@@ -32,15 +37,10 @@ use heardof_core::ir::{Op, Pos};
 use heardof_core::typed::{Effects, Expr, Loop, Node, Variable};
 use recurrence::Recurrence;
 use std::collections::BTreeSet;
-use valid::is_valid;
+use valid::{Theory, is_valid};
 
 /// A loop without a closed form is unrolled up to this literal number of items.
 const MAX_UNROLLED_WITHOUT_FORM: i64 = 64;
-
-const NO_CLOSED_FORM: &str = "this loop is neither a reduction (a flag, a count, the first, last, \
-                              smallest or largest item) nor an element-wise update; split it into \
-                              such loops, or apply its body to one item per round, as with `pick` \
-                              or `max_by_key`";
 
 /// One iteration. It returns whether the loop ends after it.
 type Body<'b, 'w, 'a> = dyn FnMut(&mut Eval<'w, 'a>, Value) -> Lowered<Term> + 'b;
@@ -49,10 +49,22 @@ type Body<'b, 'w, 'a> = dyn FnMut(&mut Eval<'w, 'a>, Value) -> Lowered<Term> + '
 type Carried = [(Variable, Data)];
 
 /// What one iteration does to the cells. All terms speak of the keys of the item.
+#[derive(Clone)]
 struct Iteration {
     step: State,
     ends: Term,
     duties: Vec<Obligation>,
+}
+
+/// The body of a loop as a function of its cells.
+#[derive(Clone)]
+struct Shape {
+    cells: Cells,
+    /// The cells that it may change.
+    touched: Vec<usize>,
+    /// Those of them that it may change without ending the loop. `iteration` reads no others.
+    varying: Vec<usize>,
+    iteration: Iteration,
 }
 
 impl<'w, 'a> Eval<'w, 'a> {
@@ -103,11 +115,11 @@ impl<'w, 'a> Eval<'w, 'a> {
         };
         // The items of two nested loops are those of one loop, if nothing between the two depends
         // on the iterations so far.
-        let mut flatten = |eval: &mut Self, segment: Segment| {
+        let mut flatten = |eval: &mut Self, segment: &Segment| {
             let Some((between, inner)) =
                 nested(repeated).filter(|(between, inner)| is_independent(between, inner, carried))
             else {
-                return trouble(at, NO_CLOSED_FORM);
+                return Ok(false);
             };
             let mut variables: Vec<Variable> =
                 outer.into_iter().flatten().chain(repeated.pattern.variables()).cloned().collect();
@@ -117,8 +129,8 @@ impl<'w, 'a> Eval<'w, 'a> {
                     bind(eval, item).and_then(|()| eval.items(&between, inner, &variables))
                 })
             };
-            let flat = eval.flat_map(at, vec![segment], true, items)?;
-            eval.repeat_over(at, carried, flat, inner, Some(&variables))
+            let flat = eval.flat_map(at, vec![segment.clone()], true, items)?;
+            eval.repeat_over(at, carried, flat, inner, Some(&variables)).map(|()| true)
         };
         self.iterate(at, carried, stream, &mut body, &mut flatten)
     }
@@ -177,22 +189,20 @@ impl<'w, 'a> Eval<'w, 'a> {
                 eval.overwrite(e.at, &state, next)?;
                 Ok(eval.terms().bool(false))
             };
-            eval.iterate(e.at, &carried, stream, &mut body, &mut |_, _| {
-                trouble(e.at, NO_CLOSED_FORM)
-            })?;
+            eval.iterate(e.at, &carried, stream, &mut body, &mut |_, _| Ok(false))?;
             Ok(current(eval))
         })
     }
 
-    /// Runs the body on each item. `otherwise` gets the segments that have no closed form and are
-    /// too long to unroll.
+    /// Runs the body on each item. `flatten` gets the segments that have no closed form and are
+    /// too long to unroll, and returns whether it has run the loop over them.
     fn iterate(
         &mut self,
         at: Pos,
         carried: &Carried,
         mut pending: Stream,
         body: &mut Body<'_, 'w, 'a>,
-        otherwise: &mut dyn FnMut(&mut Self, Segment) -> Lowered<()>,
+        flatten: &mut dyn FnMut(&mut Self, &Segment) -> Lowered<bool>,
     ) -> Lowered<()> {
         let (mut running, never) = (self.terms().bool(true), self.terms().bool(false));
         pending.reverse();
@@ -205,14 +215,24 @@ impl<'w, 'a> Eval<'w, 'a> {
                 if segment.keys.is_empty() {
                     return eval.once(at, &mut segment, body);
                 }
-                if let Some(ended) = eval.closed_form(at, carried, &mut segment, body)? {
+                let mut shape = eval.shape(at, carried, &segment, body)?;
+                if let Some(ended) = eval.closed_form(at, carried, &shape, &mut segment)? {
                     return Ok(ended);
                 }
-                match segment.unrolled(eval.terms(), MAX_UNROLLED_WITHOUT_FORM) {
-                    Some(items) => pending.extend(items.into_iter().rev()),
-                    None => otherwise(eval, segment)?,
+                if let Some(items) = segment.unrolled(eval.terms(), MAX_UNROLLED_WITHOUT_FORM) {
+                    pending.extend(items.into_iter().rev());
+                    return Ok(never);
                 }
-                Ok(never)
+                if flatten(eval, &segment)? {
+                    return Ok(never);
+                }
+
+                // Stored certificates depend on the forms above, so the stronger test comes second.
+                shape.cells.theory = Theory::Congruence;
+                match eval.closed_form(at, carried, &shape, &mut segment)? {
+                    Some(ended) => Ok(ended),
+                    None => eval.by_induction(at, carried, shape, &mut segment, body),
+                }
             })?;
             let goes_on = self.terms().not(ended);
             running = self.terms().and([running, goes_on]);
@@ -243,15 +263,14 @@ impl<'w, 'a> Eval<'w, 'a> {
         Ok(self.terms().and([exists, ends]))
     }
 
-    /// Runs the loop over a segment and returns whether it has ended. Has no effect if there is no
-    /// closed form.
-    fn closed_form(
+    /// Evaluates the body for any item of a segment, in any state.
+    fn shape(
         &mut self,
         at: Pos,
         carried: &Carried,
-        segment: &mut Segment,
+        segment: &Segment,
         body: &mut Body<'_, 'w, 'a>,
-    ) -> Lowered<Option<Term>> {
+    ) -> Lowered<Shape> {
         let values = self.carried_values(carried);
         let cells = Cells::new(
             self.terms(),
@@ -260,15 +279,29 @@ impl<'w, 'a> Eval<'w, 'a> {
         let mut cells = self.fit(at, cells)?;
         let reads = cells.reads(self.terms());
         let all: Vec<usize> = (0..reads.len()).collect();
-        let first = self.iteration(at, carried, (&mut cells, &all), segment, body)?;
+        let first = self.iteration(at, carried, (&mut cells, &all, &reads), segment, body)?;
         let touched: Vec<usize> =
             all.iter().copied().filter(|cell| first.step[*cell] != reads[*cell]).collect();
         let varying = self.varying(&cells, segment, &touched, &first);
-        let Iteration { step, ends, duties } = if varying == all {
+        let iteration = if varying == all {
             first
         } else {
-            self.iteration(at, carried, (&mut cells, &varying), segment, body)?
+            self.iteration(at, carried, (&mut cells, &varying, &reads), segment, body)?
         };
+        Ok(Shape { cells, touched, varying, iteration })
+    }
+
+    /// Runs the loop over a segment and returns whether it has ended. Has no effect if there is no
+    /// closed form.
+    fn closed_form(
+        &mut self,
+        at: Pos,
+        carried: &Carried,
+        shape: &Shape,
+        segment: &mut Segment,
+    ) -> Lowered<Option<Term>> {
+        let Shape { cells, touched, varying, iteration } = shape.clone();
+        let Iteration { step, ends, duties } = iteration;
         let formulas = touched
             .iter()
             .map(|cell| step[*cell])
@@ -367,20 +400,20 @@ impl<'w, 'a> Eval<'w, 'a> {
             .try_for_each(|((variable, _), value)| self.overwrite(at, variable, value))
     }
 
-    /// Evaluates the body with symbols in some of the cells, and restores the variables.
+    /// Evaluates the body with the terms of `reads` in some cells, and restores the variables.
     fn iteration(
         &mut self,
         at: Pos,
         carried: &Carried,
-        (cells, symbolic): (&mut Cells, &[usize]),
+        (cells, symbolic, reads): (&mut Cells, &[usize], &State),
         segment: &Segment,
         body: &mut Body<'_, 'w, 'a>,
     ) -> Lowered<Iteration> {
-        let (reads, before) = (cells.reads(self.terms()), self.carried_values(carried));
-        self.assign_cells(at, carried, cells, symbolic, &reads)?;
+        let before = self.carried_values(carried);
+        self.assign_cells(at, carried, cells, symbolic, reads)?;
         let (ends, duties) = self.about_item(segment, |eval| body(eval, segment.item.clone()))?;
         let after = self.carried_values(carried);
-        let unchanged = cells.mixed(symbolic, &reads);
+        let unchanged = cells.mixed(symbolic, reads);
         let step = cells.terms_of(self.terms(), &after, unchanged);
         carried
             .iter()
@@ -407,7 +440,7 @@ impl<'w, 'a> Eval<'w, 'a> {
                 let after = cells.instantiate(terms, iteration.step[*cell], &state);
                 let (stays, is_no_item) = (terms.eq(after, state[*cell]), terms.not(guard));
                 let claim = terms.or([stays, ends, is_no_item]);
-                !is_valid(terms, claim)
+                !is_valid(terms, claim, cells.theory)
             };
             let more: Vec<usize> = touched
                 .iter()

@@ -15,7 +15,9 @@ use std::collections::BTreeMap;
 pub(crate) use super::lattice::lattices;
 pub(crate) use super::ranges::{LARGE, LARGE_VALUE, LEAST_LARGE, bounds_size};
 pub(crate) use super::reserved::Reserved;
-pub(crate) use super::sources::{Carrier, Place, Source, Translated, Waiting, When};
+pub(crate) use super::sources::{
+    Carrier, Induction, Place, Recursion, Source, Translated, Waiting, When,
+};
 pub(crate) use super::symbols::field_name;
 pub(crate) use super::value::keys::parts as key_parts;
 pub(crate) use super::world::{Fact, Rotation};

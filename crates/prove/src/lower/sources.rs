@@ -1,8 +1,9 @@
 //! Which part of the algorithm each formula translates, and at which round boundary.
 
-use crate::term::Term;
+use crate::term::{Fun, Term};
 use heardof_core::ir::Pos;
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 /// A round boundary.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -93,12 +94,37 @@ pub(crate) struct Translated {
     pub(crate) obligations: Vec<Term>,
 }
 
+/// A loop that has a summary.
+#[derive(Clone, Debug)]
+pub(crate) struct Induction {
+    pub(crate) at: Pos,
+    /// The positions of its facts, until the conditions are complete.
+    pub(super) facts: Range<usize>,
+    /// What these facts rely on: that an iteration preserves each inferred invariant.
+    pub(crate) steps: Vec<Term>,
+    pub(crate) recursions: Vec<Recursion>,
+}
+
+/// The definition of a symbol for a state of a loop.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Recursion {
+    /// The symbol, applied to variables.
+    pub(crate) application: Term,
+    /// How many of the last variables are keys of collections.
+    pub(crate) keys: usize,
+    pub(crate) value: Term,
+}
+
 /// The translations so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sources {
     pub(crate) translated: BTreeMap<Source, Translated>,
     /// Each goal, with the conjuncts that are the goals of its conditions.
     pub(crate) splits: Vec<(Term, Vec<Term>)>,
+    /// Inner loops come before outer ones.
+    pub(crate) inductions: Vec<Induction>,
+    /// The symbols that their axioms do not determine, each with the operation that it stands for.
+    pub(crate) approximations: Vec<(Fun, String)>,
 }
 
 impl Sources {

@@ -70,7 +70,11 @@ fn rounds(problem: &Problem) -> Vec<Vec<usize>> {
         let is_own = |origin| {
             matches!(
                 origin,
-                Origin::Lemma(_) | Origin::Axiom(_) | Origin::Sort(_) | Origin::Order(_)
+                Origin::Lemma(_)
+                    | Origin::Axiom(_)
+                    | Origin::Definition(_)
+                    | Origin::Sort(_)
+                    | Origin::Order(_)
             )
         };
         let shared = condition

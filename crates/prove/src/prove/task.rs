@@ -1,6 +1,8 @@
 //! The attempts at one condition, stage by stage.
 
-use super::{Context, Evidence, Method, Proof, Settings, Verdict, solver_options, start};
+use super::{
+    Context, Evidence, Method, Proof, Settings, Verdict, WEAK_SUMMARY, solver_options, start,
+};
 use crate::clause::Clauses;
 use crate::clock::Stopwatch;
 use crate::condition::{Condition, ConditionKind, Hypothesis};
@@ -28,6 +30,11 @@ const NEGATED_GOAL: &str = "negated goal";
 
 /// The sizes of [`Attempt::Large`].
 const LARGE: Sizes = Sizes { from: 5, to: 12 };
+
+/// The shares of the time for a counterexample with unrolled loops.
+const UNROLLING_SHARES: u32 = 24;
+/// It may have this many processes, even if that to the summary has fewer.
+const UNROLLED_PROCESSES: u32 = 4;
 
 /// How the engine says that it has found none.
 const SATURATED: &str = "no contradiction up to level";
@@ -190,8 +197,9 @@ impl Formulas {
         let mut terms = context.problem.terms.clone();
         let refuted = Hypothesis { label: NEGATED_GOAL.into(), formula: terms.not(condition.goal) };
         let mut assumptions = condition.hypotheses.clone();
+        assumptions.retain(|h| h.origin().summarised().is_none());
+        let mut pieces = in_pieces(&mut terms, &assumptions);
         assumptions.push(refuted.clone());
-        let mut pieces = in_pieces(&mut terms, &condition.hypotheses);
         pieces.push(refuted);
         let profile = Profile {
             counts: counts(&terms, condition.goal),
@@ -208,7 +216,11 @@ impl Formulas {
 
 /// A counterexample counts only where all is assumed that the text assumes.
 fn covered(condition: &Condition, verdict: Verdict) -> Verdict {
+    let summarised = condition.missing.iter().find_map(|name| Origin::of(name).summarised());
     match verdict {
+        Verdict::Refuted(model) if let Some(code) = summarised => {
+            Verdict::Unknown(too_weak(code, &model))
+        }
         Verdict::Refuted(model) if !condition.missing.is_empty() => {
             let missing: Vec<String> =
                 condition.missing.iter().map(|name| format!("`{name}`")).collect();
@@ -222,6 +234,14 @@ fn covered(condition: &Condition, verdict: Verdict) -> Verdict {
         }
         other => other,
     }
+}
+
+fn too_weak(code: &str, model: &Model) -> String {
+    format!(
+        "{WEAK_SUMMARY} {code} is too weak, or the condition is false: a counterexample with \
+         n = {} satisfies the summary, but is not known to be an execution",
+        model.n
+    )
 }
 
 /// What an attempt reads and changes.
@@ -240,12 +260,15 @@ impl Run<'_> {
         let effort = self.solvers[0].effort().allowing(self.context.allowance.min(clock));
         self.solvers.iter_mut().for_each(|solver| solver.count_in(&effort));
         let seed = self.settings.seed.wrapping_add(way.pass);
-        let reason =
-            match limit::within(super::within(clock), || self.attempt(way.attempt, seed, budget)) {
-                Ok(Err(error)) if error.is_limit() => error.to_string(),
-                Ok(outcome) => return outcome,
-                Err(exceeded) => exceeded.to_string(),
-            };
+        let attempt = || match self.attempt(way.attempt, seed, budget)? {
+            Ok(Verdict::Refuted(model)) => self.unrolled(model, seed).map(Ok),
+            other => Ok(other),
+        };
+        let reason = match limit::within(super::within(clock), attempt) {
+            Ok(Err(error)) if error.is_limit() => error.to_string(),
+            Ok(outcome) => return outcome,
+            Err(exceeded) => exceeded.to_string(),
+        };
         // A solver has ended, or the attempt left it in an unknown state. Other attempts may
         // succeed with new ones.
         *self.solvers = start(self.settings)?;
@@ -302,6 +325,36 @@ impl Run<'_> {
                 }
             }
         }
+    }
+
+    /// A model of the summaries shows that there is no proof. Only one that also satisfies the
+    /// definitions of the loops refutes the condition.
+    fn unrolled(&mut self, model: Box<Model>, seed: u32) -> Result<Verdict, SolverError> {
+        let hypotheses = &self.condition.hypotheses;
+        let mut loops: Vec<&str> = vec![];
+        for name in hypotheses.iter().filter_map(|h| h.origin().summarised()) {
+            loops.extend((!loops.contains(&name)).then_some(name));
+        }
+        if loops.is_empty() {
+            return Ok(Verdict::Refuted(model));
+        }
+
+        let Formulas { terms, assumptions, .. } = self.formulas;
+        let mut formulas = formulas_of(hypotheses);
+        formulas.extend(assumptions.last().map(|refuted| refuted.formula));
+        let budget = self.settings.timeout.min(portfolio::SHARE * UNROLLING_SHARES);
+        let sizes = Sizes { from: model.n, to: model.n.max(UNROLLED_PROCESSES) };
+        let solver = &mut self.solvers[0];
+        solver.reset(&solver_options(seed, budget));
+        Ok(match finite::resume(solver, terms, &formulas, &sizes, budget, &mut (0..usize::MAX))? {
+            Some(exact) => Verdict::Refuted(
+                finite::from_zero(terms, &exact, &formulas).map_or(exact, Box::new),
+            ),
+            None => Verdict::Unknown(format!(
+                "{}; state a loop invariant with `debug_assert!` at the end of the body",
+                too_weak(&loops.join(" or "), &model)
+            )),
+        })
     }
 
     /// A run of the engine, unless it would repeat one that has failed.

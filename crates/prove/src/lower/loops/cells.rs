@@ -7,9 +7,11 @@
 //! Worked example: `best: Map<usize, (Phase, V)>` has the cells `has(k)`, `phase(k)` and
 //! `value(k)`. The last two are given where the first holds.
 
+use super::valid::Theory;
 use crate::lower::substitute::{as_terms, fresh, member, rebuilt, substitute};
 use crate::lower::symbols::{element_sort, scalar};
 use crate::lower::value::{Fit, Map, Sequence, Value, is_place, keys};
+use crate::lower::words::bounds;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,6 +28,8 @@ pub(super) struct Position {
     pub(super) given: Term,
     /// That the places of the sequences around it exist.
     pub(super) inside: Term,
+    /// The least and the largest number of its type.
+    pub(super) range: [Option<i64>; 2],
 }
 
 #[derive(Clone)]
@@ -41,6 +45,8 @@ pub(super) struct Cell {
 #[derive(Clone)]
 pub(super) struct Cells {
     pub(super) all: Vec<Cell>,
+    /// In which laws about them are tested.
+    pub(super) theory: Theory,
     values: Vec<(Data, Value)>,
     keys: KeyVariables,
 }
@@ -68,7 +74,44 @@ impl Cells {
             all.push(cell);
             Some(read)
         })?;
-        Ok(Cells { all, values, keys })
+        Ok(Cells { all, theory: Theory::Order, values, keys })
+    }
+
+    /// The cells with new symbols for those in `changed`, which take `variables` before their keys;
+    /// and the state that they form. The result serves only to find and replace these symbols.
+    pub(super) fn indexed(
+        &self,
+        terms: &mut Terms,
+        changed: &[usize],
+        suffix: &str,
+        variables: &[Var],
+    ) -> (Cells, State) {
+        let mut indexed = self.clone();
+        let mut state = self.mixed(&[], &[]);
+        for &index in changed {
+            let cell = &mut indexed.all[index];
+            let arguments = as_terms(terms, &[variables, &cell.position.keys].concat());
+            let sorts: Vec<Sort> = arguments.iter().map(|t| terms.sort(*t)).collect();
+            let name = format!("{}_{suffix}", field_name(terms, cell.start));
+            cell.symbol =
+                terms.declare(&name, &sorts, terms.symbol(cell.symbol).result, Role::Aggregate);
+            state[index] = terms.app(cell.symbol, &arguments);
+        }
+        (indexed, state)
+    }
+
+    /// For each cell, that it exists in a state.
+    pub(super) fn presence(&self, terms: &mut Terms, state: &State) -> Vec<Term> {
+        let exists = |cell: &Cell| {
+            let exists = terms.and([cell.position.given, cell.position.inside]);
+            self.instantiate(terms, exists, state)
+        };
+        self.all.iter().map(exists).collect()
+    }
+
+    /// The cells that some of the terms read.
+    pub(super) fn read_in(&self, terms: &Terms, list: &[Term]) -> Vec<usize> {
+        terms.occurring(list).into_iter().filter_map(|symbol| self.index_of(symbol)).collect()
     }
 
     /// The state in which every cell is its symbol.
@@ -176,7 +219,7 @@ impl Cells {
             old.iter().map(|child| self.rewrite_within(terms, *child, rule, done)).collect();
         let result = match &node {
             TermNode::App(symbol, _) if let Some(cell) = self.index_of(*symbol) => {
-                rule(terms, cell, &new)
+                rule(terms, cell, &new[new.len() - self.all[cell].position.keys.len()..])
             }
             _ if new == old => t,
             // The old binder may stay in use.
@@ -201,11 +244,29 @@ impl Cell {
 
 impl Position {
     fn top(terms: &mut Terms) -> Position {
-        Position { keys: vec![], given: terms.bool(true), inside: terms.bool(true) }
+        Position {
+            keys: vec![],
+            given: terms.bool(true),
+            inside: terms.bool(true),
+            range: [None; 2],
+        }
+    }
+
+    fn within(&self, range: [Option<i64>; 2]) -> Position {
+        Position { range, ..self.clone() }
     }
 
     fn only_if(&self, terms: &mut Terms, exists: Term) -> Position {
         Position { given: terms.and([self.given, exists]), ..self.clone() }
+    }
+}
+
+/// A name for the cell whose first value is `start`.
+fn field_name(terms: &Terms, start: Term) -> &str {
+    match terms.node(start) {
+        TermNode::App(symbol, _) => &terms.symbol(*symbol).name,
+        TermNode::Member(_, rest) | TermNode::Ite(_, _, rest) => field_name(terms, *rest),
+        _ => "variable",
     }
 }
 
@@ -268,7 +329,8 @@ impl Walk<'_, '_> {
             let term = value
                 .map(|value| if let Value::Scalar(t) = value { Ok(*t) } else { Err(misfit(value)) })
                 .transpose()?;
-            return Ok(Value::Scalar(self.cell(sort, term, at)));
+            let range = bounds(if *data == Data::Phase { &Data::Nat } else { data });
+            return Ok(Value::Scalar(self.cell(sort, term, &at.within(range))));
         }
         let field = |index: usize| value.map(|value| value.field(index)).transpose();
         Ok(match (data, value) {
@@ -293,7 +355,9 @@ impl Walk<'_, '_> {
                 } else {
                     (None, &[][..])
                 };
-                let (tag, mut variants) = (self.cell(Sort::Int, tag, at), vec![]);
+                let range = [Some(0), Some(sorts.len() as i64 - 1)];
+                let tag = self.cell(Sort::Int, tag, &at.within(range));
+                let mut variants = vec![];
                 for (index, (_, sorts)) in sorts.iter().enumerate() {
                     let number = self.terms.int(index as i64);
                     let is_this = self.terms.eq(tag, number);
@@ -339,7 +403,7 @@ impl Walk<'_, '_> {
                 (_, (some, Some(Value::Scalar(t)))) => self.terms.ite(some, t, none),
                 _ => none,
             });
-            return Ok(Value::Optional(self.cell(sort, number, at)));
+            return Ok(Value::Optional(self.cell(sort, number, &at.within([Some(-1), None]))));
         }
         let (some, content) = parts.unzip();
         let some = self.cell(Sort::Bool, some, at);
@@ -370,7 +434,7 @@ impl Walk<'_, '_> {
     }
 
     fn sequence(&mut self, data: &Data, old: Option<&Sequence>, at: &Position) -> Fit<Value> {
-        let len = self.cell(Sort::Int, old.map(|old| old.len), at);
+        let len = self.cell(Sort::Int, old.map(|old| old.len), &at.within([Some(0), None]));
         let (mut within, own) = self.below(at, [Sort::Int]);
         let place = self.terms.var(own[0]);
         let exists = is_place(self.terms, place, len);

@@ -56,7 +56,7 @@ impl Recurrence {
         let guard = self.segment.guard(terms);
         let is_no_item = terms.not(guard);
         let claim = terms.or([formula, is_no_item]);
-        is_valid(terms, claim)
+        is_valid(terms, claim, self.cells.theory)
     }
 
     fn keys(&self, cell: usize) -> &[Var] {

@@ -127,7 +127,7 @@ impl Selection<'_> {
             let premises = terms.and(premises.iter().copied().chain([a.guard, b.guard, c.guard]));
             let excuse = terms.not(premises);
             let claim = terms.or([conclusion, excuse]);
-            is_valid(terms, claim)
+            is_valid(terms, claim, self.cells.theory)
         };
         let (keeps_ab, yields_ab) = self.duel(terms, same, &a, &b);
         let decided = terms.or([keeps_ab, yields_ab]);

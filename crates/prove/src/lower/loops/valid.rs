@@ -8,6 +8,7 @@
 //! Worked example: `a < b ∧ b < c ⇒ a < c` has three cases, and in the last the bounds `a − b ≤ −1`
 //! and `b − c ≤ −1` decide `a < c`.
 
+use crate::lower::reserved::Reserved;
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use heardof_lean::LeanCollect;
 use std::collections::BTreeMap;
@@ -15,14 +16,42 @@ use std::collections::BTreeMap;
 /// How many terms one test may evaluate.
 const MAX_WORK: u32 = 4_000_000;
 
+/// The same for one of the many guesses about a loop.
+const MAX_WORK_FOR_GUESS: u32 = 100_000;
+
+/// What the test knows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Theory {
+    /// The order of integers.
+    Order,
+    /// Also that equal arguments give equal results, and that its index identifies a process.
+    Congruence,
+}
+
 /// Whether the formula holds for all values of its symbols and free variables.
-pub(super) fn is_valid(terms: &Terms, formula: Term) -> bool {
-    let mut search = Search { terms, names: BTreeMap::new(), forms: BTreeMap::new(), work: 0 };
+pub(super) fn is_valid(terms: &Terms, formula: Term, theory: Theory) -> bool {
+    decide(terms, formula, theory, MAX_WORK)
+}
+
+/// Whether a short search shows that the formula is valid.
+pub(super) fn is_evident(terms: &Terms, formula: Term) -> bool {
+    decide(terms, formula, Theory::Congruence, MAX_WORK_FOR_GUESS)
+}
+
+fn decide(terms: &Terms, formula: Term, theory: Theory, max_work: u32) -> bool {
+    let reserved = Reserved::all().filter(|_| theory == Theory::Congruence);
+    let identities = reserved.filter_map(|symbol| terms.find(&symbol.name())).collect();
+    let mut search =
+        Search { terms, identities, names: BTreeMap::new(), forms: BTreeMap::new(), work: 0 };
     let mut cases = vec![Case::default()];
     while let Some(mut case) = cases.pop() {
-        match search.truth(&mut case, formula) {
+        let is_closed = match search.truth(&mut case, formula) {
+            Ok(false) if theory == Theory::Congruence => search.breaks_congruence(&mut case),
+            truth => truth,
+        };
+        match is_closed {
             Ok(true) => {}
-            Err(Some(atom)) if search.work < MAX_WORK => {
+            Err(Some(atom)) if search.work < max_work => {
                 cases.extend([true, false].map(|truth| case.with(atom, truth)))
             }
             Ok(false) | Err(_) => return false,
@@ -142,6 +171,8 @@ impl Sum {
 
 struct Search<'t> {
     terms: &'t Terms,
+    /// The functions that return their argument, if a process is taken for its index.
+    identities: Vec<Fun>,
     names: BTreeMap<Form, Name>,
     /// The names of terms without bound variables.
     forms: BTreeMap<Term, Name>,
@@ -156,6 +187,41 @@ impl Search<'_> {
 
     fn truth(&mut self, case: &mut Case, formula: Term) -> Partial<bool> {
         Ok(self.value(case, formula)?.1 == 1)
+    }
+
+    /// Whether two applications with equal arguments have different results in this case.
+    fn breaks_congruence(&mut self, case: &mut Case) -> Partial<bool> {
+        let terms = self.terms;
+        let is_application =
+            |t: &Term| matches!(terms.node(*t), TermNode::App(..) | TermNode::Member(..));
+        let evaluated = case.values.iter().filter(|(_, value)| value.is_ok()).map(|(t, _)| *t);
+        let applications: Vec<Term> = evaluated.filter(is_application).collect();
+
+        let mut result = Ok(false);
+        for (position, &a) in applications.iter().enumerate() {
+            for &b in &applications[..position] {
+                self.work += 1;
+                let mut is_known =
+                    |(x, y): (&Term, &Term)| matches!(self.equal(case, *x, *y), Ok(true));
+                let is_congruent = match (terms.node(a), terms.node(b)) {
+                    (TermNode::App(f, x), TermNode::App(g, y)) => {
+                        f == g && x.iter().zip(y).all(is_known)
+                    }
+                    (TermNode::Member(x, s), TermNode::Member(y, t)) => s == t && is_known((x, y)),
+                    _ => false,
+                };
+                match is_congruent.then(|| self.equal(case, a, b)) {
+                    Some(Ok(false)) => return Ok(true),
+                    Some(Err(atom)) => result = result.and(Err(atom)),
+                    Some(Ok(true)) | None => {}
+                }
+            }
+        }
+        result
+    }
+
+    fn equal(&mut self, case: &mut Case, a: Term, b: Term) -> Partial<bool> {
+        Ok(self.at_most(case, a, b)? && self.at_most(case, b, a)?)
     }
 
     /// A truth value is the constant 0 or 1. Processes are taken for integers, of which only
@@ -193,7 +259,10 @@ impl Search<'_> {
             TermNode::Or(parts) => self.any(case, parts, true)?,
             TermNode::Le(a, b) => self.at_most(case, *a, *b)?,
             TermNode::Lt(a, b) => !self.at_most(case, *b, *a)?,
-            TermNode::Eq(a, b) => self.at_most(case, *a, *b)? && self.at_most(case, *b, *a)?,
+            TermNode::Eq(a, b) => self.equal(case, *a, *b)?,
+            TermNode::App(symbol, arguments) if self.identities.contains(symbol) => {
+                return self.value(case, arguments[0]);
+            }
             TermNode::App(symbol, arguments) => {
                 let arguments = arguments
                     .iter()
@@ -304,6 +373,32 @@ mod tests {
     use super::*;
     use crate::term::Role;
 
+    /// Implications between comparisons of a, b, f(a) and f(b), against all functions on 0..4.
+    #[test]
+    fn congruence_accepts_only_what_enumeration_confirms() {
+        let mut terms = Terms::new();
+        let f = terms.declare("f", &[Sort::Int], Sort::Int, Role::Given);
+        let symbols = ["a", "b"].map(|name| terms.declare(name, &[], Sort::Int, Role::Given));
+        let [a, b] = symbols.map(|symbol| terms.constant(symbol));
+        let numbers = [a, b, terms.app(f, &[a]), terms.app(f, &[b])];
+        let values = (0..256).map(|bits| [0, 2, 4, 6].map(|shift| bits >> shift & 3));
+        let models: Vec<[u32; 4]> = values.filter(|m| m[0] != m[1] || m[2] == m[3]).collect();
+
+        for bits in 0..4096 {
+            let pairs = [0, 4, 8].map(|shift| (bits >> shift & 3, bits >> (shift + 2) & 3));
+            let [p, q, r] = pairs.map(|(x, y)| terms.le(numbers[x], numbers[y]));
+            let premise = terms.and([p, q]);
+            let claim = terms.implies(premise, r);
+            let holds = |m: &[u32; 4]| pairs.map(|(x, y)| m[x] <= m[y]) != [true, true, false];
+            assert_eq!(
+                is_evident(&terms, claim),
+                models.iter().all(holds),
+                "{}",
+                terms.show(claim)
+            );
+        }
+    }
+
     /// Every implication between three comparisons of three numbers, against all orders of these.
     #[test]
     fn comparisons_are_decided_as_by_enumeration() {
@@ -332,7 +427,7 @@ mod tests {
                     let premise = terms.and([*first, *second]);
                     let claim = terms.implies(premise, *conclusion);
                     assert_eq!(
-                        is_valid(&terms, claim),
+                        is_valid(&terms, claim, Theory::Order),
                         of_first & of_second & !of_conclusion == 0,
                         "{}",
                         terms.show(claim)
