@@ -29,6 +29,7 @@ mod instances;
 pub mod lp;
 mod model;
 mod needed;
+mod numbering;
 mod plan;
 mod price;
 mod relevant;
@@ -236,6 +237,7 @@ impl<'a> Engine<'a> {
         let pricer = Pricer::new(solvers.1, terms.constant(probe));
         let classes = classes(terms, clauses);
         let mut generations = Generations::default();
+        generations.numbering = numbering::Numbering::new(terms, clauses);
         generations.keyed = classes.is_some();
         let constants = clauses
             .list
@@ -346,6 +348,7 @@ impl<'a> Engine<'a> {
                 level,
                 most: self.options.most,
                 counted: self.options.counted,
+                definitions: &self.generations.numbering.computed,
                 meter: &self.meter,
                 budget: self.options.budget,
             },
@@ -405,6 +408,7 @@ impl<'a> Engine<'a> {
             }
         }
         relevant.offer_keys(self.terms, model, &mut self.generations, &self.constants);
+        relevant.offer_numbers(self.terms, &self.generations.numbering);
         let processes = relevant.terms.entry(Sort::Process).or_default();
         if processes.is_empty() {
             processes.insert(self.someone, 0);

@@ -80,6 +80,10 @@ impl Engine<'_> {
             }
             other => other,
         };
+        let found = match found {
+            Ok(false) => self.further_member(model, relevant, level),
+            other => other,
+        };
         self.pricer.close();
         if found? {
             return Ok((true, None));

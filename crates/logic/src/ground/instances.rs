@@ -45,6 +45,8 @@ pub struct Bounds<'a> {
     pub most: usize,
     /// How many times the generation of a term counts that makes a counted set.
     pub counted: u32,
+    /// Clauses that define a term. An instance at a new term costs more, as it only makes terms.
+    pub definitions: &'a [(usize, Term)],
     /// Counts the instances that are evaluated as work.
     pub meter: &'a Meter,
     /// How much work there may be.
@@ -62,6 +64,9 @@ impl Bounds<'_> {
         self.meter.exceeds(self.budget)
     }
 }
+
+/// What an instance of a definition costs in addition if no formula has the defined term.
+const UNUSED_DEFINITION: u32 = 3;
 
 /// After how many evaluations the budget is looked at within one clause.
 const EVALUATIONS_PER_CHECK: u32 = 1 << 18;
@@ -310,6 +315,17 @@ impl Search<'_> {
     fn candidates(&mut self, step: &Step) -> Vec<Candidate> {
         let pool = &self.pools[&step.domain];
         let mut candidates = pool.clone();
+        // Any other number would only make a new process.
+        let head = |term: Term| match self.terms.node(term) {
+            TermNode::App(fun, _) => Some(*fun),
+            _ => None,
+        };
+        let mut defined = self.bounds.definitions.iter().map(|(_, term)| head(*term));
+        if self.bounds.level < UNUSED_DEFINITION
+            && defined.any(|fun| step.triggers.iter().any(|trigger| head(*trigger) == fun))
+        {
+            candidates.retain(|candidate| candidate.is_key);
+        }
         for &offset in &step.offsets {
             let distance = self.model.value(self.terms, offset);
             let shifted = |key: &Candidate| Candidate {
@@ -327,10 +343,17 @@ impl Search<'_> {
         candidates
     }
     /// Notes the chosen instance if it is false or counts.
-    fn judge(&mut self, (number, clause): (usize, &Clause), steps: &[Step], cost: Cost) {
+    fn judge(&mut self, (number, clause): (usize, &Clause), steps: &[Step], mut cost: Cost) {
         let holds = self.model.holds(self.terms, clause.matrix);
         if holds && !self.terms.facts(clause.matrix).counts {
             return;
+        }
+        let defined = self.bounds.definitions.iter().find(|(defining, _)| *defining == number);
+        if defined.is_some_and(|(_, term)| !self.model.knows(self.terms, *term)) {
+            cost.largest = cost.total() + UNUSED_DEFINITION;
+            if cost.largest > self.level {
+                return;
+            }
         }
         let instance = (number, self.arguments(clause, steps));
         if self.done.contains(&instance) {

@@ -6,6 +6,7 @@
 //! to new sets, new lemmas, new witnesses, and the search does not end.
 
 use super::model::Model;
+use super::numbering::Numbering;
 use super::plan::normal;
 use crate::term::linear::linear;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
@@ -33,6 +34,8 @@ pub struct Generations {
     /// Whether there are collections. Then an application is also older than one that is its
     /// argument: see [`is_nested`].
     pub keyed: bool,
+    /// Where processes are computed from numbers, a function of a computed process is older too.
+    pub numbering: Numbering,
     witnesses: BTreeMap<Fun, u32>,
     holders: BTreeSet<Fun>,
     memo: BTreeMap<Term, u32>,
@@ -75,6 +78,11 @@ impl Generations {
             TermNode::App(fun, _)
                 if terms.sort(term) == Sort::Process
                     && matches!(terms.symbol(*fun).role, Role::State | Role::Primed) =>
+            {
+                below + 1
+            }
+            TermNode::App(..)
+                if !self.numbering.computed.is_empty() && is_second_step(terms, term) =>
             {
                 below + 1
             }
@@ -125,6 +133,23 @@ fn is_nested(terms: &Terms, term: Term) -> bool {
     sort != Sort::Bool && terms.children(term).into_iter().any(is_link)
 }
 
+/// Whether a process is computed from another computed one, perhaps through its number:
+/// `successor(successor(p))`, or `pid(index_of(best(p)) + 1)`.
+fn is_second_step(terms: &Terms, term: Term) -> bool {
+    fn has_step(terms: &Terms, term: Term) -> bool {
+        let children = terms.children(term);
+        match terms.node(term) {
+            TermNode::App(fun, _) if terms.sort(term) == Sort::Process => {
+                terms.symbol(*fun).arguments.contains(&Sort::Process)
+                    && matches!(terms.symbol(*fun).role, Role::Given | Role::Aggregate)
+            }
+            _ => children.into_iter().any(|child| has_step(terms, child)),
+        }
+    }
+    terms.sort(term) == Sort::Process
+        && terms.children(term).into_iter().any(|child| has_step(terms, child))
+}
+
 /// How many generations a sum is older than its summands. `len − 1` is as old as `len`, but
 /// `k + 1`, `k + 2`, .. is no endless chain of one generation.
 fn age_of_sum(terms: &Terms, sum: Term) -> u32 {
@@ -149,6 +174,19 @@ pub struct Walk<'a> {
 }
 
 impl Relevant {
+    /// Lets the number of every process stand for a variable.
+    pub fn offer_numbers(&mut self, terms: &mut Terms, numbering: &Numbering) {
+        if numbering.computed.is_empty() {
+            return;
+        }
+        for (process, generation) in self.terms.get(&Sort::Process).cloned().unwrap_or_default() {
+            for number in numbering.numbers_of(terms, process) {
+                self.terms.entry(terms.sort(number)).or_default().insert(number, generation);
+                self.keys.insert(number);
+            }
+        }
+    }
+
     /// Lets every key stand for a variable, with its choices made as in the model. Those among
     /// `given` do not age as sums.
     pub fn offer_keys(

@@ -10,6 +10,9 @@
 //! E are the elements that are known to be in A and not in B; without B the rule says that A has
 //! more elements than E. Worked example: `|A| ≥ |B| + 2` gives a w in A∖B; in the next model w is
 //! known, and E = {w} gives another element.
+//!
+//! A set of processes gets the rule where its size is compared with a small numeral, as in "at most
+//! one leader".
 
 use super::model::{Model, Value};
 use super::price;
@@ -17,9 +20,12 @@ use super::relevant::Relevant;
 use super::sets::Counting;
 use super::{Engine, Lemma, LemmaKey, Why, count};
 use crate::solver::SolverError;
-use crate::term::{Role, Sort, Term};
+use crate::term::{Role, Sort, Term, TermNode};
 use heardof_lean::{LeanCollect, LeanSort};
 use std::collections::BTreeSet;
+
+/// The largest numeral up to which the members of a set of processes are named one by one.
+const MAX_NAMED: i64 = 3;
 
 /// The sets of one sort of values that count in a model.
 struct Sets {
@@ -49,15 +55,55 @@ impl Engine<'_> {
             relevant.sets.keys().filter_map(|&set| self.terms.sort(set).element()).lean_collect();
         for element in elements.into_iter().filter(|&e| e != Sort::Process) {
             let of = self.sets_of(element, model, relevant, level);
-            for candidate in self.value_candidates(&of, model, relevant) {
-                if self.given.contains(&candidate) {
-                    continue;
-                }
-                let linear = self.value_linear(&candidate);
-                if self.pricer.excludes(self.terms, linear)? {
-                    self.assert_value(&of, candidate, linear);
-                    return Ok(true);
-                }
+            let candidates = self.value_candidates(&of, model, relevant);
+            if self.assert_first(&of, candidates)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// A member that is not yet known, of a set of processes whose size is compared with a numeral.
+    pub(super) fn further_member(
+        &mut self,
+        model: &mut Model,
+        relevant: &Relevant,
+        level: u32,
+    ) -> Result<bool, SolverError> {
+        let mut small = vec![];
+        for &(literal, _) in &relevant.literals {
+            if let TermNode::Le(a, b) | TermNode::Lt(a, b) | TermNode::Eq(a, b) =
+                *self.terms.node(literal)
+                && let (TermNode::Card(set), TermNode::Int(k @ 1..=MAX_NAMED))
+                | (TermNode::Int(k @ 1..=MAX_NAMED), TermNode::Card(set)) =
+                    (self.terms.node(a), self.terms.node(b))
+                && self.terms.sort(*set) == Sort::ProcessSet
+            {
+                small.push((*set, *k as usize));
+            }
+        }
+        if small.is_empty() || level == 0 {
+            return Ok(false);
+        }
+
+        let of = self.sets_of(Sort::Process, model, relevant, level - 1);
+        let mut candidates = self.value_candidates(&of, model, relevant);
+        candidates.retain(|(sets, _, known)| {
+            small.iter().any(|&(set, most)| *sets == [(1, set)] && known.len() <= most)
+        });
+        self.assert_first(&of, candidates)
+    }
+
+    /// Asserts the first new candidate whose witness the literals force.
+    fn assert_first(&mut self, of: &Sets, candidates: Vec<LemmaKey>) -> Result<bool, SolverError> {
+        for candidate in candidates {
+            if self.given.contains(&candidate) {
+                continue;
+            }
+            let linear = self.value_linear(&candidate);
+            if self.pricer.excludes(self.terms, linear)? {
+                self.assert_value(of, candidate, linear);
+                return Ok(true);
             }
         }
         Ok(false)
@@ -161,7 +207,8 @@ impl Engine<'_> {
             .iter()
             .filter_map(|(_, set)| of.counting.sets.iter().position(|s| s == set))
             .map(|k| of.counting.generations[k]);
-        self.generations.witness(fun, generation.max().unwrap_or(0));
+        let generation = generation.max().unwrap_or(0) + u32::from(of.element == Sort::Process);
+        self.generations.witness(fun, generation);
         let w = self.terms.constant(fun);
         let mut escape = vec![linear];
         for (k, &a) in exact.iter().enumerate() {
