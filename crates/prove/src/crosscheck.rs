@@ -21,11 +21,12 @@
 //! |---|---|
 //! | `plan` | lists the formulas to compare |
 //! | `sample`, `run` | draw values and execute the algorithm |
-//! | `window`, `parts` | give symbols their values in an execution |
+//! | `window`, `parts`, `codes` | give symbols their values in an execution |
 //! | `evaluate`, `interval`, `witness` | evaluate formulas, and search for values of auxiliary symbols |
 //! | `compare` | compares one formula at one place of an execution |
 //! | `report` | the results |
 
+mod codes;
 mod compare;
 mod evaluate;
 mod interval;

@@ -53,8 +53,9 @@
 //! * Where an option is none, the symbol of its value stands for anything. So does an entry outside
 //!   of a sequence or map.
 //! * A collection is a few functions with its places or keys as further arguments: see `value`.
-//!   That it is finite is used only to choose from it and to count it. A collection whose keys have
-//!   no formulas has no symbols, and whatever reads it is not covered.
+//!   That it is finite is used only to choose from it and to count it. A collection inside a key is
+//!   represented by a code: see `nested`.
+//! * An operation without a formula is *some* function that obeys its laws: see `uninterpreted`.
 //! * `exists_value` ranges over the values that occur in a state, in hypotheses and goals alike;
 //!   see `system`.
 //! * Ties of `pick` and `max_by_key` are resolved by the adversary, and so is each call of
@@ -75,10 +76,12 @@
 //! exceeding these is an error like any other. The lowering as a whole runs under [`crate::limit`].
 //! When that stops it, the conditions of the completed passes remain, and no claim is covered.
 
+mod arithmetic;
 mod bits;
 mod blocking;
 mod bounds;
 mod builtins;
+mod codes;
 mod conditions;
 mod coverage;
 mod duties;
@@ -92,6 +95,7 @@ mod loops;
 mod mailbox;
 mod maps;
 mod members;
+mod nested;
 mod occurs;
 #[doc(hidden)]
 pub mod open;
@@ -113,6 +117,7 @@ mod substitute;
 mod summaries;
 mod symbols;
 mod system;
+mod uninterpreted;
 mod value;
 mod words;
 mod world;
@@ -133,8 +138,8 @@ use heardof_core::typed::Typed;
 use record::Record;
 use std::sync::Arc;
 use std::time::Duration;
-use world::World;
 pub(crate) use world::requests;
+use world::{Keys, World};
 
 /// The limits of one lowering. Every attempt at a proof copies the terms, so they get only a small
 /// part of the memory.
@@ -142,6 +147,8 @@ const LIMITS: Limits = Limits::memory(64 << 20).and_steps(200_000_000);
 /// A shorter timeout is meant for the solver, and would make the set of conditions depend on the
 /// machine's load.
 const MIN_TIMEOUT: Duration = Duration::from_secs(1);
+/// The name of the gap that remains when the limits stop a lowering.
+const INTERRUPTED: &str = "everything else";
 
 /// The verification conditions of an algorithm, and the requirements that they establish.
 #[derive(Clone, Debug)]
@@ -205,14 +212,25 @@ fn assemble(typed: &Typed, limits: Limits) -> Result<((Problem, Coverage), Recor
     Ok((assembly.finish(), record))
 }
 
-fn start(typed: &Typed) -> Assembly<'_> {
-    Assembly::new(World::new(typed, lattice::lattices(&typed.source), words::matter(typed)))
+fn start(typed: &Typed, keys: Keys) -> Assembly<'_> {
+    Assembly::new(World::new(typed, lattice::lattices(&typed.source), words::matter(typed), keys))
 }
 
-/// Runs all passes.
+/// The conditions, with codes only if they close a gap. An algorithm that never reads its nested
+/// collections has no symbols for them, and its certificates depend on that.
 fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String> {
+    let plain = run_passes(typed, limits, Keys::Plain)?;
+    let gaps = &plain.coverage.gaps;
+    if gaps.last().is_none_or(|(_, gap)| gap.starts_with(INTERRUPTED)) {
+        return Ok(plain);
+    }
+    let coded = run_passes(typed, limits, Keys::Coded)?;
+    Ok(if coded.coverage.gaps == *gaps { plain } else { coded })
+}
+
+fn run_passes(typed: &Typed, limits: Limits, keys: Keys) -> Result<Assembly<'_>, String> {
     let mut assembly =
-        limit::within(limits, || start(typed)).map_err(|exceeded| exceeded.to_string())?;
+        limit::within(limits, || start(typed, keys)).map_err(|exceeded| exceeded.to_string())?;
     let mut completed = 0;
     let finished = limit::within(limits, || {
         match faults::of(&mut assembly.world) {
@@ -246,7 +264,7 @@ fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String
         assembly.conditions.truncate(completed);
         assembly.gap(
             Subject::Algorithm,
-            "everything else",
+            INTERRUPTED,
             &format!("{exceeded} while the algorithm was translated to formulas"),
         );
     }

@@ -25,7 +25,7 @@ use crate::condition::{Condition, Problem};
 use crate::finite::Model;
 use crate::finite::broken::{self, Broken};
 use crate::limit;
-use crate::lower::record::{LARGE, Reserved};
+use crate::lower::record::{LARGE, Nested, Reserved};
 use crate::origin::Origin;
 use crate::pieces::goals;
 use crate::prove::limits;
@@ -117,7 +117,7 @@ pub fn explain_within(
 
 /// Whether a symbol says nothing that the names of processes and numbers do not.
 fn is_reserved(name: &str) -> bool {
-    Reserved::all().any(|reserved| reserved.name() == name)
+    Reserved::all().any(|reserved| reserved.name() == name) || Nested::named(name).is_some()
 }
 
 /// What is no function of a process, and no part of a field.

@@ -16,10 +16,13 @@
 
 mod recursion;
 
+mod nested;
+
 use super::Obstacle;
 use super::interval::{Interval, Sum};
 use super::plan::Plan;
 use super::window::{Reading, Window};
+use crate::lower::record::{Aspect, CODE, Meaning, Nested};
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -311,6 +314,9 @@ impl<'a> Evaluator<'a> {
                     self.equated(window, *b, (*a, x))?;
                     self.equated_sum(window, (*a, x), (*b, y))?;
                     self.equated_sum(window, (*b, y), (*a, x))?;
+                } else if x != y && self.terms.sort(*a) == CODE {
+                    self.equated(window, *a, (*b, y))?;
+                    self.equated(window, *b, (*a, x))?;
                 }
                 x == y
             }
@@ -350,6 +356,9 @@ impl<'a> Evaluator<'a> {
             let cell = Cell { fun, arguments: self.arguments(window, arguments)? };
             return self.unfold(window, recursion, cell, arguments);
         }
+        if let Some(Meaning::Nested(Nested::Of(shape, Aspect::Has))) = self.plan.meaning(fun) {
+            self.suggest_keys(window, shape, arguments)?;
+        }
         let arguments = self.arguments(window, arguments)?;
         let symbol = (fun, self.terms.symbol(fun).result);
         match self
@@ -359,6 +368,9 @@ impl<'a> Evaluator<'a> {
         {
             Reading::Scalar(value) => Ok(value),
             Reading::Set(elements) => Ok(self.set(elements)),
+            Reading::Open if let Some(coding) = self.plan.coding(fun) => {
+                self.code(window, coding, &arguments)
+            }
             Reading::Open => {
                 let cell = Cell { fun, arguments };
                 let Some(level) = self.choices.iter().position(|choice| choice.cell == cell) else {
@@ -442,11 +454,16 @@ impl<'a> Evaluator<'a> {
             }
             self.depends_on |= of_interval;
             found
-        } else if sort.is_number() {
-            let known =
-                if sort == Sort::Time { &window.universe.phases } else { &window.universe.numbers };
-            let mut values = known.clone();
-            self.of_result.iter().for_each(|value| add(&mut values, *value));
+        } else if sort.is_number() || sort == CODE {
+            let mut values = match sort {
+                // The filler of absent parts.
+                CODE => vec![0],
+                Sort::Time => window.universe.phases.clone(),
+                _ => window.universe.numbers.clone(),
+            };
+            if sort != CODE {
+                self.of_result.iter().for_each(|value| add(&mut values, *value));
+            }
             add(&mut values, UNUSED_NUMBER);
             let level = self.ranges.len();
             self.ranges.push(Range { variable, values });
@@ -456,6 +473,10 @@ impl<'a> Evaluator<'a> {
                 self.depends_on = 0;
                 found = bound(self, value)?;
                 all |= self.depends_on;
+                if sort == CODE {
+                    let values = &mut self.ranges[level].values;
+                    window.universe.codes.candidates().into_iter().for_each(|c| add(values, c));
+                }
                 next += 1;
             }
             self.depends_on = outer | all;

@@ -4,7 +4,8 @@
 //! index 1, of the field `log` of p.
 
 use super::Obstacle;
-use crate::lower::record::{Selector, key_parts};
+use super::codes::{Codes, Table};
+use crate::lower::record::{Selector, key_parts, shape};
 use heardof_core::{Datum, Sort};
 
 /// Where a path leads.
@@ -20,6 +21,7 @@ pub(super) fn find<'d>(
     value: &'d Datum,
     path: &[Selector],
     mut keys: &[i64],
+    codes: &Codes,
 ) -> Result<Found<'d>, Obstacle> {
     let Some((selector, rest)) = path.split_first() else { return Ok(Found::Part(value)) };
     let part = match (selector, value) {
@@ -38,11 +40,11 @@ pub(super) fn find<'d>(
                 .and_then(|place| usize::try_from(*place).ok()?.checked_sub(1));
             index.and_then(|index| value.as_sequence()?.get(index))
         }
-        (Selector::Key(sort), _) => payload(value, sort, &mut keys)?,
+        (Selector::Key(sort), _) => payload(value, sort, &mut keys, codes)?,
         _ => None,
     };
     match part {
-        Some(part) => find(part, rest, keys),
+        Some(part) => find(part, rest, keys, codes),
         None if rest.is_empty() => Ok(Found::LastAbsent),
         None => Ok(Found::Absent),
     }
@@ -53,6 +55,7 @@ fn payload<'d>(
     collection: &'d Datum,
     sort: &Sort,
     keys: &mut &[i64],
+    codes: &Codes,
 ) -> Result<Option<&'d Datum>, Obstacle> {
     let entries: Vec<(&Datum, &Datum)> = match collection {
         Datum::Map(entries) => entries.iter().collect(),
@@ -63,7 +66,7 @@ fn payload<'d>(
     let mut parts = vec![];
     for (key, payload) in entries {
         parts.clear();
-        encode(Some(key), sort, &mut parts)?;
+        encode(Some(key), sort, codes, &mut parts)?;
         // All keys of a sort have the same number of parts.
         if let Some(later) = keys.strip_prefix(parts.as_slice()) {
             *keys = later;
@@ -78,7 +81,12 @@ fn width(sort: &Sort) -> Result<usize, Obstacle> {
 }
 
 /// Appends the parts of a key, or of one that is absent.
-fn encode(key: Option<&Datum>, sort: &Sort, out: &mut Vec<i64>) -> Result<(), Obstacle> {
+fn encode(
+    key: Option<&Datum>,
+    sort: &Sort,
+    codes: &Codes,
+    out: &mut Vec<i64>,
+) -> Result<(), Obstacle> {
     match (key, sort) {
         (None, _) => out.extend(vec![0; width(sort)?]),
         (Some(Datum::Unit), _) => {}
@@ -89,16 +97,16 @@ fn encode(key: Option<&Datum>, sort: &Sort, out: &mut Vec<i64>) -> Result<(), Ob
         }
         (Some(Datum::Option(content)), Sort::Option(inner)) => {
             out.push(content.is_some().into());
-            encode(content.as_deref(), inner, out)?;
+            encode(content.as_deref(), inner, codes, out)?;
         }
         (Some(Datum::Tuple(items)), Sort::Tuple(sorts)) => {
-            items.iter().zip(sorts).try_for_each(|(v, sort)| encode(Some(v), sort, out))?
+            items.iter().zip(sorts).try_for_each(|(v, sort)| encode(Some(v), sort, codes, out))?
         }
         (Some(Datum::Struct(_, _, values)), Sort::Struct(_, fields)) => {
             values
                 .iter()
                 .zip(fields)
-                .try_for_each(|(value, (_, sort))| encode(Some(value), sort, out))?;
+                .try_for_each(|(value, (_, sort))| encode(Some(value), sort, codes, out))?;
         }
         (Some(Datum::Variant(index, _, _, values)), Sort::Enum(_, variants)) => {
             out.push((*index).into());
@@ -107,12 +115,40 @@ fn encode(key: Option<&Datum>, sort: &Sort, out: &mut Vec<i64>) -> Result<(), Ob
                 fields
                     .iter()
                     .enumerate()
-                    .try_for_each(|(field, (_, sort))| encode(value(field), sort, out))?;
+                    .try_for_each(|(field, (_, sort))| encode(value(field), sort, codes, out))?;
             }
         }
+        (Some(key), Sort::Set(_) | Sort::Map(..)) => out.push(code(key, sort, codes)?),
         (Some(key), _) => out.push(scalar(key)?),
     }
     Ok(())
+}
+
+/// The code of a collection inside a key.
+fn code(collection: &Datum, sort: &Sort, codes: &Codes) -> Result<i64, Obstacle> {
+    let mut rows = vec![];
+    let mut add = |mut row: Vec<i64>, columns: &[(&Datum, &Sort)]| {
+        for (value, sort) in columns {
+            encode(Some(value), sort, codes, &mut row)?;
+        }
+        rows.push(row);
+        Ok(())
+    };
+    match (collection, sort) {
+        _ if let Some((entries, of)) = collection.as_sequence().zip(sort.as_sequence()) => {
+            (1..).zip(entries).try_for_each(|(place, entry)| add(vec![place], &[(entry, of)]))
+        }
+        (Datum::Set(elements), Sort::Set(of)) => {
+            elements.iter().try_for_each(|element| add(vec![], &[(element, of)]))
+        }
+        (Datum::Map(entries), Sort::Map(keys, of)) => {
+            entries.iter().try_for_each(|(key, entry)| add(vec![], &[(key, keys), (entry, of)]))
+        }
+        _ => Err(Obstacle::Unsupported),
+    }?;
+
+    let shape = shape(sort).map_err(|_| Obstacle::Unsupported)?;
+    codes.of_key(Table { shape, len: rows.len() as i64, rows })
 }
 
 pub(super) fn scalar(value: &Datum) -> Result<i64, Obstacle> {

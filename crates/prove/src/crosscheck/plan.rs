@@ -3,7 +3,8 @@
 use crate::condition::Condition;
 use crate::lower::Lowering;
 use crate::lower::record::{
-    Carrier, Fact, Induction, Meaning, Record, Recursion, Selector, Source, Translated, Whole,
+    Carrier, Coding, Fact, Induction, Meaning, Record, Recursion, Selector, Source, Translated,
+    Whole,
 };
 use crate::origin::Origin;
 use crate::term::{Fun, Term, TermNode, Terms, Var};
@@ -127,6 +128,10 @@ impl<'a> Plan<'a> {
     /// What a symbol stands for; `None` if it is auxiliary.
     pub(super) fn meaning(&self, fun: Fun) -> Option<&'a Meaning> {
         self.meanings[fun.0 as usize]
+    }
+    /// The collection whose code a symbol stands for.
+    pub(super) fn coding(&self, fun: Fun) -> Option<&'a Coding> {
+        self.record.sources.codings.iter().find(|coding| coding.about == fun)
     }
     /// The axioms about a symbol.
     pub(super) fn definitions(&self, fun: Fun) -> &[Definition] {

@@ -4,6 +4,7 @@
 //! its index in the [`Universe`], and a set of processes is a bit mask.
 
 use super::Obstacle;
+use super::codes::Codes;
 use super::parts::{Found, find, scalar};
 use super::run::{Run, Step, scalars};
 use crate::lower::record::{
@@ -30,6 +31,7 @@ pub(super) struct Universe {
     /// The lattice elements, closed under join. Empty if the lattice is not one of sets, or is too
     /// large.
     pub(super) elements: Vec<BTreeSet<Datum>>,
+    pub(super) codes: Codes,
 }
 
 impl Universe {
@@ -66,6 +68,7 @@ impl Universe {
         Universe {
             numbers: numbers.into_iter().collect(),
             phases: phases.into_iter().collect(),
+            codes: Codes::default(),
             elements: elements(run).unwrap_or_default(),
         }
     }
@@ -191,6 +194,10 @@ impl<'a> Window<'a> {
                 element(0)?.is_subset(element(1)?).into()
             }
             Meaning::Reserved(Reserved::Index | Reserved::Conversion(..)) => arguments[0],
+            Meaning::Nested(ref nested) => self.universe.codes.value(nested, arguments),
+            Meaning::Operation(operation) => {
+                operation.apply(arguments).ok_or(Obstacle::Overflow)?
+            }
             Meaning::Part { of, ref path, leaf } => {
                 return self.part((fun, sort), (of, path, leaf), arguments);
             }
@@ -210,7 +217,7 @@ impl<'a> Window<'a> {
         };
         let is_result = matches!((of, self.result), (Whole::State { copy }, Some((result, _))) if copy == result);
         let in_collection = path.iter().any(Selector::enters_collection);
-        match (find(self.whole(of, arguments)?, path, keys)?, of) {
+        match (find(self.whole(of, arguments)?, path, keys, &self.universe.codes)?, of) {
             (Found::Part(_), _) if leaf == Leaf::IsPresent => Ok(Reading::Scalar(1)),
             (Found::LastAbsent, _) if leaf == Leaf::IsPresent => Ok(Reading::Scalar(0)),
             (Found::Part(part), _) => self.encode(part, leaf, sort),

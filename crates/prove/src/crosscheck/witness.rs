@@ -13,6 +13,7 @@
 use super::Obstacle;
 use super::evaluate::{Cell, Choice, Choices, Evaluator, Interrupt, UNUSED_NUMBER, add};
 use super::window::Window;
+use crate::lower::record::CODE;
 use crate::term::{Term, Var};
 
 /// How many terms one search may evaluate.
@@ -52,6 +53,7 @@ impl<'a> Evaluator<'a> {
         goals: &[Goal<'_>],
     ) -> Result<bool, Obstacle> {
         self.reset(MAX_WORK);
+        window.universe.codes.begin_formula();
         self.choices.clear();
         self.of_result =
             if self.plan.has_collections { window.numbers_of_result() } else { vec![] };
@@ -108,6 +110,7 @@ impl<'a> Evaluator<'a> {
             with_axioms.push(Pending { goal, defines: Some(level) });
         }
         let candidates = match plan.terms.symbol(cell.fun).result {
+            CODE => vec![0],
             sort if sort.is_number() => vec![UNUSED_NUMBER],
             sort if sort.element().is_some_and(|element| element.is_number()) => {
                 vec![self.set(vec![UNUSED_NUMBER]), self.set(vec![])]
@@ -122,6 +125,15 @@ impl<'a> Evaluator<'a> {
                 && plan.terms.symbol(choice.cell.fun).result.is_number()
             {
                 self.visited.iter().for_each(|value| add(&mut choice.candidates, *value));
+            }
+            if next == choice.candidates.len() && plan.terms.symbol(choice.cell.fun).result == CODE
+            {
+                window
+                    .universe
+                    .codes
+                    .all()
+                    .into_iter()
+                    .for_each(|c| add(&mut choice.candidates, c));
             }
             let Some(&value) = self.choices[level].candidates.get(next) else {
                 break Search::Conflict(conflicts);

@@ -1,20 +1,21 @@
 //! The formulas of bit operators, casts, and checked, saturating and wrapping arithmetic.
 //!
 //! These operations are defined at the ends of their type, so the assumption that no number of 64
-//! bits overflows does not apply to them. One whose result depends on such an end has no formula.
-//! The others are linear if one operand is a literal.
+//! bits overflows does not apply to them. One whose result depends on such an end, or that has no
+//! literal operand, is expressed by the functions of `arithmetic`.
 //!
 //! Worked example: for `x: u8`, `x.wrapping_add(y)` is `x + y − 256·⌊(x + y) / 256⌋`, and
 //! `x & 0b110` is `2·(⌊x / 2⌋ − 4·⌊x / 8⌋)`.
 
-use super::eval::{Eval, trouble};
+use super::arithmetic::Operation;
+use super::eval::{Eval, Obligation, trouble};
 use super::value::Value;
-use super::words::{bounds, ends, is_signed, within};
+use super::words::{bounds, is_signed, within};
 use super::world::Lowered;
-use crate::term::Term;
+use crate::term::{Term, Terms};
 use heardof_core::Sort as Data;
 use heardof_core::ir::{Op, Pos};
-use heardof_core::typed::{Builtin, Expr, WordOp};
+use heardof_core::typed::{Expr, WordOp};
 
 impl<'a> Eval<'_, 'a> {
     pub(super) fn of_word(&mut self, e: &'a Expr, op: WordOp, args: &'a [Expr]) -> Lowered<Value> {
@@ -24,16 +25,17 @@ impl<'a> Eval<'_, 'a> {
         let (a, b) = (operands[0], operands[operands.len() - 1]);
         // An operand may be a literal only under a premise.
         self.skipped += 1;
-        let name = Builtin::from(op).name();
         Ok(Value::Scalar(match op {
-            WordOp::And | WordOp::Or | WordOp::Xor => self.bitwise(at, op, a, b)?,
+            WordOp::And | WordOp::Or | WordOp::Xor => self.bitwise(at, op, a, b),
             WordOp::Not => {
-                let top = if is_signed(&word) { -1 } else { ends(at, "`!`", &word)?.1 };
+                let Some(top) = (if is_signed(&word) { Some(-1) } else { bounds(&word)[1] }) else {
+                    return trouble(at, format!("`!` of `{word}` makes too large a number"));
+                };
                 let top = self.terms().int(top);
                 self.terms().minus(top, a)
             }
             WordOp::ShiftLeft | WordOp::ShiftRight => self.shifted(at, op, &word, a, b)?,
-            WordOp::Cast => self.cast(at, &word, &self.word(e)?, a)?,
+            WordOp::Cast => self.cast(at, &word, &self.word(e)?, a),
             WordOp::Pow => {
                 let power = match (
                     self.literal(a),
@@ -44,10 +46,7 @@ impl<'a> Eval<'_, 'a> {
                     _ => None,
                 };
                 let Some(power) = power else {
-                    return trouble(
-                        at,
-                        "`pow` is linear only for small literals; write the cases with `match`",
-                    );
+                    return Ok(Value::Scalar(self.power(at, &word, [a, b])));
                 };
                 let power = self.signed_literal(at, power)?;
                 self.demand_in_range("pow", e, &word, [a, b], power);
@@ -55,25 +54,22 @@ impl<'a> Eval<'_, 'a> {
             }
             WordOp::CountOnes => match self.literal(a).filter(|a| *a >= 0) {
                 Some(a) => self.terms().int(a.count_ones().into()),
-                None => {
-                    return trouble(
-                        at,
-                        "`count_ones` is unsupported; keep a `Set` instead of a mask, and call \
-                         `len`",
-                    );
-                }
+                None => self.count_ones(at, &word, a),
             },
             WordOp::CheckedSub if !is_signed(&word) => {
                 let (fits, difference) = (self.terms().le(b, a), self.exactly(at, Op::Sub, a, b)?);
                 return Ok(Value::where_some(self.terms(), &e.ty, fits, Value::Scalar(difference)));
             }
             WordOp::CheckedAdd | WordOp::CheckedSub | WordOp::CheckedMul => {
-                let ((least, most), exact) =
-                    (ends(at, &format!("`{name}`"), &word)?, self.exactly(at, operator(op), a, b)?);
-                let (fits, exact) = (
-                    within(self.terms(), exact, [Some(least), Some(most)]),
-                    self.typed(&e.ty, exact),
-                );
+                let exact = self.exactly(at, operator(op), a, b)?;
+                let fits = match bounds(&word) {
+                    ends @ [Some(_), Some(_)] => within(self.terms(), exact, ends),
+                    _ => {
+                        let nearest = self.clamped(at, &word, exact);
+                        self.terms().eq(nearest, exact)
+                    }
+                };
+                let exact = self.typed(&e.ty, exact);
                 return Ok(Value::Option {
                     some: fits,
                     value: Some(Box::new(Value::Scalar(exact))),
@@ -81,17 +77,35 @@ impl<'a> Eval<'_, 'a> {
             }
             WordOp::SaturatingAdd | WordOp::SaturatingMul => {
                 let exact = self.exactly(at, operator(op), a, b)?;
-                self.clamped(exact, ends(at, &format!("`{name}`"), &word)?)
+                let mut nearest = self.clamped(at, &word, exact);
+                // The laws do not know that the operands are below the end of the type.
+                if op == WordOp::SaturatingAdd && bounds(&word) == [Some(0), None] {
+                    for operand in [a, b] {
+                        let is_above = self.terms().le(operand, nearest);
+                        nearest = self.terms().ite(is_above, nearest, operand);
+                    }
+                }
+                nearest
             }
             WordOp::WrappingAdd | WordOp::WrappingSub | WordOp::WrappingMul => {
                 let exact = self.exactly(at, operator(op), a, b)?;
-                self.wrapped(exact, ends(at, &format!("`{name}`"), &word)?)
+                if op == WordOp::WrappingSub {
+                    self.demand_no_jump(at, &word, exact);
+                }
+                self.wrapped(at, &word, exact)
             }
         }))
     }
 
-    /// The nearest number between the ends.
-    pub(super) fn clamped(&mut self, exact: Term, (least, most): (i64, i64)) -> Term {
+    /// The nearest number of the type.
+    pub(super) fn clamped(&mut self, at: Pos, word: &Data, exact: Term) -> Term {
+        let [Some(least), Some(most)] = bounds(word) else {
+            return self.uninterpreted(
+                at,
+                Operation::Saturate { signed: is_signed(word) },
+                &[exact],
+            );
+        };
         let terms = self.terms();
         let (least, most) = (terms.int(least), terms.int(most));
         let (too_large, too_small) = (terms.lt(most, exact), terms.lt(exact, least));
@@ -99,12 +113,38 @@ impl<'a> Eval<'_, 'a> {
         terms.ite(too_small, least, at_most)
     }
 
-    /// The congruent number between the ends.
-    fn wrapped(&mut self, exact: Term, (least, most): (i64, i64)) -> Term {
+    /// The congruent number of the type.
+    fn wrapped(&mut self, at: Pos, word: &Data, exact: Term) -> Term {
+        let [Some(least), Some(most)] = bounds(word) else {
+            return self.uninterpreted(at, Operation::Wrap { signed: is_signed(word) }, &[exact]);
+        };
         let least = (least, self.terms().int(least));
         let above = self.terms().minus(exact, least.1);
         let remainder = self.remainder(above, most - least.0 + 1);
         self.terms().add([remainder, least.1])
+    }
+
+    /// Demands that no negative number wraps around to the end of an unsigned type of 64 bits. The
+    /// assumption that such numbers do not overflow would be false at once.
+    fn demand_no_jump(&mut self, at: Pos, word: &Data, exact: Term) {
+        if let ends @ [Some(0), None] = bounds(word) {
+            let formula = within(self.terms(), exact, ends);
+            self.owe(Obligation { what: "wrap", at, formula, exact: false });
+        }
+    }
+
+    fn count_ones(&mut self, at: Pos, word: &Data, a: Term) -> Term {
+        let is_negative = is_negative(self.terms(), word, a);
+        let natural = complement_if(self.terms(), is_negative, a);
+        let ones = self.uninterpreted(at, Operation::CountOnes, &[natural]);
+
+        // The laws do not know the width of the type.
+        let terms = self.terms();
+        let bits = terms.int(width(word));
+        let fits = terms.le(ones, bits);
+        let ones = terms.ite(fits, ones, bits);
+        let zeros = terms.minus(bits, ones);
+        terms.ite(is_negative, zeros, ones)
     }
 
     /// The remainder that is not negative.
@@ -114,18 +154,20 @@ impl<'a> Eval<'_, 'a> {
         self.terms().minus(a, multiple)
     }
 
-    fn bitwise(&mut self, at: Pos, op: WordOp, a: Term, b: Term) -> Lowered<Term> {
-        let (number, mask) = match (self.literal(a), self.literal(b)) {
-            (_, Some(mask @ 0..)) => (a, mask),
-            (Some(mask @ 0..), _) => (b, mask),
-            _ => {
-                return trouble(
-                    at,
-                    "a bit operator is linear only with a literal that is not negative; keep a \
-                     `Set` instead of a mask",
-                );
-            }
+    fn bitwise(&mut self, at: Pos, op: WordOp, a: Term, b: Term) -> Term {
+        let common = match (self.literal(a), self.literal(b)) {
+            (_, Some(mask @ 0..)) => self.masked(a, mask),
+            (Some(mask @ 0..), _) => self.masked(b, mask),
+            _ => self.uninterpreted(at, Operation::BitAnd, &[a, b]),
         };
+        let terms = self.terms();
+        let both = terms.add([a, b]);
+        let overlap = terms.times(if op == WordOp::Xor { 2 } else { 1 }, common);
+        if op == WordOp::And { common } else { terms.minus(both, overlap) }
+    }
+
+    /// `number & mask`
+    fn masked(&mut self, number: Term, mask: i64) -> Term {
         // Each run of ones selects the difference of two remainders.
         let (mut rest, mut selected) = (mask, vec![]);
         while rest != 0 {
@@ -138,10 +180,7 @@ impl<'a> Eval<'_, 'a> {
             selected.push(self.terms().minus(upper, lower));
             rest -= high - low;
         }
-        let terms = self.terms();
-        let (common, both) = (terms.add(selected), terms.add([a, b]));
-        let overlap = terms.times(if op == WordOp::Xor { 2 } else { 1 }, common);
-        Ok(if op == WordOp::And { common } else { terms.minus(both, overlap) })
+        self.terms().add(selected)
     }
 
     fn shifted(
@@ -153,14 +192,9 @@ impl<'a> Eval<'_, 'a> {
         distance: Term,
     ) -> Lowered<Term> {
         let Some(distance) = self.literal(distance) else {
-            return trouble(
-                at,
-                "a shift is linear only by a literal; write the cases with `match`, or keep a \
-                 `Set` instead of a mask",
-            );
+            return self.shifted_by_variable(at, op, word, a, distance);
         };
-        let bits = word.range().map_or(0, |range| (range.end() - range.start()).count_ones());
-        if !(0..bits.into()).contains(&distance) {
+        if !(0..width(word)).contains(&distance) {
             let never = self.terms().bool(false);
             self.demand("shift", at, never);
             return Ok(a);
@@ -170,31 +204,42 @@ impl<'a> Eval<'_, 'a> {
             return Ok(self.floor_quotient(a, 1 << distance));
         }
         let exact = self.exactly(at, Op::Mul, a, factor)?;
-        if self.is_literal_of(word, exact) {
-            Ok(exact)
-        } else {
-            Ok(self.wrapped(exact, ends(at, "`<<`", word)?))
-        }
+        if self.is_literal_of(word, exact) { Ok(exact) } else { Ok(self.wrapped(at, word, exact)) }
     }
 
-    fn cast(&mut self, at: Pos, from: &Data, to: &Data, a: Term) -> Lowered<Term> {
+    fn shifted_by_variable(
+        &mut self,
+        at: Pos,
+        op: WordOp,
+        word: &Data,
+        a: Term,
+        distance: Term,
+    ) -> Lowered<Term> {
+        let is_defined = within(self.terms(), distance, [Some(0), Some(width(word) - 1)]);
+        self.demand("shift", at, is_defined);
+        let two = self.terms().int(2);
+        let factor = self.uninterpreted(at, Operation::Power, &[two, distance]);
+        if op == WordOp::ShiftLeft {
+            let exact = self.exactly(at, Op::Mul, a, factor)?;
+            return Ok(self.wrapped(at, word, exact));
+        }
+
+        let is_negative = is_negative(self.terms(), word, a);
+        let natural = complement_if(self.terms(), is_negative, a);
+        let quotient = self.uninterpreted(at, Operation::Quotient, &[natural, factor]);
+        Ok(complement_if(self.terms(), is_negative, quotient))
+    }
+
+    fn cast(&mut self, at: Pos, from: &Data, to: &Data, a: Term) -> Term {
         let widens = from
             .range()
             .zip(to.range())
             .is_some_and(|(from, to)| to.contains(from.start()) && to.contains(from.end()));
         if widens || self.is_literal_of(to, a) {
-            return Ok(a);
+            return a;
         }
-        match bounds(to) {
-            [Some(least), Some(most)] => Ok(self.wrapped(a, (least, most))),
-            _ => trouble(
-                at,
-                format!(
-                    "a cast from `{from}` to `{to}` is unsupported; use one of the two types \
-                     throughout"
-                ),
-            ),
-        }
+        self.demand_no_jump(at, to, a);
+        self.wrapped(at, to, a)
     }
 
     fn is_literal_of(&self, word: &Data, t: Term) -> bool {
@@ -213,4 +258,20 @@ fn operator(op: WordOp) -> Op {
         WordOp::CheckedSub | WordOp::WrappingSub => Op::Sub,
         _ => Op::Mul,
     }
+}
+
+/// The number of bits.
+fn width(word: &Data) -> i64 {
+    word.range().map_or(0, |range| (range.end() - range.start()).count_ones().into())
+}
+
+fn is_negative(terms: &mut Terms, word: &Data, a: Term) -> Term {
+    if is_signed(word) { within(terms, a, [None, Some(-1)]) } else { terms.bool(false) }
+}
+
+/// `if c { !a } else { a }`, in two's complement.
+fn complement_if(terms: &mut Terms, c: Term, a: Term) -> Term {
+    let minus_one = terms.int(-1);
+    let complement = terms.minus(minus_one, a);
+    terms.ite(c, complement, a)
 }

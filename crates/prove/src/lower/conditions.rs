@@ -360,6 +360,7 @@ impl<'a> Assembly<'a> {
             self.halting(step)?;
         }
         self.world.define_rotations();
+        self.world.define_nested();
         self.world.define_reserved();
         let ranges = &self.world.ranges;
         let range_facts = if bounds_size(condition) { &ranges.size_facts } else { &ranges.facts };

@@ -194,6 +194,7 @@ impl<'a> Assembly<'a> {
         };
         let draft = self.draft(0);
         let phase = self.world.phase(Place::HERE);
+        let codings = self.world.sources.codings.len();
         let before =
             (self.world.terms.clone(), self.world.rotations.clone(), self.world.facts.clone());
         let loops = self.world.sources.inductions.len();
@@ -201,6 +202,7 @@ impl<'a> Assembly<'a> {
         match Eval::new(&mut self.world).coordinator_obligations(function, phase) {
             // Nothing is owed: no symbol of a rotation stays behind that no formula mentions.
             Ok(obligations) if obligations.is_empty() => {
+                self.world.sources.codings.truncate(codings);
                 (self.world.terms, self.world.rotations, self.world.facts) = before;
                 self.world.sources.inductions.truncate(loops);
                 self.world.sources.approximations.truncate(approximations);
@@ -225,7 +227,10 @@ impl<'a> Assembly<'a> {
         let name = format!("defined/{of}:{}@{}", obligation.what, at.line);
         let mut draft = draft.clone();
         if !obligation.exact {
-            draft.misses("the early end of an iterator");
+            draft.misses(match obligation.what {
+                "div" | "pow" | "wrap" => "the exact condition for an overflow",
+                _ => "the early end of an iterator",
+            });
         }
         self.prove(
             subject,

@@ -15,11 +15,13 @@
 mod adapters;
 mod consumers;
 mod segment;
+mod sorted;
 
 use segment::MAX_UNROLLED;
 pub(super) use segment::{Segment, Span};
 
 use super::eval::{Eval, Obligation, closure, trouble};
+use super::nested::has_codes;
 use super::ranges::has_size;
 use super::substitute::{as_terms, for_all, fresh, minus, substitute, sum};
 use super::symbols::scalar;
@@ -28,7 +30,7 @@ use super::words::is_signed;
 use super::world::Lowered;
 use crate::term::{Sort, Term, Terms};
 use heardof_core::Sort as Data;
-use heardof_core::typed::{Builtin, Expr, Node, SourceOp};
+use heardof_core::typed::{Builtin, Expr, Lambda, NewOp, Node, SourceOp};
 
 /// The items of an iterator: those of the first segment, then those of the second, and so on.
 pub(super) type Stream = Vec<Segment>;
@@ -140,6 +142,9 @@ impl<'a> Eval<'_, 'a> {
     /// The result of a closure for an item. The segment gets its obligations, and may get other
     /// keys.
     fn applied(&mut self, segment: &mut Segment, function: &'a Expr) -> Lowered<Value> {
+        if has_codes(self.terms()) && names_process(closure(function)?) {
+            segment.key_by_process(self.terms());
+        }
         let item = segment.item.clone();
         let (result, duties) = self.about_item(segment, |eval| {
             Ok(match eval.apply(function.at, closure(function)?, vec![item])? {
@@ -177,6 +182,15 @@ impl<'a> Eval<'_, 'a> {
             self.settle(segment, always);
         }
     }
+}
+
+/// Whether a closure passes its parameter to `Pid::new`.
+fn names_process(function: &Lambda) -> bool {
+    let parameters = function.params[0].0.variables();
+    function.body.any(&|e| {
+        let number = e.call_of(NewOp::Pid).and_then(|args| args[0].variable());
+        number.is_some_and(|number| parameters.contains(&number))
+    })
 }
 
 /// `start..end`. The key of a range of `usize` is the place that its item indexes.

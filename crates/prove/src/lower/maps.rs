@@ -21,7 +21,7 @@ impl<'a> Eval<'_, 'a> {
                 let Some(map) = self.as_map(at, receiver)? else {
                     return Ok(Value::none(self.terms()));
                 };
-                let found = map.get(self.terms(), &key);
+                let found = self.world.lookup(&map, &key);
                 let (some, payload) = self.fit(at, found)?;
                 self.option_of(&e.ty, some, payload)
             }
@@ -55,7 +55,7 @@ impl<'a> Eval<'_, 'a> {
                 let Some(set) = self.as_map(at, receiver)? else {
                     return Ok(Value::Scalar(self.terms().bool(false)));
                 };
-                let found = set.get(self.terms(), &element);
+                let found = self.world.lookup(&set, &element);
                 let (inside, _) = self.fit(at, found)?;
                 Value::Scalar(self.here(inside))
             }
@@ -123,10 +123,11 @@ impl<'a> Eval<'_, 'a> {
         key: &Value,
         payload: Value,
     ) -> Lowered<Value> {
-        if let Err(reason) = keys::parts(sort) {
+        if let Err(reason) = keys::available_parts(self.terms(), sort) {
             return Ok(Value::Unknown(reason));
         }
-        let map = Map::single(self.terms(), sort, key, payload);
+        let key = self.world.coded(sort, key);
+        let map = key.and_then(|key| Map::single(self.terms(), sort, &key, payload));
         self.fit(at, map).map(Value::Map)
     }
 

@@ -13,8 +13,9 @@
 //! must never lose its bounds.
 
 use super::eval::{Eval, trouble};
+use super::nested::has_codes;
 use super::substitute::{as_terms, defined, for_all, for_some, fresh, member, substitute};
-use super::symbols::{Declared, Symbols, element_sort};
+use super::symbols::{Declared, LATTICE, Symbols, element_sort};
 use super::value::{Map, Members, Value, at_most, keys};
 use super::world::{Fact, Lowered};
 use crate::origin::Origin;
@@ -154,6 +155,9 @@ impl Eval<'_, '_> {
             [variable] => {
                 let set = terms.comprehension(variable, guard);
                 Ok(terms.card(set))
+            }
+            _ if has_codes(terms) && rest.iter().all(|v| terms.variable_sort(*v) != LATTICE) => {
+                Ok(self.world.size(rest, guard))
             }
             _ => trouble(
                 at,
@@ -296,7 +300,8 @@ impl Eval<'_, '_> {
             Err(reason) => return Ok(Value::Unknown(reason)),
         };
         let parts = as_terms(terms, &variables);
-        let has_key = keys::are_parts_of(terms, &parts, sort, &of.key);
+        let key = self.world.coded(sort, &of.key);
+        let has_key = key.and_then(|key| keys::are_parts_of(self.terms(), &parts, sort, &key));
         let has_key = self.fit(at, has_key)?;
         let terms = &mut self.world.terms;
         let (rest, binding) = defined(terms, &of.variables, has_key);

@@ -27,10 +27,7 @@ impl<'a> Eval<'_, 'a> {
             }
             Op::Sub => self.difference(e, a, b),
             Op::Mul => self.product(e, a, b),
-            Op::Div => self.division(at, op, a, b).map(|division| division.quotient),
-            Op::Rem => self
-                .division(at, op, a, b)
-                .map(|division| self.terms().minus(division.dividend, division.multiple)),
+            Op::Div | Op::Rem => self.division(at, op, a, b),
             Op::Eq => self.comparison(at, a, b, equal),
             Op::Ne => self
                 .comparison(at, a, b, |terms, a, b| equal(terms, a, b).map(|same| terms.not(same))),

@@ -5,6 +5,7 @@
 //! The meanings of symbols are read from the [`World`] at the end. A symbol without a [`Meaning`]
 //! is auxiliary: only the facts about it define it.
 
+use super::arithmetic::Operation;
 use super::sources::Sources;
 use super::symbols::{Length, Symbols};
 use super::world::{Helper, World};
@@ -13,13 +14,14 @@ use heardof_core::Sort as Data;
 use std::collections::BTreeMap;
 
 pub(crate) use super::lattice::lattices;
+pub(crate) use super::nested::{Aspect, CODE, Nested, Row, Shape};
 pub(crate) use super::ranges::{LARGE, LARGE_VALUE, LEAST_LARGE, bounds_size};
 pub(crate) use super::reserved::Reserved;
 pub(crate) use super::sources::{
-    Carrier, Induction, Place, Recursion, Source, Translated, Waiting, When,
+    Carrier, Coding, Induction, Place, Recursion, Source, Translated, Waiting, When,
 };
 pub(crate) use super::symbols::field_name;
-pub(crate) use super::value::keys::parts as key_parts;
+pub(crate) use super::value::keys::{available_parts, parts as key_parts, shape};
 pub(crate) use super::world::{Fact, Rotation};
 
 /// What a symbol stands for in an execution. Copies of the state and steps are counted from the
@@ -52,6 +54,8 @@ pub(crate) enum Meaning {
     /// The order of the lattice.
     Below,
     Reserved(Reserved),
+    Nested(Nested),
+    Operation(Operation),
     /// A scalar part of a structured value.
     Part {
         of: Whole,
@@ -173,10 +177,16 @@ impl World<'_> {
         for copy in 0..=self.copies.len().max(self.chances.len()) {
             meanings.extend(self.kernel_symbol(copy).map(|fun| (fun, Meaning::Kernel { copy })));
         }
+        for (fun, nested) in self.nested_symbols() {
+            meanings.insert(fun, Meaning::Nested(nested));
+        }
         for (helper, &fun) in &self.rotations {
             match *helper {
                 Helper::Rotation { rotation, has_ring } => {
                     _ = meanings.insert(fun, Meaning::Rotation { rotation, has_ring })
+                }
+                Helper::Operation(operation, _) => {
+                    _ = meanings.insert(fun, Meaning::Operation(operation))
                 }
                 // An axiom defines each of these.
                 Helper::PhaseOf | Helper::Zero => {}

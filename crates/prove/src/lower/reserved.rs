@@ -8,6 +8,7 @@
 //! Processes are ordered as their indices are. `rotations` relates indices to the default
 //! coordinator and to `successor`.
 
+use super::nested::{CODE, Nested};
 use crate::term::{Fun, Role, Sort, Term, Terms};
 
 const NUMBERS: [Sort; 3] = [Sort::Int, Sort::Value, Sort::Time];
@@ -37,7 +38,8 @@ impl Reserved {
 
     /// The name of the symbol of a field that is called `name`.
     pub(crate) fn avoided(name: &str) -> String {
-        if Reserved::all().any(|reserved| reserved.name() == name) {
+        if Reserved::all().any(|reserved| reserved.name() == name) || Nested::named(name).is_some()
+        {
             format!("{name}_field")
         } else {
             name.into()
@@ -77,4 +79,13 @@ impl Reserved {
 pub(super) fn index(terms: &mut Terms, process: Term) -> Term {
     let symbol = Reserved::Index.symbol(terms);
     terms.app(symbol, &[process])
+}
+
+/// The number by which a part of a key is ordered.
+pub(super) fn rank(terms: &mut Terms, part: Term) -> Term {
+    match terms.sort(part) {
+        Sort::Process => index(terms, part),
+        CODE => Nested::Rank.at(terms, &[part]),
+        _ => part,
+    }
 }

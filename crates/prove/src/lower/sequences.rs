@@ -2,10 +2,12 @@
 //! [`Sequence`].
 
 use super::eval::{Eval, trouble};
+use super::nested::has_codes;
+use super::reserved::Reserved;
 use super::substitute::sum;
 use super::value::{Fit, Sequence, Value};
 use super::world::Lowered;
-use crate::term::{Term, Terms};
+use crate::term::{Term, TermNode, Terms};
 use heardof_core::ir::Pos;
 use heardof_core::typed::{Expr, NewOp, VecOp};
 
@@ -63,12 +65,7 @@ impl<'a> Eval<'_, 'a> {
                 self.demand("index", at, inside);
                 self.new_sequence(at, |terms| sequence.with(terms, place, entry))?
             }
-            VecOp::Sorted => {
-                return trouble(
-                    at,
-                    "sorting is unsupported; use `max`, `min`, a count, or `ranked` of a mailbox",
-                );
-            }
+            VecOp::Sorted => Value::Sequence(self.sorted(at, sequence, &args[1])?),
         })
     }
 
@@ -83,8 +80,19 @@ impl<'a> Eval<'_, 'a> {
                 self.demand_size(e, len);
                 self.new_sequence(e.at, |terms| Sequence::build(terms, len, |_, _| Ok(Some(entry))))
             }
+            NewOp::Pid if let Some(process) = self.indexed(&args[0]) => Ok(Value::Scalar(process)),
             NewOp::Pid => self.process_at(e.at, &args[0]),
         }
+    }
+
+    /// The process whose index a variable holds. Formulas without codes do not use this, because
+    /// their certificates name the result of each `Pid::new`.
+    fn indexed(&self, number: &Expr) -> Option<Term> {
+        let terms = &self.world.terms;
+        let Value::Scalar(number) = self.value_of(number.variable()?)? else { return None };
+        let TermNode::App(fun, arguments) = terms.node(*number) else { return None };
+        (has_codes(terms) && terms.find(&Reserved::Index.name()) == Some(*fun))
+            .then(|| arguments[0])
     }
 
     fn new_sequence(

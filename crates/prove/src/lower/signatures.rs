@@ -129,7 +129,7 @@ impl World<'_> {
         let faulty = self.is_faulty(process);
         let Some(key) = key_field(&self.algorithm.source.state) else { return Ok(faulty) };
         let state = self.state_at(copy, process).map_err(|trouble| trouble.what)?;
-        let signed = contains(&mut self.terms, state.field(key)?.field(0)?, statement)?;
+        let signed = contains(self, state.field(key)?.field(0)?, statement)?;
         Ok(self.terms.or([faulty, signed]))
     }
 
@@ -213,10 +213,12 @@ fn is_evidence(sort: &Data) -> bool {
     sort.as_signed().or(sort.as_certificate()).is_some()
 }
 
-fn contains(terms: &mut Terms, set: &Value, element: &Value) -> Fit<Term> {
+fn contains(world: &mut World<'_>, set: &Value, element: &Value) -> Fit<Term> {
     match (set, element) {
-        (Value::Set(Some(set)), Value::Scalar(element)) => Ok(member(terms, *element, *set)),
-        (Value::Map(map), _) => Ok(map.get(terms, element)?.0),
+        (Value::Set(Some(set)), Value::Scalar(element)) => {
+            Ok(member(&mut world.terms, *element, *set))
+        }
+        (Value::Map(map), _) => Ok(world.lookup(map, element)?.0),
         _ => Err(set.is_not("a set of statements")),
     }
 }

@@ -1,6 +1,7 @@
 //! Which part of the algorithm each formula translates, and at which round boundary.
 
-use crate::term::{Fun, Term};
+use super::nested::{Row, Shape};
+use crate::term::{Fun, Term, Var};
 use heardof_core::ir::Pos;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -115,10 +116,22 @@ pub(crate) struct Recursion {
     pub(crate) value: Term,
 }
 
+/// A symbol that stands for the code of a computed collection.
+#[derive(Clone, Debug)]
+pub(crate) struct Coding {
+    pub(crate) about: Fun,
+    pub(crate) parameters: Vec<Var>,
+    pub(crate) shape: Shape,
+    pub(crate) key: Vec<Var>,
+    /// In terms of the parameters and the key.
+    pub(crate) row: Row,
+}
+
 /// The translations so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sources {
     pub(crate) translated: BTreeMap<Source, Translated>,
+    pub(crate) codings: Vec<Coding>,
     /// Each goal, with the conjuncts that are the goals of its conditions.
     pub(crate) splits: Vec<(Term, Vec<Term>)>,
     /// Inner loops come before outer ones.

@@ -11,7 +11,7 @@
 
 use super::reserved::Reserved;
 use crate::term::linear::linear;
-use crate::term::{Sort, Term, TermNode, Terms, Var};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 
 /// Terms for variables. What several terms share, their results share as well.
@@ -87,6 +87,19 @@ pub(super) fn fresh(terms: &mut Terms, old: &[Var]) -> (Vec<Var>, Vec<(Var, Term
 
 pub(super) fn as_terms(terms: &mut Terms, variables: &[Var]) -> Vec<Term> {
     variables.iter().map(|variable| terms.var(*variable)).collect()
+}
+
+/// A new function of the variables, and its application to them.
+pub(super) fn function_of(
+    terms: &mut Terms,
+    name: &str,
+    variables: &[Var],
+    result: Sort,
+) -> (Fun, Term) {
+    let sorts: Vec<Sort> = variables.iter().map(|v| terms.variable_sort(*v)).collect();
+    let symbol = terms.declare(name, &sorts, result, Role::Aggregate);
+    let arguments = as_terms(terms, variables);
+    (symbol, terms.app(symbol, &arguments))
 }
 
 /// `∀ variables. body`, with variables of its own, so that those given can be bound again.

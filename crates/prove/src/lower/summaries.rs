@@ -12,7 +12,6 @@ use crate::term::Fun;
 impl World<'_> {
     /// Notes that the axioms of `symbol` allow results that `operation` does not have. No model
     /// refutes a condition that mentions it.
-    #[allow(dead_code)]
     pub(super) fn approximate(&mut self, symbol: Fun, operation: &str) {
         self.sources.approximations.push((symbol, operation.into()));
     }

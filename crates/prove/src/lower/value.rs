@@ -10,10 +10,10 @@ mod map;
 mod sequence;
 
 pub(super) use map::{Map, Members};
-pub(super) use sequence::{Sequence, is_place};
+pub(super) use sequence::{Piece, Sequence, is_place};
 
-use super::reserved::index;
-use super::substitute::Substitution;
+use super::reserved::{index, rank};
+use super::substitute::{Substitution, as_terms, fresh, member};
 use crate::term::{Sort, Term, Terms, Var};
 use heardof_core::typed::Ty;
 use std::collections::BTreeSet;
@@ -230,6 +230,7 @@ impl Value {
                 len: f(s.len),
                 place: s.place,
                 entry: boxed(&s.entry, f),
+                origin: vec![],
             }),
             Value::Map(m) => Value::Map(Map::new(
                 m.sort.clone(),
@@ -512,13 +513,82 @@ pub(super) fn less(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
             terms.or(parts)
         }
         (Value::Sequence(x), Value::Sequence(y)) => x.less(terms, y)?,
-        (Value::Set(_) | Value::Map(_) | Value::Unknown(_), _) => {
-            return Err("the order of sets and maps is unsupported; compare another field, as \
-                        with `max_by_key`"
-                .into());
-        }
+        (Value::Unknown(reason), _) | (_, Value::Unknown(reason)) => return Err(reason.clone()),
+        (Value::Set(_) | Value::Map(_), _) => less_by_members(terms, a, b)?,
         _ => return Err(format!("cannot compare {a:?} with {b:?}")),
     })
+}
+
+/// The order of sets and maps, which is that of the ascending sequences of their members. The
+/// least key at which they differ decides.
+fn less_by_members(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
+    let template = match (a, b) {
+        (Value::Map(map), _) | (_, Value::Map(map)) => map.variables.clone(),
+        (Value::Set(Some(set)), _) | (_, Value::Set(Some(set))) => {
+            vec![terms.variable("e", terms.sort(*set).element().ok_or("not a set")?)]
+        }
+        _ => return Ok(terms.bool(false)),
+    };
+    let first = AtKey::new(terms, &template, [a, b]);
+    let other = AtKey::new(terms, &template, [a, b]);
+
+    let is_earlier = less(terms, &other.rank, &first.rank)?;
+    let same = other.payloads(terms, equal)?;
+    let both = [terms.eq(other.has[0], other.has[1]), terms.implies(other.has[0], same)];
+    let agree = terms.and(both);
+    let body = terms.implies(is_earlier, agree);
+    let is_first = terms.forall(&other.key, body);
+
+    let is_later = less(terms, &first.rank, &other.rank)?;
+    let [a_goes_on, b_goes_on] = other.has.map(|has| {
+        let body = terms.and([has, is_later]);
+        terms.exists(&other.key, body)
+    });
+    let [in_a, in_b] = first.has;
+    let cases = [
+        [in_a, in_b, first.payloads(terms, less)?],
+        [in_a, terms.not(in_b), b_goes_on],
+        [in_b, terms.not(in_a), terms.not(a_goes_on)],
+    ];
+    let cases = cases.map(|case| terms.and(case));
+    let both = [terms.or(cases), is_first];
+    let body = terms.and(both);
+    let formula = terms.exists(&first.key, body);
+    Ok(terms.renamed(formula))
+}
+
+/// Two sets or maps at the same fresh key.
+struct AtKey {
+    key: Vec<Var>,
+    rank: Value,
+    has: [Term; 2],
+    payloads: Option<(Value, Value)>,
+}
+
+impl AtKey {
+    fn new(terms: &mut Terms, template: &[Var], collections: [&Value; 2]) -> AtKey {
+        let (key, _) = fresh(terms, template);
+        let parts = as_terms(terms, &key);
+        let [(in_a, a), (in_b, b)] = collections.map(|collection| match collection {
+            Value::Map(map) => {
+                let (has, payload) = map.at(terms, &parts);
+                (has, Some(payload))
+            }
+            Value::Set(Some(set)) => (member(terms, parts[0], *set), None),
+            _ => (terms.bool(false), None),
+        });
+        let ranks = parts.iter().map(|part| Value::Scalar(rank(terms, *part))).collect();
+        AtKey { key, rank: Value::Tuple(ranks), has: [in_a, in_b], payloads: a.zip(b) }
+    }
+
+    fn payloads(
+        &self,
+        terms: &mut Terms,
+        compare: fn(&mut Terms, &Value, &Value) -> Fit<Term>,
+    ) -> Fit<Term> {
+        let (a, b) = self.payloads.as_ref().unwrap_or(&(Value::Unit, Value::Unit));
+        compare(terms, a, b)
+    }
 }
 
 fn first_difference(terms: &mut Terms, pairs: Vec<(&Value, &Value)>) -> Fit<Term> {

@@ -4,14 +4,17 @@
 //! `u64` and `usize` only the bound at zero is known, and of `i64` no bound: that no number of 64
 //! bits overflows is an assumption. `ranges` demands it of forged numbers.
 //!
-//! Arithmetic must be linear. `a / k` for a positive literal k is a new number `q` with
-//! `k·q ≤ a < k·(q + 1)`.
+//! `a / k` for a positive literal k is a new number `q` with `k·q ≤ a < k·(q + 1)`. Arithmetic that
+//! is not linear is over-approximated: see `uninterpreted`.
 //!
 //! An algorithm that only compares its values has no facts about `u64`: whatever holds of all
 //! integers holds of those, and a counterexample can be shifted into the program's range
 //! ([`crate::finite::from_zero`]).
 
+use super::arithmetic::Operation;
+pub(super) use super::arithmetic::{bounds, within};
 use super::eval::{Eval, trouble};
+use super::substitute::function_of;
 use super::symbols::{Length, Symbols, scalar};
 use super::value::Value;
 use super::world::{Fact, Helper, Lowered, World};
@@ -55,29 +58,6 @@ pub(super) fn literal(terms: &Terms, zero: Option<Fun>, t: Term) -> Option<i64> 
         }
         TermNode::Mul(factor, inner) => factor.checked_mul(literal(terms, zero, *inner)?),
         _ => None,
-    }
-}
-
-/// The least and the largest number of a word, where they matter; a term has no number of 64 bits.
-pub(super) fn bounds(word: &Data) -> [Option<i64>; 2] {
-    let Some(range) = word.range() else { return [None, None] };
-    let narrow = |end: &i128| {
-        i64::try_from(*end).ok().filter(|end| end.unsigned_abs() <= u64::from(u32::MAX))
-    };
-    [narrow(range.start()), narrow(range.end())]
-}
-
-/// The least and the largest number of a word of at most 32 bits.
-pub(super) fn ends(at: Pos, operation: &str, word: &Data) -> Lowered<(i64, i64)> {
-    match bounds(word) {
-        [Some(least), Some(most)] => Ok((least, most)),
-        _ => trouble(
-            at,
-            format!(
-                "{operation} of `{word}` is unsupported, because the prover takes 64 bits for \
-                 unbounded; use `+`, `-` and `*`, or 32 bits"
-            ),
-        ),
     }
 }
 
@@ -215,8 +195,8 @@ impl Numbers {
                 if let Symbols::Map { sort, variables, has, .. } = symbols {
                     let parts =
                         super::value::keys::parts(sort).into_iter().flatten().zip(variables);
-                    for (part, key) in parts
-                        .filter(|(part, _)| part.sort != Sort::Process && part.ends[1].is_none())
+                    for (part, key) in
+                        parts.filter(|(part, _)| part.sort.is_number() && part.ends[1].is_none())
                     {
                         let word = part.word.unwrap_or(Data::Nat);
                         if (self.wanted)(&word) {
@@ -237,14 +217,6 @@ impl Numbers {
             _ => {}
         }
     }
-}
-
-/// That a number is not beyond the ends that are given.
-pub(super) fn within(terms: &mut Terms, value: Term, ends: [Option<i64>; 2]) -> Term {
-    let [least, most] = ends.map(|end| end.map(|end| terms.int(end)));
-    let above = least.map(|least| terms.le(least, value));
-    let below = most.map(|most| terms.le(value, most));
-    terms.and(above.into_iter().chain(below))
 }
 
 impl World<'_> {
@@ -299,15 +271,6 @@ impl World<'_> {
     }
 }
 
-/// The result of dividing by a literal.
-pub(super) struct Division {
-    pub(super) dividend: Term,
-    /// Rounded towards zero.
-    pub(super) quotient: Term,
-    /// The quotient times the divisor.
-    pub(super) multiple: Term,
-}
-
 impl<'a> Eval<'_, 'a> {
     pub(super) fn of_integer(
         &mut self,
@@ -320,7 +283,7 @@ impl<'a> Eval<'_, 'a> {
         Ok(Value::Scalar(match op {
             IntegerOp::SaturatingSub if is_signed(&word) => {
                 let difference = self.terms().minus(a, b);
-                self.clamped(difference, ends(at, "`saturating_sub`", &word)?)
+                self.clamped(at, &word, difference)
             }
             IntegerOp::SaturatingSub | IntegerOp::AbsDiff => {
                 let terms = self.terms();
@@ -403,9 +366,7 @@ impl<'a> Eval<'_, 'a> {
             (Op::Sub, ..) => self.terms().minus(a, b),
             (_, Some(k), _) => self.terms().times(k, b),
             (_, _, Some(k)) => self.terms().times(k, a),
-            (_, None, None) => {
-                return trouble(at, "a product of two numbers that are not literals is not linear");
-            }
+            (_, None, None) => self.uninterpreted(at, Operation::Product, &[a, b]),
         })
     }
     /// Demands that a result does not overflow. That an unsigned result is not negative is a
@@ -453,21 +414,11 @@ impl<'a> Eval<'_, 'a> {
         Ok(product)
     }
 
-    /// The parts of `a / b` and `a % b`. The divisor is a positive literal, so both are defined.
-    pub(super) fn division(
-        &mut self,
-        at: Pos,
-        op: Op,
-        a: &'a Expr,
-        b: &'a Expr,
-    ) -> Lowered<Division> {
+    /// `a / b` or `a % b`.
+    pub(super) fn division(&mut self, at: Pos, op: Op, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
         let (word, (dividend, divisor)) = (self.word(a)?, self.operands(at, op, a, b)?);
         let Some(k) = self.literal(divisor).filter(|k| *k > 0) else {
-            return trouble(
-                at,
-                "division by a number that is not a positive literal is not linear; divide by a \
-                 `#[pure] const`, or wrap around with `if x + 1 < k { x + 1 } else { 0 }`",
-            );
+            return Ok(self.divided(at, op, &word, [dividend, divisor]));
         };
         // The divisor may be constant only under a premise.
         self.skipped += usize::from(!matches!(b.node, Node::Nat(_)));
@@ -481,7 +432,8 @@ impl<'a> Eval<'_, 'a> {
             let (natural, negated) = (terms.le(zero, dividend), terms.minus(zero, of_opposite));
             quotient = terms.ite(natural, quotient, negated);
         }
-        Ok(Division { dividend, quotient, multiple: self.terms().times(k, quotient) })
+        let multiple = self.terms().times(k, quotient);
+        Ok(if op == Op::Div { quotient } else { self.terms().minus(dividend, multiple) })
     }
 
     /// ⌊a / k⌋ as a function of the variables in `a`.
@@ -491,11 +443,8 @@ impl<'a> Eval<'_, 'a> {
             return terms.int(a.div_euclid(k));
         }
         let variables = terms.free(a).to_vec();
-        let sorts: Vec<Sort> = variables.iter().map(|v| terms.variable_sort(*v)).collect();
         let sort = if terms.sort(a) == Sort::Value { Sort::Value } else { Sort::Int };
-        let about = terms.declare("quotient", &sorts, sort, Role::Aggregate);
-        let at: Vec<Term> = variables.iter().map(|v| terms.var(*v)).collect();
-        let quotient = terms.app(about, &at);
+        let (about, quotient) = function_of(terms, "quotient", &variables, sort);
         let (multiple, step) = (terms.times(k, quotient), terms.int(k));
         let next = terms.add([multiple, step]);
         let below = if injected(Bug::RemainderPositive) {

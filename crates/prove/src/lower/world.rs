@@ -9,6 +9,8 @@
 //! of a natural number, the kernel after a round. A condition assumes the facts about exactly the
 //! symbols it mentions.
 
+use super::arithmetic::Operation;
+use super::nested::declare_codes;
 use super::reserved::Reserved;
 use super::sources::Sources;
 pub(super) use super::sources::{Place, Waiting};
@@ -59,6 +61,17 @@ pub(super) enum Helper {
     },
     PhaseOf,
     Zero,
+    /// With the sorts of its first and its last operand.
+    Operation(Operation, [Sort; 2]),
+}
+
+/// Which keys and elements have formulas.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Keys {
+    /// Those without collections and optional processes.
+    Plain,
+    /// All: see `nested`.
+    Coded,
 }
 
 /// The symbols of the adversary's choice in one round.
@@ -145,7 +158,12 @@ pub(super) struct Checkpoint<'a> {
 }
 
 impl<'a> World<'a> {
-    pub(super) fn new(algorithm: &'a Typed, lattices: Vec<Data>, words_matter: bool) -> World<'a> {
+    pub(super) fn new(
+        algorithm: &'a Typed,
+        lattices: Vec<Data>,
+        words_matter: bool,
+        keys: Keys,
+    ) -> World<'a> {
         let source = &algorithm.source;
         let [state_sort, parameters_sort, input_sort] =
             [&source.state, &source.parameters, &source.input].map(|sort| without(sort, &lattices));
@@ -153,6 +171,9 @@ impl<'a> World<'a> {
         if !lattices.is_empty() {
             // `symbols::LATTICE`
             terms.declare_sort("element");
+        }
+        if keys == Keys::Coded {
+            declare_codes(&mut terms);
         }
         let process = [Sort::Process];
         let of_state = Declared { arguments: &process, role: Role::State };

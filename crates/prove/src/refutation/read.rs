@@ -5,7 +5,7 @@
 //! here. The names are those that the lowering gives.
 
 use crate::finite::{Element, Model};
-use crate::lower::record::{Reserved, field_name, key_parts};
+use crate::lower::record::{Aspect, Nested, Reserved, available_parts, field_name, shape};
 use crate::term::{Fun, Terms};
 use heardof_core::datum::shown_field;
 use heardof_core::{Pid, Sort};
@@ -192,7 +192,7 @@ impl Reader<'_> {
         let (infinite, finite): (Vec<_>, Vec<_>) =
             present.partition(|(arguments, _)| arguments.contains(&Element::Elsewhere));
         let entry = |(arguments, _): (&Vec<Element>, _)| {
-            let key = key_text(key, &mut arguments[at.len()..].iter());
+            let key = key_text(*self, key, &mut arguments[at.len()..].iter());
             match payload {
                 Some(payload) => format!(
                     "{key}: {}",
@@ -220,8 +220,13 @@ impl Reader<'_> {
 }
 
 /// Whether the formulas describe every part of a value of this sort.
-pub(super) fn has_symbols(sort: &Sort) -> bool {
-    !sort.any(&|part| matches!(part, Sort::Set(key) | Sort::Map(key, _) if part.as_sequence().is_none() && key_parts(key).is_err()))
+pub(super) fn has_symbols(terms: &Terms, sort: &Sort) -> bool {
+    !sort.any(&|part| match part {
+        Sort::Set(key) | Sort::Map(key, _) if part.as_sequence().is_none() => {
+            available_parts(terms, key).is_err()
+        }
+        _ => false,
+    })
 }
 
 /// Whether a set of these is one symbol.
@@ -252,7 +257,7 @@ fn record(
 }
 
 /// The key with the next parts.
-fn key_text(sort: &Sort, parts: &mut std::slice::Iter<'_, Element>) -> String {
+fn key_text(reader: Reader<'_>, sort: &Sort, parts: &mut std::slice::Iter<'_, Element>) -> String {
     let mut next = || parts.next().unwrap_or(&Element::Number(0));
     match sort {
         Sort::Unit => "()".into(),
@@ -262,19 +267,26 @@ fn key_text(sort: &Sort, parts: &mut std::slice::Iter<'_, Element>) -> String {
             number => format!("Some({})", scalar(inner, number)),
         },
         Sort::Option(inner) => {
-            let (is_some, content) = (*next() == Element::Number(1), key_text(inner, parts));
+            let (is_some, content) =
+                (*next() == Element::Number(1), key_text(reader, inner, parts));
             if is_some { format!("Some({content})") } else { "None".into() }
         }
         Sort::Tuple(sorts) => format!(
             "({})",
-            sorts.iter().map(|sort| key_text(sort, parts)).collect::<Vec<_>>().join(", ")
+            sorts.iter().map(|sort| key_text(reader, sort, parts)).collect::<Vec<_>>().join(", ")
         ),
-        Sort::Struct(name, fields) => record(name, fields, &mut |_, sort| key_text(sort, parts)),
+        _ if let Some(contents) = sort.as_btree() => key_text(reader, contents, parts),
+        Sort::Set(_) | Sort::Map(..) => nested_text(reader, sort, next()),
+        Sort::Struct(name, fields) => {
+            record(name, fields, &mut |_, sort| key_text(reader, sort, parts))
+        }
         Sort::Enum(_, variants) => {
             let tag = next();
             let all: Vec<String> = variants
                 .iter()
-                .map(|(name, fields)| record(name, fields, &mut |_, of| key_text(of, parts)))
+                .map(|(name, fields)| {
+                    record(name, fields, &mut |_, of| key_text(reader, of, parts))
+                })
                 .collect();
             (0..)
                 .zip(all)
@@ -283,6 +295,45 @@ fn key_text(sort: &Sort, parts: &mut std::slice::Iter<'_, Element>) -> String {
         }
         _ => scalar(sort, next()),
     }
+}
+
+/// The collection with this code. One that is too long or infinite ends with `..`.
+fn nested_text(reader: Reader<'_>, sort: &Sort, code: &Element) -> String {
+    let Reader { terms, model } = reader;
+    let (Ok(shape), Sort::Set(key) | Sort::Map(key, _)) = (shape(sort), sort) else {
+        return "?".into();
+    };
+    let symbol = |aspect| terms.find(&Nested::Of(shape.clone(), aspect).name());
+    let value = |aspect, at: &[Element]| {
+        symbol(aspect).and_then(|fun| model.apply(fun, at)).cloned().unwrap_or(Element::Number(0))
+    };
+    let entry = |of: &Sort, at: &[Element]| {
+        let parts = Vec::from_iter((0..shape.entry.len()).map(|k| value(Aspect::Entry(k), at)));
+        key_text(reader, of, &mut parts.iter())
+    };
+
+    let mut items = vec![];
+    if let Some(of) = sort.as_sequence() {
+        let Element::Number(len) = value(Aspect::Len, std::slice::from_ref(code)) else {
+            return "?".into();
+        };
+        for place in 1..=len.min(MAX_ENTRIES) {
+            items.push(entry(of, &[code.clone(), Element::Number(place)]));
+        }
+        items.extend((len > MAX_ENTRIES).then(|| "..".to_string()));
+        return format!("[{}]", items.join(", "));
+    }
+
+    let rows = symbol(Aspect::Has).and_then(|fun| model.tables.get(&fun)).into_iter().flatten();
+    for (at, _) in rows.filter(|(at, has)| at[0] == *code && **has == Element::Bool(true)) {
+        let key = key_text(reader, key, &mut at[1..].iter());
+        items.push(match sort {
+            _ if at.contains(&Element::Elsewhere) => "..".into(),
+            Sort::Map(_, of) => format!("{key}: {}", entry(of, at)),
+            _ => key,
+        });
+    }
+    format!("{{{}}}", items.join(", "))
 }
 
 fn scalar(sort: &Sort, element: &Element) -> String {

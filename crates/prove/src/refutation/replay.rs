@@ -294,7 +294,12 @@ impl Step<'_> {
     /// The first field in which a state is not what the model says of the state after the round. Of
     /// a field that is not mentioned there, it says nothing.
     fn differs(&self, p: Pid, after: &Datum) -> Result<Option<String>, String> {
-        for field in self.machine.algorithm().fields.iter().filter(|field| has_symbols(&field.sort))
+        for field in self
+            .machine
+            .algorithm()
+            .fields
+            .iter()
+            .filter(|field| has_symbols(self.reader.terms, &field.sort))
         {
             let is_mentioned = Reader::symbols(field.name, &field.sort)
                 .iter()

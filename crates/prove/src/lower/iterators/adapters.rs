@@ -9,10 +9,11 @@
 
 use super::segment::{greatest, least};
 use super::{Segment, Span, Stream, entries};
-use crate::lower::eval::{Eval, closure, trouble};
+use crate::lower::arithmetic::Operation;
+use crate::lower::eval::{Eval, closure};
 use crate::lower::members::{Candidates, Side};
 use crate::lower::substitute::{minus, sum};
-use crate::lower::value::{Sequence, Value, is_place};
+use crate::lower::value::{Piece, Sequence, Value, is_place, is_true};
 use crate::lower::world::Lowered;
 use crate::term::{Sort, Term, Terms, Var};
 use heardof_core::ir::Pos;
@@ -123,14 +124,12 @@ impl<'a> Eval<'_, 'a> {
     ) -> Lowered<Stream> {
         let mut flat = vec![];
         for outer in &mut stream {
-            let (parts, duties) = self.about_item(outer, |eval| inner(eval, outer.item.clone()))?;
+            let (mut parts, duties) =
+                self.about_item(outer, |eval| inner(eval, outer.item.clone()))?;
             outer.duties.extend(duties);
             if parts.len() > 1 && !outer.keys.is_empty() {
-                return trouble(
-                    at,
-                    "`chain` inside of `flat_map` is unsupported; chain two calls of `flat_map` \
-                     if the order does not matter",
-                );
+                let joined = Segment::joined(self.terms(), &parts);
+                parts = vec![self.fit(at, joined)?.0];
             }
             let terms = self.terms();
             let guard = outer.guard(terms);
@@ -278,7 +277,7 @@ impl<'a> Eval<'_, 'a> {
     fn step_by(&mut self, at: Pos, mut stream: Stream, step: &'a Expr) -> Lowered<Stream> {
         let step = self.number(step)?;
         let Some(step) = self.literal(step).filter(|step| *step > 0) else {
-            return trouble(at, "`step_by` is linear only with a positive literal");
+            return self.step_by_variable(at, stream, step);
         };
         self.settle_all(&mut stream, false);
         let all = self.sequence_of(at, &stream)?;
@@ -294,6 +293,23 @@ impl<'a> Eval<'_, 'a> {
         });
         let stepped = self.fit(at, stepped)?;
         Ok(entries(self.terms(), &stepped).into_iter().collect())
+    }
+
+    /// Keeps the items whose position is a multiple of `step`.
+    fn step_by_variable(&mut self, at: Pos, mut stream: Stream, step: Term) -> Lowered<Stream> {
+        let zero = self.terms().int(0);
+        let is_positive = self.terms().lt(zero, step);
+        self.demand("step", at, is_positive);
+        self.settle_all(&mut stream, false);
+
+        for (offset, segment) in self.offsets(at, &stream)?.into_iter().zip(&mut stream) {
+            let position = self.position(at, segment)?;
+            let position = sum(self.terms(), [offset, position]);
+            let remainder = self.uninterpreted(at, Operation::Remainder, &[position, step]);
+            let is_kept = self.terms().eq(remainder, zero);
+            segment.retain(self.terms(), is_kept);
+        }
+        Ok(stream)
     }
 
     fn zip(&mut self, at: Pos, mut streams: [Stream; 2]) -> Lowered<Stream> {
@@ -352,7 +368,12 @@ impl<'a> Eval<'_, 'a> {
             let binding = self.keys_at(at, segment, variable)?;
             let terms = self.terms();
             let entry = segment.item.substituted(terms, &binding);
-            let longer = all.concat(terms, &Sequence::new(len, variable, Some(entry)));
+            let mut part = Sequence::new(len, variable, Some(entry));
+            if segment.span.is_none() && is_true(terms, segment.implied) {
+                let Segment { keys, filter: guard, item, rank, .. } = segment.clone();
+                part.origin.push(Piece::Collected { keys, guard, item, rank, len });
+            }
+            let longer = all.concat(terms, &part);
             all = self.fit(at, longer)?;
         }
         Ok(all)

@@ -4,9 +4,10 @@
 //! `log_at(x)` and the rank `−x`.
 
 use crate::lower::eval::Obligation;
-use crate::lower::reserved::index;
+use crate::lower::nested::filler;
+use crate::lower::reserved::rank;
 use crate::lower::substitute::{Substitution, as_terms, for_all, fresh, minus, substitute, sum};
-use crate::lower::value::{Value, is_true};
+use crate::lower::value::{Fit, Value, is_true, merge};
 use crate::term::linear::linear;
 use crate::term::{Sort, Term, TermNode, Terms, Var};
 use std::collections::BTreeSet;
@@ -40,6 +41,9 @@ pub(in crate::lower) struct Segment {
     /// What must hold of keys that Rust evaluates, including those that a filter drops.
     pub(in crate::lower) duties: Vec<Obligation>,
 }
+
+/// Values for some keys of a segment.
+pub(super) type Selection = Vec<(Var, Term)>;
 
 /// The smaller of two numbers.
 pub(in crate::lower) fn least(terms: &mut Terms, a: Term, b: Term) -> Term {
@@ -105,10 +109,7 @@ impl Segment {
         item: Value,
     ) -> Segment {
         let parts = as_terms(terms, &keys);
-        let rank = parts
-            .into_iter()
-            .map(|key| if terms.sort(key) == Sort::Process { index(terms, key) } else { key })
-            .collect();
+        let rank = parts.into_iter().map(|key| rank(terms, key)).collect();
         Segment { keys, span: None, filter, implied: terms.bool(true), item, rank, duties: vec![] }
     }
 
@@ -116,6 +117,55 @@ impl Segment {
     pub(in crate::lower) fn dense(terms: &mut Terms, key: Var, span: Span, item: Value) -> Segment {
         let always = terms.bool(true);
         Segment { span: Some(span), ..Segment::new(terms, vec![key], always, item) }
+    }
+
+    /// One segment without a span for the items of several, which have different keys; and for each
+    /// of these the values that the other keys have at its items. A new first key tells them apart.
+    pub(super) fn joined(terms: &mut Terms, parts: &[Segment]) -> Fit<(Segment, Vec<Selection>)> {
+        let selector = (parts.len() > 1).then(|| terms.variable("part", Sort::Int));
+        let never = terms.bool(false);
+        let mut all = Segment::new(terms, Vec::from_iter(selector), never, parts[0].item.clone());
+        let keys: Vec<Var> = parts.iter().flat_map(|part| part.keys.clone()).collect();
+        all.keys.extend(&keys);
+
+        let mut selections = vec![];
+        for (number, part) in (0..).zip(parts) {
+            let mut selection = Vec::from_iter(selector.map(|key| (key, terms.int(number))));
+            for &key in keys.iter().filter(|key| !part.keys.contains(key)) {
+                selection.push((key, filler(terms, terms.variable_sort(key))));
+            }
+            let mut equations = vec![];
+            for &(key, value) in &selection {
+                let key = terms.var(key);
+                equations.push(terms.eq(key, value));
+            }
+
+            let is_part = equations.first().copied().unwrap_or_else(|| terms.bool(true));
+            all.item = merge(terms, is_part, part.item.clone(), all.item)?;
+            all.rank.extend(&part.rank);
+            let is_selected = terms.and(equations);
+            let both = [is_selected, part.guard(terms)];
+            let has_item = terms.and(both);
+            all.filter = terms.or([all.filter, has_item]);
+
+            let mut part = part.clone();
+            part.excuse(terms, is_selected);
+            all.duties.extend(part.duties);
+            selections.push(selection);
+        }
+        Ok((all, selections))
+    }
+
+    /// If the key runs from 1 to n, makes the process with the index `key − 1` the key.
+    pub(super) fn key_by_process(&mut self, terms: &mut Terms) {
+        if !self.span.is_some_and(|span| span.after == terms.int(0) && span.last == terms.n()) {
+            return;
+        }
+        let key = terms.variable("q", Sort::Process);
+        let process = terms.var(key);
+        let parts = [rank(terms, process), terms.int(1)];
+        let binding = [(self.keys[0], terms.add(parts))];
+        *self = Segment { span: None, ..self.substituted(terms, &binding, vec![key]) };
     }
 
     /// The span, if each of its numbers has an item.

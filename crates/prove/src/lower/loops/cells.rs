@@ -308,7 +308,7 @@ impl Walk<'_, '_> {
         if let Data::Set(key) | Data::Map(key, _) = data
             && data.as_sequence().is_none()
             && element_sort(key).filter(|_| matches!(data, Data::Set(_))).is_none()
-            && let Err(reason) = keys::parts(key)
+            && let Err(reason) = keys::available_parts(self.terms, key)
         {
             return Ok(Value::Unknown(reason));
         }

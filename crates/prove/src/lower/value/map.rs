@@ -5,8 +5,8 @@
 //! and the payload is `if k = s then v else accepted_at(i, k)`. What the payload is where the guard
 //! is false is never asked.
 
-use super::{Fit, Value, equal, keys, merge};
-use crate::lower::substitute::{Substitution, as_terms, for_some, fresh};
+use super::{Fit, Value, equal, merge};
+use crate::lower::substitute::{Substitution, as_terms, for_some};
 use crate::term::{Term, Terms, Var};
 use heardof_core::Sort as Data;
 
@@ -17,7 +17,7 @@ pub(in crate::lower) struct Map {
     pub(in crate::lower) sort: Data,
     /// The parts of a key. They occur in `guard` and `payload` only, and no quantifier binds them.
     pub(super) variables: Vec<Var>,
-    /// It holds of finitely many keys, and only of parts that [`keys::encode`] returns.
+    /// It holds of finitely many keys, and only of parts that `keys::encode` returns.
     pub(super) guard: Term,
     pub(super) payload: Box<Value>,
 }
@@ -53,33 +53,6 @@ impl Map {
             substitution.apply(terms, self.guard),
             self.payload.map(&mut |t| substitution.apply(terms, t)),
         )
-    }
-
-    /// Whether a key is present, and its payload if so.
-    pub(in crate::lower) fn get(&self, terms: &mut Terms, key: &Value) -> Fit<(Term, Value)> {
-        let parts = keys::encode(terms, &self.sort, key)?;
-        Ok(self.at(terms, &parts))
-    }
-
-    /// The entries, over fresh variables.
-    pub(in crate::lower) fn members(&self, terms: &mut Terms) -> Members {
-        let (variables, _) = fresh(terms, &self.variables);
-        let parts = as_terms(terms, &variables);
-        let (guard, payload) = self.at(terms, &parts);
-        Members { key: keys::decode(terms, &self.sort, &parts), variables, guard, payload }
-    }
-
-    /// The map with one entry.
-    pub(in crate::lower) fn single(
-        terms: &mut Terms,
-        sort: &Data,
-        key: &Value,
-        payload: Value,
-    ) -> Fit<Map> {
-        let variables = keys::variables(terms, sort)?;
-        let parts = as_terms(terms, &variables);
-        let guard = keys::are_parts_of(terms, &parts, sort, key)?;
-        Ok(Map::new(sort.clone(), variables, guard, payload))
     }
 
     /// The entries of both maps; of a common key, that of `self`.

@@ -11,15 +11,41 @@ use crate::term::{Sort, Term, TermNode, Terms, Var};
 
 /// A statement about all places of a sequence up to this literal length is a conjunction.
 const MAX_UNROLLED: i64 = 8;
+/// A sequence of more pieces forgets its origin.
+const MAX_PIECES: usize = 8;
 
 /// A `Vec`, a slice or an array.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Debug)]
 pub(in crate::lower) struct Sequence {
     pub(in crate::lower) len: Term,
     /// Occurs in `entry` only, and no quantifier binds it.
     pub(super) place: Var,
     /// Absent only in the literal empty sequence.
     pub(super) entry: Option<Box<Value>>,
+    /// The same entries, as they were put together; empty if that is not known.
+    pub(in crate::lower) origin: Vec<Piece>,
+}
+
+impl PartialEq for Sequence {
+    fn eq(&self, other: &Sequence) -> bool {
+        self.len == other.len && self.place == other.place && self.entry == other.entry
+    }
+}
+
+impl Eq for Sequence {}
+
+/// Consecutive entries of a sequence.
+#[derive(Clone, Debug)]
+pub(in crate::lower) enum Piece {
+    /// An item for each of the `len` valuations of the keys that satisfy the guard, by rank.
+    Collected {
+        keys: Vec<Var>,
+        guard: Term,
+        item: Value,
+        rank: Vec<Term>,
+        len: Term,
+    },
+    Entries(Sequence),
 }
 
 /// `1 ≤ place ≤ len`
@@ -50,7 +76,15 @@ fn all_places(
 impl Sequence {
     /// `place` must be of the sort of counts. It belongs to the sequence from now on.
     pub(in crate::lower) fn new(len: Term, place: Var, entry: Option<Value>) -> Sequence {
-        Sequence { len, place, entry: entry.map(Box::new) }
+        Sequence { len, place, entry: entry.map(Box::new), origin: vec![] }
+    }
+
+    pub(in crate::lower) fn pieces(&self) -> Vec<Piece> {
+        if self.origin.is_empty() {
+            vec![Piece::Entries(self.clone())]
+        } else {
+            self.origin.clone()
+        }
     }
 
     /// The sequence whose entry at each place is what `entry` returns.
@@ -84,7 +118,7 @@ impl Sequence {
     /// `self[from..to]`
     pub(in crate::lower) fn slice(&self, terms: &mut Terms, from: Term, to: Term) -> Fit<Sequence> {
         if *terms.node(from) == TermNode::Int(0) {
-            return Ok(Sequence { len: to, ..self.clone() });
+            return Ok(Sequence { len: to, origin: vec![], ..self.clone() });
         }
         let len = minus(terms, to, from);
         Sequence::build(terms, len, |terms, place| {
@@ -99,11 +133,17 @@ impl Sequence {
             return Ok(other.clone());
         }
         let len = sum(terms, [self.len, other.len]);
-        Sequence::build(terms, len, |terms, place| {
+        let mut both = Sequence::build(terms, len, |terms, place| {
             let (is_first, behind) = (terms.le(place, self.len), minus(terms, place, self.len));
             let (first, second) = (self.at(terms, place), other.at(terms, behind));
             merge_parts(terms, is_first, first, second)
-        })
+        })?;
+        let has_origin = !self.origin.is_empty() || !other.origin.is_empty();
+        if has_origin && self.origin.len() + other.origin.len() < MAX_PIECES {
+            both.origin = self.pieces();
+            both.origin.extend(other.pieces());
+        }
+        Ok(both)
     }
 
     /// The sequence with another entry at one place.

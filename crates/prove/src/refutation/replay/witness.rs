@@ -128,7 +128,8 @@ fn initial_state(reader: &Reader<'_>, machine: &dyn Machine, found: Witness) -> 
 
     let algorithm = machine.algorithm();
     let is_open = |name: &str, sort: &Sort| {
-        has_symbols(sort) && Reader::symbols(name, sort).iter().all(|s| reader.symbol(s).is_none())
+        has_symbols(reader.terms, sort)
+            && Reader::symbols(name, sort).iter().all(|s| reader.symbol(s).is_none())
     };
     let may_guess =
         !matches!(algorithm.input, Sort::Struct(..)) && is_open("input", &algorithm.input);
