@@ -85,7 +85,9 @@ pub fn refuted(
     };
     let later: Vec<(&Condition, &Model)> =
         pairs().filter(|(c, _)| c.kind != ConditionKind::Initial).collect();
-    let largest = later.iter().map(|(_, model)| model.n as usize).max();
+    // Where a summary is too weak, only a run can show that the claim is false.
+    let unconfirmed = proofs.iter().any(Proof::has_weak_summary).then_some(USUAL_PROCESSES);
+    let largest = later.iter().map(|(_, model)| model.n as usize).chain(unconfirmed).max();
     let live = later.iter().any(|(c, _)| c.kind == ConditionKind::Liveness);
     let limits =
         Limits { time: Some(timeout.saturating_mul(SLACK)), memory: default_memory_limit() };
@@ -157,6 +159,8 @@ const MOST: u64 = 1_000_000;
 const MOST_WITH_COLLECTIONS: u64 = 50_000;
 /// States of one first configuration before a size is given up.
 const MOST_STATES: u64 = 200_000;
+/// How many processes most counterexamples need.
+const USUAL_PROCESSES: usize = 3;
 /// The most processes.
 const MOST_PROCESSES: usize = 7;
 const DEFAULT_PHASES: Origin = Origin::Bounds { phases: None };

@@ -43,6 +43,8 @@ pub enum Origin<'a> {
     Other(&'a str),
     /// The exact meaning of code that has a summary. Only counterexamples use it.
     Definition(&'a str),
+    /// How the iterations of a loop follow each other. Few proofs need it.
+    Iterations(&'a str),
 }
 
 impl<'a> Origin<'a> {
@@ -61,6 +63,7 @@ impl<'a> Origin<'a> {
             Origin::Order,
             Origin::Axiom,
             Origin::Definition,
+            Origin::Iterations,
             Origin::Initial,
         ];
         let whole = [Origin::InitialStates, Origin::Kernel, Origin::Faults]
@@ -89,6 +92,7 @@ impl<'a> Origin<'a> {
             Origin::Order(name) => ("order ", name),
             Origin::Axiom(name) => ("axiom ", name),
             Origin::Definition(name) => ("definition of ", name),
+            Origin::Iterations(name) => ("iterations of ", name),
             Origin::InitialStates => ("initial states", ""),
             Origin::Initial(name) => ("initial ", name),
             Origin::Kernel => ("round kernel", ""),

@@ -4,7 +4,7 @@
 use heardof_prove::injected_bug::Bug;
 
 /// Each bug, and the file of its algorithm relative to the root of the repository.
-pub const WRONG_AXIOMS: [(Bug, &str); 11] = [
+pub const WRONG_AXIOMS: [(Bug, &str); 13] = [
     (Bug::RankedBelowZero, "crates/prove/testdata/translation/negative_rank.rs"),
     (Bug::MinOfNothing, "algorithms/src/flood_min.rs"),
     (Bug::TieTakesLargest, "algorithms/src/one_third_rule.rs"),
@@ -12,6 +12,8 @@ pub const WRONG_AXIOMS: [(Bug, &str); 11] = [
     (Bug::SuccessorDiffers, "crates/prove/testdata/translation/ring.rs"),
     (Bug::RemainderPositive, "crates/prove/testdata/translation/ring.rs"),
     (Bug::JoinIsArgument, "algorithms/src/lattice_agreement.rs"),
+    (Bug::LoopChangesOnce, "crates/prove/testdata/loops/ladder.rs"),
+    (Bug::LoopStepSkipped, "crates/prove/testdata/loops/handler.rs"),
     (Bug::FewerFaults, "algorithms/src/ate.rs"),
     (Bug::KernelForgets, "algorithms/src/flood_min.rs"),
     (Bug::WordTooNarrow, "crates/prove/testdata/translation/ring.rs"),

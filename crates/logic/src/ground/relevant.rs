@@ -86,6 +86,7 @@ impl Generations {
             {
                 below + 1
             }
+            TermNode::App(fun, _) if is_item_of_loop(terms, *fun) => below + 1,
             TermNode::App(..) if self.keyed && is_nested(terms, term) => below + 1,
             _ => below,
         };
@@ -131,6 +132,14 @@ fn is_nested(terms: &Terms, term: Term) -> bool {
         own => own == sort && continues(argument),
     };
     sort != Sort::Bool && terms.children(term).into_iter().any(is_link)
+}
+
+/// Whether a symbol gives an item of a summarised loop. Its axiom holds for that item as well, so
+/// `last_item(last_item(i))` would begin an endless chain of one generation.
+fn is_item_of_loop(terms: &Terms, fun: Fun) -> bool {
+    let symbol = terms.symbol(fun);
+    symbol.role == Role::Aggregate
+        && ["last_item", "previous_item"].iter().any(|stem| symbol.name.starts_with(stem))
 }
 
 /// Whether a process is computed from another computed one, perhaps through its number:

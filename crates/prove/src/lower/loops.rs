@@ -215,7 +215,7 @@ impl<'w, 'a> Eval<'w, 'a> {
                 if segment.keys.is_empty() {
                     return eval.once(at, &mut segment, body);
                 }
-                let mut shape = eval.shape(at, carried, &segment, body)?;
+                let shape = eval.shape(at, carried, &segment, body)?;
                 if let Some(ended) = eval.closed_form(at, carried, &shape, &mut segment)? {
                     return Ok(ended);
                 }
@@ -228,7 +228,7 @@ impl<'w, 'a> Eval<'w, 'a> {
                 }
 
                 // Stored certificates depend on the forms above, so the stronger test comes second.
-                shape.cells.theory = Theory::Congruence;
+                let shape = eval.refined(shape, &segment);
                 match eval.closed_form(at, carried, &shape, &mut segment)? {
                     Some(ended) => Ok(ended),
                     None => eval.by_induction(at, carried, shape, &mut segment, body),
@@ -282,13 +282,33 @@ impl<'w, 'a> Eval<'w, 'a> {
         let first = self.iteration(at, carried, (&mut cells, &all, &reads), segment, body)?;
         let touched: Vec<usize> =
             all.iter().copied().filter(|cell| first.step[*cell] != reads[*cell]).collect();
-        let varying = self.varying(&cells, segment, &touched, &first);
+        let guard = segment.guard(self.terms());
+        let varying = self.varying(&cells, guard, &touched, &first);
         let iteration = if varying == all {
             first
         } else {
             self.iteration(at, carried, (&mut cells, &varying, &reads), segment, body)?
         };
         Ok(Shape { cells, touched, varying, iteration })
+    }
+
+    /// The shape for the stronger validity test, and without the cells that vary only where control
+    /// does not come, such as the tag of a variant that the body rebuilds.
+    fn refined(&mut self, shape: Shape, segment: &Segment) -> Shape {
+        let Shape { mut cells, touched, varying, mut iteration } = shape;
+        cells.theory = Theory::Congruence;
+        let mut premises = self.known.clone();
+        premises.push(segment.guard(self.terms()));
+        let guard = self.terms().and(premises);
+        let varying = self.varying(&cells, guard, &varying, &iteration);
+
+        let terms = self.terms();
+        let state = cells.mixed(&varying, &cells.reads(terms));
+        let duties = iteration.duties.iter_mut().map(|duty| &mut duty.formula);
+        for t in iteration.step.iter_mut().chain([&mut iteration.ends]).chain(duties) {
+            *t = cells.instantiate(terms, *t, &state);
+        }
+        Shape { cells, touched, varying, iteration }
     }
 
     /// Runs the loop over a segment and returns whether it has ended. Has no effect if there is no
@@ -423,16 +443,17 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
 
     /// The cells that an iteration may change without ending the loop. All others have their first
-    /// values whenever an iteration begins.
+    /// values whenever an iteration begins. `guard` holds of every item.
     fn varying(
         &mut self,
         cells: &Cells,
-        segment: &Segment,
+        guard: Term,
         touched: &[usize],
         iteration: &Iteration,
     ) -> Vec<usize> {
         let terms = self.terms();
-        let (reads, guard, mut varying) = (cells.reads(terms), segment.guard(terms), vec![]);
+        let reads = cells.reads(terms);
+        let mut varying = vec![];
         loop {
             let state = cells.mixed(&varying, &reads);
             let ends = cells.instantiate(terms, iteration.ends, &state);

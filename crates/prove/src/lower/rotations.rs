@@ -12,13 +12,14 @@
 use super::eval::{Eval, Obligation, trouble};
 use super::members::Candidates;
 use super::reserved::{Reserved, index};
+use super::sources::LiteralIds;
 use super::sources::Source;
 use super::substitute::converted;
 use super::value::Value;
 use super::world::{Fact, Helper, Lowered, Place, Rotation, World};
 use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
-use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::ir::Pos;
 use heardof_core::typed::{Builtin, Effects, Expr, Function, PhaseOp, PidOp};
 
@@ -71,13 +72,30 @@ impl<'a> Eval<'_, 'a> {
         // There are n different indices below n, so each number below n is one of them.
         let (guard, some) = (terms.eq(own, number), terms.and([natural, exists]));
         self.demand("pid", at, exists);
-        let chosen = self.choose_given(
-            at,
-            "pid",
-            Candidates { variables: &[variable], guard, rank: None },
-            some,
-        )?;
-        Ok(Value::Scalar(chosen[0].1))
+
+        let candidates = Candidates { variables: &[variable], guard, rank: None };
+        if let TermNode::Int(number) = *self.world.terms.node(number) {
+            if self.world.sources.literal_ids == LiteralIds::Constants {
+                let definition = self.terms().implies(some, guard);
+                return Ok(Value::Scalar(self.constant_process(number, variable, definition)));
+            }
+            self.world.sources.literal_ids = LiteralIds::Functions;
+        }
+        Ok(Value::Scalar(self.choose_given(at, "pid", candidates, some)?[0].1))
+    }
+
+    /// The constant for the process with an index, of which `definition` holds.
+    fn constant_process(&mut self, number: i64, variable: Var, definition: Term) -> Term {
+        let World { terms, facts, rotations, .. } = &mut *self.world;
+        let declare = || {
+            let about = terms.declare(&format!("pid{number}"), &[], Sort::Process, Role::Aggregate);
+            let process = terms.constant(about);
+            let formula = terms.substitute(definition, &[(variable, process)]);
+            facts.push(Fact { about, label: Origin::Axiom("pid").to_string(), formula });
+            about
+        };
+        let symbol = *rotations.entry(Helper::Process(number)).or_insert_with(declare);
+        terms.constant(symbol)
     }
 
     /// The phase with a number: the same number, of another sort.

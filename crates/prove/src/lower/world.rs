@@ -60,6 +60,8 @@ pub(super) enum Helper {
         has_ring: bool,
     },
     PhaseOf,
+    /// The process with this index.
+    Process(i64),
     Zero,
     /// With the sorts of its first and its last operand.
     Operation(Operation, [Sort; 2]),

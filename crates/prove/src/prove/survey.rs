@@ -73,6 +73,7 @@ fn rounds(problem: &Problem) -> Vec<Vec<usize>> {
                 Origin::Lemma(_)
                     | Origin::Axiom(_)
                     | Origin::Definition(_)
+                    | Origin::Iterations(_)
                     | Origin::Sort(_)
                     | Origin::Order(_)
             )

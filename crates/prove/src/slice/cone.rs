@@ -37,7 +37,7 @@ impl Cone {
                 {
                     of(Role::Primed)
                 }
-                Origin::Axiom(_) | Origin::Sort(_) => {
+                Origin::Axiom(_) | Origin::Iterations(_) | Origin::Sort(_) => {
                     [of(Role::Primed), of(Role::Aggregate)].concat()
                 }
                 _ => vec![],
@@ -59,6 +59,11 @@ impl Cone {
             let piece = &pieces[k];
             let is_plain = !is_invariant(piece) || !claims(terms, piece.formula, true);
             match self {
+                Cone::Narrow | Cone::Universal
+                    if matches!(piece.origin(), Origin::Iterations(_)) =>
+                {
+                    false
+                }
                 _ if !defined[k].is_empty() => defined[k].iter().any(|fun| needed.contains(fun)),
                 _ if is_own(condition, piece) => true,
                 Cone::Narrow => is_plain && state.all(|fun| needed.contains(fun)),

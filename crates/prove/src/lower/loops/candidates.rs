@@ -67,6 +67,14 @@ pub(super) fn infer(
         }
     }
 
+    // A sum rises if its summands are not negative, which the short test may not see.
+    for cell in search.counters() {
+        if majors.iter().all(|(cells, _)| cells[0] != cell) {
+            let order = search.rises_from_zero(cell);
+            search.found.conditional.push(order);
+        }
+    }
+
     let mut expected: Vec<Order> = wishes.iter().copied().map(Order::Stable).collect();
     expected.extend(trace.traced.iter().filter_map(|cell| search.of_type(*cell)));
     for order in expected {
@@ -153,16 +161,24 @@ impl Search<'_, '_> {
             }
             Sort::Process => orders.extend(ranked(index(terms, value))),
             sort if sort.is_number() => {
-                // An optional number may be written once, and a multiple rises only from 0 on.
+                // An optional number may be written once.
                 let is_natural = within(terms, value, [Some(0), None]);
                 let given = terms.and([given, is_natural]);
                 orders.push(Order::Monotone { given, value, trend: Trend::Constant });
                 orders.extend(ranked(value));
-                orders.push(Order::Monotone { given, value, trend: Trend::Rising });
+                orders.push(self.rises_from_zero(cell));
             }
             _ => {}
         }
         orders
+    }
+
+    /// A number rises unless it is negative, as in `x = 2 * x`.
+    fn rises_from_zero(&mut self, cell: usize) -> Order {
+        let terms = &mut self.world.terms;
+        let value = self.trace.cells.reads(terms)[cell];
+        let parts = [self.trace.present[cell], within(terms, value, [Some(0), None])];
+        Order::Monotone { given: terms.and(parts), value, trend: Trend::Rising }
     }
 
     /// What the type of a cell suggests. It is not assumed: an overflow leaves the range.
@@ -210,18 +226,25 @@ impl Search<'_, '_> {
         predicates.into_iter().map(Order::Stable).collect()
     }
 
-    /// The sum or the difference of two counters is monotone.
-    fn of_pairs(&mut self) -> Vec<Order> {
+    /// The cells to which the body assigns a sum.
+    fn counters(&mut self) -> Vec<usize> {
         let trace = self.trace;
         let terms = &mut self.world.terms;
-        let reads = trace.cells.reads(terms);
         let mut counters = trace.traced.clone();
         counters.retain(|&cell| {
             let mut values = vec![];
             trace.assignments(terms, cell, trace.step[cell], &mut values);
             values.iter().any(|value| matches!(terms.node(*value), TermNode::Add(_)))
         });
+        counters
+    }
 
+    /// The sum or the difference of two counters is monotone.
+    fn of_pairs(&mut self) -> Vec<Order> {
+        let counters = self.counters();
+        let trace = self.trace;
+        let terms = &mut self.world.terms;
+        let reads = trace.cells.reads(terms);
         let mut orders = vec![];
         for (position, &a) in counters.iter().enumerate() {
             for &b in counters[..position].iter().filter(|b| trace.keys(**b) == trace.keys(a)) {

@@ -34,6 +34,8 @@ struct Summary {
     /// Over cells: when an iteration ends the loop, and what it owes.
     tests: Vec<Term>,
     claims: Vec<Term>,
+    /// The claims about the order of the items, which the first attempts at a proof leave out.
+    details: Vec<Term>,
 }
 
 impl<'w, 'a> Eval<'w, 'a> {
@@ -94,6 +96,7 @@ impl<'w, 'a> Eval<'w, 'a> {
         let trace = Trace {
             present: cells.presence(terms, &reads),
             start: cells.mixed(&[], &[]),
+            after: cells.indexed(terms, &varying, "after_item", &arguments).1,
             result: cells.indexed(terms, &varying, "after_loop", &around).1,
             reached: terms.and([guard, pulled]),
             cells: cells.clone(),
@@ -102,10 +105,10 @@ impl<'w, 'a> Eval<'w, 'a> {
             around,
             step,
             before,
-            after,
+            body: after,
         };
         let opaque = indexed.read_in(terms, &axioms);
-        let mut summary = Summary { trace, previous, last, tests, claims: vec![] };
+        let mut summary = Summary { trace, previous, last, tests, claims: vec![], details: vec![] };
 
         let mut wishes = self.wishes(at, carried, &summary.trace)?;
         let open = self.solve_cells(at, &mut summary, (&opaque, &mut wishes), pulled, &mut result);
@@ -149,7 +152,8 @@ impl<'w, 'a> Eval<'w, 'a> {
         items.filter = self.terms().and([items.filter, items.implied, pulled]);
 
         let mut open = trace.traced.clone();
-        let mut tried = vec![];
+        // The loop as a whole has no closed form.
+        let mut tried = vec![trace.traced.clone()];
         let mut solved = vec![];
         for &cell in &trace.traced {
             let group = closure(self.terms(), trace, vec![cell]);
@@ -172,11 +176,11 @@ impl<'w, 'a> Eval<'w, 'a> {
         wishes.retain(|t| trace.cells.read_in(terms, &[*t]).iter().any(|c| open.contains(c)));
         let read = trace.cells.read_in(terms, &[&tests[..], wishes].concat());
         trace.traced = closure(terms, trace, [&open[..], &read].concat());
-        for state in [&mut trace.before, &mut trace.after, &mut trace.result] {
+        for state in [&mut trace.before, &mut trace.body, &mut trace.after, &mut trace.result] {
             *state = trace.cells.mixed(&trace.traced, state);
         }
 
-        let counts = trace.after.iter().chain(&*tests).any(|t| terms.facts(*t).counts);
+        let counts = trace.body.iter().chain(&*tests).any(|t| terms.facts(*t).counts);
         for (mut cells, group, part) in solved {
             cells.retain(|cell| trace.traced.contains(cell));
             // A closed form may differ from the trace once a panic has read an absent cell.
@@ -252,7 +256,7 @@ impl<'w, 'a> Eval<'w, 'a> {
 
     /// Adds the inferred invariants, and turns the summary and the recursion into facts.
     fn assume_summary(&mut self, at: Pos, summary: Summary, wishes: &[Term]) {
-        let Summary { trace, previous, last, tests, mut claims } = summary;
+        let Summary { trace, previous, last, tests, mut claims, mut details } = summary;
         let invariants = infer(self.world, &trace, &tests, wishes);
         let terms = &mut self.world.terms;
         let mut steps = vec![];
@@ -260,7 +264,9 @@ impl<'w, 'a> Eval<'w, 'a> {
             let step = order.step(terms, &trace);
             let step = trace.segment.all(terms, step);
             steps.push(trace.closed(terms, step));
-            claims.extend(order.consequences(terms, &trace));
+            let [overall, meanwhile, pairs] = order.consequences(terms, &trace);
+            claims.extend([overall, meanwhile]);
+            details.push(pairs);
         }
         for order in &invariants.conditional {
             let step = order.step(terms, &trace);
@@ -272,8 +278,18 @@ impl<'w, 'a> Eval<'w, 'a> {
 
         let mut definitions = vec![];
         let mut recursions = vec![];
+        for &cell in &trace.traced {
+            let equation = terms.eq(trace.after[cell], trace.body[cell]);
+            claims.push(trace.segment.all(terms, equation));
+            let keys = trace.keys(cell).len();
+            recursions.push(Recursion {
+                application: trace.after[cell],
+                keys,
+                value: trace.body[cell],
+            });
+        }
         let equations =
-            [(&trace.before, &previous, &mut definitions), (&trace.result, &last, &mut claims)];
+            [(&trace.before, &previous, &mut definitions), (&trace.result, &last, &mut details)];
         for (state, item, list) in equations {
             let defined = trace.behind(terms, item);
             for &cell in &trace.traced {
@@ -286,12 +302,15 @@ impl<'w, 'a> Eval<'w, 'a> {
         let name = format!("the loop in line {}", at.line);
         let states: Vec<Term> = recursions.iter().map(|defined| defined.application).collect();
         let keys = |item: &Located| item.binding.iter().map(|(_, key)| *key).collect();
+        let may_end = trace.reached != trace.segment.guard(terms);
+        let of_last = if may_end { Origin::Axiom(&name) } else { Origin::Iterations(&name) };
         let first = self.world.facts.len();
         for (origin, subjects, formulas) in [
             (Origin::Definition(&name), keys(&previous), vec![previous.axiom]),
-            (Origin::Axiom(&name), keys(&last), vec![last.axiom]),
+            (of_last, keys(&last), vec![last.axiom]),
             (Origin::Definition(&name), states.clone(), definitions),
-            (Origin::Axiom(&name), states, claims),
+            (Origin::Axiom(&name), states.clone(), claims),
+            (Origin::Iterations(&name), states, details),
         ] {
             for formula in formulas {
                 let formula = trace.closed(terms, formula);
@@ -320,7 +339,7 @@ impl Summary {
             let mut readers = self.tests.clone();
             readers.extend(others.map(|cell| trace.step[*cell]));
             if trace.cells.read_in(terms, &readers).iter().any(|cell| group.cells.contains(cell)) {
-                self.claims.push(trace.earlier_change(terms, &group));
+                self.details.push(trace.earlier_change(terms, &group));
             }
         }
     }

@@ -70,7 +70,7 @@ impl Order {
 
     /// That the iteration at the keys ascends.
     pub(super) fn step(&self, terms: &mut Terms, trace: &Trace) -> Term {
-        self.holds(terms, trace, &trace.before, &trace.after)
+        self.holds(terms, trace, &trace.before, &trace.body)
     }
 
     /// What follows if all iterations ascend: for the loop, for one iteration, and for two.

@@ -21,7 +21,7 @@ pub(super) struct Trace {
     pub(super) segment: Segment,
     /// The variables around the loop on which it depends.
     pub(super) around: Vec<Var>,
-    /// The cells that have symbols. The four states agree on all others.
+    /// The cells that have symbols. The states agree on all others.
     pub(super) traced: Vec<usize>,
     /// The body, over cells.
     pub(super) step: State,
@@ -29,6 +29,9 @@ pub(super) struct Trace {
     pub(super) present: Vec<Term>,
     pub(super) start: State,
     pub(super) before: State,
+    /// `step` in the state `before`.
+    pub(super) body: State,
+    /// Symbols for `body`, which keep the summary short.
     pub(super) after: State,
     pub(super) result: State,
     /// That the keys have an item, and that the loop comes to it.

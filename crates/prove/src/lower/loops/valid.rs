@@ -10,12 +10,18 @@
 
 use crate::lower::reserved::Reserved;
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
+use heardof_core::context::Coin;
 use heardof_lean::LeanCollect;
 use std::collections::BTreeMap;
 
 /// How many terms one test may evaluate.
 const MAX_WORK: u32 = 4_000_000;
 
+/// The same where a summary is the alternative.
+const MAX_WORK_WITH_CONGRUENCE: u32 = 200_000;
+/// After this much work, a test tries [`PROBES`] scattered cases before it continues in order.
+const WORK_BEFORE_PROBES: u32 = 10_000;
+const PROBES: u64 = 64;
 /// The same for one of the many guesses about a loop.
 const MAX_WORK_FOR_GUESS: u32 = 100_000;
 
@@ -30,7 +36,11 @@ pub(super) enum Theory {
 
 /// Whether the formula holds for all values of its symbols and free variables.
 pub(super) fn is_valid(terms: &Terms, formula: Term, theory: Theory) -> bool {
-    decide(terms, formula, theory, MAX_WORK)
+    let max_work = match theory {
+        Theory::Order => MAX_WORK,
+        Theory::Congruence => MAX_WORK_WITH_CONGRUENCE,
+    };
+    decide(terms, formula, theory, max_work)
 }
 
 /// Whether a short search shows that the formula is valid.
@@ -39,17 +49,25 @@ pub(super) fn is_evident(terms: &Terms, formula: Term) -> bool {
 }
 
 fn decide(terms: &Terms, formula: Term, theory: Theory, max_work: u32) -> bool {
-    let reserved = Reserved::all().filter(|_| theory == Theory::Congruence);
+    let is_identity =
+        |symbol: &Reserved| matches!(symbol, Reserved::Index | Reserved::Conversion(..));
+    let reserved = Reserved::all().filter(is_identity).filter(|_| theory == Theory::Congruence);
     let identities = reserved.filter_map(|symbol| terms.find(&symbol.name())).collect();
     let mut search =
         Search { terms, identities, names: BTreeMap::new(), forms: BTreeMap::new(), work: 0 };
     let mut cases = vec![Case::default()];
+    let mut has_probed = false;
     while let Some(mut case) = cases.pop() {
-        let is_closed = match search.truth(&mut case, formula) {
-            Ok(false) if theory == Theory::Congruence => search.breaks_congruence(&mut case),
-            truth => truth,
-        };
-        match is_closed {
+        if !has_probed && search.work > WORK_BEFORE_PROBES {
+            has_probed = true;
+            // The search would come to the same case, so the probes change no result.
+            let work = search.work;
+            if (0..PROBES).any(|seed| search.probe_fails(formula, theory, seed)) {
+                return false;
+            }
+            search.work = work;
+        }
+        match search.closes(&mut case, formula, theory) {
             Ok(true) => {}
             Err(Some(atom)) if search.work < max_work => {
                 cases.extend([true, false].map(|truth| case.with(atom, truth)))
@@ -187,6 +205,25 @@ impl Search<'_> {
 
     fn truth(&mut self, case: &mut Case, formula: Term) -> Partial<bool> {
         Ok(self.value(case, formula)?.1 == 1)
+    }
+
+    /// Whether the formula holds in this case, or the case is impossible.
+    fn closes(&mut self, case: &mut Case, formula: Term, theory: Theory) -> Partial<bool> {
+        Ok(self.truth(case, formula)?
+            || theory == Theory::Congruence && self.breaks_congruence(case)?)
+    }
+
+    /// Whether the formula fails in the one case that `seed` selects.
+    fn probe_fails(&mut self, formula: Term, theory: Theory, mut seed: u64) -> bool {
+        let mut case = Case::default();
+        loop {
+            seed = Coin::scramble(seed ^ u64::from(self.work));
+            match self.closes(&mut case, formula, theory) {
+                Ok(true) => return false,
+                Err(Some(atom)) => case = case.with(atom, seed & 1 == 1),
+                Ok(false) | Err(None) => return true,
+            }
+        }
     }
 
     /// Whether two applications with equal arguments have different results in this case.
