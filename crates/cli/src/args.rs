@@ -1,10 +1,12 @@
 //! The arguments of every command, with examples and exit codes in its help.
 
+mod aids;
 mod explore;
 pub mod parse;
 mod runs;
 mod rustc;
 
+pub use aids::Aids;
 pub use explore::{Explore, Exports};
 pub use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};
 pub use rustc::Rustc;
@@ -299,9 +301,9 @@ pub struct Prove {
     /// Writes an HTML page with the formulas, the verdict and the proof in words of every condition
     #[arg(long, value_name = "FILE", conflicts_with_all = ["list", "show"])]
     pub html: Option<PathBuf>,
-    /// Runs the command again whenever one of the files changes
-    #[arg(long)]
-    pub watch: bool,
+    /// The options for interactive work
+    #[command(flatten)]
+    pub aids: Aids,
     /// Whether a file is compared with its compiled code
     #[command(flatten)]
     pub rustc: Rustc,

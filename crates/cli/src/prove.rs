@@ -2,11 +2,15 @@
 
 pub mod certificates;
 pub mod cross_check;
+mod diagnose;
 mod explain_proof;
+mod hint;
 mod html;
 mod infer;
 pub(crate) mod judgement;
 pub mod output;
+mod progress;
+mod reuse;
 mod second;
 pub(crate) mod unbounded;
 pub(crate) mod witness;
@@ -16,25 +20,26 @@ mod write;
 use crate::args;
 use crate::check::threads;
 use crate::registry::{Entry, Registry};
-use crate::show::{json, now, spinner};
+use crate::show::{json, now};
 use crate::ways::Known;
 use crate::{Failure, Verdict, derived, rustc};
 use cross_check::Objection;
 use heardof_prove::condition::Problem;
 use heardof_prove::crosscheck::Report;
-use heardof_prove::explain;
 use heardof_prove::lower::{Lowering, lower_machine};
 use heardof_prove::minimal::minimise;
 use heardof_prove::prove::{self, Proof, Settings, Shortcuts};
 use heardof_prove::requirement::Requirements;
 use heardof_prove::solver::{self, Choice};
+use heardof_prove::{explain, notation};
 use html::ProofPage;
 use infer::Inferred;
-use judgement::{Attempted, judge};
+use judgement::{Attempted, Judgement, judge};
+use progress::Progress;
+use reuse::Reuse;
 use serde_json::{Value, json};
 use std::convert::Infallible;
 use std::path::Path;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
 pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
@@ -139,8 +144,8 @@ fn list(entries: Vec<&Entry>, args: &args::Prove) -> Result<Verdict, Failure> {
                 condition
                     .hypotheses
                     .iter()
-                    .for_each(|h| println!("  {}: {}", h.label, problem.terms.show(h.formula)));
-                println!("  goal: {}", problem.terms.show(condition.goal));
+                    .for_each(|h| println!("  {}: {}", h.label, problem.terms.display(h.formula)));
+                println!("  goal: {}", problem.terms.display(condition.goal));
             }
         }
         problem.uncovered.iter().for_each(|u| println!("not covered: {u}"));
@@ -179,6 +184,7 @@ pub fn solver(args: &args::Prove) -> Result<Choice, Failure> {
 /// The conditions of an algorithm, as far as `--only` asks for them.
 fn lowering(entry: &Entry, args: &args::Prove) -> Result<Lowering, Failure> {
     let mut lowering = lower_machine(&*entry.machine, args.timeout);
+    notation::set(&mut lowering, entry.machine.algorithm());
     let problem = &mut lowering.problem;
     if let Some(only) = &args.only {
         problem.conditions.retain(|c| c.name.contains(only.as_str()));
@@ -230,41 +236,57 @@ fn prove_these(
     settings: &Settings,
     found: &mut Found,
 ) -> Result<(), Failure> {
-    let (bar, mut since, mut reported) = (spinner(args.json), now(), Ok(()));
-    let counts: Vec<AtomicUsize> = problems.iter().map(|_| AtomicUsize::new(0)).collect();
-    let done = |which: usize, proof: &Proof| {
-        let (k, total) =
-            (counts[which].fetch_add(1, Ordering::Relaxed) + 1, problems[which].conditions.len());
-        bar.set_message(format!(
-            "{}: {k} of {total}, {}",
-            algorithms[which].entry.name, proof.name
-        ));
+    let look_up = |(algorithm, problem): (&Checked<'_>, _)| {
+        Reuse::new(algorithm.entry, problem, args, settings)
     };
+    let reuse = Vec::from_iter(algorithms.iter().zip(problems).map(look_up));
+    let remaining = Vec::from_iter(reuse.iter().map(Reuse::remaining));
+    let names = Vec::from_iter(algorithms.iter().map(|algorithm| algorithm.entry.name.as_str()));
+    let progress = Progress::new(&names, &remaining, args);
+
+    let done = |which: usize, proof: &Proof| {
+        reuse[which].record(proof);
+        progress.add(which, proof);
+    };
+    let mut reported = Ok(());
+    let mut ended = |which: usize, proofs| {
+        let one = progress.report(|since| {
+            report(&algorithms[which], args, &reuse[which], proofs, settings, since, found)
+        });
+        reported = std::mem::replace(&mut reported, Ok(())).and(one);
+    };
+
     let mut shortcuts = Shortcuts::default();
     shortcuts.stop_at_refutation = !args.keep_going && args.certificates.is_none();
     shortcuts.early_quantifiers = !args.asks_for_proofs();
-    let proved =
-        prove::prove_each_with(problems, settings, shortcuts, &done, &mut |which, proofs| {
-            let one = bar.suspend(|| {
-                report(&algorithms[which], args, &problems[which], proofs, settings, since, found)
-            });
-            (since, reported) = (now(), std::mem::replace(&mut reported, Ok(())).and(one));
-        });
-    bar.finish_and_clear();
+    let proved = std::thread::scope(|scope| {
+        // With reused proofs, rustc takes longer than the search, which leaves cores idle.
+        if settings.threads > 1
+            && let Some(k) = reuse.iter().position(|reuse| reuse.reused().contains(&true))
+        {
+            let Checked { rustc, entry, .. } = algorithms[k];
+            scope.spawn(move || rustc.compile_ahead(entry));
+        }
+        progress
+            .during(|| prove::prove_each_with(&remaining, settings, shortcuts, &done, &mut ended))
+    });
     proved.map_err(|e| Failure::usage(e.to_string()))?;
     reported
 }
 
 /// What became of one algorithm, whose proofs have been searched for `since` then.
 fn report(
-    Checked { rustc, entry, requirements, cross_check, inferred }: &Checked<'_>,
+    checked: &Checked<'_>,
     args: &args::Prove,
-    problem: &Problem,
-    mut proofs: Vec<Proof>,
+    reuse: &Reuse<'_>,
+    searched: Vec<Proof>,
     settings: &Settings,
     since: Instant,
     found: &mut Found,
 ) -> Result<(), Failure> {
+    let Checked { rustc, entry, requirements, cross_check, inferred } = checked;
+    let problem = reuse.problem;
+    let mut proofs = reuse.complete(searched);
     let failed = |e: solver::SolverError| Failure::usage(e.to_string());
     if args.certificates.is_some() {
         prove::make_certifiable(problem, &mut proofs, settings).map_err(failed)?;
@@ -288,6 +310,7 @@ fn report(
             requirements,
             cross_check,
             proofs: &proofs,
+            reused: reuse.reused(),
             known_runs: inferred.map_or(&[], Inferred::runs),
         },
         args,
@@ -297,6 +320,7 @@ fn report(
         .iter()
         .fold(judgement.verdict, |verdict, inferred| verdict.and(inferred.verdict()));
 
+    diagnose::add_hints(problem, &mut judgement.conditions, args, settings);
     let confirmation = rustc.confirm(entry, judgement.verdict)?;
     confirmation.withhold(&mut judgement.requirements);
     judgement.verdict = judgement.verdict.and(confirmation.verdict());
@@ -304,38 +328,7 @@ fn report(
     let seconds = (since.elapsed() + inferred.map(|inferred| inferred.time).unwrap_or_default())
         .as_secs_f64();
     if !args.json {
-        println!("{}", confirmation.heading(entry));
-        judgement.runs.iter().for_each(|runs| runs.print(entry));
-        inferred.iter().for_each(|inferred| inferred.print_functions());
-        // Inferred functions have many conditions, and the table of requirements has their
-        // verdicts.
-        let is_brief = inferred.is_some_and(Inferred::has_functions);
-        output::print_conditions(
-            problem,
-            judgement
-                .conditions
-                .iter()
-                .filter(|judged| !is_brief || judged.verdict != Verdict::Holds),
-        );
-        if args.only.is_none() {
-            output::print_requirements(&judgement);
-        }
-        if judgement.conditions.iter().any(|judged| judged.refuted.is_some()) {
-            println!();
-        }
-        inferred
-            .iter()
-            .filter(|_| judgement.verdict != Verdict::Holds)
-            .for_each(|inferred| inferred.print_failure());
-        let with = inferred.map(Inferred::summary).unwrap_or_default();
-        let summary = output::summary(entry, problem, &judgement) + &with + &confirmation.summary();
-        let witnesses = judgement.witnesses.iter().filter(|_| judgement.verdict == Verdict::Holds);
-        let reservation = witness::reservation(witnesses);
-        let scope = match (&args.only, judgement.verdict) {
-            (Some(_), Verdict::Holds) => "; no verdict on the conditions that --only skipped",
-            _ => "",
-        };
-        println!("{}{summary}{reservation}{scope} ({seconds:.2} s)\n", confirmation.text());
+        print_report(checked, args, problem, &judgement, &confirmation, seconds);
     }
     if args.explain || args.html.is_some() {
         let explanations = explain::explain(&proofs, settings).map_err(failed)?;
@@ -357,4 +350,44 @@ fn report(
     result["rustc"] = confirmation.json();
     found.results.push(result);
     Ok(())
+}
+
+fn print_report(
+    Checked { entry, inferred, .. }: &Checked<'_>,
+    args: &args::Prove,
+    problem: &Problem,
+    judgement: &Judgement<'_>,
+    confirmation: &rustc::Confirmation,
+    seconds: f64,
+) {
+    println!("{}", confirmation.heading(entry));
+    judgement.runs.iter().for_each(|runs| runs.print(entry));
+    inferred.iter().for_each(|inferred| inferred.print_functions());
+    // Inferred functions have many conditions, and the table of requirements has their
+    // verdicts.
+    let is_brief = inferred.is_some_and(Inferred::has_functions);
+    output::print_conditions(
+        problem,
+        judgement.conditions.iter().filter(|judged| !is_brief || judged.verdict != Verdict::Holds),
+    );
+    diagnose::print_hints(&judgement.conditions);
+    if args.only.is_none() {
+        output::print_requirements(judgement);
+    }
+    if judgement.conditions.iter().any(|j| j.refuted.is_some() || j.hint.is_some()) {
+        println!();
+    }
+    inferred
+        .iter()
+        .filter(|_| judgement.verdict != Verdict::Holds)
+        .for_each(|inferred| inferred.print_failure());
+    let with = inferred.map(Inferred::summary).unwrap_or_default();
+    let summary = output::summary(entry, problem, judgement) + &with + &confirmation.summary();
+    let witnesses = judgement.witnesses.iter().filter(|_| judgement.verdict == Verdict::Holds);
+    let reservation = witness::reservation(witnesses);
+    let scope = match (&args.only, judgement.verdict) {
+        (Some(_), Verdict::Holds) => "; no verdict on the conditions that --only skipped",
+        _ => "",
+    };
+    println!("{}{summary}{reservation}{scope} ({seconds:.2} s)\n", confirmation.text());
 }

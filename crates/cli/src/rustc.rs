@@ -10,6 +10,7 @@ mod library;
 mod program;
 mod toolchain;
 
+pub use cache::cache_directory;
 pub use confirmation::Confirmation;
 
 use crate::deadline::{Deadline, POLL_INTERVAL, detach};
@@ -80,6 +81,19 @@ impl Request<'_> {
                 Err(Failure::usage(format!("--rustc: {}: {error}", entry.argument())))
             }
             outcome => Ok(Confirmation { outcome, is_demanded }),
+        }
+    }
+
+    /// Compiles a file into the cache, where [`Request::confirm`] finds it. That also repeats and
+    /// reports whatever fails here.
+    pub fn compile_ahead(&self, entry: &Entry) {
+        let deadline = Deadline::after(self.timeout.max(MIN_TIMEOUT));
+        if let Some(place) = entry.file.as_ref().filter(|_| !self.flags.no_rustc)
+            && let Ok(toolchain) = Toolchain::find(deadline)
+            && let Some(library) = library::if_built(&toolchain)
+            && let Ok(snapshot) = self.snapshot(entry, source::parts(&place.word).0)
+        {
+            let _ = program::get(&toolchain, &library, snapshot, deadline);
         }
     }
 

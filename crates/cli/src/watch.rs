@@ -20,7 +20,7 @@ pub fn asked(command: &Command) -> Option<Vec<String>> {
     let (watch, words) = match command {
         Command::Explain(a) => (a.watch, &a.algorithms),
         Command::Check(a) => (a.watch, &a.algorithms),
-        Command::Prove(a) => (a.watch, &a.algorithms),
+        Command::Prove(a) => (a.aids.watch, &a.algorithms),
         Command::Mutants(a) => (a.watch, &a.algorithms),
         _ => return None,
     };

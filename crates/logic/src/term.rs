@@ -19,6 +19,7 @@ mod checkpoint;
 mod intern;
 pub mod linear;
 mod lists;
+mod notation;
 mod shape;
 mod show;
 #[cfg(test)]
@@ -27,9 +28,12 @@ mod tests;
 pub use checkpoint::Checkpoint;
 use hashbrown::HashTable;
 use lists::Lists;
+#[doc(hidden)]
+pub use notation::Notation;
 pub use show::Wording;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::sync::Arc;
 
 /// The sorts. `Value`, `Time` and `Int` are all integers to the solver; they are kept apart because
 /// quantifiers over one are never instantiated by terms of another.
@@ -256,6 +260,8 @@ pub struct Terms {
     free: Lists<Var>,
     /// The least and the largest variable that is bound within each term.
     bound: Vec<Option<(Var, Var)>>,
+    /// By symbol. Copies of the terms share them.
+    notations: Arc<Vec<Option<Notation>>>,
 }
 
 impl Terms {

@@ -24,6 +24,8 @@ mod injected_bug;
 pub mod injected_bug;
 pub mod lower;
 pub mod minimal;
+#[doc(hidden)]
+pub mod notation;
 pub mod origin;
 mod portfolio;
 pub mod prove;
@@ -34,6 +36,8 @@ pub mod vacuity;
 pub mod ways;
 pub mod witness;
 
+#[doc(hidden)]
+pub use heardof_logic::keys;
 pub use heardof_logic::{
     clause, clock, effort, finite, ground, limit, sexp, smtlib, solve, solver, term,
 };

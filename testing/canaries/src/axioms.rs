@@ -79,6 +79,7 @@ fn prove(bug: Option<Bug>, file: &str) -> Result<Verdict, String> {
     command.env(INJECTED, bug.map_or("", Bug::name)).arg("prove").arg(path).args([
         "--json",
         "--no-infer",
+        "--no-reuse",
         "--no-rustc",
         "--timeout",
         "20s",

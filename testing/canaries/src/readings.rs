@@ -55,8 +55,12 @@ fn main() -> io::Result<ExitCode> {
 fn prove(bug: &str, file: &str, flags: &[&str]) -> io::Result<(Option<i32>, Value)> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/verdicts").join(file);
     let mut command = Command::new(std::env::current_exe()?);
-    let output =
-        command.env(INJECTED, bug).args(["prove", "--json"]).arg(path).args(flags).output()?;
+    let output = command
+        .env(INJECTED, bug)
+        .args(["prove", "--json", "--no-reuse"])
+        .arg(path)
+        .args(flags)
+        .output()?;
 
     let result: Value = serde_json::from_slice(&output.stdout)?;
     Ok((output.status.code(), result["algorithms"][0]["rustc"].clone()))

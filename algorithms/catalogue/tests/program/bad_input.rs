@@ -6,6 +6,7 @@
 //! broken in one place.
 
 use heardof_net::reserve_addresses;
+use heardof_test_support::REPEATABLE;
 use std::fs;
 use std::net::{TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
@@ -28,7 +29,11 @@ address = "127.0.0.1:PORT1"
 "#;
 
 fn heardof(folder: &Path, line: &str) -> Output {
-    let run = Command::new(PROGRAM).args(line.split_whitespace()).current_dir(folder).output();
+    let run = Command::new(PROGRAM)
+        .envs(REPEATABLE)
+        .args(line.split_whitespace())
+        .current_dir(folder)
+        .output();
     run.unwrap_or_else(|e| panic!("{PROGRAM}: {e}"))
 }
 

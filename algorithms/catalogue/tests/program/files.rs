@@ -1,6 +1,7 @@
 //! Files on the command line: what is read, what is said of a wrong file, and what happens when one
 //! changes.
 
+use heardof_test_support::REPEATABLE;
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
@@ -28,7 +29,7 @@ pub fn without_rustc(line: &str) -> impl Iterator<Item = &str> {
 /// input.
 pub fn run(folder: &Path, line: &str, input: &str) -> (Option<i32>, String) {
     let mut command = Command::new(PROGRAM);
-    command.args(without_rustc(line)).current_dir(folder);
+    command.args(without_rustc(line)).envs(REPEATABLE).current_dir(folder);
     let mut child = command
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())

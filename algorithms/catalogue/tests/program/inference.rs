@@ -1,7 +1,7 @@
 //! `prove` on algorithms without invariants: it proves the right ones, writes what it found, and
 //! shows a run of the wrong ones.
 
-use heardof_test_support::not_tested;
+use heardof_test_support::{REPEATABLE, not_tested};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -32,6 +32,7 @@ impl Directory {
     }
     fn expect(&self, line: &str, code: i32, texts: &[&str]) {
         let output = Command::new(env!("CARGO_BIN_EXE_heardof"))
+            .envs(REPEATABLE)
             .args(crate::files::without_rustc(line))
             .current_dir(&self.0)
             .output()

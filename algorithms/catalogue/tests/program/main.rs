@@ -11,6 +11,7 @@ mod files;
 mod ghosts;
 mod incomplete;
 mod inference;
+mod iterating;
 mod long_lived;
 mod modelling;
 mod mutants_proved;

@@ -1,7 +1,7 @@
 //! `prove` and `certify` on small generated algorithms: every requirement gets a verdict, limits
 //! hold, and nothing vacuous is a proof.
 
-use heardof_test_support::not_tested;
+use heardof_test_support::{REPEATABLE, not_tested};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -95,6 +95,7 @@ impl Project {
     /// The exit code and the output of `heardof LINE`.
     fn run(&self, line: &str) -> (Option<i32>, String) {
         let output = Command::new(env!("CARGO_BIN_EXE_heardof"))
+            .envs(REPEATABLE)
             .args(crate::files::without_rustc(line))
             .current_dir(&self.0)
             .output()

@@ -6,7 +6,7 @@
 
 use crate::files::folder;
 use heardof_prove::solver::{Choice, locate};
-use heardof_test_support::not_tested;
+use heardof_test_support::{REPEATABLE, not_tested};
 use serde_json::Value;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -81,6 +81,7 @@ impl Project {
     #[track_caller]
     fn expect(&self, line: &str, code: i32, texts: &[&str]) -> String {
         let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
+        command.envs(REPEATABLE);
         command.args(line.split(' ')).current_dir(&self.directory).envs(self.environment.clone());
         let output = command.output().expect("it starts");
 

@@ -13,7 +13,7 @@
 
 use heardof_catalogue::registry;
 use heardof_core::ir::SpecKind;
-use heardof_test_support::not_tested;
+use heardof_test_support::{REPEATABLE, not_tested};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -25,6 +25,7 @@ fn root() -> PathBuf {
 
 fn heardof(words: &str) -> Output {
     Command::new(env!("CARGO_BIN_EXE_heardof"))
+        .envs(REPEATABLE)
         .args(words.split_whitespace())
         .output()
         .expect("it runs")

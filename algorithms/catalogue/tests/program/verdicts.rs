@@ -2,7 +2,7 @@
 //! `testdata/verdicts` begins with `// expect: COMMAND => exit CODES`, the exit codes that are
 //! right for it.
 
-use heardof_test_support::not_tested;
+use heardof_test_support::{REPEATABLE, not_tested};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -28,6 +28,7 @@ fn assert_verdicts(command: &str, least: usize) {
             continue;
         };
         let mut program = Command::new(env!("CARGO_BIN_EXE_heardof"));
+        program.envs(REPEATABLE);
         let output = program
             // The comparison would hide a misreading behind the exit code 3.
             .args(crate::files::without_rustc(command))

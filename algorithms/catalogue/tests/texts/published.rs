@@ -7,7 +7,7 @@ use heardof_core::ir::Algorithm;
 use heardof_core::machine::Moment;
 use heardof_core::mailbox::Mailbox;
 use heardof_core::{Datum, Phase, Pid, Sort};
-use heardof_test_support::not_tested;
+use heardof_test_support::{REPEATABLE, not_tested};
 use std::cell::Cell;
 use std::process::Command;
 
@@ -233,6 +233,7 @@ fn a_byzantine_process_breaks_ibft_and_zyzzyva() {
 fn what_takes_many_processes_is_refuted_by_the_prover() {
     for (name, condition, n) in REFUTED.into_iter().chain(REFUTED_TOO) {
         let run = Command::new(env!("CARGO_BIN_EXE_heardof"))
+            .envs(REPEATABLE)
             .args(["prove", name, "--only", condition, "--timeout", "600s"])
             .output();
         let run = run.unwrap_or_else(|error| panic!("{error}"));

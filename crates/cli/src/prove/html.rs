@@ -103,18 +103,21 @@ impl ProofPage {
         self.add(format_args!("<details><summary>hypotheses and goal</summary>\n<ul>\n"));
         for hypothesis in &condition.hypotheses {
             let (label, formula) =
-                (escaped(&hypothesis.label), escaped(&problem.terms.show(hypothesis.formula)));
+                (escaped(&hypothesis.label), escaped(&problem.terms.display(hypothesis.formula)));
             self.add(format_args!(
                 "<li><span class=why>{label}:</span> <span class=f>{formula}</span></li>\n"
             ));
         }
-        let goal = escaped(&problem.terms.show(condition.goal));
+        let goal = escaped(&problem.terms.display(condition.goal));
         self.add(format_args!(
             "</ul>\n<p><b>goal:</b> <span class=f>{goal}</span></p>\n</details>\n"
         ));
         match (&judged.proof.verdict, &judged.refuted) {
             (_, Some(refuted)) => {
                 self.add(format_args!("<pre>{}</pre>\n", escaped(&refuted.text())))
+            }
+            _ if let Some(hint) = &judged.hint => {
+                self.add(format_args!("<pre>{}</pre>\n", escaped(&hint.text(&condition.name))))
             }
             _ if judged.is_vacuous() => {}
             (Verdict::Proved(Method::Quantified), _) => {
@@ -216,6 +219,8 @@ mod tests {
             means: means.into(),
             refuted: None,
             second: None,
+            is_reused: false,
+            hint: None,
         };
         let judged: Vec<Judged<'_>> = proofs.iter().zip(words).map(judged).collect();
         let explanation = Explanation {

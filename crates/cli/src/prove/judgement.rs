@@ -1,6 +1,7 @@
 //! From the solver's answers to the verdict on an algorithm. Every "proved" of `prove` comes from
 //! [`judge`].
 
+use super::hint::Hint;
 use super::second::{self, Opinion};
 use super::unbounded::Unbounded;
 use super::witness;
@@ -31,6 +32,8 @@ pub struct Attempted<'a> {
     pub cross_check: &'a Report,
     /// In the order of the conditions.
     pub proofs: &'a [Proof],
+    /// Whether each of them is from an earlier run.
+    pub reused: &'a [bool],
     /// The violations that the checker has already found, each with its command.
     pub known_runs: &'a [(Violation, String)],
 }
@@ -59,12 +62,14 @@ pub fn judge<'a>(
     args: &args::Prove,
     settings: &Settings,
 ) -> Result<Judgement<'a>, Failure> {
-    let Attempted { entry, problem, requirements, cross_check, proofs, known_runs } = attempted;
+    let Attempted { entry, problem, requirements, cross_check, proofs, reused, known_runs } =
+        attempted;
     let consistency = consistency(problem, proofs, settings)?;
     let mut conditions: Vec<Judged<'_>> = proofs
         .iter()
         .zip(consistency)
-        .map(|(proof, c)| Judged::new(proof, c, args.vacuity))
+        .zip(reused)
+        .map(|((proof, c), is_reused)| Judged::new(proof, *is_reused, c, args.vacuity))
         .collect();
     if args.solver == args::SolverChoice::Both {
         conditions
@@ -184,20 +189,30 @@ pub struct Judged<'a> {
     pub refuted: Option<Refuted>,
     /// What a second solver says of the proof, when one was asked.
     pub second: Option<Opinion>,
+    /// Whether an earlier run has found the proof.
+    pub is_reused: bool,
+    /// The next step, if it is unknown.
+    pub hint: Option<Hint>,
 }
 
 impl<'a> Judged<'a> {
     /// With `needs_model`, hypotheses that were not shown to be satisfiable leave the condition
     /// undecided.
-    fn new(proof: &'a Proof, consistency: Consistency, needs_model: bool) -> Judged<'a> {
+    fn new(
+        proof: &'a Proof,
+        is_reused: bool,
+        consistency: Consistency,
+        needs_model: bool,
+    ) -> Judged<'a> {
         let own = match proof.verdict {
             prove::Verdict::Proved(_) => Verdict::Holds,
             prove::Verdict::Refuted(_) => Verdict::Violated,
             prove::Verdict::Unknown(_) => Verdict::Undecided,
         };
+        let means = if is_reused { "an earlier run".into() } else { means(proof) };
         let (verdict, word, means) = match consistency {
             // A counterexample satisfies the hypotheses.
-            _ if own == Verdict::Violated => (own, word(proof), means(proof)),
+            _ if own == Verdict::Violated => (own, word(proof), means),
             Consistency::Contradictory => (
                 Verdict::Violated,
                 VACUOUS,
@@ -206,11 +221,11 @@ impl<'a> Judged<'a> {
             Consistency::Unknown(why) if needs_model => (
                 Verdict::Undecided,
                 word(proof),
-                format!("{}; hypotheses not shown satisfiable: {why}", means(proof)),
+                format!("{means}; hypotheses not shown satisfiable: {why}"),
             ),
-            Consistency::Unknown(_) | Consistency::Satisfied(_) => (own, word(proof), means(proof)),
+            Consistency::Unknown(_) | Consistency::Satisfied(_) => (own, word(proof), means),
         };
-        Judged { proof, verdict, word, means, refuted: None, second: None }
+        Judged { proof, verdict, word, means, refuted: None, second: None, is_reused, hint: None }
     }
     /// A proof that the second solver does not confirm is undecided.
     fn add_opinion(&mut self, opinion: Opinion) {

@@ -153,7 +153,14 @@ pub fn summary(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> S
             .chain(cross_check::lines(judgement.cross_check));
         lines.map(|line| line + "\n").collect()
     };
-    format!("{compared}{no_claim}{} conditions: {said}{second}", judged.len())
+    let reused = match judged.iter().filter(|j| j.is_reused).count() {
+        0 => String::new(),
+        count => format!(
+            "reused: {count} of {} proofs, from earlier runs; --no-reuse proves them again\n",
+            judged.len()
+        ),
+    };
+    format!("{reused}{compared}{no_claim}{} conditions: {said}{second}", judged.len())
 }
 
 /// The object of one algorithm in `--json`.
@@ -195,6 +202,10 @@ fn condition(j: &Judged<'_>) -> Value {
     let (kind, verdict) = (format!("{:?}", j.proof.kind).to_lowercase(), j.word.to_lowercase());
     let time = j.proof.time.as_secs_f64();
     let mut out = json!({ "condition": j.proof.name, "kind": kind, "verdict": verdict, "seconds": time, "by": j.means });
+    out["reused"] = json!(j.is_reused);
+    if let Some(hint) = &j.hint {
+        out["hint"] = hint.json();
+    }
     if let Some(opinion) = &j.second {
         out[second::NAME] = match opinion {
             Opinion::Confirmed => json!("confirmed"),

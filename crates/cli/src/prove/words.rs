@@ -2,6 +2,10 @@
 
 use heardof_prove::prove::{self, Method, Proof};
 
+/// How an attempt says that it has simply not succeeded.
+const ROUTINE: [&str; 4] =
+    ["no contradiction", "no counterexample found", "with quantifiers", "the goal contains"];
+
 pub fn word(proof: &Proof) -> &'static str {
     match proof.verdict {
         prove::Verdict::Proved(_) => "proved",
@@ -38,6 +42,17 @@ pub fn means(proof: &Proof) -> String {
         prove::Verdict::Unknown(why) if proof.is_abandoned() => {
             format!("{why}; --keep-going tries longer")
         }
-        prove::Verdict::Unknown(why) => why.clone(),
+        prove::Verdict::Unknown(why) if why.is_empty() => "out of time".into(),
+        prove::Verdict::Unknown(why) => obstacles(why),
     }
+}
+
+/// The reasons of the attempts that the user can act on, such as a limit.
+fn obstacles(reasons: &str) -> String {
+    let is_routine = |reason: &&str| ROUTINE.iter().any(|start| reason.starts_with(start));
+    let (routine, mut others): (Vec<_>, Vec<_>) = reasons.split("; ").partition(is_routine);
+    if !routine.is_empty() {
+        others.insert(0, "no proof and no counterexample");
+    }
+    others.join("; ")
 }

@@ -38,7 +38,8 @@ impl Shelf {
         deadline: Deadline,
         waiting: &dyn Fn(),
     ) -> Result<Slot, Error> {
-        let directory = root()?.join(self.name).join(format!("{:016x}", digest_bytes(&inputs)));
+        let root = cache_directory().ok_or(Error::NoCache)?.join("compiled");
+        let directory = root.join(self.name).join(format!("{:016x}", digest_bytes(&inputs)));
         fs::create_dir_all(&directory).map_err(Error::at(&directory))?;
 
         // The time of this file is that of the last use.
@@ -128,11 +129,12 @@ pub fn write(path: &Path, content: &[u8]) -> Result<(), Error> {
     created.and_then(|()| fs::write(path, content)).map_err(Error::at(path))
 }
 
-/// The cache holds programs, so a temporary directory that other users share is no fallback.
-fn root() -> Result<PathBuf, Error> {
+/// The cache holds programs and proofs, so a temporary directory that other users share is no
+/// fallback.
+pub fn cache_directory() -> Option<PathBuf> {
     let directory = |name| env::var_os(name).and_then(|path| std::path::absolute(path).ok());
     let cache = directory("XDG_CACHE_HOME")
         .or_else(|| directory("LOCALAPPDATA"))
         .or_else(|| Some(directory("HOME")?.join(".cache")));
-    Ok(cache.ok_or(Error::NoCache)?.join("heardof").join("compiled"))
+    Some(cache?.join("heardof"))
 }

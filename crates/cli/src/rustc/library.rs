@@ -13,6 +13,7 @@ use serde_json::Value;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::Duration;
 
 const SHELF: Shelf = Shelf { name: "libraries", max_slots: 4 };
 /// The direct dependencies of the library, as directories of `crates`.
@@ -53,15 +54,9 @@ macro_rules! cli {
 /// The directory with `libheardof.rlib` and its dependencies.
 pub fn get(toolchain: &Toolchain, deadline: Deadline, bar: &ProgressBar) -> Result<PathBuf, Error> {
     let files = files()?;
-    let mut inputs = toolchain.version.clone().into_bytes();
-    for (path, content) in &files {
-        inputs.extend_from_slice(format!("{path} {}\n", content.len()).as_bytes());
-        inputs.extend_from_slice(content);
-    }
-
     let note = |text: &str| bar.suspend(|| eprintln!("{text}"));
     let waiting = || note("waiting for another process that builds the model library");
-    let slot = match SHELF.lock(inputs, deadline, &waiting) {
+    let slot = match SHELF.lock(inputs(toolchain, &files), deadline, &waiting) {
         Err(Error::TimedOut) => return Err(Error::LibraryTimedOut),
         slot => slot?,
     };
@@ -95,6 +90,22 @@ pub fn get(toolchain: &Toolchain, deadline: Deadline, bar: &ProgressBar) -> Resu
 
     slot.commit(&artifacts(&output.stdout))?;
     Ok(slot.output())
+}
+
+/// The same directory, if that takes neither a build nor waiting.
+pub fn if_built(toolchain: &Toolchain) -> Option<PathBuf> {
+    let inputs = inputs(toolchain, &files().ok()?);
+    let slot = SHELF.lock(inputs, Deadline::after(Duration::ZERO), &|| ()).ok()?;
+    slot.is_built().then(|| slot.output())
+}
+
+fn inputs(toolchain: &Toolchain, files: &[File]) -> Vec<u8> {
+    let mut inputs = toolchain.version.clone().into_bytes();
+    for (path, content) in files {
+        inputs.extend_from_slice(format!("{path} {}\n", content.len()).as_bytes());
+        inputs.extend_from_slice(content);
+    }
+    inputs
 }
 
 /// The files of the library's package.

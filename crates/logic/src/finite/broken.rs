@@ -287,15 +287,21 @@ impl<'a> Search<'a> {
         };
         let figures = match figures {
             Some((a, sign, b)) => {
-                Some(format!("{} {sign} {}", self.worked_out(a)?, self.worked_out(b)?))
+                Some(format!("{} {sign} {}", self.worked_out(a, b)?, self.worked_out(b, a)?))
             }
             None => None,
         };
         Ok(Broken { part: self.text(formula), figures, ..Broken::default() })
     }
-    fn worked_out(&mut self, term: Term) -> Result<String, Obstacle> {
+    /// The value of one side of a comparison with `other`.
+    fn worked_out(&mut self, term: Term, other: Term) -> Result<String, Obstacle> {
         let value = self.evaluation.element(term)?;
-        Ok(self.element(self.evaluation.terms.sort(term), &value))
+        let terms = self.evaluation.terms;
+        let name = match (terms.notation(term).or(terms.notation(other)), &value) {
+            (Some(notation), Element::Number(number)) => notation.name_of(*number),
+            _ => None,
+        };
+        Ok(name.map_or_else(|| self.element(terms.sort(term), &value), String::from))
     }
     fn text(&self, term: Term) -> String {
         self.evaluation.terms.show_with(term, &self.wording)

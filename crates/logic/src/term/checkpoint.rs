@@ -4,6 +4,7 @@
 
 use super::Terms;
 use super::intern::hash_of;
+use std::sync::Arc;
 
 /// How much a [`Terms`] contained at some time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -46,6 +47,7 @@ impl Terms {
             sorts,
             free,
             bound,
+            notations,
         } = self;
         for (position, node) in (checkpoint.nodes..).zip(nodes.drain(checkpoint.nodes..)) {
             let entry = index.find_entry(hash_of(&node), |term| term.0 as usize == position);
@@ -60,6 +62,7 @@ impl Terms {
         for symbol in symbols.drain(checkpoint.symbols..) {
             names.remove(&symbol.name);
         }
+        Arc::make_mut(notations).truncate(checkpoint.symbols);
         variables.truncate(checkpoint.variables);
         variable_names.truncate(checkpoint.variables);
         sorts.truncate(checkpoint.sorts);

@@ -3,7 +3,7 @@
 use super::markdown::Block;
 use heardof_net::reserve_addresses;
 use heardof_prove::solver::{Choice, locate};
-use heardof_test_support::not_tested;
+use heardof_test_support::{REPEATABLE, not_tested};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
@@ -84,6 +84,7 @@ impl<'a> Session<'a> {
         process
             .args(words)
             .args(patience)
+            .envs(REPEATABLE)
             .current_dir(&self.folder)
             .stdin(Stdio::null())
             .stdout(Stdio::piped())

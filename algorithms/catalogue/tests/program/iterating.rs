@@ -1,0 +1,161 @@
+//! What `prove` does for a user who edits a file: reuse, progress, hints and readable formulas.
+
+use crate::files::{folder, without_rustc};
+use heardof_prove::solver::{Choice, locate};
+use heardof_test_support::not_tested;
+use serde_json::Value;
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+const SOURCE: &str = "use heardof::prelude::*;
+    #[derive(Data)] pub enum Role { Follower, Leader }
+    #[derive(Data)] pub struct Entry { pub role: Role }
+    #[derive(State)]
+    pub struct P { pub a: bool, pub b: bool, pub role: Role, pub since: Option<Phase>,
+        pub log: Vec<Entry>, pub seen: Map<Pid, Option<bool>> }
+    #[process]
+    impl Process for P {
+        type Input = ();
+        type Rounds = (Step,);
+        fn init(_input: (), _ctx: &Context) -> Self {
+            Self { a: false, b: false, role: Role::Follower, since: None, log: Vec::new(),
+                seen: Map::new() }
+        }
+    }
+    pub struct Step;
+    #[round]
+    impl Round<P> for Step {
+        type Message = bool;
+        fn send(p: &P, _ctx: &Context) -> Outbox<bool> { broadcast(p.a) }
+        fn update(p: &mut P, mailbox: &Mailbox<bool>, _ctx: &Context) { p.b = mailbox.any(|a| *a); }
+    }";
+const NO_A: &str = "s.forall(|i| !s[i].a)";
+/// Inductive only together with [`NO_A`].
+const NO_B: &str = "s.forall(|i| !s[i].b)";
+const NO_LEADER: &str = "s.forall(|i| s[i].role != Role::Leader)";
+
+/// A directory with the file `p.rs` and a cache of its own.
+struct Project(PathBuf);
+
+impl Project {
+    /// `None` if there is no solver.
+    fn new(name: &str) -> Option<Project> {
+        locate(&Choice::Z3).map_err(not_tested).ok().map(|_| Project(folder(name)))
+    }
+
+    fn write(&self, source: &str, invariants: &[&str]) {
+        let mut text = format!("{source} #[spec] impl P {{");
+        for (k, body) in invariants.iter().enumerate() {
+            text += &format!("#[invariant] pub fn i{k}(s: &System<Self>) -> bool {{ {body} }}");
+        }
+        fs::write(self.0.join("p.rs"), text + "}").unwrap();
+    }
+
+    fn command(&self, options: &str) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
+        command.args(without_rustc(&format!("prove p.rs {options}"))).current_dir(&self.0);
+        command.env_clear().env("XDG_CACHE_HOME", self.0.join("cache"));
+        // The solver may be in the user's cache.
+        match locate(&Choice::Z3) {
+            Ok(Choice::At(solver)) => command.env("PATH", solver.with_file_name("")),
+            _ => command.env("PATH", std::env::var_os("PATH").unwrap()),
+        };
+        command
+    }
+
+    #[track_caller]
+    fn output(&self, options: &str, code: i32) -> String {
+        let output = self.command(options).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{options}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    /// How many proofs are reused.
+    #[track_caller]
+    fn reused(&self, options: &str, code: i32) -> usize {
+        let report: Value = self.output(&format!("{options} --json"), code).parse().unwrap();
+        let conditions = report["algorithms"][0]["conditions"].as_array().unwrap();
+        conditions.iter().filter(|condition| condition["reused"] == true).count()
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_proof_is_reused_while_its_goal_and_its_hypotheses_remain() {
+    let Some(project) = Project::new("reuse") else { return };
+    project.write(SOURCE, &[NO_A, NO_B]);
+    assert_eq!(project.reused("", 0), 0);
+
+    project.write(SOURCE, &[NO_LEADER, NO_B, NO_A]);
+    assert!(project.output("", 0).contains("reused: 4 of 6 proofs"));
+
+    project.write(SOURCE, &[NO_B]);
+    assert_eq!(project.reused("", 1), 1, "a hypothesis is gone");
+
+    project.write(&SOURCE.replace("|a| *a", "|a| !*a"), &[NO_A, NO_B]);
+    assert_eq!(project.reused("--only Step/i1", 1), 0, "the round has changed");
+
+    project.write(SOURCE, &[NO_A, NO_B, "s.exists(|i| s[i].a)"]);
+    assert!(project.output("--only Step/i1", 1).contains("VACUOUS"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn options_and_an_unusable_cache_prevent_reuse() {
+    let Some(project) = Project::new("no_reuse") else { return };
+    let cache = project.0.join("cache");
+    project.write(SOURCE, &[NO_A]);
+    project.output("--no-reuse", 0);
+    assert!(!cache.exists());
+
+    for options in ["", "--no-reuse", "--solver-seed 1", "--certificates proofs"] {
+        assert_eq!(project.reused(options, 0), 0, "{options}");
+    }
+    assert_eq!(fs::read_dir(project.0.join("proofs")).unwrap().count(), 2);
+    assert_eq!(project.reused("", 0), 2);
+
+    fs::remove_dir_all(&cache).unwrap();
+    fs::write(&cache, "not a directory").unwrap();
+    assert_eq!(project.reused("", 0), 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn results_reach_a_pipe_before_the_search_ends_and_outlast_it() {
+    let Some(project) = Project::new("progress") else { return };
+    fs::write(project.0.join("p.rs"), include_str!("../../../src/raft.rs")).unwrap();
+    let first_line = || {
+        let mut child = project.command("--threads 1").stdout(Stdio::piped()).spawn().unwrap();
+        let lines = BufReader::new(child.stdout.take().unwrap()).lines();
+        let line = lines.map(Result::unwrap).find(|line| line.contains(" is valid"));
+        // The next result goes to a closed pipe, which ends the program.
+        assert_eq!(child.wait().unwrap().code(), Some(141));
+        line.unwrap()
+    };
+
+    let line = first_line();
+    let condition = line.split(' ').nth(2).unwrap();
+    assert!(project.reused(&format!("--only {condition}"), 0) > 0, "{line}");
+    let is_late = project.reused("--only liveness/1/Acknowledge/committed", 0) > 0;
+    assert!(!is_late, "the search had ended");
+}
+
+#[test]
+fn formulas_have_the_names_of_the_source() {
+    let Some(project) = Project::new("names") else { return };
+    for (claim, shown) in [
+        ("s[p].role != Role::Leader", "goal: ∀p. role′(p) ≠ Role::Leader"),
+        ("s[p].since.is_none()", "goal: ∀p. since′(p).is_none()"),
+        ("implies(s[p].a, s[p].log.len() < 1)", "goal: ∀p. a′(p) ⇒ log′(p).len() < 1"),
+        ("s[p].log[0].role == Role::Follower", "log′(p)[0].role = Role::Follower"),
+        ("s[p].seen.contains_key(&p)", "goal: ∀p. seen′(p).contains_key(p)"),
+        ("s[p].seen.values().all(|v| v.is_some())", "seen′(p)[q].is_some()"),
+        ("s[p].a || s.exists(|p| s[p].b)", "goal: ∀p. a′(p) ∨ (∃p2. b′(p2))"),
+    ] {
+        project.write(SOURCE, &[&format!("s.forall(|p| {claim})")]);
+        let printed = project.output("--show --only inductive", 0);
+        assert!(printed.contains(shown), "{claim}: {printed}");
+    }
+}

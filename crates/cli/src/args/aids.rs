@@ -1,0 +1,34 @@
+//! The options of `prove` for interactive work, such as `--no-reuse`.
+
+use clap::Args as Arguments;
+
+#[derive(Arguments, Debug)]
+pub struct Aids {
+    /// Runs the command again whenever one of the files changes
+    #[arg(long)]
+    pub watch: bool,
+    /// Proves every condition of a file again, and stores no proofs. HEARDOF_NO_REUSE=1 does the
+    /// same
+    #[arg(long)]
+    no_reuse: bool,
+    /// Prints only the report, not the results as they come. HEARDOF_NO_PROGRESS=1 does the same
+    #[arg(long)]
+    no_progress: bool,
+    /// Does not search for the open case of an unknown condition, or for lemmas
+    #[arg(long)]
+    pub no_hints: bool,
+}
+
+impl Aids {
+    pub fn reuses(&self) -> bool {
+        !self.no_reuse && !is_set("HEARDOF_NO_REUSE")
+    }
+
+    pub fn shows_progress(&self) -> bool {
+        !self.no_progress && !is_set("HEARDOF_NO_PROGRESS")
+    }
+}
+
+fn is_set(variable: &str) -> bool {
+    std::env::var_os(variable).is_some_and(|value| !value.is_empty() && value != "0")
+}

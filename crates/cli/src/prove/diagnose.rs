@@ -1,0 +1,212 @@
+//! The next step for an unknown condition: up to which size it is true, which case of its goal is
+//! open, and which lemmas complete its proof. A hint never changes a verdict.
+//!
+//! For example, a goal that a majority still has some property is proved from the lemma that no
+//! process loses that property.
+
+mod clause;
+mod lemmas;
+mod oracle;
+
+use super::hint::{Hint, Lemma, Step};
+use super::judgement::Judged;
+use crate::args;
+use crate::show::spinner;
+use clause::Clause;
+use heardof_prove::condition::{Condition, Problem};
+use heardof_prove::origin::Origin;
+use heardof_prove::prove::{self, Proof, Settings, Verdict};
+use heardof_prove::term::Term;
+use heardof_prove::{keys, limit};
+use oracle::Oracle;
+use std::convert::Infallible;
+use std::time::Duration;
+
+/// How many conditions of an algorithm get a hint. `--only` selects others.
+const MAX_HINTS: usize = 4;
+/// How many lemmas are shown that were not found to suffice.
+const MAX_UNCERTAIN_LEMMAS: usize = 3;
+/// The largest system that is examined.
+const MAX_PROCESSES: u32 = 6;
+/// The work for one question is a quarter of the timeout, within these bounds.
+const MIN_QUESTION: Duration = Duration::from_millis(500);
+const MAX_QUESTION: Duration = Duration::from_secs(2);
+/// Each search ends after the work of this many questions.
+const QUESTIONS_FOR_SIZES: u32 = 3;
+const QUESTIONS_FOR_CASES: u32 = 4;
+const QUESTIONS_FOR_LEMMAS: u32 = 6;
+
+/// Adds hints to the first conditions that have neither a proof nor a counterexample.
+pub fn add_hints(
+    problem: &Problem,
+    judged: &mut [Judged<'_>],
+    args: &args::Prove,
+    settings: &Settings,
+) {
+    let unknown = problem.conditions.iter().zip(judged).filter(|(_, judged)| is_open(judged));
+    let unknown = Vec::from_iter(unknown.take(MAX_HINTS));
+    if unknown.is_empty() || args.aids.no_hints {
+        return;
+    }
+
+    let bar = spinner(args.json);
+    let timeout = (settings.timeout / 4).clamp(MIN_QUESTION, MAX_QUESTION);
+    let work = |(): &mut (), (condition, judged): (&Condition, &mut Judged<'_>)| {
+        bar.set_message(format!("searching for a hint on {}", condition.name));
+        let settings = Settings { timeout, threads: 1, ..settings.clone() };
+        let mut oracle = Oracle::new(problem, condition, settings);
+        // Each search has its own deadline. These limits guard against huge formulas.
+        let limits = prove::limits(timeout * 4 * QUESTIONS_FOR_LEMMAS, Duration::ZERO);
+        judged.hint = limit::within(limits, || hint(&mut oracle, judged.proof)).ok();
+        Ok::<_, Infallible>(())
+    };
+    let Ok(_) = heardof_parallel::map(settings.threads, unknown, || Ok(()), work);
+    bar.finish_and_clear();
+}
+
+/// Prints the hints, and says how to get the others.
+pub fn print_hints(judged: &[Judged<'_>]) {
+    let texts = judged.iter().filter_map(|j| Some(j.hint.as_ref()?.text(&j.proof.name)));
+    let texts = Vec::from_iter(texts);
+    texts.iter().for_each(|text| print!("\n{text}"));
+
+    if let Some(next) = judged.iter().filter(|j| is_open(j)).nth(MAX_HINTS)
+        && !texts.is_empty()
+    {
+        println!("\nhelp: for a hint on another condition, add `--only {}`", next.proof.name);
+    }
+}
+
+/// A condition that lacks a hypothesis already names it.
+fn is_open(judged: &Judged<'_>) -> bool {
+    matches!(&judged.proof.verdict, Verdict::Unknown(why) if !why.starts_with("not covered"))
+        && !judged.proof.is_abandoned()
+        && !judged.is_vacuous()
+}
+
+fn hint(oracle: &mut Oracle<'_>, proof: &Proof) -> Hint {
+    let condition = oracle.condition;
+    let mut formulas = Vec::from_iter(condition.hypotheses.iter().map(|h| h.formula));
+    formulas.push(condition.goal);
+    let mut hint = Hint {
+        goal: oracle.terms.display(condition.goal),
+        open_case: vec![],
+        true_up_to: 0,
+        has_collections: keys::occur(&oracle.terms, &formulas),
+        needs: vec![],
+        step: Step::Wait,
+    };
+
+    oracle.allow(QUESTIONS_FOR_SIZES);
+    for n in 1..=MAX_PROCESSES {
+        match oracle.core(condition.goal, n) {
+            Some(core) => {
+                let is_written = |origin: &Origin<'_>| {
+                    !matches!(
+                        origin,
+                        Origin::Sort(_) | Origin::Order(_) | Origin::Axiom(_) | Origin::Frame(_)
+                    )
+                };
+                let origins = core.into_iter().map(|h| h.origin()).filter(is_written);
+                hint.needs = origins.map(|origin| origin.to_string()).collect();
+                hint.true_up_to = n;
+            }
+            None if condition.missing.is_empty() && oracle.has_counterexample(n) => {
+                return Hint { step: Step::Refute(n), ..hint };
+            }
+            None => break,
+        }
+    }
+
+    oracle.allow(1);
+    if oracle.proves(&[], condition.goal) {
+        return hint;
+    }
+    let goal = Clause::of(&mut oracle.terms, condition.goal);
+    let (premises, cases) = narrow(oracle, goal.clone());
+    hint.open_case = premises.iter().map(|premise| oracle.terms.display(*premise)).collect();
+
+    hint.step = match only_round(condition) {
+        _ if proof.has_weak_summary() => Step::StrengthenSummary,
+        Some(round) => suggest_lemmas(oracle, &goal, cases, round.into()),
+        None => Step::Restate(condition.kind),
+    };
+    hint
+}
+
+/// The round of a condition that is about a single step.
+fn only_round(condition: &Condition) -> Option<&str> {
+    let mut rounds = condition.hypotheses.iter().filter_map(|h| match h.origin() {
+        Origin::Round(name) => Some(name),
+        _ => None,
+    });
+    rounds.next().filter(|_| rounds.next().is_none())
+}
+
+/// Splits off the cases that are proved. Returns the premises of the open case, and all cases if
+/// none is left open.
+fn narrow(oracle: &mut Oracle<'_>, mut open: Clause) -> (Vec<Term>, Option<Vec<Term>>) {
+    let mut premises = vec![];
+    let mut proved = vec![];
+    let hypotheses = Vec::from_iter(oracle.condition.hypotheses.iter().map(|h| h.formula));
+    oracle.allow(QUESTIONS_FOR_CASES);
+    for easy in open.easy_cases(&mut oracle.terms, &hypotheses) {
+        let case = open.assuming(&mut oracle.terms, easy).formula(&mut oracle.terms);
+        if oracle.proves(&[], case) {
+            let premise = oracle.terms.not(easy);
+            open = open.assuming(&mut oracle.terms, premise);
+            premises.push(premise);
+            proved.push(case);
+        }
+    }
+
+    oracle.allow(1);
+    let rest = open.formula(&mut oracle.terms);
+    if !premises.is_empty() && oracle.proves(&[], rest) {
+        proved.push(rest);
+        return (vec![], Some(proved));
+    }
+    (premises, None)
+}
+
+/// Few lemmas that are true in small systems, and from which the goal is proved if possible.
+fn suggest_lemmas(
+    oracle: &mut Oracle<'_>,
+    goal: &Clause,
+    proved_cases: Option<Vec<Term>>,
+    round: String,
+) -> Step {
+    oracle.allow(QUESTIONS_FOR_LEMMAS);
+    let mut kept = proved_cases.unwrap_or_else(|| lemmas::plausible(oracle, goal));
+
+    oracle.allow(QUESTIONS_FOR_LEMMAS);
+    if !oracle.proves_goal(&kept) {
+        let closest = &kept[kept.len().saturating_sub(MAX_UNCERTAIN_LEMMAS)..];
+        return Step::WriteLemma { round, lemmas: judge_lemmas(oracle, closest) };
+    }
+    // The last candidates are closest to the goal, and so the least help.
+    for k in (0..kept.len()).rev() {
+        let others = [&kept[..k], &kept[k + 1..]].concat();
+        if oracle.proves_goal(&others) {
+            kept = others;
+        }
+    }
+
+    if kept.is_empty() {
+        Step::Wait
+    } else {
+        Step::AddLemmas { round, lemmas: judge_lemmas(oracle, &kept) }
+    }
+}
+
+/// Tries to prove each lemma from the proved ones before it.
+fn judge_lemmas(oracle: &mut Oracle<'_>, lemmas: &[Term]) -> Vec<Lemma> {
+    oracle.allow(QUESTIONS_FOR_CASES);
+    let mut proved = vec![];
+    let lemma = |&formula: &Term| {
+        let is_proved = oracle.proves(&proved, formula);
+        proved.extend(is_proved.then_some(formula));
+        Lemma { formula: oracle.terms.display(formula), is_proved }
+    };
+    lemmas.iter().map(lemma).collect()
+}

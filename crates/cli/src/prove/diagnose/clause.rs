@@ -1,0 +1,115 @@
+//! A goal as a universally quantified disjunction, and its cases.
+//!
+//! For example, `∀i. voted′(i) ⇒ n < 2·|votes′(i)|` has a case in which `voted(i)` held before.
+
+use heardof_prove::term::{Role, Term, TermNode, Terms, Var};
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Clone)]
+pub struct Clause {
+    variables: Vec<Var>,
+    pub disjuncts: Vec<Term>,
+}
+
+impl Clause {
+    pub fn of(terms: &mut Terms, goal: Term) -> Clause {
+        let (variables, body) = match terms.node(goal) {
+            TermNode::Forall(variables, body) => (variables.to_vec(), *body),
+            _ => (vec![], goal),
+        };
+        let negated = terms.not(body);
+        let disjuncts = terms.conjuncts(negated).into_iter().map(|part| terms.not(part)).collect();
+        Clause { variables, disjuncts }
+    }
+
+    pub fn formula(&self, terms: &mut Terms) -> Term {
+        let body = terms.or(self.disjuncts.clone());
+        terms.forall(&self.variables, body)
+    }
+
+    /// The case in which `premise` holds.
+    pub fn assuming(&self, terms: &mut Terms, premise: Term) -> Clause {
+        let mut case = self.clone();
+        case.disjuncts.insert(0, terms.not(premise));
+        case
+    }
+
+    /// Premises under which the goal may be easy: one of its alternatives held before the round, an
+    /// alternative of a hypothesis holds, a counted set loses nothing, a field is unchanged, or two
+    /// variables are equal.
+    pub fn easy_cases(&self, terms: &mut Terms, hypotheses: &[Term]) -> Vec<Term> {
+        let mut cases = vec![];
+        if self.disjuncts.len() > 1 {
+            cases.extend(self.disjuncts.iter().filter_map(|part| before_round(terms, *part)));
+        }
+
+        for hypothesis in hypotheses {
+            if let TermNode::Or(alternatives) = terms.node(*hypothesis) {
+                cases.push(alternatives[0]);
+            }
+        }
+
+        for new in self.subterms(terms) {
+            if let TermNode::Card(set) = *terms.node(new)
+                && !terms.facts(set).open
+                && let Some(old) = before_round(terms, set)
+            {
+                cases.push(terms.subset(old, set));
+            }
+            if is_new_field(terms, new)
+                && terms.free(new).iter().all(|free| self.variables.contains(free))
+                && let Some(old) = before_round(terms, new)
+            {
+                cases.push(terms.eq(old, new));
+            }
+        }
+
+        if let [first, second, ..] = self.variables[..]
+            && terms.variable_sort(first) == terms.variable_sort(second)
+        {
+            let [first, second] = [first, second].map(|variable| terms.var(variable));
+            cases.push(terms.eq(first, second));
+        }
+
+        let mut seen = BTreeSet::new();
+        cases.retain(|case| seen.insert(*case));
+        cases
+    }
+
+    pub fn subterms(&self, terms: &Terms) -> BTreeSet<Term> {
+        subterms(terms, self.disjuncts.clone())
+    }
+}
+
+/// The terms and all their parts.
+pub fn subterms(terms: &Terms, mut pending: Vec<Term>) -> BTreeSet<Term> {
+    let mut found = BTreeSet::new();
+    while let Some(term) = pending.pop() {
+        if found.insert(term) {
+            pending.extend(terms.children(term));
+        }
+    }
+    found
+}
+
+/// Whether it is a field of a process after the round, and not an entry of a collection.
+pub fn is_new_field(terms: &Terms, term: Term) -> bool {
+    matches!(terms.node(term), TermNode::App(fun, arguments)
+        if terms.symbol(*fun).role == Role::Primed && arguments.len() == 1)
+}
+
+/// The same term about the state before the round; `None` if it does not read the new state.
+pub fn before_round(terms: &mut Terms, term: Term) -> Option<Term> {
+    let mut unprimed = BTreeMap::new();
+    for fun in terms.occurring(&[term]) {
+        let new = terms.symbol(fun);
+        if new.role == Role::Primed
+            && let Some(old) = new.name.strip_suffix('_').and_then(|name| terms.find(name))
+            && terms.symbol(old).arguments == new.arguments
+            && terms.symbol(old).result == new.result
+        {
+            unprimed.insert(fun, old);
+        }
+    }
+    (!unprimed.is_empty()).then(|| terms.replace_symbols(term, &unprimed, &mut BTreeMap::new()))
+}

@@ -1,0 +1,119 @@
+//! Short questions about other goals under the hypotheses of one condition.
+//!
+//! For example: is this candidate for a lemma true with three processes? A question that fails, or
+//! exceeds the allowance, has a negative answer.
+
+use crate::deadline::Deadline;
+use heardof_prove::condition::{Condition, Hypothesis, Problem};
+use heardof_prove::effort::SLACK;
+use heardof_prove::finite::{self, Sizes};
+use heardof_prove::origin::Origin;
+use heardof_prove::prove::{self, Settings, Shortcuts, Verdict};
+use heardof_prove::solver::{Options, Solver, SolverError};
+use heardof_prove::term::{Term, Terms};
+use heardof_prove::ways::Ways;
+
+pub struct Oracle<'a> {
+    pub terms: Terms,
+    pub condition: &'a Condition,
+    /// The timeout is that of one question.
+    settings: Settings,
+    /// How many more searches for a proof may use up their timeout.
+    timeouts_left: u32,
+    deadline: Deadline,
+    idle: Option<Solver>,
+}
+
+impl<'a> Oracle<'a> {
+    pub fn new(problem: &Problem, condition: &'a Condition, settings: Settings) -> Oracle<'a> {
+        let deadline = Deadline::after(settings.timeout);
+        Oracle {
+            terms: problem.terms.clone(),
+            condition,
+            settings,
+            timeouts_left: 0,
+            deadline,
+            idle: None,
+        }
+    }
+
+    /// Allows the work of so many unanswered questions from now on.
+    pub fn allow(&mut self, questions: u32) {
+        self.timeouts_left = questions;
+        self.deadline = Deadline::after(self.settings.timeout * questions * SLACK);
+    }
+
+    /// Whether `goal` is proved for every n if the lemmas are assumed, too.
+    pub fn proves(&mut self, lemmas: &[Term], goal: Term) -> bool {
+        if self.timeouts_left == 0 || self.deadline.has_passed() {
+            return false;
+        }
+
+        let mut condition = Condition { goal, steps: vec![], ..self.condition.clone() };
+        let assume = |&formula| Hypothesis { label: Origin::Lemma("hint").to_string(), formula };
+        condition.hypotheses.extend(lemmas.iter().map(assume));
+        let problem = Problem {
+            terms: self.terms.clone(),
+            conditions: vec![condition],
+            assumed: vec![],
+            uncovered: vec![],
+            ways: Ways::new(),
+        };
+
+        let mut shortcuts = Shortcuts::default();
+        shortcuts.early_quantifiers = true;
+        let mut proofs = vec![];
+        let keep = &mut |_, found| proofs = found;
+        let searched =
+            prove::prove_each_with(&[problem], &self.settings, shortcuts, &|_, _| (), keep);
+        let Some(proof) = searched.ok().and(proofs.pop()) else { return false };
+        if matches!(proof.verdict, Verdict::Unknown(_)) && !proof.has_weak_summary() {
+            self.timeouts_left -= 1;
+        }
+        matches!(proof.verdict, Verdict::Proved(_))
+    }
+
+    /// The same for the goal of the condition.
+    pub fn proves_goal(&mut self, lemmas: &[Term]) -> bool {
+        self.proves(lemmas, self.condition.goal)
+    }
+
+    /// Hypotheses that imply `goal` for `n` processes, small numbers and short collections.
+    pub fn core(&mut self, goal: Term, n: u32) -> Option<Vec<&'a Hypothesis>> {
+        let core =
+            self.ask(goal, |solver, terms, all| finite::core::core(solver, terms, all, n))?;
+        Some(core.into_iter().filter_map(|k| self.condition.hypotheses.get(k)).collect())
+    }
+
+    /// Whether a validated model with `n` processes violates the condition.
+    pub fn has_counterexample(&mut self, n: u32) -> bool {
+        let budget = self.settings.timeout;
+        let model = self.ask(self.condition.goal, |solver, terms, all| {
+            finite::resume(solver, terms, all, &Sizes { from: n, to: n }, budget, &mut (0..1))
+        });
+        model.is_some()
+    }
+
+    /// Asks about the hypotheses and, last, the negated goal.
+    fn ask<T>(
+        &mut self,
+        goal: Term,
+        question: impl FnOnce(&mut Solver, &Terms, &[Term]) -> Result<Option<T>, SolverError>,
+    ) -> Option<T> {
+        if self.deadline.has_passed() {
+            return None;
+        }
+
+        let Settings { solver, seed, timeout, .. } = &self.settings;
+        let options = Options { seed: *seed, limit: *timeout, cores: true, ..Options::default() };
+        let mut solver = self.idle.take().or_else(|| Solver::start(solver, &options).ok())?;
+        solver.reset(&options);
+
+        let hypotheses = self.condition.hypotheses.iter().map(|h| h.formula);
+        let formulas = Vec::from_iter(hypotheses.chain([self.terms.not(goal)]));
+        // A solver that has failed is not used again.
+        let answer = question(&mut solver, &self.terms, &formulas).ok()?;
+        self.idle = Some(solver);
+        answer
+    }
+}

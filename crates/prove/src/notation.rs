@@ -1,0 +1,102 @@
+//! Gives symbols the names of the algorithm's fields and variants, for display only. No stable API.
+//!
+//! For example, `len_of_log_(i)` is shown as `log′(i).len()`, and `role(i) = 2` as
+//! `role(i) = Role::Leader`.
+
+use crate::lower::Lowering;
+use crate::lower::record::{Leaf, Meaning, Selector, Whole, key_parts};
+use crate::term::Notation;
+use heardof_core::Sort as Data;
+use heardof_core::datum::shown_field;
+use heardof_core::ir::Algorithm;
+
+/// Sets the notation of every symbol that is a part of a value of the algorithm.
+pub fn set(lowering: &mut Lowering, algorithm: &Algorithm) {
+    for (fun, meaning) in &lowering.record.meanings {
+        if let Meaning::Part { of, path, leaf } = meaning
+            && let Some(notation) = of_part(algorithm, *of, path, *leaf)
+        {
+            lowering.problem.terms.set_notation(*fun, notation);
+        }
+    }
+}
+
+fn of_part(algorithm: &Algorithm, of: Whole, path: &[Selector], leaf: Leaf) -> Option<Notation> {
+    let applied =
+        |name: &str, primes, arity| format!("{name}{}({})", "′".repeat(primes), holes(arity));
+    let request = Data::Option(Box::new(algorithm.request.clone()));
+    let (mut text, mut sort, path) = match (of, path, &algorithm.parameters) {
+        (Whole::State { copy }, [Selector::Field(k), rest @ ..], _) => {
+            let field = algorithm.fields.get(*k)?;
+            (applied(field.name, copy, 1), &field.sort, rest)
+        }
+        (Whole::Parameters, [Selector::Field(k), rest @ ..], Data::Struct(_, fields)) => {
+            let (name, sort) = fields.get(*k)?;
+            let is_numbered = name.as_bytes().first().is_some_and(u8::is_ascii_digit);
+            (if is_numbered { format!("parameters.{name}") } else { (*name).into() }, sort, rest)
+        }
+        (Whole::Parameters, _, sort) => ("parameters".into(), sort, path),
+        (Whole::Input, ..) => (applied("input", 0, 1), &algorithm.input, path),
+        (Whole::Request { step }, ..) => (applied("request", step, 1), &request, path),
+        (Whole::Forged { round, step }, ..) => {
+            (applied("forged", step, 2), &algorithm.rounds.get(round)?.message, path)
+        }
+        _ => return None,
+    };
+
+    for (k, selector) in path.iter().enumerate() {
+        let is_test = leaf == Leaf::IsPresent && k + 1 == path.len();
+        let (suffix, inner) = select(sort, selector, is_test)?;
+        text += &suffix;
+        sort = inner;
+    }
+
+    let mut notation = Notation::default();
+    match (leaf, sort) {
+        (Leaf::IsSome, _) => text += ".is_some()",
+        (Leaf::Length, _) => text += ".len()",
+        (Leaf::OptionalNumber, _) => notation.is_optional = true,
+        (Leaf::Tag, Data::Enum(name, variants)) => {
+            for (variant, fields) in variants {
+                let fields = if fields.is_empty() { "" } else { "(..)" };
+                notation.variants.push(format!("{name}::{variant}{fields}"));
+            }
+        }
+        _ => {}
+    }
+    notation.template = text;
+    Some(notation)
+}
+
+/// The text that selects a part of a value, and the sort of the part. With `is_test`, the text
+/// tests for a key instead.
+fn select<'a>(sort: &'a Data, selector: &Selector, is_test: bool) -> Option<(String, &'a Data)> {
+    let key = |sort| match key_parts(sort).ok()?.len() {
+        1 => Some(holes(1)),
+        parts => Some(format!("({})", holes(parts))),
+    };
+    Some(match (selector, sort) {
+        (Selector::Field(_), _) if let Some(inner) = sort.as_btree() => (String::new(), inner),
+        (Selector::Field(k), Data::Tuple(sorts)) => (format!(".{k}"), sorts.get(*k)?),
+        (Selector::Field(k), Data::Struct(_, fields)) => {
+            let (name, inner) = fields.get(*k)?;
+            (format!(".{}", shown_field(name)), inner)
+        }
+        (Selector::Content, Data::Option(inner)) => (String::new(), inner),
+        (Selector::VariantField { variant, field }, Data::Enum(_, variants)) => {
+            let (variant, fields) = variants.get(*variant)?;
+            let (name, inner) = fields.get(*field)?;
+            (format!(".{variant}.{name}"), inner)
+        }
+        (Selector::Place, Data::Map(_, entry)) => (format!("[{}]", Notation::POSITION), entry),
+        (Selector::Key(of), Data::Set(_)) => (format!(".contains({})", key(of)?), sort),
+        (Selector::Key(of), _) if is_test => (format!(".contains_key({})", key(of)?), sort),
+        (Selector::Key(of), Data::Map(_, payload)) => (format!("[{}]", key(of)?), payload),
+        _ => return None,
+    })
+}
+
+/// The places of so many arguments.
+fn holes(count: usize) -> String {
+    vec![Notation::ARGUMENT.to_string(); count].join(", ")
+}
