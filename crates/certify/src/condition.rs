@@ -46,6 +46,14 @@ impl Expected {
             self.names.symbols.get(name).is_none_or(|sorts| found.symbols.get(name) == Some(sorts));
         if same { Ok(()) } else { Err(format!("`{name}` has different sorts in the condition")) }
     }
+    /// Whether the condition declares this sum.
+    pub(crate) fn sum(&self, total: &str, summand: &str) -> Result<(), String> {
+        if self.names.sums.get(total).is_some_and(|known| &**known == summand) {
+            Ok(())
+        } else {
+            Err(format!("`{total}` is not the sum of `{summand}` in the condition"))
+        }
+    }
     /// Whether the condition assumes it under this name.
     pub(crate) fn assumption(&self, label: &str, formula: &Term) -> Result<(), String> {
         let known =

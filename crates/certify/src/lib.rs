@@ -25,6 +25,10 @@
 //! clauses exclude such an element (`any`, of which nothing else is known). A lemma with a witness
 //! names the element by a constant that occurs nowhere before.
 //!
+//! **Sums**, from version 2 on. `(sum total summand)` declares that `total(a)` is the sum of
+//! `summand(a, k)` over all k, of which finitely many contribute. The rule then takes a total in the
+//! place of |S|, with its summand in the place of [e ∈ S], for the same reason.
+//!
 //! Worked example, two majorities meet:
 //!
 //! ```text
@@ -143,7 +147,7 @@ pub fn check_directory(
 const STAGES: [&[&str]; 6] = [
     &["certificate"],
     &["condition"],
-    &["declare"],
+    &["declare", "sum"],
     &["assume"],
     &["define"],
     &["instance", "trivial", "counting"],
@@ -160,6 +164,8 @@ struct Checker {
     expected: Option<Expected>,
     /// The stage that the next line may not precede.
     stage: usize,
+    /// The version of the format.
+    version: i64,
     assumptions: Vec<Term>,
     /// What they are called.
     labels: Vec<String>,
@@ -175,7 +181,17 @@ impl Checker {
         let mut clauses = Clauses::default();
         clauses.names.declare("n", vec![], word("Int")).expect("the first symbol");
         let (assumptions, labels, formulas, queries, accepted) = Default::default();
-        Checker { clauses, expected, stage: 0, assumptions, labels, formulas, queries, accepted }
+        Checker {
+            clauses,
+            expected,
+            stage: 0,
+            version: 0,
+            assumptions,
+            labels,
+            formulas,
+            queries,
+            accepted,
+        }
     }
 
     fn read(mut self, text: &str) -> Result<Checker, Rejected> {
@@ -199,7 +215,10 @@ impl Checker {
         }
         self.stage = if stage < DECLARE { stage + 1 } else { stage };
         let formula = match (&*text.head, &text.list[..]) {
-            ("certificate", [version]) if version.is("1") => return Ok(()),
+            ("certificate", [version]) if let Some(known @ 1..=2) = version.int() => {
+                self.version = known;
+                return Ok(());
+            }
             ("condition", [name]) => {
                 self.accepted.condition = name.head.trim_matches('"').into();
                 return self.expected.as_ref().map_or(Ok(()), |e| e.name(&self.accepted.condition));
@@ -215,6 +234,13 @@ impl Checker {
                     .expected
                     .as_ref()
                     .map_or(Ok(()), |e| e.symbol(&name.head, &self.clauses.names));
+            }
+            ("sum", [total, summand]) if self.version >= 2 => {
+                self.clauses.names.declare_sum(&total.head, &summand.head)?;
+                return self
+                    .expected
+                    .as_ref()
+                    .map_or(Ok(()), |e| e.sum(&total.head, &summand.head));
             }
             ("assume", [label, formula]) => {
                 let formula = self.closed(formula, "Bool")?;
@@ -323,8 +349,8 @@ impl Checker {
             weighted.push((integer(&word(&part.head))?, set));
         }
         let sort =
-            weighted.first().map_or(word("Process"), |(_, set)| self.clauses.names.sort(set));
-        if weighted.iter().any(|(_, set)| self.clauses.names.sort(set) != sort) {
+            weighted.first().map_or(word("Process"), |(_, set)| self.clauses.names.domain(set));
+        if weighted.iter().any(|(_, set)| self.clauses.names.domain(set) != sort) {
             return Err("the counted sets must have the same sort".into());
         }
         let sort = sorts::element(&sort).cloned().unwrap_or(sort);
@@ -335,10 +361,8 @@ impl Checker {
         }
         let (exact, mut guards) =
             (self.all_closed(exact, &sort.head)?, self.all_closed(guards, "Bool")?);
-        let mut sum: Vec<Term> = weighted
-            .iter()
-            .map(|(a, set)| make("*", vec![a.clone(), make("card", vec![set.clone()])]))
-            .collect();
+        let mut sum: Vec<Term> =
+            weighted.iter().map(|(a, set)| make("*", vec![a.clone(), self.size(set)])).collect();
         for e in &exact {
             sum.extend([bound.clone(), make("*", vec![int(-1), self.weight(&weighted, e)])]);
         }
@@ -375,10 +399,20 @@ impl Checker {
         self.accepted.lemmas += 1;
         Ok(junction(false, formula))
     }
+    /// `|S|`, or the total of a sum.
+    fn size(&self, set: &Term) -> Term {
+        let is_total = self.clauses.names.sums.contains_key(&set.head);
+        if is_total { set.clone() } else { make("card", vec![set.clone()]) }
+    }
     /// `Σ a·[e ∈ S]`.
     fn weight(&self, weighted: &[(Term, Term)], e: &Term) -> Term {
-        let part =
-            |(a, set): &(Term, Term)| make("ite", vec![self.member(e, set), a.clone(), int(0)]);
+        let part = |(a, set): &(Term, Term)| match self.clauses.names.sums.get(&set.head) {
+            Some(summand) => {
+                let arguments = set.list.iter().chain([e]).cloned().collect();
+                make("*", vec![a.clone(), raw(summand, arguments)])
+            }
+            None => make("ite", vec![self.member(e, set), a.clone(), int(0)]),
+        };
         make("+", weighted.iter().map(part).collect())
     }
 

@@ -14,6 +14,8 @@ use std::rc::Rc;
 pub(crate) struct Names {
     /// The sorts of the arguments, and of the result.
     pub(crate) symbols: BTreeMap<Rc<str>, (Vec<Term>, Term)>,
+    /// The summand of each total.
+    pub(crate) sums: BTreeMap<Rc<str>, Rc<str>>,
     /// A variable has one sort in the whole certificate.
     variables: BTreeMap<Rc<str>, Term>,
 }
@@ -62,6 +64,24 @@ impl Names {
         }
         self.symbols.insert(name.into(), (arguments, result));
         Ok(())
+    }
+    /// Makes a symbol the sum of another one over its last argument.
+    pub(crate) fn declare_sum(&mut self, total: &str, summand: &str) -> Result<(), String> {
+        if let Some((parameters, result)) = self.symbols.get(total)
+            && let Some((arguments, of_summand)) = self.symbols.get(summand)
+            && arguments.split_last().is_some_and(|(_, rest)| rest == parameters)
+            && result == of_summand
+            && NUMBERS.contains(&&*result.head)
+            && self.sums.insert(total.into(), summand.into()).is_none()
+        {
+            return Ok(());
+        }
+        Err(format!("`{total}` cannot be the sum of `{summand}`"))
+    }
+    /// The sort of a set, or of the set of keys of a sum.
+    pub(crate) fn domain(&self, term: &Term) -> Term {
+        let key = self.sums.get(&term.head).and_then(|summand| self.symbols[summand].0.last());
+        key.map_or_else(|| self.sort(term), |key| raw("Set", vec![key.clone()]))
     }
     /// A variable of the checker's own, the same for the same kind, position and sort, as a binder.
     pub(crate) fn canonical(&mut self, kind: &str, position: usize, sort: &Term) -> Term {

@@ -9,4 +9,5 @@ mod corruption;
 mod models;
 #[path = "support/solvers.rs"]
 mod solvers;
+mod sums;
 mod support;

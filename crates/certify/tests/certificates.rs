@@ -206,7 +206,7 @@ fn rejects(z3: &SolverProgram, name: &str, from: &str, to: &str, line: usize, wh
 fn what_is_malformed_is_rejected() {
     let Some([z3, _]) = solvers(20) else { return };
     for (from, to, line, why) in [
-        ("(certificate 1)\n", "(certificate 2)\n", 2, "wrong arguments"),
+        ("(certificate 1)\n", "(certificate 3)\n", 2, "wrong arguments"),
         ("(certificate 1)\n", "\n", 3, "does not belong here"),
         ("(condition \"two majorities\")", "", 4, "does not belong here"),
         ("(instance 0 ())", "(declare D () Bool)", 8, "does not belong here"),

@@ -328,7 +328,9 @@ fn mentioned(terms: &Terms, formulas: &[Term]) -> Mentioned {
             TermNode::Var(var) => {
                 mentioned.sorts.insert(terms.variable_sort(*var));
             }
-            TermNode::App(fun, list) if Some(*fun) != terms.find("n") => {
+            TermNode::App(fun, list)
+                if Some(*fun) != terms.find("n") && terms.sum(*fun).is_none() =>
+            {
                 let symbol = terms.symbol(*fun);
                 mentioned.functions.insert(*fun);
                 mentioned.sorts.extend(symbol.arguments.iter().copied().chain([symbol.result]));

@@ -6,7 +6,8 @@
 //!
 //! 1. an instance of a clause that the model makes false (`instances`), over the terms that matter
 //!    in the model (`relevant`);
-//! 2. a trivial fact about a cardinality: `0 ≤ |S| ≤ n`, `e ∈ S ⇒ |S| ≥ 1`;
+//! 2. a counting lemma about sums (`sums`), or a trivial fact about a cardinality: `0 ≤ |S| ≤ n`,
+//!    `e ∈ S ⇒ |S| ≥ 1`;
 //! 3. a counting lemma that refutes the model's cardinality literals (`cut`), without new terms;
 //! 4. a witness that the cardinalities force: an element of a type that no known element has
 //!    (`count`, of values `values`);
@@ -35,6 +36,7 @@ mod price;
 mod relevant;
 mod rows;
 mod sets;
+mod sums;
 #[cfg(test)]
 mod tests;
 mod values;
@@ -122,7 +124,7 @@ pub enum Why {
 /// An application of the counting rule.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Lemma {
-    /// The sets with their coefficients.
+    /// The sets, or totals of sums, with their coefficients.
     pub sets: Vec<(i64, Term)>,
     /// The bound for one element.
     pub bound: i64,
@@ -139,7 +141,14 @@ pub struct Lemma {
 impl Lemma {
     /// Whether it counts other things than processes.
     pub fn of_values(&self, terms: &Terms) -> bool {
-        self.sets.iter().any(|&(_, set)| terms.sort(set) != Sort::ProcessSet)
+        self.sets.iter().any(|&(_, set)| match terms.as_total(set) {
+            Some(sum) => terms.variable_sort(sum.key()) != Sort::Process,
+            None => terms.sort(set) != Sort::ProcessSet,
+        })
+    }
+    /// Whether it speaks of a sum.
+    pub fn has_sums(&self, terms: &Terms) -> bool {
+        self.sets.iter().any(|&(_, set)| terms.as_total(set).is_some())
     }
 }
 
@@ -206,6 +215,7 @@ pub struct Engine<'a> {
     generations: Generations,
     /// Witness lemmas that were given.
     given: BTreeSet<LemmaKey>,
+    sums: sums::Sums,
     /// Symbols of the state after the round to those before it.
     unprimed: BTreeMap<Fun, Fun>,
     /// Ground terms of the clauses themselves.
@@ -245,6 +255,7 @@ impl<'a> Engine<'a> {
             .flat_map(|c| ground_terms(terms, c.matrix, generations.keyed))
             .collect::<BTreeSet<Term>>();
         Ok(Engine {
+            sums: sums::Sums::new(terms, clauses),
             terms,
             clauses,
             solver: solvers.0,
@@ -364,7 +375,15 @@ impl<'a> Engine<'a> {
             let mut walk = Walk { terms: self.terms, model, generations: &mut self.generations };
             relevant.walk(&mut walk, formula, true, false);
         }
-        self.count(model, &mut relevant, level, last)
+        if self.weigh(model, &relevant, level, sums::Wanted::Forced) {
+            return Ok((true, None));
+        }
+        Ok(match self.count(model, &mut relevant, level, last)? {
+            (false, None) if level == self.options.levels => {
+                (self.weigh(model, &relevant, level, sums::Wanted::Violated), None)
+            }
+            counted => counted,
+        })
     }
 
     /// The false instances of the lowest cost.
@@ -398,7 +417,10 @@ impl<'a> Engine<'a> {
                 (why, Some((linear, pattern))) => {
                     if !walk.model.holds(walk.terms, linear) {
                         relevant.walk(&mut walk, pattern, true, true);
-                    } else if matches!(why, Why::Counting(lemma) if lemma.of_values(walk.terms)) {
+                    } else if let Why::Counting(lemma) = why
+                        && lemma.of_values(walk.terms)
+                        && !lemma.has_sums(walk.terms)
+                    {
                         // Sets of processes are counted with what is known of sets of values.
                         relevant.walk(&mut walk, linear, true, false);
                     }

@@ -13,9 +13,10 @@ use crate::term::{Fun, Role, Sort, Symbol, Term, TermNode, Terms, Var};
 use heardof_lean::LeanCollect;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Whether a collection occurs in the formulas.
+/// Whether a collection or a sum occurs in the formulas.
 pub fn occur(terms: &Terms, formulas: &[Term]) -> bool {
-    terms.occurring(formulas).into_iter().any(|fun| is_collection(terms.symbol(fun)))
+    let has_keys = |fun| is_collection(terms.symbol(fun)) || terms.sum(fun).is_some();
+    terms.occurring(formulas).into_iter().any(has_keys)
 }
 
 /// Whether a symbol is a part of a collection: in the state with any keys, in an input or in a
@@ -66,6 +67,13 @@ impl Classes {
             let mut walk = Walk { terms, classes: &mut classes, group, seen: BTreeMap::new() };
             formulas.iter().for_each(|&formula| _ = walk.place(formula));
         }
+        for sum in terms.sums() {
+            let symbols = [sum.total, sum.summand];
+            classes.join(symbols.map(Place::Result));
+            for position in 0..sum.parameters().len() {
+                classes.join(symbols.map(|fun| Place::Argument(fun, position)));
+            }
+        }
         for (fun, symbol) in terms.symbols().filter(|(_, symbol)| is_collection(symbol)) {
             for (position, _) in
                 symbol.arguments.iter().enumerate().filter(|(_, sort)| sort.is_number())
@@ -94,6 +102,10 @@ impl Classes {
     /// Whether the numbers in a place are compared with keys.
     pub fn is_key(&self, place: Place) -> bool {
         self.keys.contains(&self.of(place))
+    }
+    /// Puts the results of a new symbol into the class of a place.
+    pub(crate) fn adopt(&mut self, fun: Fun, place: Place) {
+        self.parents.insert(Place::Result(fun), place);
     }
 
     fn join(&mut self, places: impl IntoIterator<Item = Place>) -> Option<Place> {

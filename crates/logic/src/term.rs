@@ -22,6 +22,7 @@ mod lists;
 mod notation;
 mod shape;
 mod show;
+mod sums;
 #[cfg(test)]
 mod tests;
 
@@ -34,6 +35,7 @@ pub use show::Wording;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
+pub use sums::Sum;
 
 /// The sorts. `Value`, `Time` and `Int` are all integers to the solver; they are kept apart because
 /// quantifiers over one are never instantiated by terms of another.
@@ -226,7 +228,7 @@ pub struct Facts {
     pub sort: Sort,
     /// A quantifier occurs outside comprehensions.
     pub quantified: bool,
-    /// A cardinality occurs.
+    /// A cardinality or the total of a [`Sum`] occurs.
     pub counts: bool,
     /// A variable occurs free.
     pub open: bool,
@@ -257,6 +259,7 @@ pub struct Terms {
     variables: Vec<Sort>,
     variable_names: Lists<u8>,
     sorts: Vec<String>,
+    sums: Vec<Sum>,
     free: Lists<Var>,
     /// The least and the largest variable that is bound within each term.
     bound: Vec<Option<(Var, Var)>>,
@@ -380,7 +383,7 @@ impl Terms {
     pub fn is_empty(&self) -> bool {
         self.nodes.is_empty()
     }
-    /// The symbols that occur in the formulas.
+    /// The symbols that occur in the formulas, and in the definitions of their sums.
     pub fn occurring(&self, formulas: &[Term]) -> BTreeSet<Fun> {
         let mut seen = BTreeSet::new();
         let mut found = BTreeSet::new();
@@ -389,6 +392,7 @@ impl Terms {
             if seen.insert(term) {
                 if let TermNode::App(fun, _) = self.node(term) {
                     found.insert(*fun);
+                    pending.extend(self.sum(*fun).map(|sum| sum.definition));
                 }
                 pending.extend(self.children(term));
             }

@@ -67,7 +67,11 @@ impl Printer<'_> {
     fn symbol(&self, fun: Fun) -> String {
         let symbol = self.terms.symbol(fun);
         let arguments: Vec<String> = symbol.arguments.iter().map(ToString::to_string).collect();
-        format!("{}:{}->{}", symbol.name, arguments.join(","), symbol.result)
+        let text = format!("{}:{}->{}", symbol.name, arguments.join(","), symbol.result);
+        match self.terms.sum(fun) {
+            Some(sum) if sum.total == fun => format!("{text}=sum:{}", self.symbol(sum.summand)),
+            _ => text,
+        }
     }
 
     /// The number of the line of a term, which is written if it is not there yet.

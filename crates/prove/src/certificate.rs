@@ -18,6 +18,9 @@
 //! (counting ((1 C1) (1 C2)) 1 (exact) (guards) (witness w) (context (5 (any))))
 //! ```
 //!
+//! An algorithm with sums gets version 2, which adds the declaration `(sum total summand)`. A total
+//! may then stand for a set in `counting`.
+//!
 //! Skolem functions, functors of comprehensions and names of clause parts are called
 //! `sk0, sk1, ..`, `C0, C1, ..`, `part0, part1, ..` in the order in which the procedure of
 //! [`crate::clause`] makes them: of the assumptions, then of the definitions. Witnesses of counting
@@ -161,7 +164,8 @@ struct Writer<'a> {
 impl Writer<'_> {
     /// What comes before the steps.
     fn head(&self, name: &str, assumptions: &[(String, Term)]) -> String {
-        let mut out = format!("(certificate 1)\n(condition {name:?})\n");
+        let version = if self.terms.sums().is_empty() { 1 } else { 2 };
+        let mut out = format!("(certificate {version})\n(condition {name:?})\n");
         for (fun, symbol) in self.terms.symbols() {
             if matches!(symbol.role, Role::State | Role::Primed | Role::Aggregate | Role::Given)
                 && symbol.name != "n"
@@ -175,6 +179,9 @@ impl Writer<'_> {
                     symbol.result
                 );
             }
+        }
+        for sum in self.terms.sums() {
+            let _ = writeln!(out, "(sum {} {})", self.names[&sum.total], self.names[&sum.summand]);
         }
         for (label, formula) in assumptions {
             let _ = writeln!(out, "(assume {label:?} {})", self.text(*formula));

@@ -100,6 +100,9 @@ fn enter(
             for together in told.chunk_by(|(a, _), (b, _)| a == b) {
                 let fact = &facts[together[0].0];
                 let says = match &fact.why {
+                    Why::Counting(lemma) if lemma.has_sums(&words.terms) => {
+                        words.formula(fact.formula)
+                    }
                     Why::Counting(lemma) => words.lemma(lemma, fact.formula),
                     _ => together
                         .iter()
@@ -132,6 +135,9 @@ impl Words<'_> {
         match why {
             Why::Nonempty => "there is a process".into(),
             Why::Trivial(..) => "sizes of sets".into(),
+            Why::Counting(lemma) if lemma.has_sums(&self.terms) => {
+                "a positive sum has a positive term".into()
+            }
             Why::Counting(_) => "counting".into(),
             Why::Instance(number, at) => {
                 let clause = &self.clauses.list[*number];
@@ -226,7 +232,7 @@ impl Words<'_> {
         let kind = match stem {
             "case" => format!("case of {}", self.source_of_part(fun)),
             "H" => "set".into(),
-            "v" => "value".into(),
+            _ if symbol.result != Sort::Process => "value".into(),
             _ => "process".into(),
         };
         let name = self.terms.symbol(fresh).name.clone();

@@ -47,4 +47,6 @@ heardof_core::bugs! {
     WordTooNarrow "word-too-narrow",
     /// `exists_value` ranges over all numbers instead of those that occur in a state.
     AnyValueOccurs "any-value-occurs",
+    /// A law claims that a sum over a sequence has no entries beyond those of the processes.
+    SumEndsAtN "sum-ends-at-n",
 }

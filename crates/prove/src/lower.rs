@@ -115,6 +115,7 @@ mod simplify;
 mod sources;
 mod substitute;
 mod summaries;
+pub(crate) mod sums;
 mod symbols;
 mod system;
 mod uninterpreted;

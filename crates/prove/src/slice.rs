@@ -11,6 +11,7 @@ mod cone;
 pub use crate::portfolio::Slice;
 
 use crate::condition::{Condition, Hypothesis};
+use crate::lower::sums::is_about_sums;
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use std::collections::BTreeSet;
@@ -27,6 +28,7 @@ impl Slice {
             match self {
                 _ if h.origin().summarised().is_some() => false,
                 Slice::All => true,
+                _ if is_about_sums(h.origin()) => true,
                 Slice::Lemmas if !is_invariant(h) => {
                     matches!(
                         h.origin(),

@@ -15,6 +15,7 @@ mod shortcuts;
 mod signatures;
 mod soundness;
 mod steps;
+mod sums;
 mod texts;
 mod translation;
 mod unrefuted;

@@ -121,7 +121,6 @@ fn operations_without_a_formula_are_not_covered() {
         ("p.x = 1 << p.k;", "a shift is linear only"),
         ("p.x &= p.y;", "a bit operator is linear only"),
         ("p.k = p.signed as usize;", "a cast from"),
-        ("p.x = p.v.iter().sum();", "a sum of values"),
         ("p.k = p.pairs.iter().count();", "counting records"),
     ]);
 }

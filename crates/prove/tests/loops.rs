@@ -99,7 +99,6 @@ fn obligations_see_the_state_of_their_iteration() {
 #[rustfmt::skip]
 fn other_loops_are_not_covered() {
     assert_not_covered(&[
-        "for e in &p.v { p.x += e; }",
         "for _ in &p.v { p.flag = !p.flag; }",
         "for e in &p.v { p.y = p.x; p.x = *e; }",
         "for e in &p.v { if *e > p.x + 1 { p.x = *e; } }",

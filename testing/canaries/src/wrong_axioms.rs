@@ -4,8 +4,9 @@
 use heardof_prove::injected_bug::Bug;
 
 /// Each bug, and the file of its algorithm relative to the root of the repository.
-pub const WRONG_AXIOMS: [(Bug, &str); 13] = [
+pub const WRONG_AXIOMS: [(Bug, &str); 14] = [
     (Bug::RankedBelowZero, "crates/prove/testdata/translation/negative_rank.rs"),
+    (Bug::SumEndsAtN, "testdata/sums/tally.rs"),
     (Bug::MinOfNothing, "algorithms/src/flood_min.rs"),
     (Bug::TieTakesLargest, "algorithms/src/one_third_rule.rs"),
     (Bug::KeysNeverTie, "algorithms/src/short_last_voting.rs"),

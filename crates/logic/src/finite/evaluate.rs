@@ -12,7 +12,7 @@ mod guards;
 mod range;
 
 use super::model::{Element, Model};
-use crate::term::{Sort, Term, TermNode, Terms, Var};
+use crate::term::{Sort, Sum, Term, TermNode, Terms, Var};
 use range::Range;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -57,7 +57,8 @@ impl fmt::Display for Obstacle {
 /// # Errors
 /// Where the formula cannot be evaluated.
 pub fn holds(terms: &Terms, model: &Model, formula: Term) -> Result<bool, Obstacle> {
-    Evaluation::of(terms, model, formula)?.truth(formula)
+    // Summands are computed by their definitions.
+    Ok(terms.defines_summand(formula) || Evaluation::of(terms, model, formula)?.truth(formula)?)
 }
 
 /// An evaluation of one formula and its parts.
@@ -158,6 +159,9 @@ impl<'a> Evaluation<'a> {
             TermNode::App(fun, list) if list.is_empty() && terms.symbol(*fun).name == "n" => {
                 Ok(Element::Number(self.model.n.into()))
             }
+            TermNode::App(fun, list) if let Some(sum) = terms.sum(*fun) => {
+                self.sum(sum, list).map(Element::Number)
+            }
             TermNode::App(fun, list) => {
                 let first = self.arguments.len();
                 for &argument in list {
@@ -175,6 +179,23 @@ impl<'a> Evaluation<'a> {
             }
             _ => Err(self.missing(term)),
         }
+    }
+    /// The total of a sum, or its summand if the arguments include a key.
+    fn sum(&mut self, sum: &Sum, arguments: &[Term]) -> Result<i64, Obstacle> {
+        let values = arguments.iter().map(|argument| self.element(*argument));
+        let mut values = values.collect::<Result<Vec<Element>, Obstacle>>()?;
+        let key = values.split_off(sum.parameters().len()).pop();
+
+        sum.variables.iter().zip(&values).for_each(|(var, value)| self.enter(*var, value));
+        let keys = key.map_or_else(|| self.set(sum.support), |key| Ok(BTreeSet::from([key])));
+        let total = keys.and_then(|keys| {
+            keys.iter().try_fold(0i64, |total, key| {
+                let summand = self.with(sum.key(), key, |this| this.number(sum.body))?;
+                total.checked_add(summand).ok_or(Obstacle::Overflow)
+            })
+        });
+        sum.parameters().iter().rev().for_each(|var| self.leave(*var));
+        total
     }
     fn missing(&self, term: Term) -> Obstacle {
         Obstacle::Missing(self.terms.show(term))

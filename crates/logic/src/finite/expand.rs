@@ -13,7 +13,7 @@ mod short;
 use super::Obstacle;
 use super::model::{Element, Model};
 use crate::keys::{self, Place};
-use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
+use crate::term::{Fun, Role, Sort, Sum, Term, TermNode, Terms, Var};
 use short::Interval;
 pub(super) use short::Short;
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,7 +82,9 @@ impl Expander<'_> {
     /// One of the formulas of a question. The last one is usually a negated goal, whose witnesses
     /// break the symmetry of processes.
     pub(super) fn formula(&mut self, formula: Term, is_last: bool) -> Result<Term, Obstacle> {
-        if is_last && self.scope.short.is_some() {
+        if self.source.defines_summand(formula) {
+            Ok(self.ground.bool(true))
+        } else if is_last && self.scope.short.is_some() {
             self.first_witnesses(formula, true, 0)
         } else {
             self.expand(formula)
@@ -126,6 +128,7 @@ impl Expander<'_> {
             TermNode::App(fun, list) if list.is_empty() && Some(*fun) == source.find("n") => {
                 self.ground.int(self.scope.frame.n.into())
             }
+            TermNode::App(fun, list) if let Some(sum) = source.sum(*fun) => self.sum(sum, list)?,
             TermNode::App(fun, list)
                 if self.scope.short.is_some()
                     && list.iter().all(|&t| source.sort(t).element().is_none()) =>
@@ -192,6 +195,26 @@ impl Expander<'_> {
             }
             TermNode::Comprehension(..) => return Err(self.strange(term)),
         })
+    }
+    /// The total of a sum, or its summand if the arguments include a key.
+    fn sum(&mut self, sum: &Sum, arguments: &[Term]) -> Result<Term, Obstacle> {
+        let mut values: Vec<Bound> = self.all(arguments)?.into_iter().map(Bound::Ground).collect();
+        let mut keys = values.split_off(sum.parameters().len());
+        if keys.is_empty() {
+            keys = self.tried(sum.key())?;
+            // A number that only the solver knows could repeat another key.
+            keys.retain(|key| matches!(key, Bound::Element(_)));
+        }
+
+        let outer = std::mem::take(&mut self.environment);
+        self.environment.extend(sum.variables.iter().copied().zip(values));
+        let mut parts = vec![];
+        for key in keys {
+            self.environment.insert(sum.key(), key);
+            parts.push(self.expand(sum.body)?);
+        }
+        self.environment = outer;
+        Ok(self.ground.add(parts))
     }
     fn strange(&self, term: Term) -> Obstacle {
         Obstacle::Strange(self.source.show(term))

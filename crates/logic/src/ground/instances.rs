@@ -14,8 +14,8 @@ use super::plan::{self, Domain, Step};
 use super::relevant::Relevant;
 use crate::clause::{Clause, Clauses};
 use crate::effort::Meter;
-use crate::keys::Classes;
-use crate::term::{Sort, Term, TermNode, Terms, Var};
+use crate::keys::{Classes, Place};
+use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use heardof_lean::LeanCollect;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -90,6 +90,12 @@ impl Instances {
             self.plans.get(number).into_iter().flatten().filter_map(|step| step.domain.1);
         self.classes.as_ref().is_some_and(|known| classes.any(|class| known.is_key(class)))
     }
+    /// Lets a new constant stand for the variables of the class of a place.
+    pub fn classify(&mut self, constant: Fun, place: Place) {
+        if let Some(classes) = &mut self.classes {
+            classes.adopt(constant, place);
+        }
+    }
     /// Marks an instance as asserted.
     pub fn enter(&mut self, instance: Instance) {
         self.done.insert(instance);
@@ -132,6 +138,10 @@ impl Instances {
         {
             if bounds.used_up(search.model) {
                 return None;
+            }
+            // Lemmas about sums bring the instances that they need.
+            if summand_of(search.terms, clause).is_some() {
+                continue;
             }
             if let Some(pattern) = horn_pattern(search.terms, clause) {
                 self.match_literals(
@@ -432,6 +442,18 @@ fn horn_pattern(terms: &Terms, clause: &Clause) -> Option<Vec<Term>> {
     let named: BTreeSet<Var> =
         pattern.iter().flat_map(|&p| terms.free(p).iter().copied()).collect();
     (!pattern.is_empty() && named.len() == clause.variables.len()).then_some(pattern)
+}
+
+/// The summand that a clause defines at its variables, and its body.
+pub fn summand_of(terms: &Terms, clause: &Clause) -> Option<(Fun, Term)> {
+    let TermNode::Eq(a, b) = *terms.node(clause.matrix) else { return None };
+    [(a, b), (b, a)].into_iter().find_map(|(applied, body)| {
+        let TermNode::App(fun, arguments) = terms.node(applied) else { return None };
+        let variables = clause.variables.iter().map(|variable| TermNode::Var(*variable));
+        let is_definition = terms.sum(*fun)?.summand == *fun
+            && arguments.iter().map(|argument| terms.node(*argument).clone()).eq(variables);
+        is_definition.then_some((*fun, body))
+    })
 }
 
 /// Keeps the first term of each value.

@@ -143,6 +143,7 @@ fn made_from(terms: &Terms, term: Term, counted: u32, found: &mut BTreeMap<Var, 
     };
     match terms.node(term) {
         TermNode::Card(_) => enter(counted),
+        _ if terms.as_total(term).is_some() => enter(counted),
         TermNode::App(fun, _) if terms.symbol(*fun).role == Role::Skolem => enter(1),
         _ => terms.children(term).into_iter().for_each(|c| made_from(terms, c, counted, found)),
     }

@@ -22,6 +22,8 @@ pub struct Relevant {
     pub terms: BTreeMap<Sort, BTreeMap<Term, u32>>,
     /// The sets whose cardinalities occur, with their generation.
     pub sets: BTreeMap<Term, u32>,
+    /// The totals of sums that occur, with their generation.
+    pub sums: BTreeMap<Term, u32>,
     /// The numbers that functions are applied to, where there are collections.
     pub keys: BTreeSet<Term>,
     seen: BTreeSet<(Term, bool)>,
@@ -293,6 +295,9 @@ impl Relevant {
                 on.terms.children(set).into_iter().for_each(|c| self.collect(on, c, instances));
             }
             node => {
+                if on.terms.as_total(term).is_some() {
+                    self.sums.insert(term, on.generations.of(on.terms, term));
+                }
                 if let TermNode::App(fun, arguments) = &node
                     && instances
                 {

@@ -45,6 +45,7 @@ impl Terms {
             variables,
             variable_names,
             sorts,
+            sums,
             free,
             bound,
             notations,
@@ -66,6 +67,7 @@ impl Terms {
         variables.truncate(checkpoint.variables);
         variable_names.truncate(checkpoint.variables);
         sorts.truncate(checkpoint.sorts);
+        sums.retain(|sum| (sum.total.0 as usize) < checkpoint.symbols);
     }
 }
 

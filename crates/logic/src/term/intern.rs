@@ -60,6 +60,7 @@ impl Terms {
             TermNode::Var(v) => self.variable_sort(*v),
             TermNode::App(fun, list) => {
                 join(list);
+                facts.counts |= self.sums.iter().any(|sum| sum.total == *fun);
                 self.symbol(*fun).result
             }
             TermNode::And(list) | TermNode::Or(list) => {

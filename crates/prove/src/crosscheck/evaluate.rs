@@ -23,7 +23,7 @@ use super::interval::{Interval, Sum};
 use super::plan::Plan;
 use super::window::{Reading, Window};
 use crate::lower::record::{Aspect, CODE, Meaning, Nested};
-use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
+use crate::term::{self, Fun, Sort, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::rc::Rc;
@@ -360,6 +360,9 @@ impl<'a> Evaluator<'a> {
             self.suggest_keys(window, shape, arguments)?;
         }
         let arguments = self.arguments(window, arguments)?;
+        if let Some(sum) = self.terms.sum(fun) {
+            return self.total(window, sum, &arguments);
+        }
         let symbol = (fun, self.terms.symbol(fun).result);
         match self
             .plan
@@ -380,6 +383,37 @@ impl<'a> Evaluator<'a> {
                 Ok(self.choices[level].value)
             }
         }
+    }
+
+    /// The total of a sum, or its summand if the arguments include a key.
+    fn total(&mut self, window: &Window<'_>, sum: &term::Sum, arguments: &[i64]) -> Evaluated<i64> {
+        // Within a loop, the summand may depend on the same sum in an earlier iteration.
+        let outer: Vec<_> = sum.variables.iter().map(|variable| self.binding(*variable)).collect();
+        sum.variables
+            .iter()
+            .zip(arguments)
+            .for_each(|(variable, value)| self.bind(*variable, *value));
+        let keys = match arguments.get(sum.parameters().len()) {
+            Some(key) => vec![*key],
+            None if self.terms.variable_sort(sum.key()) == Sort::Process => {
+                Self::domain(window, Sort::Process)?.collect()
+            }
+            None => {
+                let support = self.value(window, sum.support)?;
+                self.sets[support as usize].clone()
+            }
+        };
+
+        let total = keys.into_iter().try_fold(0i64, |total, key| {
+            self.bind(sum.key(), key);
+            Ok(total.checked_add(self.value(window, sum.body)?).ok_or(Obstacle::Overflow)?)
+        });
+        for (variable, binding) in sum.variables.iter().zip(outer) {
+            if let Some(binding) = binding {
+                self.bind(*variable, binding.value);
+            }
+        }
+        total
     }
 
     /// The value of a set of numbers, which must be in order.

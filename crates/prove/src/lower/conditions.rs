@@ -359,6 +359,7 @@ impl<'a> Assembly<'a> {
         for step in 0..self.world.steps() {
             self.halting(step)?;
         }
+        self.world.define_sums();
         self.world.define_rotations();
         self.world.define_nested();
         self.world.define_reserved();

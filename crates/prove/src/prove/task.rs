@@ -10,6 +10,7 @@ use crate::effort::Meter;
 use crate::finite::{self, Model, Sizes};
 use crate::ground::{Engine, Options, Outcome};
 use crate::limit;
+use crate::lower::sums::is_about_sums;
 use crate::origin::Origin;
 use crate::pieces;
 use crate::portfolio::{self, Attempt, Manner, Profile};
@@ -468,7 +469,10 @@ impl Run<'_> {
         else {
             return Ok(None);
         };
-        core.retain(|&k| k != refuted);
+        // Finite systems compute sums, so no core has their definitions and laws.
+        let is_implicit = |k: &usize| is_about_sums(pieces[*k].origin());
+        core.retain(|k| *k != refuted && !is_implicit(k));
+        core.extend((0..refuted).filter(is_implicit));
         core.push(refuted);
         let core: Vec<Hypothesis> = core.into_iter().map(|k| pieces[k].clone()).collect();
         self.history.cores.insert((n, seed), core.clone());

@@ -12,6 +12,9 @@
 //! A variable that its binder bounds on both sides (`guards`) is tried between these bounds, and
 //! counts as a number of a known size.
 //!
+//! The application of a sum counts as a binder of its variables, which it equates with its
+//! arguments.
+//!
 //! What has another form, such as `2·v ≤ t`, `v + w ≤ t`, or a cardinality that depends on a set of
 //! numbers, is refused.
 
@@ -93,7 +96,7 @@ impl Scan<'_> {
             if self.rank(term) == 0 || !seen.insert(term) {
                 continue;
             }
-            pending.extend(terms.children(term));
+            pending.extend(self.parts(term));
             let (vars, body, matters) = match terms.node(term) {
                 TermNode::Forall(vars, body) => (&vars[..], *body, false),
                 TermNode::Exists(vars, body) => (&vars[..], *body, true),
@@ -125,17 +128,32 @@ impl Scan<'_> {
         })
     }
 
+    /// The terms that the evaluation of a term evaluates.
+    fn parts(&self, term: Term) -> Vec<Term> {
+        let mut parts = self.terms.children(term);
+        if let TermNode::App(fun, _) = self.terms.node(term)
+            && let Some(sum) = self.terms.sum(*fun)
+        {
+            parts.extend([sum.support, sum.body]);
+        }
+        parts
+    }
+
     fn rank(&mut self, term: Term) -> u32 {
         if let Some(&rank) = self.ranks.get(&term) {
             return rank;
         }
-        let below = self.terms.children(term).into_iter().map(|c| self.rank(c)).max().unwrap_or(0);
+        let below = self.parts(term).into_iter().map(|c| self.rank(c)).max().unwrap_or(0);
         let own = match self.terms.node(term) {
             TermNode::Forall(vars, _) | TermNode::Exists(vars, _) => {
                 vars.iter().filter(|&&v| self.terms.variable_sort(v).is_number()).count() as u32
             }
             TermNode::Comprehension(var, _) => {
                 u32::from(self.terms.variable_sort(*var).is_number())
+            }
+            TermNode::App(fun, _) if let Some(sum) = self.terms.sum(*fun) => {
+                let sorts = &self.terms.symbol(sum.summand).arguments;
+                sorts.iter().filter(|sort| sort.is_number()).count() as u32
             }
             _ => 0,
         };
@@ -158,14 +176,24 @@ impl Scan<'_> {
             TermNode::Member(e, _) if terms.sort(*e).is_number() => {
                 self.comparison(term, &[(1, *e)], self.numbers())?
             }
-            TermNode::App(_, list) => {
+            TermNode::App(fun, list) => {
+                // A sum could multiply a quantified number.
+                let is_unbounded = |var: &Var| {
+                    terms.variable_sort(*var).is_number() && !self.guarded.contains_key(var)
+                };
+                if terms.sum(*fun).is_some()
+                    && terms.free(term).iter().any(is_unbounded)
+                    && self.size(term).is_none()
+                {
+                    return Err(Obstacle::Range(terms.show(term)));
+                }
                 for &argument in list.iter().filter(|&&a| terms.sort(a).is_number()) {
                     self.comparison(term, &[(1, argument)], self.numbers())?;
                 }
             }
             _ => {}
         }
-        for child in terms.children(term) {
+        for child in self.parts(term) {
             self.visit(child, seen)?;
         }
         Ok(())
@@ -233,6 +261,9 @@ impl Scan<'_> {
             TermNode::App(fun, list) if list.is_empty() && Some(*fun) == self.terms.find("n") => {
                 Some(self.model.n.into())
             }
+            TermNode::App(fun, _) if let Some(sum) = self.terms.sum(*fun) => {
+                self.most_members(sum.support)?.max(1).checked_mul(self.size(sum.body)?)
+            }
             TermNode::App(fun, _) => {
                 let sizes = self
                     .model
@@ -247,19 +278,21 @@ impl Scan<'_> {
                 list.iter().try_fold(0i64, |sum, &t| sum.checked_add(self.size(t)?))
             }
             TermNode::Mul(k, a) => k.checked_abs()?.checked_mul(self.size(*a)?),
-            TermNode::Card(set) => match self.model.size(self.terms.sort(*set).element()?) {
-                Some(size) => Some(size.into()),
-                // A table's set of numbers is among those it tells apart; one without guards may
-                // have any number of elements.
-                None => match self.terms.node(*set) {
-                    TermNode::App(..) => i64::try_from(self.model.numbers.len()).ok(),
-                    TermNode::Comprehension(var, _) => {
-                        self.guarded.get(var).map(|size| 2 * size + 1)
-                    }
-                    _ => None,
-                },
-            },
+            TermNode::Card(set) => self.most_members(*set),
             _ => None,
+        }
+    }
+    /// How many members a set can have.
+    fn most_members(&self, set: Term) -> Option<i64> {
+        match self.model.size(self.terms.sort(set).element()?) {
+            Some(size) => Some(size.into()),
+            // A table's set of numbers is among those it tells apart; one without guards may
+            // have any number of elements.
+            None => match self.terms.node(set) {
+                TermNode::App(..) => i64::try_from(self.model.numbers.len()).ok(),
+                TermNode::Comprehension(var, _) => self.guarded.get(var).map(|size| 2 * size + 1),
+                _ => None,
+            },
         }
     }
 }

@@ -59,16 +59,9 @@ impl<'a> Eval<'_, 'a> {
             ConsumerOp::MinByKey => self.best(e, op, stream, Some(&args[1]), Side::Smallest),
             ConsumerOp::Sum => {
                 let zero = Value::Scalar(self.integer_literal(e, 0)?);
-                let total = self.fold(e, stream, zero, &mut |eval, total, item| {
+                self.fold(e, stream, zero, &mut |eval, total, item| {
                     let (total, item) = (eval.as_scalar(at, total)?, eval.as_scalar(at, item)?);
                     eval.added(e, total, item).map(Value::Scalar)
-                });
-                total.or_else(|_| {
-                    trouble(
-                        at,
-                        "a sum of values is unsupported; count the items, or keep the total in a \
-                         field",
-                    )
                 })
             }
             ConsumerOp::Fold => {

@@ -4,6 +4,7 @@
 //! | form | law of the step | result |
 //! |---|---|---|
 //! | counter | it adds a literal that depends on k only | a number of items |
+//! | accumulator | it adds an amount that depends on k, and on cells with closed forms of their own | a sum |
 //! | flag | it never clears `s`, or never sets it | a quantifier |
 //! | one item for each q | it changes nothing unless k is a certain function of q | the step for that k |
 //! | selection | see `selection` | the step for the winner |
@@ -13,7 +14,7 @@
 
 use super::cells::{Cells, State};
 use super::selection::Selection;
-use super::valid::is_valid;
+use super::valid::{Theory, is_valid};
 use crate::lower::eval::Eval;
 use crate::lower::iterators::Segment;
 use crate::lower::substitute::{Substitution, as_terms, defined, for_some, substitute, sum};
@@ -145,6 +146,38 @@ impl Recurrence {
         let expected = terms.add([before, amount]);
         let adds = terms.eq(after, expected);
         (!self.cells.is_read(terms, amount) && self.always(terms, adds)).then_some(amounts)
+    }
+
+    /// A number before the loop. A cell that is not given counts as 0.
+    fn start(&self, terms: &mut Terms, cell: usize) -> Term {
+        let zero = terms.int(0);
+        let own = &self.cells.all[cell];
+        let given = self.cells.instantiate(terms, own.position.given, &self.cells.mixed(&[], &[]));
+        terms.ite(given, own.start, zero)
+    }
+
+    /// What an item adds to an accumulator. The amount may read other cells.
+    fn summand(&self, terms: &mut Terms, cell: usize) -> Option<Term> {
+        let mut state = self.cells.reads(terms);
+        if !terms.sort(state[cell]).is_number() {
+            return None;
+        }
+
+        let zero = terms.int(0);
+        let given = self.cells.all[cell].position.given;
+        let before = terms.ite(given, state[cell], zero);
+        let after = self.cells.instantiate(terms, before, &self.step);
+
+        state[cell] = zero;
+        for (around, read) in self.cells.read_by(terms, given) {
+            if terms.sort(read) == Sort::Bool {
+                state[around] = terms.bool(false);
+            }
+        }
+        let amount = self.cells.instantiate(terms, after, &state);
+        let expected = terms.add([before, amount]);
+        let adds = terms.eq(after, expected);
+        self.always(terms, adds).then_some(amount)
     }
 
     /// The result of a truth value that items only set, or only clear.
@@ -335,16 +368,35 @@ impl Eval<'_, '_> {
         self.solve(at, &Recurrence { segment, step, ..recurrence.clone() })
     }
 
-    /// The result of a counter. If it has no keys, its value at each item replaces it in the steps.
+    /// The result of a counter or an accumulator. If it has no keys, its value at each item replaces
+    /// it in the steps.
     fn counter(&mut self, at: Pos, recurrence: &mut Recurrence, cell: usize) -> Option<Term> {
+        let [total, so_far] =
+            self.counts_of(at, recurrence, cell).or_else(|| self.sums_of(at, recurrence, cell))?;
+        let terms = self.terms();
+        if recurrence.keys(cell).is_empty() {
+            let mut state = recurrence.cells.reads(terms);
+            state[cell] = sum(terms, so_far);
+            recurrence
+                .step
+                .iter_mut()
+                .for_each(|step| *step = recurrence.cells.instantiate(terms, *step, &state));
+        }
+        Some(sum(terms, total))
+    }
+
+    /// The parts of a counter after the loop, and before the item at the keys.
+    fn counts_of(
+        &mut self,
+        at: Pos,
+        recurrence: &Recurrence,
+        cell: usize,
+    ) -> Option<[Vec<Term>; 2]> {
         let zero_symbol = self.zero_symbol();
         let terms = self.terms();
         let amounts =
             recurrence.amounts(terms, cell, &|terms, t| literal(terms, zero_symbol, t))?;
-        let (cells, zero) = (&recurrence.cells, terms.int(0));
-        let given =
-            cells.instantiate(terms, cells.all[cell].position.given, &cells.mixed(&[], &[]));
-        let start = terms.ite(given, cells.all[cell].start, zero);
+        let start = recurrence.start(terms, cell);
         let (earlier, renaming) = recurrence.segment.earlier(terms);
         let (mut total, mut so_far) = (vec![start], vec![start]);
         for (amount, condition) in amounts {
@@ -363,16 +415,44 @@ impl Eval<'_, '_> {
                 parts.push(self.terms().times(amount, count));
             }
         }
-        let terms = self.terms();
-        if recurrence.keys(cell).is_empty() {
-            let mut state = recurrence.cells.reads(terms);
-            state[cell] = sum(terms, so_far);
-            recurrence
-                .step
-                .iter_mut()
-                .for_each(|step| *step = recurrence.cells.instantiate(terms, *step, &state));
+        Some([total, so_far])
+    }
+
+    /// The same for an accumulator.
+    fn sums_of(&mut self, at: Pos, recurrence: &Recurrence, cell: usize) -> Option<[Vec<Term>; 2]> {
+        // Sums belong to the second attempt at a loop, because other forms make easier proofs.
+        if recurrence.cells.theory != Theory::Congruence {
+            return None;
         }
-        Some(sum(terms, total))
+        let terms = self.terms();
+        let mut amount = recurrence.summand(terms, cell)?;
+
+        let read = recurrence.cells.read_by(terms, amount);
+        let inputs = recurrence.closure(terms, read.into_iter().map(|(other, _)| other));
+        if inputs.contains(&cell) {
+            return None;
+        }
+        if !inputs.is_empty() {
+            // These cells depend on no others, so they form a smaller loop.
+            let mut smaller = recurrence.clone();
+            smaller.varying.retain(|other| inputs.contains(other));
+            let state = self.solve_earlier(at, &smaller)?;
+            amount = recurrence.cells.instantiate(self.terms(), amount, &state);
+        }
+
+        let terms = self.terms();
+        let start = recurrence.start(terms, cell);
+        let read = recurrence.cells.reads(terms)[cell];
+        let sort = terms.sort(read);
+        let all = &recurrence.segment;
+        let (earlier, renaming) = all.earlier(terms);
+        let of_earlier = substitute(terms, amount, &renaming);
+        let parts = [(all, amount), (&earlier, of_earlier)];
+        Some(
+            parts.map(|(items, amount)| {
+                vec![start, self.world.total(items, all.span, amount, sort)]
+            }),
+        )
     }
 
     /// The results of cells that depend on no others.
