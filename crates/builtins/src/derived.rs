@@ -7,7 +7,14 @@
 /// Declares the operations of af242cfa, and the given further ones. The enums in the root of the
 /// crate are exhaustive and must not gain a variant, so new operations go into `current.rs`.
 #[rustfmt::skip]
-macro_rules! derived { (of_vec { $($of_vec:tt)* } groups { $($groups:tt)* }) => {
+macro_rules! derived { (
+    functions { $($functions:tt)* }
+    of_vec { $($of_vec:tt)* }
+    of_iterator { $($of_iterator:tt)* }
+    of_value { $($of_value:tt)* }
+    of_mailbox { $($of_mailbox:tt)* }
+    groups { $($groups:tt)* }
+) => {
 
 use crate::Bound::{Collects, Iterable, Number, Ordered, Same, Storable};
 use crate::Parameter::{Arg, Array, Closure};
@@ -29,6 +36,7 @@ table! {
         BTreeSetFrom "BTreeSet::from" (Array(A)) -> BTreeSet(&A), [Storable(A)], [];
         BTreeMapNew "BTreeMap::new" () -> BTreeMap(&A, &B), [], [];
         BTreeMapFrom "BTreeMap::from" (Array(Pair(&A, &B))) -> BTreeMap(&A, &B), [], [];
+        $($functions)*
     }
 
     /// A method of a sequence: a `Vec`, a slice or an array.
@@ -88,6 +96,7 @@ table! {
         NextBack "next_back" () -> Opt(&A), [], [];
         Reduce "reduce" (Closure(&[A, A], A)) -> Opt(&A), [], [];
         Collect "collect" () -> B, [Collects(B, A)], [];
+        $($of_iterator)*
         Contains "contains" (Arg(Ref(&A))) -> Bool, [], [];
         IsEmpty "is_empty" () -> Bool, [], [];
     }
@@ -129,6 +138,7 @@ table! {
     /// A method of `Ord`.
     Value(StdValue) on Some(A) => {
         Clamp "clamp" (Arg(A), Arg(A)) -> A, [Ordered(A)], [];
+        $($of_value)*
     }
 
     /// A method of `Mailbox`.
@@ -136,6 +146,7 @@ table! {
         Iter "iter" () -> Iter(&Pair(&Pid, &Ref(&A))), [], [];
         Values "values" () -> Iter(&Ref(&A)), [], [];
         Filter "filter" (Closure(&[Ref(&A)], Bool)) -> Mailbox(&A), [], [];
+        $($of_mailbox)*
     }
 
     $($groups)*
@@ -223,4 +234,4 @@ impl Derived {
 
 } }
 
-derived! { of_vec {} groups {} }
+derived! { functions {} of_vec {} of_iterator {} of_value {} of_mailbox {} groups {} }

@@ -23,6 +23,8 @@ mod derived;
 pub mod current;
 mod effects;
 mod injected_bug;
+#[doc(hidden)]
+pub mod missing;
 mod signature;
 mod table;
 

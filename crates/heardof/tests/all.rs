@@ -8,6 +8,7 @@ mod describe;
 mod drafts;
 #[path = "pass/flood_min.rs"]
 mod flood_min;
+mod guesses;
 mod items;
 #[path = "pass/k_set.rs"]
 mod k_set;

@@ -71,14 +71,14 @@ fn expect(error: Option<String>, words: &str) {
 }
 
 both! {
-    unmarked_method: u8, { impl P { fn last(&self) -> u8 { 1 } } }, |p| { p.x = p.last(); } => "write `#[pure]` above `impl P`", "#[pure]";
+    unmarked_method: u8, { impl P { fn last(&self) -> u8 { 1 } } }, |p| { p.x = p.last(); } => "", "#[pure]";
     unmarked_default: A, { #[derive(Data)] pub struct A(u8); impl Default for A { fn default() -> A { A(1) } } }, |p| { p.x = A::default(); }
-        => "`#[pure]` above `impl Default for A`", "`#[pure]` above `impl Default for A`";
+        => "", "`#[pure]` above `impl Default for A`";
     unmarked_default_inside: B, {
         #[derive(Data)] pub struct A(u8);
         impl Default for A { fn default() -> A { A(1) } }
         #[derive(Data, Default)] pub struct B { a: (A, u8) }
-    }, |p| { p.x = Default::default(); } => "the default of `A`", "the default of `A`";
+    }, |p| { p.x = Default::default(); } => "", "the default of `A`";
     recursive_methods: u8, { #[pure] impl P { fn a(&self) -> bool { self.x == 0 || self.len() } fn len(&self) -> bool { self.a() } } },
         |p| { if p.a() { p.x = 1; } } => "recursion", "recursion";
     escape_through_a_method: A, {
@@ -94,14 +94,14 @@ both! {
 
 #[test]
 #[ignore = "slow"]
-fn a_file_is_told_what_to_write() {
+fn a_file_is_accepted_or_told_what_to_write() {
     let table = [
-        ("const K: u8 = 1;", "p.x = K;", "write `#[pure]` above `const K`"),
+        ("const K: u8 = 1;", "p.x = K;", ""),
         ("static K: u8 = 1;", "p.x = K;", "write `#[pure] const K`"),
-        ("impl P { const MOST: u8 = 1; }", "p.x = P::MOST;", "write `#[pure]` above `impl P`"),
-        ("impl P { fn step(&mut self) {} }", "p.step();", "write `#[pure]` above `impl P`"),
-        ("use std::cmp::min;", "p.x = min(p.x, 1);", "write `#[pure]` above `use std::cmp::min`"),
-        ("type Small = u8;", "p.x = Small::MAX;", "write `u8::MAX`"),
+        ("impl P { const MOST: u8 = 1; }", "p.x = P::MOST;", ""),
+        ("impl P { fn step(&mut self) {} }", "p.step();", ""),
+        ("use std::cmp::min;", "p.x = min(p.x, 1);", ""),
+        ("type Small = u8;", "p.x = Small::MAX;", ""),
         (
             "#[derive(Data)] struct A<T>(T); #[pure] impl A<u8> {}",
             "",
@@ -124,7 +124,7 @@ fn a_file_is_told_what_to_write() {
             "rustc may take it for this one",
         ),
         ("#[pure] impl R { fn a(&self) {} }", "", "write `#[derive(Data)]` on it"),
-        ("#[pure] impl P { fn a() {} } type Q = P;", "Q::a();", "write `P::a`"),
+        ("#[pure] impl P { fn a() {} } type Q = P;", "Q::a();", ""),
         ("mod m { use super::*; #[pure] impl P { fn a() {} } }", "P::a();", "write `pub` on it"),
         (
             "#[derive(Data)] enum A { On }",

@@ -1,6 +1,7 @@
 //! From registered texts to one [`Algorithm`].
 
 mod imported;
+mod local;
 mod members;
 mod names;
 mod pool;
@@ -125,6 +126,7 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
         P::Request::declare,
         P::Input::declare,
         P::Rounds::declare_messages,
+        P::declare_local_types,
     ];
     types.iter().for_each(|declare| declare(&mut declarations));
     let texts = Texts {
@@ -309,6 +311,7 @@ pub fn assemble_declared(
         specs,
         problems: texts.problems,
     };
+    local::offer(&mut algorithm, declarations)?;
     let offered = members::add(&mut algorithm, reader, declarations)?;
     names::unplace_library(&mut algorithm);
     resolved(algorithm, &offered, declarations)
@@ -334,6 +337,7 @@ fn resolved(
             .map_err(DescribeError::Sort)?;
     }
     members::keep_called(&mut algorithm, offered)?;
+    local::keep_used(&mut algorithm)?;
     let resolution = crate::sorts::resolve(&algorithm).map_err(DescribeError::Sort)?;
     pool::no_cycles(&algorithm.functions, &|e| members::called(&resolution, e))?;
     members::check(&algorithm, &resolution, &hidden)?;

@@ -231,7 +231,7 @@ fn header(listing: &mut Listing, typed: &Typed) {
              .."
         )),
     );
-    for (name, bounds, _) in &algorithm.generics {
+    for (name, bounds, _) in algorithm.type_parameters() {
         let order = if bounds.contains("Ord") { ", totally ordered" } else { "" };
         listing.line(0, text(format!("Values: {name}{order}")));
     }
@@ -309,8 +309,7 @@ fn sort(algorithm: &Algorithm, s: &Sort) -> String {
         s => sort(algorithm, s),
     };
     let generic = algorithm
-        .generics
-        .iter()
+        .type_parameters()
         .find(|(_, _, of)| of == s && !matches!(s, Sort::Unit | Sort::Bool | Sort::Nat));
     if let Some((name, _, _)) = generic {
         return name.clone();

@@ -12,6 +12,7 @@
 
 pub(crate) mod bodies;
 mod collections;
+mod copied;
 mod data;
 pub(crate) mod dropped;
 mod exhaustive;
@@ -19,6 +20,7 @@ pub(crate) mod fragment;
 mod instances;
 mod methods;
 mod numbers;
+pub(crate) mod ordering;
 mod overridden;
 mod pending;
 pub(crate) mod resolution;
@@ -124,6 +126,8 @@ pub(crate) fn infer_lowered(
         have_values
             .extend(ascription::dropped(e).map(|inner| resolution.ty(inner) != Some(&Ty::Unit)))
     });
+    let of_sets = copied::of_sets(algorithm, &resolution);
+    copied::keep(algorithm, &of_sets);
     ascription::remove_erased_operations(algorithm, &have_values);
     infer(algorithm)
 }
@@ -302,11 +306,8 @@ fn parameter(
 impl<'a> Inference<'a> {
     fn new(algorithm: &'a Algorithm) -> Self {
         let mut structs = BTreeMap::new();
-        let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
-        sorts
-            .into_iter()
-            .chain(algorithm.rounds.iter().map(|r| &r.message))
-            .for_each(|s| collect(s, &mut structs));
+        let sorts = algorithm.declared_sorts();
+        sorts.iter().for_each(|s| collect(s, &mut structs));
         let mut solver = Solver::default();
         let mut signatures = BTreeMap::new();
         for f in callable(algorithm) {
@@ -324,8 +325,7 @@ impl<'a> Inference<'a> {
         }
         let mut inference = Inference {
             generics: algorithm
-                .generics
-                .iter()
+                .type_parameters()
                 .map(|(name, _, sort)| (name.clone(), sort.clone()))
                 .lean_collect(),
             methods: callable(algorithm)
@@ -339,8 +339,8 @@ impl<'a> Inference<'a> {
                 signatures,
             )
         };
-        let sorts = sorts.into_iter().chain(algorithm.rounds.iter().map(|r| &r.message));
-        inference.array_elements = sorts.flat_map(collections::array_elements).collect();
+        inference.array_elements =
+            sorts.into_iter().flat_map(collections::array_elements).collect();
         inference.resolution.changing = callable(algorithm)
             .map(|f| (f.name.as_str(), reserved::changed_parameters(f)))
             .lean_collect();
@@ -525,6 +525,10 @@ impl<'a> Inference<'a> {
     }
 
     fn node(&mut self, e: &'a Expr) -> Inferred<Ty> {
+        if let Some(receiver) = copied::receiver(e) {
+            let receiver = self.expr(receiver)?;
+            return self.used(&receiver, Use::Copied);
+        }
         if let Some((erased, receiver)) = Erased::of(&e.node) {
             return self.expr(receiver).map(|ty| if erased.drops_value() { Ty::Unit } else { ty });
         }

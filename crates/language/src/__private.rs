@@ -8,7 +8,7 @@ use std::fmt::Debug;
 use std::hash::Hasher;
 
 pub use ::std;
-pub use heardof_macros::native;
+pub use heardof_macros::{native, pure};
 pub use heardof_model::declarations::Declarations;
 pub use heardof_model::ir::{Algorithm, Boundary, Field, SpecKind};
 pub use heardof_model::process::{Faults, Process, Progress, State, provided};
@@ -20,6 +20,8 @@ pub use heardof_model::{
     silent, to, to_all,
 };
 pub use probes::*;
+// Lists texts that only `#[pure]` provides. The comparison with rustc replaces this macro.
+pub use std::vec as helpers;
 
 /// The macros of the subset.
 pub mod macros {

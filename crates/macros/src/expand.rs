@@ -21,6 +21,7 @@
 pub mod data;
 pub mod derive;
 mod members;
+mod module;
 mod names;
 pub mod native;
 pub mod problem;
@@ -82,7 +83,7 @@ fn source<'a>(functions: impl IntoIterator<Item = &'a Lowered>, errors: &Errors)
         quote_spanned!(span=> #path as fn() -> ::heardof::__private::Source)
     });
     let text = with_aliases(&text, &functions);
-    let source = quote!(::heardof::__private::Source { text: #text, helpers: ::heardof::__private::std::vec![#(#helpers),*] });
+    let source = quote!(::heardof::__private::Source { text: #text, helpers: ::heardof::__private::helpers![#(#helpers),*] });
     let mut builtins: Vec<&(Path, String)> = functions.iter().flat_map(|f| &f.builtins).collect();
     builtins.dedup();
     let checks: Vec<TokenStream> =

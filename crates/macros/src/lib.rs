@@ -88,6 +88,9 @@ pub fn problem(args: TokenStream, item: TokenStream) -> TokenStream {
 /// specifications may call. On `impl Problem for P`: the methods that the problem asks for. On
 /// `use std::cmp::{max, min};`: makes these two known.
 ///
+/// On `mod name { .. }`: marks all of these that the algorithms in the module use, and lets them use
+/// its aliases and its other `#[derive(Data)]` types, as in a file that is read.
+///
 /// All methods of a type are in one block.
 ///
 /// A helper is inlined in logic, so it must not call itself. Call it where its module is in scope

@@ -1,5 +1,6 @@
 //! What the declaration of a struct or an enum says beyond its sort.
 
+use crate::Sort;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Facts about the user's types, by the name of the type.
@@ -11,6 +12,8 @@ pub struct Declarations {
     own_operations: BTreeSet<(String, String)>,
     /// The methods and the `default` of each type, by the names of the type and of the function.
     pub members: BTreeMap<(String, String), Vec<Member>>,
+    /// Further structs and enums that the bodies of functions may use.
+    pub local_types: Vec<Sort>,
 }
 
 /// The texts of the helpers that a method or `default` needs, then its own text. There are none if

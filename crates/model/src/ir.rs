@@ -27,6 +27,8 @@ mod bare;
 #[doc(hidden)]
 pub mod encoding;
 #[doc(hidden)]
+pub mod local;
+#[doc(hidden)]
 pub mod reserved;
 #[cfg(test)]
 mod sample;
@@ -383,7 +385,8 @@ pub struct Algorithm {
     pub type_name: String,
     /// The documentation of the state type.
     pub doc: String,
-    /// Generic parameters: name, bounds as written, the sort they were instantiated with.
+    /// Generic parameters: name, bounds as written, the sort they were instantiated with. An entry
+    /// called `$local` is instead a struct or an enum that only the bodies of functions use.
     pub generics: Vec<(String, String, Sort)>,
     /// The sort of the state.
     pub state: Sort,

@@ -21,6 +21,7 @@ pub mod datum;
 #[doc(hidden)]
 pub mod declarations;
 mod drawn;
+pub mod fallback;
 mod faults;
 pub mod heard_of;
 pub mod ir;

@@ -1,6 +1,7 @@
 //! The messages that a process received in a round, and the queries that an algorithm may run on
 //! them.
 
+use crate::fallback::Messages;
 use crate::value::JoinSemilattice;
 use crate::{Map, Pid, Set};
 use std::cmp::Reverse;
@@ -110,19 +111,26 @@ impl Tape {
 /// run on a network and its replay see the same mailbox.
 #[derive(Clone, Debug)]
 pub struct Mailbox<M> {
-    messages: Vec<(Pid, M)>,
+    messages: Messages<M>,
     ties: Option<Arc<Tape>>,
+}
+
+impl<M> std::ops::Deref for Mailbox<M> {
+    type Target = Messages<M>;
+    fn deref(&self) -> &Messages<M> {
+        &self.messages
+    }
 }
 
 impl<M> Default for Mailbox<M> {
     fn default() -> Self {
-        Mailbox { messages: vec![], ties: None }
+        Mailbox { messages: Messages(vec![]), ties: None }
     }
 }
 
 impl<M: PartialEq> PartialEq for Mailbox<M> {
     fn eq(&self, other: &Self) -> bool {
-        self.messages == other.messages
+        self.messages.0 == other.messages.0
     }
 }
 
@@ -138,7 +146,7 @@ impl<M> Mailbox<M> {
     fn of_list(mut messages: Vec<(Pid, M)>) -> Self {
         crate::set::sort(&mut messages, |a, b| a.0.cmp(&b.0));
         messages.dedup_by_key(|(q, _)| *q);
-        Mailbox { messages, ties: None }
+        Mailbox { messages: Messages(messages), ties: None }
     }
 }
 
@@ -148,8 +156,8 @@ impl<M> Mailbox<M> {
     /// most n messages are moved in memory: few if they come nearly in the order of process ids.
     #[inline]
     pub fn deliver(&mut self, from: Pid, message: M) -> bool {
-        if self.messages.last().is_none_or(|(last, _)| *last < from) {
-            self.messages.push((from, message));
+        if self.messages.0.last().is_none_or(|(last, _)| *last < from) {
+            self.messages.0.push((from, message));
             return true;
         }
         self.insert(from, message)
@@ -158,20 +166,20 @@ impl<M> Mailbox<M> {
     fn insert(&mut self, from: Pid, message: M) -> bool {
         // The process's own message arrives first, and the others often in id order: then the
         // position is near the end.
-        let (heard, near) = (self.messages.len(), 4);
-        let later = self.messages.iter().rev().take(near).take_while(|(q, _)| *q > from).count();
+        let (heard, near) = (self.messages.0.len(), 4);
+        let later = self.messages.0.iter().rev().take(near).take_while(|(q, _)| *q > from).count();
         let place = if later < near {
             heard - later
         } else {
-            self.messages.partition_point(|(q, _)| *q <= from)
+            self.messages.0.partition_point(|(q, _)| *q <= from)
         };
-        let is_new = place == 0 || self.messages[place - 1].0 != from;
+        let is_new = place == 0 || self.messages.0[place - 1].0 != from;
         if is_new && later == 1 {
             // The same as below without a call.
-            self.messages.push((from, message));
-            self.messages.swap(place, heard);
+            self.messages.0.push((from, message));
+            self.messages.0.swap(place, heard);
         } else if is_new {
-            self.messages.insert(place, (from, message));
+            self.messages.0.insert(place, (from, message));
         }
         is_new
     }
@@ -186,25 +194,25 @@ impl<M> Mailbox<M> {
     }
     /// Empties it.
     pub fn clear(&mut self) {
-        self.messages.clear();
+        self.messages.0.clear();
     }
     /// Senders and messages in the order of process ids.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (Pid, &M)> + ExactSizeIterator {
-        self.messages.iter().map(|(q, m)| (*q, m))
+        self.messages.0.iter().map(|(q, m)| (*q, m))
     }
     /// Whether a message from `from` was received.
     pub fn has_heard(&self, from: Pid) -> bool {
-        self.messages.binary_search_by_key(&from, |(q, _)| *q).is_ok()
+        self.messages.0.binary_search_by_key(&from, |(q, _)| *q).is_ok()
     }
     /// The message at a place in the order of process ids.
     #[inline]
     #[doc(hidden)]
     pub fn at(&self, place: usize) -> &M {
-        &self.messages[place].1
+        &self.messages.0[place].1
     }
     /// The messages in the order of their senders.
     pub fn values(&self) -> impl DoubleEndedIterator<Item = &M> + ExactSizeIterator {
-        self.messages.iter().map(|(_, m)| m)
+        self.messages.0.iter().map(|(_, m)| m)
     }
 }
 
@@ -212,7 +220,7 @@ impl<M> IntoIterator for Mailbox<M> {
     type Item = (Pid, M);
     type IntoIter = std::vec::IntoIter<(Pid, M)>;
     fn into_iter(self) -> Self::IntoIter {
-        self.messages.into_iter()
+        self.messages.0.into_iter()
     }
 }
 
@@ -221,7 +229,7 @@ impl<'a, M> IntoIterator for &'a Mailbox<M> {
     type IntoIter =
         std::iter::Map<std::slice::Iter<'a, (Pid, M)>, fn(&'a (Pid, M)) -> (Pid, &'a M)>;
     fn into_iter(self) -> Self::IntoIter {
-        self.messages.iter().map(|(q, m)| (*q, m))
+        self.messages.0.iter().map(|(q, m)| (*q, m))
     }
 }
 
@@ -245,20 +253,20 @@ impl<M> Pool<M> {
     /// Gives memory to a mailbox that has none.
     #[inline]
     pub fn lend(&mut self, mailbox: &mut Mailbox<M>) {
-        if mailbox.messages.capacity() == 0
+        if mailbox.messages.0.capacity() == 0
             && let Some(messages) = self.spare.pop()
         {
-            mailbox.messages = messages;
+            mailbox.messages.0 = messages;
         }
     }
     /// Empties a mailbox and takes its memory.
     #[inline]
     pub fn take_back(&mut self, mailbox: &mut Mailbox<M>) {
-        let capacity = mailbox.messages.capacity();
+        let capacity = mailbox.messages.0.capacity();
         if capacity == 0 {
             return;
         }
-        let mut messages = std::mem::take(&mut mailbox.messages);
+        let mut messages = std::mem::take(&mut mailbox.messages.0);
         messages.clear();
         if self.spare.len() * capacity < POOLED_MESSAGES {
             self.spare.push(messages);
@@ -269,22 +277,19 @@ impl<M> Pool<M> {
 impl<M: Clone + Eq> Mailbox<M> {
     /// The number of messages heard.
     pub fn len(&self) -> usize {
-        self.messages.len()
+        self.messages.0.len()
     }
     /// Whether nothing was heard.
     pub fn is_empty(&self) -> bool {
-        self.messages.is_empty()
+        self.messages.0.is_empty()
     }
     /// The processes from which a message was received.
     pub fn senders(&self) -> Set<Pid> {
-        self.messages.iter().map(|(q, _)| *q).collect()
+        self.messages.0.iter().map(|(q, _)| *q).collect()
     }
     /// The message of `q`, if heard.
     pub fn from(&self, q: Pid) -> Option<&M> {
-        self.messages
-            .binary_search_by_key(&q, |(q, _)| *q)
-            .ok()
-            .map(|place| &self.messages[place].1)
+        self.get(q)
     }
     /// How many messages satisfy `test`.
     pub fn count(&self, test: impl Fn(&M) -> bool) -> usize {
@@ -380,8 +385,8 @@ impl<M: Clone + Eq> Mailbox<M> {
     }
     /// The mailbox of `f(m)` where it is defined.
     pub fn map<N>(&self, f: impl Fn(&M) -> Option<N>) -> Mailbox<N> {
-        let messages = self.messages.iter().filter_map(|(q, m)| f(m).map(|x| (*q, x))).collect();
-        Mailbox { messages, ties: self.ties.clone() }
+        let messages = self.messages.0.iter().filter_map(|(q, m)| f(m).map(|x| (*q, x))).collect();
+        Mailbox { messages: Messages(messages), ties: self.ties.clone() }
     }
 
     fn some_of<'a>(&self, mut qualifying: impl Iterator<Item = &'a M>) -> Option<&'a M> {

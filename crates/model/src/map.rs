@@ -145,6 +145,13 @@ impl<K: Ord + Clone, V: Clone> Map<K, V> {
     }
 }
 
+impl<K: Ord, V, const N: usize> From<[(K, V); N]> for Map<K, V> {
+    /// Of several values for one key the last is kept, as with [`Map::insert`].
+    fn from(pairs: [(K, V); N]) -> Self {
+        pairs.into_iter().rev().collect()
+    }
+}
+
 impl<K: Ord, V> Index<&K> for Map<K, V> {
     type Output = V;
     /// Panics if the map is not defined at `k`.

@@ -17,13 +17,13 @@ impl Pid {
     /// # Panics
     /// If `index` is not below [`MAX_PROCESSES`].
     #[inline]
-    pub fn new(index: usize) -> Pid {
-        assert!(index < MAX_PROCESSES, "process number {index} is not below {MAX_PROCESSES}");
+    pub const fn new(index: usize) -> Pid {
+        assert!(index < MAX_PROCESSES, "a process number is not below `MAX_PROCESSES`");
         Pid(index as u16)
     }
     /// Its number in `0..n`.
     #[inline]
-    pub fn index(self) -> usize {
+    pub const fn index(self) -> usize {
         self.0 as usize
     }
     /// The next process on the ring of `n`.
@@ -56,12 +56,12 @@ pub struct Phase(usize);
 impl Phase {
     /// The phase with this number.
     #[inline]
-    pub fn new(number: usize) -> Phase {
+    pub const fn new(number: usize) -> Phase {
         Phase(number)
     }
     /// Its number, from 0.
     #[inline]
-    pub fn number(self) -> usize {
+    pub const fn number(self) -> usize {
         self.0
     }
     /// Whether it is phase 0.

@@ -57,6 +57,9 @@ pub trait ProcessText {
     fn read() -> Option<Algorithm> {
         None
     }
+    /// Offers the structs and enums of a `#[pure] mod` around the algorithm.
+    #[doc(hidden)]
+    fn declare_local_types(_: &mut Declarations) {}
 }
 
 /// The text of `impl Round<P>`; `#[round]` implements it.

@@ -1,5 +1,6 @@
 //! Finite sets, as the logic has them.
 
+use crate::fallback::Elements;
 use std::cmp::Ordering;
 use std::fmt;
 
@@ -46,17 +47,30 @@ pub fn merged<T: Clone>(first: &[T], second: &[T], compare: impl Fn(&T, &T) -> O
 
 /// A finite set. Kept sorted, so equal sets have equal representations and iteration is in order.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Set<T>(Vec<T>);
+pub struct Set<T>(Elements<T>);
+
+impl<T> std::ops::Deref for Set<T> {
+    type Target = Elements<T>;
+    fn deref(&self) -> &Elements<T> {
+        &self.0
+    }
+}
+
+impl<T: Ord, const N: usize> From<[T; N]> for Set<T> {
+    fn from(elements: [T; N]) -> Self {
+        Set::of_list(elements.into())
+    }
+}
 
 impl<T> Default for Set<T> {
     fn default() -> Self {
-        Set(Vec::new())
+        Set(Elements(Vec::new()))
     }
 }
 
 impl<T: fmt::Debug> fmt::Debug for Set<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_set().entries(&self.0).finish()
+        f.debug_set().entries(&self.0.0).finish()
     }
 }
 
@@ -72,7 +86,7 @@ impl<T: Ord> Set<T> {
     pub fn of_list(mut items: Vec<T>) -> Self {
         sort(&mut items, T::cmp);
         items.dedup();
-        Set(items)
+        Set(Elements(items))
     }
 }
 
@@ -83,55 +97,55 @@ impl<T> Set<T> {
     }
     /// The number of elements.
     pub fn len(&self) -> usize {
-        self.0.len()
+        self.0.0.len()
     }
     /// Whether there is no element.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.0.0.is_empty()
     }
     /// The elements in order.
     pub fn iter(&self) -> std::slice::Iter<'_, T> {
-        self.0.iter()
+        self.0.0.iter()
     }
     /// Whether some element satisfies `test`.
     pub fn any(&self, test: impl Fn(&T) -> bool) -> bool {
-        self.0.iter().any(test)
+        self.0.0.iter().any(test)
     }
     /// Whether every element satisfies `test`.
     pub fn all(&self, test: impl Fn(&T) -> bool) -> bool {
-        self.0.iter().all(test)
+        self.0.0.iter().all(test)
     }
     /// How many elements satisfy `test`.
     pub fn count(&self, test: impl Fn(&T) -> bool) -> usize {
-        self.0.iter().filter(|t| test(t)).count()
+        self.0.0.iter().filter(|t| test(t)).count()
     }
     /// The smallest element. (Not called `min`: `Ord::min` would shadow it.)
     pub fn first(&self) -> Option<&T> {
-        self.0.first()
+        self.0.0.first()
     }
     /// The largest element.
     pub fn last(&self) -> Option<&T> {
-        self.0.last()
+        self.0.0.last()
     }
     /// Takes all elements away.
     pub fn clear(&mut self) {
-        self.0.clear();
+        self.0.0.clear();
     }
 }
 
 impl<T: Ord> Set<T> {
     /// Becomes the set of these elements, in the memory that it has.
     pub fn refill(&mut self, elements: impl IntoIterator<Item = T>) {
-        self.0.clear();
-        self.0.extend(elements);
-        if !self.0.is_sorted_by(|a, b| a < b) {
-            sort(&mut self.0, T::cmp);
-            self.0.dedup();
+        self.0.0.clear();
+        self.0.0.extend(elements);
+        if !self.0.0.is_sorted_by(|a, b| a < b) {
+            sort(&mut self.0.0, T::cmp);
+            self.0.0.dedup();
         }
     }
     /// Takes the elements away that do not satisfy `test`.
     pub fn retain(&mut self, test: impl FnMut(&T) -> bool) {
-        self.0.retain(test);
+        self.0.0.retain(test);
     }
 }
 
@@ -142,23 +156,23 @@ impl<T: Ord + Clone> Set<T> {
     }
     /// Whether `t` is an element.
     pub fn contains(&self, t: &T) -> bool {
-        self.0.binary_search(t).is_ok()
+        self.0.0.binary_search(t).is_ok()
     }
     /// Adds an element.
     pub fn insert(&mut self, t: T) {
-        if let Err(place) = self.0.binary_search(&t) {
-            self.0.insert(place, t);
+        if let Err(place) = self.0.0.binary_search(&t) {
+            self.0.0.insert(place, t);
         }
     }
     /// Takes an element away.
     pub fn remove(&mut self, t: &T) {
-        if let Ok(place) = self.0.binary_search(t) {
-            self.0.remove(place);
+        if let Ok(place) = self.0.0.binary_search(t) {
+            self.0.0.remove(place);
         }
     }
     /// self ∪ other
     pub fn union(&self, other: &Self) -> Self {
-        Set(merged(&self.0, &other.0, T::cmp))
+        Set(Elements(merged(&self.0.0, &other.0.0, T::cmp)))
     }
     /// self ∩ other
     pub fn intersection(&self, other: &Self) -> Self {
@@ -182,11 +196,11 @@ impl<T: Ord + Clone> Set<T> {
     }
     /// The elements that satisfy `test`.
     pub fn filter(&self, test: impl Fn(&T) -> bool) -> Self {
-        Set(self.0.iter().filter(|t| test(t)).cloned().collect())
+        Set(Elements(self.0.0.iter().filter(|t| test(t)).cloned().collect()))
     }
     /// The image under `f`.
     pub fn map<U: Ord>(&self, f: impl Fn(&T) -> U) -> Set<U> {
-        self.0.iter().map(f).collect()
+        self.0.0.iter().map(f).collect()
     }
 }
 
@@ -194,7 +208,7 @@ impl<T> IntoIterator for Set<T> {
     type Item = T;
     type IntoIter = std::vec::IntoIter<T>;
     fn into_iter(self) -> Self::IntoIter {
-        self.0.into_iter()
+        self.0.0.into_iter()
     }
 }
 
@@ -208,8 +222,8 @@ impl<'a, T> IntoIterator for &'a Set<T> {
 
 impl<T: Ord> Extend<T> for Set<T> {
     fn extend<I: IntoIterator<Item = T>>(&mut self, elements: I) {
-        self.0.extend(elements);
-        *self = Set::of_list(std::mem::take(&mut self.0));
+        self.0.0.extend(elements);
+        *self = Set::of_list(std::mem::take(&mut self.0.0));
     }
 }
 

@@ -151,9 +151,17 @@ fn function_mut(algorithm: &mut Algorithm, part: Part) -> Option<&mut Function> 
     }
 }
 
-/// Whether a mutant copies or replaces a signing key, which the language forbids.
-fn misuses_key(mutant: &Algorithm) -> bool {
-    mutant.state.has_signatures() && Typed::new(mutant).is_err()
+/// Whether a mutant breaks a rule that inference does not check: it copies or replaces a signing
+/// key, sorts by a comparator that is no total order, or misplaces `Reverse`.
+fn is_outside_subset(mutant: &Algorithm) -> bool {
+    let orders = |e: &Expr| match &e.node {
+        ExprNode::Method(name, ..) => name == "sort_by" || name == "sort_unstable_by",
+        ExprNode::Struct(name, ..) => name == "Reverse",
+        _ => false,
+    };
+    let mut bodies = mutant.all_functions().filter_map(|function| function.body.as_ref().ok());
+    (mutant.state.has_signatures() || bodies.any(|body| body.any(&orders)))
+        && Typed::new(mutant).is_err()
 }
 
 /// The text of an expression without places.
@@ -339,7 +347,10 @@ impl Collector<'_> {
             node.node = site.change.new.clone();
         }
         let key = (label.to_string(), plain(body));
-        if self.seen.contains(&key) || infer(&mut algorithm).is_err() || misuses_key(&algorithm) {
+        if self.seen.contains(&key)
+            || infer(&mut algorithm).is_err()
+            || is_outside_subset(&algorithm)
+        {
             return;
         }
         self.seen.insert(key);

@@ -22,6 +22,7 @@ pub fn behaviour(typed: &Typed) -> u64 {
     let source = &typed.source;
     digest.add(&(&source.state, &source.fields, &source.parameters));
     digest.add(&(&source.request, &source.input, typed.rounds.len()));
+    source.local_types().for_each(|sort| digest.add(sort));
 
     let mut roots = vec![Some(&typed.init)];
     roots.extend([&typed.halted, &typed.coordinator, &typed.faults].map(Option::as_ref));

@@ -69,25 +69,6 @@ pub fn callees(world: &World<'_>, id: Id) -> Vec<Id> {
         .collect()
 }
 
-/// The inherent `impl` blocks without an attribute that have a function or a constant of this name,
-/// each with its type.
-pub fn unmarked(world: &World<'_>, name: &str) -> Vec<Id> {
-    let has_it = |item: &ItemImpl| {
-        item.items.iter().any(|member| match member {
-            ImplItem::Fn(f) => f.sig.ident.unraw() == name,
-            ImplItem::Const(constant) => constant.ident.unraw() == name,
-            _ => false,
-        })
-    };
-    let of = |id: Id| match &world.entry(id).content {
-        Content::Impl(item) if item.trait_.is_none() && has_it(item) => {
-            item_of(world, id.0, &item.self_ty)
-        }
-        _ => None,
-    };
-    everything(world).filter_map(of).collect()
-}
-
 /// Reports a function or a constant that is not there, or has no text.
 pub fn check_call(world: &World<'_>, module: usize, hidden: &Path) {
     let (path, found) = helper(world, module, hidden);
@@ -99,11 +80,7 @@ pub fn check_call(world: &World<'_>, module: usize, hidden: &Path) {
             if found.strip_prefix("cmp::") == Some(&name)
                 && matches!(name.as_str(), "min" | "max") =>
         {
-            let imports = |id: Id| matches!(&world.entry(id).content, Content::Comparisons(names) if names.iter().any(|own| *own == name));
-            let help =
-                format!("write `#[pure]` above `use std::cmp::{name}`, or write `a.{name}(b)`");
-            (!everything(world).any(imports))
-                .then(|| (format!("the tools cannot read `{name}`"), help))
+            None
         }
         (None, Some(Found::Variant(of, _))) => Some((
             format!("`{name}` is written like a constant"),
@@ -133,6 +110,9 @@ fn of_item(world: &World<'_>, id: Id, name: &str) -> Option<(String, String)> {
             help,
         ));
     }
+    if matches!(world.entry(id).content, Content::Function | Content::Constant(Some(_))) {
+        world.request(id);
+    }
     let help = match world.entry(id).content {
         Content::Helper(_) | Content::Other => return None,
         Content::Constant(Some(_)) => format!("write `#[pure]` above `const {name}`"),
@@ -152,6 +132,7 @@ fn of_member(
     name: &str,
     found: Option<Found>,
 ) -> Option<(String, String)> {
+    world.request_alias(module, path);
     let (ty, written) = (item_at(world, module, path), last_name(path));
     let Some(ty) = ty.filter(|ty| matches!(world.entry(*ty).content, Content::Type(_))) else {
         let help = match world.quietly(|| world.named(path, &Scope { module, ..Scope::default() }))
@@ -176,11 +157,8 @@ fn of_member(
             return None;
         }
         Some(_) => (format!("`{name}` is private here"), "write `pub` on it".to_string()),
-        None if unmarked(world, name).contains(&ty) => (
-            format!("the tools cannot read `{written}::{name}`"),
-            format!("write `#[pure]` above `impl {written}`"),
-        ),
         None => {
+            world.request_member(name, &|owner| owner == ty);
             let known: Vec<String> = members(world)
                 .into_iter()
                 .filter(|(_, of, _)| *of == ty)
@@ -232,9 +210,14 @@ pub fn check_block(world: &World<'_>, id: Id, item: &ItemImpl) {
             .iter()
             .any(|member| matches!(member, ImplItem::Fn(f) if f.sig.receiver().is_some()))
     };
+    let is_marked = |block: Id| !world.entry(block).attributes.is_empty();
     let is_earlier = |other: Id| match &world.entry(other).content {
         Content::Members(block) => {
-            other < id && has_methods(block) && item_of(world, other.0, &block.self_ty) == Some(ty)
+            other < id
+                && is_marked(id)
+                && is_marked(other)
+                && has_methods(block)
+                && item_of(world, other.0, &block.self_ty) == Some(ty)
         }
         _ => false,
     };

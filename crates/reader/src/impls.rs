@@ -380,9 +380,9 @@ fn inherent_method_is_called(sig: &Signature, called: &Called) -> bool {
             && is_among(sig, &called.on_concrete_types)
 }
 
-/// Whether the function is named like a method that Rust's `Ord` gives to every ordered type.
+/// Whether the function is named like a method that `Ord` or `Clone` gives to every value.
 fn is_method_of_ord(sig: &Signature) -> bool {
-    [("min", 2), ("max", 2), ("clamp", 3)]
+    [("min", 2), ("max", 2), ("clamp", 3), ("cmp", 2), ("clone_from", 2)]
         .iter()
         .any(|(name, arity)| sig.ident.unraw() == name && sig.inputs.len() == *arity)
 }

@@ -1,8 +1,8 @@
 //! The items of a module, each read by the attribute that stands above it.
 
 use crate::plain::Plain;
+use crate::requested::Requested;
 use crate::{attributes, cfg};
-use heardof_syntax::Errors;
 use heardof_syntax::items::{
     self, Helper, Marked, Members, Methods, Problem, Process, Pure, Round, Shape, Spec, State,
 };
@@ -10,6 +10,7 @@ use heardof_syntax::lower::Lowered;
 use heardof_syntax::mentions::{Mentions, Owner};
 use heardof_syntax::parse::attrs::NoCfg;
 use heardof_syntax::valid::no_arguments;
+use heardof_syntax::{Errors, aliases};
 use proc_macro2::{Ident, TokenStream};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -63,8 +64,8 @@ pub enum Content {
     Methods(Methods),
     /// `#[pure] impl` of a type or of `Default`. Its members are entries of their own.
     Members(ItemImpl),
-    /// `#[pure] use`, with the functions of `std::cmp` that it imports
-    Comparisons(Vec<Ident>),
+    /// `#[pure]` on an import or a module, which only a compiled crate needs.
+    Redundant,
     /// Another `impl`.
     Impl(ItemImpl),
     /// A name of the language.
@@ -176,11 +177,28 @@ pub struct Items {
 
 impl Items {
     /// Reads these items; what is wrong with one of them goes to `errors`.
-    pub fn read(items: Vec<Item>, errors: &mut Errors) -> Items {
+    pub fn read(items: Vec<Item>, requested: &Requested, errors: &mut Errors) -> Items {
         let mut out = Items::default();
+        let aliases = requested.aliases(&items);
         for mut item in items {
-            if attributes::of(&mut item).is_none_or(|attrs| cfg::configure(attrs, errors)) {
+            if attributes::of(&mut item).is_some_and(|attrs| !cfg::configure(attrs, errors)) {
+                continue;
+            }
+
+            let is_requested = requested.includes(&item);
+            let members = requested.take_members(&mut item);
+            let mark = attributes::of(&mut item).and_then(attributes::take);
+            let translated = if is_requested || mark.is_some() {
+                Some(item)
+            } else {
                 out.item(item, errors);
+                members
+            };
+
+            if let Some(mut item) = translated {
+                aliases::expand(&mut item, &aliases);
+                let (attribute, args) = mark.unzip();
+                out.marked(attribute, &args.unwrap_or_default(), item, errors);
             }
         }
         out.indexed()
@@ -227,9 +245,11 @@ impl Items {
         }
     }
 
-    /// Whether an item has an attribute or a derive of the language.
+    /// Whether an item has an attribute or a derive of the language, or was requested.
     pub fn has_language(&self) -> bool {
-        self.entries.iter().any(|entry| !entry.attributes.is_empty())
+        self.entries
+            .iter()
+            .any(|entry| !entry.attributes.is_empty() || !entry.content.functions().is_empty())
     }
 
     /// Whether these items are a program, or declare the `name` that follows `crate::`.
@@ -241,10 +261,7 @@ impl Items {
         !self.programs.is_empty() || declares("main") || name.is_none_or(declares)
     }
 
-    fn item(&mut self, mut item: Item, errors: &mut Errors) {
-        if let Some((attribute, args)) = attributes::of(&mut item).and_then(attributes::take) {
-            return self.marked(attribute, &args, item, errors);
-        }
+    fn item(&mut self, item: Item, errors: &mut Errors) {
         attributes::check(&item, errors);
         if !matches!(item, Item::Mod(_)) {
             self.plain.add(&item, errors);
@@ -345,9 +362,17 @@ impl Items {
         }
     }
 
-    /// The item below an attribute of the language.
-    fn marked(&mut self, attribute: Path, args: &TokenStream, item: Item, errors: &mut Errors) {
-        self.plain.add_nested(&item, errors);
+    /// The item below an attribute of the language, or a requested one.
+    fn marked(
+        &mut self,
+        attribute: Option<Path>,
+        args: &TokenStream,
+        item: Item,
+        errors: &mut Errors,
+    ) {
+        if !matches!(item, Item::Mod(_)) {
+            self.plain.add_nested(&item, errors);
+        }
         let is_pure_constant = matches!(item, Item::Const(_));
         let (name, visibility) = match &item {
             Item::Fn(item) => (Some(item.sig.ident.clone()), item.vis.clone()),
@@ -357,7 +382,7 @@ impl Items {
             Item::Const(item) => (Some(item.ident.clone()), item.vis.clone()),
             _ => (None, Visibility::Inherited),
         };
-        let content = match attribute.segments.last().map(|s| s.ident.to_string()).as_deref() {
+        let content = match attribute.as_ref().map(crate::paths::last_name).as_deref() {
             Some("process") => items::process(args, item, errors).map(Content::Process),
             Some("round") => items::round(args, item, errors).map(Content::Round),
             Some("spec") => items::spec(args, item, errors).map(Content::Spec),
@@ -366,7 +391,7 @@ impl Items {
         };
         let entry = Entry::new(name, visibility, content.unwrap_or(Content::Other));
         self.entries.push(Rc::new(Entry {
-            attributes: vec![attribute],
+            attributes: attribute.into_iter().collect(),
             is_pure_constant,
             ..entry
         }));
@@ -380,9 +405,14 @@ impl Items {
         Some(match item {
             Item::Const(mut item) => Content::Helper(items::constant(&mut item, errors)?),
             Item::Use(item) => {
-                let comparisons = items::comparisons(&item, errors);
+                items::comparisons(&item, errors);
                 self.item(Item::Use(item), errors);
-                Content::Comparisons(comparisons)
+                Content::Redundant
+            }
+            Item::Mod(_) => {
+                no_arguments("pure", args, errors);
+                self.item(item, errors);
+                Content::Redundant
             }
             Item::Impl(item) if Members::are(&item) => {
                 let Members { item, helpers, .. } = Members::read(item, errors)?;

@@ -38,12 +38,14 @@ mod members;
 mod names;
 mod paths;
 mod plain;
+mod requested;
 #[doc(hidden)]
 pub mod snapshot;
 mod spelling;
 mod texts;
 mod types;
 mod typing;
+mod unmarked;
 mod view;
 mod world;
 

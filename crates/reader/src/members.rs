@@ -410,6 +410,13 @@ pub fn problems(world: &World<'_>, spec: Id, state: Id) -> Option<Vec<(Id, Id)>>
             );
         }
         if methods.is_none() {
+            for id in everything(world) {
+                if let Content::Impl(item) = &world.entry(id).content
+                    && item.trait_.as_ref().is_some_and(|(of, _)| is_it(id.0, item, of))
+                {
+                    world.request(id);
+                }
+            }
             let (name, of) = (name_of(world, problem), name_of(world, state));
             let help = format!("write `#[pure] impl {name} for {of} {{ .. }}`");
             world.report(

@@ -312,14 +312,17 @@ fn constructor(
                     return imported_variant(world, module, path, id);
                 }
                 None => return missing(world, module, path, of),
+                Some(Found::Standard(found))
+                    if is_of_cmp(of) && found.strip_prefix("cmp::") == Some(of) =>
+                {
+                    true
+                }
                 Some(Found::Standard(_) | Found::Foreign) => {
-                    let help = match of.as_str() {
-                        "Ordering" => "compare with `<` and `==`",
-                        "Reverse" => {
-                            "exchange `max_by_key` and `min_by_key`, call `reverse()` after \
-                             sorting, or subtract the key from a bound"
+                    let help = match name.as_str() {
+                        "Less" | "Equal" | "Greater" => {
+                            format!("write `std::cmp::Ordering::{name}`")
                         }
-                        _ => "declare a type of your own with `#[derive(Data)]`",
+                        _ => "declare a type of your own with `#[derive(Data)]`".into(),
                     };
                     return world.report(
                         module,
@@ -334,7 +337,37 @@ fn constructor(
         _ => false,
     };
     if !is_right {
+        owner(path).inspect(|owner| world.request_alias(module, owner));
         world.report(module, path, format!("`{name}` is not what its spelling says here"), RENAMED);
+    }
+}
+
+/// Whether inference takes this name for a type of `std::cmp`, unless the algorithm has it.
+fn is_of_cmp(name: &str) -> bool {
+    matches!(name, "Ordering" | "Reverse")
+}
+
+/// Reports an `Ordering` or a `Reverse` of the user that inference takes for that of std, and the
+/// converse. `known` has the types of the algorithm.
+fn confusion_with_cmp(
+    world: &World<'_>,
+    module: usize,
+    path: &Path,
+    meaning: &Constructor,
+    known: &BTreeMap<&str, &Sort>,
+) {
+    let (name, is_standard) = match declaration(world, module, path, meaning) {
+        Some(Found::Item(id) | Found::Variant(id, _)) => (name_of(world, id), false),
+        Some(Found::Standard(found)) => (found.trim_start_matches("cmp::").to_string(), true),
+        _ => return,
+    };
+    let has_variant = |sort: &&Sort| matches!(sort, Sort::Enum(_, variants) if variants.iter().any(|(own, _)| *own == name));
+
+    let is_taken =
+        known.contains_key(name.as_str()) || is_standard && known.values().any(has_variant);
+    if is_of_cmp(&name) && is_taken == is_standard {
+        let message = format!("the tools cannot distinguish your `{name}` from that of std");
+        world.report(module, path, message, "give yours another name");
     }
 }
 
@@ -420,11 +453,7 @@ pub fn constructed(world: &World<'_>, id: Id) -> BTreeSet<Sort> {
 pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
     let world = definition.world;
     let mut known = BTreeMap::new();
-    let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
-    sorts
-        .into_iter()
-        .chain(algorithm.rounds.iter().map(|round| &round.message))
-        .for_each(|sort| named(sort, &mut known));
+    algorithm.declared_sorts().into_iter().for_each(|sort| named(sort, &mut known));
     let is_other = |name: &str, id: Id| {
         known.get(name).is_some_and(|sort| world.arguments_of(id, sort).is_none())
     };
@@ -445,6 +474,7 @@ pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
     {
         let mentions = &entry.mentions;
         for (path, meaning) in &mentions.constructors {
+            confusion_with_cmp(world, module, path, meaning, &known);
             if let Some(Found::Item(id) | Found::Variant(id, _)) =
                 declaration(world, module, path, meaning)
                 && is_other(&name_of(world, id), id)

@@ -116,9 +116,18 @@ impl Definition<'_, '_> {
 /// The algorithm of these texts; what is wrong with them as a whole is reported.
 fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm> {
     let world = definition.world;
-    let mut declarations = impls::declarations(world);
-    offer_members(world, &texts, &mut declarations);
-    let error = match assemble_declared(texts, &declarations) {
+    let assemble = |local_types: Vec<Sort>| {
+        let mut declarations = impls::declarations(world);
+        declarations.local_types = local_types;
+        offer_members(world, &texts, &mut declarations);
+        assemble_declared(texts.clone(), &declarations)
+    };
+    // Local types come second, so that those of unused code cannot disturb an algorithm.
+    let result = assemble(vec![]).or_else(|error| {
+        let local_types = local_types(definition, &texts);
+        if local_types.is_empty() { Err(error) } else { assemble(local_types) }
+    });
+    let error = match result {
         Ok(algorithm) => return Some(algorithm),
         Err(error) => error,
     };
@@ -170,14 +179,31 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
     None
 }
 
-/// Declares the methods and the `default` of each struct and enum of the algorithm.
-fn offer_members(world: &World<'_>, texts: &Texts, declarations: &mut Declarations) {
+/// The structs and enums of the state, the parameters, the input, the requests and the messages.
+fn stored_types(texts: &Texts) -> BTreeMap<&str, &Sort> {
     let mut known = BTreeMap::new();
     let sorts = [&texts.state, &texts.parameters, &texts.input, &texts.request];
     sorts
         .into_iter()
         .chain(texts.rounds.iter().map(|round| &round.message))
         .for_each(|sort| named(sort, &mut known));
+    known
+}
+
+/// The other structs and enums that the functions of an algorithm build or match.
+fn local_types(definition: &Definition<'_, '_>, texts: &Texts) -> Vec<Sort> {
+    let stored = stored_types(texts);
+    let is_local = |sort: &Sort| matches!(sort, Sort::Struct(name, _) | Sort::Enum(name, _) if !stored.contains_key(name));
+    let parts = definition.parts().into_iter();
+    parts.flat_map(|id| spelling::constructed(definition.world, id)).filter(is_local).collect()
+}
+
+/// Declares the methods and the `default` of each struct and enum of the algorithm.
+fn offer_members(world: &World<'_>, texts: &Texts, declarations: &mut Declarations) {
+    let local_types = declarations.local_types.clone();
+    let mut known = stored_types(texts);
+    local_types.iter().for_each(|sort| named(sort, &mut known));
+
     let members = names::members(world);
     for ty in everything(world).filter(|id| world.is_among(*id, &known)) {
         let (entry, of) = (world.entry(ty), name_of(world, ty));

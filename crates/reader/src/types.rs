@@ -286,6 +286,10 @@ impl World<'_> {
 
     /// Reports a name of a type or trait that is not there.
     pub fn missing(&self, module: usize, path: &Path, name: &str, more: &[String]) {
+        if matches!(name, "Ordering" | "Reverse") {
+            let help = format!("write `use std::cmp::{name};`");
+            return self.report(module, path, format!("`{name}` is not in scope"), help);
+        }
         if matches!(name, "BTreeSet" | "BTreeMap") {
             return self.report(
                 module,
@@ -493,6 +497,7 @@ impl World<'_> {
                     return self.within(id, path, scope, || self.ty(&item.ty, &inner));
                 }
             }
+            Some(Found::Standard("cmp::Ordering")) => return Some(Ty::Named("Ordering")),
             Some(Found::Word(name)) => match (name, args.as_slice()) {
                 ("Context", args) => return self.context(path, args, scope),
                 ("Mailbox", [message]) => {

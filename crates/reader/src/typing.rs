@@ -7,7 +7,7 @@ use crate::heads::{Head, Passing, named, speaks};
 use crate::helpers::{self, helper};
 use crate::items::Content;
 use crate::members::{self, itself};
-use crate::names::{self, everything, name_of};
+use crate::names::{self, everything};
 use crate::spelling;
 use crate::types::{Scope, arguments};
 use crate::view::{Definition, View};
@@ -215,6 +215,7 @@ fn body(world: &World<'_>, id: Id, head: &Head, text: &Lowered, written: &mut Wr
     written.functions.extend(helpers);
     // Of two types with one name the later one counts, which is that of the head.
     written.types.splice(0..0, spelling::constructed(world, id));
+    written.types.splice(0..0, results(world, id));
     for function in
         parse_functions(&crate::ascriptions::resolved(world, module, text)).unwrap_or_default()
     {
@@ -222,6 +223,17 @@ fn body(world: &World<'_>, id: Id, head: &Head, text: &Lowered, written: &mut Wr
             world.report_at(placed(world, world.module(module).file, &error));
         }
     }
+}
+
+/// The sorts that the callees of an item return. A local type may occur nowhere else in the item.
+fn results(world: &World<'_>, id: Id) -> Vec<Sort> {
+    let result = |callee: Id| {
+        let entry = world.entry(callee);
+        let sig = names::signature(&entry).filter(|sig| sig.generics.params.is_empty())?;
+        let syn::ReturnType::Type(_, ty) = &sig.output else { return None };
+        world.quietly(|| world.sort(ty, &scope_of(world, callee, sig)))
+    };
+    helpers::callees(world, id).into_iter().filter_map(result).collect()
 }
 
 /// The methods of the algorithm's problems and the unmarked functions of its specification. Type
@@ -349,20 +361,10 @@ pub fn placed(world: &World<'_>, file: usize, error: &SortError) -> Diagnostic {
     };
     let len = token.chars().take_while(same).count().max(1);
     let (message, help) = error.message.split_once("; ").unwrap_or((&error.message, ""));
-    let help = unmarked(world, message)
-        .unwrap_or_else(|| if help.is_empty() { way_out(message) } else { help.to_string() });
+    world.request_missed(message);
+    let help = if help.is_empty() { way_out(message) } else { help.to_string() };
     let to = Pos { line: error.at.line, column: error.at.column + u32::try_from(len).unwrap_or(1) };
     Diagnostic { file, from: error.at, to, message: message.to_string(), help }
-}
-
-/// The hint for a missing method that is in an `impl` without an attribute.
-fn unmarked(world: &World<'_>, message: &str) -> Option<String> {
-    let (of, rest) = message.split_once(" has no ")?;
-    let (of, method) = (of.trim_matches('`'), rest.split('`').nth(1)?);
-    helpers::unmarked(world, method)
-        .into_iter()
-        .any(|ty| name_of(world, ty) == of)
-        .then(|| format!("write `#[pure]` above `impl {of}`"))
 }
 
 const OTHER_MEMBER: &str = "use a field or method that the type has, or declare another type";

@@ -73,11 +73,7 @@ impl Definition<'_, '_> {
     /// The same without the helpers that `algorithm` does not have.
     pub fn parts_of(&self, algorithm: &Algorithm) -> Vec<Id> {
         let mut known = BTreeMap::new();
-        let sorts = [&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
-        sorts
-            .into_iter()
-            .chain(algorithm.rounds.iter().map(|round| &round.message))
-            .for_each(|sort| named(sort, &mut known));
+        algorithm.declared_sorts().into_iter().for_each(|sort| named(sort, &mut known));
         let is_used = |id: &Id| {
             let entry = self.world.entry(*id);
             let of = entry

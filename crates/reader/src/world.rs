@@ -5,6 +5,7 @@ mod resolve;
 
 use crate::file::File;
 use crate::items::{Content, Entry, Import, Items};
+use crate::requested::Requested;
 use crate::{Diagnostic, Load, Read, Reading};
 use heardof_core::Sort;
 use heardof_syntax::Errors;
@@ -24,6 +25,9 @@ pub const LANGUAGE: usize = usize::MAX;
 pub const MAX_NESTING: usize = 64;
 /// How many parts a type may have when all of its fields are written out.
 pub const MAX_PARTS: usize = 10_000;
+
+/// How often a file is read. Each pass follows the calls of unmarked items one step further.
+const MAX_PASSES: usize = 100;
 
 /// The modules `heardof`, `heardof::prelude`, `heardof::problems`, `heardof::language` and
 /// `heardof::signatures`.
@@ -158,6 +162,8 @@ pub struct World<'l> {
     /// The modules of directories, and of the files that were read without a `mod` item.
     known: RefCell<BTreeMap<PathBuf, usize>>,
     errors: RefCell<Vec<Diagnostic>>,
+    /// The items without an attribute that this pass or an earlier one has requested, by file.
+    pub(crate) requested: &'l RefCell<BTreeMap<PathBuf, Requested>>,
     /// The imports resolved so far.
     resolved: RefCell<resolve::Cache>,
     /// The sorts that each struct and enum has been used with.
@@ -180,8 +186,24 @@ impl<'l> World<'l> {
         problems: &str,
         algorithms: &dyn Fn(&World<'_>, usize) -> Vec<Read>,
     ) -> io::Result<Reading> {
-        let world = World {
+        let bytes = load(path)?;
+        let requested = RefCell::default();
+        let mut passes = 1;
+        loop {
+            let before = RefCell::clone(&requested);
+            let reading =
+                World::new(load, &requested).pass(path, bytes.clone(), problems, algorithms);
+            if reading.errors.is_empty() || requested == before || passes == MAX_PASSES {
+                return Ok(reading);
+            }
+            passes += 1;
+        }
+    }
+
+    fn new(load: Load<'l>, requested: &'l RefCell<BTreeMap<PathBuf, Requested>>) -> Self {
+        World {
             load,
+            requested,
             files: RefCell::default(),
             modules: RefCell::default(),
             known: RefCell::default(),
@@ -192,21 +214,29 @@ impl<'l> World<'l> {
             expanded: Cell::new(0),
             is_too_large: Cell::new(false),
             asked: RefCell::default(),
-        };
-        let bytes = load(path)?;
-        world.language(problems);
-        let root = world.file(path, bytes, Origin::Undeclared);
-        world.descendants(root);
+        }
+    }
+
+    fn pass(
+        self,
+        path: &Path,
+        bytes: Vec<u8>,
+        problems: &str,
+        algorithms: &dyn Fn(&World<'_>, usize) -> Vec<Read>,
+    ) -> Reading {
+        self.language(problems);
+        let root = self.file(path, bytes, Origin::Undeclared);
+        self.descendants(root);
         // Errors inside of functions leave everything else as it is; others would only be repeated.
-        let inside: usize = (0..world.len())
-            .map(|m| world.module(m).items.entries.iter().map(|e| e.errors()).sum::<usize>())
+        let inside: usize = (0..self.len())
+            .map(|m| self.module(m).items.entries.iter().map(|e| e.errors()).sum::<usize>())
             .sum();
-        let algorithms = if world.errors() == inside { algorithms(&world, root) } else { vec![] };
-        let mut errors = world.errors.into_inner();
+        let algorithms = if self.errors() == inside { algorithms(&self, root) } else { vec![] };
+        let mut errors = self.errors.into_inner();
         errors.sort();
         errors.dedup();
         let algorithms = if errors.is_empty() { algorithms } else { vec![] };
-        Ok(Reading { algorithms, files: world.files.into_inner(), errors })
+        Reading { algorithms, files: self.files.into_inner(), errors }
     }
 
     /// Makes the modules of the language.
@@ -229,9 +259,9 @@ impl<'l> World<'l> {
                 .indexed();
         let mut errors = Errors::default();
         let problems = syn::parse_file(problems)
-            .map(|file| Items::read(file.items, &mut errors))
+            .map(|file| Items::read(file.items, &Requested::default(), &mut errors))
             .unwrap_or_default();
-        let signatures = Items::read(signatures(), &mut errors);
+        let signatures = Items::read(signatures(), &Requested::default(), &mut errors);
         let inside = [prelude, problems, words(&WORDS), signatures]
             .map(|items| (items, Home::Inside(HEARDOF)));
         for (items, home) in [(words(&["cli"]), Home::Root)].into_iter().chain(inside) {

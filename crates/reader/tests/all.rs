@@ -1,5 +1,7 @@
 //! The tests of the reader that know it from outside.
 
 mod fail;
+mod guesses;
 mod meaning;
+mod missing;
 mod wrong;

@@ -42,14 +42,14 @@ mod no { use heardof::prelude::*; #[pure] pub fn f() -> bool { false } }";
 const YES: &str = "use heardof::prelude::*; #[pure] pub fn f() -> bool { true }";
 const NO: &str = "use heardof::prelude::*; #[pure] pub fn f() -> bool { false }";
 
-fn text(items: &str, body: &str) -> String {
+pub fn text(items: &str, body: &str) -> String {
     TEMPLATE
         .replace("ITEMS", &items.replace("YES_NO", YES_NO).replace("YES", YES).replace("NO", NO))
         .replace("BODY", body)
 }
 
 /// Reads the first of these files.
-fn reading(files: &[(&str, &str)]) -> Reading {
+pub fn reading(files: &[(&str, &str)]) -> Reading {
     let load = |path: &Path| match files.iter().find(|(name, _)| Path::new(name) == path) {
         Some((_, text)) => Ok(text.as_bytes().to_vec()),
         None => Err(io::Error::from(io::ErrorKind::NotFound)),
@@ -57,14 +57,14 @@ fn reading(files: &[(&str, &str)]) -> Reading {
     read(Path::new(files[0].0), &load, PROBLEMS).expect("the file is there")
 }
 
-fn algorithm(files: &[(&str, &str)]) -> Algorithm {
+pub fn algorithm(files: &[(&str, &str)]) -> Algorithm {
     let mut reading = reading(files);
     assert_eq!(reading.errors, [], "{}", files[0].1);
     reading.algorithms.remove(0).algorithm
 }
 
 /// What is amiss, unless an error has this message and begins at this text.
-fn not_refused(files: &[(&str, &str)], place: &str, message: &str) -> Option<String> {
+pub fn not_refused(files: &[(&str, &str)], place: &str, message: &str) -> Option<String> {
     let reading = reading(files);
     let errors = reading.errors.iter().map(|error| {
         let line = reading.files[error.file]
@@ -83,7 +83,7 @@ fn not_refused(files: &[(&str, &str)], place: &str, message: &str) -> Option<Str
         .then(|| format!("wanted {message:?} at {place:?}, found {found:?}"))
 }
 
-fn assert_none(failures: impl IntoIterator<Item = Option<String>>) {
+pub fn assert_none(failures: impl IntoIterator<Item = Option<String>>) {
     let failures: Vec<String> = failures.into_iter().flatten().collect();
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
@@ -174,7 +174,7 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("YES_NO use yes::*; use no::*;", "p.bad = f();", "f()", "`f` is ambiguous"),
     ("YES_NO use yes::f; use no::f;", "", "f;", "`f` appears twice"),
     ("YES_NO use yes::f as g;", "p.bad = g();", "g()", "another name for `f`"),
-    ("YES_NO use yes::*; fn f() -> bool { false }", "p.bad = f();", "f()", "the tools cannot read `f`"),
+    ("YES_NO use yes::*; fn f() -> bool { loop {} }", "p.bad = f();", "loop", "outside the subset"),
     ("mod m { use heardof::prelude::*; #[pure] fn f() -> bool { true } }", "p.bad = m::f();", "m::f", "`f` is private"),
     ("mod m { mod n { YES } }", "p.bad = m::n::f();", "m::n::f", "is private"),
     ("mod m { #[derive(super::Data)] pub struct X { hidden: bool } } #[pure] fn f(x: &m::X) -> bool { x.hidden }", "", "hidden }", "is private"),
@@ -341,6 +341,7 @@ fn called(files: &[(&str, &str)]) -> String {
 fn names_resolve_as_in_rustc() {
     let table = [
         ("YES_NO use no::*; use yes::f;", "f()"),
+        ("YES_NO use no::*; fn f() -> bool { true }", "f()"),
         ("YES_NO use no as yes2; use yes as no2;", "no2::f()"),
         ("YES_NO use yes::{self as m};", "m::f()"),
         (

@@ -57,8 +57,7 @@ const EDITS: &[(&str, &str, &str, &str)] = &[
     ("#[spec(Consensus)]", "#[spec(Consensus, Election)]", "Election", "the methods of `Election`"),
     ("#[spec(Consensus)]\n", "", "#[resilience]", "`resilience` is not a mark here"),
     ("#[spec(Consensus)]\n", "#[cfg(test)]\n", "Quorum<V>", "`Quorum` has no specification"),
-    ("#[pure]\npub fn enough", "pub fn enough", "enough", "the tools cannot read `enough`"),
-    ("#[pure]\nimpl", "impl", "Consensus", "the methods of `Consensus`"),
+    ("#[pure]\nimpl", "#[cfg(test)]\nimpl", "Consensus", "the methods of `Consensus`"),
     ("#[round]\nimpl<V: Value + Ord> Round<Quorum<V>> for Learn", "impl<V: Value + Ord> Round<Quorum<V>> for Learn", "Learn", "the tools cannot read `impl Round<Quorum> for Learn`"),
     ("#[process]", "#[cfg(feature = \"x\")]\n#[process]", "#[cfg(feature = \"x\")]", "only a build can evaluate"),
     // What a function is given is no value.

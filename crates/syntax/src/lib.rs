@@ -31,6 +31,8 @@
 
 #![forbid(unsafe_code)]
 
+#[doc(hidden)]
+pub mod aliases;
 pub mod errors;
 mod inert;
 #[cfg(not(feature = "canaries"))]

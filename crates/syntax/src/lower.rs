@@ -32,7 +32,7 @@
 //! | `signature`, `block`, `assign`, `expr`, `choice`, `sequence`, `macros` | parameters, statements and the kinds of expression |
 //! | `call`, `standard`, `method`, `replaced`, `closure` | calls and their arguments |
 //! | `pattern`, `guard` | patterns and their guards |
-//! | `scope`, `place`, `borrow`, `iteration` | variables, places and mutable references |
+//! | `scope`, `constants`, `place`, `borrow`, `iteration` | variables, places and mutable references |
 //! | `flow`, `text`, `tree`, `exits`, `hygiene` | loops and exits, and the passes over the text that restructure them |
 //! | `dropped`, `order`, `captures` | what assembly needs to infer the types of dropped code, and to check the order of evaluation |
 //! | [`types`], `names`, `paths`, [`builtins`], `reject` | written types, what a name stands for, and the words for what is outside |
@@ -45,6 +45,7 @@ mod call;
 mod captures;
 mod choice;
 mod closure;
+mod constants;
 mod dropped;
 mod exits;
 mod expr;
@@ -242,6 +243,8 @@ struct Lower<'a> {
     /// Variables of the scope below this index may not change here.
     floor: usize,
     flow: flow::Flow,
+    /// The constants of the enclosing blocks, innermost last.
+    constants: Vec<constants::Constant>,
     helpers: Vec<Path>,
     builtins: Vec<(Path, String)>,
     calls: Vec<String>,
@@ -271,6 +274,7 @@ impl<'a> Lower<'a> {
             scope: vec![],
             floor: 0,
             flow: flow::Flow::default(),
+            constants: vec![],
             helpers: vec![],
             builtins: vec![],
             calls: vec![],

@@ -4,7 +4,7 @@
 //! `BLESS=1 cargo test -p heardof-campaign reference` writes the page anew.
 
 use heardof_builtins::current::{
-    Bound, Builtin, Derived, DerivedOwner, Effects, Owner, Parameter, Signature, Type,
+    Bound, Builtin, Derived, DerivedOwner, Effects, ORDERING, Owner, Parameter, Signature, Type,
 };
 use heardof_campaign::reading::read;
 use std::fmt::Write;
@@ -20,7 +20,7 @@ page is generated from the table in `crates/builtins`.
 ";
 
 /// The sections: their titles, and their groups of primitive and of derived operations.
-const SECTIONS: [(&str, &[Owner], &[DerivedOwner]); 17] = [
+const SECTIONS: [(&str, &[Owner], &[DerivedOwner]); 18] = [
     ("Functions", &[Owner::Function, Owner::New], &[DerivedOwner::Function]),
     ("`Context`", &[Owner::Context], &[]),
     ("`Mailbox<A>`", &[Owner::Mailbox], &[DerivedOwner::Mailbox]),
@@ -34,6 +34,7 @@ const SECTIONS: [(&str, &[Owner], &[DerivedOwner]); 17] = [
     ("`bool`", &[], &[DerivedOwner::Bool]),
     ("Integers `A`", &[Owner::Integer, Owner::Word], &[DerivedOwner::Integer]),
     ("Every ordered value or semilattice `A`", &[Owner::Value], &[DerivedOwner::Value]),
+    ("`Ordering`", &[], &[DerivedOwner::Ordering]),
     ("`Pid`", &[Owner::Pid], &[]),
     ("`Phase`", &[Owner::Phase], &[]),
     ("`System`, in specifications", &[Owner::System], &[DerivedOwner::System]),
@@ -68,6 +69,7 @@ fn written(ty: &Type, generics: &[String; 3]) -> String {
         Type::Mailbox(inner) => format!("Mailbox<{}>", of(inner)),
         Type::Outbox(inner) => format!("Outbox<{}>", of(inner)),
         Type::Iter(inner) => format!("impl Iterator<Item = {}>", of(inner)),
+        _ if *ty == ORDERING => "Ordering".into(),
         Type::Unsigned(inner) => format!("unsigned {}", of(inner)),
         Type::Pair(a, b) => format!("({}, {})", of(a), of(b)),
         Type::Map(key, value) => format!("Map<{}, {}>", of(key), of(value)),
@@ -144,6 +146,7 @@ fn sample(row: &Signature) -> String {
     let mut value = |ty: &Type| match if let Type::Ref(inner) = ty { inner } else { ty } {
         Type::Context => "ctx".to_string(),
         Type::System => "s".into(),
+        ty if *ty == ORDERING => "ctx.n().cmp(&2)".into(),
         Type::HeardOf => "ho".into(),
         Type::Mailbox(_) => "mailbox".into(),
         Type::Iter(_) if matches!(row.name, "contains" | "is_empty") => "(0..2u64)".into(),
@@ -158,6 +161,7 @@ fn sample(row: &Signature) -> String {
     let argument = |parameter: &Parameter| match parameter {
         Parameter::Arg(ty) => value(ty),
         Parameter::Array(ty) => format!("[{}]", value(ty)),
+        Parameter::Closure([_, _], ORDERING) => "|a, b| b.cmp(a)".into(),
         Parameter::Closure(inputs, result) => {
             let inputs = if row.bounds.contains(&Bound::Known(Type::A)) {
                 "_: &u64".into()

@@ -38,11 +38,22 @@ panic = "unwind"
 [dependencies]
 "#;
 
+/// The harness needs no texts. So `helpers!` drops its arguments, and helpers need no `#[pure]`.
 const SOURCE: &str = "pub use heardof_harness::serve;
 pub use heardof_language::*;
 
 pub trait Entry<const INDEX: usize> {
     fn serve();
+}
+
+pub mod __private {
+    pub use crate::no_helpers as helpers;
+    pub use heardof_language::__private::*;
+}
+
+#[macro_export]
+macro_rules! no_helpers {
+    ($($twins:tt)*) => { $crate::__private::std::vec::Vec::new() };
 }
 
 #[macro_export]

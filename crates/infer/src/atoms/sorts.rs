@@ -29,8 +29,7 @@ impl Sorts {
     pub fn of(typed: &Typed) -> Sorts {
         let generics = typed
             .source
-            .generics
-            .iter()
+            .type_parameters()
             .map(|(_, bounds, sort)| (sort.clone(), bounds.contains("JoinSemilattice")))
             .collect();
         let mut sorts = Sorts {

@@ -55,9 +55,7 @@ pub fn error_at(function: &str, at: Pos, message: String) -> DescribeError {
 
 /// The structs and enums of an algorithm, by their names.
 pub fn types(algorithm: &Algorithm) -> Result<BTreeMap<&str, &Sort>, DescribeError> {
-    let mut pending =
-        vec![&algorithm.state, &algorithm.parameters, &algorithm.input, &algorithm.request];
-    pending.extend(algorithm.rounds.iter().map(|round| &round.message));
+    let mut pending = algorithm.declared_sorts();
     let mut known: BTreeMap<&str, &Sort> = BTreeMap::new();
     while let Some(sort) = pending.pop() {
         match sort {

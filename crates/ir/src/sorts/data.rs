@@ -1,10 +1,14 @@
 //! The sorts of data: fields, structs, variants, and the patterns that take them apart.
 
+use super::ordering::{ORDERING, REVERSE};
 use super::ty::Ty;
 use super::{Demand, Inference, Inferred};
 use heardof_model::datum::Sort;
 use heardof_model::ir::reserved::variant_field;
 use heardof_model::ir::{Expr, Pat};
+
+const UNKNOWN_TYPE: &str = "if only bodies use the type, derive `Data`, avoid type parameters, \
+                            and in a compiled crate use `#[pure] mod`";
 
 impl<'a> Inference<'a> {
     pub(super) fn field(&mut self, of: &Ty, name: &'a str) -> Inferred<Ty> {
@@ -50,6 +54,13 @@ impl<'a> Inference<'a> {
         fields: &'a [(String, Expr)],
         base: Option<&'a Expr>,
     ) -> Inferred<Ty> {
+        if name == REVERSE
+            && !self.structs.contains_key(name)
+            && let ([(_, key)], None) = (fields, base)
+        {
+            return self.expr(key);
+        }
+
         let ty = if name == "Self" { self.own.state.clone() } else { self.named(name)? };
         for (field, e) in fields {
             let value = self.expr(e)?;
@@ -88,15 +99,17 @@ impl<'a> Inference<'a> {
     fn named(&mut self, name: &str) -> Inferred<Ty> {
         match self.structs.get(name).cloned() {
             Some(sort) => Ok(self.constructed(&sort)),
-            None => self.fail(format!(
-                "`{name}` is not a struct or enum of a state, message, input or parameter"
-            )),
+            None => self
+                .fail(format!("`{name}` is not a struct or enum of the algorithm; {UNKNOWN_TYPE}")),
         }
     }
 
     /// The enum and the sorts of the fields of a variant such as `Kind::A`.
     fn variant_fields(&mut self, name: &str) -> Inferred<(Ty, Vec<(String, Ty)>)> {
         let (of, variant) = name.split_once("::").unwrap_or((name, ""));
+        if of == ORDERING {
+            self.declare_ordering();
+        }
         if let Some(sort @ Sort::Enum(_, variants)) = &self.structs.get(of).cloned()
             && let Some((_, fields)) = variants.iter().find(|(v, _)| *v == variant)
         {
@@ -112,9 +125,7 @@ impl<'a> Inference<'a> {
                 .collect();
             return Ok((ty, fields));
         }
-        self.fail(format!(
-            "`{name}` is not a variant of an enum of a state, message, input or parameter"
-        ))
+        self.fail(format!("`{name}` is not a variant of an enum of the algorithm; {UNKNOWN_TYPE}"))
     }
 
     pub(super) fn variant(&mut self, name: &str, fields: &'a [(String, Expr)]) -> Inferred<Ty> {

@@ -3,11 +3,13 @@
 
 use super::pending::Use;
 use super::typing::Signature;
-use super::{Arg, Callee, Demand, Inference, Inferred};
+use super::{Arg, Callee, Demand, Inference, Inferred, ordering};
 use crate::sorts::ty::Ty;
 use heardof_builtins::current::{
-    Bound, Builtin, Derived, DerivedOwner, Owner, Parameter, StdFunction, StdOption, Type,
+    Bound, Builtin, Derived, DerivedOwner, ITERATOR_METHODS_OF_SET, ORDERING, Owner, Parameter,
+    StdFunction, StdOption, Type,
 };
+use heardof_builtins::missing;
 use heardof_model::datum::interned;
 use heardof_model::ir::Expr;
 
@@ -30,6 +32,7 @@ fn owners(receiver: &Ty) -> (&'static [Owner], Option<DerivedOwner>) {
         Ty::Nat | Ty::Word(_) => (&[Owner::Integer, Owner::Word], Some(DerivedOwner::Integer)),
         Ty::Phase => (&[Owner::Phase], None),
         Ty::Pid => (&[Owner::Pid], None),
+        Ty::Named(ordering::ORDERING) => (&[], Some(DerivedOwner::Ordering)),
         Ty::Bool => (&[], Some(DerivedOwner::Bool)),
         Ty::Var(_)
         | Ty::Unit
@@ -49,8 +52,11 @@ fn operation(receiver: &Ty, name: &str) -> Option<Callee<'static>> {
             primitive.iter().find_map(|owner| Builtin::find(*owner, name)).map(Callee::Builtin);
         primitive.or_else(|| Derived::find(derived?, name).map(Callee::Derived))
     };
+    // The `join` of a slice is not that of a semilattice.
+    let has_own = name == "join" && receiver.as_sequence().is_some();
     find(owners(receiver)).or_else(|| {
-        find((&[Owner::Value], Some(DerivedOwner::Value))).filter(|_| receiver.is_value())
+        find((&[Owner::Value], Some(DerivedOwner::Value)))
+            .filter(|_| receiver.is_value() && !has_own)
     })
 }
 
@@ -83,11 +89,22 @@ pub(crate) fn instance(ty: &Type, generics: &[Ty; 3], own: &dyn Fn(&Type) -> Ty)
         Type::Map(key, value) => Ty::Map(boxed(key), boxed(value)),
         Type::Mailbox(ty) => Ty::Mailbox(boxed(ty)),
         Type::Outbox(ty) => Ty::Outbox(boxed(ty)),
+        _ if *ty == ORDERING => Ty::Named(ordering::ORDERING),
         Type::Unsigned(ty) => match *boxed(ty) {
             Ty::Word("i32") => Ty::Word("u32"),
             Ty::Word("i64") => Ty::Word("u64"),
             unsigned => unsigned,
         },
+    }
+}
+
+/// The hint for a method of iterators without arguments, whose name a collection uses otherwise.
+fn other_arity(receiver: &Ty, name: &str) -> Option<&'static str> {
+    match (receiver, name) {
+        (Ty::Set(_) | Ty::Mailbox(_), "count") => Some("write `len()`"),
+        (Ty::Set(_), "min") => Some("write `first()`"),
+        (Ty::Set(_), "max") => Some("write `last()`"),
+        _ => None,
     }
 }
 
@@ -118,15 +135,15 @@ fn no_method(receiver: &Ty, name: &str) -> String {
     let is_of_iterators =
         operation(&Ty::iterator(Ty::Unit), name).is_some() && operation(receiver, "iter").is_some();
     let instead = match name {
-        _ if is_of_iterators => format!("; write `.iter().{name}(..)`"),
-        "max_by" | "min_by" | "sort_by" | "sort_unstable_by" => {
-            format!("; write `{}_key`", name.replace("_unstable", ""))
+        _ if let Some(hint) =
+            owners(receiver).1.and_then(|owner| missing::hint(Some(owner), name)) =>
+        {
+            format!("; {hint}")
         }
+        _ if is_of_iterators => format!("; write `.iter().{name}(..)`"),
+        "keys" if matches!(receiver, Ty::Mailbox(_)) => "; write `senders()`".into(),
         "checked_div" => "; test the divisor with `if`".into(),
-        "sort_unstable_by_key" => "; write `sort_by_key`".into(),
-        "cmp" | "partial_cmp" => "; compare with `<` and `==`".into(),
-        "binary_search" | "partition_point" => "; write `.iter().position(..)`".into(),
-        "range" => "; write `.iter().filter(..)`".into(),
+        "partial_cmp" => "; write `Some(a.cmp(&b))`".into(),
         _ if receiver.as_iterator().is_some() => " in the subset; write a `for` loop".into(),
         _ => String::new(),
     };
@@ -170,6 +187,17 @@ impl<'a> Inference<'a> {
                 false => {}
             }
         }
+        if let Ty::Set(element) = receiver
+            && ITERATOR_METHODS_OF_SET.contains(&name)
+        {
+            return self.method(e, name, &Ty::iterator((**element).clone()), args);
+        }
+        if let Some(help) = other_arity(receiver, name).filter(|_| args.is_empty()) {
+            let receiver = self.solver.settled(receiver);
+            return self.fail(format!(
+                "a `{receiver}` is no iterator, so its `{name}` takes an argument; {help}"
+            ));
+        }
         match operation(if self.solver.is_integer(receiver) { &Ty::Nat } else { receiver }, name) {
             Some(op) => self.builtin(e, op, Some(receiver), args),
             None => self.fail(no_method(&self.solver.settled(receiver), name)),
@@ -190,6 +218,12 @@ impl<'a> Inference<'a> {
             Callee::Helper(name) => return self.user_function(e, name, receiver, args),
         };
         let name = row.name;
+        if row.result == ORDERING
+            || row.receiver == Some(ORDERING)
+            || matches!(row.parameters, [Parameter::Closure(_, ORDERING)])
+        {
+            self.needs_ordering()?;
+        }
         let generics = [(); 3].map(|()| self.solver.fresh());
         if let (Some(expected), Some(receiver)) = (&row.receiver, receiver) {
             self.unify(receiver, &self.instance(expected, &generics))?;

@@ -13,6 +13,8 @@ pub(super) enum Use<'a> {
     /// With the type of the index.
     Index(Ty),
     Not,
+    /// `copied()` or `cloned()`
+    Copied,
     /// The value is the argument of `u8::from`.
     ToByte,
     /// The result is the type of the items.
@@ -54,6 +56,8 @@ impl<'a> Inference<'a> {
             Use::Method(e, name, args) => self.method(e, name, receiver, &args),
             Use::Index(index) => self.element(receiver, &index),
             Use::Not => self.negation(receiver),
+            Use::Copied if let Ty::Set(element) = receiver => Ok(Ty::iterator((**element).clone())),
+            Use::Copied => Ok(receiver.clone()),
             Use::ToByte if *receiver == Ty::Bool => Ok(Ty::Unit),
             Use::ToByte => self.unify(receiver, &Ty::Word("u8")).map(|()| Ty::Unit),
             Use::Iteration => self.item(receiver),
@@ -77,7 +81,7 @@ impl<'a> Inference<'a> {
             Use::Collection => "the result of `collect` has no known type; write it, as in \
                                 `collect::<Vec<_>>()`"
                 .to_string(),
-            Use::Index(_) | Use::Not | Use::ToByte | Use::Iteration => {
+            Use::Index(_) | Use::Not | Use::Copied | Use::ToByte | Use::Iteration => {
                 "the type of this value is not known; write it on the variable".to_string()
             }
         };
@@ -101,10 +105,23 @@ impl<'a> Inference<'a> {
                     .and_then(|ty| self.unify(&ty, &pending.result));
                 self.pass_over(fits)?;
             }
-            if !has_progressed && !self.assume_receiver() {
+            if !has_progressed && !self.assume_no_set()? && !self.assume_receiver() {
                 return Ok(());
             }
         }
+    }
+
+    /// Takes a `copied` whose receiver stays unknown for the identity. False if none waits. If the
+    /// receiver becomes a set after all, the final inference sees the call and reports a mismatch.
+    fn assume_no_set(&mut self) -> Inferred<bool> {
+        let is_copied = |pending: &Pending<'_>| matches!(pending.what, Use::Copied);
+        let Some(first) = self.pending.iter().position(is_copied) else { return Ok(false) };
+        let pending = self.pending.remove(first);
+        self.function = pending.function;
+        self.at = pending.at;
+
+        let fits = self.unify(&pending.receiver, &pending.result);
+        self.pass_over(fits).map(|()| true)
     }
 
     /// A text without written types indexes only systems and negates only conditions. False if no
@@ -137,7 +154,12 @@ impl<'a> Inference<'a> {
                     || Derived::find(DerivedOwner::Value, name).is_some()
             }
             Use::Field(_) => false,
-            Use::Index(_) | Use::Not | Use::ToByte | Use::Iteration | Use::Collection => true,
+            Use::Index(_)
+            | Use::Not
+            | Use::Copied
+            | Use::ToByte
+            | Use::Iteration
+            | Use::Collection => true,
         };
         matches!(receiver, Ty::Var(_))
             && self.solver.name(receiver).is_none()

@@ -218,11 +218,13 @@ fn sorts_that_do_not_fit() {
         (method@6:1 any mailbox (lam (m) (field m 0))) ! 6:1 `u64` and `bool` are different types
         (method@6:1 insert (field p seen) 1) ! 6:1 `i32` and `Pid` are different types
         (method@6:1 get (field p log) (method id ctx)) ! 6:1 `Pid` and `Phase` are different types
-        (variant@8:1 Kind::Gone ()) ! 8:1 `Kind::Gone` is not a variant of an enum of a state, \
-         message, input or parameter
+        (variant@8:1 Kind::Gone ()) ! 8:1 `Kind::Gone` is not a variant of an enum of the algorithm; \
+         if only bodies use the type, derive `Data`, avoid type parameters, \
+         and in a compiled crate use `#[pure] mod`
         (variant@8:1 Kind::Busy ((1 2))) ! 8:1 `Kind::Busy` has no field `1`
-        (struct@8:1 Nothing ()) ! 8:1 `Nothing` is not a struct or enum of a state, message, input \
-         or parameter
+        (struct@8:1 Nothing ()) ! 8:1 `Nothing` is not a struct or enum of the algorithm; \
+         if only bodies use the type, derive `Data`, avoid type parameters, \
+         and in a compiled crate use `#[pure] mod`
         (struct@8:1 Self ((x true)) p) ! 8:1 `bool` and `u64` are different types
         (match@9:1 (field p vote) (arm (pv Kind::Idle ()) 1)) ! 9:1 `Option<u64>` and `Kind` are \
          different types

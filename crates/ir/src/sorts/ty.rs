@@ -124,7 +124,7 @@ impl Ty {
         matches!(self, Ty::Var(_)) || self.children().into_iter().any(Ty::has_unknowns)
     }
 
-    pub(super) fn children(&self) -> Vec<&Ty> {
+    pub(crate) fn children(&self) -> Vec<&Ty> {
         match self {
             Ty::Tuple(items) => items.iter().collect(),
             Ty::Option(t) | Ty::Set(t) | Ty::Mailbox(t) | Ty::Outbox(t) => vec![t],

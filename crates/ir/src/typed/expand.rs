@@ -11,15 +11,19 @@ mod build;
 mod crashes;
 mod iterators;
 mod keyed;
+mod ordering;
 mod places;
 mod scalars;
 mod sequences;
+mod sort_keys;
 mod stored;
 
 pub(super) use build::Builder;
+pub(super) use sort_keys::REVERSED;
+pub(super) use stored::changes_capture;
 
 use super::{Builtin, Callee, Derived, Effects, Expr, Node, PanicOp, Pattern, Ty, WordOp};
-use super::{StdBTreeMap, StdFunction, StdHeardOf, StdMap, StdOption, StdSystem, StdVec};
+use super::{StdBTreeMap, StdFunction, StdHeardOf, StdMap, StdOption, StdSystem, StdValue, StdVec};
 use build::{Site, is_plain};
 
 /// An expansion, or the reason why there is none.
@@ -50,6 +54,9 @@ impl Site<'_> {
             })?,
             Derived::Integer(own) => self
                 .with_operands(op, operands, |site, operands| Ok(site.of_integer(own, operands)))?,
+            Derived::Ordering(own) => self.of_ordering(own, operands),
+            // The operands stay in place, so that `sort_by` can recognise the keys.
+            Derived::Value(own @ StdValue::Cmp) => self.of_value(own, &operands),
             Derived::Value(own) => {
                 self.with_operands(op, operands, |site, operands| Ok(site.of_value(own, operands)))?
             }
@@ -143,6 +150,13 @@ impl Site<'_> {
             {
                 let operands = self.evaluated(operands, &[0])?;
                 self.change(op, operands[0].clone(), &operands[1..])
+            }
+            Node::Builtin(op, operands) if sort_keys::selects_by_reversed_key(op, &operands) => {
+                self.extreme_by_key(op, operands)?
+            }
+            Node::Op(op, mut left, mut right) => {
+                sort_keys::cancel_reversals(&mut left, &mut right);
+                Expr::new(Node::Op(op, left, right), ty, at)
             }
             Node::Builtin(op, operands) => {
                 if matches!(op, Builtin::Word(_) | Builtin::Source(_) | Builtin::Consumer(_)) {

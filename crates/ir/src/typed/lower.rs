@@ -1,11 +1,12 @@
 //! Builds the typed tree from the IR and the result of inference.
 
-use super::expand::{Builder, Expanded};
+use super::expand::{self, Builder, Expanded};
 use super::tree::{Arm, Callee, Constructor, Expr, Lambda, Loop, Member, Node, Pattern, Variable};
 use super::{
     Derived, Function, Owner, Resolution, Round, Spec, StdFunction, StdHeardOf, StdOption,
-    StdSystem, Ty, Typed,
+    StdSystem, Ty, Type, Typed,
 };
+use crate::sorts::ordering::REVERSE;
 use crate::sorts::resolution::{self, Binder};
 use crate::sorts::{SortError, callable};
 use heardof_lean::{LeanCollect, LeanSort};
@@ -328,6 +329,14 @@ impl<'a> Lowering<'a> {
         let source =
             self.builder.at(self.at).iterate(source).map_err(|message| self.error(message))?;
         let Lambda { mut params, body } = self.closure(repeated.body)?;
+        // For other chains the translation checks this. It does not know that this one is lazy.
+        if repeated.source.any(&|e| self.iterates_over_set(e))
+            && expand::changes_capture(&body, &source)
+        {
+            return Err(self.error(
+                "the loop changes a value that a closure of its iterator reads; `collect` first",
+            ));
+        }
         let until = repeated.until.map(|until| self.expr(until)).transpose()?;
         Ok(Node::For(Box::new(Loop { pattern: params.remove(0).0, source, body: *body, until })))
     }
@@ -367,6 +376,11 @@ impl<'a> Lowering<'a> {
             ExprNode::Op(op, a, b) => Node::Op(*op, self.boxed(a)?, self.boxed(b)?),
             ExprNode::Not(inner) => Node::Not(self.boxed(inner)?),
             ExprNode::Lambda(closure) => Node::Lambda(self.closure(closure)?),
+            ExprNode::Struct(name, fields, None)
+                if name == REVERSE && !self.resolution.structs.contains_key(name) =>
+            {
+                self.construct((expand::REVERSED, vec!["0"]), fields, None)?
+            }
             ExprNode::Struct(name, fields, base) => {
                 self.construct(self.structure(name)?, fields, base.as_deref())?
             }
@@ -418,8 +432,25 @@ impl<'a> Lowering<'a> {
         Ok(Node::Field(of, member))
     }
 
+    /// Whether `e` calls a method of iterators on a `Set`.
+    fn iterates_over_set(&self, e: &ir::Expr) -> bool {
+        let ExprNode::Method(_, receiver, _) = &e.node else { return false };
+        let primitive = self.resolution.builtin(e).map(|op| op.signature());
+        let row = primitive.or(self.resolution.derived(e).map(Derived::signature));
+        row.is_some_and(|row| matches!(row.receiver, Some(Type::Iter(_))))
+            && matches!(self.resolution.ty(receiver), Some(Ty::Set(_)))
+    }
+
     fn call(&mut self, e: &'a ir::Expr, name: &str) -> Lowered<Node> {
-        let args = self.all(e.children())?;
+        let mut args = self.all(e.children())?;
+        if self.iterates_over_set(e) {
+            let items = self.builder.at(self.at).set_as_iterator(
+                args.remove(0),
+                name,
+                self.resolution.ty(e),
+            );
+            args.insert(0, items.map_err(|message| self.error(message))?);
+        }
         match self.resolution.callees.get(&std::ptr::from_ref(e)) {
             Some(resolution::Callee::Builtin(op)) => Ok(Node::Builtin(*op, args)),
             // `expanded` takes the operands from here.

@@ -54,6 +54,15 @@ pub(super) fn check(typed: &Typed) -> Result<(), SortError> {
                  `collect` it into a `Vec`",
             );
         }
+        if let Some(key) =
+            first(body, &|e| matches!(e.node, Node::Construct(super::expand::REVERSED, ..)))
+        {
+            return refuse(
+                key,
+                "`Reverse` is outside the subset here; write it, alone or in a tuple, as the key \
+                 of `sort_by_key`, `max_by_key` or `min_by_key`, or on both sides of a comparison",
+            );
+        }
         let is_coordinator = typed
             .coordinator
             .as_ref()

@@ -54,6 +54,12 @@ pub fn declare_members(
     }
 }
 
+/// Offers `T` as a type that only the bodies of functions may use.
+pub fn declare_local_type<T: Value>(declarations: &mut Declarations) {
+    declarations.local_types.push(T::sort());
+    T::declare(declarations);
+}
+
 /// A call of `check` is ambiguous for a `JoinSemilattice`.
 pub trait RenameThisMethodOfTheSemilattice<Marker> {
     /// Nothing.

@@ -166,10 +166,10 @@ pub fn is_ours(path: &Path, name: &str) -> Option<TokenStream> {
     let (written, ours) = match name {
         "each" => return None,
         "implies" | "Phase::new" | "Pid::new" => (quote!(#path), name.parse::<TokenStream>().ok()?),
-        "Set::new" | "Set::of" => {
+        "Set::new" | "Set::of" | "Set::from" => {
             (quote_spanned!(span=> #start #owner<()>::new), quote!(Set::<()>::new))
         }
-        "Map::new" | "Map::on" => {
+        "Map::new" | "Map::on" | "Map::from" => {
             (quote_spanned!(span=> #start #owner<(), ()>::new), quote!(Map::<(), ()>::new))
         }
         function if function.contains("::") => {

@@ -1,7 +1,7 @@
 //! `#[process] impl Process for P`: the text of `init`, `coordinator`, `halted` and `faults`, and
 //! the generic parameters.
 
-use super::{names, source, with_item};
+use super::{module, names, source, with_item};
 use heardof_syntax::items::{self, TypeParameter};
 use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
@@ -10,6 +10,7 @@ use syn::parse_quote;
 
 /// The expansion.
 pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
+    let (args, local_types) = module::take_local_types(args);
     with_item(tokens, |item, errors| {
         let items::Process { mut item, functions, parameters } =
             items::process(&args, item, errors)?;
@@ -30,6 +31,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             impl #generics ::heardof::__private::ProcessText for #ty #bounds {
                 #[inline]
                 fn source() -> ::heardof::__private::Source { #source }
+                #local_types
                 #[inline]
                 fn generics() -> ::heardof::__private::std::vec::Vec<(&'static str, &'static str, ::heardof::__private::Sort)> {
                     ::heardof::__private::std::vec![#(#parameters),*]

@@ -1,7 +1,7 @@
 //! `#[pure]`: on a function, a constant or the `impl` of a type, helpers that every body may call;
 //! on `impl Problem for P`, the methods that the problem asks for.
 
-use super::{members, names, problem_marker, source, with_item};
+use super::{members, module, names, problem_marker, source, with_item};
 use heardof_syntax::Errors;
 use heardof_syntax::items::{self, Helper, Members, Methods, Pure};
 use heardof_syntax::lower::hidden_name;
@@ -19,6 +19,10 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             no_arguments("pure", &args, errors);
         }
         Ok(match item {
+            Item::Mod(item) => {
+                no_arguments("pure", &args, errors);
+                module::expand(item)
+            }
             Item::Const(mut item) => {
                 let twin = items::constant(&mut item, errors).map(|helper| twin(&helper, errors));
                 quote!(#item #twin)

@@ -45,7 +45,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
                 #[inline]
                 fn specs() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Spec<Self>> { #specs }
                 #[inline]
-                fn sources() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Source> { ::heardof::__private::std::vec![#(#sources),*] }
+                fn sources() -> ::heardof::__private::std::vec::Vec<::heardof::__private::Source> { ::heardof::__private::helpers![#(#sources),*] }
                 #[inline]
                 fn problems() -> ::heardof::__private::std::vec::Vec<&'static str> { ::heardof::__private::std::vec![#(#names),*] }
                 #[inline]

@@ -84,7 +84,9 @@ impl World<'_> {
         bases: Vec<PathBuf>,
     ) -> usize {
         let mut errors = Errors::default();
-        let mut items = Items::read(items, &mut errors);
+        let requested =
+            self.path(file).and_then(|path| self.requested.borrow().get(&path).cloned());
+        let mut items = Items::read(items, &requested.unwrap_or_default(), &mut errors);
         self.report_all(file, errors);
         let mut inline = vec![];
         for child in &mut items.children {

@@ -28,9 +28,13 @@ impl Lower<'_> {
     /// `{ a; b; c }`: one statement is itself, none is `(unit)`.
     pub(super) fn block(&mut self, block: &Block) -> String {
         let at = block.brace_token.span.open();
+        let outer = self.constants.len();
+        self.declare_constants(block);
         let statements: Vec<Statement> = self.scoped(|lower| {
             block.stmts.iter().map(|statement| lower.statement(statement)).collect()
         });
+        self.constants.truncate(outer);
+
         let mut reversed =
             if block.stmts.last().is_some_and(has_value) { vec![] } else { vec![unit(at)] };
         for statement in statements.into_iter().rev() {
@@ -56,10 +60,11 @@ impl Lower<'_> {
             Stmt::Expr(e, Some(_)) => self.discarded(e),
             Stmt::Expr(e, None) => self.value(e),
             Stmt::Macro(statement) => self.macro_call(&statement.mac),
+            Stmt::Item(syn::Item::Const(_)) => return Statement::Plain(vec![]),
             Stmt::Item(item) => self.refuse(
                 item,
                 "an item inside a function is outside the subset",
-                "move it out of the function; a function or a constant needs `#[pure]` there",
+                "move it out of the function",
             ),
         };
         Statement::Plain(vec![text])

@@ -25,7 +25,7 @@ use syn::{
 
 /// How many bytes the calls of closures in variables may add to a function. Closures that call each
 /// other multiply.
-const MAX_INLINED_BYTES: usize = 200_000;
+pub(super) const MAX_INLINED_BYTES: usize = 200_000;
 
 /// The type of an inlined parameter or result that the closure does not write. It is no name, so
 /// that nothing resolves it.

@@ -97,8 +97,12 @@ impl Lower<'_> {
         {
             return self.ascribe(ty, e.method.span(), text);
         }
-        let help = "write the type on the parameter of the closure, `|v: &V| ..`, or on a \
-                    variable, `let x: T = ..`";
+        let help = heardof_builtins::missing::hint(None, name)
+            .filter(|_| builtins::method(name).is_none());
+        let help = help.as_deref().unwrap_or(
+            "write the type on the parameter of the closure, `|v: &V| ..`, or on a \
+             variable, `let x: T = ..`",
+        );
         self.refuse(turbofish, "type arguments of this method are outside the subset", help)
     }
 

@@ -239,6 +239,7 @@ pub fn classify(e: &ExprPath) -> Name {
             Name::Variant(format!("{owner}::{name}"))
         }
         [.., name] if constant(name) => Name::Constant(names.join("::")),
+        [.., module, name] if module == "cmp" && name == "Reverse" => Name::Struct(name.clone()),
         [first, ..] if PRIMITIVE.contains(&first.as_str()) => Name::Standard(names.join("::")),
         [.., owner, name] if owner.starts_with(char::is_uppercase) => {
             Name::Associated(owner.clone(), name.clone())
@@ -276,6 +277,7 @@ mod tests {
         check("Kind::A", Name::Variant("Kind::A".into()));
         check("Leader", Name::Struct("Leader".into()));
         check("a::Leader", Name::Struct("Leader".into()));
+        check("std::cmp::Reverse", Name::Struct("Reverse".into()));
         check("Set::<Pid>::new", Name::Builtin("Set::new".into()));
         check("heardof::prelude::to", Name::Builtin("to".into()));
         check("majority", Name::Helper("majority".into()));

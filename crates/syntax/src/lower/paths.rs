@@ -11,7 +11,7 @@ use syn::{ExprPath, Path, QSelf};
 impl Lower<'_> {
     /// A path that is no variable, as a value.
     pub(super) fn item_path(&mut self, e: &ExprPath) -> String {
-        if let Some(value) = self.constant(e) {
+        if let Some(value) = self.local_constant(e).or_else(|| self.constant(e)) {
             return value;
         }
         match classify(e) {

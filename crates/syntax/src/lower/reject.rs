@@ -3,6 +3,7 @@
 use super::builtins;
 use super::names::Name;
 use crate::errors::NATIVE;
+use heardof_builtins::missing;
 use syn::{BinOp, Expr, Lit, Macro};
 
 /// A message and its hint.
@@ -123,13 +124,14 @@ pub fn method(name: &str, takes_closure: bool, arguments: usize) -> Option<Words
     let foreign = builtins::FOREIGN
         .iter()
         .find(|(foreign, _)| *foreign == name)
-        .filter(|_| takes_closure || arguments == 0 && converts || name == "clone_from");
+        .filter(|_| takes_closure || arguments == 0 && converts);
     if let Some((_, help)) = foreign {
         return Some(outside(&format!("`{name}` is"), help));
     }
     (takes_closure && builtins::method(name).is_none()).then(|| {
         let help = match builtins::nearest(name, builtins::METHODS.iter().map(|(known, _)| *known))
         {
+            _ if let Some(hint) = missing::hint(None, name) => hint,
             Some(near) => format!("did you mean `{near}`?"),
             None => format!("write a `for` loop or a `match` for what it does, or {NATIVE}"),
         };

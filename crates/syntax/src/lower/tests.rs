@@ -406,7 +406,10 @@ fn outside_the_subset() {
     refused("ctx(1)", "a call of the variable `ctx` is outside the subset");
     refused("(p.f)(1)", "a call of a computed function is outside the subset");
     refused("mailbox.shuffle(|m| 1)", "the method `shuffle` with a closure is not in the subset");
-    refused("p.log.sort_by(|a, b| 1)", "`sort_by` is outside the subset");
+    refused(
+        "p.log.dedup_by(|a, b| 1)",
+        "the method `dedup_by` with a closure is not in the subset",
+    );
     refused("fn f() {}", "an item inside a function is outside the subset");
     refused("match p.x { (a, ..) => 1, _ => 2 }", "`..` in a tuple is outside the subset");
     refused(
@@ -415,7 +418,7 @@ fn outside_the_subset() {
     );
     refused("Heartbeat::update(1)", "composition of rounds is not in the subset yet");
     refused("Detector::init((), ctx)", "composition of rounds is not in the subset yet");
-    refused("Vec::from(1)", "the associated function `Vec::from` is outside the subset");
+    refused("Vec::from_iter(1)", "the associated function `Vec::from_iter` is outside the subset");
     refused("<V as Ord>::max(1, 2)", "`<T as Trait>::f(..)` is outside the subset");
     refused("Ok(1)", "`Ok` is outside the subset");
     refused("Self::token(1)", "`Self::token` is not known here");

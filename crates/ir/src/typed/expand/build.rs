@@ -84,8 +84,12 @@ impl Site<'_> {
 
     /// Evaluates `value` now, and returns the variable that has it.
     pub(super) fn bind(&mut self, value: Expr) -> Expr {
-        let name = format!("v{}", self.statements.len());
-        let (pattern, variable) = self.fresh(&name, &value.ty);
+        self.bind_as(&format!("v{}", self.statements.len()), value)
+    }
+
+    /// The same with a name for the variable.
+    pub(super) fn bind_as(&mut self, name: &str, value: Expr) -> Expr {
+        let (pattern, variable) = self.fresh(name, &value.ty);
         self.run(self.node(Node::Let(pattern, Box::new(value)), Ty::Unit));
         variable
     }
@@ -273,7 +277,7 @@ pub(super) fn is_plain(e: &Expr) -> bool {
     }
 }
 
-fn member(index: usize) -> Member {
+pub(super) fn member(index: usize) -> Member {
     Member { index, name: index.to_string() }
 }
 

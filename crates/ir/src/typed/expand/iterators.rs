@@ -5,8 +5,8 @@ use super::Expanded;
 use super::build::{Site, parts};
 use crate::sorts::item_of;
 use crate::typed::{
-    AdapterOp, Builtin, ConsumerOp, Expr, MailboxOp, Node, Pattern, SourceOp, StdIterator,
-    StdMailbox, Ty,
+    AdapterOp, Builtin, ConsumerOp, Expr, MailboxOp, MapOp, Node, OptionOp, Pattern, SetOp,
+    SourceOp, StdIterator, StdMailbox, Ty,
 };
 use heardof_model::ir::Op;
 
@@ -29,6 +29,38 @@ impl Site<'_> {
             other => return Err(format!("`{other}` is neither a collection nor an iterator")),
         };
         Ok(self.call(source, [e]))
+    }
+
+    /// The receiver of a `method` of iterators that is called on a set. Refuses the calls whose
+    /// result would differ from that with the collections of std.
+    pub(in crate::typed) fn set_as_iterator(
+        &mut self,
+        set: Expr,
+        method: &str,
+        result: Option<&Ty>,
+    ) -> Expanded {
+        let mut origin = &set;
+        while let Some([unfiltered, _]) = origin.call_of(SetOp::Filter) {
+            origin = unfiltered;
+        }
+
+        let ignores_repeats =
+            method == "collect" && result.is_some_and(|ty| ty.as_sequence().is_none());
+        let refusal = match origin.node {
+            Node::Builtin(Builtin::Map(MapOp::Values), _) if !ignores_repeats => {
+                "`values` of a `Map` is a set, which has equal values only once; write \
+                 `iter().map(|(_, value)| value)` instead"
+            }
+            Node::Builtin(Builtin::Set(SetOp::Map), _) if !ignores_repeats => {
+                "`map` of a `Set` is a set, which has equal results only once; write \
+                 `iter().map(..)` instead"
+            }
+            _ if method == "next" && set.variable().is_some() => {
+                "`next` does not advance a set; write `first()`"
+            }
+            _ => return self.iterate(set),
+        };
+        Err(refusal.into())
     }
 
     /// The collection of type `ty` with the items of `e`. Of several values for one key, a `Map`
@@ -107,7 +139,8 @@ impl Site<'_> {
             operands.next().unwrap_or_else(|| self.unit()),
         );
         Ok(match op {
-            StdIterator::IntoIter => items,
+            StdIterator::IntoIter | StdIterator::Copied => items,
+            StdIterator::MaxBy | StdIterator::MinBy => self.extreme_by(op, items, &argument, ty)?,
             StdIterator::Zip | StdIterator::Chain => {
                 let other = self.iterate(argument)?;
                 self.call(
@@ -165,7 +198,7 @@ impl Site<'_> {
 
     /// `items.fold(None, |so_far, next| Some(match so_far { Some(a) => { let b = next; body }, None
     /// => next }))`
-    fn reduce(&mut self, items: Expr, closure: &Expr, ty: &Ty) -> Expr {
+    pub(super) fn reduce(&mut self, items: Expr, closure: &Expr, ty: &Ty) -> Expr {
         let (mut params, body) = parts(closure);
         let ((right, item), (left, _)) = (params.remove(1), params.remove(0));
         let ((so_far_pattern, so_far), (next_pattern, next)) =
@@ -204,6 +237,11 @@ impl Site<'_> {
     pub(super) fn of_mailbox(&mut self, op: StdMailbox, mut operands: Vec<Expr>) -> Expanded {
         let mailbox = operands.remove(0);
         Ok(match op {
+            StdMailbox::Get => self.call(MailboxOp::From, [mailbox, operands.remove(0)]),
+            StdMailbox::ContainsKey => {
+                let message = self.call(MailboxOp::From, [mailbox, operands.remove(0)]);
+                self.call(OptionOp::IsSome, [message])
+            }
             StdMailbox::Iter => self.iterate(mailbox)?,
             StdMailbox::Values => {
                 let pairs = self.iterate(mailbox)?;

@@ -42,6 +42,13 @@ impl Site<'_> {
                     self.call_as(FunctionOp::SetOf, operands, ty.as_btree().unwrap_or(ty).clone());
                 self.btree(set)
             }
+            StdFunction::VecFrom => self.call_as(NewOp::Vec, operands, ty.clone()),
+            StdFunction::SetFrom => self.call_as(FunctionOp::SetOf, operands, ty.clone()),
+            StdFunction::MapFrom => {
+                let tree =
+                    self.of_function(StdFunction::BTreeMapFrom, operands, &Ty::btree(ty.clone()))?;
+                self.contents(tree)
+            }
             StdFunction::BTreeMapFrom if !operands.is_empty() => {
                 let entries = self.call(NewOp::Vec, operands);
                 self.collect(entries, ty)?
@@ -138,6 +145,8 @@ impl Site<'_> {
     pub(super) fn of_value(&mut self, op: StdValue, operands: &[Expr]) -> Expr {
         let arg = |k: usize| operands[k].clone();
         match op {
+            StdValue::Cmp => self.compare(arg(0), arg(1)),
+            StdValue::CloneFrom => self.assign(arg(0), arg(1)),
             StdValue::Clamp => {
                 let (is_ordered, failure) =
                     (self.op(arg(1), Op::Le, arg(2)), self.call(PanicOp::Assertion, []));

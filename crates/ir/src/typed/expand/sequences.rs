@@ -157,7 +157,12 @@ impl Site<'_> {
                     .get(1)
                     .cloned()
                     .unwrap_or_else(|| self.closure("e", &item(&v()), |_, e| e));
-                self.replace_by(VecOp::Sorted, v(), key)
+                let sorted = self.sorted_by_key(v(), &key);
+                self.assign(v(), sorted)
+            }
+            StdVec::SortBy | StdVec::SortUnstableBy => {
+                let sorted = self.sorted_by(op, v(), &operands[1])?;
+                self.assign(v(), sorted)
             }
         })
     }

@@ -72,6 +72,9 @@ impl Site<'_> {
                 before.extend_from_slice(statements);
                 self.with_bound_operands(last.clone(), before)
             }
+            // Another `let` of an iterator would have to be removed again, without end. The block
+            // that declares a variable replaces it, and `placement` refuses anything else.
+            _ if e.ty.as_iterator().is_some() => e,
             _ if e.closure().is_some()
                 || (matches!(e.ty, Ty::Mailbox(_)) && e.variable().is_some()) =>
             {
@@ -110,4 +113,10 @@ fn reads(e: &Expr, place: &Expr) -> bool {
     } else {
         e.children().into_iter().any(|child| reads(child, place))
     }
+}
+
+/// Whether `code` changes a value that a closure of `chain` reads.
+pub(in crate::typed) fn changes_capture(code: &Expr, chain: &Expr) -> bool {
+    let is_captured = |place: &Expr| chain.any(&|e| e.closure().is_some() && reads(e, place));
+    code.any(&|e| changed(e).is_some_and(is_captured))
 }

@@ -1,0 +1,32 @@
+//! Local types: structs and enums that occur in no state, message, input, parameter or request.
+//!
+//! [`Algorithm`] is frozen, so each is an entry of `generics` with a reserved name. For example,
+//! `enum Step { Go, Stay }` is `("$local", "", Sort::Enum("Step", ..))`.
+
+use super::{Algorithm, Sort};
+
+/// The name of such an entry.
+pub const LOCAL: &str = "$local";
+
+impl Algorithm {
+    /// The type parameters among `generics`.
+    #[doc(hidden)]
+    pub fn type_parameters(&self) -> impl Iterator<Item = &(String, String, Sort)> {
+        self.generics.iter().filter(|(name, ..)| name != LOCAL)
+    }
+
+    /// The local types.
+    #[doc(hidden)]
+    pub fn local_types(&self) -> impl Iterator<Item = &Sort> {
+        self.generics.iter().filter(|(name, ..)| name == LOCAL).map(|(.., sort)| sort)
+    }
+
+    /// The sorts that contain every struct and enum of the algorithm.
+    #[doc(hidden)]
+    pub fn declared_sorts(&self) -> Vec<&Sort> {
+        let mut sorts = vec![&self.state, &self.parameters, &self.input, &self.request];
+        sorts.extend(self.rounds.iter().map(|round| &round.message));
+        sorts.extend(self.local_types());
+        sorts
+    }
+}

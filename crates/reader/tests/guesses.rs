@@ -1,0 +1,138 @@
+//! What a Rust programmer guesses is accepted with rustc's meaning, or refused at its place.
+
+use crate::meaning::{algorithm, assert_none, not_refused, text};
+
+fn fingerprint(items: &str, body: &str) -> u64 {
+    algorithm(&[("a.rs", &text(items, body))]).fingerprint()
+}
+
+/// Items with `§` where a compiled crate needs `#[pure]`, and the body of `update`.
+#[rustfmt::skip]
+const UNMARKED: &[(&str, &str)] = &[
+    ("§const L: u8 = 1; §const M: u8 = L + 1; §fn f() -> bool { g(M) } §fn g(k: u8) -> bool { k > 1 }", "p.bad = f();"),
+    ("§const FIRST: Pid = Pid::new(0);", "p.bad = mailbox.senders().any(|q| matches!(*q, FIRST));"),
+    ("§use std::cmp::max;", "p.bad = max(p.bad, true);"),
+    ("§impl W { const ON: bool = true; fn new() -> W { W { a: Self::ON } } fn flip(&mut self) { self.a = !self.a; } }", "p.w = W::new(); p.w.flip();"),
+    ("§impl Default for W { fn default() -> W { W { a: true } } }", "p.w = Default::default();"),
+    ("mod m { use super::*; pub fn f() -> bool { loop {} } } use m::*; §fn f() -> bool { true }", "p.bad = f();"),
+    ("§mod m { use super::*; §pub fn f() -> bool { g() } §fn g() -> bool { true } } fn g() { loop {} }", "p.bad = m::f();"),
+    ("impl K { fn len(&self) -> usize { loop {} } } §impl W { fn len(&self) -> usize { 1 } }", "p.bad = p.w.len() > mailbox.len();"),
+    ("#[derive(Data)] struct S { a: u8 } §fn f() -> S { S { a: 1 } } §impl S { fn b(&self) -> u8 { self.a } }", "p.bad = f().a > f().b();"),
+];
+
+#[test]
+#[ignore = "slow"]
+fn an_item_means_the_same_without_its_attribute() {
+    for (items, body) in UNMARKED {
+        let [marked, plain] =
+            ["#[pure] ", ""].map(|mark| fingerprint(&items.replace('§', mark), body));
+        assert_eq!(marked, plain, "{items}");
+    }
+}
+
+/// Items, and two bodies of `update` with one meaning.
+#[rustfmt::skip]
+const SAME: &[(&str, &str, &str)] = &[
+    ("type Ids = Set<Pid>;", "p.bad = Ids::new().is_empty();", "p.bad = Set::<Pid>::new().is_empty();"),
+    ("type Of<T> = Vec<T>; type Level = Kind; type Kind = K;", "p.k = Level::High; Of::from([true]);", "p.k = K::High; Vec::from([true]);"),
+    ("use std::cmp::Reverse;", "p.bad = std::cmp::Reverse(1) < core::cmp::Reverse(2);", "p.bad = Reverse(1) < Reverse(2);"),
+    ("type Term = u8;", "p.bad = Term::MAX > 3;", "p.bad = u8::MAX > 3;"),
+    ("const L: u8 = 1;", "p.bad = L > 2; const L: u8 = 3; p.o = None;", "p.bad = 3u8 > 2; p.o = None;"),
+    ("", "const L: u8 = 3; const M: u8 = L; p.bad = { const L: u8 = 4; L > M } && L > 0;", "p.bad = 4u8 > 3 && 3u8 > 0;"),
+    ("impl W { fn f(&self) -> bool { true } fn show(&self) { println!(); } } impl W { fn g(&self) -> bool { self.f() } }", "p.bad = p.w.g();", "p.bad = (&p.w).g();"),
+];
+
+#[test]
+#[ignore = "slow"]
+fn aliases_and_local_constants_stand_for_their_definitions() {
+    for (items, guessed, plain) in SAME {
+        assert_eq!(fingerprint(items, guessed), fingerprint(items, plain), "{guessed}");
+    }
+}
+
+#[test]
+fn only_the_local_types_that_are_used_enter_the_fingerprint() {
+    let body = "p.bad = Step::Go < Step::Stay;";
+    let step = "#[derive(Data)] enum Step { Go, Stay }";
+    let unused = "#[derive(Data)] enum Other { Go } fn main() { println!(\"{:?}\", Other::Go); }";
+    assert_eq!(fingerprint(step, body), fingerprint(&format!("{step} {unused}"), body));
+    assert_ne!(fingerprint(step, body), fingerprint(&step.replace("Go, Stay", "Stay, Go"), body));
+}
+
+/// Items, the body of `update`, the place of the error, and a part of its message.
+#[rustfmt::skip]
+const REFUSED: &[(&str, &str, &str, &str)] = &[
+    ("fn f() -> bool { loop {} }", "p.bad = f();", "loop", "outside the subset"),
+    ("fn f() -> bool { g() } fn g() -> bool { f() }", "p.bad = f();", "", "recursion"),
+    ("mod m { fn f() -> bool { true } }", "p.bad = m::f();", "m::f", "private"),
+    ("mod m { const low: u8 = 1; pub fn f() -> bool { matches!(3, low) } }", "p.bad = m::f();", "low", "may compare"),
+    ("mod m { pub type Ids = Vec<u8>; } use m::Ids;", "Ids::new();", "new", "not a struct"),
+    ("const M: u8 = 1;", "const L: u8 = M; const M: u8 = 2;", "M;", "before its declaration"),
+    ("", "const low: u8 = 1; p.bad = matches!(3, low);", "low", "upper case"),
+    ("enum Step { Go }", "let s = Step::Go;", "Step", "not a variant"),
+    ("#[derive(Data)] enum S { X, Y } mod m { use super::Data; #[derive(Data)] pub enum S { Y, X } }", "p.bad = S::X < S::Y && m::S::X < m::S::Y;", "", "two different types"),
+    ("#[derive(Data)] enum Ordering { Greater, Less }", "p.bad = Ordering::Less < Ordering::Greater;", "Ordering", "cannot distinguish"),
+    ("#[derive(Data)] struct Reverse(u8);", "p.bad = Reverse(1) < Reverse(2);", "Reverse", "cannot distinguish"),
+    ("impl W { fn cmp(&self, _: &W) -> std::cmp::Ordering { loop {} } }", "p.bad = p.w.cmp(&p.w).is_lt();", "cmp", "its own"),
+    ("impl W { fn clone_from(&mut self, _: &W) {} }", "p.w.clone_from(&W { a: true });", "clone_from", "its own"),
+    ("trait G { fn get(&self, _: Pid) -> Option<&bool> { None } } impl G for Mailbox<bool> {}", "p.o = mailbox.get(Pid::new(0)).copied();", "get", "may take it"),
+    ("use std::cmp::Reverse;", "let r = Reverse(1); p.bad = r < r;", "Reverse", "outside the subset here"),
+    ("", "let mut v = vec![(1, 2)]; v.sort_by(|a, b| a.0.cmp(&b.1));", "sort_by", "total order"),
+    ("", "let mut v = vec![1u8]; v.sort_by(|a, b| (a + b).cmp(&(b + b)));", "sort_by", "total order"),
+    ("", "let mut v = vec![1u8]; v.sort_by(|a, b| a.cmp(b).then_with(|| (a - 1).cmp(&(b - 1))));", "sort_by", "total order"),
+    ("", "let mut v = vec![(1, 2)]; v.sort_unstable_by(|a, b| a.0.cmp(&b.0));", "sort_unstable_by", "unspecified"),
+    ("", "p.bad = Map::from([(1, 2), (3, 2)]).values().sum::<u8>() > 2;", "sum", "only once"),
+    ("", "let v: Vec<_> = mailbox.senders().map(|_| 1).collect();", "collect", "only once"),
+    ("", "let mut it = mailbox.senders(); p.bad = it.next() == it.next();", "next", "does not advance"),
+    ("", "p.bad = mailbox.senders().count() > 0;", "count", "no iterator"),
+    ("", "let mut r = &true; for _ in mailbox.senders().copied().filter(|_| *r) { r = &false; }", "for", "changes a value"),
+];
+
+#[test]
+#[ignore = "slow"]
+fn a_guess_whose_meaning_could_differ_is_refused() {
+    assert_none(REFUSED.iter().map(|(items, body, place, message)| {
+        not_refused(&[("a.rs", &text(items, body))], place, message)
+    }));
+}
+
+#[test]
+fn an_unmarked_helper_in_another_file_is_checked() {
+    let main = text("mod m;", "p.bad = m::f();");
+    let other = "const low: u8 = 1; pub fn f() -> bool { matches!(3, low) }";
+    assert_none([not_refused(&[("a.rs", &main), ("m.rs", other)], "low", "may compare")]);
+    algorithm(&[("a.rs", &main), ("m.rs", "pub fn f() -> bool { true }")]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn chains_of_unmarked_items_and_local_constants_have_limits() {
+    let chain = |len: usize, item: fn(usize) -> String| (0..len).map(item).collect::<String>();
+    let helpers = chain(101, |k| format!("fn f{k}() {{ f{}() }}", k + 1));
+    let aliases = chain(9, |k| format!("type Ids{k} = Ids{};", k + 1)) + "type Ids9 = Set<Pid>;";
+    let constants = chain(40, |k| format!("const C{}: u8 = C{k} + C{k};", k + 1));
+    assert_none([
+        not_refused(&[("a.rs", &text(&helpers, "f0();"))], "f99", "cannot read"),
+        not_refused(&[("a.rs", &text(&aliases, "Ids0::new();"))], "new", "not a struct"),
+        not_refused(
+            &[("a.rs", &text("", &format!("const C0: u8 = 0; {constants}")))],
+            "C",
+            "too often",
+        ),
+    ]);
+}
+
+#[test]
+fn reading_ends_on_a_stored_iterator_that_is_no_chain() {
+    let with = |code| text("", &format!("let (a, b) = (vec![1], vec![2]); {code}"));
+    let branches = [
+        ("let it = if p.bad { a.iter() } else { b.iter() }; it.count();", "if"),
+        ("let it = match p.o { None => a.iter(), _ => b.iter() }.rev(); it.count();", "match"),
+    ];
+    assert_none(
+        branches.map(|(code, place)| not_refused(&[("a.rs", &with(code))], place, "iterator")),
+    );
+
+    let nested = "let it = a.iter(); if p.bad { let rest = it.skip(1); p.bad = rest.count() > 0; }";
+    algorithm(&[("a.rs", &with(nested))]);
+}
