@@ -102,11 +102,17 @@ pub fn refuted(
 
     let undefined: Vec<&Condition> =
         later.iter().map(|(c, _)| *c).filter(|c| c.kind == ConditionKind::Defined).collect();
-    let explained = |(condition, model)| Refuted {
-        has_run: runs.refute(condition, &undefined),
+    let explained = |(condition, model): (&Condition, _)| Refuted {
+        // An initial state is a run.
+        has_run: condition.kind == ConditionKind::Initial || runs.violate(condition, &undefined),
         ..one(entry, problem, condition, model, Some(&runs), timeout)
     };
     (pairs().map(explained).collect(), Violations::new(entry, runs.real().cloned().collect()))
+}
+
+/// Whether one of the runs violates the claim of `condition`.
+pub fn is_violated(condition: &Condition, runs: &Violations) -> bool {
+    Runs { violated: runs.found().to_vec(), ..Runs::default() }.violate(condition, &[])
 }
 
 fn one(
@@ -272,7 +278,7 @@ impl Runs {
     }
     /// Whether a run violates the claim of `condition`. `undefined` are the conditions of all
     /// operations that may fail.
-    fn refute(&self, condition: &Condition, undefined: &[&Condition]) -> bool {
+    fn violate(&self, condition: &Condition, undefined: &[&Condition]) -> bool {
         let about = about(&condition.name);
         let shows = |violation: &Violation| match (condition.kind, violation.kind) {
             (ConditionKind::Defined, "stuck") => match violation.explanation.split_once("(line ") {
@@ -286,9 +292,7 @@ impl Runs {
             }
             _ => violation.property == about,
         };
-        // An initial state is a run.
-        condition.kind == ConditionKind::Initial
-            || self.real().any(|(violation, _)| shows(violation))
+        self.real().any(|(violation, _)| shows(violation))
     }
     fn text(&self) -> String {
         let obstacle = self.obstacle.as_ref().map_or(String::new(), |why| format!(" ({why})"));

@@ -137,7 +137,6 @@ use heardof_core::ir::Algorithm;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::typed::Typed;
 use record::Record;
-use sources::LiteralIds;
 use std::sync::Arc;
 use std::time::Duration;
 pub(crate) use world::requests;
@@ -221,30 +220,18 @@ fn start(typed: &Typed, keys: Keys) -> Assembly<'_> {
 /// The conditions, with codes only if they close a gap. An algorithm that never reads its nested
 /// collections has no symbols for them, and its certificates depend on that.
 fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String> {
-    let mut plain = run_passes(typed, limits, Keys::Plain, LiteralIds::Unused)?;
-    // Summaries and codes are newer than the certificates that need ids as functions.
-    let sources = &plain.world.sources;
-    if !sources.inductions.is_empty() && sources.literal_ids == LiteralIds::Functions {
-        plain = run_passes(typed, limits, Keys::Plain, LiteralIds::Constants)?;
-    }
-
+    let plain = run_passes(typed, limits, Keys::Plain)?;
     let gaps = &plain.coverage.gaps;
     if gaps.last().is_none_or(|(_, gap)| gap.starts_with(INTERRUPTED)) {
         return Ok(plain);
     }
-    let coded = run_passes(typed, limits, Keys::Coded, LiteralIds::Constants)?;
+    let coded = run_passes(typed, limits, Keys::Coded)?;
     Ok(if coded.coverage.gaps == *gaps { plain } else { coded })
 }
 
-fn run_passes(
-    typed: &Typed,
-    limits: Limits,
-    keys: Keys,
-    ids: LiteralIds,
-) -> Result<Assembly<'_>, String> {
+fn run_passes(typed: &Typed, limits: Limits, keys: Keys) -> Result<Assembly<'_>, String> {
     let mut assembly =
         limit::within(limits, || start(typed, keys)).map_err(|exceeded| exceeded.to_string())?;
-    assembly.world.sources.literal_ids = ids;
     let mut completed = 0;
     let finished = limit::within(limits, || {
         match faults::of(&mut assembly.world) {

@@ -85,6 +85,14 @@ pub fn judge<'a>(
             judged.refuted = Some(refuted);
         }
     }
+    for (judged, condition) in conditions.iter_mut().zip(&problem.conditions) {
+        let is_violated = |runs| refuted::is_violated(condition, runs);
+        if judged.proof.has_weak_summary() && runs.as_ref().is_some_and(is_violated) {
+            judged.verdict = Verdict::Violated;
+            judged.word = "REFUTED";
+            judged.means = "a run of the checker violates its claim".into();
+        }
+    }
     let outcomes: BTreeMap<&str, Outcome> =
         conditions.iter().map(|judged| (judged.proof.name.as_str(), judged.outcome())).collect();
     let has_claim = requirements.has_claim();

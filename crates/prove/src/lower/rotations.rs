@@ -11,8 +11,8 @@
 
 use super::eval::{Eval, Obligation, trouble};
 use super::members::Candidates;
+use super::nested::has_codes;
 use super::reserved::{Reserved, index};
-use super::sources::LiteralIds;
 use super::sources::Source;
 use super::substitute::converted;
 use super::value::Value;
@@ -73,14 +73,14 @@ impl<'a> Eval<'_, 'a> {
         let (guard, some) = (terms.eq(own, number), terms.and([natural, exists]));
         self.demand("pid", at, exists);
 
-        let candidates = Candidates { variables: &[variable], guard, rank: None };
-        if let TermNode::Int(number) = *self.world.terms.node(number) {
-            if self.world.sources.literal_ids == LiteralIds::Constants {
-                let definition = self.terms().implies(some, guard);
-                return Ok(Value::Scalar(self.constant_process(number, variable, definition)));
-            }
-            self.world.sources.literal_ids = LiteralIds::Functions;
+        // A constant takes far fewer instances, but certificates without codes expect a function.
+        if let TermNode::Int(number) = *self.world.terms.node(number)
+            && has_codes(&self.world.terms)
+        {
+            let definition = self.terms().implies(some, guard);
+            return Ok(Value::Scalar(self.constant_process(number, variable, definition)));
         }
+        let candidates = Candidates { variables: &[variable], guard, rank: None };
         Ok(Value::Scalar(self.choose_given(at, "pid", candidates, some)?[0].1))
     }
 

@@ -127,18 +127,6 @@ pub(crate) struct Coding {
     pub(crate) row: Row,
 }
 
-/// How `Pid::new` of a literal is translated.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) enum LiteralIds {
-    /// As `Functions`, but there was no call yet.
-    #[default]
-    Unused,
-    /// Each call is a function of the variables in scope, as stored certificates expect.
-    Functions,
-    /// Each number has one constant, which takes far fewer instances.
-    Constants,
-}
-
 /// The translations so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sources {
@@ -146,7 +134,6 @@ pub(crate) struct Sources {
     pub(crate) codings: Vec<Coding>,
     /// Each goal, with the conjuncts that are the goals of its conditions.
     pub(crate) splits: Vec<(Term, Vec<Term>)>,
-    pub(super) literal_ids: LiteralIds,
     /// Inner loops come before outer ones.
     pub(crate) inductions: Vec<Induction>,
     /// The symbols that their axioms do not determine, each with the operation that it stands for.

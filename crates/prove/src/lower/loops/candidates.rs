@@ -239,7 +239,7 @@ impl Search<'_, '_> {
         counters
     }
 
-    /// The sum or the difference of two counters is monotone.
+    /// The sum of two counters is constant, or their difference is monotone.
     fn of_pairs(&mut self) -> Vec<Order> {
         let counters = self.counters();
         let trace = self.trace;
@@ -249,10 +249,11 @@ impl Search<'_, '_> {
         for (position, &a) in counters.iter().enumerate() {
             for &b in counters[..position].iter().filter(|b| trace.keys(**b) == trace.keys(a)) {
                 let given = terms.and([trace.present[a], trace.present[b]]);
-                for value in [terms.add([reads[a], reads[b]]), terms.minus(reads[a], reads[b])] {
-                    let trends = [Trend::Constant, Trend::Rising, Trend::Falling];
-                    orders.extend(trends.map(|trend| Order::Monotone { given, value, trend }));
-                }
+                let value = terms.add([reads[a], reads[b]]);
+                orders.push(Order::Monotone { given, value, trend: Trend::Constant });
+                let value = terms.minus(reads[a], reads[b]);
+                let trends = [Trend::Constant, Trend::Rising, Trend::Falling];
+                orders.extend(trends.map(|trend| Order::Monotone { given, value, trend }));
             }
         }
         orders

@@ -17,8 +17,9 @@ use super::trace::{Located, Trace};
 use super::{Body, Carried, Iteration, Shape};
 use crate::lower::eval::{Eval, Obligation, trouble};
 use crate::lower::iterators::{Segment, Span};
+use crate::lower::nested::has_codes;
 use crate::lower::sources::{Induction, Recursion};
-use crate::lower::substitute::{for_all, substitute};
+use crate::lower::substitute::substitute;
 use crate::lower::value::is_true;
 use crate::lower::world::{Fact, Lowered};
 use crate::origin::Origin;
@@ -48,6 +49,10 @@ impl<'w, 'a> Eval<'w, 'a> {
         segment: &mut Segment,
         body: &mut Body<'_, 'w, 'a>,
     ) -> Lowered<Term> {
+        // The gap makes `with_conditions` start again, without the forms of old certificates.
+        if !has_codes(&self.world.terms) {
+            return trouble(at, "this loop has no closed form");
+        }
         let Shape { mut cells, touched, varying, iteration } = shape;
         let around = dependencies(self.terms(), &cells, segment, &touched, &iteration);
         let previous = Located::previous(self.terms(), segment, &around);
@@ -211,15 +216,9 @@ impl<'w, 'a> Eval<'w, 'a> {
     /// Demands the obligations of the first iteration, and those of each other one given those of
     /// its predecessor. So an assertion in the body is a loop invariant.
     fn owe_by_induction(&mut self, summary: &mut Summary, duties: Vec<Obligation>) {
-        let Summary { trace, previous, claims, .. } = summary;
+        let Summary { trace, previous, last, claims, .. } = summary;
         let terms = self.terms();
-        let defined = trace.behind(terms, previous);
-        let mut unfolded = vec![previous.axiom];
-        for &cell in &trace.traced {
-            let equation = terms.eq(trace.before[cell], defined[cell]);
-            unfolded.push(for_all(terms, trace.keys(cell), equation));
-        }
-        let unfolded = terms.and(unfolded);
+        let unfolded = trace.unfolded(terms, &trace.before, previous);
 
         let assertions = duties.iter().filter(|duty| duty.what == "assert");
         let invariant = terms.and(assertions.map(|duty| duty.formula));
@@ -238,11 +237,16 @@ impl<'w, 'a> Eval<'w, 'a> {
         // the principle of induction for them, which always holds.
         let is_written = !is_true(terms, invariant);
         if is_written {
-            let is_inductive = entry_and_step(terms, invariant);
-            let has_held = terms.or(cases);
-            let both = terms.and([invariant, has_held]);
-            let always = trace.always(terms, both);
-            claims.push(terms.implies(is_inductive, always));
+            let parts = [unfolded, terms.or([is_first, held])];
+            let premise = terms.and(parts);
+            let step = terms.implies(premise, invariant);
+            let is_inductive = trace.always(terms, step);
+
+            let at_last = substitute(terms, invariant, &last.binding);
+            let parts = [trace.always(terms, invariant), terms.implies(last.exists, at_last)];
+            let holds = terms.and(parts);
+            claims.push(terms.implies(is_inductive, holds));
+            claims.push(trace.unfolded(terms, &trace.result, last));
         }
         for duty in duties {
             let terms = self.terms();
@@ -291,7 +295,7 @@ impl<'w, 'a> Eval<'w, 'a> {
         let equations =
             [(&trace.before, &previous, &mut definitions), (&trace.result, &last, &mut details)];
         for (state, item, list) in equations {
-            let defined = trace.behind(terms, item);
+            let defined = trace.behind(terms, item, &trace.after);
             for &cell in &trace.traced {
                 list.push(terms.eq(state[cell], defined[cell]));
                 let keys = trace.keys(cell).len();
@@ -332,6 +336,7 @@ impl<'w, 'a> Eval<'w, 'a> {
 impl Summary {
     fn add_writers(&mut self, terms: &mut Terms, open: &[usize]) {
         let trace = &self.trace;
+        self.details.push(trace.first_change(terms));
         for group in trace.groups(terms, open) {
             self.claims.push(trace.last_change(terms, &group));
 

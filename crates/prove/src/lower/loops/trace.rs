@@ -69,12 +69,23 @@ impl Trace {
         for_all(terms, &variables, formula)
     }
 
-    /// The state after an item, or the first state if there is no such item.
-    pub(super) fn behind(&self, terms: &mut Terms, item: &Located) -> State {
+    /// The definition of `state`, which follows `item`, in terms of the body itself.
+    pub(super) fn unfolded(&self, terms: &mut Terms, state: &State, item: &Located) -> Term {
+        let defined = self.behind(terms, item, &self.body);
+        let mut parts = vec![item.axiom];
+        for &cell in &self.traced {
+            let equation = terms.eq(state[cell], defined[cell]);
+            parts.push(for_all(terms, self.keys(cell), equation));
+        }
+        terms.and(parts)
+    }
+
+    /// The state `after` an item, or the first state if there is no such item.
+    pub(super) fn behind(&self, terms: &mut Terms, item: &Located, after: &State) -> State {
         let mut substitution = Substitution::new(&item.binding);
         let mut state = self.start.clone();
         for &cell in &self.traced {
-            let after = substitution.apply(terms, self.after[cell]);
+            let after = substitution.apply(terms, after[cell]);
             state[cell] = terms.ite(item.exists, after, self.start[cell]);
         }
         state

@@ -11,7 +11,6 @@
 use crate::lower::reserved::Reserved;
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use heardof_core::context::Coin;
-use heardof_lean::LeanCollect;
 use std::collections::BTreeMap;
 
 /// How many terms one test may evaluate.
@@ -52,20 +51,18 @@ fn decide(terms: &Terms, formula: Term, theory: Theory, max_work: u32) -> bool {
     let is_identity =
         |symbol: &Reserved| matches!(symbol, Reserved::Index | Reserved::Conversion(..));
     let reserved = Reserved::all().filter(is_identity).filter(|_| theory == Theory::Congruence);
-    let identities = reserved.filter_map(|symbol| terms.find(&symbol.name())).collect();
-    let mut search =
-        Search { terms, identities, names: BTreeMap::new(), forms: BTreeMap::new(), work: 0 };
+    let identities: Vec<Fun> = reserved.filter_map(|symbol| terms.find(&symbol.name())).collect();
+    let mut search = Search::new(terms, &identities);
     let mut cases = vec![Case::default()];
     let mut has_probed = false;
     while let Some(mut case) = cases.pop() {
         if !has_probed && search.work > WORK_BEFORE_PROBES {
             has_probed = true;
             // The search would come to the same case, so the probes change no result.
-            let work = search.work;
-            if (0..PROBES).any(|seed| search.probe_fails(formula, theory, seed)) {
+            let mut probes = Search::new(terms, &identities);
+            if (0..PROBES).any(|seed| probes.probe_fails(formula, theory, seed)) {
                 return false;
             }
-            search.work = work;
         }
         match search.closes(&mut case, formula, theory) {
             Ok(true) => {}
@@ -111,18 +108,13 @@ struct Case {
     truths: BTreeMap<Name, bool>,
     /// The least known c with `x − y ≤ c`; closed under transitivity.
     bounds: BTreeMap<(Name, Name), i64>,
-    values: BTreeMap<Term, Partial<Sum>>,
+    /// How many terms on the trail of the search have their values in this case.
+    decided: usize,
 }
 
 impl Case {
     fn with(&self, atom: Atom, truth: bool) -> Case {
-        let values = self
-            .values
-            .iter()
-            .filter(|(_, value)| value.is_ok())
-            .map(|(t, value)| (*t, value.clone()))
-            .lean_collect();
-        let mut case = Case { truths: self.truths.clone(), bounds: self.bounds.clone(), values };
+        let mut case = Case { truths: self.truths.clone(), bounds: self.bounds.clone(), ..*self };
         let (x, y, c) = match atom {
             Atom::Unknown(name) => {
                 case.truths.insert(name, truth);
@@ -190,27 +182,57 @@ impl Sum {
 struct Search<'t> {
     terms: &'t Terms,
     /// The functions that return their argument, if a process is taken for its index.
-    identities: Vec<Fun>,
+    identities: &'t [Fun],
+    /// The values of terms in the current case, and the order in which they were computed.
+    values: BTreeMap<Term, Partial<Sum>>,
+    trail: Vec<Term>,
     names: BTreeMap<Form, Name>,
     /// The names of terms without bound variables.
     forms: BTreeMap<Term, Name>,
     work: u32,
 }
 
-impl Search<'_> {
+impl<'t> Search<'t> {
+    fn new(terms: &'t Terms, identities: &'t [Fun]) -> Search<'t> {
+        Search {
+            terms,
+            identities,
+            values: BTreeMap::new(),
+            trail: vec![],
+            names: BTreeMap::new(),
+            forms: BTreeMap::new(),
+            work: 0,
+        }
+    }
+
     fn name(&mut self, form: Form) -> Name {
         let next = self.names.len();
         *self.names.entry(form).or_insert(next)
     }
 
-    fn truth(&mut self, case: &mut Case, formula: Term) -> Partial<bool> {
+    fn truth(&mut self, case: &Case, formula: Term) -> Partial<bool> {
         Ok(self.value(case, formula)?.1 == 1)
     }
 
     /// Whether the formula holds in this case, or the case is impossible.
     fn closes(&mut self, case: &mut Case, formula: Term, theory: Theory) -> Partial<bool> {
-        Ok(self.truth(case, formula)?
-            || theory == Theory::Congruence && self.breaks_congruence(case)?)
+        // Cases come depth first, so the trail begins with what the enclosing cases have decided.
+        for t in self.trail.split_off(case.decided) {
+            self.values.remove(&t);
+        }
+        let is_closed = match self.truth(case, formula) {
+            Ok(false) if theory == Theory::Congruence => self.breaks_congruence(case),
+            truth => truth,
+        };
+
+        for t in self.trail.split_off(case.decided) {
+            match self.values[&t] {
+                Ok(_) => self.trail.push(t),
+                Err(_) => _ = self.values.remove(&t),
+            }
+        }
+        case.decided = self.trail.len();
+        is_closed
     }
 
     /// Whether the formula fails in the one case that `seed` selects.
@@ -227,11 +249,11 @@ impl Search<'_> {
     }
 
     /// Whether two applications with equal arguments have different results in this case.
-    fn breaks_congruence(&mut self, case: &mut Case) -> Partial<bool> {
+    fn breaks_congruence(&mut self, case: &Case) -> Partial<bool> {
         let terms = self.terms;
         let is_application =
             |t: &Term| matches!(terms.node(*t), TermNode::App(..) | TermNode::Member(..));
-        let evaluated = case.values.iter().filter(|(_, value)| value.is_ok()).map(|(t, _)| *t);
+        let evaluated = self.values.iter().filter(|(_, value)| value.is_ok()).map(|(t, _)| *t);
         let applications: Vec<Term> = evaluated.filter(is_application).collect();
 
         let mut result = Ok(false);
@@ -257,23 +279,24 @@ impl Search<'_> {
         result
     }
 
-    fn equal(&mut self, case: &mut Case, a: Term, b: Term) -> Partial<bool> {
+    fn equal(&mut self, case: &Case, a: Term, b: Term) -> Partial<bool> {
         Ok(self.at_most(case, a, b)? && self.at_most(case, b, a)?)
     }
 
     /// A truth value is the constant 0 or 1. Processes are taken for integers, of which only
     /// equality is asked.
-    fn value(&mut self, case: &mut Case, t: Term) -> Partial<Sum> {
+    fn value(&mut self, case: &Case, t: Term) -> Partial<Sum> {
         self.work += 1;
-        if let Some(known) = case.values.get(&t) {
+        if let Some(known) = self.values.get(&t) {
             return known.clone();
         }
         let value = self.compute(case, t);
-        case.values.insert(t, value.clone());
+        self.values.insert(t, value.clone());
+        self.trail.push(t);
         value
     }
 
-    fn compute(&mut self, case: &mut Case, t: Term) -> Partial<Sum> {
+    fn compute(&mut self, case: &Case, t: Term) -> Partial<Sum> {
         let terms = self.terms;
         let truth = match terms.node(t) {
             TermNode::Int(k) => return Ok(Sum::constant(*k)),
@@ -330,7 +353,7 @@ impl Search<'_> {
     }
 
     /// Whether one of the formulas has this truth value.
-    fn any(&mut self, case: &mut Case, formulas: &[Term], wanted: bool) -> Partial<bool> {
+    fn any(&mut self, case: &Case, formulas: &[Term], wanted: bool) -> Partial<bool> {
         let mut result = Ok(false);
         for formula in formulas {
             match self.truth(case, *formula) {
@@ -342,7 +365,7 @@ impl Search<'_> {
         result
     }
 
-    fn at_most(&mut self, case: &mut Case, a: Term, b: Term) -> Partial<bool> {
+    fn at_most(&mut self, case: &Case, a: Term, b: Term) -> Partial<bool> {
         let Sum(summands, constant) = self.value(case, a)?.plus(-1, &self.value(case, b)?)?;
         let (positive, negative): (BTreeMap<_, _>, _) =
             summands.into_iter().partition(|(_, factor)| *factor > 0);

@@ -86,6 +86,19 @@ impl Trace {
         self.changed_among(terms, group, self.reached, &self.result)
     }
 
+    /// No iteration changes the state, or one changes the first state.
+    pub(super) fn first_change(&self, terms: &mut Terms) -> Term {
+        let all = Group { cells: self.traced.clone(), keys: vec![] };
+        let [finds, leaves, ends] = [&self.before, &self.after, &self.result]
+            .map(|state| self.same(terms, &all, &self.start, state));
+        let keeps = terms.and([finds, leaves]);
+        let never = [self.always(terms, keeps), ends];
+        let parts = [self.reached, finds, terms.not(leaves)];
+        let is_first = terms.and(parts);
+        let cases = [terms.and(never), for_some(terms, &self.segment.keys, is_first)];
+        terms.or(cases)
+    }
+
     /// The invariant when an iteration begins. The keys of its item are free.
     pub(super) fn earlier_change(&self, terms: &mut Terms, group: &Group) -> Term {
         let (_, later) = fresh(terms, &self.segment.keys);
