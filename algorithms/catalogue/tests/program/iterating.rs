@@ -126,20 +126,58 @@ fn options_and_an_unusable_cache_prevent_reuse() {
 fn results_reach_a_pipe_before_the_search_ends_and_outlast_it() {
     let Some(project) = Project::new("progress") else { return };
     fs::write(project.0.join("p.rs"), include_str!("../../../src/raft.rs")).unwrap();
-    let first_line = || {
-        let mut child = project.command("--threads 1").stdout(Stdio::piped()).spawn().unwrap();
-        let lines = BufReader::new(child.stdout.take().unwrap()).lines();
-        let line = lines.map(Result::unwrap).find(|line| line.contains(" is valid"));
-        // The next result goes to a closed pipe, which ends the program.
-        assert_eq!(child.wait().unwrap().code(), Some(141));
-        line.unwrap()
-    };
+    let mut child = project.command("--threads 1").stdout(Stdio::piped()).spawn().unwrap();
+    let lines = BufReader::new(child.stdout.take().unwrap()).lines();
+    let line = lines.map(Result::unwrap).find(|line| line.contains(" is valid"));
+    // The next result goes to a closed pipe, which ends the program.
+    assert_eq!(child.wait().unwrap().code(), Some(141));
 
-    let line = first_line();
+    let line = line.unwrap();
     let condition = line.split(' ').nth(2).unwrap();
     assert!(project.reused(&format!("--only {condition}"), 0) > 0, "{line}");
     let is_late = project.reused("--only liveness/1/Acknowledge/committed", 0) > 0;
     assert!(!is_late, "the search had ended");
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_unknown_has_a_size_a_case_and_a_lemma_that_proves_it() {
+    let Some(project) = Project::new("hint") else { return };
+    let source = include_str!("../../../src/k_set_smallest.rs").replace("#[lemma]", "#[property]");
+    fs::write(project.0.join("p.rs"), &source).unwrap();
+    let options = "--only inductive/Exchange/few --timeout 1ms";
+    assert!(!project.output(&format!("{options} --no-hints"), 3).contains("what to do"));
+
+    let printed = project.output(options, 3);
+    for part in [
+        "open goal: (∀i. ¬settled′(i)) ∨ |{v | ∃i. x′(i) = v}| ≤ k",
+        "true for: n ≤ ",
+        "#[lemma(rounds(Exchange))]",
+        "proved except where: k < |{v | ∃i. v = x(i)}|",
+        "- |{v | ∃i. v = x(i)}| ≤ k ∨ (∀i. ¬settled′(i))",
+    ] {
+        assert!(printed.contains(part), "{part}: {printed}");
+    }
+
+    let lemma = "#[lemma] pub fn hinted(old: &System<Self>, new: &System<Self>) -> bool {
+        old.image(|i| Some(old[i].x.clone())).len() <= old.parameters().k
+            || new.forall(|i| !new[i].settled) } #[liveness]";
+    fs::write(project.0.join("p.rs"), source.replacen("#[liveness]", lemma, 1)).unwrap();
+    project.output("--only inductive/Exchange/few --timeout 5s", 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hint_tells_a_false_condition_from_a_slow_one_and_changes_no_verdict() {
+    let Some(project) = Project::new("hint_sizes") else { return };
+    for (claim, step) in [
+        ("s.n() < 3 || s.forall(|i| !s[i].b)", "a counterexample with n = 3"),
+        ("s.forall(|i| !s[i].a) && 2 * s.count(|i| s[i].b) < s.n()", "has found a proof"),
+    ] {
+        project.write(SOURCE, &[claim]);
+        let printed = project.output("--only inductive --timeout 1ms", 3);
+        assert!(printed.contains(step), "{claim}: {printed}");
+    }
 }
 
 #[test]

@@ -8,11 +8,11 @@ mod clause;
 mod lemmas;
 mod oracle;
 
-use super::hint::{Hint, Lemma, Step};
+use super::hint::{Hint, Lemma, Step, TESTED_PROCESSES};
 use super::judgement::Judged;
 use crate::args;
 use crate::show::spinner;
-use clause::Clause;
+use clause::{Clause, implication};
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::origin::Origin;
 use heardof_prove::prove::{self, Proof, Settings, Verdict};
@@ -111,7 +111,9 @@ fn hint(oracle: &mut Oracle<'_>, proof: &Proof) -> Hint {
                 hint.needs = origins.map(|origin| origin.to_string()).collect();
                 hint.true_up_to = n;
             }
-            None if condition.missing.is_empty() && oracle.has_counterexample(n) => {
+            None if condition.missing.is_empty()
+                && oracle.has_counterexample(condition.goal, n) =>
+            {
                 return Hint { step: Step::Refute(n), ..hint };
             }
             None => break,
@@ -123,8 +125,9 @@ fn hint(oracle: &mut Oracle<'_>, proof: &Proof) -> Hint {
         return hint;
     }
     let goal = Clause::of(&mut oracle.terms, condition.goal);
-    let (premises, cases) = narrow(oracle, goal.clone());
-    hint.open_case = premises.iter().map(|premise| oracle.terms.display(*premise)).collect();
+    let cases = narrow(oracle, goal.clone());
+    hint.open_case =
+        cases.open.iter().flatten().map(|premise| oracle.terms.display(*premise)).collect();
 
     hint.step = match only_round(condition) {
         _ if proof.has_weak_summary() => Step::StrengthenSummary,
@@ -143,17 +146,32 @@ fn only_round(condition: &Condition) -> Option<&str> {
     rounds.next().filter(|_| rounds.next().is_none())
 }
 
-/// Splits off the cases that are proved. Returns the premises of the open case, and all cases if
-/// none is left open.
-fn narrow(oracle: &mut Oracle<'_>, mut open: Clause) -> (Vec<Term>, Option<Vec<Term>>) {
+/// A goal, split into cases.
+struct Cases {
+    proved: Vec<Term>,
+    /// The premises of the remaining case, unless that is proved as well.
+    open: Option<Vec<Term>>,
+}
+
+/// Splits off the cases that are proved.
+fn narrow(oracle: &mut Oracle<'_>, mut open: Clause) -> Cases {
     let mut premises = vec![];
     let mut proved = vec![];
     let hypotheses = Vec::from_iter(oracle.condition.hypotheses.iter().map(|h| h.formula));
     oracle.allow(QUESTIONS_FOR_CASES);
     for easy in open.easy_cases(&mut oracle.terms, &hypotheses) {
+        let premise = oracle.terms.not(easy);
+        let is_implied = |side| {
+            let claim = implication(&mut oracle.terms, &premises, side);
+            oracle.core(claim, TESTED_PROCESSES).is_some()
+        };
+        // Such a split would leave one of its cases empty.
+        if [easy, premise].into_iter().any(is_implied) {
+            continue;
+        }
+
         let case = open.assuming(&mut oracle.terms, easy).formula(&mut oracle.terms);
         if oracle.proves(&[], case) {
-            let premise = oracle.terms.not(easy);
             open = open.assuming(&mut oracle.terms, premise);
             premises.push(premise);
             proved.push(case);
@@ -164,20 +182,18 @@ fn narrow(oracle: &mut Oracle<'_>, mut open: Clause) -> (Vec<Term>, Option<Vec<T
     let rest = open.formula(&mut oracle.terms);
     if !premises.is_empty() && oracle.proves(&[], rest) {
         proved.push(rest);
-        return (vec![], Some(proved));
+        return Cases { proved, open: None };
     }
-    (premises, None)
+    Cases { proved, open: Some(premises) }
 }
 
 /// Few lemmas that are true in small systems, and from which the goal is proved if possible.
-fn suggest_lemmas(
-    oracle: &mut Oracle<'_>,
-    goal: &Clause,
-    proved_cases: Option<Vec<Term>>,
-    round: String,
-) -> Step {
+fn suggest_lemmas(oracle: &mut Oracle<'_>, goal: &Clause, cases: Cases, round: String) -> Step {
     oracle.allow(QUESTIONS_FOR_LEMMAS);
-    let mut kept = proved_cases.unwrap_or_else(|| lemmas::plausible(oracle, goal));
+    let mut kept = cases.proved;
+    if let Some(open) = &cases.open {
+        kept.extend(lemmas::plausible(oracle, goal, open));
+    }
 
     oracle.allow(QUESTIONS_FOR_LEMMAS);
     if !oracle.proves_goal(&kept) {

@@ -35,7 +35,7 @@ impl Clause {
     }
 
     /// Premises under which the goal may be easy: one of its alternatives held before the round, an
-    /// alternative of a hypothesis holds, a counted set loses nothing, a field is unchanged, or two
+    /// alternative of a hypothesis holds, a set loses nothing, a field is unchanged, or two
     /// variables are equal.
     pub fn easy_cases(&self, terms: &mut Terms, hypotheses: &[Term]) -> Vec<Term> {
         let mut cases = vec![];
@@ -49,13 +49,16 @@ impl Clause {
             }
         }
 
-        for new in self.subterms(terms) {
-            if let TermNode::Card(set) = *terms.node(new)
-                && !terms.facts(set).open
-                && let Some(old) = before_round(terms, set)
+        for new in subterms(terms, [hypotheses, &self.disjuncts].concat()) {
+            if terms.sort(new).element().is_some()
+                && !terms.facts(new).open
+                && let Some(old) = before_round(terms, new)
             {
-                cases.push(terms.subset(old, set));
+                cases.push(terms.subset(old, new));
             }
+        }
+
+        for new in self.subterms(terms) {
             if is_new_field(terms, new)
                 && terms.free(new).iter().all(|free| self.variables.contains(free))
                 && let Some(old) = before_round(terms, new)
@@ -71,14 +74,23 @@ impl Clause {
             cases.push(terms.eq(first, second));
         }
 
-        let mut seen = BTreeSet::new();
-        cases.retain(|case| seen.insert(*case));
+        // Copies of a formula differ in their bound variables, but not in their text.
+        let mut seen = BTreeSet::from_iter(self.disjuncts.iter().map(|part| terms.display(*part)));
+        cases.retain(|case| seen.insert(terms.display(*case)));
         cases
     }
 
     pub fn subterms(&self, terms: &Terms) -> BTreeSet<Term> {
         subterms(terms, self.disjuncts.clone())
     }
+}
+
+/// That the premises imply the claim, for all values of their free variables.
+pub fn implication(terms: &mut Terms, premises: &[Term], claim: Term) -> Term {
+    let premise = terms.and(premises.to_vec());
+    let body = terms.implies(premise, claim);
+    let variables = terms.free(body).to_vec();
+    terms.forall(&variables, body)
 }
 
 /// The terms and all their parts.

@@ -2,29 +2,40 @@
 //!
 //! For example, a goal that counts `{j | x′(j) = v}` suggests `∀j, v. x(j) = v ⇒ x′(j) = v`.
 
-use super::clause::{Clause, before_round, is_new_field, subterms};
+use super::clause::{Clause, before_round, implication, is_new_field, subterms};
 use super::oracle::Oracle;
 use crate::prove::hint::TESTED_PROCESSES;
 use heardof_prove::origin::Origin;
 use heardof_prove::term::{Sort, Term, TermNode, Terms};
 
+/// A candidate is dropped if it has a counterexample of one of these sizes. Smaller systems often
+/// tolerate no fault.
+const LARGER_SIZES: [u32; 2] = [4, 5];
+
 /// Alternative claims about one part, the strongest first. Free variables are universal.
 type Family = Vec<Term>;
 
 /// The strongest claim of each family that is true in small systems.
-pub fn plausible(oracle: &mut Oracle<'_>, goal: &Clause) -> Vec<Term> {
+pub fn plausible(oracle: &mut Oracle<'_>, goal: &Clause, open_case: &[Term]) -> Vec<Term> {
+    let mut families = families(&mut oracle.terms, goal);
+    // In the open case, one alternative of the goal may always hold.
+    if goal.disjuncts.len() > 1 && !open_case.is_empty() {
+        let settles = |part: &Term| implication(&mut oracle.terms, open_case, *part);
+        families.push(goal.disjuncts.iter().map(settles).collect());
+    }
+
     let mut found = vec![];
     let mut failed = vec![];
-    for family in families(&mut oracle.terms, goal) {
+    for family in families {
         for claim in family {
-            let variables = oracle.terms.free(claim).to_vec();
-            let lemma = oracle.terms.forall(&variables, claim);
+            let lemma = implication(&mut oracle.terms, &[], claim);
             if found.contains(&lemma) {
                 break;
             }
             if !failed.contains(&lemma)
                 && (1..TESTED_PROCESSES).all(|n| oracle.core(lemma, n).is_some())
                 && let Some(core) = oracle.core(lemma, TESTED_PROCESSES)
+                && !LARGER_SIZES.iter().any(|n| oracle.has_counterexample(lemma, *n))
             {
                 // The frame of the round already says that a field is never written.
                 if core.iter().any(|h| !matches!(h.origin(), Origin::Frame(_) | Origin::Sort(_))) {

@@ -85,10 +85,10 @@ impl<'a> Oracle<'a> {
         Some(core.into_iter().filter_map(|k| self.condition.hypotheses.get(k)).collect())
     }
 
-    /// Whether a validated model with `n` processes violates the condition.
-    pub fn has_counterexample(&mut self, n: u32) -> bool {
+    /// Whether a validated model with `n` processes violates `goal`.
+    pub fn has_counterexample(&mut self, goal: Term, n: u32) -> bool {
         let budget = self.settings.timeout;
-        let model = self.ask(self.condition.goal, |solver, terms, all| {
+        let model = self.ask(goal, |solver, terms, all| {
             finite::resume(solver, terms, all, &Sizes { from: n, to: n }, budget, &mut (0..1))
         });
         model.is_some()
