@@ -198,4 +198,14 @@ impl Node {
                 || 2 * old.count(|q| Self::last_term(old, q) > Self::last_term(new, j)) > old.n()
         })
     }
+    /// A leader commits its whole log, once a majority has it and is still in its term.
+    #[lemma(rounds(Acknowledge))]
+    pub fn commits_with_majority(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| {
+            let last = Self::last_term(old, i);
+            let copies = old.count(|q| old[q].term == last && Self::last_term(old, q) == last);
+            new[i].commit == old[i].commit
+                || (new[i].commit == old[i].log.len() && 2 * copies > old.n())
+        })
+    }
 }
