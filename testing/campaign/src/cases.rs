@@ -14,7 +14,16 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Default, Debug)]
 pub struct Sources {
     texts: Vec<(PathBuf, String)>,
-    is_only_ordinary: bool,
+    generators: Generators,
+}
+
+/// Which generators the seeds go to.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+enum Generators {
+    #[default]
+    Mixed,
+    Ordinary,
+    Loops,
 }
 
 /// A text, and where it comes from.
@@ -82,12 +91,16 @@ impl Sources {
     }
     /// Only sources in [`ordinary`] Rust. Otherwise one seed in three has such a source.
     pub fn ordinary() -> Sources {
-        Sources { texts: vec![], is_only_ordinary: true }
+        Sources { texts: vec![], generators: Generators::Ordinary }
+    }
+    /// Only sources of [`ordinary::loops`].
+    pub fn loops() -> Sources {
+        Sources { texts: vec![], generators: Generators::Loops }
     }
     fn readable(texts: impl IntoIterator<Item = (PathBuf, String)>) -> Sources {
         let mut texts: Vec<_> = texts.into_iter().filter(|(_, text)| read(text).is_ok()).collect();
         texts.sort();
-        Sources { texts, is_only_ordinary: false }
+        Sources { texts, generators: Generators::Mixed }
     }
     /// The next texts to judge together, taken from the front of `seeds`; none when these are used
     /// up.
@@ -101,7 +114,10 @@ impl Sources {
     }
     /// The text with this number; none where what was drawn cannot be read.
     pub fn case(&self, seed: u64) -> Option<Case> {
-        if self.is_only_ordinary || seed % 3 == 2 {
+        if self.generators == Generators::Loops {
+            return Some(Case { of: None, text: ordinary::loops::source(seed) });
+        }
+        if self.generators == Generators::Ordinary || seed % 3 == 2 {
             return Some(Case { of: None, text: ordinary::source(seed) });
         }
         let dice = &mut Dice::new(seed);

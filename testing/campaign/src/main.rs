@@ -6,7 +6,7 @@ mod commands;
 
 use clap::Parser;
 use heardof_campaign::cases::{Drawn, Sources};
-use heardof_campaign::oracle::{Fault, Figures, Findings, Judge};
+use heardof_campaign::oracle::{Fault, Figures, Findings, Judge, Uses};
 use heardof_campaign::reading::read;
 use heardof_campaign::shrink;
 use heardof_core::ir::Algorithm;
@@ -49,6 +49,9 @@ struct Arguments {
     /// The maximum number of algorithms.
     #[arg(long)]
     cases: Option<u64>,
+    /// Stop once this many conditions are judged.
+    #[arg(long)]
+    conditions: Option<usize>,
     /// The time limit, in minutes.
     #[arg(long, default_value_t = 10)]
     minutes: u64,
@@ -61,6 +64,9 @@ struct Arguments {
     /// Use only algorithms with collections, loops and methods.
     #[arg(long, conflicts_with = "from")]
     ordinary: bool,
+    /// Use only algorithms with arbitrary loop bodies and over-approximated operations.
+    #[arg(long, conflicts_with_all = ["from", "ordinary"])]
+    loops: bool,
     /// The folder for shrunk algorithms that expose a fault.
     #[arg(long, default_value = "target/campaign")]
     keep: PathBuf,
@@ -88,8 +94,13 @@ fn main() -> ExitCode {
         Ok(judge) => judge,
         Err(error) => return failed(&error.to_string()),
     };
-    let campaign =
-        Campaign { arguments, judge, kinds: BTreeMap::new(), figures: Figures::default() };
+    let campaign = Campaign {
+        arguments,
+        judge,
+        kinds: BTreeMap::new(),
+        figures: Figures::default(),
+        axioms: BTreeMap::new(),
+    };
     campaign.run().unwrap_or_else(|error| failed(&error))
 }
 
@@ -104,6 +115,7 @@ struct Campaign {
     /// How often each kind of fault was found.
     kinds: BTreeMap<String, usize>,
     figures: Figures,
+    axioms: BTreeMap<String, Uses>,
 }
 
 impl Campaign {
@@ -120,6 +132,9 @@ impl Campaign {
             self.random(started)?;
         }
         println!("{} ({:.0} s)", told(&self.figures), started.elapsed().as_secs_f64());
+        for (axiom, Uses { conditions, proved }) in &self.axioms {
+            println!("  axiom {axiom}: in {conditions} conditions, {proved} proved");
+        }
         for (kind, count) in &self.kinds {
             println!("{count} × {kind}");
         }
@@ -130,6 +145,7 @@ impl Campaign {
         let folders = &self.arguments.from;
         let sources = match folders.as_slice() {
             [] if self.arguments.ordinary => Ok(Sources::ordinary()),
+            [] if self.arguments.loops => Ok(Sources::loops()),
             [] => Sources::of_the_project(),
             _ => Sources::of(folders),
         };
@@ -139,7 +155,7 @@ impl Campaign {
         let mut seeds =
             first..self.arguments.cases.map_or(u64::MAX, |cases| first.saturating_add(cases));
         let mut told_at = Duration::ZERO;
-        while started.elapsed() <= limit && (!self.arguments.first || self.kinds.is_empty()) {
+        while started.elapsed() <= limit && !self.is_done() {
             if started.elapsed() > told_at + NEWS {
                 told_at = started.elapsed();
                 eprintln!(
@@ -168,15 +184,24 @@ impl Campaign {
         Ok(())
     }
 
+    fn is_done(&self) -> bool {
+        (self.arguments.first && !self.kinds.is_empty())
+            || self.arguments.conditions.is_some_and(|most| self.figures.conditions >= most)
+    }
+
     /// Tells what a text shows; `random` ones are made short.
     fn note(
         &mut self,
         text: &str,
         name: &str,
-        Findings { figures, faults }: Findings,
+        Findings { figures, axioms, faults }: Findings,
         random: bool,
     ) {
         self.figures += figures;
+        for (axiom, uses) in axioms {
+            *self.axioms.entry(axiom).or_default() += uses;
+        }
+
         let mut seen = vec![];
         for fault in faults {
             if seen.contains(&fault.kind) {
@@ -219,22 +244,36 @@ impl Campaign {
             }
             Err(error) => println!("{}: {error}", file.display()),
         }
+        let generator = match self.arguments {
+            Arguments { loops: true, .. } => " --loops",
+            Arguments { ordinary: true, .. } => " --ordinary",
+            _ => "",
+        };
         println!(
             "the algorithm before shrinking: cargo run --release -p heardof-campaign -- --print \
-             --cases 1 --seed {name}\n"
+             --cases 1 --seed {name}{generator}\n"
         );
     }
 }
 
 fn told(figures: &Figures) -> String {
     let Figures {
-        conditions, proved, refuted, certificates, replayed, evaluated, simulated, ..
+        conditions,
+        proved,
+        refuted,
+        certificates,
+        replayed,
+        evaluated,
+        simulated,
+        violated,
+        uncovered,
+        ..
     } = figures;
     let verdicts = format!(
         "{proved} proved ({certificates} certificates), {refuted} refuted ({replayed} replayed)"
     );
     format!(
         "{conditions} conditions: {verdicts}, {evaluated} formulas evaluated, {simulated} runs \
-         simulated"
+         simulated, {violated} claims violated, {uncovered} algorithms not covered"
     )
 }

@@ -16,6 +16,7 @@ mod simulated;
 use heardof_certify::SolverProgram;
 use heardof_core::ir::Algorithm;
 use heardof_prove::solver::{Choice, SolverError, locate};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
@@ -57,6 +58,10 @@ pub struct Figures {
     pub evaluated: usize,
     /// Claims that were proved and looked at in an exploration.
     pub compared: usize,
+    /// Claims and functions that an exploration shows to be false or without a result.
+    pub violated: usize,
+    /// Texts with something that no condition covers.
+    pub uncovered: usize,
     /// Simulated runs of proved texts.
     pub simulated: usize,
 }
@@ -70,7 +75,25 @@ impl std::ops::AddAssign for Figures {
         self.replayed += other.replayed;
         self.evaluated += other.evaluated;
         self.compared += other.compared;
+        self.violated += other.violated;
+        self.uncovered += other.uncovered;
         self.simulated += other.simulated;
+    }
+}
+
+/// How often an axiom of the prover was tested.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct Uses {
+    /// Conditions that assume it.
+    pub conditions: usize,
+    /// Of them proved.
+    pub proved: usize,
+}
+
+impl std::ops::AddAssign for Uses {
+    fn add_assign(&mut self, other: Uses) {
+        self.conditions += other.conditions;
+        self.proved += other.proved;
     }
 }
 
@@ -79,6 +102,8 @@ impl std::ops::AddAssign for Figures {
 pub struct Findings {
     /// How much was judged.
     pub figures: Figures,
+    /// The uses of each axiom, by its name.
+    pub axioms: BTreeMap<String, Uses>,
     /// What is wrong.
     pub faults: Vec<Fault>,
 }

@@ -5,6 +5,8 @@
 //! `ordinary/grammar.txt`. Each seed enables a few fields of the state, and expands only the
 //! productions that mention no other field.
 
+pub mod loops;
+
 use crate::dice::Dice;
 use std::fmt::Write;
 
@@ -78,6 +80,8 @@ const ITEMS: [(&str, &str); 11] = [
 /// What a hole may use.
 #[derive(Clone)]
 struct Scope {
+    /// The productions, one in each line.
+    grammar: &'static str,
     /// The expressions that `P` stands for.
     states: Vec<&'static str>,
     /// The numbers that closures and patterns have bound.
@@ -87,6 +91,13 @@ struct Scope {
 }
 
 impl Scope {
+    /// The productions of this kind that apply.
+    fn productions(&self, kind: &str) -> Vec<&'static str> {
+        let all =
+            self.grammar.lines().filter_map(|line| line.strip_prefix(kind)?.strip_prefix(" = "));
+        all.filter(|code| self.admits(code)).collect()
+    }
+
     /// Whether `code` mentions nothing that is absent. `p.e` is not mentioned by `p.extend`.
     fn admits(&self, code: &str) -> bool {
         let mentions = |text: &String| {
@@ -121,7 +132,7 @@ pub fn source(seed: u64) -> String {
         [if sends_logs { "mailbox" } else { "logs" }, "{ break", "» break", "{ continue;"]
             .map(String::from),
     );
-    let process = Scope { states: vec!["p"], numbers: vec![], absent };
+    let process = Scope { grammar: GRAMMAR, states: vec!["p"], numbers: vec![], absent };
     let mut claim = Scope { states: vec!["s[i]", "s[j]"], ..process.clone() };
     claim.absent.extend(["mailbox", "logs", "ctx"].map(String::from));
 
@@ -154,6 +165,7 @@ pub fn source(seed: u64) -> String {
 /// messages.
 pub fn every_production() -> String {
     let scope = Scope {
+        grammar: GRAMMAR,
         states: vec!["p"],
         numbers: vec![],
         absent: ["logs", "{ break", "» break", "{ continue;"].map(String::from).into(),
@@ -225,10 +237,9 @@ fn expand(dice: &mut Dice, kind: &str, scope: &Scope, depth: usize) -> String {
         return format!("({})", dice.one_of(&scope.numbers));
     }
     let is_leaf = depth == 0 || (kind != "do" && dice.percent(20));
-    let productions =
-        GRAMMAR.lines().filter_map(|line| line.strip_prefix(kind)?.strip_prefix(" = "));
-    let applies = |code: &&str| !(is_leaf && code.contains('«')) && scope.admits(code);
-    let code = dice.one_of(&productions.filter(applies).collect::<Vec<_>>()).to_owned();
+    let mut productions = scope.productions(kind);
+    productions.retain(|code| !(is_leaf && code.contains('«')));
+    let code = *dice.one_of(&productions);
     filled(dice, code, scope, depth)
 }
 

@@ -1,11 +1,23 @@
 //! The grammar of ordinary Rust has every operation that the generator from the table lacks.
 
 use heardof_builtins::current::{Builtin, Derived};
-use heardof_campaign::ordinary::every_production;
+use heardof_campaign::ordinary::{every_production, loops};
 use heardof_campaign::reading::read;
 use heardof_campaign::synthesize::operations;
 use heardof_core::typed::Resolution;
 use std::collections::BTreeSet;
+
+/// The campaign skips a source that cannot be read, so a wrong production would go unnoticed.
+#[test]
+#[ignore = "slow"]
+fn every_source_with_loops_is_read() {
+    for seed in 0..100 {
+        let text = loops::source(seed);
+        if let Err(error) = read(&text) {
+            panic!("seed {seed}: {error}\n{text}");
+        }
+    }
+}
 
 #[test]
 fn the_grammar_uses_every_operation() {

@@ -44,6 +44,7 @@ fn the_evaluator_agrees_with_rustc_on_every_operation() {
         .map(with_update);
     let of_grammar: Vec<String> = std::iter::once(ordinary::every_production())
         .chain(ORDINARY_SEEDS.map(ordinary::source))
+        .chain(ORDINARY_SEEDS.map(ordinary::loops::source))
         .collect();
     let of_table = SEEDS.map(|seed| source(seed).to_string());
     let texts: Vec<String> = known.into_iter().chain(of_table).chain(of_grammar.clone()).collect();

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 /// Random texts, and the time for each of their conditions.
 const CASES: u64 = 24;
+const LOOP_CASES: u64 = 8;
 const TIMEOUT: Duration = Duration::from_millis(100);
 
 #[test]
@@ -31,6 +32,24 @@ fn the_tools_agree_on_random_texts() {
         figures.conditions > 40 && figures.evaluated > 500 && figures.simulated > 0,
         "{figures:?}"
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_tools_agree_on_random_loops() {
+    let Ok(judge) = Judge::new(TIMEOUT).map_err(not_tested) else { return };
+    let mut figures = Figures::default();
+    let mut proved_with_summary = 0;
+    for Drawn { seed, case, algorithm } in Sources::loops().batch(&mut (0..LOOP_CASES)) {
+        let findings = judge.judge(&algorithm);
+        let again = format!("cargo run -p heardof-campaign -- --loops --seed {seed} --cases 1");
+        assert!(findings.faults.is_empty(), "{:?}\n{again}\n{}", findings.faults, case.text);
+
+        figures += findings.figures;
+        proved_with_summary +=
+            findings.axioms.get("the loop in line").map_or(0, |uses| uses.proved);
+    }
+    assert!(proved_with_summary > 0 && figures.violated > 0, "{figures:?}");
 }
 
 /// A formula also doubles the value of an option that is none. No state has such a value, and none

@@ -15,6 +15,8 @@ const LIMIT: u64 = 3_000;
 const HEAVY: u64 = 300;
 /// Combinations of local states to look at for one number of processes.
 const COMBINATIONS: f64 = 2_500.0;
+/// With more states than this, a state with a map is not enumerated for one more process.
+const MAX_UNCOUNTED_STATES: u64 = 16;
 
 /// What the interpreter says of a text that rustc would refuse, and that can be read all the same.
 const ILL_TYPED: &str = "a value of the wrong sort";
@@ -287,6 +289,10 @@ impl Explored {
                 return false;
             }
         };
+        // States with a map are not counted in advance, so this size has to predict the next.
+        let states: u64 = report.figures.iter().map(|figures| figures.states).sum();
+        let has_room = locals > 0 || states <= MAX_UNCOUNTED_STATES;
+
         for violation in report.violations {
             if violation.explanation.contains(ILL_TYPED) {
                 continue;
@@ -317,6 +323,6 @@ impl Explored {
                 needs: &[],
             });
         }
-        true
+        has_room
     }
 }

@@ -2,7 +2,7 @@
 
 use super::explored::{Broken, Explored};
 use super::simulated::simulated;
-use super::{Fault, Findings, Judge};
+use super::{Fault, Findings, Judge, Uses};
 use crate::panics::guarded;
 use heardof_certify::check_condition;
 use heardof_core::ir::{Algorithm, SpecKind};
@@ -11,11 +11,13 @@ use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::crosscheck::{Options, cross_check};
 use heardof_prove::lower::{Lowering, lower_within};
+use heardof_prove::origin::Origin;
 use heardof_prove::prove::{Proof, Settings, Verdict, prove, prove_each};
 use heardof_prove::refutation::{Replay, replay};
 use heardof_prove::term::Terms;
 use heardof_prove::vacuity::{Consistency, consistency};
 use heardof_prove::ways::Ways;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// The executions in which formulas are evaluated.
@@ -71,8 +73,16 @@ impl Judge {
         findings: &mut Findings,
     ) {
         findings.figures.conditions += proofs.len();
+        findings.figures.uncovered += usize::from(!problem.uncovered.is_empty());
+        let violated: BTreeSet<_> = explored.broken.iter().map(|broken| &broken.name).collect();
+        findings.figures.violated += violated.len();
+
         let machine = Interpreted::new(algorithm.clone());
         for (condition, proof) in problem.conditions.iter().zip(proofs) {
+            for axiom in axioms(condition) {
+                *findings.axioms.entry(axiom.into()).or_default() +=
+                    Uses { conditions: 1, proved: is_proved(proof).into() };
+            }
             match &proof.verdict {
                 Verdict::Proved(_) => {
                     findings.figures.proved += 1;
@@ -80,6 +90,10 @@ impl Judge {
                 }
                 Verdict::Refuted(model) => {
                     findings.figures.refuted += 1;
+                    if condition.name.starts_with("loop/step") {
+                        let kind = "an inferred loop invariant is not inductive";
+                        findings.faults.push(Fault::new(kind, &condition.name));
+                    }
                     match guarded(|| replay(problem, &machine, condition, model)) {
                         Ok(Replay::Same) => findings.figures.replayed += 1,
                         Ok(Replay::Not(_)) => {}
@@ -163,6 +177,15 @@ fn cross_checked(algorithm: &Algorithm, lowering: &Lowering, findings: &mut Find
             .push(Fault::new("a formula means something else", disagreement.to_string())),
         Err(panic) => findings.faults.push(Fault::new("an evaluation panics", panic)),
     }
+}
+
+/// The names of the axioms that a condition assumes, without the numbers of their instances.
+fn axioms(condition: &Condition) -> BTreeSet<&str> {
+    let names = condition.hypotheses.iter().filter_map(|hypothesis| match hypothesis.origin() {
+        Origin::Axiom(name) => Some(name.trim_end_matches(|c: char| !c.is_alphabetic())),
+        _ => None,
+    });
+    names.collect()
 }
 
 /// No conditions.
