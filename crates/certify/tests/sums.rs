@@ -35,6 +35,8 @@ fn corruptions_of_a_lemma_about_a_sum_are_rejected() {
         ("(-1 total)", "(1 total)", "do not suffice"),
         ("(-1 total)", "(-1 total) (1 A)", "the same sort"),
         ("0 (exact 3)", "-1 (exact 3)", "needs the bound 0"),
+        ("0 (exact 3)", "1 (exact 3)", "needs the bound 0"),
+        ("(sum total entry)", "", "do not suffice"),
         ("(exact 3)", "(exact)", "do not suffice"),
         ("(exact 3)", "(exact 3 3)", "do not suffice"),
         ("(witness w)", "(witness total)", "no new symbol"),

@@ -73,6 +73,10 @@ fn operator<'a>(terms: &Terms, node: &'a TermNode) -> (String, &'a [Var]) {
         TermNode::Bool(value) => (value.to_string(), &[]),
         TermNode::Int(value) => (value.to_string(), &[]),
         TermNode::Var(_) => ("var".into(), &[]),
+        TermNode::App(fun, _) if let Some(sum) = terms.sum(*fun) => {
+            let symbols = [*fun, sum.total, sum.summand].map(|fun| terms.symbol(fun));
+            (format!("sum {symbols:?}"), &[])
+        }
         TermNode::App(fun, _) => (format!("{:?}", terms.symbol(*fun)), &[]),
         TermNode::Not(_) => ("not".into(), &[]),
         TermNode::And(_) => ("and".into(), &[]),
