@@ -217,3 +217,12 @@ fn a_file_is_compiled_in_its_place_among_the_modules() {
         assert_eq!(found["left_out"].as_array().map(Vec::len), Some(left_out), "{directory}");
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn items_without_an_attribute_are_confirmed() {
+    let Some(project) = Project::new("unmarked") else { return };
+    let module = include_str!("../../../../crates/heardof/tests/guesses/module.rs");
+    project.write("p.rs", &module.replace("#[pure]", ""));
+    project.status("check p.rs -n 2 --rustc", 0, "confirmed");
+}
