@@ -64,7 +64,7 @@ const ALGORITHMS: &[Text] = &[
     text!("flooding_commit").reasons(reasons!("flooding_commit")),
     text!("midpoint").reasons(reasons!("midpoint")),
     text!("select_mean").gap(
-        "the prover has no sums over a mailbox; checked for n = 2..6, of the largest with every \
+        "`mean_ranked` has no exact formula; checked for n = 2..6, of the largest with every \
          behaviour of one process",
     ),
     text!("bosco").reasons(reasons!("bosco")),
@@ -91,7 +91,7 @@ const ALGORITHMS: &[Text] = &[
     text!("failure_detector"),
     text!("recover_by_quorum"),
     text!("game_of_life").gap(
-        "the prover does not model neighbours; checked for n = 1..9 from every first generation",
+        "the prover leaves the rules unknown; checked for n = 1..9 from every first generation",
     ),
     text!("raft"),
     text!("stable_log"),
