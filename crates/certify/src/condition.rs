@@ -69,7 +69,9 @@ impl Expected {
 /// `defined/init:sub` for `defined/init:sub@31#2`. The suffix changes when lines move.
 fn without_position(name: &str) -> &str {
     match name.split_once('@') {
-        Some((operation, _)) if name.starts_with("defined/") => operation,
+        Some((operation, _)) if name.starts_with("defined/") || name.starts_with("loop/") => {
+            operation
+        }
         _ => name,
     }
 }

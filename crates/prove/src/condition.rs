@@ -23,7 +23,7 @@ pub enum ConditionKind {
     Defined,
     /// The `ready` of a round enforces a safety predicate.
     Enforced,
-    /// A helper keeps its contract.
+    /// A helper keeps its contract, or an iteration keeps an inferred loop invariant.
     Helper,
 }
 

@@ -1,7 +1,7 @@
-//! Loops that are reductions or element-wise updates have the meaning of Rust. Other loops are not
-//! covered.
+//! Loops that are reductions or element-wise updates have the meaning of Rust. Other loops have a
+//! summary that proves true claims, and are unrolled to refute false ones.
 
-use super::steps::{assert_claims, assert_not_covered, assert_obligations};
+use super::steps::{assert_claims, assert_obligations};
 
 #[test]
 #[rustfmt::skip]
@@ -96,18 +96,89 @@ fn obligations_see_the_state_of_their_iteration() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[rustfmt::skip]
-fn other_loops_are_not_covered() {
-    assert_not_covered(&[
-        "for _ in &p.v { p.flag = !p.flag; }",
-        "for e in &p.v { p.y = p.x; p.x = *e; }",
-        "for e in &p.v { if *e > p.x + 1 { p.x = *e; } }",
-        "for e in &p.v { if *e == p.x + 1 { p.x = *e; } }",
-        "for e in &p.v { if *e > p.x { p.x = *e; p.k += 1; } }",
-        "for e in &p.v { p.x = p.x / 2 + e; }",
-        "for k in 1..p.v.len() { p.v[k] = p.v[k - 1]; }",
-        "for e in &p.v { if p.set.len() < 2 { p.set.insert(*e); } }",
-        "for m in mailbox.values() { if m.v.starts_with(&p.v) { p.v = m.v.clone(); } }",
-        "for m in mailbox.values() { let mut k = 0; for e in &m.v { k += e; p.x = p.x.max(k); } }",
-    ].map(|update| (update, "neither a reduction")));
+fn summaries_of_sequences() {
+    assert_claims(&[
+        ["for e in &p.v { p.x = 2 * p.x + e; }", "p.x >= o.x", "p.x == o.x"],
+        ["for _ in &p.v { p.flag = !p.flag; }", "!p.v.is_empty() || p.flag == o.flag", "p.v.is_empty() || p.flag != o.flag"],
+        ["for e in &p.v { p.y = p.x; p.x = *e; }", "p.y == o.y || p.y == o.x || p.v.contains(&p.y)", "p.y == o.y || p.y == o.x"],
+        ["for e in &p.v { if *e > p.x + 1 { p.x = *e; } }", "p.v.iter().all(|e| *e <= p.x + 1)", "p.v.iter().all(|e| *e <= p.x)"],
+        ["for e in p.v.iter().rev() { if *e == p.x + 1 { p.x = *e; } }", "p.x == o.x || p.v.contains(&p.x)", "p.x <= o.x + 1"],
+        ["for e in &p.v { if *e > p.x { p.x = *e; p.k += 1; } }", "p.k == o.k || p.x > o.x", "p.k <= o.k + 1"],
+        ["for e in &p.v { p.x = p.x / 2 + e; }", "p.v.last().is_none_or(|e| *e <= p.x)", "p.x >= o.x"],
+        ["for k in 1..p.v.len() { p.v[k] = p.v[k - 1]; }", "p.v.first() == o.v.first()", "p.v == o.v"],
+        ["for e in &p.v { if p.set.len() < 2 { p.set.insert(*e); } }", "p.set.all(|e| o.set.contains(e) || p.v.contains(e))", "p.set.is_subset(&o.set)"],
+        ["for e in &p.w { if !p.v.contains(e) { p.v.push(*e); } }", "p.v.starts_with(&o.v)", "p.v == o.v"],
+        ["p.x = p.set.iter().fold(p.x, |x, e| if *e == x + 1 { *e } else { x });", "p.x >= o.x", "p.x == o.x"],
+    ]);
+}
+
+#[test]
+#[ignore = "slow"]
+#[rustfmt::skip]
+fn summaries_of_handlers() {
+    assert_claims(&[
+        ["for m in mailbox.values() { p.x = match (m.x, p.x) { (1, 1) => 2, (2, 2) => 3, (_, x) => x }; }", "p.x >= o.x && (p.x == o.x || p.x <= 3)", "p.x <= o.x + 1"],
+        ["for m in mailbox.values() { if m.k >= p.k { p.k = m.k; if m.flag { p.j = m.k; p.x = m.x; } } }", "(p.j, p.x) == (o.j, o.x) || p.j >= o.k && old.exists(|q| (old[q].k, old[q].x) == (p.j, p.x))", "p.j == o.j || p.j == p.k"],
+        ["p.peers.clear(); for (q, m) in mailbox.iter() { if m.k == p.k + 1 { p.k = m.k; p.who = None; } if p.who.is_none() { p.who = Some(q); p.peers.insert(q); } }", "p.k > o.k || p.peers.all(|q| p.who == Some(*q))", "p.peers.all(|q| p.who == Some(*q))"],
+        ["p.k = 0; for m in mailbox.values() { if m.flag { p.k += 1; } if m.x == p.x + 1 { p.x = m.x; } }", "p.k <= old.count(|q| old[q].flag)", "p.k <= 1"],
+        ["for (q, m) in mailbox.iter() { p.peers.insert(q); if 2 * p.peers.len() > ctx.n() && m.x == p.x + 1 { p.x = m.x; } }", "p.x == o.x || 2 * p.peers.len() > old.n()", "p.x == o.x"],
+        ["for m in mailbox.values() { if m.x < p.x { p.x -= 1; p.y += 1; } }", "p.x + p.y == o.x + o.y", "p.y <= o.y + 1"],
+        ["for m in mailbox.values() { if m.v.starts_with(&p.v) { p.v = m.v.clone(); } }", "old.exists(|q| old[q].v == p.v)", "p.v == o.v"],
+        ["for m in mailbox.values() { let mut k = 0; for e in &m.v { k = 2 * k + e; p.x = p.x.max(k); } }", "p.x >= o.x", "p.x == o.x"],
+        ["for m in mailbox.values() { if m.x != p.x + 1 { continue; } p.x = m.x; if m.flag { break; } }", "p.x >= o.x && old.exists(|q| old[q].x == p.x)", "p.x <= o.x + 1"],
+        ["p.flag = true; for m in mailbox.values() { if m.x > p.x { p.x += 1; } if p.x == 2 { return; } } p.flag = false;", "!p.flag || p.x == 2", "p.flag || p.x == o.x"],
+    ]);
+}
+
+/// The claims have loops of their own, under quantifiers and negations.
+#[test]
+#[ignore = "slow"]
+#[rustfmt::skip]
+fn summaries_in_the_specification() {
+    assert_claims(&[
+        ["p.x += 1;", "!old.exists(|q| old[q].v.iter().fold(p.x, |x, e| if *e > x { x + 1 } else { x }) <= o.x)", "!old.exists(|q| old[q].v.iter().fold(p.x, |x, e| if *e > x { x + 1 } else { x }) > p.x)"],
+        ["p.peers.clear();", "!p.peers.iter().fold(false, |odd, _| !odd)", "o.peers.iter().fold(false, |odd, _| !odd) != o.peers.is_empty()"],
+    ]);
+}
+
+#[test]
+#[ignore = "slow"]
+#[rustfmt::skip]
+fn summaries_have_the_written_invariants() {
+    assert_claims(&[
+        ["p.x = 0; p.y = 0; for m in mailbox.values() { if m.x > p.x { p.x += 1; p.y += 3; } debug_assert!(p.y == 3 * p.x); }", "p.y == 3 * p.x", "p.y == 0"],
+        ["p.j = 0; for (k, e) in p.v.iter().enumerate() { debug_assert!(p.j <= k); if *e > p.x { p.x = *e; p.j += 1; } }", "p.j <= p.v.len()", "p.j <= 1"],
+    ]);
+}
+
+#[test]
+#[ignore = "slow"]
+#[rustfmt::skip]
+fn summaries_hide_no_panic() {
+    assert_obligations(&[
+        ("for m in mailbox.values() { if m.byte >= p.byte { p.byte += 1; } }", &[("add", true)]),
+        ("for m in mailbox.values() { if m.byte > p.byte { p.byte += 1; } }", &[]),
+        ("p.x = 1; for m in mailbox.values() { if m.x != p.x { p.x -= 1; } }", &[("sub", true)]),
+        ("p.x = 1; for m in mailbox.values() { if m.x != p.x { p.x -= 1; } if p.x == 0 { break; } }", &[]),
+        ("for m in mailbox.values() { if m.x > p.x { p.x += 1; } assert!(p.x > 0); }", &[("assert", true)]),
+        ("p.x = 0; for m in mailbox.values() { if m.x > p.x { p.x += 1; } assert!(p.x < 2); }", &[("assert", true)]),
+        ("let old = p.map.clone(); for m in mailbox.values() { for (k, e) in &m.map { if *k == p.k { p.k += 1; p.map.insert(*k, *e); } } } assert!(old.keys().all(|k| p.map.contains_key(k)));", &[]),
+        // The filter panics behind the last item.
+        ("for _ in (0..p.j).filter(|k| 1 - *k == 1) { p.x /= 2; if p.x == 2 { break; } }", &[("sub", true)]),
+        // The assertion holds, but the summary is too weak to show it. That is no refutation.
+        ("p.flag = false; for _ in mailbox.values() { p.flag = !p.flag; } assert!(mailbox.len() != 3 || p.flag);", &[("assert", false)]),
+    ]);
+}
+
+#[test]
+#[ignore = "slow"]
+#[rustfmt::skip]
+fn summaries_of_nested_loops_and_collections() {
+    assert_claims(&[
+        ["'all: for m in mailbox.values() { for e in &m.v { if *e == p.x { break 'all; } if *e > p.x { p.x += 1; } } }", "p.x >= o.x", "p.x == o.x"],
+        ["for m in mailbox.values() { if m.flag { p.v.push(m.x); } else { p.v.pop(); } }", "p.v.iter().all(|e| o.v.contains(e) || old.exists(|q| old[q].x == *e))", "p.v.len() >= o.v.len()"],
+        ["for _ in 0..p.j { if p.set.contains(&p.x) { p.x += 1; } }", "p.x == o.x || p.set.contains(&o.x)", "!p.set.contains(&p.x)"],
+    ]);
 }

@@ -140,6 +140,9 @@ use Expected::{Certified, Refuted, Unknown};
 const TAKE: &str = "p.got = Some(m.value().clone());";
 const TAKE_SIGNER: &str = "p.got = Some(m.value().clone()); p.signer = m.signer();";
 
+/// A loop without a closed form, which takes every other message.
+const TOGGLE: &str = "for m in mailbox.values() { p.got = p.got.is_none().then_some(*m.value()); }";
+
 /// The faults, the types of the statement and of the message, what a process does with the message
 /// `m`, the claim, and its verdict.
 const CLAIMS: &[(&str, &str, &str, &str, &str, Expected)] = &[
@@ -153,7 +156,9 @@ const CLAIMS: &[(&str, &str, &str, &str, &str, Expected)] = &[
         "!s.exists(|j| j == new.signer) || {signed}",
         Certified,
     ),
+    (BYZANTINE, "u64", "Certificate<T>", TOGGLE, "{signed}", Certified),
     // A faulty process signs anything.
+    (BYZANTINE, "u64", "Signed<T>", TOGGLE, "{signed}", Refuted),
     (BYZANTINE, "u64", "Signed<T>", TAKE, "{signed}", Refuted),
     // It forwards the signature of a correct process, also one that no correct process has
     // received.

@@ -1,5 +1,6 @@
 //! The program `heardof`, as a user runs it.
 
+mod as_written;
 mod bad_input;
 mod certificates;
 mod documents;
@@ -13,6 +14,7 @@ mod incomplete;
 mod inference;
 mod iterating;
 mod long_lived;
+mod loops;
 mod modelling;
 mod mutants_proved;
 mod new;

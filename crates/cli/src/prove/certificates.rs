@@ -37,13 +37,18 @@ pub fn file_names(algorithm: &str, problem: &Problem) -> BTreeMap<String, String
 /// The name of a condition as a part of a file name, without its position in the source.
 fn stem(condition: &Condition) -> String {
     let name = match condition.name.split_once('@') {
-        Some((operation, _)) if condition.kind == ConditionKind::Defined => operation,
+        Some((operation, _)) if has_line(condition) => operation,
         _ => &condition.name,
     };
     name.replace(['/', ':', '@', ' '], "_")
 }
 
-/// The `defined/` conditions that `file` may prove: those of the function and the operation in its
+/// Whether the name of a condition ends with a line of the source: `defined/..` and `loop/step`.
+fn has_line(condition: &Condition) -> bool {
+    matches!(condition.kind, ConditionKind::Defined | ConditionKind::Helper)
+}
+
+/// The conditions with a line that `file` may prove: those of the function and the operation in its
 /// name, whatever numbers follow. Only a check of the certificate shows which of them it proves.
 pub fn candidates<'a>(algorithm: &str, problem: &'a Problem, file: &str) -> Vec<&'a Condition> {
     let Some(numbered) = file.strip_suffix(".cert") else { return vec![] };
@@ -52,7 +57,7 @@ pub fn candidates<'a>(algorithm: &str, problem: &'a Problem, file: &str) -> Vec<
     problem
         .conditions
         .iter()
-        .filter(|condition| condition.kind == ConditionKind::Defined)
+        .filter(|condition| has_line(condition))
         .filter(|condition| operation == format!("{algorithm}.{}", stem(condition)))
         .collect()
 }

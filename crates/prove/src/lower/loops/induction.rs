@@ -35,7 +35,7 @@ struct Summary {
     /// Over cells: when an iteration ends the loop, and what it owes.
     tests: Vec<Term>,
     claims: Vec<Term>,
-    /// The claims about the order of the items, which the first attempts at a proof leave out.
+    /// The claims about the order of the items, which narrow attempts at a proof leave out.
     details: Vec<Term>,
 }
 
@@ -118,7 +118,9 @@ impl<'w, 'a> Eval<'w, 'a> {
         let mut wishes = self.wishes(at, carried, &summary.trace)?;
         let open = self.solve_cells(at, &mut summary, (&opaque, &mut wishes), pulled, &mut result);
         summary.add_writers(self.terms(), &open);
-        self.settle(segment, pulled);
+        // Unless an item ends the loop, Rust also evaluates the keys that a filter drops behind it.
+        let evaluated = self.terms().implies(ended, pulled);
+        self.settle(segment, evaluated);
         self.owe_by_induction(&mut summary, duties);
         self.assume_summary(at, summary, &wishes);
         self.assign_cells(at, carried, &mut cells, &touched, &result)?;
@@ -303,18 +305,20 @@ impl<'w, 'a> Eval<'w, 'a> {
             }
         }
 
+        // Certificates contain these two labels, so only that of definitions has the line.
+        let [axiom, detail] = [Origin::Axiom("summary"), Origin::Iterations("a loop")];
         let name = format!("the loop in line {}", at.line);
         let states: Vec<Term> = recursions.iter().map(|defined| defined.application).collect();
         let keys = |item: &Located| item.binding.iter().map(|(_, key)| *key).collect();
         let may_end = trace.reached != trace.segment.guard(terms);
-        let of_last = if may_end { Origin::Axiom(&name) } else { Origin::Iterations(&name) };
+        let of_last = if may_end { axiom } else { detail };
         let first = self.world.facts.len();
         for (origin, subjects, formulas) in [
             (Origin::Definition(&name), keys(&previous), vec![previous.axiom]),
             (of_last, keys(&last), vec![last.axiom]),
             (Origin::Definition(&name), states.clone(), definitions),
-            (Origin::Axiom(&name), states.clone(), claims),
-            (Origin::Iterations(&name), states, details),
+            (axiom, states.clone(), claims),
+            (detail, states, details),
         ] {
             for formula in formulas {
                 let formula = trace.closed(terms, formula);
