@@ -29,7 +29,7 @@ use super::iterators::{Segment, Stream};
 use super::substitute::substitute;
 use super::value::Value;
 use super::world::Lowered;
-use crate::term::{Fun, Term};
+use crate::term::{Fun, Term, Terms};
 use cells::{Cells, State};
 use heardof_core::Sort as Data;
 use heardof_core::ir::sorts::Ty;
@@ -65,6 +65,14 @@ struct Shape {
     /// Those of them that it may change without ending the loop. `iteration` reads no others.
     varying: Vec<usize>,
     iteration: Iteration,
+}
+
+impl Shape {
+    /// Whether the body asserts something of the cells.
+    fn has_invariant(&self, terms: &Terms) -> bool {
+        let mut duties = self.iteration.duties.iter();
+        duties.any(|duty| duty.what == "assert" && self.cells.is_read(terms, duty.formula))
+    }
 }
 
 impl<'w, 'a> Eval<'w, 'a> {
@@ -229,7 +237,12 @@ impl<'w, 'a> Eval<'w, 'a> {
 
                 // Stored certificates depend on the forms above, so the stronger test comes second.
                 let shape = eval.refined(shape, &segment);
-                match eval.closed_form(at, carried, &shape, &mut segment)? {
+                // Only induction can use a written invariant.
+                let closed = match shape.has_invariant(&eval.world.terms) {
+                    true => None,
+                    false => eval.closed_form(at, carried, &shape, &mut segment)?,
+                };
+                match closed {
                     Some(ended) => Ok(ended),
                     None => eval.by_induction(at, carried, shape, &mut segment, body),
                 }

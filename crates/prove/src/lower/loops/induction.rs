@@ -23,7 +23,7 @@ use crate::lower::substitute::substitute;
 use crate::lower::value::is_true;
 use crate::lower::world::{Fact, Lowered};
 use crate::origin::Origin;
-use crate::term::{Sort, Term, TermNode, Terms, Var};
+use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::ir::Pos;
 use std::collections::BTreeSet;
 
@@ -32,6 +32,8 @@ struct Summary {
     trace: Trace,
     previous: Located,
     last: Located,
+    /// Cells that are known to have no closed form together.
+    tried: Vec<usize>,
     /// Over cells: when an iteration ends the loop, and what it owes.
     tests: Vec<Term>,
     claims: Vec<Term>,
@@ -53,7 +55,9 @@ impl<'w, 'a> Eval<'w, 'a> {
         if !has_codes(&self.world.terms) {
             return trouble(at, "this loop has no closed form");
         }
+        let tried = if shape.has_invariant(self.terms()) { vec![] } else { shape.varying.clone() };
         let Shape { mut cells, touched, varying, iteration } = shape;
+        open_absent_values(self.terms(), &mut cells, &varying);
         let around = dependencies(self.terms(), &cells, segment, &touched, &iteration);
         let previous = Located::previous(self.terms(), segment, &around);
         let arguments = [&around[..], &segment.keys].concat();
@@ -113,7 +117,8 @@ impl<'w, 'a> Eval<'w, 'a> {
             body: after,
         };
         let opaque = indexed.read_in(terms, &axioms);
-        let mut summary = Summary { trace, previous, last, tests, claims: vec![], details: vec![] };
+        let mut summary =
+            Summary { trace, previous, last, tried, tests, claims: vec![], details: vec![] };
 
         let mut wishes = self.wishes(at, carried, &summary.trace)?;
         let open = self.solve_cells(at, &mut summary, (&opaque, &mut wishes), pulled, &mut result);
@@ -151,7 +156,7 @@ impl<'w, 'a> Eval<'w, 'a> {
         pulled: Term,
         result: &mut State,
     ) -> Vec<usize> {
-        let Summary { trace, tests, claims, .. } = summary;
+        let Summary { trace, tried, tests, claims, .. } = summary;
         // These forms become axioms, so they must be right where control does not come, too.
         let known = std::mem::take(&mut self.known);
         let mut items = trace.segment.clone();
@@ -159,8 +164,7 @@ impl<'w, 'a> Eval<'w, 'a> {
         items.filter = self.terms().and([items.filter, items.implied, pulled]);
 
         let mut open = trace.traced.clone();
-        // The loop as a whole has no closed form.
-        let mut tried = vec![trace.traced.clone()];
+        let mut tried = vec![tried.clone()];
         let mut solved = vec![];
         for &cell in &trace.traced {
             let group = closure(self.terms(), trace, vec![cell]);
@@ -262,7 +266,7 @@ impl<'w, 'a> Eval<'w, 'a> {
 
     /// Adds the inferred invariants, and turns the summary and the recursion into facts.
     fn assume_summary(&mut self, at: Pos, summary: Summary, wishes: &[Term]) {
-        let Summary { trace, previous, last, tests, mut claims, mut details } = summary;
+        let Summary { trace, previous, last, tests, mut claims, mut details, .. } = summary;
         let invariants = infer(self.world, &trace, &tests, wishes);
         let terms = &mut self.world.terms;
         let mut steps = vec![];
@@ -350,6 +354,19 @@ impl Summary {
             if trace.cells.read_in(terms, &readers).iter().any(|cell| group.cells.contains(cell)) {
                 self.details.push(trace.earlier_change(terms, &group));
             }
+        }
+    }
+}
+
+/// Lets the content of a literal `None` begin as any value. A literal 0 in its place would keep a
+/// counterexample from being shifted into the range of its type.
+fn open_absent_values(terms: &mut Terms, cells: &mut Cells, varying: &[usize]) {
+    let present = cells.presence(terms, &cells.mixed(&[], &[]));
+    let reads = cells.reads(terms);
+    for &cell in varying {
+        if present[cell] == terms.bool(false) && terms.sort(reads[cell]) == Sort::Value {
+            let symbol = terms.declare("content", &[], Sort::Value, Role::Aggregate);
+            cells.all[cell].start = terms.constant(symbol);
         }
     }
 }
