@@ -92,25 +92,40 @@ impl PaxosCommit {
     fn proposes(s: &System<Self>, i: Pid, rm: Pid, outcome: bool) -> bool {
         s[i].proposal.as_ref().is_some_and(|proposal| proposal.get(&rm) == Some(&outcome))
     }
-    /// The other outcome is not proposed, and each vote for it is older than those of a majority.
-    fn locked(s: &System<Self>, rm: Pid, outcome: bool) -> bool {
-        s.forall(|i| {
-            !Self::proposes(s, i, rm, !outcome)
-                && (Self::vote(s, i, rm) == outcome
-                    || 2 * s.count(|q| Self::ballot(s, q, rm) > Self::ballot(s, i, rm)) > s.n())
+    /// A majority has voted in ballot `b` or later.
+    fn has_quorum(s: &System<Self>, rm: Pid, b: Phase) -> bool {
+        2 * s.count(|q| s[q].accepted.get(&rm).is_some_and(|v| v.ballot >= Some(b))) > s.n()
+    }
+    /// All votes from ballot `b` on are for this outcome.
+    fn agree(s: &System<Self>, rm: Pid, b: Phase, outcome: bool) -> bool {
+        s.forall(|q| {
+            s[q].accepted.get(&rm).is_none_or(|v| v.ballot < Some(b) || v.prepared == outcome)
         })
+    }
+    /// The current ballot has chosen this outcome.
+    fn is_chosen(s: &System<Self>, rm: Pid, outcome: bool) -> bool {
+        let vote = Vote { ballot: Some(s.phase()), prepared: outcome };
+        2 * s.count(|q| s[q].accepted.get(&rm) == Some(&vote)) > s.n()
+    }
+    /// The latest vote of every majority is for this outcome, and the other is not proposed.
+    fn locked(s: &System<Self>, rm: Pid, b: Phase, outcome: bool) -> bool {
+        Self::has_quorum(s, rm, b)
+            && Self::agree(s, rm, b, outcome)
+            && s.forall(|i| !Self::proposes(s, i, rm, !outcome))
     }
     #[invariant(always)]
     pub fn commit_is_locked(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, rm| s[i].decision != Some(true) || Self::locked(s, rm, true))
+        let is_open = s.forall(|i| s[i].decision != Some(true));
+        let has_votes = s.exists_phase(|b| {
+            s.forall(|rm| Self::has_quorum(s, rm, b) && Self::agree(s, rm, b, true))
+        });
+        (is_open || has_votes)
+            && (is_open || s.forall_pairs(|i, rm| !Self::proposes(s, i, rm, false)))
     }
     #[invariant(always)]
     pub fn abort_is_locked(s: &System<Self>) -> bool {
-        s.forall(|i| s[i].decision != Some(false)) || s.exists(|rm| Self::locked(s, rm, false))
-    }
-    #[invariant(always)]
-    pub fn one_decision(s: &System<Self>) -> bool {
-        s.forall_pairs(|i, j| s[i].decision != Some(true) || s[j].decision != Some(false))
+        s.forall(|i| s[i].decision != Some(false))
+            || s.exists_phase(|b| s.exists(|rm| Self::locked(s, rm, b, false)))
     }
     /// Only a resource manager itself introduces the vote "prepared".
     #[invariant(always)]
@@ -138,5 +153,68 @@ impl PaxosCommit {
                     implies(are_current, Self::vote(s, i, rm) == Self::vote(s, j, rm))
                 })
             })
+    }
+    /// A proposal respects what a majority has locked.
+    #[lemma(rounds(Phase2b))]
+    pub fn proposes_latest(old: &System<Self>, new: &System<Self>) -> bool {
+        let respects = |outcome: bool| {
+            old.forall(|rm| {
+                old.forall_phase(|b| {
+                    !(Self::has_quorum(old, rm, b) && Self::agree(old, rm, b, outcome))
+                        || !Self::proposes(new, old.coordinator(), rm, !outcome)
+                })
+            })
+        };
+        respects(true)
+            && respects(false)
+            && new.forall(|i| i == old.coordinator() || new[i].proposal.is_none())
+    }
+    #[lemma(rounds(Phase2b))]
+    pub fn commits_if_chosen(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall_pairs(|i, rm| {
+            new[i].decision != Some(true)
+                || old[i].decision == Some(true)
+                || Self::is_chosen(old, rm, true)
+        })
+    }
+    #[lemma(rounds(Phase2b))]
+    pub fn aborts_if_chosen(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| new[i].decision != Some(false) || old[i].decision == Some(false))
+            || old.exists(|rm| Self::is_chosen(old, rm, false))
+    }
+    #[lemma(rounds(Phase2b))]
+    pub fn choice_locks(old: &System<Self>, new: &System<Self>) -> bool {
+        let now = old.phase();
+        let locks = |outcome: bool| {
+            new.forall(|rm| {
+                !Self::is_chosen(old, rm, outcome) || Self::locked(new, rm, now, outcome)
+            })
+        };
+        locks(true) && locks(false)
+    }
+    #[lemma(rounds(Phase2a))]
+    pub fn decisions_stay(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| new[i].decision == old[i].decision)
+    }
+    #[lemma(rounds(Phase2a))]
+    pub fn locks_stay(old: &System<Self>, new: &System<Self>) -> bool {
+        let all_prepared = old.forall_phase(|b| {
+            !old.forall(|rm| Self::locked(old, rm, b, true))
+                || new.forall(|rm| Self::locked(new, rm, b, true))
+        });
+        let aborted = old.forall_phase(|b| {
+            old.forall(|rm| !Self::locked(old, rm, b, false) || Self::locked(new, rm, b, false))
+        });
+        all_prepared && aborted
+    }
+    #[lemma(rounds(Phase2b))]
+    pub fn quorums_stay(old: &System<Self>, new: &System<Self>) -> bool {
+        old.forall(|rm| {
+            old.forall_phase(|b| !Self::has_quorum(old, rm, b) || Self::has_quorum(new, rm, b))
+        })
+    }
+    #[lemma(rounds(Phase2b))]
+    pub fn votes_stay(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| new[i].accepted == old[i].accepted)
     }
 }

@@ -16,7 +16,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// The protocols that are proved for every n.
-const PROVED: &[&str] = &["hermes", "lcr", "percolator", "read_index", "swim", "weighted"];
+const PROVED: &[&str] =
+    &["hermes", "lcr", "paxos_commit", "percolator", "read_index", "swim", "weighted"];
 
 /// The protocols with a variant `NAME_bug.rs`, and the property that it violates.
 const BUGS: &[(&str, &str)] = &[
