@@ -430,7 +430,12 @@ impl<'a> Engine<'a> {
             }
         }
         relevant.offer_keys(self.terms, model, &mut self.generations, &self.constants);
-        relevant.offer_numbers(self.terms, &self.generations.numbering);
+        relevant.offer_numbers(
+            self.terms,
+            model,
+            &mut self.generations,
+            self.emitter.applications(),
+        );
         let processes = relevant.terms.entry(Sort::Process).or_default();
         if processes.is_empty() {
             processes.insert(self.someone, 0);
@@ -457,7 +462,9 @@ impl<'a> Engine<'a> {
         for (&term, value) in applications.iter().zip(&values) {
             read.push((term, number(self.terms.sort(term), &value.to_string(), &mut numbers)));
         }
-        Ok(Model::new(self.terms, &read))
+        let mut model = Model::new(self.terms, &read);
+        model.inverses.clone_from(&self.generations.numbering.inverses);
+        Ok(model)
     }
 }
 
@@ -490,7 +497,19 @@ fn unprimed(terms: &Terms) -> BTreeMap<Fun, Fun> {
 fn classes(terms: &mut Terms, clauses: &Clauses) -> Option<Classes> {
     let mut formulas: Vec<Term> = clauses.list.iter().map(|clause| clause.matrix).collect();
     let bodies = clauses.definitions.values().map(|definition| definition.body);
-    if !keys::occur(terms, &formulas.iter().copied().chain(bodies).collect::<Vec<_>>()) {
+    let all: Vec<Term> = formulas.iter().copied().chain(bodies).collect();
+    // A computed sequence of processes, such as the sorted senders, is a collection too.
+    let is_sequence = |fun: Fun| {
+        let symbol = terms.symbol(fun);
+        symbol.role == Role::Aggregate
+            && symbol.result == Sort::Process
+            && symbol.arguments.contains(&Sort::Int)
+    };
+    let has_sequence = || {
+        terms.symbols().any(|(fun, _)| is_sequence(fun))
+            && terms.occurring(&all).into_iter().any(is_sequence)
+    };
+    if !keys::occur(terms, &all) && !has_sequence() {
         return None;
     }
     for (&functor, definition) in &clauses.definitions {

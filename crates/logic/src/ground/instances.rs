@@ -66,7 +66,7 @@ impl Bounds<'_> {
 }
 
 /// What an instance of a definition costs in addition if no formula has the defined term.
-const UNUSED_DEFINITION: u32 = 3;
+const UNUSED_DEFINITION: u32 = 2;
 
 /// After how many evaluations the budget is looked at within one clause.
 const EVALUATIONS_PER_CHECK: u32 = 1 << 18;
@@ -197,7 +197,9 @@ impl Instances {
                 });
             }
         }
-        pool.sort_by_key(|candidate| (candidate.generation, candidate.term));
+        // Of equal numbers, that of a process names it in every model.
+        let prefers_keys = !model.inverses.is_empty();
+        pool.sort_by_key(|c| (c.generation, prefers_keys && !c.is_key, c.term));
         // With keys there are too many combinations of equal terms.
         if bounds.most < usize::MAX || self.classes.is_some() {
             one_each(&mut pool);
@@ -330,8 +332,9 @@ impl Search<'_> {
             TermNode::App(fun, _) => Some(*fun),
             _ => None,
         };
-        let mut defined = self.bounds.definitions.iter().map(|(_, term)| head(*term));
-        if self.bounds.level < UNUSED_DEFINITION
+        let mut defined = self.model.inverses.iter().map(|inverse| Some(inverse.of));
+        if step.domain.0.is_number()
+            && self.bounds.level <= UNUSED_DEFINITION
             && defined.any(|fun| step.triggers.iter().any(|trigger| head(*trigger) == fun))
         {
             candidates.retain(|candidate| candidate.is_key);

@@ -49,10 +49,23 @@ struct Table {
     default: Value,
 }
 
+/// That `index(of(..))` is the argument of `of` at `position`, minus `offset`.
+#[derive(Clone, Copy, Debug)]
+pub struct Inverse {
+    pub index: Fun,
+    pub of: Fun,
+    pub position: usize,
+    pub offset: i64,
+}
+
 /// Values of ground terms.
 #[derive(Clone, Debug, Default)]
 pub struct Model {
     tables: BTreeMap<Key, Table>,
+    /// New applications of these functions obey their equations where that is possible.
+    pub inverses: Vec<Inverse>,
+    /// The index and the value of each process that such an application may be.
+    pub indexed: Vec<(Value, Value)>,
     /// The values of terms, each with the time at which it was computed.
     memo: Vec<Option<(Value, u64)>>,
     /// The values of variables, each with the time at which it was assigned.
@@ -167,9 +180,22 @@ impl Model {
         }
     }
     fn look_up(&self, key: Key, arguments: &[Value]) -> Value {
-        self.tables
-            .get(&key)
-            .map_or(0, |table| table.entries.get(arguments).copied().unwrap_or(table.default))
+        let table = self.tables.get(&key);
+        let known = table.and_then(|table| table.entries.get(arguments).copied());
+        known
+            .or_else(|| self.inverted(key, arguments))
+            .unwrap_or(table.map_or(0, |table| table.default))
+    }
+    /// Whether the solver has given an application another process than its equation demands.
+    pub fn misplaces(&mut self, terms: &Terms, term: Term) -> bool {
+        let Some((key, arguments)) = application(terms, term) else { return false };
+        let arguments: Vec<Value> = arguments.into_iter().map(|a| self.value(terms, a)).collect();
+        self.inverted(key, &arguments).is_some_and(|process| process != self.value(terms, term))
+    }
+    fn inverted(&self, key: Key, arguments: &[Value]) -> Option<Value> {
+        let inverse = self.inverses.iter().find(|inverse| key == Key::Function(inverse.of))?;
+        let wanted = arguments[inverse.position].saturating_sub(inverse.offset.into());
+        self.indexed.iter().find(|(index, _)| *index == wanted).map(|(_, process)| *process)
     }
     /// What identifies a set in this model: its functor and the values of its arguments.
     pub fn identity(&mut self, terms: &Terms, set: Term) -> (Fun, Vec<Value>) {

@@ -4,6 +4,7 @@
 //! `index_of(pid(k)) = k − 1`. To see that for q, the engine needs the instance
 //! `k := index_of(q) + 1`, a term that no formula contains.
 
+use super::model::Inverse;
 use super::plan::normal;
 use crate::clause::Clauses;
 use crate::term::linear::linear;
@@ -15,10 +16,11 @@ const INDEX: &str = "index_of";
 /// What the clauses say about numbers of processes. It only guides the search.
 #[derive(Clone, Debug, Default)]
 pub struct Numbering {
-    /// The clauses that define a process by its number, each with that process.
+    /// The clauses that define a process by its number, each with that process. With inverses,
+    /// also those that define other results: each of their instances makes numbers and processes.
     pub computed: Vec<(usize, Term)>,
-    /// Each c of an equation `index_of(f(..)) + c = k` with a variable k.
-    offsets: Vec<i64>,
+    /// Those of their equations that give the number as an argument.
+    pub inverses: Vec<Inverse>,
 }
 
 impl Numbering {
@@ -30,7 +32,43 @@ impl Numbering {
                 numbering.read(terms, index, k, clause.matrix);
             }
         }
+        if !numbering.inverses.is_empty() {
+            for (k, clause) in clauses.list.iter().enumerate() {
+                let defined = numbering.defined(terms, clause.matrix);
+                numbering.computed.extend(defined.map(|term| (k, term)));
+            }
+        }
         numbering
+    }
+
+    /// What a clause about an aggregate defines: the next state, or else the latest aggregate.
+    fn defined(&self, terms: &Terms, matrix: Term) -> Option<Term> {
+        let mut primed = None;
+        let mut aggregate = None;
+        let mut pending = vec![matrix];
+        while let Some(term) = pending.pop() {
+            if let TermNode::App(fun, arguments) = terms.node(term)
+                && !arguments.is_empty()
+            {
+                match terms.symbol(*fun).role {
+                    Role::Primed => primed = primed.max(Some((*fun, term))),
+                    Role::Aggregate if self.inverses.iter().all(|inverse| inverse.of != *fun) => {
+                        aggregate = aggregate.max(Some((*fun, term)))
+                    }
+                    // The coordinator of another phase, in the law of the rotation.
+                    Role::Given
+                        if terms.sort(term) == Sort::Process
+                            && terms.symbol(*fun).arguments == [Sort::Time]
+                            && terms.facts(term).open =>
+                    {
+                        return Some(term);
+                    }
+                    _ => {}
+                }
+            }
+            pending.extend(terms.children(term));
+        }
+        aggregate.map(|aggregate| primed.unwrap_or(aggregate).1)
     }
 
     fn read(&mut self, terms: &Terms, index: Fun, clause: usize, formula: Term) {
@@ -49,7 +87,7 @@ impl Numbering {
             },
             _ => return,
         };
-        let TermNode::App(fun, _) = *terms.node(process) else { return };
+        let TermNode::App(fun, ref arguments) = *terms.node(process) else { return };
         let symbol = terms.symbol(fun);
         let is_step = symbol.role == Role::Given && symbol.arguments == [Sort::Process];
         if symbol.role != Role::Aggregate && !is_step {
@@ -61,9 +99,9 @@ impl Numbering {
         if let Some((only, 1)) = summands.pop_first()
             && summands.is_empty()
             && matches!(terms.node(only), TermNode::Var(_))
-            && !self.offsets.contains(&-constant)
+            && let Some(position) = arguments.iter().position(|argument| *argument == only)
         {
-            self.offsets.push(-constant);
+            self.inverses.push(Inverse { index, of: fun, position, offset: -constant });
         }
     }
 
@@ -76,8 +114,7 @@ impl Numbering {
         {
             return numbers;
         }
-        for &offset in &self.offsets {
-            let index = terms.find(INDEX).expect("an equation with it gave the offset");
+        for &Inverse { index, offset, .. } in &self.inverses {
             let parts = [terms.app(index, &[process]), terms.int(offset)];
             let sum = terms.add(parts);
             numbers.push(normal(terms, sum));

@@ -186,14 +186,32 @@ pub struct Walk<'a> {
 
 impl Relevant {
     /// Lets the number of every process stand for a variable.
-    pub fn offer_numbers(&mut self, terms: &mut Terms, numbering: &Numbering) {
-        if numbering.computed.is_empty() {
-            return;
-        }
+    /// Of the `known` applications, those that should be one of these processes become relevant.
+    pub fn offer_numbers(
+        &mut self,
+        terms: &mut Terms,
+        model: &mut Model,
+        generations: &mut Generations,
+        known: &[Term],
+    ) {
+        let Some(index) = model.inverses.first().map(|inverse| inverse.index) else { return };
+        model.indexed.clear();
         for (process, generation) in self.terms.get(&Sort::Process).cloned().unwrap_or_default() {
-            for number in numbering.numbers_of(terms, process) {
+            let own = terms.app(index, &[process]);
+            let entry = (model.value(terms, own), model.value(terms, process));
+            model.indexed.push(entry);
+            for number in generations.numbering.numbers_of(terms, process) {
                 self.terms.entry(terms.sort(number)).or_default().insert(number, generation);
                 self.keys.insert(number);
+            }
+        }
+
+        for &term in known {
+            if terms.sort(term) == Sort::Process && model.misplaces(terms, term) {
+                self.terms
+                    .entry(Sort::Process)
+                    .or_default()
+                    .insert(term, generations.of(terms, term));
             }
         }
     }
