@@ -9,6 +9,7 @@ mod forged;
 #[cfg(unix)]
 mod killed;
 mod loops;
+mod operations;
 mod refutation;
 mod several;
 mod shortcuts;

@@ -114,13 +114,8 @@ fn integer_operations() {
 #[test]
 fn operations_without_a_formula_are_not_covered() {
     assert_not_covered(&[
-        ("p.x = p.x.saturating_add(1);", "`saturating_add` of `u64`"),
-        ("p.x = p.x.wrapping_sub(1);", "`wrapping_sub` of `u64`"),
-        ("p.best = p.x.checked_add(1);", "`checked_add` of `u64`"),
-        ("p.x = p.x << 1;", "`<<` of `u64`"),
-        ("p.x = 1 << p.k;", "a shift is linear only"),
-        ("p.x &= p.y;", "a bit operator is linear only"),
-        ("p.k = p.signed as usize;", "a cast from"),
-        ("p.k = p.pairs.iter().count();", "counting records"),
+        ("p.x = !p.x;", "too large a number"),
+        ("p.x = u64::MAX;", "too large a number"),
+        ("p.found = mailbox.map(|m| Some(m.k)).mean_ranked(0, 1, 2);", "`mean_ranked`"),
     ]);
 }

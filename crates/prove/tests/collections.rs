@@ -176,7 +176,7 @@ const SEQUENCES: &[(&str, &str)] = &[
     ("BTreeSet<(usize, bool)>", "p.flag = p.a.remove(&(p.k, p.flag));"),
 ];
 
-fn agree_with_the_evaluator(rows: &[(&str, &str)]) {
+pub fn agree_with_the_evaluator(rows: &[(&str, &str)]) {
     let problem = |(field, update): &(&str, &str)| {
         let algorithm = algorithm(field, update, "old.a == new.b");
         let lowering = lower_within(&algorithm, Duration::MAX);
@@ -224,7 +224,7 @@ fn collections_that_processes_are_given_agree_with_the_evaluator() {
 
 /// The type of the fields, the body of `update`, a claim that is true, and a similar one that is
 /// false.
-type Claims = [(&'static str, &'static str, &'static str, &'static str)];
+pub type Claims = [(&'static str, &'static str, &'static str, &'static str)];
 
 const OF_MAPS: &Claims = &[
     (
@@ -331,7 +331,15 @@ const OF_SEQUENCES: &Claims = &[
     ),
 ];
 
-fn claims_get_their_verdicts(rows: &Claims) {
+/// How a false claim fails.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Failure {
+    Refuted,
+    /// It has a model, but only of an over-approximation.
+    WeakSummary,
+}
+
+pub fn claims_get_their_verdicts(rows: &Claims, failure: Failure) {
     let checker = match locate(&Choice::Z3) {
         Ok(Choice::At(program)) => SolverProgram::z3(program, 60),
         Ok(_) => SolverProgram::z3("z3", 60),
@@ -377,6 +385,11 @@ fn claims_get_their_verdicts(rows: &Claims) {
                             .then(|| format!("{}: {replayed:?} {table:?}", proof.name)),
                     );
                 }
+                Verdict::Unknown(_)
+                    if failure == Failure::WeakSummary && proof.has_weak_summary() =>
+                {
+                    is_refuted = true
+                }
                 Verdict::Unknown(why) => found.push(format!("{}: {why}", proof.name)),
             }
         }
@@ -390,13 +403,13 @@ fn claims_get_their_verdicts(rows: &Claims) {
 #[test]
 #[ignore = "slow"]
 fn claims_about_maps_and_sets_get_their_verdicts() {
-    claims_get_their_verdicts(OF_MAPS);
+    claims_get_their_verdicts(OF_MAPS, Failure::Refuted);
 }
 
 #[test]
 #[ignore = "slow"]
 fn claims_about_sequences_get_their_verdicts() {
-    claims_get_their_verdicts(OF_SEQUENCES);
+    claims_get_their_verdicts(OF_SEQUENCES, Failure::Refuted);
 }
 
 #[test]
@@ -447,28 +460,13 @@ fn an_index_out_of_range_is_an_obligation() {
 /// The type of the fields, the body of `update`, the claim, and a part of the reason why it is not
 /// covered.
 #[test]
-fn only_what_reads_a_collection_without_formulas_is_not_covered() {
-    for (field, update, claim, reason) in [
-        (
-            "Set<Set<Pid>>",
-            "p.a.insert(mailbox.senders()); p.b = p.a.clone();",
-            "old.k == new.k",
-            None,
-        ),
-        ("Set<Set<Pid>>", "p.k = 0;", "old.a == new.a", Some("use a map with such values")),
-        ("Set<Option<Pid>>", "p.flag = p.a.contains(&None);", "true", Some("put the id beside it")),
-        ("Set<(usize, u64)>", "p.k = p.a.len();", "true", Some("counting records")),
-        ("Set<Pid>", "p.flag = p.a < p.b;", "true", Some("the order of sets")),
-    ] {
-        let uncovered = lower(&algorithm(field, update, claim)).uncovered;
-        assert_eq!(uncovered.is_empty(), reason.is_none(), "{update}: {uncovered:?}");
-        assert!(
-            uncovered
-                .iter()
-                .all(|gap| gap.contains(reason.unwrap_or_default())
-                    && !gap.starts_with("everything")),
-            "{uncovered:?}"
-        );
+fn nested_collections_have_symbols_only_if_they_are_read() {
+    // The certificates of the first algorithm rely on that.
+    let update = "p.a.insert(mailbox.senders()); p.b = p.a.clone();";
+    for (claim, has_symbols) in [("old.k == new.k", false), ("old.a == new.a", true)] {
+        let problem = lower(&algorithm("Set<Set<Pid>>", update, claim));
+        assert_eq!(problem.uncovered, Vec::<String>::new());
+        assert_eq!(problem.terms.find("key_of_a").is_some(), has_symbols, "{claim}");
     }
 }
 

@@ -9,6 +9,7 @@
 
 use super::arithmetic::Operation;
 use super::eval::{Eval, Obligation, trouble};
+use super::uninterpreted::MAX_POWER_BITS;
 use super::value::Value;
 use super::words::{bounds, is_signed, within};
 use super::world::Lowered;
@@ -25,6 +26,9 @@ impl<'a> Eval<'_, 'a> {
         let (a, b) = (operands[0], operands[operands.len() - 1]);
         // An operand may be a literal only under a premise.
         self.skipped += 1;
+        if matches!(op, WordOp::CheckedMul | WordOp::SaturatingMul | WordOp::WrappingMul) {
+            self.demand_small_factor(at, &word, [a, b]);
+        }
         Ok(Value::Scalar(match op {
             WordOp::And | WordOp::Or | WordOp::Xor => self.bitwise(at, op, a, b),
             WordOp::Not => {
@@ -204,7 +208,11 @@ impl<'a> Eval<'_, 'a> {
             return Ok(self.floor_quotient(a, 1 << distance));
         }
         let exact = self.exactly(at, Op::Mul, a, factor)?;
-        if self.is_literal_of(word, exact) { Ok(exact) } else { Ok(self.wrapped(at, word, exact)) }
+        if self.is_literal_of(word, exact) {
+            return Ok(exact);
+        }
+        self.demand_small_factor(at, word, [a, factor]);
+        Ok(self.wrapped(at, word, exact))
     }
 
     fn shifted_by_variable(
@@ -220,6 +228,12 @@ impl<'a> Eval<'_, 'a> {
         let two = self.terms().int(2);
         let factor = self.uninterpreted(at, Operation::Power, &[two, distance]);
         if op == WordOp::ShiftLeft {
+            if width(word) > MAX_POWER_BITS.into() {
+                let most = Some((MAX_POWER_BITS - 1).into());
+                let formula = within(self.terms(), distance, [None, most]);
+                self.owe(Obligation { what: "growth", at, formula, exact: false });
+                self.demand_small_factor(at, word, [a, factor]);
+            }
             let exact = self.exactly(at, Op::Mul, a, factor)?;
             return Ok(self.wrapped(at, word, exact));
         }

@@ -228,7 +228,7 @@ impl<'a> Assembly<'a> {
         let mut draft = draft.clone();
         if !obligation.exact {
             draft.misses(match obligation.what {
-                "div" | "pow" | "wrap" => "the exact condition for an overflow",
+                "div" | "growth" | "pow" | "wrap" => "the exact condition for an overflow",
                 _ => "the early end of an iterator",
             });
         }

@@ -9,7 +9,7 @@
 //! share `remainder_of`, so equal operands have equal results. Each call has its own axiom, so the
 //! engine needs no instances over pairs of numbers.
 
-use super::arithmetic::Operation;
+use super::arithmetic::{Operation, bounds, within};
 use super::eval::{Eval, Obligation};
 use super::substitute::{converted, for_all, function_of};
 use super::world::{Fact, Helper};
@@ -17,6 +17,13 @@ use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, Terms};
 use heardof_core::Sort as Data;
 use heardof_core::ir::{Op, Pos};
+
+/// A factor up to this magnitude, or up to n, counts like a literal.
+const SMALL_FACTOR: i64 = 255;
+/// Two factors up to this magnitude have a product of 32 bits.
+const SMALL_FACTORS: i64 = 65_535;
+/// The most bits of a power.
+pub(super) const MAX_POWER_BITS: u32 = 32;
 
 impl Eval<'_, '_> {
     /// The result of an operation on integers.
@@ -77,10 +84,28 @@ impl Eval<'_, '_> {
         if op == Op::Div { with_sign_of(self.terms(), b, result) } else { result }
     }
 
-    /// `base.pow(exponent)`. Small operands overflow even 64 bits, so this is never assumed not to
-    /// happen.
+    /// Demands that a product of 64 bits grows slowly. Squaring reaches the end of the type in six
+    /// steps, so the assumption that such numbers do not overflow does not cover it.
+    pub(super) fn demand_small_factor(&mut self, at: Pos, word: &Data, factors: [Term; 2]) {
+        if bounds(word)[1].is_some() {
+            return;
+        }
+        let terms = self.terms();
+        let n = terms.n();
+        let magnitudes = factors.map(|factor| with_sign_of(terms, factor, factor));
+        let both = magnitudes.map(|factor| within(terms, factor, [None, Some(SMALL_FACTORS)]));
+        let mut cases = vec![terms.and(both)];
+        for factor in magnitudes {
+            cases.extend([within(terms, factor, [None, Some(SMALL_FACTOR)]), terms.le(factor, n)]);
+        }
+
+        let formula = terms.or(cases);
+        self.owe(Obligation { what: "growth", at, formula, exact: false });
+    }
+
+    /// `base.pow(exponent)`, which must stay far from the end of a type of 64 bits.
     pub(super) fn power(&mut self, at: Pos, word: &Data, [base, exponent]: [Term; 2]) -> Term {
-        let bits = word.range().map_or(0, |range| range.end().count_ones());
+        let bits = word.range().map_or(0, |range| range.end().count_ones()).min(MAX_POWER_BITS);
         let terms = self.terms();
         let magnitude = with_sign_of(terms, base, base);
         let one = terms.int(1);

@@ -410,6 +410,9 @@ impl<'a> Eval<'_, 'a> {
     pub(super) fn product(&mut self, e: &Expr, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
         let (word, a, b) = (self.word(a)?, self.number(a)?, self.number(b)?);
         let product = self.exactly(e.at, Op::Mul, a, b)?;
+        if self.literal(a).or(self.literal(b)).is_none() {
+            self.demand_small_factor(e.at, &word, [a, b]);
+        }
         self.demand_in_range("mul", e, &word, [a, b], product);
         Ok(product)
     }
