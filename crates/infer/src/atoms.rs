@@ -7,6 +7,7 @@
 //! | a comparison | `s[j].decision.is(&s[i].x)`, `s[i].ts < Some(s.phase())`, `s[j].log.starts_with(&s[i].applied)` |
 //! | a common prefix | `s[i].log.get(..s[i].commit) == s[j].log.get(..s[i].commit)` |
 //! | a threshold | `2 * s.count(\|q\| s[i].ts < s[q].ts) > s.n()`, also over inputs |
+//! | a number of values | `s.image(\|q\| s[q].vote.clone()).len() <= s.parameters().k` |
 //! | an origin | `s.exists(\|q\| s[i].x == s.initially(q).x)` |
 //! | unanimity | `s.forall_pairs(\|q, r\| s[q].x == s[r].x)` |
 //! | a distance | `s[i].x <= s[j].x + s[j].width`, `s.kernel().len() + s.round() <= s.n()` |
@@ -14,6 +15,7 @@
 //! A literal has a cost, which is low for what people write and the prover proves easily, and a
 //! [`Tier`].
 
+mod images;
 mod operand;
 mod relation;
 mod sorts;
@@ -53,6 +55,8 @@ pub(crate) enum Kind {
     Comparison,
     /// A count that rounds can change. These are the hardest for the prover.
     Count,
+    /// A bound on a number of values, which only lemmas have.
+    Sizes,
 }
 
 /// What clauses speak of.
@@ -79,11 +83,17 @@ pub(crate) struct Atom {
     /// If it uses a value that is the same for all processes: the definition of that, around
     /// [`BODY`]. It belongs outside of all quantifiers.
     pub definition: Option<String>,
+    /// If it compares the sizes of two sets: the statement about their elements that implies it.
+    /// The search takes both together, and the prover gets a lemma for each.
+    pub reason: Option<String>,
 }
 
 impl Atom {
     /// The atom as an expression of its own.
     pub fn closed(&self) -> String {
+        if let Some(reason) = &self.reason {
+            return format!("{reason} && {}", self.texts[1]);
+        }
         self.definition.as_ref().map_or_else(
             || self.texts[1].clone(),
             |definition| definition.replace(BODY, &self.texts[1]),
@@ -134,12 +144,20 @@ pub(crate) fn atoms(
         sorts,
         is_benign,
         thresholds: threshold::thresholds(&typed.source, open),
+        limits: threshold::limits(&typed.source, open),
         atoms: vec![],
     };
     generator.all(&operands, span);
+    if !generator.limits.is_empty() {
+        generator.images(&operands, &images::counted_sorts(typed), span);
+    }
     if span == Span::Step {
         let texts = generator.atoms.iter_mut().flat_map(|atom| {
-            atom.texts.iter_mut().chain(&mut atom.binder).chain(&mut atom.definition)
+            atom.texts
+                .iter_mut()
+                .chain(&mut atom.binder)
+                .chain(&mut atom.definition)
+                .chain(&mut atom.reason)
         });
         texts.for_each(|text| *text = rust::rename(text, "s", "old"));
     }
@@ -149,6 +167,8 @@ pub(crate) fn atoms(
 struct Generator {
     sorts: Sorts,
     thresholds: Vec<Threshold>,
+    /// The thresholds for numbers of values.
+    limits: Vec<Threshold>,
     is_benign: bool,
     atoms: Vec<Atom>,
 }
@@ -169,18 +189,11 @@ impl Generator {
             let is_changed = |operand: &&Operand| {
                 operand.root == Root::State || operand.text == vocabulary::KERNEL_SIZE
             };
-            let new = |operand: &Operand| {
-                let [text, binder] = [Some(&operand.text), operand.binder.as_ref()]
-                    .map(|text| text.map(|text| rust::rename(text, "s", "new")));
-                Operand {
-                    text: text.unwrap_or_default(),
-                    binder,
-                    name: format!("new_{}", operand.name),
-                    ..operand.clone()
-                }
-            };
-            of_j.extend(of_j.iter().filter(is_changed).map(new).collect::<Vec<_>>());
-            of_i.splice(..0, of_i.iter().filter(is_changed).map(new).collect::<Vec<_>>());
+            of_j.extend(of_j.iter().filter(is_changed).map(Operand::after).collect::<Vec<_>>());
+            of_i.splice(
+                ..0,
+                of_i.iter().filter(is_changed).map(Operand::after).collect::<Vec<_>>(),
+            );
         }
         let both = [&of_i[..], &of_j].concat();
         both.iter().for_each(|operand| self.tests(operand));
@@ -237,6 +250,7 @@ impl Generator {
             costs,
             binder,
             definition: None,
+            reason: None,
         });
     }
 

@@ -29,6 +29,8 @@ pub(crate) struct Open {
     pub function: Option<String>,
     /// The number of processes of its counterexample, if it has one.
     pub refuted: Option<u32>,
+    /// Whether it is about a round, so that lemmas can help.
+    pub has_round: bool,
 }
 
 pub(crate) struct Prover<'a> {
@@ -59,6 +61,7 @@ impl<'a> Prover<'a> {
             condition: function.name.clone(),
             function: Some(function.name.clone()),
             refuted: None,
+            has_round: false,
         };
         let Ok(algorithm) = extended(self.algorithm, &joined(functions.iter().copied())) else {
             return Ok(functions.iter().map(lacking).collect());
@@ -137,6 +140,7 @@ impl<'a> Prover<'a> {
                 function: owners.get(proof.name.as_str()).map(|function| function.name.clone()),
                 condition: proof.name,
                 refuted,
+                has_round: condition.hypotheses.iter().any(|h| h.origin().round().is_some()),
             });
         }
         Ok(open)

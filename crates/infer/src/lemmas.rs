@@ -5,10 +5,13 @@
 //! The lemmas of a condition imply its goal without the relation of the round. The search is that
 //! for invariants without the recursion: a lemma follows from the round or it does not.
 //!
+//! A goal that counts values first gets lemmas from which it follows with the round, when the sizes
+//! of images are arbitrary numbers. These spell out the counting, which the prover does badly.
+//!
 //! Example: that a majority stays above a decided value follows from "the proposal of i only grows"
 //! and "i decides only what a majority has proposed".
 
-use crate::atoms::{Span, Tier};
+use crate::atoms::{Atom, Kind, Span, Tier};
 use crate::budget::Budget;
 use crate::finite::{Instance, Outcome, Question, Side, Stage};
 use crate::naming::{self, Function};
@@ -18,6 +21,7 @@ use heardof_core::ir::Algorithm;
 use heardof_lean::LeanSort;
 use heardof_prove::lower::open::OpenGoal;
 use heardof_prove::origin::Origin;
+use heardof_prove::slice::counts_values;
 use heardof_prove::term::Term;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,16 +32,29 @@ const MAX_COST: u32 = 80;
 /// The most lemmas of one condition. More would be harder to read than the round.
 const MAX_LEMMAS: usize = 6;
 
-/// Lemmas for those of the named conditions of `algorithm` that have some. None of them has a body
-/// among `rejected`.
+/// Which conditions get lemmas.
+#[derive(Clone, Copy)]
+pub(crate) enum Wanted<'a> {
+    /// All that count values, and only for that counting.
+    Counting,
+    Named(&'a [&'a str]),
+}
+
+/// Lemmas for those of the wanted conditions of `algorithm` that have some. None of them has a
+/// body among `rejected`.
 pub(crate) fn lemmas(
     algorithm: &Algorithm,
-    conditions: &[&str],
+    wanted: Wanted<'_>,
     rejected: &BTreeSet<String>,
     budget: &Budget<'_>,
 ) -> Vec<Function> {
     let Ok(system) = System::new(algorithm, Span::Step) else { return vec![] };
-    let grammar = system.grammar(Tier::Extended, &[], |_| true);
+    let (excluded, max_literals) = match wanted {
+        Wanted::Counting => (Kind::Count, 3),
+        Wanted::Named(_) => (Kind::Sizes, 4),
+    };
+    let grammar = system.grammar(Tier::Extended, &[], |atom| atom.kind != excluded);
+    let steps = Steps::new(&system.atoms);
     // Without the old state a clause would only repeat the goal.
     let is_useful = |clause: &[Literal]| {
         let is_old = |literal: &Literal| {
@@ -45,11 +62,14 @@ pub(crate) fn lemmas(
                 .iter()
                 .any(|old| system.atoms[literal.atom].texts[1].contains(old))
         };
-        clause.iter().any(is_old)
-            && !rejected.contains(&naming::body(&system.atoms, Span::Step, clause))
+        let is_law = |literal: &Literal| system.atoms[literal.atom].kind == Kind::Sizes;
+        let is_rejected =
+            |step: &Vec<Literal>| rejected.contains(&naming::body(&steps.atoms, Span::Step, step));
+        clause.iter().any(|literal| is_old(literal) || is_law(literal))
+            && !steps.of(clause).iter().any(is_rejected)
     };
     let (rounds, instances) = (system.open.rounds.len(), system.instances());
-    let grammar = Grammar { max_literals: 4, ..grammar };
+    let grammar = Grammar { max_literals, ..grammar };
     let mut search = Search {
         instances,
         grammar,
@@ -63,22 +83,58 @@ pub(crate) fn lemmas(
     let has_round = |goal: &&OpenGoal| {
         goal.condition.hypotheses.iter().any(|hypothesis| hypothesis.origin().round().is_some())
     };
-    for goal in system
-        .open
-        .goals
-        .iter()
-        .filter(|goal| conditions.contains(&goal.condition.name.as_str()))
-        .filter(has_round)
-    {
+    for goal in system.open.goals.iter().filter(has_round) {
+        let stage = match wanted {
+            Wanted::Counting if counts_values(&system.open.terms, goal.condition.goal) => {
+                Stage::Uncounted(goal.round)
+            }
+            Wanted::Named(names) if names.contains(&goal.condition.name.as_str()) => {
+                Stage::Around(goal.round)
+            }
+            _ => continue,
+        };
         search
-            .split(goal)
+            .split(goal, stage)
             .into_iter()
             .flatten()
             .for_each(|lemma| _ = found.entry(lemma).or_default().insert(goal.round));
     }
-    let clauses: Vec<(&[Literal], BTreeSet<usize>)> =
-        found.iter().map(|(lemma, rounds)| (&lemma[..], rounds.clone())).collect();
-    naming::functions(algorithm, &system.atoms, Span::Step, &clauses)
+
+    let chains: Vec<_> = found.keys().map(|lemma| steps.of(lemma)).collect();
+    let mut clauses = vec![];
+    for (chain, rounds) in chains.iter().zip(found.values()) {
+        clauses.extend(chain.iter().map(|step| (&step[..], rounds.clone())));
+    }
+    naming::functions(algorithm, &steps.atoms, Span::Step, &clauses)
+}
+
+/// Turns a clause into the lemmas that prove it.
+struct Steps {
+    /// The atoms of the system, and then their reasons.
+    atoms: Vec<Atom>,
+    /// For each atom of the system the position of its reason, or else its own.
+    reasons: Vec<usize>,
+}
+
+impl Steps {
+    fn new(atoms: &[Atom]) -> Steps {
+        let mut steps = Steps { atoms: atoms.to_vec(), reasons: (0..atoms.len()).collect() };
+        for (position, atom) in atoms.iter().enumerate() {
+            let Some(reason) = &atom.reason else { continue };
+            steps.reasons[position] = steps.atoms.len();
+            steps.atoms.push(Atom { texts: [String::new(), reason.clone()], ..atom.clone() });
+            steps.atoms[position].words[1].insert_str(0, "size_of_");
+        }
+        steps
+    }
+
+    /// The clause of the reasons, if there are any, and directly after it the clause itself.
+    fn of(&self, clause: &[Literal]) -> Vec<Vec<Literal>> {
+        let reason = |literal: &Literal| Literal { atom: self.reasons[literal.atom], ..*literal };
+        let mut steps = vec![clause.iter().map(reason).collect(), clause.to_vec()];
+        steps.dedup();
+        steps
+    }
 }
 
 struct Search<'a> {
@@ -98,7 +154,12 @@ impl Search<'_> {
         self.work + self.instances.iter().map(Instance::work).sum::<u64>()
     }
 
-    fn split(&mut self, OpenGoal { round, condition, .. }: &OpenGoal) -> Option<Vec<Vec<Literal>>> {
+    /// Lemmas from which a goal follows at a stage.
+    fn split(
+        &mut self,
+        OpenGoal { round, condition, .. }: &OpenGoal,
+        stage: Stage,
+    ) -> Option<Vec<Vec<Literal>>> {
         let (side, limit) = (Side::after(*round, self.allowed.len()), self.work() + WORK);
         let outside = condition.hypotheses.iter().filter(|h| {
             !matches!(h.origin(), Origin::Round(_) | Origin::Safety(_) | Origin::Kernel)
@@ -106,12 +167,7 @@ impl Search<'_> {
         let hypotheses: Vec<Term> = outside.map(|hypothesis| hypothesis.formula).collect();
         let ask = |instance: &mut Instance<'_>, lemmas: &[Vec<Literal>]| {
             let assumed: Vec<&[Literal]> = lemmas.iter().map(Vec::as_slice).collect();
-            instance.ask(
-                Stage::Around(*round),
-                &assumed,
-                side,
-                Question::Formula(&hypotheses, condition.goal),
-            )
+            instance.ask(stage, &assumed, side, Question::Formula(&hypotheses, condition.goal))
         };
         let mut lemmas: Vec<Vec<Literal>> = vec![];
         for instance in 0..self.instances.len() {

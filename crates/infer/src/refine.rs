@@ -10,7 +10,7 @@ use crate::atoms::Span;
 use crate::attempt::{Open, Prover};
 use crate::budget::Budget;
 use crate::conjecture::{Conjecture, Conjecturer};
-use crate::lemmas::lemmas;
+use crate::lemmas::{Wanted, lemmas};
 use crate::naming::{self, Function};
 use crate::search::ClauseId;
 use crate::source::{extended, joined};
@@ -206,7 +206,9 @@ impl Refiner<'_> {
             lemmas: vec![],
             open: vec![],
         };
-        if !candidate.invariants.is_empty() {
+        let counts_values = literals.iter().any(|(clause, _)| self.system.counts_values(clause));
+        let is_attempted = counts_values && self.attempt_with_counting(&mut candidate)?;
+        if !is_attempted && !candidate.invariants.is_empty() {
             candidate.open = self.prover.attempt(
                 &candidate.functions(),
                 &candidate.conjecture.conditions(),
@@ -214,7 +216,7 @@ impl Refiner<'_> {
             )?;
         }
         for _ in 0..MAX_SPLITS {
-            if candidate.open.is_empty()
+            if !candidate.open.iter().any(|open| open.has_round)
                 || candidate.open.iter().any(|open| open.refuted.is_some())
                 || !self.split(&mut candidate)?
             {
@@ -224,6 +226,41 @@ impl Refiner<'_> {
         Ok(candidate)
     }
 
+    /// Tries a candidate with lemmas that count values, without which the prover rarely succeeds.
+    /// Returns whether these lemmas are proved; otherwise the candidate stays as it is.
+    fn attempt_with_counting(&mut self, candidate: &mut Candidate) -> Result<bool, SolverError> {
+        let Ok(algorithm) = extended(self.algorithm, &joined(candidate.functions())) else {
+            return Ok(false);
+        };
+        for _ in 0..MAX_SPLITS {
+            let new = lemmas(&algorithm, Wanted::Counting, &self.rejected, self.budget);
+            if let Some(open) = self.attempt_with(candidate, &new)? {
+                candidate.lemmas = new;
+                candidate.open = open;
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// The conditions that stay open with further lemmas. `None` if a lemma is among them; a new
+    /// one is then rejected.
+    fn attempt_with(
+        &mut self,
+        candidate: &Candidate,
+        new: &[Function],
+    ) -> Result<Option<Vec<Open>>, SolverError> {
+        let functions: Vec<&Function> = candidate.functions().into_iter().chain(new).collect();
+        let open =
+            self.prover.attempt(&functions, &candidate.conjecture.conditions(), self.timeout)?;
+
+        let is_open =
+            |lemma: &&Function| open.iter().any(|open| open.function.as_ref() == Some(&lemma.name));
+        self.rejected.extend(new.iter().filter(is_open).map(|lemma| lemma.body.clone()));
+        let are_proved = !candidate.lemmas.iter().chain(new).any(|lemma| is_open(&lemma));
+        Ok(are_proved.then_some(open))
+    }
+
     /// Adds lemmas for the open conditions, if they are proved and leave fewer open. Returns
     /// whether there were lemmas to try.
     fn split(&mut self, candidate: &mut Candidate) -> Result<bool, SolverError> {
@@ -231,18 +268,12 @@ impl Refiner<'_> {
             return Ok(false);
         };
         let names: Vec<&str> = candidate.open.iter().map(|open| open.condition.as_str()).collect();
-        let new = lemmas(&algorithm, &names, &self.rejected, self.budget);
+        let new = lemmas(&algorithm, Wanted::Named(&names), &self.rejected, self.budget);
         if new.is_empty() {
             return Ok(false);
         }
-        let functions: Vec<&Function> = candidate.functions().into_iter().chain(&new).collect();
-        let open =
-            self.prover.attempt(&functions, &candidate.conjecture.conditions(), self.timeout)?;
-        let is_open =
-            |lemma: &&Function| open.iter().any(|open| open.function.as_ref() == Some(&lemma.name));
-        if candidate.lemmas.iter().chain(&new).any(|lemma| is_open(&lemma)) {
-            self.rejected.extend(new.iter().filter(is_open).map(|lemma| lemma.body.clone()));
-        } else if open.len() < candidate.open.len() {
+        let Some(open) = self.attempt_with(candidate, &new)? else { return Ok(true) };
+        if open.len() < candidate.open.len() {
             candidate.lemmas.extend(new);
             candidate.open = open;
         } else {

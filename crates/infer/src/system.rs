@@ -11,6 +11,7 @@ use heardof_core::ir::{Algorithm, SpecText};
 use heardof_core::typed::Typed;
 use heardof_lean::LeanSort;
 use heardof_prove::lower::open::{Open, open};
+use heardof_prove::slice::counts_values;
 use heardof_prove::term::{Sort, Term, TermNode};
 use std::collections::BTreeSet;
 
@@ -110,6 +111,12 @@ impl System {
     }
     pub fn instance(&self, size: Size) -> Option<Instance<'_>> {
         Instance::new(&self.open, &self.dimensions, size).ok()
+    }
+
+    /// Whether a clause limits a number of values.
+    pub fn counts_values(&self, clause: &[Literal]) -> bool {
+        let mut formulas = clause.iter().filter_map(|literal| self.open.atoms[literal.atom]);
+        formulas.any(|formula| counts_values(&self.open.terms, formula.after[0]))
     }
 
     /// The clauses of the literals that a tier has and that pass a test.

@@ -82,6 +82,8 @@ pub struct Clauses {
     formals: BTreeMap<(Sort, usize), Var>,
     /// The variables that stand for the element and for inner binders.
     inner: BTreeMap<(Sort, usize), Var>,
+    /// Whether only the sizes of sets of values matter: see [`Clauses::hide_values`].
+    pub(crate) hides_values: bool,
 }
 
 impl Clauses {
@@ -96,6 +98,20 @@ impl Clauses {
         clauses.beyond |= clauses.list.iter().any(|c| takes_sets(terms, c.matrix));
         clauses.symbols = terms.symbols().count();
         clauses
+    }
+
+    /// Weakens the definitions of sets of values to `true`, so that only their sizes remain. The
+    /// other clauses keep their numbers, and a clause that is never false gets no instance.
+    #[doc(hidden)]
+    pub fn hide_values(&mut self, terms: &mut Terms) {
+        self.hides_values = true;
+        for clause in self.list.iter_mut().filter(|clause| !clause.variables.is_empty()) {
+            if let Source::Definition(set) = clause.source
+                && terms.symbol(set).result.element() != Some(Sort::Process)
+            {
+                clause.matrix = terms.bool(true);
+            }
+        }
     }
 
     fn assume(&mut self, terms: &mut Terms, formula: Term, source: Source) {

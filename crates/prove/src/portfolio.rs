@@ -25,6 +25,19 @@ pub(crate) enum Attempt {
     Core(u32, Manner),
     /// The ground engine with the conjuncts on which the goal depends.
     Conjuncts(Cone, Manner),
+    /// The ground engine with the hypotheses for one step of an argument that counts values.
+    Values(Focus, Manner),
+}
+
+/// A choice among the hypotheses of [`Slice::Universal`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Focus {
+    /// No lemma, and no invariant that counts values.
+    Round,
+    /// The last lemma, without the round and the invariants.
+    LastLemma,
+    /// Of the lemmas that claim that something exists, only those that count values.
+    Sizes,
 }
 
 /// A choice of conjuncts; each contains the one before. All have the definitions that the goal
@@ -68,6 +81,8 @@ pub(crate) enum Manner {
     Few,
     /// With more witnesses: see [`Options::strict_witnesses`].
     Strict,
+    /// Without the elements of sets of values.
+    Sizes,
 }
 
 /// What decides which attempts suit a condition.
@@ -75,8 +90,14 @@ pub(crate) enum Manner {
 pub(crate) struct Profile {
     /// Its goal contains a cardinality.
     pub counts: bool,
+    /// Its goal counts the values of processes, and there are no collections, which need a [`Cone`].
+    pub counts_values: bool,
+    /// The same of its goal or some hypothesis.
+    pub assumes_value_counts: bool,
     /// It speaks of sequences, maps or sets of records.
     pub keyed: bool,
+    /// Its goal is a lemma.
+    pub is_lemma: bool,
     pub has_lemmas: bool,
     pub has_steps: bool,
     /// A number is a parameter.
@@ -95,6 +116,14 @@ pub(crate) type Entry = (Attempt, u32, fn(&Profile) -> bool);
 /// needed.
 const GLANCE: &[Entry] = &[
     (Attempt::Rounds, 40, |p| p.has_steps),
+    (Attempt::Values(Focus::Round, Manner::Plain), 8, |p| {
+        p.assumes_value_counts && !p.counts_values
+    }),
+    (Attempt::Values(Focus::LastLemma, Manner::Plain), 2, |p| p.counts_values && p.is_lemma),
+    (Attempt::Values(Focus::Round, Manner::Plain), 2, |p| p.counts_values && p.is_lemma),
+    (Attempt::Values(Focus::Sizes, Manner::Sizes), 12, |p| {
+        p.counts_values && p.has_lemmas && !p.is_lemma
+    }),
     (Attempt::Ground(Slice::Lemmas, Manner::Plain), 4, |p| p.has_lemmas && !p.keyed),
     (Attempt::Ground(Slice::Lemmas, Manner::Plain), 1, |p| p.has_lemmas && p.keyed),
     (Attempt::Ground(Slice::Universal, Manner::Plain), 1, |p| !p.keyed && !p.counts),
@@ -177,7 +206,7 @@ impl Manner {
     pub(crate) fn options(self, budget: Duration) -> Options {
         let plain = Options { budget, ..Options::default() };
         match self {
-            Manner::Plain => plain,
+            Manner::Plain | Manner::Sizes => plain,
             Manner::Heavy => plain.heavy(),
             Manner::Few => Options { most: 8, ..plain },
             Manner::Strict => Options { strict_witnesses: true, ..plain },

@@ -7,8 +7,11 @@
 //! with all their heard-of sets; [`Slice::Universal`] leaves it out.
 
 mod cone;
+mod images;
 
 pub use crate::portfolio::Slice;
+#[doc(hidden)]
+pub use images::{counts_values, is_image_size};
 
 use crate::condition::{Condition, Hypothesis};
 use crate::lower::sums::is_about_sums;

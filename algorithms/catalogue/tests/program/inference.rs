@@ -6,17 +6,34 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// A new directory with `a.rs`, which is an edited algorithm of `testdata/inference`.
+/// A new directory with `a.rs`, which is an edited algorithm of `testdata/inference` or of the
+/// catalogue.
 struct Directory(PathBuf);
 
 impl Directory {
     /// `None` if there is no solver.
     fn new(test: &str, algorithm: &str, edit: impl Fn(String) -> String) -> Option<Directory> {
+        Directory::copy("testdata/inference", test, algorithm, edit)
+    }
+    /// An algorithm of the catalogue without its invariants and all that follows them.
+    fn of_catalogue(algorithm: &str) -> Option<Directory> {
+        Directory::copy("algorithms/src", "catalogue", algorithm, |text| {
+            let first = text.find("#[invariant").expect("it has an invariant");
+            let head = text[..first].lines().filter(|line| !line.trim_start().starts_with("///"));
+            format!("{}}}\n", head.collect::<Vec<_>>().join("\n"))
+        })
+    }
+    fn copy(
+        folder: &str,
+        test: &str,
+        algorithm: &str,
+        edit: impl Fn(String) -> String,
+    ) -> Option<Directory> {
         heardof_prove::solver::locate(&heardof_prove::solver::Choice::Z3)
             .map_err(not_tested)
             .ok()?;
-        let source = Path::new(env!("CARGO_MANIFEST_DIR"))
-            .join(format!("../../testdata/inference/{algorithm}.rs"));
+        let source =
+            Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../{folder}/{algorithm}.rs"));
         let directory = Path::new(env!("CARGO_TARGET_TMPDIR"))
             .join("inference")
             .join(format!("{test}_{algorithm}"));
@@ -70,6 +87,20 @@ fn algorithms_without_invariants_are_proved_and_certified() {
             "prove a.rs --budget 10m --certificates proofs",
             0,
             &["all proved, for every n, with", "--write adds"],
+        );
+        directory.expect("certify proofs a.rs --complete", 0, &["0 rejected"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_limit_on_the_number_of_values_is_proved_and_certified() {
+    for algorithm in ["k_set_smallest", "k_set_flood_min"] {
+        let Some(directory) = Directory::of_catalogue(algorithm) else { return };
+        directory.expect(
+            "prove a.rs --budget 10m --certificates proofs",
+            0,
+            &["all proved", "s.image("],
         );
         directory.expect("certify proofs a.rs --complete", 0, &["0 rejected"]);
     }

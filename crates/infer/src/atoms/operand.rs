@@ -76,6 +76,16 @@ impl Operand {
         let fill = |text: &String| text.replace('@', process).replace('$', other);
         Operand { text: fill(&self.text), binder: self.binder.as_ref().map(fill), ..self.clone() }
     }
+    /// The operand in the state after a round.
+    pub fn after(&self) -> Operand {
+        let new = |text: &String| rust::rename(text, "s", "new");
+        Operand {
+            text: new(&self.text),
+            binder: self.binder.as_ref().map(new),
+            name: format!("new_{}", self.name),
+            ..self.clone()
+        }
+    }
     pub fn is_optional(&self) -> bool {
         matches!(self.form, Form::Optional | Form::Borrowed)
     }

@@ -16,6 +16,7 @@ use heardof_core::ir::Algorithm;
 use heardof_lean::LeanCollect;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::Open;
+use heardof_prove::slice::counts_values;
 use heardof_prove::term::linear::{difference, linear};
 use heardof_prove::term::{Term, TermNode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -113,8 +114,25 @@ pub(super) fn thresholds(algorithm: &Algorithm, open: &Open) -> Vec<Threshold> {
     }
     let written = subterms(&open.terms, &of_specification)
         .into_iter()
+        .filter(|term| !counts_values(&open.terms, *term))
         .filter_map(|term| reader.threshold(term));
     found.extend(written.map(|(factor, rest)| Threshold { factor, rest, is_complement: false }));
+    found.into_iter().collect()
+}
+
+/// The thresholds that the specification compares numbers of values with.
+pub(super) fn limits(algorithm: &Algorithm, open: &Open) -> Vec<Threshold> {
+    let goals: Vec<Term> = open.goals.iter().map(|goal| goal.condition.goal).collect();
+    let reader = Reader { algorithm, open, quotients: quotients(open) };
+
+    let mut found = BTreeSet::new();
+    for term in subterms(&open.terms, &goals) {
+        if counts_values(&open.terms, term)
+            && let Some((factor, rest)) = reader.threshold(term)
+        {
+            found.insert(Threshold { factor, rest, is_complement: false });
+        }
+    }
     found.into_iter().collect()
 }
 

@@ -11,6 +11,7 @@ use super::circuit::{Circuit, Wire};
 use super::number::{Number, select};
 use super::ranges::{Dimensions, Size};
 use heardof_prove::lower::open::Open;
+use heardof_prove::slice::{counts_values, is_image_size};
 use heardof_prove::term::{Fun, Role, Sort, Term, TermNode, Var};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
@@ -60,12 +61,22 @@ pub(super) struct Grounder<'a> {
     pub tables: BTreeMap<Fun, BTreeMap<Vec<i64>, Value>>,
     bindings: FxHashMap<Var, i64>,
     known: FxHashMap<(Term, u128), Value>,
+    /// While this wire is true, the size of an image that is not empty is an arbitrary number. It
+    /// is constant unless an atom over two states counts values.
+    pub opaque: Wire,
+    /// The sizes of images by the wires of their members, which equal formulas share.
+    images: BTreeMap<Vec<Wire>, Number>,
 }
 
 impl<'a> Grounder<'a> {
     pub fn new(open: &'a Open, dimensions: &'a Dimensions, size: Size) -> Self {
-        let (tables, bindings, known) = Default::default();
-        Grounder { open, dimensions, size, circuit: Circuit::new(), tables, bindings, known }
+        let mut circuit = Circuit::new();
+        let mut of_steps = open.atoms.iter().flatten().filter(|atom| atom.before.is_none());
+        let has_laws = of_steps.any(|atom| counts_values(&open.terms, atom.after[0]));
+        let opaque = if has_laws { circuit.input() } else { Wire::FALSE };
+
+        let (tables, bindings, known, images) = Default::default();
+        Grounder { open, dimensions, size, circuit, tables, bindings, known, opaque, images }
     }
 
     pub fn bind(&mut self, variable: Var, value: i64) {
@@ -155,6 +166,9 @@ impl<'a> Grounder<'a> {
                 let element = self.number(*element)?;
                 Value::Truth(self.member(element, *set)?)
             }
+            TermNode::Card(set) if is_image_size(terms, term) => {
+                Value::Number(self.image_size(*set)?)
+            }
             TermNode::Card(set) => {
                 let members = self.members(*set)?;
                 Value::Number(self.sum(members.into_iter().map(Number::of_truth).collect())?)
@@ -233,6 +247,30 @@ impl<'a> Grounder<'a> {
                 .collect(),
             _ => Err(Unsupported),
         }
+    }
+
+    fn image_size(&mut self, image: Term) -> Grounded<Number> {
+        let TermNode::Comprehension(variable, body) = *self.open.terms.node(image) else {
+            return Err(Unsupported);
+        };
+        // The variable of an atom has no dimension. A value that no process can have adds no gate.
+        let mut members = vec![];
+        for value in self.size.all_values() {
+            members.push(self.binding(variable, value, |this| this.truth(body))?);
+        }
+        members.retain(|member| *member != Wire::FALSE);
+        if let Some(known) = self.images.get(&members) {
+            return Ok(known.clone());
+        }
+
+        let mut size = self.sum(members.iter().copied().map(Number::of_truth).collect())?;
+        if self.opaque != Wire::FALSE {
+            let arbitrary = Number::unknown(&mut self.circuit, 1..=self.size.n);
+            let is_hidden = self.circuit.and([self.opaque, size.at_least(1)]);
+            size = Number::select(&mut self.circuit, &[(is_hidden, arbitrary), (!is_hidden, size)]);
+        }
+        self.images.insert(members, size.clone());
+        Ok(size)
     }
 
     fn select(&mut self, cases: Vec<(Wire, Value)>) -> Value {

@@ -23,6 +23,8 @@ pub(crate) enum Stage {
     Around(usize),
     /// A round.
     Through(usize),
+    /// A round in which only hypotheses bound the numbers of values.
+    Uncounted(usize),
     /// A condition with hypotheses over several rounds, by its position among the goals.
     Alone(usize),
 }
@@ -217,10 +219,13 @@ impl<'a> Instance<'a> {
             Stage::Initial => &open.initial,
             Stage::Before(round) => &open.rounds[round].before,
             Stage::Around(round) => &open.rounds[round].around,
-            Stage::Through(round) => &open.rounds[round].through,
+            Stage::Through(round) | Stage::Uncounted(round) => &open.rounds[round].through,
             Stage::Alone(goal) => &open.rounds[open.goals[goal].round].before,
         };
-        formulas.iter().map(|formula| self.grounder.truth(*formula)).collect()
+        let opaque = self.grounder.opaque;
+        let is_opaque = matches!(stage, Stage::Uncounted(_));
+        let mode = (opaque != Wire::FALSE).then_some(Ok(opaque.with(is_opaque)));
+        formulas.iter().map(|formula| self.grounder.truth(*formula)).chain(mode).collect()
     }
 
     /// The hypotheses of a question, and the ways in which it can fail.

@@ -29,6 +29,10 @@ pub(crate) struct Size {
 }
 
 impl Size {
+    /// A range that includes those of all dimensions but the round.
+    pub(super) fn all_values(self) -> RangeInclusive<i64> {
+        -1..=MAX_NUMERAL.max(self.n) + 1
+    }
     /// The lattice is that of the subsets of so many elements.
     pub(super) fn lattice_bits(self) -> u32 {
         if self.n <= 3 { 3 } else { 2 }

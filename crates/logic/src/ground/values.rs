@@ -39,9 +39,10 @@ impl Engine<'_> {
     /// Whether there is a set of values up to the level.
     pub(super) fn counts_values(&self, relevant: &Relevant, level: u32) -> bool {
         let element = |set: &Term| self.terms.sort(*set).element();
-        relevant.sets.iter().any(|(set, &generation)| {
-            generation <= level && element(set).is_some_and(|e| e != Sort::Process)
-        })
+        !self.clauses.hides_values
+            && relevant.sets.iter().any(|(set, &generation)| {
+                generation <= level && element(set).is_some_and(|e| e != Sort::Process)
+            })
     }
 
     /// A value that two literals force: in A but not in B, and none of those known to be there.

@@ -8,12 +8,13 @@ use crate::clock::Stopwatch;
 use crate::condition::{Condition, ConditionKind, Hypothesis};
 use crate::effort::Meter;
 use crate::finite::{self, Model, Sizes};
-use crate::ground::{Engine, Options, Outcome};
+use crate::ground::{Engine, Outcome};
 use crate::limit;
 use crate::lower::sums::is_about_sums;
 use crate::origin::Origin;
 use crate::pieces;
 use crate::portfolio::{self, Attempt, Manner, Profile};
+use crate::slice::counts_values;
 use crate::solve::{Refutation, quantified};
 use crate::solver::{Solver, SolverError};
 use crate::term::{Term, Terms};
@@ -202,9 +203,14 @@ impl Formulas {
         let mut pieces = in_pieces(&mut terms, &assumptions);
         assumptions.push(refuted.clone());
         pieces.push(refuted);
+        let keyed = keys::occur(&terms, &formulas_of(&assumptions));
+        let has_value_count = |formula| !keyed && counts_values(&terms, formula);
         let profile = Profile {
             counts: counts(&terms, condition.goal),
-            keyed: keys::occur(&terms, &formulas_of(&assumptions)),
+            counts_values: has_value_count(condition.goal),
+            assumes_value_counts: assumptions.iter().any(|h| has_value_count(h.formula)),
+            keyed,
+            is_lemma: condition.name.starts_with("lemma/"),
             has_lemmas: assumptions.iter().any(|h| matches!(h.origin(), Origin::Lemma(_))),
             has_steps: !condition.steps.is_empty(),
             parametric: assumptions.iter().any(|h| matches!(h.origin(), Origin::Resilience(_))),
@@ -313,6 +319,10 @@ impl Run<'_> {
                 let refuted = assumptions.last().expect("the negated goal is there");
                 self.ground(&slice.of(terms, self.condition, refuted), manner, seed, budget)
             }
+            Attempt::Values(focus, manner) => {
+                let refuted = assumptions.last().expect("the negated goal is there");
+                self.ground(&focus.of(terms, self.condition, refuted), manner, seed, budget)
+            }
             Attempt::Conjuncts(cone, manner) => {
                 self.ground(&cone.of(terms, self.condition, pieces), manner, seed, budget)
             }
@@ -375,13 +385,8 @@ impl Run<'_> {
                 .cloned()
                 .unwrap_or_else(|| OUT_OF_TIME.into())));
         }
-        let outcome = by_instances(
-            &self.formulas.terms,
-            assumptions,
-            seed,
-            manner.options(budget),
-            self.solvers,
-        )?;
+        let outcome =
+            by_instances(&self.formulas.terms, assumptions, seed, manner, budget, self.solvers)?;
         let is_saturated = outcome.as_ref().is_err_and(|why| why.starts_with(SATURATED));
         self.history.runs.push((run, if is_saturated { Duration::MAX } else { budget }));
         Ok(outcome.map(Verdict::Proved))
@@ -511,13 +516,19 @@ fn by_instances(
     terms: &Terms,
     assumptions: &[Hypothesis],
     seed: u32,
-    options: Options,
+    manner: Manner,
+    budget: Duration,
     solvers: &mut [Solver; 2],
 ) -> Result<Result<Method, String>, SolverError> {
     let mut terms = terms.clone();
     let formulas = formulas_of(assumptions);
     let goal = *formulas.last().expect("the negated goal");
     let mut clauses = Clauses::new(&mut terms, &formulas);
+    if manner == Manner::Sizes {
+        clauses.hide_values(&mut terms);
+    }
+
+    let options = manner.options(budget);
     for solver in solvers.iter_mut() {
         solver.reset(&solver_options(seed, options.budget));
         if !counts(&terms, goal) {
