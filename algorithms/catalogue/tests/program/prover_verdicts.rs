@@ -156,8 +156,8 @@ fn a_requirement_is_proved_only_if_what_it_assumes_is() {
                 "never_bad: unknown, claim: unknown",
             ),
             (
-                "not_linear",
-                Source::new("p.k = p.k * p.k;", &all[..2]),
+                "too_large",
+                Source::new("p.k = !p.k;", &all[..2]),
                 3,
                 "never_bad: not covered, claim: not covered",
             ),
