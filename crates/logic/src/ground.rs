@@ -550,5 +550,10 @@ fn ground_terms(terms: &Terms, matrix: Term, keyed: bool) -> Vec<Term> {
         }
         pending.extend(terms.children(term));
     }
+
+    // A clause without functions, such as `k ≠ 0`, has no other terms to refute it.
+    if !seen.iter().any(|term| matches!(terms.node(*term), TermNode::App(..))) {
+        found.extend(seen.iter().filter(|term| matches!(terms.node(**term), TermNode::Int(_))));
+    }
     found
 }
