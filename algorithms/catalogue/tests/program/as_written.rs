@@ -31,6 +31,7 @@ const BUGS: &[(&str, &str)] = &[
 
 /// Protocols, with the processes and phases for which their mutants are checked.
 const MUTANTS: &[(&str, usize, usize)] = &[
+    ("lcr", 3, 6),
     ("paxos_commit", 2, 3),
     ("percolator", 3, 4),
     ("read_index", 2, 3),
