@@ -158,7 +158,7 @@ impl States {
     }
     /// The number of `row`, and whether it is new.
     pub fn insert(&mut self, row: &[u32]) -> (usize, bool) {
-        debug_assert_eq!(row.len(), self.width);
+        assert_eq!(row.len(), self.width);
         self.insert_hashed(row, hash_of(row))
     }
     #[inline]

@@ -17,7 +17,7 @@ use heardof_certify::{SolverProgram, check_condition};
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::crosscheck::Report;
-use heardof_prove::lower::{Lowering, lower_within};
+use heardof_prove::lower::{self, Lowering, lower_within};
 use heardof_prove::prove::Settings;
 use heardof_prove::requirement::{Outcome, Requirement, Status};
 use heardof_prove::solver::{self, Choice};
@@ -27,6 +27,7 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Failure> {
@@ -68,7 +69,7 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
         .map(|(own, with)| Demanded::of(with.as_ref().unwrap_or(own)))
         .collect();
     let restriction = fixed.first().map(Entry::restriction).unwrap_or_default();
-    let Checked { proved, rejected } = check_files(&texts, &algorithms, &program);
+    let Checked { proved, superseded, rejected } = check_files(&texts, &algorithms, &program);
     let solver = Some(Choice::At(program.clone()));
     let rustc =
         rustc::Request { registry, flags: args.rustc, solver, timeout: Duration::from_secs(LIMIT) };
@@ -92,6 +93,7 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     if args.json {
         let algorithms: Vec<Value> = coverage.iter().map(Coverage::json).collect();
         let mut fields = json!({ "certificates": texts.len(), "rejected": rejected, "missing": missing, "algorithms": algorithms });
+        fields["superseded"] = json!(superseded);
         fields["fixed_parameters"] = fixed.first().map_or(json!({}), derived::fixed_json);
         println!("{}", json(verdict, seconds, fields));
         return Ok(verdict);
@@ -107,6 +109,9 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
         );
     }
     rejected.iter().for_each(|line| println!("REJECTED {line}"));
+    for file in &superseded {
+        println!("superseded: {file} is valid, but of an earlier and partial translation");
+    }
     missing.iter().for_each(|name| println!("no certificate: {name}"));
     if args.complete {
         coverage.iter().for_each(Coverage::print_objections);
@@ -142,6 +147,8 @@ struct Demanded<'a> {
     lowering: Lowering,
     /// The file of each condition and each step, by its name.
     files: BTreeMap<String, String>,
+    /// Computed for the first certificate that proves no condition of `lowering`.
+    superseded: OnceLock<Option<Problem>>,
 }
 
 /// The algorithms that some file belongs to, from those that the arguments name or else from the
@@ -178,22 +185,25 @@ fn algorithms<'a>(
 impl Demanded<'_> {
     fn of(entry: &Entry) -> Demanded<'_> {
         let lowering = lower_within(entry.machine.algorithm(), Duration::from_secs(LIMIT));
-        Demanded { entry, files: file_names(&entry.name, &lowering.problem), lowering }
+        let files = file_names(&entry.name, &lowering.problem);
+        Demanded { entry, lowering, files, superseded: OnceLock::new() }
     }
 
-    /// The conditions and steps that the certificate in `file` may prove.
-    fn targets(&self, file: &str) -> Targets<'_> {
-        let problem = &self.lowering.problem;
-        let is_own = |condition: &&Condition| self.files[&condition.name] == file;
-        let mut others = candidates(&self.entry.name, problem, file);
-        others.retain(|condition| !is_own(condition));
+    /// Checks the certificate in `file`.
+    fn check(&self, file: &str, text: &str, solver: &SolverProgram) -> Finding<'_> {
+        let name = &self.entry.name;
+        let current = Targets::of(name, &self.lowering.problem, &self.files, file);
+        let why = match current.check(text, solver) {
+            Ok(proved) => return Finding::Proves(proved),
+            Err(why) => why,
+        };
 
-        Targets {
-            algorithm: &self.entry.name,
-            problem,
-            own: with_steps(problem).find(is_own),
-            others,
-        }
+        let superseded = self.superseded.get_or_init(|| lower::superseded(&*self.entry.machine));
+        let is_valid = superseded.as_ref().is_some_and(|problem| {
+            let files = file_names(name, problem);
+            Targets::of(name, problem, &files, file).check(text, solver).is_ok()
+        });
+        if is_valid { Finding::Superseded } else { Finding::Rejected(why) }
     }
 
     /// The conditions whose hypotheses contradict each other. Their certificates are valid and show
@@ -368,6 +378,20 @@ struct Targets<'a> {
 }
 
 impl<'a> Targets<'a> {
+    /// The conditions and steps that the certificate in `file` may prove.
+    fn of(
+        algorithm: &'a str,
+        problem: &'a Problem,
+        files: &BTreeMap<String, String>,
+        file: &str,
+    ) -> Targets<'a> {
+        let is_own = |condition: &&Condition| files[&condition.name] == file;
+        let mut others = candidates(algorithm, problem, file);
+        others.retain(|condition| !is_own(condition));
+
+        Targets { algorithm, problem, own: with_steps(problem).find(is_own), others }
+    }
+
     /// Returns what the certificate proves, as in [`Checked::proved`], or the first reason against
     /// it if it proves nothing.
     fn check(&self, text: &str, solver: &SolverProgram) -> Result<Vec<(&'a str, &'a str)>, String> {
@@ -398,12 +422,22 @@ impl<'a> Targets<'a> {
     }
 }
 
+/// The result of checking one file. Each variant has a field in [`Checked`].
+enum Finding<'a> {
+    Proves(Vec<(&'a str, &'a str)>),
+    Superseded,
+    Rejected(String),
+}
+
 /// The result of checking all files.
 #[derive(Default)]
 struct Checked<'a> {
     /// The algorithm and the name of each condition or step that a certificate was checked against
     /// and accepted for. A file name alone proves nothing.
     proved: BTreeSet<(&'a str, &'a str)>,
+    /// The valid certificates of [`lower::superseded`]. They count for no condition, because a
+    /// condition of the same name may now state something else.
+    superseded: Vec<String>,
     /// The files that prove nothing, with the reasons.
     rejected: BTreeMap<String, String>,
 }
@@ -414,30 +448,26 @@ fn check_files<'a>(
     algorithms: &'a [Demanded<'_>],
     program: &Path,
 ) -> Checked<'a> {
-    let targets = |file: &String| {
+    let check = |solver: &mut SolverProgram, (file, text): (&String, &String)| {
         let name = file.split('.').next().unwrap_or_default();
-        let algorithm = algorithms.iter().find(|algorithm| algorithm.entry.name == name);
-        algorithm.map(|algorithm| algorithm.targets(file)).ok_or_else(|| {
-            format!("unknown algorithm `{name}`: add its source, as in `certify FOLDER {name}.rs`")
-        })
-    };
-    let jobs: Vec<_> = files.iter().map(|(file, text)| (file, text, targets(file))).collect();
-    let check =
-        |solver: &mut SolverProgram,
-         (file, text, targets): (&String, &String, Result<Targets<'a>, String>)| {
-            Ok::<_, Infallible>((
-                file.clone(),
-                targets.and_then(|targets| targets.check(text, solver)),
-            ))
+        let finding = match algorithms.iter().find(|algorithm| algorithm.entry.name == name) {
+            Some(algorithm) => algorithm.check(file, text, solver),
+            None => Finding::Rejected(format!(
+                "unknown algorithm `{name}`: add its source, as in `certify FOLDER {name}.rs`"
+            )),
         };
+        Ok::<_, Infallible>((file.clone(), finding))
+    };
+    let jobs = Vec::from_iter(files);
     let Ok(results) =
         heardof_parallel::map(threads(None), jobs, || Ok(SolverProgram::z3(program, LIMIT)), check);
 
     let mut checked = Checked::default();
     for (file, result) in results {
         match result {
-            Ok(proved) => checked.proved.extend(proved),
-            Err(why) => _ = checked.rejected.insert(file, why),
+            Finding::Proves(proved) => checked.proved.extend(proved),
+            Finding::Superseded => checked.superseded.push(file),
+            Finding::Rejected(why) => _ = checked.rejected.insert(file, why),
         }
     }
     checked

@@ -140,7 +140,7 @@ use record::Record;
 use std::sync::Arc;
 use std::time::Duration;
 pub(crate) use world::requests;
-use world::{Keys, World};
+use world::{Encoding, World};
 
 /// The limits of one lowering. Every attempt at a proof copies the terms, so they get only a small
 /// part of the memory.
@@ -213,25 +213,39 @@ fn assemble(typed: &Typed, limits: Limits) -> Result<((Problem, Coverage), Recor
     Ok((assembly.finish(), record))
 }
 
-fn start(typed: &Typed, keys: Keys) -> Assembly<'_> {
-    Assembly::new(World::new(typed, lattice::lattices(&typed.source), words::matter(typed), keys))
+fn start(typed: &Typed, encoding: Encoding) -> Assembly<'_> {
+    Assembly::new(World::new(
+        typed,
+        lattice::lattices(&typed.source),
+        words::matter(typed),
+        encoding,
+    ))
 }
 
-/// The conditions, with codes only if they close a gap. An algorithm that never reads its nested
-/// collections has no symbols for them, and its certificates depend on that.
+/// The conditions, in the extended encoding only if that closes a gap.
 fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String> {
-    let plain = run_passes(typed, limits, Keys::Plain)?;
-    let gaps = &plain.coverage.gaps;
+    let basic = run_passes(typed, limits, Encoding::Basic)?;
+    let gaps = &basic.coverage.gaps;
     if gaps.last().is_none_or(|(_, gap)| gap.starts_with(INTERRUPTED)) {
-        return Ok(plain);
+        return Ok(basic);
     }
-    let coded = run_passes(typed, limits, Keys::Coded)?;
-    Ok(if coded.coverage.gaps == *gaps { plain } else { coded })
+
+    let extended = run_passes(typed, limits, Encoding::Extended)?;
+    Ok(if extended.coverage.gaps == *gaps { basic } else { extended })
 }
 
-fn run_passes(typed: &Typed, limits: Limits, keys: Keys) -> Result<Assembly<'_>, String> {
-    let mut assembly =
-        limit::within(limits, || start(typed, keys)).map_err(|exceeded| exceeded.to_string())?;
+/// The conditions of the basic encoding, if that covers only a part of the algorithm. Stored
+/// certificates may prove these instead of those of [`lower`]. **No stable API.**
+#[doc(hidden)]
+pub fn superseded(machine: &dyn Machine) -> Option<Problem> {
+    let typed = machine.typed_program().ok()?;
+    let (problem, _) = run_passes(&typed, LIMITS, Encoding::Basic).ok()?.finish();
+    (!problem.uncovered.is_empty()).then_some(problem)
+}
+
+fn run_passes(typed: &Typed, limits: Limits, encoding: Encoding) -> Result<Assembly<'_>, String> {
+    let mut assembly = limit::within(limits, || start(typed, encoding))
+        .map_err(|exceeded| exceeded.to_string())?;
     let mut completed = 0;
     let finished = limit::within(limits, || {
         match faults::of(&mut assembly.world) {

@@ -195,15 +195,36 @@ fn claims_have_the_meaning_of_rust() {
 }
 
 #[test]
+fn over_approximations_prove_no_false_claim() {
+    if let Err(error) = locate(&Choice::Z3) {
+        return not_tested(error);
+    }
+    for (field, claim) in [
+        // False for `i64::MIN`, and true of unbounded integers.
+        ("i64", "s[i].x.saturating_sub(1) < s[i].x"),
+        ("u64", "s[i].x.checked_add(1).is_some()"),
+        ("u64", "(0..s.n()).all(|k| k - 1 < k.saturating_add(1))"),
+        // The divisor is 2 only under the premise, but the conclusion is always evaluated.
+        ("Option<usize>", "implies(s[i].x.is_none(), s.n() / s[i].x.unwrap_or(2) <= s.n())"),
+        (
+            "Option<bool>",
+            "implies(s[i].x.is_none(), (0..s.n()).step_by(s[i].x.map_or(1, |_| 0)).count() > 0)",
+        ),
+    ] {
+        let claim = format!("s.forall(|i| {claim})");
+        let problem = lower(&algorithm(&[("FIELD", field), ("CLAIM", &claim)]));
+        assert_eq!(problem.uncovered, Vec::<String>::new());
+
+        let settings =
+            Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(1), threads: 1 };
+        let proofs = prove(&problem, &settings, &|_| ()).expect("the solver answers");
+        assert!(proofs.iter().any(|proof| !matches!(proof.verdict, Verdict::Proved(_))), "{claim}");
+    }
+}
+
+#[test]
 fn claims_without_a_formula_are_not_covered() {
     for (field, bound, claim, reason) in [
-        // False for `i64::MIN`, and true of unbounded integers.
-        (
-            "i64",
-            "Value",
-            "s.forall(|i| s[i].x.saturating_sub(1) < s[i].x)",
-            "`saturating_sub` of `i64`",
-        ),
         (
             "u64",
             "Value",
@@ -211,26 +232,7 @@ fn claims_without_a_formula_are_not_covered() {
             "a choice between systems",
         ),
         // An error in a closure whose obligations are deferred.
-        (
-            "u64",
-            "Value",
-            "s.forall(|i| (0..s.n()).all(|k| k - 1 < k.saturating_add(1)))",
-            "`saturating_add` of `usize`",
-        ),
-        // The divisor is 2 only under the premise, but the conclusion is always evaluated.
-        (
-            "Option<usize>",
-            "Value",
-            "s.forall(|i| implies(s[i].x.is_none(), s.n() / s[i].x.unwrap_or(2) <= s.n()))",
-            "division by a number",
-        ),
-        (
-            "Option<bool>",
-            "Value",
-            "s.forall(|i| implies(s[i].x.is_none(), (0..s.n()).step_by(s[i].x.map_or(1, |_| \
-             0)).count() > 0))",
-            "`step_by`",
-        ),
+        ("u64", "Value", "s.forall(|i| (0..s.n()).all(|k| k - 1 < !k))", "`!` of `usize`"),
         // The evaluator also finds the numbers inside `element`.
         (
             "u64",

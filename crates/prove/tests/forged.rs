@@ -75,6 +75,7 @@ fn verdicts(faults: &str, kept: &str, update: &str) -> String {
                 other => format!("{other:?} in {}", model.show(&problem.terms)),
             },
             Verdict::Unknown(why) if why.contains("there is a model") => "?".into(),
+            Verdict::Unknown(_) if proof.has_weak_summary() => "?".into(),
             Verdict::Unknown(why) => why.clone(),
         });
     signs.collect()
@@ -191,4 +192,24 @@ fn a_size_that_the_algorithm_makes_large_gets_a_condition() {
         assert_eq!(problem.uncovered, Vec::<String>::new(), "{step}");
         assert_eq!(problem.conditions.iter().any(|c| c.name.contains(":length@")), is_large, "{step}");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn sums_summaries_and_over_approximations_keep_numbers_forged() {
+    if let Err(error) = locate(&Choice::Z3) {
+        return not_tested(error);
+    }
+    for update in [
+        "p.kept = mailbox.values().sum();",
+        "for m in mailbox.values() { if p.own < *m { p.own = p.kept; p.kept = m + 1; } }",
+        "let mut v: Vec<usize> = mailbox.values().copied().collect(); v.sort(); p.own = v[0] + 1;",
+        "RECEIVE { p.own = m.saturating_add(1) + 1; }",
+        "RECEIVE { p.own = m / ctx.n() + 1; }",
+        "RECEIVE { p.own = m * ctx.n(); }",
+    ] {
+        let found = verdicts(BYZANTINE, "usize", update);
+        assert!(found.chars().any(|sign| sign != '+'), "{update}: {found}");
+    }
+    assert_verdicts(BYZANTINE, &[["usize", "RECEIVE { p.own = m % ctx.n() + 1; }", "+"]]);
 }

@@ -33,6 +33,7 @@ chapters! {
     LogPerformance = "../../../docs/book/src/log-performance.md";
     LogProtocol = "../../../docs/book/src/log-protocol.md";
     LongLived = "../../../docs/book/src/long-lived.md";
+    Loops = "../../../docs/book/src/loops.md";
     Mutants = "../../../docs/book/src/mutants.md";
     New = "../../../docs/book/src/new.md";
     Operate = "../../../docs/book/src/operate.md";

@@ -110,3 +110,23 @@ fn certificates_of_af242cfa_prove_raft_and_abd() {
     let (code, printed) = run(&sample, "certify . --complete", "");
     assert!(code == Some(0) && printed.contains("292 accepted, 0 rejected"), "{printed}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn certificates_of_partly_covered_algorithms_stay_valid() {
+    if !has_solver() {
+        return;
+    }
+    let sample = Sample::unpack("af242cfa", "partial-certificates");
+    let line = "certify . matchmaker.rs percolator.rs streamlet.rs swim.rs weighted.rs";
+    let (code, printed) = run(&sample, line, "");
+    assert!(code == Some(0) && printed.contains("21 accepted, 0 rejected"), "{printed}");
+    assert!(printed.contains("no certificate: weighted property/Propose/irrevocability.1"));
+
+    let path = sample.join("weighted.property_Propose_irrevocability.1.cert");
+    let text = fs::read_to_string(&path).expect("it is in the archive");
+    let weakened = text.lines().filter(|line| !line.starts_with("(instance"));
+    fs::write(&path, Vec::from_iter(weakened).join("\n")).expect("it is writable");
+    let (code, printed) = run(&sample, line, "");
+    assert!(code == Some(1) && printed.contains("20 accepted, 1 rejected"), "{printed}");
+}

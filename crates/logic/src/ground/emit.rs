@@ -119,7 +119,7 @@ impl Emitter {
                 (format!("in_{}", symbol.name), sorts, Sort::Bool)
             }
         };
-        debug_assert!(arguments.is_empty() || arguments.len() == sorts.len(), "as declared");
+        assert!(arguments.is_empty() || arguments.len() == sorts.len(), "as declared");
         for &sort in sorts.iter().chain([&result]) {
             if matches!(sort, Sort::Process | Sort::Opaque(_))
                 && self.declare(format!("sort {}", sort_name(sort)))

@@ -129,7 +129,7 @@ fn linear(terms: &Terms, model: &mut Model, term: Term, factor: i64, form: &mut 
             linear(terms, model, taken, factor, form);
         }
         _ => {
-            debug_assert!(terms.sort(term) != Sort::Bool, "numbers");
+            assert!(terms.sort(term) != Sort::Bool, "numbers");
             *form.0.entry(term).or_insert(0) += factor;
         }
     }

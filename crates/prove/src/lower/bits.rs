@@ -30,7 +30,7 @@ impl<'a> Eval<'_, 'a> {
             self.demand_small_factor(at, &word, [a, b]);
         }
         Ok(Value::Scalar(match op {
-            WordOp::And | WordOp::Or | WordOp::Xor => self.bitwise(at, op, a, b),
+            WordOp::And | WordOp::Or | WordOp::Xor => self.bitwise(at, op, a, b)?,
             WordOp::Not => {
                 let Some(top) = (if is_signed(&word) { Some(-1) } else { bounds(&word)[1] }) else {
                     return trouble(at, format!("`!` of `{word}` makes too large a number"));
@@ -39,7 +39,7 @@ impl<'a> Eval<'_, 'a> {
                 self.terms().minus(top, a)
             }
             WordOp::ShiftLeft | WordOp::ShiftRight => self.shifted(at, op, &word, a, b)?,
-            WordOp::Cast => self.cast(at, &word, &self.word(e)?, a),
+            WordOp::Cast => self.cast(at, &word, &self.word(e)?, a)?,
             WordOp::Pow => {
                 let power = match (
                     self.literal(a),
@@ -50,7 +50,7 @@ impl<'a> Eval<'_, 'a> {
                     _ => None,
                 };
                 let Some(power) = power else {
-                    return Ok(Value::Scalar(self.power(at, &word, [a, b])));
+                    return Ok(Value::Scalar(self.power(at, &word, [a, b])?));
                 };
                 let power = self.signed_literal(at, power)?;
                 self.demand_in_range("pow", e, &word, [a, b], power);
@@ -58,7 +58,7 @@ impl<'a> Eval<'_, 'a> {
             }
             WordOp::CountOnes => match self.literal(a).filter(|a| *a >= 0) {
                 Some(a) => self.terms().int(a.count_ones().into()),
-                None => self.count_ones(at, &word, a),
+                None => self.count_ones(at, &word, a)?,
             },
             WordOp::CheckedSub if !is_signed(&word) => {
                 let (fits, difference) = (self.terms().le(b, a), self.exactly(at, Op::Sub, a, b)?);
@@ -69,7 +69,7 @@ impl<'a> Eval<'_, 'a> {
                 let fits = match bounds(&word) {
                     ends @ [Some(_), Some(_)] => within(self.terms(), exact, ends),
                     _ => {
-                        let nearest = self.clamped(at, &word, exact);
+                        let nearest = self.clamped(at, &word, exact)?;
                         self.terms().eq(nearest, exact)
                     }
                 };
@@ -81,7 +81,7 @@ impl<'a> Eval<'_, 'a> {
             }
             WordOp::SaturatingAdd | WordOp::SaturatingMul => {
                 let exact = self.exactly(at, operator(op), a, b)?;
-                let mut nearest = self.clamped(at, &word, exact);
+                let mut nearest = self.clamped(at, &word, exact)?;
                 // The laws do not know that the operands are below the end of the type.
                 if op == WordOp::SaturatingAdd && bounds(&word) == [Some(0), None] {
                     for operand in [a, b] {
@@ -96,13 +96,13 @@ impl<'a> Eval<'_, 'a> {
                 if op == WordOp::WrappingSub {
                     self.demand_no_jump(at, &word, exact);
                 }
-                self.wrapped(at, &word, exact)
+                self.wrapped(at, &word, exact)?
             }
         }))
     }
 
     /// The nearest number of the type.
-    pub(super) fn clamped(&mut self, at: Pos, word: &Data, exact: Term) -> Term {
+    pub(super) fn clamped(&mut self, at: Pos, word: &Data, exact: Term) -> Lowered<Term> {
         let [Some(least), Some(most)] = bounds(word) else {
             return self.uninterpreted(
                 at,
@@ -114,18 +114,18 @@ impl<'a> Eval<'_, 'a> {
         let (least, most) = (terms.int(least), terms.int(most));
         let (too_large, too_small) = (terms.lt(most, exact), terms.lt(exact, least));
         let at_most = terms.ite(too_large, most, exact);
-        terms.ite(too_small, least, at_most)
+        Ok(terms.ite(too_small, least, at_most))
     }
 
     /// The congruent number of the type.
-    fn wrapped(&mut self, at: Pos, word: &Data, exact: Term) -> Term {
+    fn wrapped(&mut self, at: Pos, word: &Data, exact: Term) -> Lowered<Term> {
         let [Some(least), Some(most)] = bounds(word) else {
             return self.uninterpreted(at, Operation::Wrap { signed: is_signed(word) }, &[exact]);
         };
         let least = (least, self.terms().int(least));
         let above = self.terms().minus(exact, least.1);
         let remainder = self.remainder(above, most - least.0 + 1);
-        self.terms().add([remainder, least.1])
+        Ok(self.terms().add([remainder, least.1]))
     }
 
     /// Demands that no negative number wraps around to the end of an unsigned type of 64 bits. The
@@ -137,10 +137,10 @@ impl<'a> Eval<'_, 'a> {
         }
     }
 
-    fn count_ones(&mut self, at: Pos, word: &Data, a: Term) -> Term {
+    fn count_ones(&mut self, at: Pos, word: &Data, a: Term) -> Lowered<Term> {
         let is_negative = is_negative(self.terms(), word, a);
         let natural = complement_if(self.terms(), is_negative, a);
-        let ones = self.uninterpreted(at, Operation::CountOnes, &[natural]);
+        let ones = self.uninterpreted(at, Operation::CountOnes, &[natural])?;
 
         // The laws do not know the width of the type.
         let terms = self.terms();
@@ -148,7 +148,7 @@ impl<'a> Eval<'_, 'a> {
         let fits = terms.le(ones, bits);
         let ones = terms.ite(fits, ones, bits);
         let zeros = terms.minus(bits, ones);
-        terms.ite(is_negative, zeros, ones)
+        Ok(terms.ite(is_negative, zeros, ones))
     }
 
     /// The remainder that is not negative.
@@ -158,16 +158,16 @@ impl<'a> Eval<'_, 'a> {
         self.terms().minus(a, multiple)
     }
 
-    fn bitwise(&mut self, at: Pos, op: WordOp, a: Term, b: Term) -> Term {
+    fn bitwise(&mut self, at: Pos, op: WordOp, a: Term, b: Term) -> Lowered<Term> {
         let common = match (self.literal(a), self.literal(b)) {
             (_, Some(mask @ 0..)) => self.masked(a, mask),
             (Some(mask @ 0..), _) => self.masked(b, mask),
-            _ => self.uninterpreted(at, Operation::BitAnd, &[a, b]),
+            _ => self.uninterpreted(at, Operation::BitAnd, &[a, b])?,
         };
         let terms = self.terms();
         let both = terms.add([a, b]);
         let overlap = terms.times(if op == WordOp::Xor { 2 } else { 1 }, common);
-        if op == WordOp::And { common } else { terms.minus(both, overlap) }
+        Ok(if op == WordOp::And { common } else { terms.minus(both, overlap) })
     }
 
     /// `number & mask`
@@ -212,7 +212,7 @@ impl<'a> Eval<'_, 'a> {
             return Ok(exact);
         }
         self.demand_small_factor(at, word, [a, factor]);
-        Ok(self.wrapped(at, word, exact))
+        self.wrapped(at, word, exact)
     }
 
     fn shifted_by_variable(
@@ -226,7 +226,7 @@ impl<'a> Eval<'_, 'a> {
         let is_defined = within(self.terms(), distance, [Some(0), Some(width(word) - 1)]);
         self.demand("shift", at, is_defined);
         let two = self.terms().int(2);
-        let factor = self.uninterpreted(at, Operation::Power, &[two, distance]);
+        let factor = self.uninterpreted(at, Operation::Power, &[two, distance])?;
         if op == WordOp::ShiftLeft {
             if width(word) > MAX_POWER_BITS.into() {
                 let most = Some((MAX_POWER_BITS - 1).into());
@@ -235,22 +235,22 @@ impl<'a> Eval<'_, 'a> {
                 self.demand_small_factor(at, word, [a, factor]);
             }
             let exact = self.exactly(at, Op::Mul, a, factor)?;
-            return Ok(self.wrapped(at, word, exact));
+            return self.wrapped(at, word, exact);
         }
 
         let is_negative = is_negative(self.terms(), word, a);
         let natural = complement_if(self.terms(), is_negative, a);
-        let quotient = self.uninterpreted(at, Operation::Quotient, &[natural, factor]);
+        let quotient = self.uninterpreted(at, Operation::Quotient, &[natural, factor])?;
         Ok(complement_if(self.terms(), is_negative, quotient))
     }
 
-    fn cast(&mut self, at: Pos, from: &Data, to: &Data, a: Term) -> Term {
+    fn cast(&mut self, at: Pos, from: &Data, to: &Data, a: Term) -> Lowered<Term> {
         let widens = from
             .range()
             .zip(to.range())
             .is_some_and(|(from, to)| to.contains(from.start()) && to.contains(from.end()));
         if widens || self.is_literal_of(to, a) {
-            return a;
+            return Ok(a);
         }
         self.demand_no_jump(at, to, a);
         self.wrapped(at, to, a)

@@ -6,7 +6,7 @@
 //! Worked example: `quorums.insert(mailbox.senders())` inserts `code(i)`, with the axiom
 //! `∀i. nested_p__is(code(i)) ∧ ∀q. nested_p__has(code(i), q) ⇔ q ∈ HO(i)`.
 
-use super::nested::{Aspect, CODE, Nested, Row, Shape, filler, has_codes};
+use super::nested::{Aspect, CODE, Nested, Row, Shape, filler, is_extended};
 use super::sources::Coding;
 use super::substitute::{as_terms, for_all, fresh, function_of, member, substitute};
 use super::value::{Fit, Map, Value, is_place, keys};
@@ -62,7 +62,7 @@ impl World<'_> {
 
     /// Adds the facts about these symbols.
     pub(super) fn define_nested(&mut self) {
-        if !has_codes(&self.terms) {
+        if !is_extended(&self.terms) {
             return;
         }
         for (about, nested) in self.nested_symbols() {

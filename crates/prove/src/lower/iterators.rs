@@ -21,7 +21,7 @@ use segment::MAX_UNROLLED;
 pub(super) use segment::{Segment, Span};
 
 use super::eval::{Eval, Obligation, closure, trouble};
-use super::nested::has_codes;
+use super::nested::is_extended;
 use super::ranges::has_size;
 use super::substitute::{as_terms, for_all, fresh, minus, substitute, sum};
 use super::symbols::scalar;
@@ -142,7 +142,7 @@ impl<'a> Eval<'_, 'a> {
     /// The result of a closure for an item. The segment gets its obligations, and may get other
     /// keys.
     fn applied(&mut self, segment: &mut Segment, function: &'a Expr) -> Lowered<Value> {
-        if has_codes(self.terms()) && names_process(closure(function)?) {
+        if is_extended(self.terms()) && names_process(closure(function)?) {
             segment.key_by_process(self.terms());
         }
         let item = segment.item.clone();

@@ -235,7 +235,7 @@ impl<'w, 'a> Eval<'w, 'a> {
                     return Ok(never);
                 }
 
-                // Stored certificates depend on the forms above, so the stronger test comes second.
+                eval.require_extended(at)?;
                 let shape = eval.refined(shape, &segment);
                 // Only induction can use a written invariant.
                 let closed = match shape.has_invariant(&eval.world.terms) {

@@ -13,7 +13,7 @@
 //! must never lose its bounds.
 
 use super::eval::{Eval, trouble};
-use super::nested::has_codes;
+use super::nested::is_extended;
 use super::substitute::{as_terms, defined, for_all, for_some, fresh, member, substitute};
 use super::symbols::{Declared, LATTICE, Symbols, element_sort};
 use super::value::{Map, Members, Value, at_most, keys};
@@ -156,7 +156,7 @@ impl Eval<'_, '_> {
                 let set = terms.comprehension(variable, guard);
                 Ok(terms.card(set))
             }
-            _ if has_codes(terms) && rest.iter().all(|v| terms.variable_sort(*v) != LATTICE) => {
+            _ if is_extended(terms) && rest.iter().all(|v| terms.variable_sort(*v) != LATTICE) => {
                 Ok(self.world.size(rest, guard))
             }
             _ => trouble(

@@ -62,14 +62,17 @@ pub(crate) struct Row {
     pub(crate) entry: Vec<Term>,
 }
 
-/// Whether the formulas of this algorithm may use codes.
-pub(super) fn has_codes(terms: &Terms) -> bool {
+/// The gap of the basic encoding, after which the lowering starts again with the extended one.
+pub(super) const NOT_BASIC: &str = "this has no formula in the basic encoding";
+
+/// Whether the formulas have the extended encoding, which alone has the sort of codes.
+pub(super) fn is_extended(terms: &Terms) -> bool {
     terms.opaque_sorts() > 1
 }
 
 /// Lets the formulas use codes.
 pub(super) fn declare_codes(terms: &mut Terms) {
-    while !has_codes(terms) {
+    while !is_extended(terms) {
         terms.declare_sort("collection");
     }
 }

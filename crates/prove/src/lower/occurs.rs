@@ -158,7 +158,7 @@ fn holds_it(terms: &mut Terms, part: Term, given: &[Term], v: Term, holders: &[H
         TermNode::Eq(a, b) if a == v => (b, a),
         _ => return false,
     };
-    debug_assert_eq!(wanted, v);
+    assert_eq!(wanted, v);
     holders.iter().any(|holder| {
         let Some(process) = process_of(terms, holder, held) else { return false };
         let some = terms.substitute(holder.some, &[(holder.process, process)]);

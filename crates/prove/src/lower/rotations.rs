@@ -11,7 +11,7 @@
 
 use super::eval::{Eval, Obligation, trouble};
 use super::members::Candidates;
-use super::nested::has_codes;
+use super::nested::is_extended;
 use super::reserved::{Reserved, index};
 use super::sources::Source;
 use super::substitute::converted;
@@ -73,9 +73,9 @@ impl<'a> Eval<'_, 'a> {
         let (guard, some) = (terms.eq(own, number), terms.and([natural, exists]));
         self.demand("pid", at, exists);
 
-        // A constant takes far fewer instances, but certificates without codes expect a function.
+        // A constant takes far fewer instances, but the basic encoding has a function.
         if let TermNode::Int(number) = *self.world.terms.node(number)
-            && has_codes(&self.world.terms)
+            && is_extended(&self.world.terms)
         {
             let definition = self.terms().implies(some, guard);
             return Ok(Value::Scalar(self.constant_process(number, variable, definition)));

@@ -2,7 +2,7 @@
 //! [`Sequence`].
 
 use super::eval::{Eval, trouble};
-use super::nested::has_codes;
+use super::nested::is_extended;
 use super::reserved::Reserved;
 use super::substitute::sum;
 use super::value::{Fit, Sequence, Value};
@@ -85,13 +85,13 @@ impl<'a> Eval<'_, 'a> {
         }
     }
 
-    /// The process whose index a variable holds. Formulas without codes do not use this, because
-    /// their certificates name the result of each `Pid::new`.
+    /// The process whose index a variable holds. The basic encoding does not use this, because
+    /// its certificates name the result of each `Pid::new`.
     fn indexed(&self, number: &Expr) -> Option<Term> {
         let terms = &self.world.terms;
         let Value::Scalar(number) = self.value_of(number.variable()?)? else { return None };
         let TermNode::App(fun, arguments) = terms.node(*number) else { return None };
-        (has_codes(terms) && terms.find(&Reserved::Index.name()) == Some(*fun))
+        (is_extended(terms) && terms.find(&Reserved::Index.name()) == Some(*fun))
             .then(|| arguments[0])
     }
 

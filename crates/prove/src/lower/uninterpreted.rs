@@ -10,9 +10,10 @@
 //! engine needs no instances over pairs of numbers.
 
 use super::arithmetic::{Operation, bounds, within};
-use super::eval::{Eval, Obligation};
+use super::eval::{Eval, Obligation, trouble};
+use super::nested::{NOT_BASIC, is_extended};
 use super::substitute::{converted, for_all, function_of};
-use super::world::{Fact, Helper};
+use super::world::{Fact, Helper, Lowered};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, Terms};
 use heardof_core::Sort as Data;
@@ -26,13 +27,20 @@ const SMALL_FACTORS: i64 = 65_535;
 pub(super) const MAX_POWER_BITS: u32 = 32;
 
 impl Eval<'_, '_> {
+    /// Fails in the basic encoding.
+    pub(super) fn require_extended(&self, at: Pos) -> Lowered<()> {
+        if is_extended(&self.world.terms) { Ok(()) } else { trouble(at, NOT_BASIC) }
+    }
+
     /// The result of an operation on integers.
     pub(super) fn uninterpreted(
         &mut self,
         at: Pos,
         operation: Operation,
         operands: &[Term],
-    ) -> Term {
+    ) -> Lowered<Term> {
+        self.require_extended(at)?;
+
         let name = operation.name();
         let terms = &mut self.world.terms;
         let sorts: Vec<Sort> = operands.iter().map(|operand| terms.sort(*operand)).collect();
@@ -52,11 +60,17 @@ impl Eval<'_, '_> {
         let formula = for_all(terms, &variables, body);
         self.world.facts.push(Fact { about, label: Origin::Axiom(name).to_string(), formula });
         self.world.approximate(about, &format!("`{name}` in line {}", at.line));
-        result
+        Ok(result)
     }
 
     /// `a / b` or `a % b` for any divisor.
-    pub(super) fn divided(&mut self, at: Pos, op: Op, word: &Data, [a, b]: [Term; 2]) -> Term {
+    pub(super) fn divided(
+        &mut self,
+        at: Pos,
+        op: Op,
+        word: &Data,
+        [a, b]: [Term; 2],
+    ) -> Lowered<Term> {
         let operation = if op == Op::Div { Operation::Quotient } else { Operation::Remainder };
         let least = word.range().map_or(0, |range| *range.start());
         let terms = self.terms();
@@ -79,9 +93,9 @@ impl Eval<'_, '_> {
 
         // Rust rounds towards zero.
         let magnitudes = [a, b].map(|t| with_sign_of(self.terms(), t, t));
-        let magnitude = self.uninterpreted(at, operation, &magnitudes);
+        let magnitude = self.uninterpreted(at, operation, &magnitudes)?;
         let result = with_sign_of(self.terms(), a, magnitude);
-        if op == Op::Div { with_sign_of(self.terms(), b, result) } else { result }
+        Ok(if op == Op::Div { with_sign_of(self.terms(), b, result) } else { result })
     }
 
     /// Demands that a product of 64 bits grows slowly. Squaring reaches the end of the type in six
@@ -104,7 +118,12 @@ impl Eval<'_, '_> {
     }
 
     /// `base.pow(exponent)`, which must stay far from the end of a type of 64 bits.
-    pub(super) fn power(&mut self, at: Pos, word: &Data, [base, exponent]: [Term; 2]) -> Term {
+    pub(super) fn power(
+        &mut self,
+        at: Pos,
+        word: &Data,
+        [base, exponent]: [Term; 2],
+    ) -> Lowered<Term> {
         let bits = word.range().map_or(0, |range| range.end().count_ones()).min(MAX_POWER_BITS);
         let terms = self.terms();
         let magnitude = with_sign_of(terms, base, base);

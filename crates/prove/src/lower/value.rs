@@ -12,6 +12,7 @@ mod sequence;
 pub(super) use map::{Map, Members};
 pub(super) use sequence::{Piece, Sequence, is_place};
 
+use super::nested::{NOT_BASIC, is_extended};
 use super::reserved::{index, rank};
 use super::substitute::{Substitution, as_terms, fresh, member};
 use crate::term::{Sort, Term, Terms, Var};
@@ -514,6 +515,7 @@ pub(super) fn less(terms: &mut Terms, a: &Value, b: &Value) -> Fit<Term> {
         }
         (Value::Sequence(x), Value::Sequence(y)) => x.less(terms, y)?,
         (Value::Unknown(reason), _) | (_, Value::Unknown(reason)) => return Err(reason.clone()),
+        (Value::Set(_) | Value::Map(_), _) if !is_extended(terms) => return Err(NOT_BASIC.into()),
         (Value::Set(_) | Value::Map(_), _) => less_by_members(terms, a, b)?,
         _ => return Err(format!("cannot compare {a:?} with {b:?}")),
     })

@@ -283,7 +283,7 @@ impl<'a> Eval<'_, 'a> {
         Ok(Value::Scalar(match op {
             IntegerOp::SaturatingSub if is_signed(&word) => {
                 let difference = self.terms().minus(a, b);
-                self.clamped(at, &word, difference)
+                self.clamped(at, &word, difference)?
             }
             IntegerOp::SaturatingSub | IntegerOp::AbsDiff => {
                 let terms = self.terms();
@@ -366,7 +366,7 @@ impl<'a> Eval<'_, 'a> {
             (Op::Sub, ..) => self.terms().minus(a, b),
             (_, Some(k), _) => self.terms().times(k, b),
             (_, _, Some(k)) => self.terms().times(k, a),
-            (_, None, None) => self.uninterpreted(at, Operation::Product, &[a, b]),
+            (_, None, None) => self.uninterpreted(at, Operation::Product, &[a, b])?,
         })
     }
     /// Demands that a result does not overflow. That an unsigned result is not negative is a
@@ -421,7 +421,7 @@ impl<'a> Eval<'_, 'a> {
     pub(super) fn division(&mut self, at: Pos, op: Op, a: &'a Expr, b: &'a Expr) -> Lowered<Term> {
         let (word, (dividend, divisor)) = (self.word(a)?, self.operands(at, op, a, b)?);
         let Some(k) = self.literal(divisor).filter(|k| *k > 0) else {
-            return Ok(self.divided(at, op, &word, [dividend, divisor]));
+            return self.divided(at, op, &word, [dividend, divisor]);
         };
         // The divisor may be constant only under a premise.
         self.skipped += usize::from(!matches!(b.node, Node::Nat(_)));

@@ -67,13 +67,13 @@ pub(super) enum Helper {
     Operation(Operation, [Sort; 2]),
 }
 
-/// Which keys and elements have formulas.
+/// Which code has formulas.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Keys {
-    /// Those without collections and optional processes.
-    Plain,
-    /// All: see `nested`.
-    Coded,
+pub(super) enum Encoding {
+    /// Stored certificates depend on these formulas, and on where the translation stops.
+    Basic,
+    /// Also summaries of loops, sums, sorting, over-approximations and the codes of `nested`.
+    Extended,
 }
 
 /// The symbols of the adversary's choice in one round.
@@ -164,7 +164,7 @@ impl<'a> World<'a> {
         algorithm: &'a Typed,
         lattices: Vec<Data>,
         words_matter: bool,
-        keys: Keys,
+        encoding: Encoding,
     ) -> World<'a> {
         let source = &algorithm.source;
         let [state_sort, parameters_sort, input_sort] =
@@ -174,7 +174,7 @@ impl<'a> World<'a> {
             // `symbols::LATTICE`
             terms.declare_sort("element");
         }
-        if keys == Keys::Coded {
+        if encoding == Encoding::Extended {
             declare_codes(&mut terms);
         }
         let process = [Sort::Process];

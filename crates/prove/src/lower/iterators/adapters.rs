@@ -128,6 +128,7 @@ impl<'a> Eval<'_, 'a> {
                 self.about_item(outer, |eval| inner(eval, outer.item.clone()))?;
             outer.duties.extend(duties);
             if parts.len() > 1 && !outer.keys.is_empty() {
+                self.require_extended(at)?;
                 let joined = Segment::joined(self.terms(), &parts);
                 parts = vec![self.fit(at, joined)?.0];
             }
@@ -277,6 +278,7 @@ impl<'a> Eval<'_, 'a> {
     fn step_by(&mut self, at: Pos, mut stream: Stream, step: &'a Expr) -> Lowered<Stream> {
         let step = self.number(step)?;
         let Some(step) = self.literal(step).filter(|step| *step > 0) else {
+            self.require_extended(at)?;
             return self.step_by_variable(at, stream, step);
         };
         self.settle_all(&mut stream, false);
@@ -305,7 +307,7 @@ impl<'a> Eval<'_, 'a> {
         for (offset, segment) in self.offsets(at, &stream)?.into_iter().zip(&mut stream) {
             let position = self.position(at, segment)?;
             let position = sum(self.terms(), [offset, position]);
-            let remainder = self.uninterpreted(at, Operation::Remainder, &[position, step]);
+            let remainder = self.uninterpreted(at, Operation::Remainder, &[position, step])?;
             let is_kept = self.terms().eq(remainder, zero);
             segment.retain(self.terms(), is_kept);
         }

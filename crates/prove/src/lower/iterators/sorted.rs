@@ -41,6 +41,8 @@ impl<'a> Eval<'_, 'a> {
         sequence: Sequence,
         key: &'a Expr,
     ) -> Lowered<Sequence> {
+        self.require_extended(at)?;
+
         let (parts, len) = self.items_of(&sequence);
         if parts.is_empty() {
             return Ok(sequence);

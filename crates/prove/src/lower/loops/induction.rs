@@ -17,7 +17,6 @@ use super::trace::{Located, Trace};
 use super::{Body, Carried, Iteration, Shape};
 use crate::lower::eval::{Eval, Obligation, trouble};
 use crate::lower::iterators::{Segment, Span};
-use crate::lower::nested::has_codes;
 use crate::lower::sources::{Induction, Recursion};
 use crate::lower::substitute::substitute;
 use crate::lower::value::is_true;
@@ -51,10 +50,6 @@ impl<'w, 'a> Eval<'w, 'a> {
         segment: &mut Segment,
         body: &mut Body<'_, 'w, 'a>,
     ) -> Lowered<Term> {
-        // The gap makes `with_conditions` start again, without the forms of old certificates.
-        if !has_codes(&self.world.terms) {
-            return trouble(at, "this loop has no closed form");
-        }
         let tried = if shape.has_invariant(self.terms()) { vec![] } else { shape.varying.clone() };
         let Shape { mut cells, touched, varying, iteration } = shape;
         open_absent_values(self.terms(), &mut cells, &varying);

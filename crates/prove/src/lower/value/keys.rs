@@ -9,7 +9,7 @@
 
 use super::{Fit, Map, Members, Sequence, Value};
 use crate::lower::arithmetic::{bounds, within};
-use crate::lower::nested::{Aspect, CODE, Shape, filler, has_codes};
+use crate::lower::nested::{Aspect, CODE, Shape, filler, is_extended};
 use crate::lower::substitute::{as_terms, fresh};
 use crate::term::{Sort, Term, Terms, Var};
 use heardof_core::Sort as Data;
@@ -97,7 +97,7 @@ pub(crate) fn available_parts(terms: &Terms, data: &Data) -> Fit<Vec<Part>> {
         Data::Option(_) | Data::Enum(..) => part.any(&|inner| *inner == Data::Pid),
         _ => is_collection(part),
     };
-    if !has_codes(terms) && data.any(&needs_codes) {
+    if !is_extended(terms) && data.any(&needs_codes) {
         return Err(format!("{data} is unsupported as a key or element here"));
     }
     parts(data)
