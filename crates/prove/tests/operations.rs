@@ -96,6 +96,7 @@ fn panics_of_over_approximations_are_obligations() {
     assert_obligations(&[
         ("p.x %= p.y;", &[("div", true)]),
         ("p.k /= ctx.n();", &[]),
+        ("p.flag = mailbox.len() as i64 / ctx.n() as i64 == 1;", &[]),
         ("p.signed %= -1;", &[("div", true)]),
         ("p.byte >>= p.k;", &[("shift", true)]),
         ("p.byte *= p.byte;", &[("mul", false)]),
@@ -114,7 +115,11 @@ fn panics_of_over_approximations_are_obligations() {
 fn fast_growth_is_not_assumed_to_fit_64_bits() {
     assert_obligations(&[
         ("p.x *= p.x;", &[("growth", false)]),
-        ("for _ in mailbox.values() { p.x *= p.x; }", &[("growth", false)]),
+        ("for _ in mailbox.values() { p.x *= p.x; }", &[("growth", false), ("growth", false)]),
+        ("for _ in mailbox.values() { p.x *= 2; }", &[("growth", false)]),
+        ("for _ in mailbox.values() { p.k *= ctx.n(); }", &[("growth", false)]),
+        ("for _ in mailbox.values() { (p.x, p.y) = (p.y, p.x + p.y); }", &[("growth", false)]),
+        ("for _ in mailbox.values() { p.x = (2 * p.x).min(100); p.y += p.x; }", &[]),
         ("if p.k < 64 { p.x = (1u64 << p.k) + (1u64 << p.k); }", &[("growth", false)]),
         ("if p.flag { p.x = 2u64.pow(63 * p.byte.min(1) as u32) * 2; }", &[("pow", false)]),
         ("p.x = p.x.saturating_mul(p.y) + 1;", &[("growth", false)]),

@@ -47,6 +47,8 @@ fn only_an_execution_refutes() {
         (HANDLER, ["upto.min(self.len)", "upto"], 1, "the program takes the same step"),
         (LADDER, ["p.step += 1", "p.step = (*step | p.step) + 1"], 1, "a run of the checker violates"),
         (LADDER, ["p.step += 1", "p.step = *step ^ p.step ^ p.step"], 3, "is too weak"),
+        // The unknown condition is that of `Pid::new`.
+        (LADDER, ["for step in", "if Pid::new(_ctx.n() % (_ctx.n() + 1)).index() == _ctx.n() { p.step += 1; } for step in"], 1, "REFUTED: a run"),
     ] {
         let (code, printed) = run(&here, "prove - --no-infer", &source.replace(from, to));
         assert!(code == Some(expected) && printed.contains(part), "{to}\n{printed}");

@@ -108,6 +108,13 @@ pub fn judge<'a>(
         .fold(if complete { Verdict::Holds } else { Verdict::Undecided }, |all, judged| {
             all.and(judged.verdict)
         });
+    // A run that violates a requirement decides, even if the condition at fault is unknown.
+    let has_run = |(requirement, _): &(&Requirement, _)| {
+        let mut found = runs.iter().flat_map(|runs| runs.found());
+        found.any(|(violation, _)| violation.property == requirement.name)
+    };
+    let verdict =
+        verdict.and(Verdict::of(args.only.is_some() || !requirements.iter().any(has_run)));
     let unbounded = Unbounded::of(&entry.program());
     Ok(Judgement {
         conditions,

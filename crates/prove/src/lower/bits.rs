@@ -13,7 +13,7 @@ use super::uninterpreted::MAX_POWER_BITS;
 use super::value::Value;
 use super::words::{bounds, is_signed, within};
 use super::world::Lowered;
-use crate::term::{Term, Terms};
+use crate::term::{Term, TermNode, Terms};
 use heardof_core::Sort as Data;
 use heardof_core::ir::{Op, Pos};
 use heardof_core::typed::{Expr, WordOp};
@@ -251,6 +251,13 @@ impl<'a> Eval<'_, 'a> {
             .is_some_and(|(from, to)| to.contains(from.start()) && to.contains(from.end()));
         if widens || self.is_literal_of(to, a) {
             return Ok(a);
+        }
+
+        // The processes and the members of a set are in memory, so their number fits 63 bits.
+        let terms = self.terms();
+        let is_count = a == terms.n() || matches!(terms.node(a), TermNode::Card(_));
+        if is_count && bounds(to)[1].is_none() {
+            return self.require_extended(at).map(|()| a);
         }
         self.demand_no_jump(at, to, a);
         self.wrapped(at, to, a)

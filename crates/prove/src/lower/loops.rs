@@ -16,6 +16,7 @@
 
 mod candidates;
 mod cells;
+mod growth;
 mod induction;
 mod orders;
 mod recurrence;

@@ -321,7 +321,7 @@ impl<'a> Eval<'_, 'a> {
     pub(super) fn written(&mut self, at: Pos, k: u64) -> Lowered<Term> {
         match i64::try_from(k) {
             Ok(number) if k <= LARGEST_NUMBER => Ok(self.terms().int(number)),
-            _ => trouble(at, format!("{k} is too large a number")),
+            _ => trouble(at, format!("{k} is too large a number; use an `Option`, or 32 bits")),
         }
     }
     /// The number that a term is, if it is a literal of an unsigned or a signed type.

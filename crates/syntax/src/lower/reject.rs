@@ -191,7 +191,11 @@ pub fn callee(name: &Name) -> Words {
         Name::Result(name) => {
             outside(&format!("`{name}` is"), "write an `Option`, or an enum with `#[derive(Data)]`")
         }
-        Name::Constant(name) => outside(&format!("a call of `{name}` is"), "write a `#[pure] fn`"),
+        Name::Constant(name) => outside(
+            &format!("a call of `{name}` is"),
+            "a name without a lower-case letter is taken for a constant; \
+             rename a variant, as in `Ack`, or write a `#[pure] fn`",
+        ),
         Name::Qualified => outside("`<T as Trait>::f(..)` is", "write the method form, `a.f(b)`"),
         Name::None => words("`None` takes no value", "write `None`"),
         _ => outside("this call is", "write a `#[pure] fn`"),

@@ -34,7 +34,7 @@ pub(super) struct Position {
 
 #[derive(Clone)]
 pub(super) struct Cell {
-    symbol: Fun,
+    pub(super) symbol: Fun,
     /// Its formulas read the cells around it.
     pub(super) position: Position,
     /// Its value before the loop.
