@@ -30,10 +30,10 @@ impl Round<InvariantWithoutLogic> for Exchange {
 }
 #[spec]
 impl InvariantWithoutLogic {
-    /// Sums have no formula.
+    /// The complement of a `usize` has no formula.
     #[invariant]
     pub fn never(s: &System<Self>) -> bool {
-        s.forall(|i| (0..s.n()).sum::<usize>() != 2 && !s[i].a)
+        s.forall(|i| !s.n() != 2 && !s[i].a)
     }
     /// It follows from `never`.
     #[property]

@@ -25,7 +25,7 @@ impl Round<RoundWithoutLogic> for Exchange {
         broadcast(p.a)
     }
     fn update(p: &mut RoundWithoutLogic, _mailbox: &Mailbox<bool>, ctx: &Context) {
-        p.a = p.a || (0..ctx.n()).sum::<usize>() == 1;
+        p.a = p.a || !ctx.n() == 1;
     }
 }
 #[spec]

@@ -205,7 +205,7 @@ fn sums_summaries_and_over_approximations_keep_numbers_forged() {
         "for m in mailbox.values() { if p.own < *m { p.own = p.kept; p.kept = m + 1; } }",
         "let mut v: Vec<usize> = mailbox.values().copied().collect(); v.sort(); p.own = v[0] + 1;",
         "RECEIVE { p.own = m.saturating_add(1) + 1; }",
-        "RECEIVE { p.own = m / ctx.n() + 1; }",
+        "RECEIVE { p.own = m / (ctx.id().index() + 1) + 1; }",
         "RECEIVE { p.own = m * ctx.n(); }",
     ] {
         let found = verdicts(BYZANTINE, "usize", update);

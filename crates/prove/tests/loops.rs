@@ -100,7 +100,7 @@ fn obligations_see_the_state_of_their_iteration() {
 #[rustfmt::skip]
 fn summaries_of_sequences() {
     assert_claims(&[
-        ["for e in &p.v { p.x = 2 * p.x + e; }", "p.x >= o.x", "p.x == o.x"],
+        ["for e in &p.v { p.x = p.x.max(*e) + e; }", "p.x >= o.x", "p.x == o.x"],
         ["for _ in &p.v { p.flag = !p.flag; }", "!p.v.is_empty() || p.flag == o.flag", "p.v.is_empty() || p.flag != o.flag"],
         ["for e in &p.v { p.y = p.x; p.x = *e; }", "p.y == o.y || p.y == o.x || p.v.contains(&p.y)", "p.y == o.y || p.y == o.x"],
         ["for e in &p.v { if *e > p.x + 1 { p.x = *e; } }", "p.v.iter().all(|e| *e <= p.x + 1)", "p.v.iter().all(|e| *e <= p.x)"],
@@ -126,7 +126,7 @@ fn summaries_of_handlers() {
         ["for (q, m) in mailbox.iter() { p.peers.insert(q); if 2 * p.peers.len() > ctx.n() && m.x == p.x + 1 { p.x = m.x; } }", "p.x == o.x || 2 * p.peers.len() > old.n()", "p.x == o.x"],
         ["for m in mailbox.values() { if m.x < p.x { p.x -= 1; p.y += 1; } }", "p.x + p.y == o.x + o.y", "p.y <= o.y + 1"],
         ["for m in mailbox.values() { if m.v.starts_with(&p.v) { p.v = m.v.clone(); } }", "old.exists(|q| old[q].v == p.v)", "p.v == o.v"],
-        ["for m in mailbox.values() { let mut k = 0; for e in &m.v { k = 2 * k + e; p.x = p.x.max(k); } }", "p.x >= o.x", "p.x == o.x"],
+        ["for m in mailbox.values() { let mut k = 0; for e in &m.v { k = k / 2 + e; p.x = p.x.max(k); } }", "p.x >= o.x", "p.x == o.x"],
         ["for m in mailbox.values() { if m.x != p.x + 1 { continue; } p.x = m.x; if m.flag { break; } }", "p.x >= o.x && old.exists(|q| old[q].x == p.x)", "p.x <= o.x + 1"],
         ["p.flag = true; for m in mailbox.values() { if m.x > p.x { p.x += 1; } if p.x == 2 { return; } } p.flag = false;", "!p.flag || p.x == 2", "p.flag || p.x == o.x"],
     ]);

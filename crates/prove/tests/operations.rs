@@ -115,7 +115,7 @@ fn panics_of_over_approximations_are_obligations() {
 fn fast_growth_is_not_assumed_to_fit_64_bits() {
     assert_obligations(&[
         ("p.x *= p.x;", &[("growth", false)]),
-        ("for _ in mailbox.values() { p.x *= p.x; }", &[("growth", false), ("growth", false)]),
+        ("for _ in mailbox.values() { p.x *= p.x; }", &[("growth", false)]),
         ("for _ in mailbox.values() { p.x *= 2; }", &[("growth", false)]),
         ("for _ in mailbox.values() { p.k *= ctx.n(); }", &[("growth", false)]),
         ("for _ in mailbox.values() { (p.x, p.y) = (p.y, p.x + p.y); }", &[("growth", false)]),

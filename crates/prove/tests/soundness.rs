@@ -77,17 +77,17 @@ const TEXTS: [(&str, &[(&str, Right)]); 24] = [
                 NotCovered("not covered: `never` has no translation to logic"),
             ),
             ("property/Exchange/somebody", Proved),
-            ("initial/never", NotCovered("unsupported")),
-            ("inductive/Exchange/never", NotCovered("unsupported")),
-            ("never", NotCovered("unsupported")),
+            ("initial/never", NotCovered("too large")),
+            ("inductive/Exchange/never", NotCovered("too large")),
+            ("never", NotCovered("too large")),
         ],
     ),
     (
         "round_without_logic",
         &[
-            ("property/Exchange/stays", NotCovered("unsupported")),
-            ("property/Exchange/all_stay", NotCovered("unsupported")),
-            ("defined/Exchange", NotCovered("unsupported")),
+            ("property/Exchange/stays", NotCovered("too large")),
+            ("property/Exchange/all_stay", NotCovered("too large")),
+            ("defined/Exchange", NotCovered("too large")),
         ],
     ),
     (

@@ -46,8 +46,7 @@ fn the_tools_agree_on_random_loops() {
         assert!(findings.faults.is_empty(), "{:?}\n{again}\n{}", findings.faults, case.text);
 
         figures += findings.figures;
-        proved_with_summary +=
-            findings.axioms.get("the loop in line").map_or(0, |uses| uses.proved);
+        proved_with_summary += findings.axioms.get("summary").map_or(0, |uses| uses.proved);
     }
     assert!(proved_with_summary > 0 && figures.violated > 0, "{figures:?}");
 }

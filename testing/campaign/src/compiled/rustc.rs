@@ -220,9 +220,8 @@ impl Compiler {
             "-Cembed-bitcode=no",
             "-Cstrip=symbols",
         ]);
-        // Debug assertions would only add the standard library's pointer checks to every
-        // instantiation.
-        command.args(["-Coverflow-checks=yes", "-Cdebug-assertions=no"]);
+        // The evaluator checks overflows and `debug_assert!`.
+        command.args(["-Coverflow-checks=yes", "-Cdebug-assertions=yes"]);
         // The last two lints refuse code that is certain to panic. Such code has a meaning, which
         // is to be compared.
         command.args(["-Awarnings", "-Aarithmetic_overflow", "-Aunconditional_panic"]);
