@@ -29,6 +29,9 @@ const MAX_CONJECTURES: usize = 6;
 const MAX_SPLITS: usize = 2;
 /// The best conjecture gets so many times the work for each condition that is left.
 const PATIENCE: u32 = 4;
+/// An unknown condition may be false for this n, the first with two processes outside a majority.
+/// With collections, the search begins with smaller systems, and the prover refutes too slowly.
+const SUSPECTED_SIZE: u32 = 5;
 
 /// A conjecture and what the prover says of it.
 struct Candidate {
@@ -174,7 +177,7 @@ impl Refiner<'_> {
     /// Tells the search what the prover could not prove. Returns whether that changes anything.
     fn feed_back(&mut self, candidate: &Candidate) -> bool {
         let sizes: BTreeSet<u32> =
-            candidate.open.iter().filter_map(|open| open.refuted).lean_collect();
+            candidate.open.iter().map(|open| open.refuted.unwrap_or(SUSPECTED_SIZE)).lean_collect();
         if sizes.into_iter().any(|n| self.conjecturer.enlarge(n)) {
             return true;
         }
