@@ -46,6 +46,14 @@ impl Expected {
             self.names.symbols.get(name).is_none_or(|sorts| found.symbols.get(name) == Some(sorts));
         if same { Ok(()) } else { Err(format!("`{name}` has different sorts in the condition")) }
     }
+    /// Whether the condition declares this sum.
+    pub(crate) fn sum(&self, total: &str, summand: &str) -> Result<(), String> {
+        if self.names.sums.get(total).is_some_and(|known| &**known == summand) {
+            Ok(())
+        } else {
+            Err(format!("`{total}` is not the sum of `{summand}` in the condition"))
+        }
+    }
     /// Whether the condition assumes it under this name.
     pub(crate) fn assumption(&self, label: &str, formula: &Term) -> Result<(), String> {
         let known =
@@ -61,7 +69,9 @@ impl Expected {
 /// `defined/init:sub` for `defined/init:sub@31#2`. The suffix changes when lines move.
 fn without_position(name: &str) -> &str {
     match name.split_once('@') {
-        Some((operation, _)) if name.starts_with("defined/") => operation,
+        Some((operation, _)) if name.starts_with("defined/") || name.starts_with("loop/") => {
+            operation
+        }
         _ => name,
     }
 }

@@ -6,7 +6,8 @@
 //!
 //! 1. an instance of a clause that the model makes false (`instances`), over the terms that matter
 //!    in the model (`relevant`);
-//! 2. a trivial fact about a cardinality: `0 ≤ |S| ≤ n`, `e ∈ S ⇒ |S| ≥ 1`;
+//! 2. a counting lemma about sums (`sums`), or a trivial fact about a cardinality: `0 ≤ |S| ≤ n`,
+//!    `e ∈ S ⇒ |S| ≥ 1`;
 //! 3. a counting lemma that refutes the model's cardinality literals (`cut`), without new terms;
 //! 4. a witness that the cardinalities force: an element of a type that no known element has
 //!    (`count`, of values `values`);
@@ -29,11 +30,13 @@ mod instances;
 pub mod lp;
 mod model;
 mod needed;
+mod numbering;
 mod plan;
 mod price;
 mod relevant;
 mod rows;
 mod sets;
+mod sums;
 #[cfg(test)]
 mod tests;
 mod values;
@@ -121,7 +124,7 @@ pub enum Why {
 /// An application of the counting rule.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Lemma {
-    /// The sets with their coefficients.
+    /// The sets, or totals of sums, with their coefficients.
     pub sets: Vec<(i64, Term)>,
     /// The bound for one element.
     pub bound: i64,
@@ -138,7 +141,14 @@ pub struct Lemma {
 impl Lemma {
     /// Whether it counts other things than processes.
     pub fn of_values(&self, terms: &Terms) -> bool {
-        self.sets.iter().any(|&(_, set)| terms.sort(set) != Sort::ProcessSet)
+        self.sets.iter().any(|&(_, set)| match terms.as_total(set) {
+            Some(sum) => terms.variable_sort(sum.key()) != Sort::Process,
+            None => terms.sort(set) != Sort::ProcessSet,
+        })
+    }
+    /// Whether it speaks of a sum.
+    pub fn has_sums(&self, terms: &Terms) -> bool {
+        self.sets.iter().any(|&(_, set)| terms.as_total(set).is_some())
     }
 }
 
@@ -205,6 +215,7 @@ pub struct Engine<'a> {
     generations: Generations,
     /// Witness lemmas that were given.
     given: BTreeSet<LemmaKey>,
+    sums: sums::Sums,
     /// Symbols of the state after the round to those before it.
     unprimed: BTreeMap<Fun, Fun>,
     /// Ground terms of the clauses themselves.
@@ -236,6 +247,7 @@ impl<'a> Engine<'a> {
         let pricer = Pricer::new(solvers.1, terms.constant(probe));
         let classes = classes(terms, clauses);
         let mut generations = Generations::default();
+        generations.numbering = numbering::Numbering::new(terms, clauses);
         generations.keyed = classes.is_some();
         let constants = clauses
             .list
@@ -243,6 +255,7 @@ impl<'a> Engine<'a> {
             .flat_map(|c| ground_terms(terms, c.matrix, generations.keyed))
             .collect::<BTreeSet<Term>>();
         Ok(Engine {
+            sums: sums::Sums::new(terms, clauses),
             terms,
             clauses,
             solver: solvers.0,
@@ -346,6 +359,7 @@ impl<'a> Engine<'a> {
                 level,
                 most: self.options.most,
                 counted: self.options.counted,
+                definitions: &self.generations.numbering.computed,
                 meter: &self.meter,
                 budget: self.options.budget,
             },
@@ -361,7 +375,15 @@ impl<'a> Engine<'a> {
             let mut walk = Walk { terms: self.terms, model, generations: &mut self.generations };
             relevant.walk(&mut walk, formula, true, false);
         }
-        self.count(model, &mut relevant, level, last)
+        if self.weigh(model, &relevant, level, sums::Wanted::Forced) {
+            return Ok((true, None));
+        }
+        Ok(match self.count(model, &mut relevant, level, last)? {
+            (false, None) if level == self.options.levels => {
+                (self.weigh(model, &relevant, level, sums::Wanted::Violated), None)
+            }
+            counted => counted,
+        })
     }
 
     /// The false instances of the lowest cost.
@@ -395,7 +417,10 @@ impl<'a> Engine<'a> {
                 (why, Some((linear, pattern))) => {
                     if !walk.model.holds(walk.terms, linear) {
                         relevant.walk(&mut walk, pattern, true, true);
-                    } else if matches!(why, Why::Counting(lemma) if lemma.of_values(walk.terms)) {
+                    } else if let Why::Counting(lemma) = why
+                        && lemma.of_values(walk.terms)
+                        && !lemma.has_sums(walk.terms)
+                    {
                         // Sets of processes are counted with what is known of sets of values.
                         relevant.walk(&mut walk, linear, true, false);
                     }
@@ -405,6 +430,12 @@ impl<'a> Engine<'a> {
             }
         }
         relevant.offer_keys(self.terms, model, &mut self.generations, &self.constants);
+        relevant.offer_numbers(
+            self.terms,
+            model,
+            &mut self.generations,
+            self.emitter.applications(),
+        );
         let processes = relevant.terms.entry(Sort::Process).or_default();
         if processes.is_empty() {
             processes.insert(self.someone, 0);
@@ -431,7 +462,9 @@ impl<'a> Engine<'a> {
         for (&term, value) in applications.iter().zip(&values) {
             read.push((term, number(self.terms.sort(term), &value.to_string(), &mut numbers)));
         }
-        Ok(Model::new(self.terms, &read))
+        let mut model = Model::new(self.terms, &read);
+        model.inverses.clone_from(&self.generations.numbering.inverses);
+        Ok(model)
     }
 }
 
@@ -464,7 +497,19 @@ fn unprimed(terms: &Terms) -> BTreeMap<Fun, Fun> {
 fn classes(terms: &mut Terms, clauses: &Clauses) -> Option<Classes> {
     let mut formulas: Vec<Term> = clauses.list.iter().map(|clause| clause.matrix).collect();
     let bodies = clauses.definitions.values().map(|definition| definition.body);
-    if !keys::occur(terms, &formulas.iter().copied().chain(bodies).collect::<Vec<_>>()) {
+    let all: Vec<Term> = formulas.iter().copied().chain(bodies).collect();
+    // A computed sequence of processes, such as the sorted senders, is a collection too.
+    let is_sequence = |fun: Fun| {
+        let symbol = terms.symbol(fun);
+        symbol.role == Role::Aggregate
+            && symbol.result == Sort::Process
+            && symbol.arguments.contains(&Sort::Int)
+    };
+    let has_sequence = || {
+        terms.symbols().any(|(fun, _)| is_sequence(fun))
+            && terms.occurring(&all).into_iter().any(is_sequence)
+    };
+    if !keys::occur(terms, &all) && !has_sequence() {
         return None;
     }
     for (&functor, definition) in &clauses.definitions {
@@ -504,6 +549,11 @@ fn ground_terms(terms: &Terms, matrix: Term, keyed: bool) -> Vec<Term> {
             }));
         }
         pending.extend(terms.children(term));
+    }
+
+    // A clause without functions, such as `k ≠ 0`, has no other terms to refute it.
+    if !seen.iter().any(|term| matches!(terms.node(*term), TermNode::App(..))) {
+        found.extend(seen.iter().filter(|term| matches!(terms.node(**term), TermNode::Int(_))));
     }
     found
 }

@@ -37,6 +37,7 @@
 //! * `defined/FUNCTION:WHAT@LINE`: no subtraction below zero, no overflow, no `match` without an
 //!   arm, no rotation over more processes than there are
 //! * `enforced/SAFETY/ROUND`: if no process blocks in `ready`, the predicate holds
+//! * `loop/step@LINE`: an iteration preserves an inferred loop invariant (`summaries`)
 //!
 //! A goal that is a conjunction becomes a condition for each conjunct, numbered from 1.
 //!
@@ -52,8 +53,9 @@
 //! * Where an option is none, the symbol of its value stands for anything. So does an entry outside
 //!   of a sequence or map.
 //! * A collection is a few functions with its places or keys as further arguments: see `value`.
-//!   That it is finite is used only to choose from it and to count it. A collection whose keys have
-//!   no formulas has no symbols, and whatever reads it is not covered.
+//!   That it is finite is used only to choose from it and to count it. A collection inside a key is
+//!   represented by a code: see `nested`.
+//! * An operation without a formula is *some* function that obeys its laws: see `uninterpreted`.
 //! * `exists_value` ranges over the values that occur in a state, in hypotheses and goals alike;
 //!   see `system`.
 //! * Ties of `pick` and `max_by_key` are resolved by the adversary, and so is each call of
@@ -74,10 +76,12 @@
 //! exceeding these is an error like any other. The lowering as a whole runs under [`crate::limit`].
 //! When that stops it, the conditions of the completed passes remain, and no claim is covered.
 
+mod arithmetic;
 mod bits;
 mod blocking;
 mod bounds;
 mod builtins;
+mod codes;
 mod conditions;
 mod coverage;
 mod duties;
@@ -91,6 +95,7 @@ mod loops;
 mod mailbox;
 mod maps;
 mod members;
+mod nested;
 mod occurs;
 #[doc(hidden)]
 pub mod open;
@@ -109,8 +114,11 @@ mod signatures;
 mod simplify;
 mod sources;
 mod substitute;
+mod summaries;
+pub(crate) mod sums;
 mod symbols;
 mod system;
+mod uninterpreted;
 mod value;
 mod words;
 mod world;
@@ -131,8 +139,8 @@ use heardof_core::typed::Typed;
 use record::Record;
 use std::sync::Arc;
 use std::time::Duration;
-use world::World;
 pub(crate) use world::requests;
+use world::{Encoding, World};
 
 /// The limits of one lowering. Every attempt at a proof copies the terms, so they get only a small
 /// part of the memory.
@@ -140,6 +148,8 @@ const LIMITS: Limits = Limits::memory(64 << 20).and_steps(200_000_000);
 /// A shorter timeout is meant for the solver, and would make the set of conditions depend on the
 /// machine's load.
 const MIN_TIMEOUT: Duration = Duration::from_secs(1);
+/// The name of the gap that remains when the limits stop a lowering.
+const INTERRUPTED: &str = "everything else";
 
 /// The verification conditions of an algorithm, and the requirements that they establish.
 #[derive(Clone, Debug)]
@@ -203,14 +213,39 @@ fn assemble(typed: &Typed, limits: Limits) -> Result<((Problem, Coverage), Recor
     Ok((assembly.finish(), record))
 }
 
-fn start(typed: &Typed) -> Assembly<'_> {
-    Assembly::new(World::new(typed, lattice::lattices(&typed.source), words::matter(typed)))
+fn start(typed: &Typed, encoding: Encoding) -> Assembly<'_> {
+    Assembly::new(World::new(
+        typed,
+        lattice::lattices(&typed.source),
+        words::matter(typed),
+        encoding,
+    ))
 }
 
-/// Runs all passes.
+/// The conditions, in the extended encoding only if that closes a gap.
 fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String> {
-    let mut assembly =
-        limit::within(limits, || start(typed)).map_err(|exceeded| exceeded.to_string())?;
+    let basic = run_passes(typed, limits, Encoding::Basic)?;
+    let gaps = &basic.coverage.gaps;
+    if gaps.last().is_none_or(|(_, gap)| gap.starts_with(INTERRUPTED)) {
+        return Ok(basic);
+    }
+
+    let extended = run_passes(typed, limits, Encoding::Extended)?;
+    Ok(if extended.coverage.gaps == *gaps { basic } else { extended })
+}
+
+/// The conditions of the basic encoding, if that covers only a part of the algorithm. Stored
+/// certificates may prove these instead of those of [`lower`]. **No stable API.**
+#[doc(hidden)]
+pub fn superseded(machine: &dyn Machine) -> Option<Problem> {
+    let typed = machine.typed_program().ok()?;
+    let (problem, _) = run_passes(&typed, LIMITS, Encoding::Basic).ok()?.finish();
+    (!problem.uncovered.is_empty()).then_some(problem)
+}
+
+fn run_passes(typed: &Typed, limits: Limits, encoding: Encoding) -> Result<Assembly<'_>, String> {
+    let mut assembly = limit::within(limits, || start(typed, encoding))
+        .map_err(|exceeded| exceeded.to_string())?;
     let mut completed = 0;
     let finished = limit::within(limits, || {
         match faults::of(&mut assembly.world) {
@@ -231,6 +266,7 @@ fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String
             Assembly::good_rounds_end,
             Assembly::without_formula,
             Assembly::without_condition,
+            Assembly::loop_steps,
         ];
         for pass in passes {
             pass(&mut assembly);
@@ -243,7 +279,7 @@ fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String
         assembly.conditions.truncate(completed);
         assembly.gap(
             Subject::Algorithm,
-            "everything else",
+            INTERRUPTED,
             &format!("{exceeded} while the algorithm was translated to formulas"),
         );
     }

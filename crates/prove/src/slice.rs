@@ -7,10 +7,14 @@
 //! with all their heard-of sets; [`Slice::Universal`] leaves it out.
 
 mod cone;
+mod images;
 
 pub use crate::portfolio::Slice;
+#[doc(hidden)]
+pub use images::{counts_values, is_image_size};
 
 use crate::condition::{Condition, Hypothesis};
+use crate::lower::sums::is_about_sums;
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use std::collections::BTreeSet;
@@ -25,7 +29,9 @@ impl Slice {
         let fits = |h: &&Hypothesis| {
             let own = is_own(condition, h);
             match self {
+                _ if h.origin().summarised().is_some() => false,
                 Slice::All => true,
+                _ if is_about_sums(h.origin()) => true,
                 Slice::Lemmas if !is_invariant(h) => {
                     matches!(
                         h.origin(),

@@ -9,12 +9,14 @@ mod forged;
 #[cfg(unix)]
 mod killed;
 mod loops;
+mod operations;
 mod refutation;
 mod several;
 mod shortcuts;
 mod signatures;
 mod soundness;
 mod steps;
+mod sums;
 mod texts;
 mod translation;
 mod unrefuted;

@@ -1,5 +1,6 @@
 //! The program `heardof`, as a user runs it.
 
+mod as_written;
 mod bad_input;
 mod certificates;
 mod documents;
@@ -11,7 +12,9 @@ mod files;
 mod ghosts;
 mod incomplete;
 mod inference;
+mod iterating;
 mod long_lived;
+mod loops;
 mod modelling;
 mod mutants_proved;
 mod new;

@@ -6,7 +6,7 @@
 
 use crate::files::folder;
 use heardof_prove::solver::{Choice, locate};
-use heardof_test_support::not_tested;
+use heardof_test_support::{REPEATABLE, not_tested};
 use serde_json::Value;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -81,6 +81,7 @@ impl Project {
     #[track_caller]
     fn expect(&self, line: &str, code: i32, texts: &[&str]) -> String {
         let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
+        command.envs(REPEATABLE);
         command.args(line.split(' ')).current_dir(&self.directory).envs(self.environment.clone());
         let output = command.output().expect("it starts");
 
@@ -215,4 +216,13 @@ fn a_file_is_compiled_in_its_place_among_the_modules() {
         let found = project.status(&format!("prove {directory}/p.rs"), 0, "confirmed");
         assert_eq!(found["left_out"].as_array().map(Vec::len), Some(left_out), "{directory}");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn items_without_an_attribute_are_confirmed() {
+    let Some(project) = Project::new("unmarked") else { return };
+    let module = include_str!("../../../../crates/heardof/tests/guesses/module.rs");
+    project.write("p.rs", &module.replace("#[pure]", ""));
+    project.status("check p.rs -n 2 --rustc", 0, "confirmed");
 }

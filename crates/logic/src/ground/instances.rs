@@ -14,8 +14,8 @@ use super::plan::{self, Domain, Step};
 use super::relevant::Relevant;
 use crate::clause::{Clause, Clauses};
 use crate::effort::Meter;
-use crate::keys::Classes;
-use crate::term::{Sort, Term, TermNode, Terms, Var};
+use crate::keys::{Classes, Place};
+use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use heardof_lean::LeanCollect;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -45,6 +45,8 @@ pub struct Bounds<'a> {
     pub most: usize,
     /// How many times the generation of a term counts that makes a counted set.
     pub counted: u32,
+    /// Clauses that define a term. An instance at a new term costs more, as it only makes terms.
+    pub definitions: &'a [(usize, Term)],
     /// Counts the instances that are evaluated as work.
     pub meter: &'a Meter,
     /// How much work there may be.
@@ -62,6 +64,9 @@ impl Bounds<'_> {
         self.meter.exceeds(self.budget)
     }
 }
+
+/// What an instance of a definition costs in addition if no formula has the defined term.
+const UNUSED_DEFINITION: u32 = 2;
 
 /// After how many evaluations the budget is looked at within one clause.
 const EVALUATIONS_PER_CHECK: u32 = 1 << 18;
@@ -84,6 +89,12 @@ impl Instances {
         let mut classes =
             self.plans.get(number).into_iter().flatten().filter_map(|step| step.domain.1);
         self.classes.as_ref().is_some_and(|known| classes.any(|class| known.is_key(class)))
+    }
+    /// Lets a new constant stand for the variables of the class of a place.
+    pub fn classify(&mut self, constant: Fun, place: Place) {
+        if let Some(classes) = &mut self.classes {
+            classes.adopt(constant, place);
+        }
     }
     /// Marks an instance as asserted.
     pub fn enter(&mut self, instance: Instance) {
@@ -127,6 +138,10 @@ impl Instances {
         {
             if bounds.used_up(search.model) {
                 return None;
+            }
+            // Lemmas about sums bring the instances that they need.
+            if summand_of(search.terms, clause).is_some() {
+                continue;
             }
             if let Some(pattern) = horn_pattern(search.terms, clause) {
                 self.match_literals(
@@ -182,7 +197,9 @@ impl Instances {
                 });
             }
         }
-        pool.sort_by_key(|candidate| (candidate.generation, candidate.term));
+        // Of equal numbers, that of a process names it in every model.
+        let prefers_keys = !model.inverses.is_empty();
+        pool.sort_by_key(|c| (c.generation, prefers_keys && !c.is_key, c.term));
         // With keys there are too many combinations of equal terms.
         if bounds.most < usize::MAX || self.classes.is_some() {
             one_each(&mut pool);
@@ -310,6 +327,18 @@ impl Search<'_> {
     fn candidates(&mut self, step: &Step) -> Vec<Candidate> {
         let pool = &self.pools[&step.domain];
         let mut candidates = pool.clone();
+        // Any other number would only make a new process.
+        let head = |term: Term| match self.terms.node(term) {
+            TermNode::App(fun, _) => Some(*fun),
+            _ => None,
+        };
+        let mut defined = self.model.inverses.iter().map(|inverse| Some(inverse.of));
+        if step.domain.0.is_number()
+            && self.bounds.level <= UNUSED_DEFINITION
+            && defined.any(|fun| step.triggers.iter().any(|trigger| head(*trigger) == fun))
+        {
+            candidates.retain(|candidate| candidate.is_key);
+        }
         for &offset in &step.offsets {
             let distance = self.model.value(self.terms, offset);
             let shifted = |key: &Candidate| Candidate {
@@ -327,10 +356,17 @@ impl Search<'_> {
         candidates
     }
     /// Notes the chosen instance if it is false or counts.
-    fn judge(&mut self, (number, clause): (usize, &Clause), steps: &[Step], cost: Cost) {
+    fn judge(&mut self, (number, clause): (usize, &Clause), steps: &[Step], mut cost: Cost) {
         let holds = self.model.holds(self.terms, clause.matrix);
         if holds && !self.terms.facts(clause.matrix).counts {
             return;
+        }
+        let defined = self.bounds.definitions.iter().find(|(defining, _)| *defining == number);
+        if defined.is_some_and(|(_, term)| !self.model.knows(self.terms, *term)) {
+            cost.largest = cost.total() + UNUSED_DEFINITION;
+            if cost.largest > self.level {
+                return;
+            }
         }
         let instance = (number, self.arguments(clause, steps));
         if self.done.contains(&instance) {
@@ -409,6 +445,18 @@ fn horn_pattern(terms: &Terms, clause: &Clause) -> Option<Vec<Term>> {
     let named: BTreeSet<Var> =
         pattern.iter().flat_map(|&p| terms.free(p).iter().copied()).collect();
     (!pattern.is_empty() && named.len() == clause.variables.len()).then_some(pattern)
+}
+
+/// The summand that a clause defines at its variables, and its body.
+pub fn summand_of(terms: &Terms, clause: &Clause) -> Option<(Fun, Term)> {
+    let TermNode::Eq(a, b) = *terms.node(clause.matrix) else { return None };
+    [(a, b), (b, a)].into_iter().find_map(|(applied, body)| {
+        let TermNode::App(fun, arguments) = terms.node(applied) else { return None };
+        let variables = clause.variables.iter().map(|variable| TermNode::Var(*variable));
+        let is_definition = terms.sum(*fun)?.summand == *fun
+            && arguments.iter().map(|argument| terms.node(*argument).clone()).eq(variables);
+        is_definition.then_some((*fun, body))
+    })
 }
 
 /// Keeps the first term of each value.

@@ -6,6 +6,7 @@
 //! to new sets, new lemmas, new witnesses, and the search does not end.
 
 use super::model::Model;
+use super::numbering::Numbering;
 use super::plan::normal;
 use crate::term::linear::linear;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
@@ -21,6 +22,8 @@ pub struct Relevant {
     pub terms: BTreeMap<Sort, BTreeMap<Term, u32>>,
     /// The sets whose cardinalities occur, with their generation.
     pub sets: BTreeMap<Term, u32>,
+    /// The totals of sums that occur, with their generation.
+    pub sums: BTreeMap<Term, u32>,
     /// The numbers that functions are applied to, where there are collections.
     pub keys: BTreeSet<Term>,
     seen: BTreeSet<(Term, bool)>,
@@ -33,6 +36,8 @@ pub struct Generations {
     /// Whether there are collections. Then an application is also older than one that is its
     /// argument: see [`is_nested`].
     pub keyed: bool,
+    /// Where processes are computed from numbers, a function of a computed process is older too.
+    pub numbering: Numbering,
     witnesses: BTreeMap<Fun, u32>,
     holders: BTreeSet<Fun>,
     memo: BTreeMap<Term, u32>,
@@ -78,6 +83,12 @@ impl Generations {
             {
                 below + 1
             }
+            TermNode::App(..)
+                if !self.numbering.computed.is_empty() && is_second_step(terms, term) =>
+            {
+                below + 1
+            }
+            TermNode::App(fun, _) if is_item_of_loop(terms, *fun) => below + 1,
             TermNode::App(..) if self.keyed && is_nested(terms, term) => below + 1,
             _ => below,
         };
@@ -125,6 +136,31 @@ fn is_nested(terms: &Terms, term: Term) -> bool {
     sort != Sort::Bool && terms.children(term).into_iter().any(is_link)
 }
 
+/// Whether a symbol gives an item of a summarised loop. Its axiom holds for that item as well, so
+/// `last_item(last_item(i))` would begin an endless chain of one generation.
+fn is_item_of_loop(terms: &Terms, fun: Fun) -> bool {
+    let symbol = terms.symbol(fun);
+    symbol.role == Role::Aggregate
+        && ["last_item", "previous_item"].iter().any(|stem| symbol.name.starts_with(stem))
+}
+
+/// Whether a process is computed from another computed one, perhaps through its number:
+/// `successor(successor(p))`, or `pid(index_of(best(p)) + 1)`.
+fn is_second_step(terms: &Terms, term: Term) -> bool {
+    fn has_step(terms: &Terms, term: Term) -> bool {
+        let children = terms.children(term);
+        match terms.node(term) {
+            TermNode::App(fun, _) if terms.sort(term) == Sort::Process => {
+                terms.symbol(*fun).arguments.contains(&Sort::Process)
+                    && matches!(terms.symbol(*fun).role, Role::Given | Role::Aggregate)
+            }
+            _ => children.into_iter().any(|child| has_step(terms, child)),
+        }
+    }
+    terms.sort(term) == Sort::Process
+        && terms.children(term).into_iter().any(|child| has_step(terms, child))
+}
+
 /// How many generations a sum is older than its summands. `len − 1` is as old as `len`, but
 /// `k + 1`, `k + 2`, .. is no endless chain of one generation.
 fn age_of_sum(terms: &Terms, sum: Term) -> u32 {
@@ -149,6 +185,37 @@ pub struct Walk<'a> {
 }
 
 impl Relevant {
+    /// Lets the number of every process stand for a variable.
+    /// Of the `known` applications, those that should be one of these processes become relevant.
+    pub fn offer_numbers(
+        &mut self,
+        terms: &mut Terms,
+        model: &mut Model,
+        generations: &mut Generations,
+        known: &[Term],
+    ) {
+        let Some(index) = model.inverses.first().map(|inverse| inverse.index) else { return };
+        model.indexed.clear();
+        for (process, generation) in self.terms.get(&Sort::Process).cloned().unwrap_or_default() {
+            let own = terms.app(index, &[process]);
+            let entry = (model.value(terms, own), model.value(terms, process));
+            model.indexed.push(entry);
+            for number in generations.numbering.numbers_of(terms, process) {
+                self.terms.entry(terms.sort(number)).or_default().insert(number, generation);
+                self.keys.insert(number);
+            }
+        }
+
+        for &term in known {
+            if terms.sort(term) == Sort::Process && model.misplaces(terms, term) {
+                self.terms
+                    .entry(Sort::Process)
+                    .or_default()
+                    .insert(term, generations.of(terms, term));
+            }
+        }
+    }
+
     /// Lets every key stand for a variable, with its choices made as in the model. Those among
     /// `given` do not age as sums.
     pub fn offer_keys(
@@ -246,6 +313,9 @@ impl Relevant {
                 on.terms.children(set).into_iter().for_each(|c| self.collect(on, c, instances));
             }
             node => {
+                if on.terms.as_total(term).is_some() {
+                    self.sums.insert(term, on.generations.of(on.terms, term));
+                }
                 if let TermNode::App(fun, arguments) = &node
                     && instances
                 {

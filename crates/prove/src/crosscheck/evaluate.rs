@@ -14,11 +14,16 @@
 //! Comparisons also suggest values for the auxiliary symbols in them, and each result records the
 //! choices that it depends on. The search in `witness` uses both.
 
+mod recursion;
+
+mod nested;
+
 use super::Obstacle;
 use super::interval::{Interval, Sum};
 use super::plan::Plan;
 use super::window::{Reading, Window};
-use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
+use crate::lower::record::{Aspect, CODE, Meaning, Nested};
+use crate::term::{self, Fun, Sort, Term, TermNode, Terms, Var};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::rc::Rc;
@@ -113,6 +118,7 @@ pub(super) struct Evaluator<'a> {
     sets: Vec<Vec<i64>>,
     set_indices: BTreeMap<Vec<i64>, i64>,
     pub(super) choices: Vec<Choice>,
+    unfolded: recursion::Unfolded,
     /// The choices that the current result depends on.
     pub(super) depends_on: Choices,
     /// A logical clock. A memo is valid if it is newer than the window, and than the variables and
@@ -138,6 +144,7 @@ impl<'a> Evaluator<'a> {
             sets: vec![],
             set_indices: BTreeMap::new(),
             choices: vec![],
+            unfolded: recursion::Unfolded::default(),
             depends_on: 0,
             time: 0,
             window_time: 0,
@@ -156,12 +163,16 @@ impl<'a> Evaluator<'a> {
         self.window_time = self.tick();
         self.work_limit = self.work + work;
         self.visited.clear();
+        self.unfolded.known.clear();
         self.sets.clear();
         self.set_indices.clear();
     }
     /// Forgets the results that depend on choices.
     pub(super) fn choices_changed(&mut self) {
         self.choice_time = self.tick();
+        // Only the latest choice has changed, and later ones are undone.
+        let level = self.choices.len().saturating_sub(1);
+        self.unfolded.known.retain(|known| known.depends_on >> level == 0);
     }
     fn tick(&mut self) -> u64 {
         self.time += 1;
@@ -303,6 +314,9 @@ impl<'a> Evaluator<'a> {
                     self.equated(window, *b, (*a, x))?;
                     self.equated_sum(window, (*a, x), (*b, y))?;
                     self.equated_sum(window, (*b, y), (*a, x))?;
+                } else if x != y && self.terms.sort(*a) == CODE {
+                    self.equated(window, *a, (*b, y))?;
+                    self.equated(window, *b, (*a, x))?;
                 }
                 x == y
             }
@@ -338,7 +352,17 @@ impl<'a> Evaluator<'a> {
     }
 
     fn apply(&mut self, window: &Window<'_>, fun: Fun, arguments: &[Term]) -> Evaluated<i64> {
+        if let Some(recursion) = self.plan.recursions[fun.0 as usize] {
+            let cell = Cell { fun, arguments: self.arguments(window, arguments)? };
+            return self.unfold(window, recursion, cell, arguments);
+        }
+        if let Some(Meaning::Nested(Nested::Of(shape, Aspect::Has))) = self.plan.meaning(fun) {
+            self.suggest_keys(window, shape, arguments)?;
+        }
         let arguments = self.arguments(window, arguments)?;
+        if let Some(sum) = self.terms.sum(fun) {
+            return self.total(window, sum, &arguments);
+        }
         let symbol = (fun, self.terms.symbol(fun).result);
         match self
             .plan
@@ -347,6 +371,9 @@ impl<'a> Evaluator<'a> {
         {
             Reading::Scalar(value) => Ok(value),
             Reading::Set(elements) => Ok(self.set(elements)),
+            Reading::Open if let Some(coding) = self.plan.coding(fun) => {
+                self.code(window, coding, &arguments)
+            }
             Reading::Open => {
                 let cell = Cell { fun, arguments };
                 let Some(level) = self.choices.iter().position(|choice| choice.cell == cell) else {
@@ -356,6 +383,37 @@ impl<'a> Evaluator<'a> {
                 Ok(self.choices[level].value)
             }
         }
+    }
+
+    /// The total of a sum, or its summand if the arguments include a key.
+    fn total(&mut self, window: &Window<'_>, sum: &term::Sum, arguments: &[i64]) -> Evaluated<i64> {
+        // Within a loop, the summand may depend on the same sum in an earlier iteration.
+        let outer: Vec<_> = sum.variables.iter().map(|variable| self.binding(*variable)).collect();
+        sum.variables
+            .iter()
+            .zip(arguments)
+            .for_each(|(variable, value)| self.bind(*variable, *value));
+        let keys = match arguments.get(sum.parameters().len()) {
+            Some(key) => vec![*key],
+            None if self.terms.variable_sort(sum.key()) == Sort::Process => {
+                Self::domain(window, Sort::Process)?.collect()
+            }
+            None => {
+                let support = self.value(window, sum.support)?;
+                self.sets[support as usize].clone()
+            }
+        };
+
+        let total = keys.into_iter().try_fold(0i64, |total, key| {
+            self.bind(sum.key(), key);
+            Ok(total.checked_add(self.value(window, sum.body)?).ok_or(Obstacle::Overflow)?)
+        });
+        for (variable, binding) in sum.variables.iter().zip(outer) {
+            if let Some(binding) = binding {
+                self.bind(*variable, binding.value);
+            }
+        }
+        total
     }
 
     /// The value of a set of numbers, which must be in order.
@@ -430,11 +488,16 @@ impl<'a> Evaluator<'a> {
             }
             self.depends_on |= of_interval;
             found
-        } else if sort.is_number() {
-            let known =
-                if sort == Sort::Time { &window.universe.phases } else { &window.universe.numbers };
-            let mut values = known.clone();
-            self.of_result.iter().for_each(|value| add(&mut values, *value));
+        } else if sort.is_number() || sort == CODE {
+            let mut values = match sort {
+                // The filler of absent parts.
+                CODE => vec![0],
+                Sort::Time => window.universe.phases.clone(),
+                _ => window.universe.numbers.clone(),
+            };
+            if sort != CODE {
+                self.of_result.iter().for_each(|value| add(&mut values, *value));
+            }
             add(&mut values, UNUSED_NUMBER);
             let level = self.ranges.len();
             self.ranges.push(Range { variable, values });
@@ -444,6 +507,10 @@ impl<'a> Evaluator<'a> {
                 self.depends_on = 0;
                 found = bound(self, value)?;
                 all |= self.depends_on;
+                if sort == CODE {
+                    let values = &mut self.ranges[level].values;
+                    window.universe.codes.candidates().into_iter().for_each(|c| add(values, c));
+                }
                 next += 1;
             }
             self.depends_on = outer | all;

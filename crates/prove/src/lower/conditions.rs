@@ -359,7 +359,9 @@ impl<'a> Assembly<'a> {
         for step in 0..self.world.steps() {
             self.halting(step)?;
         }
+        self.world.define_sums();
         self.world.define_rotations();
+        self.world.define_nested();
         self.world.define_reserved();
         let ranges = &self.world.ranges;
         let range_facts = if bounds_size(condition) { &ranges.size_facts } else { &ranges.facts };
@@ -388,6 +390,12 @@ impl<'a> Assembly<'a> {
             && !condition.missing.iter().any(|name| name == signatures::NAME)
         {
             condition.missing.push(signatures::NAME.into());
+        }
+        for (symbol, operation) in &self.world.sources.approximations {
+            let definition = Origin::Definition(operation).to_string();
+            if symbols.contains(symbol) && !condition.missing.contains(&definition) {
+                condition.missing.push(definition);
+            }
         }
         if let (Some(phase), Some(round)) =
             (self.world.numbers.get("phase"), self.world.numbers.get("round"))

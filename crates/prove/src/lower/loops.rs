@@ -4,7 +4,7 @@
 //! in the place of the variables that it changes (`cells`). That gives a recurrence, for which
 //! `recurrence` finds a closed form if it is a reduction or an element-wise update. What the body
 //! is follows from laws that `valid` verifies, not from how it is written. Every closed form is
-//! exact.
+//! exact. Any other loop gets a summary, by `induction` over its items.
 //!
 //! A loop that ends early runs over the items before the first one that ends it, and then once
 //! more.
@@ -14,17 +14,23 @@
 //! decides the result. So the loop is its body for that one item, the winner, of which an axiom
 //! says that it beats all others.
 
+mod candidates;
 mod cells;
+mod growth;
+mod induction;
+mod orders;
 mod recurrence;
 mod selection;
+mod trace;
 mod valid;
+mod writers;
 
-use super::eval::{Eval, Obligation, trouble};
+use super::eval::{Eval, Obligation};
 use super::iterators::{Segment, Stream};
 use super::substitute::substitute;
 use super::value::Value;
 use super::world::Lowered;
-use crate::term::{Fun, Term};
+use crate::term::{Fun, Term, Terms};
 use cells::{Cells, State};
 use heardof_core::Sort as Data;
 use heardof_core::ir::sorts::Ty;
@@ -32,15 +38,10 @@ use heardof_core::ir::{Op, Pos};
 use heardof_core::typed::{Effects, Expr, Loop, Node, Variable};
 use recurrence::Recurrence;
 use std::collections::BTreeSet;
-use valid::is_valid;
+use valid::{Theory, is_valid};
 
 /// A loop without a closed form is unrolled up to this literal number of items.
 const MAX_UNROLLED_WITHOUT_FORM: i64 = 64;
-
-const NO_CLOSED_FORM: &str = "this loop is neither a reduction (a flag, a count, the first, last, \
-                              smallest or largest item) nor an element-wise update; split it into \
-                              such loops, or apply its body to one item per round, as with `pick` \
-                              or `max_by_key`";
 
 /// One iteration. It returns whether the loop ends after it.
 type Body<'b, 'w, 'a> = dyn FnMut(&mut Eval<'w, 'a>, Value) -> Lowered<Term> + 'b;
@@ -49,10 +50,30 @@ type Body<'b, 'w, 'a> = dyn FnMut(&mut Eval<'w, 'a>, Value) -> Lowered<Term> + '
 type Carried = [(Variable, Data)];
 
 /// What one iteration does to the cells. All terms speak of the keys of the item.
+#[derive(Clone)]
 struct Iteration {
     step: State,
     ends: Term,
     duties: Vec<Obligation>,
+}
+
+/// The body of a loop as a function of its cells.
+#[derive(Clone)]
+struct Shape {
+    cells: Cells,
+    /// The cells that it may change.
+    touched: Vec<usize>,
+    /// Those of them that it may change without ending the loop. `iteration` reads no others.
+    varying: Vec<usize>,
+    iteration: Iteration,
+}
+
+impl Shape {
+    /// Whether the body asserts something of the cells.
+    fn has_invariant(&self, terms: &Terms) -> bool {
+        let mut duties = self.iteration.duties.iter();
+        duties.any(|duty| duty.what == "assert" && self.cells.is_read(terms, duty.formula))
+    }
 }
 
 impl<'w, 'a> Eval<'w, 'a> {
@@ -103,11 +124,11 @@ impl<'w, 'a> Eval<'w, 'a> {
         };
         // The items of two nested loops are those of one loop, if nothing between the two depends
         // on the iterations so far.
-        let mut flatten = |eval: &mut Self, segment: Segment| {
+        let mut flatten = |eval: &mut Self, segment: &Segment| {
             let Some((between, inner)) =
                 nested(repeated).filter(|(between, inner)| is_independent(between, inner, carried))
             else {
-                return trouble(at, NO_CLOSED_FORM);
+                return Ok(false);
             };
             let mut variables: Vec<Variable> =
                 outer.into_iter().flatten().chain(repeated.pattern.variables()).cloned().collect();
@@ -117,8 +138,8 @@ impl<'w, 'a> Eval<'w, 'a> {
                     bind(eval, item).and_then(|()| eval.items(&between, inner, &variables))
                 })
             };
-            let flat = eval.flat_map(at, vec![segment], true, items)?;
-            eval.repeat_over(at, carried, flat, inner, Some(&variables))
+            let flat = eval.flat_map(at, vec![segment.clone()], true, items)?;
+            eval.repeat_over(at, carried, flat, inner, Some(&variables)).map(|()| true)
         };
         self.iterate(at, carried, stream, &mut body, &mut flatten)
     }
@@ -177,22 +198,20 @@ impl<'w, 'a> Eval<'w, 'a> {
                 eval.overwrite(e.at, &state, next)?;
                 Ok(eval.terms().bool(false))
             };
-            eval.iterate(e.at, &carried, stream, &mut body, &mut |_, _| {
-                trouble(e.at, NO_CLOSED_FORM)
-            })?;
+            eval.iterate(e.at, &carried, stream, &mut body, &mut |_, _| Ok(false))?;
             Ok(current(eval))
         })
     }
 
-    /// Runs the body on each item. `otherwise` gets the segments that have no closed form and are
-    /// too long to unroll.
+    /// Runs the body on each item. `flatten` gets the segments that have no closed form and are
+    /// too long to unroll, and returns whether it has run the loop over them.
     fn iterate(
         &mut self,
         at: Pos,
         carried: &Carried,
         mut pending: Stream,
         body: &mut Body<'_, 'w, 'a>,
-        otherwise: &mut dyn FnMut(&mut Self, Segment) -> Lowered<()>,
+        flatten: &mut dyn FnMut(&mut Self, &Segment) -> Lowered<bool>,
     ) -> Lowered<()> {
         let (mut running, never) = (self.terms().bool(true), self.terms().bool(false));
         pending.reverse();
@@ -205,14 +224,29 @@ impl<'w, 'a> Eval<'w, 'a> {
                 if segment.keys.is_empty() {
                     return eval.once(at, &mut segment, body);
                 }
-                if let Some(ended) = eval.closed_form(at, carried, &mut segment, body)? {
+                let shape = eval.shape(at, carried, &segment, body)?;
+                if let Some(ended) = eval.closed_form(at, carried, &shape, &mut segment)? {
                     return Ok(ended);
                 }
-                match segment.unrolled(eval.terms(), MAX_UNROLLED_WITHOUT_FORM) {
-                    Some(items) => pending.extend(items.into_iter().rev()),
-                    None => otherwise(eval, segment)?,
+                if let Some(items) = segment.unrolled(eval.terms(), MAX_UNROLLED_WITHOUT_FORM) {
+                    pending.extend(items.into_iter().rev());
+                    return Ok(never);
                 }
-                Ok(never)
+                if flatten(eval, &segment)? {
+                    return Ok(never);
+                }
+
+                eval.require_extended(at)?;
+                let shape = eval.refined(shape, &segment);
+                // Only induction can use a written invariant.
+                let closed = match shape.has_invariant(&eval.world.terms) {
+                    true => None,
+                    false => eval.closed_form(at, carried, &shape, &mut segment)?,
+                };
+                match closed {
+                    Some(ended) => Ok(ended),
+                    None => eval.by_induction(at, carried, shape, &mut segment, body),
+                }
             })?;
             let goes_on = self.terms().not(ended);
             running = self.terms().and([running, goes_on]);
@@ -243,15 +277,14 @@ impl<'w, 'a> Eval<'w, 'a> {
         Ok(self.terms().and([exists, ends]))
     }
 
-    /// Runs the loop over a segment and returns whether it has ended. Has no effect if there is no
-    /// closed form.
-    fn closed_form(
+    /// Evaluates the body for any item of a segment, in any state.
+    fn shape(
         &mut self,
         at: Pos,
         carried: &Carried,
-        segment: &mut Segment,
+        segment: &Segment,
         body: &mut Body<'_, 'w, 'a>,
-    ) -> Lowered<Option<Term>> {
+    ) -> Lowered<Shape> {
         let values = self.carried_values(carried);
         let cells = Cells::new(
             self.terms(),
@@ -260,15 +293,49 @@ impl<'w, 'a> Eval<'w, 'a> {
         let mut cells = self.fit(at, cells)?;
         let reads = cells.reads(self.terms());
         let all: Vec<usize> = (0..reads.len()).collect();
-        let first = self.iteration(at, carried, (&mut cells, &all), segment, body)?;
+        let first = self.iteration(at, carried, (&mut cells, &all, &reads), segment, body)?;
         let touched: Vec<usize> =
             all.iter().copied().filter(|cell| first.step[*cell] != reads[*cell]).collect();
-        let varying = self.varying(&cells, segment, &touched, &first);
-        let Iteration { step, ends, duties } = if varying == all {
+        let guard = segment.guard(self.terms());
+        let varying = self.varying(&cells, guard, &touched, &first);
+        let iteration = if varying == all {
             first
         } else {
-            self.iteration(at, carried, (&mut cells, &varying), segment, body)?
+            self.iteration(at, carried, (&mut cells, &varying, &reads), segment, body)?
         };
+        Ok(Shape { cells, touched, varying, iteration })
+    }
+
+    /// The shape for the stronger validity test, and without the cells that vary only where control
+    /// does not come, such as the tag of a variant that the body rebuilds.
+    fn refined(&mut self, shape: Shape, segment: &Segment) -> Shape {
+        let Shape { mut cells, touched, varying, mut iteration } = shape;
+        cells.theory = Theory::Congruence;
+        let mut premises = self.known.clone();
+        premises.push(segment.guard(self.terms()));
+        let guard = self.terms().and(premises);
+        let varying = self.varying(&cells, guard, &varying, &iteration);
+
+        let terms = self.terms();
+        let state = cells.mixed(&varying, &cells.reads(terms));
+        let duties = iteration.duties.iter_mut().map(|duty| &mut duty.formula);
+        for t in iteration.step.iter_mut().chain([&mut iteration.ends]).chain(duties) {
+            *t = cells.instantiate(terms, *t, &state);
+        }
+        Shape { cells, touched, varying, iteration }
+    }
+
+    /// Runs the loop over a segment and returns whether it has ended. Has no effect if there is no
+    /// closed form.
+    fn closed_form(
+        &mut self,
+        at: Pos,
+        carried: &Carried,
+        shape: &Shape,
+        segment: &mut Segment,
+    ) -> Lowered<Option<Term>> {
+        let Shape { cells, touched, varying, iteration } = shape.clone();
+        let Iteration { step, ends, duties } = iteration;
         let formulas = touched
             .iter()
             .map(|cell| step[*cell])
@@ -367,20 +434,20 @@ impl<'w, 'a> Eval<'w, 'a> {
             .try_for_each(|((variable, _), value)| self.overwrite(at, variable, value))
     }
 
-    /// Evaluates the body with symbols in some of the cells, and restores the variables.
+    /// Evaluates the body with the terms of `reads` in some cells, and restores the variables.
     fn iteration(
         &mut self,
         at: Pos,
         carried: &Carried,
-        (cells, symbolic): (&mut Cells, &[usize]),
+        (cells, symbolic, reads): (&mut Cells, &[usize], &State),
         segment: &Segment,
         body: &mut Body<'_, 'w, 'a>,
     ) -> Lowered<Iteration> {
-        let (reads, before) = (cells.reads(self.terms()), self.carried_values(carried));
-        self.assign_cells(at, carried, cells, symbolic, &reads)?;
+        let before = self.carried_values(carried);
+        self.assign_cells(at, carried, cells, symbolic, reads)?;
         let (ends, duties) = self.about_item(segment, |eval| body(eval, segment.item.clone()))?;
         let after = self.carried_values(carried);
-        let unchanged = cells.mixed(symbolic, &reads);
+        let unchanged = cells.mixed(symbolic, reads);
         let step = cells.terms_of(self.terms(), &after, unchanged);
         carried
             .iter()
@@ -390,16 +457,17 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
 
     /// The cells that an iteration may change without ending the loop. All others have their first
-    /// values whenever an iteration begins.
+    /// values whenever an iteration begins. `guard` holds of every item.
     fn varying(
         &mut self,
         cells: &Cells,
-        segment: &Segment,
+        guard: Term,
         touched: &[usize],
         iteration: &Iteration,
     ) -> Vec<usize> {
         let terms = self.terms();
-        let (reads, guard, mut varying) = (cells.reads(terms), segment.guard(terms), vec![]);
+        let reads = cells.reads(terms);
+        let mut varying = vec![];
         loop {
             let state = cells.mixed(&varying, &reads);
             let ends = cells.instantiate(terms, iteration.ends, &state);
@@ -407,7 +475,7 @@ impl<'w, 'a> Eval<'w, 'a> {
                 let after = cells.instantiate(terms, iteration.step[*cell], &state);
                 let (stays, is_no_item) = (terms.eq(after, state[*cell]), terms.not(guard));
                 let claim = terms.or([stays, ends, is_no_item]);
-                !is_valid(terms, claim)
+                !is_valid(terms, claim, cells.theory)
             };
             let more: Vec<usize> = touched
                 .iter()

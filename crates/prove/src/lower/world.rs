@@ -9,6 +9,8 @@
 //! of a natural number, the kernel after a round. A condition assumes the facts about exactly the
 //! symbols it mentions.
 
+use super::arithmetic::Operation;
+use super::nested::declare_codes;
 use super::reserved::Reserved;
 use super::sources::Sources;
 pub(super) use super::sources::{Place, Waiting};
@@ -58,7 +60,20 @@ pub(super) enum Helper {
         has_ring: bool,
     },
     PhaseOf,
+    /// The process with this index.
+    Process(i64),
     Zero,
+    /// With the sorts of its first and its last operand.
+    Operation(Operation, [Sort; 2]),
+}
+
+/// Which code has formulas.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Encoding {
+    /// Stored certificates depend on these formulas, and on where the translation stops.
+    Basic,
+    /// Also summaries of loops, sums, sorting, over-approximations and the codes of `nested`.
+    Extended,
 }
 
 /// The symbols of the adversary's choice in one round.
@@ -145,7 +160,12 @@ pub(super) struct Checkpoint<'a> {
 }
 
 impl<'a> World<'a> {
-    pub(super) fn new(algorithm: &'a Typed, lattices: Vec<Data>, words_matter: bool) -> World<'a> {
+    pub(super) fn new(
+        algorithm: &'a Typed,
+        lattices: Vec<Data>,
+        words_matter: bool,
+        encoding: Encoding,
+    ) -> World<'a> {
         let source = &algorithm.source;
         let [state_sort, parameters_sort, input_sort] =
             [&source.state, &source.parameters, &source.input].map(|sort| without(sort, &lattices));
@@ -153,6 +173,9 @@ impl<'a> World<'a> {
         if !lattices.is_empty() {
             // `symbols::LATTICE`
             terms.declare_sort("element");
+        }
+        if encoding == Encoding::Extended {
+            declare_codes(&mut terms);
         }
         let process = [Sort::Process];
         let of_state = Declared { arguments: &process, role: Role::State };

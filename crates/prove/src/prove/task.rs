@@ -1,16 +1,20 @@
 //! The attempts at one condition, stage by stage.
 
-use super::{Context, Evidence, Method, Proof, Settings, Verdict, solver_options, start};
+use super::{
+    Context, Evidence, Method, Proof, Settings, Verdict, WEAK_SUMMARY, solver_options, start,
+};
 use crate::clause::Clauses;
 use crate::clock::Stopwatch;
 use crate::condition::{Condition, ConditionKind, Hypothesis};
 use crate::effort::Meter;
 use crate::finite::{self, Model, Sizes};
-use crate::ground::{Engine, Options, Outcome};
+use crate::ground::{Engine, Outcome};
 use crate::limit;
+use crate::lower::sums::is_about_sums;
 use crate::origin::Origin;
 use crate::pieces;
 use crate::portfolio::{self, Attempt, Manner, Profile};
+use crate::slice::counts_values;
 use crate::solve::{Refutation, quantified};
 use crate::solver::{Solver, SolverError};
 use crate::term::{Term, Terms};
@@ -28,6 +32,11 @@ const NEGATED_GOAL: &str = "negated goal";
 
 /// The sizes of [`Attempt::Large`].
 const LARGE: Sizes = Sizes { from: 5, to: 12 };
+
+/// The shares of the time for a counterexample with unrolled loops.
+const UNROLLING_SHARES: u32 = 24;
+/// It may have this many processes, even if that to the summary has fewer.
+const UNROLLED_PROCESSES: u32 = 4;
 
 /// How the engine says that it has found none.
 const SATURATED: &str = "no contradiction up to level";
@@ -190,12 +199,18 @@ impl Formulas {
         let mut terms = context.problem.terms.clone();
         let refuted = Hypothesis { label: NEGATED_GOAL.into(), formula: terms.not(condition.goal) };
         let mut assumptions = condition.hypotheses.clone();
+        assumptions.retain(|h| h.origin().summarised().is_none());
+        let mut pieces = in_pieces(&mut terms, &assumptions);
         assumptions.push(refuted.clone());
-        let mut pieces = in_pieces(&mut terms, &condition.hypotheses);
         pieces.push(refuted);
+        let keyed = keys::occur(&terms, &formulas_of(&assumptions));
+        let has_value_count = |formula| !keyed && counts_values(&terms, formula);
         let profile = Profile {
             counts: counts(&terms, condition.goal),
-            keyed: keys::occur(&terms, &formulas_of(&assumptions)),
+            counts_values: has_value_count(condition.goal),
+            assumes_value_counts: assumptions.iter().any(|h| has_value_count(h.formula)),
+            keyed,
+            is_lemma: condition.name.starts_with("lemma/"),
             has_lemmas: assumptions.iter().any(|h| matches!(h.origin(), Origin::Lemma(_))),
             has_steps: !condition.steps.is_empty(),
             parametric: assumptions.iter().any(|h| matches!(h.origin(), Origin::Resilience(_))),
@@ -208,7 +223,11 @@ impl Formulas {
 
 /// A counterexample counts only where all is assumed that the text assumes.
 fn covered(condition: &Condition, verdict: Verdict) -> Verdict {
+    let summarised = condition.missing.iter().find_map(|name| Origin::of(name).summarised());
     match verdict {
+        Verdict::Refuted(model) if let Some(code) = summarised => {
+            Verdict::Unknown(too_weak(code, &model))
+        }
         Verdict::Refuted(model) if !condition.missing.is_empty() => {
             let missing: Vec<String> =
                 condition.missing.iter().map(|name| format!("`{name}`")).collect();
@@ -222,6 +241,14 @@ fn covered(condition: &Condition, verdict: Verdict) -> Verdict {
         }
         other => other,
     }
+}
+
+fn too_weak(code: &str, model: &Model) -> String {
+    format!(
+        "{WEAK_SUMMARY} {code} is too weak, or the condition is false: a counterexample with \
+         n = {} satisfies the summary, but is not known to be an execution",
+        model.n
+    )
 }
 
 /// What an attempt reads and changes.
@@ -240,12 +267,15 @@ impl Run<'_> {
         let effort = self.solvers[0].effort().allowing(self.context.allowance.min(clock));
         self.solvers.iter_mut().for_each(|solver| solver.count_in(&effort));
         let seed = self.settings.seed.wrapping_add(way.pass);
-        let reason =
-            match limit::within(super::within(clock), || self.attempt(way.attempt, seed, budget)) {
-                Ok(Err(error)) if error.is_limit() => error.to_string(),
-                Ok(outcome) => return outcome,
-                Err(exceeded) => exceeded.to_string(),
-            };
+        let attempt = || match self.attempt(way.attempt, seed, budget)? {
+            Ok(Verdict::Refuted(model)) => self.unrolled(model, seed).map(Ok),
+            other => Ok(other),
+        };
+        let reason = match limit::within(super::within(clock), attempt) {
+            Ok(Err(error)) if error.is_limit() => error.to_string(),
+            Ok(outcome) => return outcome,
+            Err(exceeded) => exceeded.to_string(),
+        };
         // A solver has ended, or the attempt left it in an unknown state. Other attempts may
         // succeed with new ones.
         *self.solvers = start(self.settings)?;
@@ -289,6 +319,10 @@ impl Run<'_> {
                 let refuted = assumptions.last().expect("the negated goal is there");
                 self.ground(&slice.of(terms, self.condition, refuted), manner, seed, budget)
             }
+            Attempt::Values(focus, manner) => {
+                let refuted = assumptions.last().expect("the negated goal is there");
+                self.ground(&focus.of(terms, self.condition, refuted), manner, seed, budget)
+            }
             Attempt::Conjuncts(cone, manner) => {
                 self.ground(&cone.of(terms, self.condition, pieces), manner, seed, budget)
             }
@@ -302,6 +336,36 @@ impl Run<'_> {
                 }
             }
         }
+    }
+
+    /// A model of the summaries shows that there is no proof. Only one that also satisfies the
+    /// definitions of the loops refutes the condition.
+    fn unrolled(&mut self, model: Box<Model>, seed: u32) -> Result<Verdict, SolverError> {
+        let hypotheses = &self.condition.hypotheses;
+        let mut loops: Vec<&str> = vec![];
+        for name in hypotheses.iter().filter_map(|h| h.origin().summarised()) {
+            loops.extend((!loops.contains(&name)).then_some(name));
+        }
+        if loops.is_empty() {
+            return Ok(Verdict::Refuted(model));
+        }
+
+        let Formulas { terms, assumptions, .. } = self.formulas;
+        let mut formulas = formulas_of(hypotheses);
+        formulas.extend(assumptions.last().map(|refuted| refuted.formula));
+        let budget = self.settings.timeout.min(portfolio::SHARE * UNROLLING_SHARES);
+        let sizes = Sizes { from: model.n, to: model.n.max(UNROLLED_PROCESSES) };
+        let solver = &mut self.solvers[0];
+        solver.reset(&solver_options(seed, budget));
+        Ok(match finite::resume(solver, terms, &formulas, &sizes, budget, &mut (0..usize::MAX))? {
+            Some(exact) => Verdict::Refuted(
+                finite::from_zero(terms, &exact, &formulas).map_or(exact, Box::new),
+            ),
+            None => Verdict::Unknown(format!(
+                "{}; state a loop invariant with `debug_assert!` at the end of the body",
+                too_weak(&loops.join(" or "), &model)
+            )),
+        })
     }
 
     /// A run of the engine, unless it would repeat one that has failed.
@@ -321,13 +385,8 @@ impl Run<'_> {
                 .cloned()
                 .unwrap_or_else(|| OUT_OF_TIME.into())));
         }
-        let outcome = by_instances(
-            &self.formulas.terms,
-            assumptions,
-            seed,
-            manner.options(budget),
-            self.solvers,
-        )?;
+        let outcome =
+            by_instances(&self.formulas.terms, assumptions, seed, manner, budget, self.solvers)?;
         let is_saturated = outcome.as_ref().is_err_and(|why| why.starts_with(SATURATED));
         self.history.runs.push((run, if is_saturated { Duration::MAX } else { budget }));
         Ok(outcome.map(Verdict::Proved))
@@ -415,7 +474,10 @@ impl Run<'_> {
         else {
             return Ok(None);
         };
-        core.retain(|&k| k != refuted);
+        // Finite systems compute sums, so no core has their definitions and laws.
+        let is_implicit = |k: &usize| is_about_sums(pieces[*k].origin());
+        core.retain(|k| *k != refuted && !is_implicit(k));
+        core.extend((0..refuted).filter(is_implicit));
         core.push(refuted);
         let core: Vec<Hypothesis> = core.into_iter().map(|k| pieces[k].clone()).collect();
         self.history.cores.insert((n, seed), core.clone());
@@ -454,13 +516,19 @@ fn by_instances(
     terms: &Terms,
     assumptions: &[Hypothesis],
     seed: u32,
-    options: Options,
+    manner: Manner,
+    budget: Duration,
     solvers: &mut [Solver; 2],
 ) -> Result<Result<Method, String>, SolverError> {
     let mut terms = terms.clone();
     let formulas = formulas_of(assumptions);
     let goal = *formulas.last().expect("the negated goal");
     let mut clauses = Clauses::new(&mut terms, &formulas);
+    if manner == Manner::Sizes {
+        clauses.hide_values(&mut terms);
+    }
+
+    let options = manner.options(budget);
     for solver in solvers.iter_mut() {
         solver.reset(&solver_options(seed, options.budget));
         if !counts(&terms, goal) {

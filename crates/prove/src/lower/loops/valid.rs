@@ -8,21 +8,65 @@
 //! Worked example: `a < b ∧ b < c ⇒ a < c` has three cases, and in the last the bounds `a − b ≤ −1`
 //! and `b − c ≤ −1` decide `a < c`.
 
+use crate::lower::reserved::Reserved;
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
-use heardof_lean::LeanCollect;
+use heardof_core::context::Coin;
 use std::collections::BTreeMap;
 
 /// How many terms one test may evaluate.
 const MAX_WORK: u32 = 4_000_000;
 
+/// The same where a summary is the alternative.
+const MAX_WORK_WITH_CONGRUENCE: u32 = 200_000;
+/// After this much work, a test tries [`PROBES`] scattered cases before it continues in order.
+const WORK_BEFORE_PROBES: u32 = 10_000;
+const PROBES: u64 = 64;
+/// The same for one of the many guesses about a loop.
+const MAX_WORK_FOR_GUESS: u32 = 100_000;
+
+/// What the test knows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Theory {
+    /// The order of integers.
+    Order,
+    /// Also that equal arguments give equal results, and that its index identifies a process.
+    Congruence,
+}
+
 /// Whether the formula holds for all values of its symbols and free variables.
-pub(super) fn is_valid(terms: &Terms, formula: Term) -> bool {
-    let mut search = Search { terms, names: BTreeMap::new(), forms: BTreeMap::new(), work: 0 };
+pub(super) fn is_valid(terms: &Terms, formula: Term, theory: Theory) -> bool {
+    let max_work = match theory {
+        Theory::Order => MAX_WORK,
+        Theory::Congruence => MAX_WORK_WITH_CONGRUENCE,
+    };
+    decide(terms, formula, theory, max_work)
+}
+
+/// Whether a short search shows that the formula is valid.
+pub(super) fn is_evident(terms: &Terms, formula: Term) -> bool {
+    decide(terms, formula, Theory::Congruence, MAX_WORK_FOR_GUESS)
+}
+
+fn decide(terms: &Terms, formula: Term, theory: Theory, max_work: u32) -> bool {
+    let is_identity =
+        |symbol: &Reserved| matches!(symbol, Reserved::Index | Reserved::Conversion(..));
+    let reserved = Reserved::all().filter(is_identity).filter(|_| theory == Theory::Congruence);
+    let identities: Vec<Fun> = reserved.filter_map(|symbol| terms.find(&symbol.name())).collect();
+    let mut search = Search::new(terms, &identities);
     let mut cases = vec![Case::default()];
+    let mut has_probed = false;
     while let Some(mut case) = cases.pop() {
-        match search.truth(&mut case, formula) {
+        if !has_probed && search.work > WORK_BEFORE_PROBES {
+            has_probed = true;
+            // The search would come to the same case, so the probes change no result.
+            let mut probes = Search::new(terms, &identities);
+            if (0..PROBES).any(|seed| probes.probe_fails(formula, theory, seed)) {
+                return false;
+            }
+        }
+        match search.closes(&mut case, formula, theory) {
             Ok(true) => {}
-            Err(Some(atom)) if search.work < MAX_WORK => {
+            Err(Some(atom)) if search.work < max_work => {
                 cases.extend([true, false].map(|truth| case.with(atom, truth)))
             }
             Ok(false) | Err(_) => return false,
@@ -64,18 +108,13 @@ struct Case {
     truths: BTreeMap<Name, bool>,
     /// The least known c with `x − y ≤ c`; closed under transitivity.
     bounds: BTreeMap<(Name, Name), i64>,
-    values: BTreeMap<Term, Partial<Sum>>,
+    /// How many terms on the trail of the search have their values in this case.
+    decided: usize,
 }
 
 impl Case {
     fn with(&self, atom: Atom, truth: bool) -> Case {
-        let values = self
-            .values
-            .iter()
-            .filter(|(_, value)| value.is_ok())
-            .map(|(t, value)| (*t, value.clone()))
-            .lean_collect();
-        let mut case = Case { truths: self.truths.clone(), bounds: self.bounds.clone(), values };
+        let mut case = Case { truths: self.truths.clone(), bounds: self.bounds.clone(), ..*self };
         let (x, y, c) = match atom {
             Atom::Unknown(name) => {
                 case.truths.insert(name, truth);
@@ -142,35 +181,122 @@ impl Sum {
 
 struct Search<'t> {
     terms: &'t Terms,
+    /// The functions that return their argument, if a process is taken for its index.
+    identities: &'t [Fun],
+    /// The values of terms in the current case, and the order in which they were computed.
+    values: BTreeMap<Term, Partial<Sum>>,
+    trail: Vec<Term>,
     names: BTreeMap<Form, Name>,
     /// The names of terms without bound variables.
     forms: BTreeMap<Term, Name>,
     work: u32,
 }
 
-impl Search<'_> {
+impl<'t> Search<'t> {
+    fn new(terms: &'t Terms, identities: &'t [Fun]) -> Search<'t> {
+        Search {
+            terms,
+            identities,
+            values: BTreeMap::new(),
+            trail: vec![],
+            names: BTreeMap::new(),
+            forms: BTreeMap::new(),
+            work: 0,
+        }
+    }
+
     fn name(&mut self, form: Form) -> Name {
         let next = self.names.len();
         *self.names.entry(form).or_insert(next)
     }
 
-    fn truth(&mut self, case: &mut Case, formula: Term) -> Partial<bool> {
+    fn truth(&mut self, case: &Case, formula: Term) -> Partial<bool> {
         Ok(self.value(case, formula)?.1 == 1)
+    }
+
+    /// Whether the formula holds in this case, or the case is impossible.
+    fn closes(&mut self, case: &mut Case, formula: Term, theory: Theory) -> Partial<bool> {
+        // Cases come depth first, so the trail begins with what the enclosing cases have decided.
+        for t in self.trail.split_off(case.decided) {
+            self.values.remove(&t);
+        }
+        let is_closed = match self.truth(case, formula) {
+            Ok(false) if theory == Theory::Congruence => self.breaks_congruence(case),
+            truth => truth,
+        };
+
+        for t in self.trail.split_off(case.decided) {
+            match self.values[&t] {
+                Ok(_) => self.trail.push(t),
+                Err(_) => _ = self.values.remove(&t),
+            }
+        }
+        case.decided = self.trail.len();
+        is_closed
+    }
+
+    /// Whether the formula fails in the one case that `seed` selects.
+    fn probe_fails(&mut self, formula: Term, theory: Theory, mut seed: u64) -> bool {
+        let mut case = Case::default();
+        loop {
+            seed = Coin::scramble(seed ^ u64::from(self.work));
+            match self.closes(&mut case, formula, theory) {
+                Ok(true) => return false,
+                Err(Some(atom)) => case = case.with(atom, seed & 1 == 1),
+                Ok(false) | Err(None) => return true,
+            }
+        }
+    }
+
+    /// Whether two applications with equal arguments have different results in this case.
+    fn breaks_congruence(&mut self, case: &Case) -> Partial<bool> {
+        let terms = self.terms;
+        let is_application =
+            |t: &Term| matches!(terms.node(*t), TermNode::App(..) | TermNode::Member(..));
+        let evaluated = self.values.iter().filter(|(_, value)| value.is_ok()).map(|(t, _)| *t);
+        let applications: Vec<Term> = evaluated.filter(is_application).collect();
+
+        let mut result = Ok(false);
+        for (position, &a) in applications.iter().enumerate() {
+            for &b in &applications[..position] {
+                self.work += 1;
+                let mut is_known =
+                    |(x, y): (&Term, &Term)| matches!(self.equal(case, *x, *y), Ok(true));
+                let is_congruent = match (terms.node(a), terms.node(b)) {
+                    (TermNode::App(f, x), TermNode::App(g, y)) => {
+                        f == g && x.iter().zip(y).all(is_known)
+                    }
+                    (TermNode::Member(x, s), TermNode::Member(y, t)) => s == t && is_known((x, y)),
+                    _ => false,
+                };
+                match is_congruent.then(|| self.equal(case, a, b)) {
+                    Some(Ok(false)) => return Ok(true),
+                    Some(Err(atom)) => result = result.and(Err(atom)),
+                    Some(Ok(true)) | None => {}
+                }
+            }
+        }
+        result
+    }
+
+    fn equal(&mut self, case: &Case, a: Term, b: Term) -> Partial<bool> {
+        Ok(self.at_most(case, a, b)? && self.at_most(case, b, a)?)
     }
 
     /// A truth value is the constant 0 or 1. Processes are taken for integers, of which only
     /// equality is asked.
-    fn value(&mut self, case: &mut Case, t: Term) -> Partial<Sum> {
+    fn value(&mut self, case: &Case, t: Term) -> Partial<Sum> {
         self.work += 1;
-        if let Some(known) = case.values.get(&t) {
+        if let Some(known) = self.values.get(&t) {
             return known.clone();
         }
         let value = self.compute(case, t);
-        case.values.insert(t, value.clone());
+        self.values.insert(t, value.clone());
+        self.trail.push(t);
         value
     }
 
-    fn compute(&mut self, case: &mut Case, t: Term) -> Partial<Sum> {
+    fn compute(&mut self, case: &Case, t: Term) -> Partial<Sum> {
         let terms = self.terms;
         let truth = match terms.node(t) {
             TermNode::Int(k) => return Ok(Sum::constant(*k)),
@@ -193,7 +319,10 @@ impl Search<'_> {
             TermNode::Or(parts) => self.any(case, parts, true)?,
             TermNode::Le(a, b) => self.at_most(case, *a, *b)?,
             TermNode::Lt(a, b) => !self.at_most(case, *b, *a)?,
-            TermNode::Eq(a, b) => self.at_most(case, *a, *b)? && self.at_most(case, *b, *a)?,
+            TermNode::Eq(a, b) => self.equal(case, *a, *b)?,
+            TermNode::App(symbol, arguments) if self.identities.contains(symbol) => {
+                return self.value(case, arguments[0]);
+            }
             TermNode::App(symbol, arguments) => {
                 let arguments = arguments
                     .iter()
@@ -224,7 +353,7 @@ impl Search<'_> {
     }
 
     /// Whether one of the formulas has this truth value.
-    fn any(&mut self, case: &mut Case, formulas: &[Term], wanted: bool) -> Partial<bool> {
+    fn any(&mut self, case: &Case, formulas: &[Term], wanted: bool) -> Partial<bool> {
         let mut result = Ok(false);
         for formula in formulas {
             match self.truth(case, *formula) {
@@ -236,7 +365,7 @@ impl Search<'_> {
         result
     }
 
-    fn at_most(&mut self, case: &mut Case, a: Term, b: Term) -> Partial<bool> {
+    fn at_most(&mut self, case: &Case, a: Term, b: Term) -> Partial<bool> {
         let Sum(summands, constant) = self.value(case, a)?.plus(-1, &self.value(case, b)?)?;
         let (positive, negative): (BTreeMap<_, _>, _) =
             summands.into_iter().partition(|(_, factor)| *factor > 0);
@@ -304,6 +433,32 @@ mod tests {
     use super::*;
     use crate::term::Role;
 
+    /// Implications between comparisons of a, b, f(a) and f(b), against all functions on 0..4.
+    #[test]
+    fn congruence_accepts_only_what_enumeration_confirms() {
+        let mut terms = Terms::new();
+        let f = terms.declare("f", &[Sort::Int], Sort::Int, Role::Given);
+        let symbols = ["a", "b"].map(|name| terms.declare(name, &[], Sort::Int, Role::Given));
+        let [a, b] = symbols.map(|symbol| terms.constant(symbol));
+        let numbers = [a, b, terms.app(f, &[a]), terms.app(f, &[b])];
+        let values = (0..256).map(|bits| [0, 2, 4, 6].map(|shift| bits >> shift & 3));
+        let models: Vec<[u32; 4]> = values.filter(|m| m[0] != m[1] || m[2] == m[3]).collect();
+
+        for bits in 0..4096 {
+            let pairs = [0, 4, 8].map(|shift| (bits >> shift & 3, bits >> (shift + 2) & 3));
+            let [p, q, r] = pairs.map(|(x, y)| terms.le(numbers[x], numbers[y]));
+            let premise = terms.and([p, q]);
+            let claim = terms.implies(premise, r);
+            let holds = |m: &[u32; 4]| pairs.map(|(x, y)| m[x] <= m[y]) != [true, true, false];
+            assert_eq!(
+                is_evident(&terms, claim),
+                models.iter().all(holds),
+                "{}",
+                terms.show(claim)
+            );
+        }
+    }
+
     /// Every implication between three comparisons of three numbers, against all orders of these.
     #[test]
     fn comparisons_are_decided_as_by_enumeration() {
@@ -332,7 +487,7 @@ mod tests {
                     let premise = terms.and([*first, *second]);
                     let claim = terms.implies(premise, *conclusion);
                     assert_eq!(
-                        is_valid(&terms, claim),
+                        is_valid(&terms, claim, Theory::Order),
                         of_first & of_second & !of_conclusion == 0,
                         "{}",
                         terms.show(claim)
