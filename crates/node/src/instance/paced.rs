@@ -73,6 +73,10 @@ impl<P: Process> Instance<P> {
         if self.faulty > 0 {
             // A faulty process could claim every phase, or answer probes and nothing else.
             pacing(turn.shared).settings.shortcuts = Shortcuts::None;
+            // Synchronous rounds follow a fixed schedule, so a pause would use up their time.
+            if turn.shared.assumes_synchrony() {
+                pacing(turn.shared).settings.rests = false;
+            }
         }
         if let Some(request) = self.requests().resumed.take() {
             self.ctx.ask(request);
