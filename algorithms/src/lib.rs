@@ -1,6 +1,9 @@
 //! Every algorithm written once, each file with its specification and invariants. The catalogue
 //! makes a program of them.
 
+// A composed algorithm names its components as a user does, so a copy of its file works anywhere.
+extern crate self as heardof_algorithms;
+
 // The log and the program `heardof` link these. Of the others they need at most the texts.
 pub mod hotstuff;
 pub mod last_voting;
@@ -25,6 +28,8 @@ pub mod bracha_broadcast;
 pub mod byzantine_ben_or;
 #[cfg(not(minimal))]
 pub mod chandra_toueg;
+#[cfg(not(minimal))]
+pub mod consensus_commit;
 #[cfg(not(minimal))]
 pub mod coordinated_uniform_voting;
 #[cfg(not(minimal))]
@@ -61,6 +66,8 @@ pub mod midpoint;
 pub mod multi_paxos;
 #[cfg(not(minimal))]
 pub mod new_algorithm;
+#[cfg(not(minimal))]
+pub mod one_step_consensus;
 #[cfg(not(minimal))]
 pub mod or_set;
 #[cfg(not(minimal))]
@@ -100,6 +107,8 @@ pub mod ute;
 #[cfg(not(minimal))]
 pub mod vector_consensus;
 #[cfg(not(minimal))]
+pub mod vector_voting;
+#[cfg(not(minimal))]
 pub mod viewstamped_replication;
 #[cfg(not(minimal))]
 pub mod zab;
@@ -115,20 +124,22 @@ pub use stable_log::StableLog;
 pub use {
     abd::Abd, ate::Ate, ben_or::BenOr, bosco::Bosco, bracha_broadcast::BrachaBroadcast,
     byzantine_ben_or::ByzantineBenOr, chandra_toueg::ChandraToueg,
-    coordinated_uniform_voting::CoordinatedUniformVoting, eager_broadcast::EagerBroadcast,
-    eig_byz::EigByz, failure_detector::FailureDetector, flood_min::FloodMin, flood_set::FloodSet,
-    flooding_commit::FloodingCommit, game_of_life::GameOfLife, k_set_collect::KSetCollect,
-    k_set_early_stopping::KSetEarlyStopping, k_set_flood_min::KSetFloodMin,
-    k_set_smallest::KSetSmallest, kafka_replication::KafkaReplication,
-    lattice_agreement::LatticeAgreement, leader_election::LeaderElection, midpoint::Midpoint,
-    multi_paxos::MultiPaxos, new_algorithm::NewAlgorithm, or_set::OrSet, pbft_normal::PbftNormal,
-    pbft_view_change::PbftViewChange, phase_king::PhaseKing, raft_membership::RaftMembership,
-    recover_by_quorum::RecoverByQuorum, segment_chain::SegmentChain, select_mean::SelectMean,
-    short_last_voting::ShortLastVoting, simple_coordinated_voting::SimpleCoordinatedVoting,
-    tendermint::Tendermint, terminating_broadcast::TerminatingBroadcast, theta_clock::ThetaClock,
+    consensus_commit::ConsensusCommit, coordinated_uniform_voting::CoordinatedUniformVoting,
+    eager_broadcast::EagerBroadcast, eig_byz::EigByz, failure_detector::FailureDetector,
+    flood_min::FloodMin, flood_set::FloodSet, flooding_commit::FloodingCommit,
+    game_of_life::GameOfLife, k_set_collect::KSetCollect, k_set_early_stopping::KSetEarlyStopping,
+    k_set_flood_min::KSetFloodMin, k_set_smallest::KSetSmallest,
+    kafka_replication::KafkaReplication, lattice_agreement::LatticeAgreement,
+    leader_election::LeaderElection, midpoint::Midpoint, multi_paxos::MultiPaxos,
+    new_algorithm::NewAlgorithm, one_step_consensus::OneStepConsensus, or_set::OrSet,
+    pbft_normal::PbftNormal, pbft_view_change::PbftViewChange, phase_king::PhaseKing,
+    raft_membership::RaftMembership, recover_by_quorum::RecoverByQuorum,
+    segment_chain::SegmentChain, select_mean::SelectMean, short_last_voting::ShortLastVoting,
+    simple_coordinated_voting::SimpleCoordinatedVoting, tendermint::Tendermint,
+    terminating_broadcast::TerminatingBroadcast, theta_clock::ThetaClock,
     three_phase_commit::ThreePhaseCommit, token_ring::TokenRing, two_phase_commit::TwoPhaseCommit,
     uniform_voting::UniformVoting, ute::Ute, vector_consensus::VectorConsensus,
-    viewstamped_replication::ViewstampedReplication, zab::Zab,
+    vector_voting::VectorVoting, viewstamped_replication::ViewstampedReplication, zab::Zab,
 };
 
 include!(concat!(env!("OUT_DIR"), "/texts.rs"));

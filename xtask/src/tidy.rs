@@ -220,15 +220,20 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
         // One algorithm may go on where another ends.
         let is_ours = |code: &str| {
             code == "use heardof::prelude::*;"
-                || ["use crate::", "use heardof::signatures::"]
-                    .iter()
-                    .any(|start| code.starts_with(start))
+                || [
+                    "use crate::",
+                    "use heardof::signatures::",
+                    "use heardof::components::",
+                    "use heardof_algorithms::",
+                ]
+                .iter()
+                .any(|start| code.starts_with(start))
         };
         if is_algorithm && code.trim_start().starts_with("use ") && !is_ours(code.trim()) {
             report(
                 k + 1,
-                "an algorithm imports `heardof::prelude::*`, `heardof::signatures`, other \
-                 algorithms, and nothing else"
+                "an algorithm imports `heardof::prelude::*`, `heardof::signatures`, \
+                 `heardof::components`, other algorithms, and nothing else"
                     .into(),
             );
         }

@@ -99,6 +99,9 @@ const ALGORITHMS: &[Text] = &[
     text!("multi_paxos"),
     text!("abd"),
     text!("or_set"),
+    text!("consensus_commit"),
+    text!("vector_voting"),
+    text!("one_step_consensus"),
     text!("raft_membership").gap(
         "it has no inductive invariant yet; checked for n = 4 and five terms under all losses",
     ),

@@ -10,6 +10,7 @@ use crate::registry::Entry;
 use heardof_check::scope::describe;
 use heardof_check::{Assessment, Report};
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::components::is_generated;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::machine::{Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::{Mailbox, Outbox, Tape};
@@ -49,7 +50,7 @@ impl<'a> Recorder<'a> {
     pub fn text(&self, assessment: &Assessment<Report>) -> String {
         let Some(bounds) = bounds(assessment) else { return String::new() };
         let mut out = String::new();
-        for branch in self.branches.untaken() {
+        for branch in self.untaken() {
             if out.is_empty() {
                 out += &format!("branches that no explored run took ({bounds}):\n");
             }
@@ -80,7 +81,14 @@ impl<'a> Recorder<'a> {
                 "column": branch.at.column, "branch": name(branch.way),
             })
         };
-        json!({ "bounds": bounds, "untaken": self.branches.untaken().map(one).collect::<Vec<_>>(), "native": self.branches.has_native() })
+        json!({ "bounds": bounds, "untaken": self.untaken().map(one).collect::<Vec<_>>(), "native": self.branches.has_native() })
+    }
+
+    /// The untaken branches of the algorithm's own code. A component is checked by itself.
+    fn untaken(&self) -> impl Iterator<Item = &Branch> {
+        self.branches.untaken().filter(|branch| {
+            !is_generated(&branch.function) && !branch.round.as_deref().is_some_and(is_generated)
+        })
     }
 
     /// The file of a branch. Positions in the IR name no file, so it is the only one that has the

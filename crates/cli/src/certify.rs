@@ -4,6 +4,7 @@
 use crate::args;
 use crate::check::threads;
 use crate::prove::certificates::{LIMIT, candidates, file_names, with_inferred, with_steps};
+use crate::prove::components::{self, Usage, Verdicts};
 use crate::prove::cross_check::{self, Objection};
 use crate::prove::judgement::withhold_unfounded;
 use crate::prove::output::{self, NO_CLAIM};
@@ -58,10 +59,10 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     }
     let named = algorithms(registry, args, &texts)?;
     let fixed = derived::for_proof(&named, &args.parameters)?;
-    let entries = derived::or_original(&fixed, named);
+    let entries = components::with_components(&derived::or_original(&fixed, named));
     let extended = entries
         .iter()
-        .map(|entry| with_inferred(entry, &args.folder))
+        .map(|entry| as_proved(registry, entry, &args.folder))
         .collect::<Result<Vec<_>, _>>()?;
     let algorithms: Vec<Demanded<'_>> = entries
         .into_iter()
@@ -74,12 +75,16 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     let rustc =
         rustc::Request { registry, flags: args.rustc, solver, timeout: Duration::from_secs(LIMIT) };
     let mut coverage = vec![];
+    let mut earlier = Verdicts::default();
     for algorithm in &algorithms {
         let vacuous = if args.complete { algorithm.vacuous(&program)? } else { vec![] };
         let mut covered = algorithm.coverage(&proved, &rejected, vacuous);
+        earlier.withhold(algorithm.entry, &mut covered.requirements);
         if args.complete {
+            covered.components = earlier.usage(algorithm.entry, &algorithm.lowering.problem);
             covered.compare(algorithm, &rustc)?;
         }
+        earlier.record(algorithm.entry, covered.verdict());
         coverage.push(covered);
     }
     let mut verdict = Verdict::of(rejected.is_empty());
@@ -101,7 +106,7 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     for (Demanded { entry, .. }, covered) in algorithms.iter().zip(&coverage) {
         println!(
             "{}",
-            if entry.file.is_some() {
+            if entry.file.is_some() || entry.is_component() {
                 covered.confirmation.heading(entry)
             } else {
                 format!("{} (built into this program)", entry.name)
@@ -141,6 +146,12 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     Ok(verdict)
 }
 
+/// The entry with its contracts and inferred functions, if it has any.
+fn as_proved(registry: &Registry, entry: &Entry, folder: &Path) -> Result<Option<Entry>, Failure> {
+    let contracted = components::contracted(registry, entry, Duration::from_secs(LIMIT))?;
+    Ok(with_inferred(contracted.as_ref().unwrap_or(entry), folder)?.or(contracted))
+}
+
 /// What the source of one algorithm demands.
 struct Demanded<'a> {
     entry: &'a Entry,
@@ -159,7 +170,7 @@ fn algorithms<'a>(
     files: &BTreeMap<String, String>,
 ) -> Result<Vec<&'a Entry>, Failure> {
     let mut names: BTreeSet<&str> =
-        files.keys().filter_map(|name| name.split('.').next()).collect();
+        files.keys().filter_map(|name| name.split(['.', '@']).next()).collect();
     let given = registry.named(&args.algorithms)?;
     for word in &args.algorithms {
         if !registry
@@ -260,6 +271,7 @@ impl Demanded<'_> {
             has_claim: requirements.has_claim(),
             cross_check: None,
             witnesses: None,
+            components: vec![],
             unbounded: Unbounded::default(),
             confirmation: Confirmation::default(),
         }
@@ -284,6 +296,7 @@ struct Coverage<'a> {
     witnesses: Option<Witnesses>,
     confirmation: Confirmation,
     unbounded: Unbounded,
+    components: Vec<Usage>,
 }
 
 impl Coverage<'_> {
@@ -337,6 +350,7 @@ impl Coverage<'_> {
                 output::status_text(status)
             );
         }
+        self.components.iter().for_each(|usage| print!("{}", usage.text()));
         if !self.has_claim {
             println!("{name}: NOTHING TO PROVE: {NO_CLAIM}");
         }
@@ -360,6 +374,7 @@ impl Coverage<'_> {
         });
         json!({
             "algorithm": self.name, "requirements": requirements, "vacuous": self.vacuous, "unbounded_numbers": self.unbounded.json(),
+            "components": Vec::from_iter(self.components.iter().map(Usage::json)),
             "nothing_to_prove": !self.has_claim,
             "witnesses": self.witnesses.as_ref().map(witness::json),
             "cross_check": compared, "rustc": self.confirmation.json(),

@@ -88,7 +88,7 @@ pub fn main(mut registry: Registry) -> ExitCode {
         }
     }));
     if let Some(files) = watch::asked(&args.command) {
-        return watch::watch(&files, registry.problems());
+        return watch::watch(&files, &registry);
     }
     if let source::Files::Bad = source::read(&mut registry, &args.command) {
         return ExitCode::from(2);

@@ -1,6 +1,7 @@
 //! `prove`: every verification condition, for all n.
 
 pub mod certificates;
+pub(crate) mod components;
 pub mod cross_check;
 mod diagnose;
 mod explain_proof;
@@ -45,10 +46,25 @@ use std::time::Instant;
 pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
     let named = entries(registry, args)?;
     let fixed = derived::for_proof(&named, &args.parameters)?;
-    let entries = derived::or_original(&fixed, named);
-    if args.list || args.show {
-        return list(entries, args);
+    let mut entries = derived::or_original(&fixed, named);
+    if !(args.list || args.show || args.only.is_some()) {
+        entries = components::with_components(&entries);
     }
+
+    let contracted =
+        entries.iter().map(|entry| components::contracted(registry, entry, args.timeout));
+    let contracted = contracted.collect::<Result<Vec<_>, _>>()?;
+    let entries = entries.into_iter().zip(&contracted);
+    let entries = Vec::from_iter(entries.map(|(own, with)| with.as_ref().unwrap_or(own)));
+    if args.list || args.show { list(entries, args) } else { prove_all(registry, entries, args) }
+}
+
+/// Proves the entries, each of which follows its components.
+fn prove_all(
+    registry: &Registry,
+    entries: Vec<&Entry>,
+    args: &args::Prove,
+) -> Result<Verdict, Failure> {
     let (start, known) = (now(), Known::read(registry, args.ways.as_deref())?);
     let settings = settings(args)?;
     let inferred = entries
@@ -71,15 +87,22 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
         heardof_parallel::map(settings.threads, entries.iter().zip(&lowerings), || Ok(()), compare);
     let solver = Some(settings.solver.clone());
     let rustc = rustc::Request { registry, flags: args.rustc, solver, timeout: args.timeout };
-    let mut found =
-        Found { verdict: Verdict::Holds, results: vec![], page: ProofPage::default(), known };
+    let mut found = Found {
+        verdict: Verdict::Holds,
+        results: vec![],
+        page: ProofPage::default(),
+        known,
+        earlier: components::Verdicts::default(),
+    };
     let (mut problems, mut algorithms) = (vec![], vec![]);
     for (((entry, Lowering { problem, requirements, .. }), compared), inferred) in
         entries.into_iter().zip(lowerings).zip(compared).zip(&inferred)
     {
         match compared {
             Ok(cross_check) => {
-                let mut ways = found.known.of(&entry.name);
+                // A component starts with the ways of its algorithm.
+                let mut ways = found.known.of(&entry.machine.algorithm().name);
+                ways.extend(found.known.of(&entry.name));
                 ways.extend(inferred.iter().flat_map(Inferred::ways));
                 problems.push(Problem { ways, ..problem });
                 algorithms.push(Checked {
@@ -103,7 +126,7 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     for (algorithms, problems) in algorithms.chunks(together).zip(problems.chunks(together)) {
         prove_these(algorithms, problems, args, &settings, &mut found)?;
     }
-    let Found { verdict, results, page, known } = found;
+    let Found { verdict, results, page, known, .. } = found;
     let write = |path: &Path, text: String| {
         std::fs::write(path, text).map_err(|e| Failure::usage(format!("{}: {e}", path.display())))
     };
@@ -226,6 +249,7 @@ struct Found {
     results: Vec<Value>,
     page: ProofPage,
     known: Known,
+    earlier: components::Verdicts,
 }
 
 /// Proves these problems of these algorithms, and reports each as it ends.
@@ -312,6 +336,7 @@ fn report(
             proofs: &proofs,
             reused: reuse.reused(),
             known_runs: inferred.map_or(&[], Inferred::runs),
+            earlier: &found.earlier,
         },
         args,
         settings,
@@ -349,6 +374,9 @@ fn report(
     inferred.iter().for_each(|inferred| inferred.add_json(&mut result, entry, &judgement));
     result["rustc"] = confirmation.json();
     found.results.push(result);
+    if args.only.is_none() {
+        found.earlier.record(entry, judgement.verdict);
+    }
     Ok(())
 }
 

@@ -19,6 +19,7 @@ use heardof_check::{
     Interrupt, Monitor, Options, Search, Violation, assess, least_room_monitored, search,
 };
 use heardof_core::Sort;
+use heardof_core::ir::components::is_composed;
 use heardof_core::ir::{ExprNode, SpecKind};
 use heardof_core::machine::Machine;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
@@ -27,6 +28,7 @@ use heardof_prove::finite::Model;
 use heardof_prove::finite::broken::Broken;
 use heardof_prove::prove::{Proof, Verdict};
 use heardof_prove::refutation::{self, Explanation, Replay};
+use heardof_prove::requirement::COMPONENT;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -146,7 +148,7 @@ fn one(
 }
 
 /// `locked`, for `inductive/Exchange/locked.2`.
-fn about(name: &str) -> String {
+pub fn about(name: &str) -> String {
     let last = name.rsplit('/').next().unwrap_or(name);
     let last = last.split('#').next().unwrap_or(last);
     match last.rsplit_once('.') {
@@ -340,6 +342,18 @@ fn advice(
              or change `init`"
         );
     }
+    if condition.name.starts_with(COMPONENT) {
+        return match about.rsplit('.').next() {
+            Some("unstarted") => "let `init` leave the field of the component empty".into(),
+            Some("input_stays") => "keep the input in a field that no `update` changes after the \
+                                    start of the component"
+                .into(),
+            _ => format!(
+                "the component requires `{about}`: give the outer algorithm an assumption or an \
+                 invariant that implies it"
+            ),
+        };
+    }
     let itself = found(&|kind, name| kind == "property" && name == about);
     if let Some((name, check)) =
         itself.or_else(|| found(&|kind, _| kind == "property" || kind == "stuck"))
@@ -426,6 +440,9 @@ fn strengthening(
     runs: Option<&Runs>,
 ) -> String {
     let mut stronger = stronger(explanation);
+    if is_composed(entry.machine.algorithm()) {
+        stronger.insert_str(0, "Of a component, the proof knows only the properties. ");
+    }
     if let Some(name) = initial_assumption(entry, &explanation.unmentioned) {
         stronger += &format!(
             ". `{name}` is assumed of the initial states only: if it stays true, state it as an \
@@ -514,7 +531,7 @@ impl Refuted {
         )];
         if !self.has_run && self.is_initial {
             lines.push("  this state is initial, so the first round can break the claim".into());
-        } else if !self.has_run {
+        } else if !self.has_run && !self.name.starts_with(COMPONENT) {
             lines.push("  no run is known to reach this state, so the claim may be true".into());
         }
         let (plain, tables): (Vec<_>, Vec<_>) =

@@ -4,12 +4,14 @@ use crate::Failure;
 use crate::text::{Lazy, Text};
 use crate::typed::{Benched, Unsimulated};
 use heardof_core::describe::DescribeError;
+use heardof_core::ir::components::Component;
 use heardof_core::ir::{Algorithm, Function, Pos, SpecKind, SpecText};
 use heardof_core::machine::Compiled;
 use heardof_core::typed::Typed;
 use heardof_core::{Datum, Described, Interpreted, Machine, Native};
 use std::fmt;
 use std::ops::Deref;
+use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 /// An algorithm of the registry.
@@ -30,6 +32,7 @@ pub struct Entry {
     /// Whether its machine runs compiled functions.
     pub(crate) is_compiled: bool,
     known: OnceLock<Known>,
+    components: OnceLock<Vec<Entry>>,
     /// If a command has derived it from an entry of the registry.
     derived: Option<Derived>,
 }
@@ -89,6 +92,7 @@ impl Entry {
             sources: self.sources.clone(),
             is_compiled: false,
             known: OnceLock::new(),
+            components: OnceLock::new(),
             derived: Some(Derived {
                 digest: self.digest(),
                 argument: format!("{}{options}", self.argument()),
@@ -102,6 +106,38 @@ impl Entry {
         let mut entry = self.derive(Interpreted::new(algorithm), vec![]);
         entry.derived.iter_mut().for_each(|derived| derived.fixed = self.fixed().to_vec());
         entry
+    }
+
+    /// The algorithms of its components, as its proof needs them. Each is called `outer@field`.
+    pub(crate) fn components(&self) -> &[Entry] {
+        let outer = self.machine.algorithm();
+        let entry = |component: &Component| {
+            let algorithm = component.standalone(outer).expect("assembly has checked its types");
+            let text = Lazy::read(&algorithm);
+            let argument = self.argument().split(" --param ").next().unwrap_or_default();
+            Entry {
+                name: format!("{}@{}", self.name, component.field),
+                wrong: None,
+                machine: Box::new(text.clone()),
+                typed: Box::new(text),
+                file: None,
+                sources: self.sources.clone(),
+                is_compiled: false,
+                known: OnceLock::new(),
+                components: OnceLock::new(),
+                derived: Some(Derived {
+                    digest: format!("{:016x}", algorithm.digest()),
+                    argument: format!("{argument}@{}", component.field),
+                    fixed: vec![],
+                }),
+            }
+        };
+        self.components.get_or_init(|| Component::all(outer).iter().map(entry).collect())
+    }
+
+    /// Whether it is a component of another entry.
+    pub(crate) fn is_component(&self) -> bool {
+        self.name.contains('@')
     }
 
     /// What `check` explores instead if the coordinator is arbitrary.
@@ -198,6 +234,17 @@ impl Entry {
     }
 }
 
+/// `commit.rs@consensus` is the component in the field `consensus` of `commit.rs`.
+pub(crate) fn split_component(word: &str) -> Option<(&str, &str)> {
+    word.rsplit_once('@')
+        .filter(|(_, field)| field.chars().all(|c| c.is_alphanumeric() || c == '_'))
+}
+
+/// A word without the components at its end.
+pub(crate) fn outermost(word: &str) -> &str {
+    split_component(word).map_or(word, |(outer, _)| outermost(outer))
+}
+
 /// A word as a shell takes it.
 pub(crate) fn quoted(word: &str) -> String {
     if word.chars().all(|c| c.is_alphanumeric() || "=_-,".contains(c)) {
@@ -227,6 +274,7 @@ pub struct Registry {
     /// Those that were read from files, apart from the others: `--all` does not mean them.
     read: Vec<Entry>,
     problems: &'static str,
+    texts: Vec<Text>,
 }
 
 impl fmt::Debug for Registry {
@@ -271,6 +319,7 @@ impl Registry {
     /// [`Registry::with_problems`].
     #[must_use]
     pub fn with_texts(mut self, texts: &'static [Text]) -> Self {
+        self.texts.extend(texts.iter().filter(|text| text.wrong.is_none()));
         for text in texts {
             let program = Lazy::of(*text, texts, self.problems);
             let (machine, typed) = (Box::new(program.clone()), Box::new(program));
@@ -283,6 +332,7 @@ impl Registry {
                 sources: vec![],
                 is_compiled: false,
                 known: OnceLock::new(),
+                components: OnceLock::new(),
                 derived: None,
             });
             self.reasons.extend((!text.reasons.is_empty()).then_some((text.name, text.reasons)));
@@ -392,6 +442,13 @@ impl Registry {
         self.problems
     }
 
+    /// The text of an embedded algorithm, if `path` is its module in the catalogue.
+    pub(crate) fn module(&self, path: &Path) -> Option<&'static str> {
+        let file = path.strip_prefix(heardof_reader::CATALOGUE).ok()?.to_str()?;
+        let name = file.strip_suffix(".rs")?;
+        self.texts.iter().find(|text| text.name == name).map(|text| text.text)
+    }
+
     /// The algorithm that a recording is of: from a file that was given, or else a compiled one.
     pub(crate) fn recorded(&self, name: &str) -> Result<&Entry, Failure> {
         self.read.iter().find(|e| e.name == name).map_or_else(|| self.find(name), Ok)
@@ -414,6 +471,7 @@ impl Registry {
             sources,
             is_compiled: false,
             known: OnceLock::new(),
+            components: OnceLock::new(),
             derived: None,
         });
     }
@@ -422,6 +480,11 @@ impl Registry {
     pub fn named(&self, words: &[String]) -> Result<Vec<&Entry>, Failure> {
         let mut found = vec![];
         for word in words {
+            if let Some((outer, field)) = split_component(word) {
+                found.push(self.component(outer, field)?);
+                continue;
+            }
+
             let before = found.len();
             found.extend(
                 self.read.iter().filter(|e| e.file.as_ref().is_some_and(|file| file.word == *word)),
@@ -431,6 +494,19 @@ impl Registry {
             }
         }
         Ok(found)
+    }
+
+    fn component(&self, outer: &str, field: &str) -> Result<&Entry, Failure> {
+        let all =
+            Vec::from_iter(self.named(&[outer.into()])?.into_iter().flat_map(Entry::components));
+        let mut matching = all.iter().filter(|entry| entry.name.ends_with(&format!("@{field}")));
+        if let (Some(only), None) = (matching.next(), matching.next()) {
+            return Ok(only);
+        }
+
+        let known = Vec::from_iter(all.iter().map(|entry| entry.argument())).join(" or ");
+        let help = if all.is_empty() { "it has none".into() } else { format!("write {known}") };
+        Err(Failure::usage(format!("{outer}: expected one component in `{field}`: {help}")))
     }
 
     /// The one algorithm that this word means, to be run.
@@ -463,6 +539,7 @@ impl Registry {
                     sources: vec![],
                     is_compiled: true,
                     known: OnceLock::new(),
+                    components: OnceLock::new(),
                     derived: None,
                 });
             }

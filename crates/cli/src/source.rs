@@ -2,7 +2,7 @@
 //! messages.
 
 use crate::args::Command;
-use crate::registry::{Place, Registry};
+use crate::registry::{Place, Registry, outermost};
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use heardof_core::ir::{Algorithm, Pos};
 use heardof_reader::{Diagnostic, File, Read, Reading};
@@ -23,6 +23,7 @@ pub fn is_standard_input(word: &str) -> bool {
 
 /// `paxos.rs:fast` is the algorithm `fast` of the file.
 pub fn parts(word: &str) -> (&str, Option<&str>) {
+    let word = outermost(word);
     match word.rsplit_once(".rs:") {
         Some((file, name)) => (&word[..file.len() + 3], Some(name)),
         None => (word, None),
@@ -63,7 +64,7 @@ pub fn read(registry: &mut Registry, command: &Command) -> Files {
     let (words, is_json) = words(command);
     let mut wrong: Vec<Wrong> = vec![];
     for word in words.iter().filter(|word| is_file(word)) {
-        if let Err(error) = add(registry, word) {
+        if let Err(error) = add(registry, outermost(word)) {
             wrong.push(error);
         }
     }
@@ -93,8 +94,8 @@ fn add(registry: &mut Registry, word: &str) -> Result<(), Wrong> {
         message: Some(message),
         reading,
     };
-    let mut reading = load(file, registry.problems())
-        .map_err(|error| fail(error.to_string(), Reading::default()))?;
+    let mut reading =
+        load(file, registry).map_err(|error| fail(error.to_string(), Reading::default()))?;
     if !reading.errors.is_empty() {
         return Err(Wrong { file: file.to_string(), message: None, reading });
     }
@@ -143,11 +144,13 @@ pub fn reread(file: &str, name: &str, reading: io::Result<Reading>) -> Result<Al
 }
 
 /// Reads a file, or standard input for `-`.
-pub fn load(file: &str, problems: &str) -> io::Result<Reading> {
+pub fn load(file: &str, registry: &Registry) -> io::Result<Reading> {
     // One byte more than the limit shows that a file is too large, even if it is an endless device.
     let load = |path: &Path| {
         let source: Box<dyn io::Read> = if path == Path::new("-") {
             Box::new(io::stdin().lock())
+        } else if let Some(text) = registry.module(path) {
+            Box::new(text.as_bytes())
         } else {
             Box::new(std::fs::File::open(path)?)
         };
@@ -155,7 +158,7 @@ pub fn load(file: &str, problems: &str) -> io::Result<Reading> {
         source.take(heardof_reader::MAX_BYTES as u64 + 1).read_to_end(&mut bytes)?;
         Ok(bytes)
     };
-    heardof_reader::read(&PathBuf::from(file), &load, problems)
+    heardof_reader::read(&PathBuf::from(file), &load, registry.problems())
 }
 
 /// The byte at a place of a text, at most its length.

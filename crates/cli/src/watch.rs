@@ -4,6 +4,7 @@
 //! taken.
 
 use crate::args::Command;
+use crate::registry::Registry;
 use crate::source;
 use std::collections::BTreeMap;
 use std::io::{IsTerminal, stdout};
@@ -29,8 +30,8 @@ pub fn asked(command: &Command) -> Option<Vec<String>> {
 
 /// What the files have in them, those that they use too. A file that is just being replaced counts
 /// as empty.
-pub fn contents(files: &[String], problems: &str) -> BTreeMap<PathBuf, Vec<u8>> {
-    let read = files.iter().filter_map(|file| source::load(source::parts(file).0, problems).ok());
+pub fn contents(files: &[String], registry: &Registry) -> BTreeMap<PathBuf, Vec<u8>> {
+    let read = files.iter().filter_map(|file| source::load(source::parts(file).0, registry).ok());
     let used = read.flat_map(|reading| reading.files).map(|file| file.path);
     let named = files.iter().map(|file| PathBuf::from(source::parts(file).0));
     used.chain(named).map(|path| (path.clone(), std::fs::read(path).unwrap_or_default())).collect()
@@ -42,7 +43,7 @@ pub fn is_unchanged(contents: &BTreeMap<PathBuf, Vec<u8>>) -> bool {
 }
 
 /// Runs this command line without `--watch`, and again after every change, until it is interrupted.
-pub fn watch(files: &[String], problems: &str) -> ExitCode {
+pub fn watch(files: &[String], registry: &Registry) -> ExitCode {
     if files.is_empty() || files.iter().any(|file| file == "-") {
         eprintln!(
             "error: --watch: expected files, such as `paxos.rs`; a built-in algorithm cannot \
@@ -53,7 +54,7 @@ pub fn watch(files: &[String], problems: &str) -> ExitCode {
     // Nothing is ever sent: waiting for it is waiting for the next look.
     let (_open, never) = mpsc::channel::<()>();
     loop {
-        let before = contents(files, problems);
+        let before = contents(files, registry);
         if stdout().is_terminal() {
             print!("\x1b[2J\x1b[H");
         }

@@ -3,9 +3,9 @@
 //! [`describe`](crate::describe()) returns an [`Algorithm`], the stable input format of the tools.
 //! [`text`] prints and parses it, and [`sorts`] infers its types.
 
-pub use heardof_ir::{explain, lifetime, sorts, transfer, widths};
 #[doc(hidden)]
-pub use heardof_ir::{schedule, typed};
+pub use heardof_ir::{components, schedule, typed};
+pub use heardof_ir::{explain, lifetime, sorts, transfer, widths};
 pub use heardof_model::ir::*;
 
 #[deprecated(note = "moved to `machine::interpreted`")]

@@ -30,7 +30,8 @@ use std::sync::{Arc, LazyLock};
 pub struct Text {
     #[doc(hidden)]
     pub name: &'static str,
-    text: &'static str,
+    #[doc(hidden)]
+    pub text: &'static str,
     #[doc(hidden)]
     pub reasons: &'static str,
     #[doc(hidden)]
@@ -41,7 +42,7 @@ pub struct Text {
 
 impl Text {
     /// The algorithm of this name (its type in snake case), which is the only one in `text`. That
-    /// may use other texts of the program, as modules beside it.
+    /// may use other texts of the program, as modules beside it or of `heardof_algorithms`.
     pub const fn new(name: &'static str, text: &'static str) -> Text {
         Text { name, text, reasons: "", gap: None, wrong: None }
     }
@@ -60,6 +61,7 @@ impl Text {
     fn program(self, beside: &[Text], problems: &str) -> &'static Program {
         let named = |path: &Path| beside.iter().find(|text| path.to_str() == Some(&text.path()));
         let load = |path: &Path| {
+            let path = path.strip_prefix(heardof_reader::CATALOGUE).unwrap_or(path);
             named(path).map(|text| text.text.into()).ok_or(std::io::ErrorKind::NotFound.into())
         };
         let path = self.path();

@@ -3,6 +3,7 @@
 #[path = "pass/ben_or.rs"]
 mod ben_or;
 mod compile_fail;
+mod components;
 mod control;
 mod describe;
 mod drafts;

@@ -11,6 +11,7 @@ use crate::rows::Literal;
 use crate::rust::{self, mentions};
 use heardof_core::describe::snake_case;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::components::written_name;
 use heardof_lean::LeanCollect;
 use layout::Body;
 use std::collections::BTreeSet;
@@ -42,8 +43,10 @@ pub(crate) fn functions(
         algorithm.all_functions().map(|function| function.name.clone()).collect();
     let function = |(literals, rounds): &(&[Literal], BTreeSet<usize>)| {
         let clause = Clause::new(atoms, literals);
-        let rounds: Vec<&str> =
-            rounds.iter().map(|round| algorithm.rounds[*round].name.as_str()).collect();
+        // A mark names a component as a whole, so the proof may refute the clause in a further round.
+        let mut rounds: Vec<&str> =
+            rounds.iter().map(|round| written_name(&algorithm.rounds[*round].name)).collect();
+        rounds.dedup();
         let stem = clause.name();
         let numbered = (2..).map(|number| format!("{stem}_{number}"));
         let is_free = |name: &String| rust::member(name) == *name && !taken.contains(name);
@@ -80,7 +83,8 @@ pub(crate) fn body(atoms: &[Atom], span: Span, literals: &[Literal]) -> String {
 
 fn mark(algorithm: &Algorithm, span: Span, rounds: &[&str]) -> String {
     // A round may occur several times in a phase.
-    let is_everywhere = algorithm.rounds.iter().all(|round| rounds.contains(&round.name.as_str()));
+    let is_everywhere =
+        algorithm.rounds.iter().all(|round| rounds.contains(&written_name(&round.name)));
     match span {
         Span::Step if is_everywhere => "lemma".into(),
         Span::Step => format!("lemma(rounds({}))", rounds.join(", ")),

@@ -3,7 +3,7 @@
 //! Example: [`inserted`] turns `impl A {}` into `impl A {`, the functions, and `}`.
 
 use crate::{Function, rust};
-use heardof_core::ir::{Algorithm, Pos, SpecKind, sorts};
+use heardof_core::ir::{Algorithm, Pos, SpecKind, components, sorts};
 use proc_macro2::LineColumn;
 use syn::spanned::Spanned;
 use syn::visit::Visit;
@@ -47,6 +47,7 @@ pub fn extended(algorithm: &Algorithm, source: &str) -> Result<Algorithm, Source
         }
         extended.specs.push(spec);
     }
+    components::expand_marks(&mut extended);
     sorts::infer(&mut extended).map_err(|error| SourceError::Unreadable(error.to_string()))?;
     Ok(extended)
 }

@@ -1,5 +1,6 @@
 //! From registered texts to one [`Algorithm`].
 
+mod composed;
 mod imported;
 mod local;
 mod members;
@@ -7,6 +8,10 @@ mod names;
 mod pool;
 mod references;
 
+#[doc(hidden)]
+pub use composed::Contained;
+
+use crate::components::rounds::Declaration;
 use crate::sorts::{SortError, bodies, dropped};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
@@ -129,6 +134,13 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
         P::declare_local_types,
     ];
     types.iter().for_each(|declare| declare(&mut declarations));
+
+    let mut collector =
+        composed::Collector { declarations, contained: Contained::default(), error: None };
+    P::Rounds::visit_components(&mut collector);
+    P::visit_called(&mut collector);
+    collector.error.map_or(Ok(()), Err)?;
+
     let texts = Texts {
         type_name: P::type_name().to_string(),
         doc: P::doc().to_string(),
@@ -145,7 +157,7 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
         transferable: P::transferable(),
         problems: P::problems().into_iter().map(str::to_string).collect(),
     };
-    assemble_declared(texts, &declarations)
+    assemble_composed(texts, &collector.declarations, &collector.contained)
 }
 
 /// What is known of `P` without its text: the sorts and the names. Every function is native.
@@ -257,6 +269,16 @@ pub fn assemble_declared(
     texts: Texts,
     declarations: &Declarations,
 ) -> Result<Algorithm, DescribeError> {
+    assemble_composed(texts, declarations, &Contained::default())
+}
+
+/// As [`assemble_declared`], for an algorithm that contains others.
+#[doc(hidden)]
+pub fn assemble_composed(
+    texts: Texts,
+    declarations: &Declarations,
+    contained: &Contained,
+) -> Result<Algorithm, DescribeError> {
     let type_name = texts.type_name;
     let mut reader = TextReader::new(type_name.clone());
     let mut process = reader.read(&texts.process)?;
@@ -265,8 +287,7 @@ pub fn assemble_declared(
     let init =
         take("init").ok_or(DescribeError::Missing { of: type_name.clone(), function: "init" })?;
     let (halted, coordinator, faults) = (take("halted"), take("coordinator"), take("faults"));
-    let rounds =
-        texts.rounds.into_iter().map(|r| round(&mut reader, r)).collect::<Result<Vec<_>, _>>()?;
+    let (rounds, declared) = phase(&mut reader, texts.rounds, &contained.components)?;
     for (k, source) in texts.sources.iter().enumerate() {
         let functions = reader.read(source)?;
         // The methods of the problems come first. Compiled code would run an overriding function,
@@ -311,10 +332,20 @@ pub fn assemble_declared(
         specs,
         problems: texts.problems,
     };
-    local::offer(&mut algorithm, declarations)?;
+
+    let mut components = vec![];
+    for declaration in declared {
+        let helpers = declaration.place(&mut algorithm, &mut components);
+        reader.add(helpers.map_err(DescribeError::Sort)?)?;
+    }
+    local::offer(&mut algorithm, &[declarations.local_types.clone(), contained.sorts()].concat())?;
     let offered = members::add(&mut algorithm, reader, declarations)?;
     names::unplace_library(&mut algorithm);
-    resolved(algorithm, &offered, declarations)
+
+    let imports = composed::add_stubs(&mut algorithm, &contained.called)?;
+    let mut algorithm = resolved(algorithm, &offered, declarations)?;
+    composed::complete(&mut algorithm, &components, imports, contained)?;
+    Ok(algorithm)
 }
 
 /// Resolves the names of an algorithm, and infers its sorts. The `offered` functions stay only if
@@ -348,8 +379,28 @@ fn resolved(
     Ok(algorithm)
 }
 
-fn round(reader: &mut TextReader, round: RoundSource) -> Result<ir::Round, DescribeError> {
-    let mut functions = reader.read(&round.source)?;
+/// The algorithm's own rounds, and the declarations of its components.
+fn phase(
+    reader: &mut TextReader,
+    sources: Vec<RoundSource>,
+    components: &[Algorithm],
+) -> Result<(Vec<ir::Round>, Vec<Declaration>), DescribeError> {
+    let mut rounds = vec![];
+    let mut declared = vec![];
+    for (position, source) in sources.into_iter().enumerate() {
+        let functions = reader.read(&source.source)?;
+        let is_component = functions.iter().any(|function| function.name == "input");
+        match components.get(declared.len()).filter(|_| is_component).cloned() {
+            Some(algorithm) => {
+                declared.push(Declaration { position, name: source.name, functions, algorithm });
+            }
+            None => rounds.push(round(source, functions)?),
+        }
+    }
+    Ok((rounds, declared))
+}
+
+fn round(round: RoundSource, mut functions: Vec<Function>) -> Result<ir::Round, DescribeError> {
     let mut take = |name: &'static str| {
         functions.iter().position(|f| f.name == name).map(|k| functions.remove(k))
     };

@@ -27,6 +27,7 @@ mod sequences;
 mod steps;
 mod synthesized;
 
+use crate::components::Component;
 use crate::sorts::SortError;
 use crate::typed::{self, Constructor, Effects, Function, Node, Resolution, Ty, Typed};
 use formula::{Level, Meaning, Notation, symbol};
@@ -56,8 +57,13 @@ pub fn explain(algorithm: &Algorithm) -> String {
     header(&mut listing, typed);
     state(&mut listing, typed);
     initialization(&mut listing, typed);
+    let embedded = Component::all(algorithm);
     for k in 0..typed.rounds.len() {
-        round(&mut listing, typed, k);
+        match embedded.iter().find(|component| component.rounds.contains(&k)) {
+            None => round(&mut listing, typed, k),
+            Some(inner) if inner.rounds.start == k => component(&mut listing, algorithm, inner),
+            Some(_) => {}
+        }
     }
     sections::specification(&mut listing, typed);
     sections::definitions(&mut listing, typed);
@@ -374,6 +380,24 @@ fn initialization(listing: &mut Listing, typed: &Typed) {
             cat([text("where "), sections::body(typed, spec), text(format!("   ({})", spec.name))]),
         );
     }
+    listing.blank();
+}
+
+/// The rounds of a component. Its own code has its own listing.
+fn component(listing: &mut Listing, outer: &Algorithm, inner: &Component) {
+    let Component { name, field, key, rounds, algorithm } = inner;
+    let numbers = Vec::from_iter(rounds.clone().map(|k| round_number(outer, k))).join(", ");
+    listing.line(0, text(format!("Rounds r = {numbers} ({name}):")));
+
+    let copies = key.as_ref().map_or(String::new(), |_| format!(" for each of {name}::keys"));
+    let mut prose = format!(
+        "{field}_p runs a phase of {} (`{}@{field}`){copies}. It starts with {name}::input.",
+        algorithm.type_name, outer.name
+    );
+    if outer.function(&inner.member("update")).is_some() {
+        prose += &format!(" {name}::update follows each round.");
+    }
+    listing.prose(1, &prose);
     listing.blank();
 }
 

@@ -4,6 +4,8 @@
 //! `typed` builds the program that every tool reads. This code runs once for each algorithm, not in
 //! each round. The stable paths of these items are in `heardof-core`.
 
+#[doc(hidden)]
+pub mod components;
 pub mod describe;
 pub mod explain;
 #[cfg(not(feature = "canaries"))]

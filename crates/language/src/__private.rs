@@ -2,6 +2,7 @@
 
 mod probes;
 
+use heardof_model::components::{Component, Copies};
 use heardof_model::{Round, RoundVisitor, Rounds};
 use std::any::{Any, TypeId};
 use std::fmt::Debug;
@@ -12,7 +13,7 @@ pub use heardof_macros::{native, pure};
 pub use heardof_model::declarations::Declarations;
 pub use heardof_model::ir::{Algorithm, Boundary, Field, SpecKind};
 pub use heardof_model::process::{Faults, Process, Progress, State, provided};
-pub use heardof_model::registration::{MethodsOf, ProcessText, RoundText};
+pub use heardof_model::registration::{ComponentVisitor, MethodsOf, ProcessText, RoundText};
 pub use heardof_model::spec::{IntoSpec, Source, Spec, Specified};
 pub use heardof_model::value::{DecodeError, Sequence, Value};
 pub use heardof_model::{
@@ -55,6 +56,42 @@ pub fn specs<P: Process>(
 /// The lists as one.
 pub fn concatenated<T>(lists: impl IntoIterator<Item = Vec<T>>) -> Vec<T> {
     lists.into_iter().flatten().collect()
+}
+
+/// What a mark can name. `FORM` only tells the implementations apart.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` is not a round of `{P}`",
+    note = "write `#[round] impl Round<{P}> for {Self}`"
+)]
+pub trait Marked<P, const FORM: u8> {
+    /// The names of its rounds in the phase.
+    fn rounds() -> Vec<String>;
+}
+
+impl<P: Process, R: Round<P>> Marked<P, 0> for R {
+    fn rounds() -> Vec<String> {
+        vec![round_name::<P, R>()]
+    }
+}
+
+impl<P: Process, C: Component<P>> Marked<P, 1> for C {
+    fn rounds() -> Vec<String> {
+        component_rounds::<P, C, C::Algorithm>()
+    }
+}
+
+impl<P: Process, C: Copies<P>> Marked<P, 2> for C {
+    fn rounds() -> Vec<String> {
+        component_rounds::<P, C, C::Algorithm>()
+    }
+}
+
+/// As [`round_name`], for the rounds of the component `C`.
+fn component_rounds<P: Process, C: 'static, A: Process>() -> Vec<String> {
+    let Some(first) = P::Rounds::heardof_position(TypeId::of::<C>()) else {
+        return vec![std::any::type_name::<C>().into()];
+    };
+    P::Rounds::names().into_iter().skip(first).take(A::Rounds::len()).map(String::from).collect()
 }
 
 /// The name under which a mark refers to the round `R`, whatever alias the mark uses. If that name

@@ -16,6 +16,8 @@ pub mod prelude;
 pub mod problems;
 pub mod signatures;
 
+pub use heardof_model::components;
+
 #[doc(hidden)]
 pub mod __private;
 

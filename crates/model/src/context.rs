@@ -4,6 +4,7 @@
 use crate::faults::Faults;
 use crate::mailbox::Tape;
 use crate::{Phase, Pid, Set};
+use std::any::Any;
 use std::cell::Cell;
 use std::sync::Arc;
 
@@ -14,6 +15,8 @@ pub struct Context<Q = (), C = ()> {
     id: Pid,
     n: usize,
     round: usize,
+    /// In a component: how many of these rounds were not its own.
+    foreign_rounds: usize,
     phase: Phase,
     coordinator: Pid,
     parameters: Q,
@@ -98,6 +101,7 @@ impl<Q, C> Context<Q, C> {
             id,
             n,
             round,
+            foreign_rounds: 0,
             phase,
             coordinator,
             parameters,
@@ -174,7 +178,7 @@ impl<Q, C> Context<Q, C> {
     }
     /// The number of this round, from 0, counted over all phases.
     pub fn round(&self) -> usize {
-        self.round
+        self.round.saturating_sub(self.foreign_rounds)
     }
     /// The phase this round belongs to.
     pub fn phase(&self) -> Phase {
@@ -252,15 +256,41 @@ impl<Q, C> Context<Q, C> {
     where
         C: Clone,
     {
+        let request_read = self.request_read.clone();
+        Context { request_read, ..self.converted(parameters, self.request.clone()) }
+    }
+    /// Runs `work` in the context of a component, and records what it has drawn and read. The
+    /// component sees the request if that has its type.
+    pub(crate) fn nested<R, D: Clone + 'static, T>(
+        &self,
+        foreign_rounds: usize,
+        parameters: R,
+        work: impl FnOnce(&Context<R, D>) -> T,
+    ) -> T
+    where
+        C: 'static,
+    {
+        let request = (&self.request as &dyn Any).downcast_ref::<Option<D>>();
+        let mut inner = self.converted(parameters, request.cloned().flatten());
+        inner.foreign_rounds += foreign_rounds;
+        let result = work(&inner);
+
+        self.drawn.set(inner.drawn.get());
+        self.choices.set(inner.choices.get());
+        self.request_read.0.update(|was_read| was_read || inner.consumed_request().is_some());
+        result
+    }
+    fn converted<R, D>(&self, parameters: R, request: Option<D>) -> Context<R, D> {
         Context {
             id: self.id,
             n: self.n,
             round: self.round,
+            foreign_rounds: self.foreign_rounds,
             phase: self.phase,
             coordinator: self.coordinator,
             parameters,
-            request: self.request.clone(),
-            request_read: self.request_read.clone(),
+            request,
+            request_read: RequestRead::default(),
             coin: self.coin,
             drawn: self.drawn.clone(),
             choices: self.choices.clone(),

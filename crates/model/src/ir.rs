@@ -386,7 +386,8 @@ pub struct Algorithm {
     /// The documentation of the state type.
     pub doc: String,
     /// Generic parameters: name, bounds as written, the sort they were instantiated with. An entry
-    /// called `$local` is instead a struct or an enum that only the bodies of functions use.
+    /// called `$local` is instead a struct or an enum that only the bodies of functions use, and
+    /// `$component` stores an algorithm inside this one.
     pub generics: Vec<(String, String, Sort)>,
     /// The sort of the state.
     pub state: Sort,

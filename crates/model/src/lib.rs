@@ -1,6 +1,7 @@
 //! The Heard-Of model: what an algorithm needs to compile. It has no dependency and does no I/O.
 //!
 //! * [`process`]: the traits that an algorithm implements
+//! * [`components`]: algorithms inside others
 //! * [`mailbox`], [`context`]: what its functions see
 //! * [`system`], [`heard_of`]: what its specification sees
 //! * [`value`], [`datum`]: typed and untyped values
@@ -16,6 +17,7 @@ mod arguments;
 pub mod canonical;
 #[doc(hidden)]
 pub mod collections;
+pub mod components;
 pub mod context;
 pub mod datum;
 #[doc(hidden)]

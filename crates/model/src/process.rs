@@ -159,7 +159,8 @@ pub trait PooledVisitor<P: Process> {
     ) -> Self::Output;
 }
 
-/// The rounds of a phase; implemented for tuples of one to eight rounds.
+/// The rounds of a phase; implemented for tuples of one to eight rounds, and for
+/// [components](crate::components).
 pub trait Rounds<P: Process>: 'static {
     /// The number of rounds in a phase.
     const LEN: usize;
@@ -192,6 +193,11 @@ pub trait Rounds<P: Process>: 'static {
         pools: &mut Self::Pools,
         visitor: W,
     ) -> W::Output;
+    /// The position of the first round of a component.
+    #[doc(hidden)]
+    fn heardof_position(_component: std::any::TypeId) -> Option<usize> {
+        None
+    }
 }
 
 /// `a::b::Exchange<u64>` → `Exchange`

@@ -60,6 +60,22 @@ pub trait ProcessText {
     /// Offers the structs and enums of a `#[pure] mod` around the algorithm.
     #[doc(hidden)]
     fn declare_local_types(_: &mut Declarations) {}
+    /// Visits the algorithms whose `init` it calls.
+    #[doc(hidden)]
+    fn visit_called<V: ComponentVisitor>(_: &mut V) {}
+}
+
+/// Learns the types of the algorithms inside another.
+#[doc(hidden)]
+pub trait ComponentVisitor {
+    /// The algorithm of the next component of the phase.
+    fn declared<A: Described>(&mut self);
+    /// An algorithm whose functions are called directly.
+    fn called<A: Described>(&mut self);
+    /// The same for the type of a field.
+    fn called_field<P, A: Described>(&mut self, _: fn(&P) -> &A) {
+        self.called::<A>();
+    }
 }
 
 /// The text of `impl Round<P>`; `#[round]` implements it.
@@ -82,6 +98,9 @@ pub trait RoundTexts<P> {
     /// [`Value::declare`] for each message type.
     #[doc(hidden)]
     fn declare_messages(_: &mut Declarations) {}
+    /// Visits the algorithms of the components.
+    #[doc(hidden)]
+    fn visit_components<V: ComponentVisitor>(_: &mut V) {}
 }
 
 macro_rules! round_texts {
@@ -114,13 +133,12 @@ pub struct RoundSource {
 
 impl RoundSource {
     fn of<P: Process, R: Round<P> + RoundText<P>>() -> RoundSource {
+        RoundSource::new::<P, R>(R::Message::sort())
+    }
+
+    pub(crate) fn new<P, R: RoundText<P>>(message: Sort) -> RoundSource {
         let name = short_name(std::any::type_name::<R>()).to_string();
-        RoundSource {
-            name,
-            message: R::Message::sort(),
-            source: R::source().into(),
-            doc: R::doc().to_string(),
-        }
+        RoundSource { name, message, source: R::source().into(), doc: R::doc().to_string() }
     }
 }
 

@@ -15,6 +15,7 @@ pub use surface::surface;
 #[doc(hidden)]
 pub use surface::with_references;
 
+use heardof_core::ir::components::is_generated;
 use heardof_core::ir::sorts::infer;
 use heardof_core::ir::text::print;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Function, Op, Pos};
@@ -105,6 +106,12 @@ fn parts(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Vec<(Part, Strin
         .into_iter()
         .filter(|k| !signatures::is_library(&algorithm.functions[*k].name, types()));
     parts.extend(helpers.map(|k| (Part::Helper(k), algorithm.functions[k].name.clone())));
+
+    // The proof of a mutant assumes the properties of its components, so their code must stay.
+    parts.retain(|(part, label)| match part {
+        Part::Send(k) | Part::Update(k) => !is_generated(&algorithm.rounds[*k].name),
+        _ => !is_generated(label),
+    });
     parts
 }
 

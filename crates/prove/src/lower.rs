@@ -37,6 +37,7 @@
 //! * `defined/FUNCTION:WHAT@LINE`: no subtraction below zero, no overflow, no `match` without an
 //!   arm, no rotation over more processes than there are
 //! * `enforced/SAFETY/ROUND`: if no process blocks in `ready`, the predicate holds
+//! * `component/ROUND/ASSUMPTION`: what a component assumes holds (`components`)
 //! * `loop/step@LINE`: an iteration preserves an inferred loop invariant (`summaries`)
 //!
 //! A goal that is a conjunction becomes a condition for each conjunct, numbered from 1.
@@ -82,6 +83,7 @@ mod blocking;
 mod bounds;
 mod builtins;
 mod codes;
+mod components;
 mod conditions;
 mod coverage;
 mod duties;
@@ -255,6 +257,8 @@ fn run_passes(typed: &Typed, limits: Limits, encoding: Encoding) -> Result<Assem
             }
         }
         let passes = [
+            Assembly::component_assumptions,
+            Assembly::component_liveness,
             Assembly::initial,
             Assembly::inductive,
             Assembly::properties,

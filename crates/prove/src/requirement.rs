@@ -11,6 +11,9 @@ use crate::origin::Origin;
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// The start of the name of a condition that a component requires.
+pub const COMPONENT: &str = "component/";
+
 /// What a condition, or the lack of one, is about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Subject {
@@ -201,7 +204,12 @@ impl Requirements {
             let gaps = coverage.gaps.iter().filter(|(subject, _)| {
                 is_own(*subject) || *subject == Subject::Algorithm && !is_assumption
             });
-            let hypotheses = conditions.iter().flat_map(|condition| &condition.hypotheses);
+            // Any claim may rest on the guarantees of a component, and so on these conditions.
+            let required = problem.conditions.iter().filter(|condition| {
+                condition.name.starts_with(COMPONENT) && subject(condition) == Subject::Algorithm
+            });
+            let used = conditions.iter().copied().chain(required);
+            let hypotheses = used.flat_map(|condition| &condition.hypotheses);
             Requirement {
                 name: spec.name.clone(),
                 kind: spec.kind.clone(),

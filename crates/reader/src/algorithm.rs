@@ -7,10 +7,14 @@ use crate::paths::last_name;
 use crate::types::{Scope, arguments};
 use crate::view::{Definition, usual};
 use crate::world::{Id, World};
-use crate::{Read, impls, members, typing};
+use crate::{Read, components, impls, members, typing};
 use heardof_core::Sort;
+use heardof_syntax::items::component::Form;
 use std::collections::BTreeSet;
 use syn::{ImplItem, ItemImpl, Path, Type};
+
+const FORMS: &str = "write rounds in a tuple, a `Component` in `RoundsOf<..>` and `Copies` in \
+                     `CopiesOf<..>`, and join them: `Chain<(A,), RoundsOf<B>>`";
 
 /// The algorithms of a file. There are none if anything is wrong.
 pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
@@ -166,7 +170,26 @@ impl<'w, 'l> Definition<'w, 'l> {
         let spec = specification(world, state, ty, process.0);
         let (rounds, spec) = (rounds?, spec?);
         let problems = members::problems(world, spec, state)?;
-        Some(Definition { world, process, state, args, rounds, spec, problems })
+        let mut definition = Definition {
+            world,
+            process,
+            state,
+            args,
+            rounds,
+            spec,
+            problems,
+            components: vec![],
+            called: vec![],
+        };
+
+        let define = |components::Instance { process, state, args }| {
+            Definition::new(world, process, &[(state, args)])
+        };
+        let all = |instances: Vec<_>| instances.into_iter().map(define).collect::<Option<_>>();
+        definition.components = all(components::declared(&definition)?)?;
+        definition.called = all(components::called(&definition)?)?;
+        components::check_calls(&definition);
+        Some(definition)
     }
 }
 
@@ -189,23 +212,53 @@ fn rounds(world: &World<'_>, module: usize, process: &ItemImpl, state: Id) -> Op
         ImplItem::Type(ty) if ty.ident == "Rounds" => Some(&ty.ty),
         _ => None,
     })?;
-    let tuple = match written {
-        Type::Tuple(tuple) if (1..=8).contains(&tuple.elems.len()) => tuple,
-        other => {
-            world.report(
-                module,
-                other,
-                "the rounds of a phase are a tuple of one to eight types",
-                "write `type Rounds = (Collect, Propose);`, or `(Exchange,)` for one",
-            );
-            return None;
-        }
-    };
-    tuple.elems.iter().map(|ty| round(world, module, ty, state)).collect()
+    listed(world, module, written, state)
 }
 
-/// The item below `#[round]` that makes this type a round of `state`.
-fn round(world: &World<'_>, module: usize, ty: &Type, state: Id) -> Option<Id> {
+/// The rounds and components in a tuple, a `Chain`, a `RoundsOf` or a `CopiesOf`.
+fn listed(world: &World<'_>, module: usize, ty: &Type, state: Id) -> Option<Vec<Id>> {
+    let one = |ty, form| round(world, module, ty, state, form);
+    if let Type::Tuple(tuple) = ty
+        && (1..=8).contains(&tuple.elems.len())
+    {
+        return tuple.elems.iter().map(|ty| one(ty, Form::Round)).collect();
+    }
+
+    let name = path_of(ty).and_then(|path| world.built_in_name(module, path));
+    match (name.as_deref(), path_of(ty).map(arguments).as_deref()) {
+        (Some("RoundsOf"), Some([component])) => Some(vec![one(component, Form::Component)?]),
+        (Some("CopiesOf"), Some([copies])) => Some(vec![one(copies, Form::Copies)?]),
+        (Some("Chain"), Some([first, second])) => {
+            let first = listed(world, module, first, state)?;
+            Some([first, listed(world, module, second, state)?].concat())
+        }
+        (Some("Chain"), _) => {
+            let help = "for more, write `Chain<A, Chain<B, C>>`";
+            world.report(module, ty, "a `Chain` joins two lists of rounds", help);
+            None
+        }
+        (_, Some([_, ..])) => {
+            let help = "write `Chain<(A,), RoundsOf<B>>` after `use heardof::components::*;`";
+            world.report(module, ty, "this is not a list of rounds", help);
+            None
+        }
+        _ => {
+            let message = "the rounds of a phase are a tuple of one to eight types";
+            let help = "write `type Rounds = (Collect, Propose);`, or `(Exchange,)` for one";
+            world.report(module, ty, message, help);
+            None
+        }
+    }
+}
+
+/// The item below `#[round]` that makes this type a round or a component of `state`.
+fn round(world: &World<'_>, module: usize, ty: &Type, state: Id, form: Form) -> Option<Id> {
+    if let Some(name) = path_of(ty).and_then(|path| world.built_in_name(module, path))
+        && matches!(name.as_str(), "Chain" | "RoundsOf" | "CopiesOf")
+    {
+        world.report(module, ty, format!("a `{name}` is a list of rounds, not one round"), FORMS);
+        return None;
+    }
     let Some(round) = item_of(world, module, ty) else {
         not_found(world, module, ty);
         return None;
@@ -222,21 +275,30 @@ fn round(world: &World<'_>, module: usize, ty: &Type, state: Id) -> Option<Id> {
         Content::Impl(item) => item
             .trait_
             .as_ref()
-            .is_some_and(|(path, _)| last_name(path) == "Round" && is_it(m, item, path)),
+            .is_some_and(|(path, _)| last_name(path) == form.name() && is_it(m, item, path)),
         _ => false,
     });
-    if found.len() == 1 && !unread {
-        return found.first().copied();
+    let wanted = form.name();
+    if let ([only], false) = (found.as_slice(), unread) {
+        if matches!(&world.entry(*only).content, Content::Round(r) if Form::of(&r.item) == form) {
+            return Some(*only);
+        }
+        world.report(module, ty, format!("`{name}` does not implement `{wanted}<{of}>`"), FORMS);
     } else if !found.is_empty() {
         let help = "keep one `impl`; give each round a type of its own";
-        world.report(module, ty, format!("`Round<{of}>` is implemented twice for `{name}`"), help);
+        world.report(
+            module,
+            ty,
+            format!("`{wanted}<{of}>` is implemented twice for `{name}`"),
+            help,
+        );
     } else if unread {
         let help = "write `#[round]` above it, and `#[native(\"why\")]` as well if it is outside \
                     the subset";
         world.report(
             module,
             ty,
-            format!("the tools cannot read `impl Round<{of}> for {name}`"),
+            format!("the tools cannot read `impl {wanted}<{of}> for {name}`"),
             help,
         );
     } else {
@@ -244,7 +306,7 @@ fn round(world: &World<'_>, module: usize, ty: &Type, state: Id) -> Option<Id> {
             module,
             ty,
             format!("`{name}` is not a round of `{of}`"),
-            format!("write `#[round] impl Round<{of}> for {name}`"),
+            format!("write `#[round] impl {wanted}<{of}> for {name}`"),
         );
     }
     None

@@ -25,6 +25,7 @@ mod ascriptions;
 mod attributes;
 mod brackets;
 mod cfg;
+mod components;
 mod diagnostic;
 mod file;
 mod heads;
@@ -80,6 +81,10 @@ pub struct Reading {
 
 /// Gives the bytes of a file.
 pub type Load<'a> = &'a (dyn Fn(&Path) -> io::Result<Vec<u8>> + Sync);
+
+/// The directory in which the reader looks for the modules of the crate `heardof_algorithms`.
+#[doc(hidden)]
+pub const CATALOGUE: &str = "heardof_algorithms.builtin";
 
 /// The stack of the thread that reads. Nothing below [`MAX_BYTES`] and within the limits on nesting
 /// needs more.

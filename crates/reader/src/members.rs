@@ -11,6 +11,7 @@ use crate::world::{Found, Id, Space, WORDS, World};
 use crate::{helpers, imported, spelling};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
+use heardof_syntax::items::component::Form;
 use heardof_syntax::items::{Process, Round, Spec, bounds, supertraits};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::builtins::nearest;
@@ -30,6 +31,16 @@ impl Members {
     fn of(needed: &[&str], optional: &[&str]) -> Members {
         let owned = |names: &[&str]| names.iter().map(|n| n.to_string()).collect();
         Members { needed: owned(needed), optional: owned(optional) }
+    }
+    fn of_round(form: Form) -> Members {
+        let optional = &["parameters", "update"];
+        match form {
+            Form::Round => Members::of(&["Message", "send", "update"], &["ready", "MAY_BLOCK"]),
+            Form::Component => Members::of(&["Algorithm", "state", "state_mut", "input"], optional),
+            Form::Copies => {
+                Members::of(&["Key", "Algorithm", "state", "state_mut", "keys", "input"], optional)
+            }
+        }
     }
     fn of_problem(item: &ItemTrait) -> Members {
         let name = |part: &TraitItem| match part {
@@ -100,12 +111,7 @@ pub fn check(world: &World<'_>, module: usize) {
                 calls(world, module, &p.functions);
             }
             Content::Round(r) => {
-                of_impl(
-                    world,
-                    module,
-                    &r.item,
-                    &Members::of(&["Message", "send", "update"], &["ready", "MAY_BLOCK"]),
-                );
+                of_impl(world, module, &r.item, &Members::of_round(Form::of(&r.item)));
                 calls(world, module, &r.functions);
             }
             Content::Methods(m) => {

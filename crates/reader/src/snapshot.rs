@@ -13,8 +13,9 @@ use crate::items::Content;
 use crate::names::{everything, item_of};
 use crate::types::Scope;
 use crate::view::promised;
-use crate::world::World;
+use crate::world::{ALGORITHMS, World};
 use crate::{Load, Read, algorithm, with_stack};
+use heardof_core::describe::snake_case;
 use heardof_core::ir::{Algorithm, Pos};
 use heardof_syntax::items::bounds;
 use items::Outline;
@@ -34,6 +35,8 @@ pub struct Snapshot {
     pub algorithms: Vec<Algorithm>,
     /// The root module.
     pub root: PathBuf,
+    /// The root of the crate `heardof_algorithms`, if modules of it were read.
+    pub catalogue: Option<PathBuf>,
     /// The text of each file.
     pub files: BTreeMap<PathBuf, String>,
     /// The directories that paths to the files lead through.
@@ -139,11 +142,35 @@ impl Snapshot {
             items::add_to_module(snapshot.files.entry(path.clone()).or_default(), at, &code)?;
         }
 
+        let declarations = catalogue_root(world);
+        if !declarations.is_empty() {
+            let root = snapshot.locate(&Path::new(crate::CATALOGUE).join("lib.rs"))?;
+            snapshot
+                .files
+                .insert(root.clone(), declarations + "extern crate self as heardof_algorithms;");
+            snapshot.catalogue = Some(root);
+        }
+
         let (root, declarations) = layout::root(world, root, &paths)?;
         let text = snapshot.files.entry(root.clone()).or_default();
         *text += &format!("\n{declarations}pub struct {HARNESS};\n");
         Ok(Snapshot { root, ..snapshot })
     }
+}
+
+/// Declares the modules of the catalogue that were read, and exports their algorithms.
+fn catalogue_root(world: &World<'_>) -> String {
+    let mut text = String::new();
+    for (file, module) in world.module(ALGORITHMS).children.borrow().iter() {
+        let Some(module) = module else { continue };
+        text += &format!("pub mod {file};\n");
+        for name in world.module(*module).items.names.keys() {
+            if name != file && snake_case(name) == *file {
+                text += &format!("pub use {file}::{name};\n");
+            }
+        }
+    }
+    text
 }
 
 /// The type of an algorithm, as it is written in a module.

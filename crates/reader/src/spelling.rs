@@ -232,6 +232,10 @@ pub fn of_language(world: &World<'_>, module: usize, path: &Path, space: Space) 
     let name = last_name(path);
     match world.resolve(module, path, space) {
         Some(Found::Word(word)) if word == name => {}
+        None if name == "Component" || name == "Copies" => {
+            let help = "write `use heardof::components::*;` at the top of the module";
+            world.report(module, path, format!("`{name}` is not in scope"), help);
+        }
         None => world.report(
             module,
             path,

@@ -9,15 +9,16 @@ use crate::types::{arguments, named};
 use crate::typing::placed;
 use crate::view::Definition;
 use crate::world::{Found, Id, World};
-use crate::{Read, ascriptions, impls, spelling};
+use crate::{Read, ascriptions, components, impls, spelling};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_core::declarations::Declarations;
 use heardof_core::describe::{
-    DescribeError, Passage, RoundSource, SpecSource, Texts, assemble_declared,
+    Contained, DescribeError, Passage, RoundSource, SpecSource, Texts, assemble_composed,
 };
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
+use heardof_syntax::items::component::Form;
 use heardof_syntax::items::{Marked, Spec, StateField, TypeParameter};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::parse::marks::{Mark, MarkKind};
@@ -82,7 +83,10 @@ impl Definition<'_, '_> {
         let view = self.inside(id.0, &round.item, arguments(&round.path).first()?, true)?;
         Some(RoundSource {
             name: name_of(self.world, item_of(self.world, id.0, &round.item.self_ty)?),
-            message: view.scope.own.get("Message")?.clone(),
+            message: match Form::of(&round.item) {
+                Form::Round => view.scope.own.get("Message")?.clone(),
+                Form::Component | Form::Copies => Sort::Unit,
+            },
             source: passage(self.world, id.0, &round.functions),
             doc: round.doc.clone(),
         })
@@ -116,11 +120,18 @@ impl Definition<'_, '_> {
 /// The algorithm of these texts; what is wrong with them as a whole is reported.
 fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm> {
     let world = definition.world;
+    let read = |inner: &[Definition<'_, '_>]| -> Option<Vec<Algorithm>> {
+        inner.iter().map(|inner| Some(inner.read()?.algorithm)).collect()
+    };
+    let mut contained = Contained::default();
+    contained.components = read(&definition.components)?;
+    contained.called = read(&definition.called)?;
+
     let assemble = |local_types: Vec<Sort>| {
         let mut declarations = impls::declarations(world);
         declarations.local_types = local_types;
         offer_members(world, &texts, &mut declarations);
-        assemble_declared(texts.clone(), &declarations)
+        assemble_composed(texts.clone(), &declarations, &contained)
     };
     // Local types come second, so that those of unused code cannot disturb an algorithm.
     let result = assemble(vec![]).or_else(|error| {
@@ -151,7 +162,9 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
         other => other.to_string(),
     };
     let is_here = |text: &str| {
-        text.starts_with(&format!("(fn {name} "))
+        // Assembly puts the name of a component before its functions.
+        let names = [name.as_str(), name.rsplit("::").next().unwrap_or_default()];
+        names.iter().any(|name| text.starts_with(&format!("(fn {name} ")))
             && text.contains(&format!("@{}:{} ", at.line, at.column))
     };
     let has_place = |f: &&Lowered| is_here(&f.text);
@@ -165,6 +178,8 @@ fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm>
             world.module(module).file,
             &SortError { function: name, at, message },
         ));
+    } else if let Some((module, signature)) = components::signature(definition, &name) {
+        world.report(module, signature, message, "use the types of the component's algorithm");
     } else if let Content::Spec(spec) = &world.entry(definition.spec).content {
         // The function has no place of its own, or it is a problem's: then what does not fit is how
         // the algorithm takes it over.

@@ -8,15 +8,18 @@ use crate::helpers::{self, helper};
 use crate::items::Content;
 use crate::members::{self, itself};
 use crate::names::{self, everything};
-use crate::spelling;
+use crate::paths::last_name;
 use crate::types::{Scope, arguments};
 use crate::view::{Definition, View};
 use crate::world::{Found, Id, World};
+use crate::{components, spelling};
 use heardof_core::Sort;
+use heardof_core::datum::interned;
 use heardof_core::ir::sorts::typing::{Signature as Scheme, Written, check as check_types};
 use heardof_core::ir::sorts::{SortError, Ty};
 use heardof_core::ir::text::parse_functions;
 use heardof_core::ir::{Pos, Speaks};
+use heardof_syntax::items::component::{DirectCall, Form};
 use heardof_syntax::items::{Helper, bounds};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::builtins::{METHODS, method};
@@ -26,6 +29,7 @@ use syn::{ImplItem, ItemImpl, Signature, TraitItem, TypeParamBound};
 
 /// Checks every function of an algorithm.
 pub fn check(definition: &Definition<'_, '_>) {
+    definition.components.iter().chain(&definition.called).for_each(check);
     of_process(definition);
     for id in &definition.rounds {
         of_round(definition, *id);
@@ -140,6 +144,9 @@ fn of_round(definition: &Definition<'_, '_>, id: Id) {
                 vec![(Passing::Shared, state.clone()), context.clone()],
                 Ty::Outbox(Box::new(message.clone())),
             ),
+            "update" if Form::of(&r.item) != Form::Round => {
+                (vec![(Passing::Changing, state.clone()), context.clone()], Ty::Unit)
+            }
             "update" => (
                 vec![(Passing::Changing, state.clone()), mailbox.clone(), context.clone()],
                 Ty::Unit,
@@ -204,7 +211,16 @@ fn function(
         functions: methods(definition),
         generics: view.scope.bounds.clone(),
     };
+    written.functions.extend(components::calls(world, id).iter().map(open_scheme));
     body(world, id, &head, text, &mut written);
+}
+
+/// A direct call with any types. They are checked when both algorithms are assembled.
+fn open_scheme(call: &DirectCall) -> (String, Scheme) {
+    let generics = Vec::from_iter((0..=call.arguments).map(|k| format!("${k}")));
+    let mut params = Vec::from_iter(generics.iter().map(|name| Ty::Named(interned(name))));
+    let result = params.remove(0);
+    (format!("{}::{}", last_name(&call.owner), call.function), Scheme { generics, params, result })
 }
 
 /// Checks a body against its head. Where the function calls what is not there, or has an error

@@ -47,6 +47,10 @@ pub struct Definition<'w, 'l> {
     pub spec: Id,
     /// The problems that it solves, each with the item that gives its methods.
     pub problems: Vec<(Id, Id)>,
+    /// The algorithms of its components, in the order of the phase.
+    pub components: Vec<Definition<'w, 'l>>,
+    /// The algorithms whose functions it calls directly.
+    pub called: Vec<Definition<'w, 'l>>,
 }
 
 impl Definition<'_, '_> {

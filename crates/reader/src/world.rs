@@ -29,13 +29,15 @@ pub const MAX_PARTS: usize = 10_000;
 /// How often a file is read. Each pass follows the calls of unmarked items one step further.
 const MAX_PASSES: usize = 100;
 
-/// The modules `heardof`, `heardof::prelude`, `heardof::problems`, `heardof::language` and
-/// `heardof::signatures`.
+/// The modules `heardof`, `heardof::prelude`, `heardof::problems`, `heardof::language`,
+/// `heardof::signatures`, `heardof::components` and `heardof_algorithms`.
 pub const HEARDOF: usize = 0;
 const PRELUDE: usize = 1;
 const PROBLEMS: usize = 2;
 const OF_WORDS: usize = 3;
 const SIGNATURES: usize = 4;
+const COMPONENTS: usize = 5;
+pub const ALGORITHMS: usize = 6;
 
 /// What `heardof::prelude` has besides the problems.
 pub const WORDS: [&str; 32] = [
@@ -262,12 +264,20 @@ impl<'l> World<'l> {
             .map(|file| Items::read(file.items, &Requested::default(), &mut errors))
             .unwrap_or_default();
         let signatures = Items::read(signatures(), &Requested::default(), &mut errors);
-        let inside = [prelude, problems, words(&WORDS), signatures]
+        let components = words(&["Chain", "Component", "Copies", "CopiesOf", "RoundsOf"]);
+        let inside = [prelude, problems, words(&WORDS), signatures, components]
             .map(|items| (items, Home::Inside(HEARDOF)));
         for (items, home) in [(words(&["cli"]), Home::Root)].into_iter().chain(inside) {
             self.add(Module::new(LANGUAGE, items, home));
         }
+        self.add(Module {
+            folders: vec![crate::CATALOGUE.into()],
+            is_folder: true,
+            ..Module::new(LANGUAGE, Items::default(), Home::Root)
+        });
+
         let children = [
+            ("components", COMPONENTS),
             ("prelude", PRELUDE),
             ("problems", PROBLEMS),
             ("language", OF_WORDS),

@@ -2,6 +2,7 @@
 
 #[path = "../../../testdata/soundness/after_one.rs"]
 mod after_one;
+mod components;
 mod faulty;
 #[path = "../../../testdata/soundness/halts_undecided.rs"]
 mod halts_undecided;

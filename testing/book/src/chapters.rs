@@ -17,6 +17,7 @@ chapters! {
     Catalogue = "../../../docs/book/src/catalogue.md";
     Check = "../../../docs/book/src/check.md";
     Choose = "../../../docs/book/src/choose.md";
+    Components = "../../../docs/book/src/components.md";
     Counterexample = "../../../docs/book/src/counterexample.md";
     Embed = "../../../docs/book/src/embed.md";
     Errors = "../../../docs/book/src/errors.md";

@@ -87,6 +87,9 @@ algorithms! {
         OrSet<u64>,
         RaftMembership,
         KafkaReplication,
+        ConsensusCommit,
+        VectorVoting<u64>,
+        OneStepConsensus<u64>,
 }
 
 algorithms! {

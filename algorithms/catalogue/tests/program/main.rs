@@ -3,6 +3,7 @@
 mod as_written;
 mod bad_input;
 mod certificates;
+mod components;
 mod documents;
 mod edits;
 mod evidence;

@@ -226,3 +226,11 @@ fn items_without_an_attribute_are_confirmed() {
     project.write("p.rs", &module.replace("#[pure]", ""));
     project.status("check p.rs -n 2 --rustc", 0, "confirmed");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_component_of_the_catalogue_is_compiled_too() {
+    let Some(project) = Project::new("catalogue") else { return };
+    project.write("p.rs", heardof_algorithms::text("vector_voting"));
+    project.expect("check p.rs -n 1 --rustc", 0, &["agree with the compiled file"]);
+}

@@ -13,6 +13,7 @@
 
 use heardof_catalogue::registry;
 use heardof_core::ir::SpecKind;
+use heardof_core::ir::components::is_composed;
 use heardof_test_support::{REPEATABLE, not_tested};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -130,8 +131,11 @@ fn table() -> String {
         let assumed =
             words(&entry["assumed"]).into_iter().map(|predicate| format!("{predicate}, assumed"));
         let predicates: Vec<String> = enforced.chain(assumed).collect();
-        let live =
-            algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Progress { .. }));
+        let live = algorithm.specs.iter().any(|spec| match spec.kind {
+            SpecKind::Progress { .. } => true,
+            SpecKind::Liveness { .. } => is_composed(algorithm),
+            _ => false,
+        });
         let proved = match (registry.gap(&name), live) {
             (Some(_), _) => "–",
             (None, true) => "safe and live",
@@ -200,9 +204,10 @@ fn what_is_called_proved_is() {
     }
     assert_eq!(output.status.code(), Some(0), "{printed}{said}");
     let proved = printed.lines().filter(|line| line.contains("all proved, for every n")).count();
+    let components = printed.lines().filter(|line| line.starts_with("component ")).count();
     let registry = registry();
     assert_eq!(
-        proved,
+        proved - components,
         registry.right().filter(|entry| registry.gap(&entry.name).is_none()).count(),
         "{printed}"
     );

@@ -21,6 +21,7 @@ use crate::live::{self, Failed, Liveness, has_ladder, marked};
 use crate::options::CheckError;
 use crate::requirement::Reason;
 use heardof_core::ir::SpecKind;
+use heardof_core::ir::components::is_composed;
 use heardof_core::{Datum, Phase};
 
 /// Phases after the explored ones in which processes that wait for halted ones may still get a good
@@ -76,6 +77,12 @@ impl Batch<'_> {
                 .iter()
                 .any(|failure| matches!(failure.what, Failed::Step(_) | Failed::Stable(_)));
         let bounded = self.facts.uses_round && !strict && !marked(a, is_termination).is_empty();
+        // A composed algorithm states no stages. If one good phase suffices from every explored
+        // state, that is the evidence that a single stage would give.
+        let is_one_stage = is_composed(a)
+            && worker.phases.good.len() == 1
+            && suspected.is_empty()
+            && live.bound == 1;
         if bounded && (!laddered || !suspected.is_empty()) {
             let mut decided = false;
             match self.folded(size, &explored.inputs)? {
@@ -108,7 +115,7 @@ impl Batch<'_> {
                         failure,
                     )?);
                 }
-            } else if !decided {
+            } else if !decided && !is_one_stage {
                 let only_waiting =
                     suspected.iter().all(|failure| matches!(failure.what, Failed::Left(_)));
                 if !(laddered && only_waiting && self.waiting_ends(size, &explored.inputs)?) {

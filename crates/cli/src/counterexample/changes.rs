@@ -23,9 +23,7 @@ pub fn fields(state: &Datum) -> Vec<String> {
 pub fn changes(before: &Datum, after: &Datum) -> Vec<String> {
     let mut found = vec![];
     match (before, after) {
-        (Datum::Struct(_, names, old), Datum::Struct(_, _, new))
-            if after.as_sequence().is_none() && after.as_btree().is_none() =>
-        {
+        (Datum::Struct(_, names, old), Datum::Struct(_, _, new)) if is_record(after) => {
             names
                 .iter()
                 .zip(old.iter().zip(new.iter()))
@@ -65,7 +63,13 @@ fn changed_elements(path: &str, old: &[Datum], new: &[Datum]) -> Vec<String> {
     found
 }
 
-/// The changes inside a struct, tuple, sequence, set or map; none for other values.
+fn is_record(value: &Datum) -> bool {
+    matches!(value, Datum::Struct(..))
+        && value.as_sequence().is_none()
+        && value.as_btree().is_none()
+}
+
+/// The changes inside a struct, optional struct, tuple, sequence, set or map.
 fn changed_parts(path: &str, before: &Datum, after: &Datum) -> Vec<String> {
     if let (Some(old), Some(new)) = (before.as_sequence(), after.as_sequence()) {
         return changed_elements(path, old, new);
@@ -82,6 +86,9 @@ fn changed_parts(path: &str, before: &Datum, after: &Datum) -> Vec<String> {
                     &mut found,
                 );
             }
+        }
+        (Datum::Option(Some(old)), Datum::Option(Some(new))) if is_record(new) => {
+            return changed_parts(path, old, new);
         }
         (Datum::Tuple(old), Datum::Tuple(new)) => {
             old.iter()

@@ -1,6 +1,7 @@
 //! Gives the explorer the files, the clock and the memory limit of this process.
 
 use crate::check::watchdog::{Limits, default_memory_limit};
+use crate::registry::Registry;
 use crate::show::now;
 use crate::{source, watch};
 use heardof_check::Interrupt;
@@ -13,15 +14,15 @@ use std::time::{Duration, Instant};
 pub struct LocalHost<'a> {
     /// `None` if the algorithm has no file that can change.
     file: Option<&'a str>,
-    problems: &'a str,
+    registry: &'a Registry,
     /// What the file and those that it uses contained when they were last read.
     contents: Option<BTreeMap<PathBuf, Vec<u8>>>,
     start: Instant,
 }
 
 impl<'a> LocalHost<'a> {
-    pub fn new(file: Option<&'a str>, problems: &'a str) -> Self {
-        LocalHost { file, problems, contents: None, start: now() }
+    pub fn new(file: Option<&'a str>, registry: &'a Registry) -> Self {
+        LocalHost { file, registry, contents: None, start: now() }
     }
 }
 
@@ -33,8 +34,8 @@ impl Host for LocalHost<'_> {
         }
 
         // The contents are taken first, so that a save during the reading counts as another change.
-        self.contents = Some(watch::contents(&[file.into()], self.problems));
-        Some(source::reread(file, name, source::load(file, self.problems)))
+        self.contents = Some(watch::contents(&[file.into()], self.registry));
+        Some(source::reread(file, name, source::load(file, self.registry)))
     }
 
     fn now(&self) -> Duration {

@@ -12,6 +12,7 @@
 use crate::prove::cross_check;
 use heardof_check::mutants::Mutant;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::components::{Component, with_contracts};
 use heardof_prove::canonical;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::crosscheck::Disagreement;
@@ -61,6 +62,8 @@ enum Known {
 pub struct Prover<'a> {
     settings: &'a Settings,
     known: Mutex<BTreeMap<String, Known>>,
+    /// A component that is not proved. The proofs of all mutants assume its properties.
+    open_component: Option<String>,
 }
 
 impl<'a> Prover<'a> {
@@ -73,7 +76,7 @@ impl<'a> Prover<'a> {
         original: &Algorithm,
         settings: &'a Settings,
     ) -> Result<(Prover<'a>, usize, usize), SolverError> {
-        let problem = lower(original);
+        let problem = lower(&modular(original));
         let proofs = prove(&problem, settings, &|_| {})?;
         let known: BTreeMap<String, Known> = problem
             .conditions
@@ -82,7 +85,15 @@ impl<'a> Prover<'a> {
             .map(|(c, p)| (canonical::text(&problem.terms, c), known(&p.verdict)))
             .collect();
         let proved = proofs.iter().filter(|p| matches!(p.verdict, Verdict::Proved(_))).count();
-        Ok((Prover { settings, known: Mutex::new(known) }, proved, proofs.len()))
+
+        let mut prover = Prover { settings, known: Mutex::new(known), open_component: None };
+        for component in Component::all(original) {
+            let inner = component.standalone(original).expect("assembly has checked its types");
+            if Prover::new(&inner, settings)?.0.mutant(&inner)? != Proved::InFull {
+                prover.open_component = Some(format!("the component `{}`", component.name));
+            }
+        }
+        Ok((prover, proved, proofs.len()))
     }
 
     /// Judges mutants, one on each thread; the answers in their order. `done` hears how many are
@@ -104,6 +115,7 @@ impl<'a> Prover<'a> {
     }
 
     fn mutant(&self, mutant: &Algorithm) -> Result<Proved, SolverError> {
+        let mutant = &modular(mutant);
         let lowering = lower_within(mutant, Duration::MAX);
         let problem = &lowering.problem;
         let texts: Vec<String> =
@@ -111,7 +123,8 @@ impl<'a> Prover<'a> {
         let known_open =
             || texts.iter().position(|text| matches!(self.find(text), Some(Known::Open)));
         let nothing = || problem.conditions.is_empty().then(|| "no condition".to_string());
-        let uncovered = problem.uncovered.first().cloned().or_else(nothing);
+        let uncovered =
+            problem.uncovered.first().or(self.open_component.as_ref()).cloned().or_else(nothing);
         let mut unknown =
             uncovered.or_else(|| known_open().map(|k| problem.conditions[k].name.clone()));
         let mut open = 0;
@@ -180,6 +193,11 @@ impl<'a> Prover<'a> {
         }
         Ok(found)
     }
+}
+
+/// The algorithm with the contracts of its components. Without them its proof assumes nothing.
+fn modular(algorithm: &Algorithm) -> Algorithm {
+    with_contracts(algorithm).unwrap_or_else(|_| algorithm.clone())
 }
 
 fn known(verdict: &Verdict) -> Known {

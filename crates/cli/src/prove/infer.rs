@@ -56,8 +56,10 @@ pub fn of(
     let is_default = !args.inference.no_infer
         && args.only.is_none()
         && !algorithm.specs.iter().any(|spec| matches!(spec.kind, SpecKind::Invariant(_)));
-    let file = args.inference.write.then(|| write::file(entry)).transpose()?;
-    if !(args.inference.infer || args.inference.write || is_default) {
+    let file =
+        (args.inference.write && !entry.is_component()).then(|| write::file(entry)).transpose()?;
+    let is_asked = (args.inference.infer || args.inference.write) && !entry.is_component();
+    if !(is_asked || is_default) {
         return Ok(None);
     }
     // The proof with inferred functions runs on the interpreter, so compiled code is compared with

@@ -1,6 +1,7 @@
 //! From the solver's answers to the verdict on an algorithm. Every "proved" of `prove` comes from
 //! [`judge`].
 
+use super::components::{Usage, Verdicts};
 use super::hint::Hint;
 use super::second::{self, Opinion};
 use super::unbounded::Unbounded;
@@ -36,6 +37,8 @@ pub struct Attempted<'a> {
     pub reused: &'a [bool],
     /// The violations that the checker has already found, each with its command.
     pub known_runs: &'a [(Violation, String)],
+    /// The verdicts on its components.
+    pub earlier: &'a Verdicts,
 }
 
 /// The verdicts on one algorithm.
@@ -53,6 +56,7 @@ pub struct Judgement<'a> {
     /// Whether the specification states anything about the algorithm's runs.
     pub has_claim: bool,
     pub cross_check: &'a Report,
+    pub components: Vec<Usage>,
     pub verdict: Verdict,
 }
 
@@ -62,8 +66,16 @@ pub fn judge<'a>(
     args: &args::Prove,
     settings: &Settings,
 ) -> Result<Judgement<'a>, Failure> {
-    let Attempted { entry, problem, requirements, cross_check, proofs, reused, known_runs } =
-        attempted;
+    let Attempted {
+        entry,
+        problem,
+        requirements,
+        cross_check,
+        proofs,
+        reused,
+        known_runs,
+        earlier,
+    } = attempted;
     let consistency = consistency(problem, proofs, settings)?;
     let mut conditions: Vec<Judged<'_>> = proofs
         .iter()
@@ -97,6 +109,7 @@ pub fn judge<'a>(
         conditions.iter().map(|judged| (judged.proof.name.as_str(), judged.outcome())).collect();
     let has_claim = requirements.has_claim();
     let mut requirements = requirements.judge(&|name| outcomes.get(name).copied());
+    earlier.withhold(entry, &mut requirements);
     let witnesses = withhold_unfounded(&mut requirements, entry, cross_check, settings.timeout);
     // With `--only` the verdict is about the selected conditions.
     let established =
@@ -124,6 +137,7 @@ pub fn judge<'a>(
         unbounded,
         has_claim,
         cross_check,
+        components: earlier.usage(entry, problem),
         verdict,
     })
 }

@@ -1,5 +1,6 @@
 //! The verdicts on one algorithm as text and as JSON.
 
+use super::components::Usage;
 use super::cross_check::{self, Objection};
 use super::judgement::{Judged, Judgement, NOT_PROVED};
 use super::second::{self, Opinion};
@@ -160,7 +161,8 @@ pub fn summary(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> S
             judged.len()
         ),
     };
-    format!("{reused}{compared}{no_claim}{} conditions: {said}{second}", judged.len())
+    let components: String = judgement.components.iter().map(Usage::text).collect();
+    format!("{components}{reused}{compared}{no_claim}{} conditions: {said}{second}", judged.len())
 }
 
 /// The object of one algorithm in `--json`.
@@ -170,6 +172,7 @@ pub fn result(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>, secon
         "conditions": judgement.conditions.iter().map(condition).collect::<Vec<_>>(),
         "assumed": problem.assumed, "uncovered": problem.uncovered,
         "requirements": requirements(&judgement.requirements), "nothing_to_prove": !judgement.has_claim,
+        "components": Vec::from_iter(judgement.components.iter().map(Usage::json)),
         "unbounded_numbers": judgement.unbounded.json(),
         "runs": judgement.runs.as_ref().map_or(json!([]), |runs| runs.json(entry)),
         "witnesses": judgement.witnesses.as_ref().map(witness::json),

@@ -34,7 +34,7 @@ impl<'a> Reuse<'a> {
     ) -> Reuse<'a> {
         // A second solver may doubt a proof after it would have been stored.
         let is_enabled =
-            entry.file.is_some() && args.aids.reuses() && args.solver != SolverChoice::Both;
+            !entry.sources.is_empty() && args.aids.reuses() && args.solver != SolverChoice::Both;
         let cache = is_enabled.then(|| Cache::open(entry, problem, settings)).flatten();
 
         // The cache has neither the steps of a proof nor its strategy.

@@ -5,6 +5,7 @@
 //! their size in bytes, or their length.
 
 use heardof_core::ir::Op;
+use heardof_core::ir::components::{is_generated, written_name};
 use heardof_core::typed::{
     Builtin, ConsumerOp, ContextOp, Expr, HeardOfOp, MailboxOp, NewOp, Node, PidOp, SetOp,
     SourceOp, SystemOp, Ty, Typed, VecOp, WordOp,
@@ -19,7 +20,8 @@ const MAX_PROCESSES: i64 = 1 << 32;
 /// A number of items whose size in bytes cannot overflow.
 const MAX_ITEMS: i64 = 1 << 40;
 
-/// The line and the function of each such calculation. The line is 0 in a problem of the library.
+/// The line and the function of each such calculation. The line is 0 in a problem of the library,
+/// and in a component, which stands for all its functions.
 #[derive(Default)]
 pub struct Unbounded(BTreeSet<(u32, String)>);
 
@@ -30,7 +32,8 @@ impl Unbounded {
             let Ok(body) = &function.body else { continue };
             body.walk(&mut |e| {
                 if may_exceed_64_bits(e) {
-                    places.insert((e.at.line, function.name.clone()));
+                    let line = if is_generated(&function.name) { 0 } else { e.at.line };
+                    places.insert((line, written_name(&function.name).into()));
                 }
             });
         }

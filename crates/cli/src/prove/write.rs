@@ -3,6 +3,7 @@
 //! The file is replaced in one step, and only after the reader has accepted its new text. What is
 //! proved afterwards is that text.
 
+use super::components::contracts;
 use crate::registry::{Entry, Registry};
 use crate::{Failure, source};
 use heardof_core::ir::Algorithm;
@@ -41,18 +42,20 @@ pub fn add(registry: &Registry, entry: &Entry, functions: &str) -> Result<Algori
             .ok_or_else(|| failed(why))
     };
     // The search has taken a while, and the file may have been edited meanwhile.
-    let current = own(source::load(root, registry.problems()))?;
-    if current.algorithm.digest() != entry.machine.algorithm().digest() {
+    let current = own(source::load(root, registry))?;
+    if contracts(&current.algorithm)?.digest() != entry.machine.algorithm().digest() {
         return Err(failed("the algorithm was edited during the search".into()));
     }
     let text = fs::read_to_string(path).map_err(|error| failed(error.to_string()))?;
     let text = heardof_infer::source::inserted(&text, current.at, functions)
         .map_err(|error| failed(error.to_string()))?;
-    let load =
-        |other: &Path| if other == path { Ok(text.clone().into_bytes()) } else { fs::read(other) };
+    let load = |other: &Path| {
+        let known = if other == path { Some(text.as_str()) } else { registry.module(other) };
+        known.map_or_else(|| fs::read(other), |known| Ok(known.into()))
+    };
     let written = own(heardof_reader::read(Path::new(root), &load, registry.problems()))?;
     replace(path, &text).map_err(|error| failed(error.to_string()))?;
-    Ok(written.algorithm)
+    contracts(&written.algorithm)
 }
 
 /// A link stays a link, and the permissions stay.

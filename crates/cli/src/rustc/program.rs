@@ -63,8 +63,10 @@ pub fn get(
         cache::write(&directory.join(LEFT_OUT), left_out.join("\n").as_bytes())?;
 
         cache::write(&directory.join("harness.rs"), main.as_bytes())?;
-        let linked =
-            build.rustc(Path::new("harness.rs"), &["--extern=algorithm=libalgorithm.rlib"])?;
+        let linked = build.rustc(
+            Path::new("harness.rs"),
+            &["-Ldependency=.", "--extern=algorithm=libalgorithm.rlib"],
+        )?;
         if !linked.status.success() {
             return Err(crashed(&linked));
         }
@@ -142,6 +144,14 @@ impl Build<'_> {
         }
 
         let mut flags = vec!["--error-format=json", "--crate-type=rlib", "-o", "libalgorithm.rlib"];
+        if let Some(catalogue) = &snapshot.catalogue {
+            let own = ["--crate-type=rlib", "--crate-name=heardof_algorithms"];
+            let output = self.rustc(&Path::new(SNAPSHOT).join(catalogue), &own)?;
+            if !output.status.success() {
+                return Err(crashed(&output));
+            }
+            flags.push("--extern=heardof_algorithms=libheardof_algorithms.rlib");
+        }
         if !snapshot.files[&snapshot.root].contains("#![crate_name") {
             flags.push("--crate-name=algorithm");
         }
@@ -205,8 +215,8 @@ impl Diagnostic {
             |words: &[&str]| words.iter().any(|word| self.text("message").contains(word));
         match self.0["code"]["code"].as_str() {
             Some("E0432" | "E0463" | "E0583") => true,
-            Some("E0433") => mentions(&["crate", "`heardof`"]),
-            Some(_) => false,
+            Some("E0433") => mentions(&["crate", "`heardof`", "`heardof_algorithms`"]),
+            Some(_) => mentions(&["crate `heardof_algorithms`"]),
             None => mentions(&["couldn't read", "environment variable"]),
         }
     }

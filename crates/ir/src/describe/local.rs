@@ -5,19 +5,19 @@
 
 use super::{DescribeError, names};
 use crate::sorts::{self, Ty};
-use heardof_model::declarations::Declarations;
+use heardof_model::Sort;
 use heardof_model::ir::Algorithm;
 use heardof_model::ir::local::LOCAL;
 
 /// Adds the offered types and those inside them, in the order of their names.
-pub fn offer(algorithm: &mut Algorithm, declarations: &Declarations) -> Result<(), DescribeError> {
-    if declarations.local_types.is_empty() {
+pub fn offer(algorithm: &mut Algorithm, offered: &[Sort]) -> Result<(), DescribeError> {
+    if offered.is_empty() {
         return Ok(());
     }
 
-    let entry = |sort: &heardof_model::Sort| (LOCAL.to_string(), String::new(), sort.clone());
+    let entry = |sort: &Sort| (LOCAL.to_string(), String::new(), sort.clone());
     let mut extended = algorithm.clone();
-    extended.generics.extend(declarations.local_types.iter().map(entry));
+    extended.generics.extend(offered.iter().map(entry));
 
     let known = names::types(algorithm)?;
     let all = names::types(&extended)?;

@@ -3,6 +3,7 @@
 //! at.
 
 use super::DescribeError;
+use crate::components::written_name;
 use crate::sorts::SortError;
 use heardof_model::datum::Sort;
 use heardof_model::ir::{Algorithm, Boundary, Function, Pos, Round, SpecKind, SpecText};
@@ -123,7 +124,11 @@ fn mark(algorithm: &Algorithm, spec: &SpecText) -> Result<(), DescribeError> {
         _ => &[],
     };
     for name in named {
-        match algorithm.rounds.iter().rposition(|round| round.name == *name) {
+        match algorithm
+            .rounds
+            .iter()
+            .rposition(|round| round.name == *name || round.name == written_name(name))
+        {
             None => {
                 return fail(format!(
                     "`{name}` does not identify a round of the phase; name a round of `Rounds` \

@@ -6,6 +6,7 @@ use super::formula::{Level, Notation};
 use super::layout::{Doc, cat, text};
 use super::steps::Listing;
 use super::{of_helper, of_spec, round_number};
+use crate::components::Component;
 use crate::typed::{Effects, Function, Node, Typed};
 use heardof_lean::LeanSort;
 use heardof_model::ir::{Boundary, SpecKind, SpecText};
@@ -265,10 +266,15 @@ pub(super) fn definitions(listing: &mut Listing, typed: &Typed) {
             }
         });
     }
+    let components = Component::all(&typed.source);
+    let is_of = |f: &Function, separator: &str| {
+        components.iter().any(|inner| f.name.starts_with(&format!("{}{separator}", inner.name)))
+    };
+    // The listing names what the user wrote for a component, and omits the generated code.
     let defined: Vec<&Function> = called
         .into_iter()
         .map(|index| &typed.helpers[index])
-        .filter(|f| !is_inlined(typed, f))
+        .filter(|f| is_of(f, "::") || !is_of(f, ".") && !is_inlined(typed, f))
         .collect();
     if defined.is_empty() {
         return;

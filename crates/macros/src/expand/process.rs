@@ -2,6 +2,7 @@
 //! the generic parameters.
 
 use super::{module, names, source, with_item};
+use heardof_syntax::items::component::{DirectCall, direct_calls};
 use heardof_syntax::items::{self, TypeParameter};
 use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
@@ -24,6 +25,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
         let ty = &item.self_ty;
         let checks = names::checks(Owner::Impl(&item), &functions, errors);
         let source = source(&functions, errors);
+        let called = errors.is_empty().then(|| visit_called(direct_calls(&item, &functions)));
         Ok(quote! {
             #item
             #checks
@@ -32,12 +34,31 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
                 #[inline]
                 fn source() -> ::heardof::__private::Source { #source }
                 #local_types
+                #called
                 #[inline]
                 fn generics() -> ::heardof::__private::std::vec::Vec<(&'static str, &'static str, ::heardof::__private::Sort)> {
                     ::heardof::__private::std::vec![#(#parameters),*]
                 }
             }
         })
+    })
+}
+
+/// Names the algorithms whose `init` is called. A field supplies the type arguments.
+fn visit_called(calls: Vec<DirectCall>) -> Option<TokenStream> {
+    let visit = |DirectCall { owner, field, .. }: &DirectCall| match field {
+        Some(field) => quote!(_visitor.called_field(|__state: &Self| &__state.#field)),
+        None => quote!(_visitor.called::<#owner>()),
+    };
+    let visits = Vec::from_iter(calls.iter().filter(|call| call.function == "init").map(visit));
+
+    (!visits.is_empty()).then(|| {
+        quote! {
+            fn visit_called<__V: ::heardof::__private::ComponentVisitor>(_visitor: &mut __V) {
+                let _: ::heardof::__private::std::vec::Vec<()> =
+                    ::heardof::__private::helpers![#(#visits),*];
+            }
+        }
     })
 }
 

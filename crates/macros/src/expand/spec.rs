@@ -102,8 +102,8 @@ pub fn register(
 /// The mark as a value of the core's `SpecKind`.
 fn kind(mark: &Mark) -> TokenStream {
     let rounds = |paths: &[Path]| {
-        let names = paths.iter().map(|round| quote_spanned!(round.span()=> ::heardof::__private::round_name::<Self, #round>()));
-        quote!(::heardof::__private::std::vec![#(#names),*])
+        let names = paths.iter().map(|round| quote_spanned!(round.span()=> <#round as ::heardof::__private::Marked<Self, _>>::rounds()));
+        quote!(::heardof::__private::concatenated(::heardof::__private::std::vec![#(#names),*]))
     };
     let variant = match &mark.kind {
         MarkKind::Initial => quote!(Initial),

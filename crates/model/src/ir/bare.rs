@@ -1,6 +1,7 @@
 //! When two texts are the same.
 
 use super::encoding::canonical;
+use super::local::COMPONENT;
 use super::{Algorithm, Expr, ExprNode, Function, Op, Pat, Pos, ascription};
 use crate::value::digest_bytes;
 
@@ -10,6 +11,10 @@ impl Algorithm {
     #[must_use]
     pub fn bare(&self) -> Algorithm {
         let mut bare = self.clone();
+        for (_, text, _) in bare.generics.iter_mut().filter(|(name, ..)| name == COMPONENT) {
+            text.truncate(text.find('\n').unwrap_or(text.len()));
+        }
+
         let Algorithm { doc, init, halted, coordinator, faults, rounds, functions, specs, .. } =
             &mut bare;
         doc.clear();
@@ -36,6 +41,8 @@ impl Algorithm {
     /// invariant.
     pub fn fingerprint(&self) -> u64 {
         let mut running = Algorithm { specs: vec![], problems: vec![], ..self.bare() };
+        // The code of a component is among the functions.
+        running.generics.retain(|(name, ..)| name != COMPONENT);
         for body in running.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
             body.walk_mut(&mut make_end_exclusive);
             body.walk_mut(&mut remove_checks);

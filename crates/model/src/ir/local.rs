@@ -7,12 +7,14 @@ use super::{Algorithm, Sort};
 
 /// The name of such an entry.
 pub const LOCAL: &str = "$local";
+/// The name of an entry that stores a component. The first line of its text is a digest.
+pub const COMPONENT: &str = "$component";
 
 impl Algorithm {
     /// The type parameters among `generics`.
     #[doc(hidden)]
     pub fn type_parameters(&self) -> impl Iterator<Item = &(String, String, Sort)> {
-        self.generics.iter().filter(|(name, ..)| name != LOCAL)
+        self.generics.iter().filter(|(name, ..)| name != LOCAL && name != COMPONENT)
     }
 
     /// The local types.

@@ -374,7 +374,7 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
     /// The evaluator is stuck, so an obligation must be false. The axioms must not prove it by a
     /// contradiction.
     fn undefined(&mut self, item: &Item<'_>, window: &Window<'_>, stuck: &Stuck) -> Compared {
-        if matches!(stuck, Stuck::Native(_) | Stuck::Sort(_)) {
+        if matches!(stuck, Stuck::Native(_) | Stuck::Sort(_)) || self.plan.is_abstracted(item) {
             return Err(Obstacle::Unsupported.into());
         }
         self.axioms(item, window)?;

@@ -9,6 +9,7 @@ use crate::lower::record::{
 use crate::origin::Origin;
 use crate::term::{Fun, Term, TermNode, Terms, Var};
 use heardof_core::Machine;
+use heardof_core::ir::components::is_generated;
 use heardof_core::ir::sorts::Ty;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::typed::{Builtin, Effects, Expr, NewOp, Node, SetOp, Typed};
@@ -158,8 +159,12 @@ impl<'a> Plan<'a> {
             Source::Signatures(Carrier::Forged { round: k, .. }) => {
                 format!("signatures in forged messages of {}", round(k))
             }
-            // A helper is compared as a part of the functions that call it.
-            Source::Spec { spec, .. } if self.algorithm.specs[spec].kind == SpecKind::Helper => {
+            // A helper is compared as a part of the functions that call it. Nothing calls the
+            // clauses of a contract.
+            Source::Spec { spec, .. }
+                if self.algorithm.specs[spec].kind == SpecKind::Helper
+                    && !is_generated(&self.algorithm.specs[spec].name) =>
+            {
                 return None;
             }
             Source::Spec { spec, .. } => self.algorithm.specs[spec].name.clone(),
@@ -200,12 +205,18 @@ impl<'a> Plan<'a> {
         })
     }
 
+    /// Whether it is a round of a component, whose own proof shows that it is defined.
+    pub(super) fn is_abstracted(&self, item: &Item<'_>) -> bool {
+        item.source.is_some_and(|source| self.record.sources.abstracted.contains(&source))
+    }
+
     /// Whether the formulas of a step may allow more than the algorithm does.
     pub(super) fn is_approximate(&self, item: &Item<'_>) -> bool {
         let mut formulas = item.conjunctions.concat();
         formulas.extend(item.axioms.iter().map(|axiom| axiom.formula));
         let mut approximations = self.record.sources.approximations.iter();
-        approximations.any(|(symbol, _)| self.terms.occurring(&formulas).contains(symbol))
+        self.is_abstracted(item)
+            || approximations.any(|(symbol, _)| self.terms.occurring(&formulas).contains(symbol))
     }
 
     /// The ways in which a goal was split into the goals of conditions.
@@ -290,6 +301,10 @@ impl<'a> Plan<'a> {
         let obligations =
             self.record.sources.translated.values().flat_map(|translated| &translated.obligations);
         listed.extend(obligations.flat_map(|obligation| self.splits(*obligation)).flatten());
+        // A guarded translation is compared without its premise.
+        for guarded in &self.record.sources.guarded {
+            listed.extend(self.splits(*guarded).flatten().chain([guarded]));
+        }
         let mut names = vec![];
         for condition in conditions {
             let formulas = condition

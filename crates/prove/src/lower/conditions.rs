@@ -75,7 +75,7 @@ impl<'a> Assembly<'a> {
     pub(super) fn new(mut world: World<'a>) -> Self {
         let algorithm = world.algorithm;
         let zero = world.terms.int(0);
-        world.follows_coordinator = Eval::new(&mut world).coordinator_text(zero).is_ok();
+        world.coordinator.is_followed = Eval::new(&mut world).coordinator_text(zero).is_ok();
         let (specs, relations, coverage, claimed, boundaries) = Default::default();
         Assembly {
             world,
@@ -241,6 +241,7 @@ impl<'a> Assembly<'a> {
         let invariants = self.invariants(k);
         self.assume_specs(&mut draft, Origin::Invariant, &invariants, Place::HERE);
         self.assume_signatures(&mut draft, 0);
+        self.assume_components(&mut draft, k);
         draft
     }
     /// Assumes that the signatures and certificates in a copy of the state are valid.
@@ -254,6 +255,18 @@ impl<'a> Assembly<'a> {
     }
     /// Assumes round `k` from copy `step` of the state, and what its heard-of sets satisfy.
     pub(super) fn assume_round(
+        &mut self,
+        draft: &mut Draft,
+        k: usize,
+        step: usize,
+        good: &[usize],
+    ) -> Lowered<()> {
+        self.assume_relation(draft, k, step, good)?;
+        self.assume_component_step(draft, k, step);
+        Ok(())
+    }
+    /// The same without the guarantees of a component.
+    pub(super) fn assume_relation(
         &mut self,
         draft: &mut Draft,
         k: usize,

@@ -25,6 +25,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::origin::Origin;
 use crate::requirement::Subject;
 use crate::term::Sort;
+use heardof_core::ir::components::is_generated;
 use heardof_core::ir::{Boundary, Pos, Speaks, SpecKind};
 use heardof_core::typed::Function;
 
@@ -60,6 +61,7 @@ impl<'a> Assembly<'a> {
             };
             let safety = self.of_kind(|kind| *kind == SpecKind::Safety);
             self.assume_specs(&mut hearing, Origin::Safety, &safety, Place::HERE);
+            self.assume_component_step(&mut hearing, k, 0);
             for (function, obligation) in obligations {
                 let draft = if function == "send" { &sending } else { &hearing };
                 self.owe(
@@ -71,6 +73,8 @@ impl<'a> Assembly<'a> {
                 );
             }
             match nobody_blocks(&mut self.world, round) {
+                // The proof of the component covers its `ready`.
+                _ if self.world.contract_of(k).is_some() => {}
                 Ok((_, obligations)) => {
                     let draft = self.before(k);
                     obligations.iter().for_each(|o| {
@@ -215,7 +219,7 @@ impl<'a> Assembly<'a> {
             }
         }
     }
-    fn owe(
+    pub(super) fn owe(
         &mut self,
         subject: Subject,
         of: &str,
@@ -265,6 +269,7 @@ impl<'a> Assembly<'a> {
             }
             for (k, (round, unblocked)) in rounds.iter().zip(&unblocked).enumerate() {
                 let mut draft = self.draft(k);
+                self.assume_position(&mut draft);
                 let goal = unblocked.clone().and_then(|formula| {
                     draft.assume(Origin::Unblocked(&round.name), formula);
                     self.spec(spec, When::At(Place::HERE))
@@ -288,6 +293,10 @@ impl<'a> Assembly<'a> {
         for spec in
             (0..algorithm.specs.len()).filter(|spec| !algorithm.source.specs[*spec].is_sometimes())
         {
+            // A clause of a contract is reported where a condition needs it.
+            if is_generated(self.name(spec)) {
+                continue;
+            }
             let when = self.when(spec, self.algorithm.rounds.len() - 1);
             if let Err(trouble) = self.spec(spec, when) {
                 let name = self.name(spec);

@@ -58,7 +58,9 @@ impl Assembly<'_> {
     pub(super) fn good_stages(&self) -> BTreeSet<usize> {
         let (stages, terminates) =
             (self.stages(), !self.of_kind(|kind| *kind == SpecKind::Termination).is_empty());
-        if stages.is_empty() && terminates && self.algorithm.source.has_consecutive_good_phases() {
+        let needs_no_stages =
+            self.algorithm.source.has_consecutive_good_phases() || !self.terminating().is_empty();
+        if stages.is_empty() && terminates && needs_no_stages {
             BTreeSet::from([1])
         } else {
             stages
@@ -83,6 +85,10 @@ impl Assembly<'_> {
             .filter(|spec| claims(source, &source.specs[*spec]))
         {
             let name = self.name(spec);
+            if !self.terminating().is_empty() {
+                self.after_components(spec);
+                continue;
+            }
             if last == 0 && consecutive {
                 self.after_consecutive_phases(spec);
                 continue;
@@ -130,7 +136,7 @@ impl Assembly<'_> {
 
     /// Assumes rounds `from..=to` with the predicates of `stage`, the first from copy 0 of the
     /// state, and the invariants between them. Rounds beyond the phase are those of the next.
-    fn assume_rounds(
+    pub(super) fn assume_rounds(
         &mut self,
         draft: &mut Draft,
         from: usize,

@@ -158,7 +158,7 @@ impl World<'_> {
             (self.numbers.get("round").copied(), Meaning::Round),
             (self.corruption.faulty, Meaning::Faulty),
             (self.ranges.large, Meaning::Large),
-            (self.coordinator, Meaning::Coordinator),
+            (self.coordinator.symbol, Meaning::Coordinator),
             (self.lattice.below, Meaning::Below),
         ];
         meanings.extend(singles.into_iter().filter_map(|(fun, meaning)| Some((fun?, meaning))));

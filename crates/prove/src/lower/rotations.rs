@@ -193,11 +193,11 @@ impl<'a> Eval<'_, 'a> {
     }
     /// The unknown function that the coordinator is.
     fn rotation(&mut self, phase: Term) -> Term {
-        let coordinator = match self.world.coordinator {
+        let coordinator = match self.world.coordinator.symbol {
             Some(coordinator) => coordinator,
             None => self.terms().declare("coord", &[Sort::Time], Sort::Process, Role::Given),
         };
-        self.world.coordinator = Some(coordinator);
+        self.world.coordinator.symbol = Some(coordinator);
         self.terms().app(coordinator, &[phase])
     }
 
@@ -205,7 +205,7 @@ impl<'a> Eval<'_, 'a> {
     /// else some function of the phase.
     pub(super) fn coordinator(&mut self, place: Place) -> Lowered<Term> {
         let phase = self.world.phase(place);
-        if self.world.follows_coordinator {
+        if self.world.coordinator.is_followed {
             return self.coordinator_text(phase);
         }
         Ok(self.rotation(phase))
@@ -247,7 +247,7 @@ impl World<'_> {
         if self.terms.find(&Reserved::Index.name()).is_none() {
             return;
         }
-        let rotating = self.coordinator.filter(|_| self.algorithm.coordinator.is_none());
+        let rotating = self.coordinator.symbol.filter(|_| self.algorithm.coordinator.is_none());
         let successor = self
             .rotations
             .get(&Helper::Rotation { rotation: Rotation::Successor, has_ring: false })

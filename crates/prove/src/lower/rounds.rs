@@ -12,14 +12,16 @@
 //! Fields that no path of `update` changes are stated separately, as the frame:
 //! `∀i. vote'(i) = vote(i)`.
 
-use super::eval::{Eval, Moment, Obligation};
+use super::eval::{Eval, Moment, Obligation, trouble};
 use super::simplify::under;
 use super::sources::Source;
-use super::symbols::Equation;
+use super::symbols::{Equation, Symbols};
 use super::value::Value;
 use super::world::{Lowered, World};
 use crate::term::{Sort, Term, TermNode, Terms};
-use heardof_core::typed::Round;
+use heardof_core::ir::Pos;
+use heardof_core::ir::components::{Component, Contract};
+use heardof_core::typed::{Effects, Function, Round};
 
 /// A round as formulas.
 #[derive(Clone, Debug)]
@@ -63,15 +65,23 @@ pub(super) fn relation<'a>(
         what: "nobody acts".into(),
     })?;
     let state = before.at(eval.terms(), &[i]);
-    let mailbox = eval.mailbox(round)?;
-    let (_, parameters) =
-        eval.run(&round.update, vec![state.clone(), Value::Mailbox(mailbox), Value::Context])?;
-    let of_update = std::mem::take(&mut eval.obligations);
-    let of_send = sending(world, round, step)?.into_iter().map(|o| ("send", o));
-    let obligations = of_send.chain(of_update.into_iter().map(|o| ("update", o))).collect();
-    let Some(new) = parameters.into_iter().next() else {
-        return super::eval::trouble(Default::default(), "`update` has no parameters");
+    let k = eval.world.index_of(round);
+    let source = Source::Round { round: k, step };
+    let component = eval.world.contract_of(k).map(|contract| contract.component.clone());
+    let (state, new) = match &component {
+        None => (state.clone(), updated(&mut eval, round, state)?),
+        Some(component) => {
+            let next = after.at(eval.terms(), &[i]);
+            after_component(&mut eval, component, state, &next)?
+        }
     };
+
+    let of_update = std::mem::take(&mut eval.obligations);
+    let of_send = if component.is_some() { vec![] } else { sending(world, round, step)? };
+    let of_send = of_send.into_iter().map(|o| ("send", o));
+    let obligations = of_send.chain(of_update.into_iter().map(|o| ("update", o))).collect();
+    world.sources.abstracted.extend(component.map(|_| source));
+    components_stay(world, round, &after, i, [&state, &new])?;
 
     let terms = &mut world.terms;
     let at = |what| super::world::Trouble {
@@ -101,13 +111,89 @@ pub(super) fn relation<'a>(
     let frame = terms.forall(&scope, frame);
     let relation =
         Relation { round: terms.forall(&scope, body), frame: terms.renamed(frame), obligations };
-    let source = Source::Round { round: world.index_of(round), step };
     world.sources.note(
         source,
         &[relation.round, relation.frame],
         relation.obligations.iter().map(|(_, obligation)| obligation),
     );
     Ok(relation)
+}
+
+/// The state after `update`.
+fn updated<'a>(eval: &mut Eval<'_, 'a>, round: &'a Round, state: Value) -> Lowered<Value> {
+    let mailbox = Value::Mailbox(eval.mailbox(round)?);
+    let (_, parameters) = eval.run(&round.update, vec![state, mailbox, Value::Context])?;
+    let new = parameters.into_iter().next();
+    new.map_or_else(|| trouble(Pos::default(), "`update` has no parameters"), Ok)
+}
+
+/// The states before and after the user's `update` that follows a round of a component. The
+/// component's field already has its symbols of the `next` state, so no equation constrains them.
+fn after_component(
+    eval: &mut Eval<'_, '_>,
+    component: &Component,
+    mut state: Value,
+    next: &Value,
+) -> Lowered<(Value, Value)> {
+    let algorithm = eval.world.algorithm;
+    let field = field_of(eval.world, component);
+    let inner = eval.fit(Pos::default(), next.field(field))?.clone();
+    *eval.fit(Pos::default(), state.field_mut(field))? = inner;
+
+    let update = algorithm.helpers.iter().find(|f| f.name == component.member("update"));
+    let new = match update {
+        Some(update) => eval.call(update, vec![state.clone(), Value::Context])?,
+        None => state.clone(),
+    };
+    Ok((state, new))
+}
+
+/// Fails unless the user's code leaves the field of every component as it is, on every path.
+fn components_stay(
+    world: &mut World<'_>,
+    round: &Round,
+    symbols: &Symbols,
+    process: Term,
+    [old, new]: [&Value; 2],
+) -> Lowered<()> {
+    for Contract { component, .. } in world.contracts.clone().iter() {
+        let field = field_of(world, component);
+        let Symbols::Struct(_, fields) = symbols else { unreachable!("a state is a struct") };
+        // No equation would show a change of such a part.
+        if let Some(reason) = fields[field].1.unknown() {
+            return trouble(Pos::default(), reason);
+        }
+
+        let mut parts = |state: &Value| {
+            let value = state.field(field).ok()?;
+            let mut equations = vec![];
+            fields[field].1.equations(&mut world.terms, &[process], value, &mut equations).ok()?;
+            Some(Vec::from_iter(equations.iter().map(|equation| (equation.symbol, equation.value))))
+        };
+
+        let before = parts(old);
+        if before.is_none() || parts(new) != before {
+            let mut at = Pos::default();
+            let own =
+                world.contract_of(world.index_of(round)).map(|c| c.component.member("update"));
+            let written = world.algorithm.helpers.iter().find(|f| Some(&f.name) == own.as_ref());
+            if let Ok(body) = &written.unwrap_or(&round.update).body {
+                body.walk(&mut |e| at = if at == Pos::default() { e.at } else { at });
+            }
+
+            let Component { name, field, .. } = component;
+            return trouble(
+                at,
+                format!("`update` may change `{field}`, which only `{name}` may do"),
+            );
+        }
+    }
+    Ok(())
+}
+
+fn field_of(world: &World<'_>, component: &Component) -> usize {
+    let mut fields = world.algorithm.source.fields.iter();
+    fields.position(|field| field.name == component.field).expect("assembly has found the field")
 }
 
 /// What must hold for `send` to be defined, for any receiver.
@@ -142,7 +228,9 @@ pub(super) struct Readiness {
 
 pub(super) fn readiness<'a>(world: &mut World<'a>, round: &'a Round) -> Lowered<Readiness> {
     let (mut eval, _) = acting(world, round, 0)?;
-    let Some(ready) = &round.ready else {
+    let is_own = eval.world.contract_of(eval.world.index_of(round)).is_none();
+    let matters = |ready: &&Function| is_own || ready.effects().contains(Effects::BLOCKS);
+    let Some(ready) = round.ready.as_ref().filter(matters) else {
         let always = eval.terms().bool(true);
         return Ok(Readiness { one_leaves: always, all_leave: always, obligations: vec![] });
     };
@@ -155,7 +243,7 @@ pub(super) fn readiness<'a>(world: &mut World<'a>, round: &'a Round) -> Lowered<
     let blocks = match eval.call(ready, vec![state, Value::Mailbox(mailbox), Value::Context])? {
         Value::Progress { blocks } => blocks,
         other => {
-            return super::eval::trouble(Default::default(), format!("`ready` gives {other:?}"));
+            return trouble(Default::default(), format!("`ready` gives {other:?}"));
         }
     };
     let obligations = std::mem::take(&mut eval.obligations);

@@ -3,7 +3,7 @@
 use super::nested::{Row, Shape};
 use crate::term::{Fun, Term, Var};
 use heardof_core::ir::Pos;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// A round boundary.
@@ -134,6 +134,10 @@ pub(crate) struct Sources {
     pub(crate) codings: Vec<Coding>,
     /// Each goal, with the conjuncts that are the goals of its conditions.
     pub(crate) splits: Vec<(Term, Vec<Term>)>,
+    /// Premises about the phase, and translations under them.
+    pub(crate) guarded: BTreeSet<Term>,
+    /// The rounds of components, whose formulas leave out what the component computes.
+    pub(crate) abstracted: BTreeSet<Source>,
     /// Inner loops come before outer ones.
     pub(crate) inductions: Vec<Induction>,
     /// The symbols that their axioms do not determine, each with the operation that it stands for.

@@ -372,6 +372,24 @@ impl Symbols {
         }
     }
 
+    /// Why a part of the value has no symbols, if one has none.
+    pub(super) fn unknown(&self) -> Option<&str> {
+        match self {
+            Symbols::Unknown(reason) => Some(reason),
+            Symbols::Unit
+            | Symbols::Nothing
+            | Symbols::Scalar(_)
+            | Symbols::Optional(_)
+            | Symbols::Set(_) => None,
+            Symbols::Option(_, inner)
+            | Symbols::Sequence { entry: inner, .. }
+            | Symbols::Map { payload: inner, .. } => inner.unknown(),
+            Symbols::Tuple(parts) => parts.iter().find_map(Symbols::unknown),
+            Symbols::Struct(_, fields) => fields.iter().find_map(|(_, field)| field.unknown()),
+            Symbols::Enum(_, _, variants) => variants.iter().flatten().find_map(Symbols::unknown),
+        }
+    }
+
     /// All symbols.
     pub(super) fn leaves(&self, out: &mut Vec<Fun>) {
         match self {

@@ -21,6 +21,7 @@ use crate::origin::Origin;
 use crate::term::{self, Fun, Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
 use heardof_core::ir::Pos;
+use heardof_core::ir::components::Contract;
 use heardof_core::typed::forged::ForgedNumbers;
 use heardof_core::typed::{Effects, Round, Typed};
 use std::collections::{BTreeMap, BTreeSet};
@@ -125,16 +126,14 @@ pub(super) enum Provenance {
 #[derive(Clone)]
 pub(super) struct World<'a> {
     pub(super) algorithm: &'a Typed,
+    pub(super) contracts: Rc<[Contract]>,
     pub(super) terms: Terms,
     pub(super) facts: Vec<Fact>,
     /// Symbols of which a fact says that they are never negative.
     pub(super) naturals: BTreeSet<Fun>,
     pub(super) parameters: Symbols,
     pub(super) input: Symbols,
-    /// The text of `coordinator` has a logic: it does not rotate.
-    pub(super) follows_coordinator: bool,
-    /// The coordinator as a function of the phase, where its text is not followed.
-    pub(super) coordinator: Option<Fun>,
+    pub(super) coordinator: Coordinator,
     /// Other functions that the text may use outside of `coordinator`.
     pub(super) rotations: BTreeMap<Helper, Fun>,
     pub(super) lattice: LatticeSymbols,
@@ -150,6 +149,15 @@ pub(super) struct World<'a> {
     pub(super) corruption: Corruption,
     pub(super) waiting: Waiting,
     pub(super) ranges: Ranges,
+}
+
+/// How formulas state the coordinator.
+#[derive(Clone, Default)]
+pub(super) struct Coordinator {
+    /// The text of `coordinator` has a logic: it does not rotate.
+    pub(super) is_followed: bool,
+    /// The coordinator as a function of the phase, where its text is not followed.
+    pub(super) symbol: Option<Fun>,
 }
 
 /// An earlier state of a [`World`].
@@ -189,13 +197,13 @@ impl<'a> World<'a> {
         let ranges = Ranges::new(algorithm, words_matter, &mut terms);
         let mut world = World {
             algorithm,
+            contracts: Contract::all(source).into(),
             terms,
             facts: vec![],
             naturals,
             parameters,
             input,
-            follows_coordinator: false,
-            coordinator: None,
+            coordinator: Coordinator::default(),
             rotations: BTreeMap::new(),
             lattice: LatticeSymbols { sorts: lattices, ..LatticeSymbols::default() },
             sources: Sources::default(),
@@ -385,6 +393,10 @@ impl<'a> World<'a> {
             .iter()
             .position(|known| std::ptr::eq(known, round))
             .expect("a round of this algorithm")
+    }
+    /// The contract of the component that runs in round `k` of the phase.
+    pub(super) fn contract_of(&self, k: usize) -> Option<&Contract> {
+        self.contracts.iter().find(|contract| contract.component.rounds.contains(&k))
     }
     /// The place before round `k` of the phase, if `step` rounds have passed since copy 0.
     pub(super) fn before_round(&self, k: usize, step: usize) -> Place {

@@ -18,6 +18,7 @@ use crate::limit;
 use crate::lower::requests;
 use crate::prove::limits;
 use crate::term::Role;
+use heardof_core::ir::components::is_generated;
 use heardof_core::machine::{Interpreted, Machine, Moment};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::{Datum, Phase, Pid, Sort};
@@ -77,6 +78,9 @@ pub fn replay_within(
             "it shows several rounds".into()
         });
     };
+    if is_generated(round) {
+        return Replay::Not("the proof knows only the properties of the component".into());
+    }
     let algorithm = machine.algorithm();
     let Some(k) = algorithm.rounds.iter().position(|r| r.name == *round) else {
         return Replay::Not(format!("no round is called {round}"));

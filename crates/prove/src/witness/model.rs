@@ -5,7 +5,10 @@
 
 use super::mentions::Mentions;
 use crate::crosscheck::Sampler;
+use crate::requirement::claims;
 use heardof_core::heard_of::HeardOfData;
+use heardof_core::ir::SpecText;
+use heardof_core::ir::components::is_composed;
 use heardof_core::ir::{EVENTUALLY_ALWAYS, Speaks, SpecKind, schedule};
 use heardof_core::machine::{Machine, Moment, Subject};
 use heardof_core::mailbox::Tape;
@@ -116,12 +119,18 @@ impl<'a> Model<'a> {
         typed: &'a Typed,
         fixed: &'a [(String, Datum)],
     ) -> Model<'a> {
+        let source = &typed.source;
         let stages = typed.specs.iter().filter_map(|spec| match spec.kind {
             SpecKind::Progress { stage, .. } => Some(stage),
             _ => None,
         });
         let mut stages: BTreeSet<usize> = stages.collect();
-        if typed.source.has_consecutive_good_phases() {
+        // The termination of a composed algorithm needs good phases, but no stage of its own.
+        let terminates =
+            |spec: &SpecText| spec.kind == SpecKind::Termination && claims(source, spec);
+        let is_inherited =
+            stages.is_empty() && is_composed(source) && source.specs.iter().any(terminates);
+        if source.has_consecutive_good_phases() || is_inherited {
             stages.insert(1);
         }
 

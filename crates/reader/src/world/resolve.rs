@@ -7,7 +7,7 @@
 
 use crate::items::{Content, Declared, Import};
 use crate::paths::last_name;
-use crate::world::{Found, HEARDOF, Space, World};
+use crate::world::{ALGORITHMS, Found, HEARDOF, Space, World};
 use heardof_core::datum::interned;
 use heardof_syntax::lower::builtins;
 use heardof_syntax::lower::types::{INTEGERS, OTHER_NUMBERS};
@@ -225,6 +225,9 @@ impl World<'_> {
                     (Some(meaning), _) => meaning,
                     (None, _) if rest.is_empty() && space != Space::Type => return None,
                     (None, "heardof") => Found::Module(HEARDOF).into(),
+                    (None, "heardof_algorithms") if !rest.is_empty() => {
+                        Found::Module(ALGORITHMS).into()
+                    }
                     (None, "std" | "core" | "alloc") => Found::Standard("").into(),
                     (None, "Option") if !rest.is_empty() => {
                         Found::Standard("option::Option").into()
@@ -245,6 +248,7 @@ impl World<'_> {
                 {
                     Found::Foreign.into()
                 }
+                Found::Module(ALGORITHMS) => self.in_catalogue(module, name, space)?,
                 Found::Module(inside) => self.lookup(module, inside, name, space)?,
                 // The standard library has no attribute that is named like one of the language.
                 Found::Standard(_) if space == Space::Attribute => return None,
@@ -259,6 +263,16 @@ impl World<'_> {
             meaning = Meaning { found: next.found, fault: meaning.fault.or(next.fault) };
         }
         Some(meaning)
+    }
+
+    /// A module of the catalogue, or the algorithm that its root exports from that module.
+    fn in_catalogue(&self, viewer: usize, name: &str, space: Space) -> Option<Meaning> {
+        let file = heardof_core::describe::snake_case(name);
+        match self.child(ALGORITHMS, &file) {
+            None => Some(Found::Foreign.into()),
+            Some(module) if file != name => self.lookup(viewer, module, name, space),
+            Some(module) => (space == Space::Type).then(|| Found::Module(module).into()),
+        }
     }
 
     fn variant(&self, owner: Found, name: &str) -> Option<Found> {

@@ -1,6 +1,7 @@
 //! `#[round] impl Round<P> for R`: `send`, `update` and `ready`, and whether a node may have to
 //! wait in this round without limit.
 
+use super::component::{self, Form};
 use super::{Read, lower_impl, wrong_item};
 use crate::errors::Errors;
 use crate::lower::{Item as Place, Lowered, Rules};
@@ -37,17 +38,23 @@ pub fn round(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Round>
     };
     let native = take_native(&mut item.attrs, errors);
     NoCfg(errors).visit_item_impl(&item);
+    let form = Form::of(&item);
     let functions = lower_impl(
         &mut item,
-        &["send", "update", "ready"],
+        if form == Form::Round { &["send", "update", "ready"] } else { &component::FUNCTIONS },
         native.as_deref(),
         &Rules::of(Place::Round),
         errors,
     );
-    let Some(path) = valid::implements(&item, "Round", HELP, errors).cloned() else {
+    let Some(path) = valid::implements(&item, form.name(), HELP, errors).cloned() else {
         return Err(Box::new(Item::Impl(item)));
     };
-    let (doc, may_block) = (doc(&item.attrs), native.is_some() || may_block(&item, &functions));
+    if form != Form::Round {
+        component::check(&item, errors);
+    }
+
+    let doc = doc(&item.attrs);
+    let may_block = form != Form::Round || native.is_some() || may_block(&item, &functions);
     Ok(Round { item, path, functions, doc, may_block })
 }
 
@@ -62,7 +69,8 @@ fn may_block(item: &ItemImpl, functions: &[Lowered]) -> bool {
     let Some(ready) = ready else { return said };
     let unread = |f: &Lowered| {
         f.text.starts_with("(native ready")
-            || f.text.starts_with("(fn ready") && !f.helpers.is_empty()
+            || f.text.starts_with("(fn ready")
+                && (!f.helpers.is_empty() || f.text.contains("::ready "))
     };
     said || names_waiting(ready.to_token_stream()) || functions.iter().any(unread)
 }

@@ -36,8 +36,10 @@ pub fn variants(name: &str) -> &'static [&'static str] {
 /// Methods that change their receiver, for some of its types.
 pub const MUTATING: &[&str] = shapes::MUTATING;
 
-/// Methods of rounds and processes, and of surroundings for components: calling them is
-/// composition.
+/// The functions of another algorithm that a process or a round may call.
+pub(crate) const CALLABLE: [&str; 4] = ["init", "send", "update", "ready"];
+
+/// Methods of rounds, processes, systems and contexts. No helper is called by such a name.
 pub const COMPOSITION: &[&str] =
     &["init", "send", "update", "ready", "halted", "component", "with"];
 

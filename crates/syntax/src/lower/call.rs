@@ -71,6 +71,14 @@ impl Lower<'_> {
             {
                 self.helper_call(e, path)
             }
+            Name::Associated(owner, name)
+                if self.is_users(&owner)
+                    && builtins::CALLABLE.contains(&name.as_str())
+                    && matches!(self.rules.item, Item::Process | Item::Round) =>
+            {
+                let args: Vec<String> = e.args.iter().map(|arg| self.passed(arg)).collect();
+                list("call", at, [format!("{owner}::{name}")].into_iter().chain(args))
+            }
             other => {
                 let (message, help) = reject::callee(&other);
                 self.errors.add(&e.func, message, help);

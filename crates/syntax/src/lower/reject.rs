@@ -202,12 +202,12 @@ pub fn callee(name: &Name) -> Words {
     }
 }
 
-/// A call of another algorithm's round.
+/// A call of an algorithm's function where the tools do not follow it.
 pub fn composition() -> Words {
     words(
-        "composition of rounds is not in the subset yet",
-        "move the shared code into a `#[pure] impl` of the inner state, and call its methods from \
-         both algorithms",
+        "this use of an algorithm is outside the subset",
+        "declare a `Component`, or call `init`, `send`, `update` and `ready` of another algorithm \
+         directly in a `#[process]` or a `#[round]`",
     )
 }
 

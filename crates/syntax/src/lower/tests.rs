@@ -416,8 +416,8 @@ fn outside_the_subset() {
         "match p.x { [a] | [a, _] => 1 }",
         "alternatives with variables and a range, a constant or a slice are outside the subset",
     );
-    refused("Heartbeat::update(1)", "composition of rounds is not in the subset yet");
-    refused("Detector::init((), ctx)", "composition of rounds is not in the subset yet");
+    refused("Self::send(1)", "this use of an algorithm is outside the subset");
+    refused("Detector::halted(1)", "this use of an algorithm is outside the subset");
     refused("Vec::from_iter(1)", "the associated function `Vec::from_iter` is outside the subset");
     refused("<V as Ord>::max(1, 2)", "`<T as Trait>::f(..)` is outside the subset");
     refused("Ok(1)", "`Ok` is outside the subset");

@@ -219,3 +219,14 @@ fn the_search_continues_the_run_to_a_violation_or_says_what_it_covered() {
     server.call(json!({ "do": "input", "p": 2, "value": "1" }));
     shows(&mut server, json!({ "do": "search" }), "verdict violated");
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_states_are_grouped_by_component() {
+    let here = prepared("components");
+    let table = [("consensus_commit", 4, "consensus"), ("vector_voting", 5, "copies[p1]")];
+    for (name, fields, head) in table {
+        let mut server = serve(&here, &format!("{name} --rounds 2"));
+        shows(&mut server, json!({ "do": "next" }), &format!("colspan=\"{fields}\">{head}</th>"));
+    }
+}

@@ -10,9 +10,11 @@ use crate::scenario::findings::{Role, role};
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
 use crate::scenario::step::Frame;
-use heardof_core::Pid;
-use heardof_core::ir::{SpecKind, SpecText};
+use heardof_core::ir::components::Component;
+use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use heardof_core::machine::Stuck;
+use heardof_core::{Datum, Pid};
+use std::collections::BTreeSet;
 
 const GROUPS: [&str; 5] =
     ["Properties", "Invariants and lemmas", "Assumptions", "Good rounds", "Progress"];
@@ -72,29 +74,87 @@ fn item(spec: &SpecText, value: Option<&Result<bool, Stuck>>) -> String {
     )
 }
 
+/// A field of the state, or of one instance of a component.
+struct Column<'a> {
+    field: &'static str,
+    /// The key of a copy.
+    key: Option<&'a Datum>,
+    /// The field of the component.
+    inner: Option<&'static str>,
+}
+
+impl<'a> Column<'a> {
+    fn all(algorithm: &Algorithm, states: &'a [Datum]) -> Vec<Column<'a>> {
+        let components = Component::all(algorithm);
+        let mut columns = vec![];
+        for field in algorithm.fields.iter().map(|field| field.name) {
+            let mut keys = BTreeSet::new();
+            for value in states.iter().filter_map(|state| state.field(field)) {
+                match value {
+                    Datum::Map(copies) => keys.extend(copies.keys().map(Some)),
+                    _ => _ = keys.insert(None),
+                }
+            }
+
+            let found = components.iter().find(|component| component.field == field);
+            let Some(component) = found.filter(|_| !keys.is_empty()) else {
+                columns.push(Column { field, key: None, inner: None });
+                continue;
+            };
+            for key in keys {
+                let inner = component.algorithm.fields.iter().map(|inner| Some(inner.name));
+                columns.extend(inner.map(|inner| Column { field, key, inner }));
+            }
+        }
+        columns
+    }
+
+    /// `None` if the component has not started.
+    fn value<'s>(&self, state: &'s Datum) -> Option<&'s Datum> {
+        match (state.field(self.field)?, self.inner) {
+            (Datum::Option(instance), Some(inner)) => instance.as_ref()?.field(inner),
+            (Datum::Map(copies), Some(inner)) => copies.get(self.key?)?.field(inner),
+            (value, _) => Some(value),
+        }
+    }
+}
+
+/// The row above the names of the fields, which names their components. It is empty without any.
+fn component_heads(columns: &[Column<'_>]) -> String {
+    if columns.iter().all(|column| column.inner.is_none()) {
+        return String::new();
+    }
+
+    let head = |group: &[Column<'_>]| {
+        let Column { field, key, inner: Some(_) } = group[0] else { return "<td></td>".into() };
+        let name = key.map_or(field.into(), |key| format!("{field}[{key}]"));
+        format!("<th scope=\"colgroup\" colspan=\"{}\">{}</th>", group.len(), escaped(&name))
+    };
+    let groups = columns.chunk_by(|a, b| (a.field, a.key) == (b.field, b.key));
+    format!("<tr><td></td>{}</tr>", groups.map(head).collect::<String>())
+}
+
 /// A row for each correct process, and a column for each field.
 pub fn states(model: &Model<'_>, run: &Run, at: usize) -> String {
     let (state, before) = (&run.frames()[at].state, &run.frames()[at.saturating_sub(1)].state);
-    let fields = &model.algorithm().fields;
-    let head: String = fields
-        .iter()
-        .map(|field| format!("<th scope=\"col\">{}</th>", escaped(field.name)))
-        .collect();
+    let columns = Column::all(model.algorithm(), &state.now);
+    let groups = component_heads(&columns);
+    let names = columns.iter().map(|column| escaped(column.inner.unwrap_or(column.field)));
+    let head: String = names.map(|name| format!("<th scope=\"col\">{name}</th>")).collect();
+
     let row = |p: Pid| {
-        let cell = |name: &str| {
-            let (old, new) = (before.now[p.index()].field(name), state.now[p.index()].field(name));
+        let cell = |column: &Column<'_>| {
+            let new = column.value(&state.now[p.index()]);
             let text = new.map(shown).unwrap_or_default();
             let length = if text.len() > 24 { "long" } else { "short" };
-            if old == new {
+            if column.value(&before.now[p.index()]) == new {
                 format!("<td class=\"{length}\">{text}</td>")
             } else {
                 format!("<td class=\"{length}\"><mark>{text}</mark></td>")
             }
         };
-        format!(
-            "<tr><th scope=\"row\">{p}</th>{}</tr>",
-            fields.iter().map(|field| cell(field.name)).collect::<String>()
-        )
+        let cells: String = columns.iter().map(cell).collect();
+        format!("<tr><th scope=\"row\">{p}</th>{cells}</tr>")
     };
     let rows: String =
         Pid::all(state.now.len()).filter(|p| !state.byzantine.contains(p)).map(row).collect();
@@ -102,7 +162,7 @@ pub fn states(model: &Model<'_>, run: &Run, at: usize) -> String {
         if at == 0 { "at the start".into() } else { format!("after round {}", before.round) };
     format!(
         "<section class=\"states\"><h2>States {when}</h2><div \
-         class=\"scroll\"><table><thead><tr><td></td>{head}</tr></thead><tbody>{rows}</tbody></\
-         table></div></section>"
+         class=\"scroll\"><table><thead>{groups}<tr><td></td>{head}</tr></thead>\
+         <tbody>{rows}</tbody></table></div></section>"
     )
 }

@@ -1,0 +1,146 @@
+//! Adds the components of an algorithm to its proof.
+//!
+//! Example: `prove consensus_commit` first proves `consensus_commit@consensus`, and then the outer
+//! algorithm from that one's properties. The second proof counts only with the first.
+
+use super::cross_check;
+use crate::registry::{Entry, Registry};
+use crate::{Failure, Verdict};
+use heardof_core::ir::components::{Contract, with_contracts};
+use heardof_core::ir::{Algorithm, SpecKind};
+use heardof_prove::condition::Problem;
+use heardof_prove::lower::lower_machine;
+use heardof_prove::origin::Origin;
+use heardof_prove::requirement::{Requirement, Status};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Each entry behind its components, at any depth.
+pub fn with_components<'a>(entries: &[&'a Entry]) -> Vec<&'a Entry> {
+    let mut all = vec![];
+    for entry in entries {
+        all.extend(with_components(&Vec::from_iter(entry.components())));
+        all.push(*entry);
+    }
+    all
+}
+
+/// The entry with the contracts of its components, if it has some.
+pub fn contracted(
+    registry: &Registry,
+    entry: &Entry,
+    timeout: Duration,
+) -> Result<Option<Entry>, Failure> {
+    if entry.components().is_empty() {
+        return Ok(None);
+    }
+
+    // The result runs on the evaluator, so compiled code is compared with the flat formulas here.
+    if entry.is_compiled {
+        let flat = lower_machine(&*entry.machine, timeout);
+        cross_check::of_entry(registry, entry, &flat, timeout)
+            .map_err(|objection| Failure::usage(format!("{}: {}", entry.name, objection.text())))?;
+    }
+    Ok(Some(entry.extended(contracts(entry.machine.algorithm())?)))
+}
+
+pub fn contracts(algorithm: &Algorithm) -> Result<Algorithm, Failure> {
+    with_contracts(algorithm)
+        .map_err(|error| Failure::usage(format!("{} cannot be proved: {error}", algorithm.name)))
+}
+
+/// The verdicts so far, by the name and the digest of the algorithm.
+#[derive(Default)]
+pub struct Verdicts(BTreeMap<(String, String), Verdict>);
+
+impl Verdicts {
+    pub fn record(&mut self, entry: &Entry, verdict: Verdict) {
+        self.0.insert((entry.name.clone(), entry.digest()), verdict);
+    }
+
+    /// Turns "proved" into "unknown" unless every component of `entry` is proved.
+    pub fn withhold(&self, entry: &Entry, requirements: &mut [(&Requirement, Status)]) {
+        let Some(open) = entry.components().iter().find(|inner| !self.is_proved(inner)) else {
+            return;
+        };
+        let reason = format!("its proof assumes `{}`, which is not proved", open.name);
+        for (_, status) in requirements.iter_mut().filter(|(_, status)| *status == Status::Proved) {
+            *status = Status::Unknown(reason.clone());
+        }
+    }
+
+    /// What the conditions of `entry` assume of each component, and require for it.
+    pub fn usage(&self, entry: &Entry, problem: &Problem) -> Vec<Usage> {
+        let contracts = Contract::all(entry.machine.algorithm());
+        let usage = |(contract, inner): (&Contract, &Entry)| {
+            let mut usage = Usage::of(contract, problem);
+            usage.name.clone_from(&inner.name);
+            usage.is_proved = self.is_proved(inner);
+            usage
+        };
+        contracts.iter().zip(entry.components()).map(usage).collect()
+    }
+
+    fn is_proved(&self, entry: &Entry) -> bool {
+        self.0.get(&(entry.name.clone(), entry.digest())) == Some(&Verdict::Holds)
+    }
+}
+
+/// The role of one component in a proof.
+#[derive(Default)]
+pub struct Usage {
+    name: String,
+    algorithm: String,
+    is_proved: bool,
+    assumed: Vec<String>,
+    /// The properties and terminations that no condition assumes.
+    not_assumed: Vec<String>,
+    required: Vec<String>,
+}
+
+impl Usage {
+    fn of(Contract { component, coordinator, .. }: &Contract, problem: &Problem) -> Usage {
+        let mut usage = Usage { algorithm: component.algorithm.name.clone(), ..Usage::default() };
+        usage.required.extend(["unstarted", "input_stays"].map(String::from));
+        usage.required.extend(coordinator.map(|_| "coordinator".into()));
+
+        for spec in &component.algorithm.specs {
+            let name = format!("{}.{}", component.name, spec.name);
+            let origins = [Origin::Invariant(&name), Origin::Lemma(&name), Origin::Progress(&name)];
+            let mut hypotheses = problem.conditions.iter().flat_map(|c| &c.hypotheses);
+            let mut goals = problem.conditions.iter().map(|c| crate::refuted::about(&c.name));
+            let list = match spec.kind {
+                SpecKind::Property | SpecKind::Termination => {
+                    let is_assumed = hypotheses.any(|h| origins.contains(&h.origin()));
+                    if is_assumed { &mut usage.assumed } else { &mut usage.not_assumed }
+                }
+                _ if goals.any(|goal| goal == name) => &mut usage.required,
+                _ => continue,
+            };
+            list.push(spec.name.clone());
+        }
+        usage
+    }
+
+    pub fn text(&self) -> String {
+        let verdict = if self.is_proved { "proved" } else { "NOT PROVED" };
+        let mut text = format!("component {} ({}): {verdict}\n", self.name, self.algorithm);
+        let lists = [
+            ("assumed of it", &self.assumed),
+            ("not assumed", &self.not_assumed),
+            ("required by it", &self.required),
+        ];
+        for (title, names) in lists.into_iter().filter(|(_, names)| !names.is_empty()) {
+            text += &format!("  {title}: {}\n", names.join(", "));
+        }
+        text
+    }
+
+    pub fn json(&self) -> Value {
+        json!({
+            "component": self.name, "algorithm": self.algorithm, "proved": self.is_proved,
+            "assumed": self.assumed, "not_assumed": self.not_assumed, "required": self.required,
+        })
+    }
+}

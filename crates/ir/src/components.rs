@@ -1,0 +1,119 @@
+//! Algorithms inside other algorithms. **No stable API.**
+//!
+//! Assembly *flattens* a composed algorithm: the round `Collect` of the component `Agree` becomes
+//! the ordinary round `Agree.Collect`, so every tool can run it. Only generated names contain a
+//! dot. The component itself is stored beside them, for [`with_contracts`].
+//!
+//! The argument for soundness is in `docs/reasons/components.md`.
+
+mod contract;
+pub(crate) mod direct;
+mod generic;
+mod import;
+mod packing;
+pub(crate) mod rounds;
+
+pub use contract::{Clause, Contract, with_contracts};
+
+use crate::sorts::SortError;
+use heardof_model::ir::local::COMPONENT;
+use heardof_model::ir::text::parse_functions;
+use heardof_model::ir::{Algorithm, Boundary, Function, Pos, Sort, SpecKind};
+use std::ops::Range;
+
+/// A component in its place.
+#[derive(Clone, Debug)]
+pub struct Component {
+    /// The type that implements `Component` or `Copies`.
+    pub name: String,
+    /// The field that holds its state.
+    pub field: String,
+    /// The sort of the keys of copies.
+    pub key: Option<Sort>,
+    /// Its positions in the phase.
+    pub rounds: Range<usize>,
+    /// The algorithm that runs there.
+    pub algorithm: Algorithm,
+}
+
+impl Component {
+    /// The components of an algorithm, in the order of the phase.
+    pub fn all(outer: &Algorithm) -> Vec<Component> {
+        let stored = outer.generics.iter().filter(|(name, ..)| name == COMPONENT);
+        stored.filter_map(|(_, text, sorts)| packing::unpack(text, sorts)).collect()
+    }
+
+    /// The name in the IR of a function that the user writes for it: `Agree::input`.
+    pub fn member(&self, function: &str) -> String {
+        format!("{}::{function}", self.name)
+    }
+
+    /// The last argument of the functions of a copy.
+    fn key_argument(&self) -> &'static str {
+        if self.key.is_some() { "$key" } else { "" }
+    }
+
+    /// The component's parameters, given the text of those of `outer`.
+    fn parameters(&self, outer: &Algorithm, given: &str) -> String {
+        let written = self.member("parameters");
+        match outer.function(&written) {
+            Some(_) => format!("(call {written} {given} {})", self.key_argument()),
+            None if self.algorithm.parameters == Sort::Unit => "(unit)".into(),
+            None => given.into(),
+        }
+    }
+
+    /// The component's state inside the outer state `p`, or `initial` before its first update.
+    fn state_or(&self, p: &str, initial: &str) -> String {
+        let mut stored = format!("(field {p} {})", self.field);
+        if self.key.is_some() {
+            stored = format!("(method get {stored} $key)");
+        }
+        format!("(match {stored} (arm (pv Some ((0 state))) state) (arm (pv None ()) {initial}))")
+    }
+}
+
+/// Whether a round or a function was generated for a component.
+pub fn is_generated(name: &str) -> bool {
+    name.contains('.')
+}
+
+/// Whether the phase has rounds of a component.
+pub fn is_composed(algorithm: &Algorithm) -> bool {
+    algorithm.rounds.iter().any(|round| is_generated(&round.name))
+}
+
+/// What a mark calls a round: `Agree` for `Agree.Collect`.
+pub fn written_name(round: &str) -> &str {
+    round.split_once('.').map_or(round, |(component, _)| component)
+}
+
+/// Replaces each component that a mark names by its rounds.
+pub fn expand_marks(algorithm: &mut Algorithm) {
+    for spec in &mut algorithm.specs {
+        let (SpecKind::Lemma { rounds: named }
+        | SpecKind::Invariant(Boundary::Before(named))
+        | SpecKind::Liveness { rounds: named, .. }
+        | SpecKind::Progress { before: named, .. }) = &mut spec.kind
+        else {
+            continue;
+        };
+
+        for name in std::mem::take(named) {
+            let rounds = algorithm.rounds.iter().map(|round| &round.name);
+            let inside = rounds.filter(|round| is_generated(round) && written_name(round) == name);
+            let inside = Vec::from_iter(inside.cloned());
+            named.extend(if inside.is_empty() { vec![name] } else { inside });
+        }
+    }
+}
+
+/// Parses a generated function.
+fn function(text: &str) -> Function {
+    parse_functions(text).expect("generated text parses").remove(0)
+}
+
+fn error_at(function: &Function, message: String) -> SortError {
+    let at = function.body.as_ref().map_or(Pos::default(), |body| body.at);
+    SortError { function: function.name.clone(), at, message }
+}
