@@ -1,7 +1,8 @@
-//! The subcommands `compile`, `rewrite` and `reduction`: their loops, progress and reports.
+//! The subcommands `compile`, `rewrite`, `reduction` and `compose`: their loops and reports.
 
 use clap::{Args, Subcommand};
 use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
+use heardof_campaign::composed::{Agreement, Composer};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
 use heardof_campaign::{Source, ordinary, reduce, reduced, shrink};
 use heardof_prove::clock::Stopwatch;
@@ -70,6 +71,14 @@ pub enum Command {
         #[command(flatten)]
         common: Common,
     },
+    /// Compose random algorithms, and compare their modular proofs with checks of the whole.
+    Compose {
+        /// The number of composed algorithms.
+        #[arg(long, default_value_t = 500)]
+        cases: u64,
+        #[command(flatten)]
+        common: Common,
+    },
 }
 
 #[derive(Args, Debug)]
@@ -103,6 +112,7 @@ impl Command {
             Command::Rewrite { cases, prove_every, common } => {
                 rewrite(Report::new(common), cases, prove_every)?
             }
+            Command::Compose { cases, common } => compose(Report::new(common), cases)?,
             Command::Reduction { cases, common } => reduction(Report::new(common), cases)?,
         };
         report
@@ -375,6 +385,34 @@ fn reduction(mut report: Report, cases: u64) -> Result<Report, Failure> {
                 println!("repeat: {COMMAND} reduction --seed {seed} --cases 1\n");
             }
             Err(_) => {}
+        }
+        report.progress(seed, cases);
+    }
+    Ok(report)
+}
+
+fn compose(mut report: Report, cases: u64) -> Result<Report, Failure> {
+    let mut composer = Composer::new()?;
+    for seed in report.seeds(cases) {
+        let source = composer.source(seed)?;
+        let outcome = composer.compare(&source);
+        if report.options.print {
+            println!("// seed {seed}: {outcome:?}\n{source}");
+        }
+
+        match outcome {
+            Ok(Agreement::Proved) => report.count("proved, and no run violates it", 1),
+            Ok(Agreement::StoppedByRequirement) => {
+                report.count("violated, and only a requirement of the component fails", 1);
+            }
+            Ok(Agreement::Violated) => report.count("violated, and not proved", 1),
+            Ok(Agreement::Open) => report.count("neither proved nor violated", 1),
+            Err(why) => {
+                if report.disagreement(&format!("seed {seed}"), "composition", &why.to_string()) {
+                    report.show(&format!("compose_{seed}.rs"), &source)?;
+                    println!("repeat: {COMMAND} compose --seed {seed} --cases 1\n");
+                }
+            }
         }
         report.progress(seed, cases);
     }

@@ -15,7 +15,7 @@
 //! * [`oracle`]: the prover against the checker, the certificate checker and the simulator
 //!
 //! The fourth, [`reduced`], compares the checker with and without its reductions, on sources of
-//! both kinds.
+//! both kinds. The fifth, [`composed`], compares modular proofs with the checker.
 //!
 //! Sources with collections, loops and methods come from a grammar ([`ordinary`]). The first, third
 //! and fourth campaign also use those.
@@ -27,6 +27,7 @@
 
 pub mod cases;
 pub mod compiled;
+pub mod composed;
 pub mod dice;
 pub mod generate;
 mod mistake;

@@ -1,5 +1,6 @@
 //! The tests of the campaign.
 
+mod composed;
 mod ordinary;
 mod reductions;
 mod reference;

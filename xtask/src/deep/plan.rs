@@ -24,7 +24,7 @@ const CERTIFICATES: (&str, &str) = (WORKSPACE, "-p heardof-certify --example cor
 
 /// Name, program, arguments, and the number of seeds in a batch. In the arguments, `FIRST` stands
 /// for the first seed of a batch, and `COUNT` for that number.
-const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 11] = [
+const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 12] = [
     ("verdicts", TOOLS, "--seed FIRST --cases COUNT", 100),
     ("verdicts, ordinary Rust", TOOLS, "--ordinary --seed FIRST --cases COUNT", 50),
     ("verdicts, loops and sums", TOOLS, "--loops --seed FIRST --cases COUNT", 16),
@@ -32,6 +32,7 @@ const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 11] = [
     ("rustc, ordinary Rust", TOOLS, "compile --ordinary --seed FIRST --cases COUNT", 100),
     ("rewrites", TOOLS, "rewrite --seed FIRST --cases COUNT", 200),
     ("reductions", TOOLS, "reduction --seed FIRST --cases COUNT", 200),
+    ("compositions", TOOLS, "compose --seed FIRST --cases COUNT", 100),
     ("log simulation", LOG, "campaign FIRST COUNT", 200),
     ("log with algorithms", LOG, "campaign FIRST COUNT mixed", 200),
     ("hostile frames", FRAMES, "--seed FIRST", 1),

@@ -1,0 +1,168 @@
+//! Modular proofs against the checker, which runs the flattened algorithm and knows no contract.
+//!
+//! Example: seeds 0 to 19 share one random component, which keeps the claims that the prover shows.
+//! Each seed puts another algorithm around it. If that is proved, no run may violate its claims.
+
+mod source;
+
+use crate::dice::Dice;
+use crate::reading::read;
+use heardof_check::{CheckError, Monitor, Options, Violation, assess};
+use heardof_core::Interpreted;
+use heardof_core::ir::Algorithm;
+use heardof_core::ir::components::{Component, with_contracts};
+use heardof_prove::condition::Problem;
+use heardof_prove::lower::{Lowering, lower_within};
+use heardof_prove::prove::{Settings, Verdict, prove};
+use heardof_prove::solver::{Choice, locate};
+use heardof_prove::{canonical, crosscheck};
+use source::Inner;
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::time::Duration;
+
+const SEEDS_PER_COMPONENT: u64 = 20;
+/// The checker gives up a size after this many successors.
+const MAX_SUCCESSORS: u64 = 100_000;
+
+type Failure = Box<dyn Error>;
+
+/// How the two tools agree on a case.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Agreement {
+    /// It is proved, and no run violates it.
+    Proved,
+    /// A run violates it, and only conditions that the component requires prevent its proof.
+    StoppedByRequirement,
+    /// A run violates it, and something else prevents its proof.
+    Violated,
+    /// It is not proved, and no run violates it.
+    Open,
+}
+
+/// The state of a campaign.
+pub struct Composer {
+    settings: Settings,
+    /// The current component, with its number.
+    inner: Option<(u64, Inner)>,
+    /// Whether a condition was proved, by its canonical text.
+    known: BTreeMap<String, bool>,
+}
+
+impl Composer {
+    /// # Errors
+    /// If there is no solver.
+    pub fn new() -> Result<Composer, Failure> {
+        let timeout = Duration::from_millis(300);
+        let settings = Settings { solver: locate(&Choice::Z3)?, seed: 0, timeout, threads: 1 };
+        Ok(Composer { settings, inner: None, known: BTreeMap::new() })
+    }
+
+    /// The source of a seed. Its first algorithm is the composed one.
+    ///
+    /// # Errors
+    /// If the solver fails.
+    pub fn source(&mut self, seed: u64) -> Result<String, Failure> {
+        let number = seed / SEEDS_PER_COMPONENT;
+        let inner = match self.inner.take() {
+            Some((known, inner)) if known == number => inner,
+            _ => self.proved_component(number)?,
+        };
+
+        let text = inner.inside_outer(&mut Dice::new(!seed));
+        self.inner = Some((number, inner));
+        Ok(text)
+    }
+
+    /// Proves and checks a source.
+    ///
+    /// # Errors
+    /// The disagreement, or why a tool refuses the source.
+    pub fn compare(&mut self, source: &str) -> Result<Agreement, Failure> {
+        let flat = read(source)?;
+        let modular = with_contracts(&flat)?;
+        let (lowering, mut open) = self.open_conditions(&modular)?;
+        let options = crosscheck::Options::default().runs(3);
+        crosscheck::cross_check(&lowering, &Interpreted::new(modular), &options)
+            .map_err(|disagreement| disagreement.to_string())?;
+        if open.is_empty() {
+            for component in Component::all(&flat) {
+                open.extend(self.open_conditions(&component.standalone(&flat)?)?.1);
+            }
+        }
+
+        Ok(match violation(flat)? {
+            Some(Violation { kind, property, run, .. }) if open.is_empty() => {
+                return Err(
+                    format!("proved, but n = {} violates {kind} `{property}`", run.n).into()
+                );
+            }
+            Some(_) if open.iter().all(|name| name.starts_with("component/")) => {
+                Agreement::StoppedByRequirement
+            }
+            Some(_) => Agreement::Violated,
+            None if open.is_empty() => Agreement::Proved,
+            None => Agreement::Open,
+        })
+    }
+
+    /// Draws a component, and drops claims until the others are proved.
+    fn proved_component(&mut self, number: u64) -> Result<Inner, Failure> {
+        self.known.clear();
+        let mut inner = Inner::new(&mut Dice::new(number));
+        loop {
+            let (lowering, open) = self.open_conditions(&read(&inner.file())?)?;
+            let mut failed = vec![];
+            for requirement in lowering.requirements.iter() {
+                if requirement.conditions.iter().any(|name| open.contains(name)) {
+                    failed.push(requirement.name.rsplit('_').next().unwrap_or_default().parse()?);
+                }
+            }
+            if failed.is_empty() {
+                return Ok(inner);
+            }
+
+            let kept = inner.claims.iter().enumerate().filter(|(k, _)| !failed.contains(k));
+            inner.claims = kept.map(|(_, claim)| *claim).collect();
+        }
+    }
+
+    /// The names of the conditions that are not proved, and what is not covered.
+    fn open_conditions(
+        &mut self,
+        algorithm: &Algorithm,
+    ) -> Result<(Lowering, Vec<String>), Failure> {
+        let lowering = lower_within(algorithm, Duration::MAX);
+        let problem = &lowering.problem;
+        if !problem.uncovered.is_empty() {
+            let gaps = problem.uncovered.clone();
+            return Ok((lowering, gaps));
+        }
+
+        let with_text = |condition| (canonical::text(&problem.terms, condition), condition);
+        let all = Vec::from_iter(problem.conditions.iter().map(with_text));
+        let new = Vec::from_iter(all.iter().filter(|(text, _)| !self.known.contains_key(text)));
+        let conditions = new.iter().map(|(_, condition)| (*condition).clone()).collect();
+        let proofs = prove(&Problem { conditions, ..problem.clone() }, &self.settings, &|_| ())?;
+        for ((text, _), proof) in new.into_iter().zip(proofs) {
+            self.known.insert(text.clone(), matches!(proof.verdict, Verdict::Proved(_)));
+        }
+
+        let open = all.iter().filter(|(text, _)| !self.known[text]);
+        let open = open.map(|(_, condition)| condition.name.clone()).collect();
+        Ok((lowering, open))
+    }
+}
+
+/// A violation with up to three processes.
+fn violation(algorithm: Algorithm) -> Result<Option<Violation>, CheckError> {
+    let options = Options {
+        n: Some(1..=3),
+        phases: Some(3),
+        threads: 1,
+        limit_asked: Some(MAX_SUCCESSORS),
+        ..Options::default()
+    };
+    let assessment = assess(&Interpreted::new(algorithm), &options, Monitor::default())?;
+    Ok(assessment.report.violations.into_iter().find(|violation| violation.kind != "vacuous"))
+}

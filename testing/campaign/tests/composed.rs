@@ -1,0 +1,21 @@
+//! A short seeded comparison of modular proofs with the checker.
+
+use heardof_campaign::composed::{Agreement, Composer};
+use heardof_test_support::not_tested;
+
+#[test]
+#[ignore = "slow"]
+fn no_run_violates_a_proved_composition() {
+    let Ok(mut composer) = Composer::new().map_err(not_tested) else { return };
+    let mut found = vec![];
+    for seed in 0..40 {
+        let source = composer.source(seed).expect("the solver works");
+        found.push(composer.compare(&source).unwrap_or_else(|why| {
+            panic!("{why}\ncargo run -p heardof-campaign -- compose --seed {seed} --cases 1")
+        }));
+    }
+
+    for wanted in [Agreement::Proved, Agreement::StoppedByRequirement, Agreement::Violated] {
+        assert!(found.contains(&wanted), "no case is {wanted:?}: {found:?}");
+    }
+}
