@@ -1,4 +1,4 @@
-//! Calls of another algorithm.
+//! Calls of an algorithm that the tools do not follow.
 
 mod base;
 use base::*;
@@ -11,9 +11,9 @@ impl Round<X> for R {
     fn send(p: &X, _: &Ctx) -> Outbox<u64> {
         broadcast(p.x)
     }
-    fn update(p: &mut X, mailbox: &Mailbox<u64>, ctx: &Ctx) {
-        Exchange::update(p, mailbox, ctx);
-        p.x = X::init(1, ctx).x;
+    fn update(p: &mut X, _: &Mailbox<u64>, ctx: &Ctx) {
+        let _sent = Self::send(p, ctx);
+        let _stops = X::halted(p);
     }
 }
 
