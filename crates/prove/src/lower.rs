@@ -92,7 +92,7 @@ mod faults;
 mod halted;
 mod iterators;
 mod lattice;
-mod liveness;
+pub(crate) mod liveness;
 mod loops;
 mod mailbox;
 mod maps;

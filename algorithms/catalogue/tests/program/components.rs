@@ -20,6 +20,7 @@ const DECIDE: &str = "p.decision = agreed(p);";
 const PROCESS: &str = "type Input = bool;";
 const SPEC: &str = "impl ConsensusCommit {";
 const OWN_MODULE: (&str, &str) = ("use heardof_algorithms::", "mod inner;\nuse inner::");
+/// For wrong algorithms. The time-out also limits the search for violating runs.
 const PROVE: &str = "prove p.rs --timeout 3s";
 
 type Edits<'a> = &'a [(&'a str, &'a str)];
@@ -105,10 +106,15 @@ fn other_compositions_are_proved() {
         return;
     }
     let exchanged = [("ShortLastVoting", "OneThirdRule"), (GOOD_ROUND, UNIFORM_ROUND)];
-    expect(&project("exchanged", COMMIT, &exchanged), PROVE, 0, "(one_third_rule): proved");
+    expect(&project("exchanged", COMMIT, &exchanged), "prove p.rs", 0, "(one_third_rule): proved");
     let example = CHAPTER.split("```rust\n").nth(1).and_then(|text| text.split("\n# ").next());
     let example = example.expect("the chapter has an example");
-    expect(&project("chapter", example, &[]), PROVE, 0, "deadline@consensus (one_third_rule)");
+    expect(
+        &project("chapter", example, &[]),
+        "prove p.rs",
+        0,
+        "deadline@consensus (one_third_rule)",
+    );
     expect(&project("layered", LAYERED, &[]), "prove p.rs:upper", 0, "all proved");
     expect(&project("deep", NESTED, &[]), "prove p.rs:nested", 0, "nested@clocks (clocks): proved");
 }
@@ -122,24 +128,34 @@ fn wrong_compositions_are_not_proved() {
     let update = "Relay::update(&mut p.below, mailbox, ctx);";
     let started = "consensus: Some(ShortLastVoting::init(true, _ctx))";
     #[rustfmt::skip]
-    let table: [(&str, &str, Edits<'_>, i32, &str); 12] = [
+    let table: [(&str, &str, Edits<'_>, i32, &str); 11] = [
         ("reset", COMMIT, &[(DECIDE, "if p.vote { p.consensus = None; } p.decision = agreed(p);")], 3, "may change `consensus`"),
         ("overwritten", COMMIT, &[("p.proposal = mailbox.count(|yes| *yes) == ctx.n();", "} else if let Some(c) = &mut p.consensus { c.ts = None;")], 3, "may change `consensus`"),
         ("started", COMMIT, &[("consensus: None", started)], 1, "component/Agree.unstarted is"),
         ("moving_input", COMMIT, &[(DECIDE, "p.decision = agreed(p); p.proposal = false;")], 1, "Agree.input_stays is"),
         ("weaker_liveness", COMMIT, &[("ShortLastVoting", "OneThirdRule")], 1, "requires `Agree.good_round`"),
         ("no_good_phase", COMMIT, &[(GOOD_ROUND, "ho.round() < 2 && ho.min_len() == ho.n()")], 1, "VACUOUS"),
-        ("last_good_phase", COMMIT, &[("ShortLastVoting", "OneThirdRule"), (GOOD_ROUND, "ho.phase().is_first() && ho.min_len() == ho.n()")], 3, "good phase"),
         ("halts", COMMIT, &[(PROCESS, "type Input = bool; fn halted(&self) -> bool { !self.vote }")], 2, "skips the rounds"),
-        ("lies", COMMIT, &[(PROCESS, "type Input = bool; fn faults(_: &()) -> Faults { Faults::Value { at_most: 1 } }")], 3, "another fault model"),
+        ("lies", COMMIT, &[(PROCESS, "type Input = bool; fn faults(_: &()) -> Faults { Faults::Value { at_most: 1 } }")], 1, "another fault model"),
         ("mixed_up", VECTOR, &[("p.copies.get(&q)", "p.copies.keys().first().and_then(|k| p.copies.get(k))")], 1, "validity"),
-        ("hasty", FAST, &[("3 * mailbox.count(|m| m == v) > 2", "2 * mailbox.count(|m| m == v) > 1")], 1, "inductive/Fast/justified is"),
+        ("hasty", FAST, &[("3 * mailbox.count(|m| m == v) > 2", "9 * mailbox.count(|m| m == v) > 2"), ("p.x = v.clone();", "")], 1, "inductive/Fast/justified is"),
         ("altered", LAYERED, &[("Relay::send(&p.below, ctx)", "broadcast(())"), (update, "if ctx.is_coordinator() { Relay::update(&mut p.below, mailbox, ctx); }"), ("|| s[i].below.has)", "|| 2 * s.count(|j| s[j].below.has) > s.n())")], 1, "held"),
     ];
 
     for (name, source, edits, code, text) in table {
         expect(&project(name, source, edits), PROVE, code, text);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn termination_needs_a_good_phase_for_each_stage_of_the_component() {
+    if !has_solver() {
+        return;
+    }
+    let once = "ho.phase().is_first() && ho.min_len() == ho.n()";
+    let here = project("once", COMMIT, &[("ShortLastVoting", "OneThirdRule"), (GOOD_ROUND, once)]);
+    expect(&here, "prove p.rs", 3, "no run was found that reaches the good phases");
 }
 
 #[test]

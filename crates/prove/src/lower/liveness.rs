@@ -27,7 +27,7 @@ use std::collections::BTreeSet;
 
 /// How many good phases in a row must reach termination if there are no stages: one to recover from
 /// bad phases, and one to finish.
-const CONSECUTIVE_PHASES: usize = 2;
+pub(crate) const CONSECUTIVE_PHASES: usize = 2;
 
 impl Assembly<'_> {
     /// The progress predicates of a stage at the end of a phase.

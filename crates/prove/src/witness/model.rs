@@ -5,11 +5,11 @@
 
 use super::mentions::Mentions;
 use crate::crosscheck::Sampler;
+use crate::lower::liveness::CONSECUTIVE_PHASES;
 use crate::requirement::claims;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::SpecText;
-use heardof_core::ir::components::is_composed;
-use heardof_core::ir::{EVENTUALLY_ALWAYS, Speaks, SpecKind, schedule};
+use heardof_core::ir::components::Component;
+use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, Speaks, SpecKind, SpecText, schedule};
 use heardof_core::machine::{Machine, Moment, Subject};
 use heardof_core::mailbox::Tape;
 use heardof_core::signatures::Knowledge;
@@ -85,6 +85,35 @@ impl Rules {
     }
 }
 
+/// The stage of each good phase that the proof of termination assumes, in order.
+fn good_stages(algorithm: &Algorithm) -> Vec<usize> {
+    let stages = algorithm.specs.iter().filter_map(|spec| match spec.kind {
+        SpecKind::Progress { stage, .. } => Some(stage),
+        _ => None,
+    });
+    let mut stages: BTreeSet<usize> = stages.collect();
+
+    let terminates =
+        |spec: &SpecText| spec.kind == SpecKind::Termination && claims(algorithm, spec);
+    if stages.is_empty()
+        && algorithm.specs.iter().any(terminates)
+        && let Some(slowest) = Component::all(algorithm).iter().map(phases_to_terminate).max()
+    {
+        return vec![1; slowest];
+    }
+
+    if algorithm.has_consecutive_good_phases() {
+        stages.insert(1);
+    }
+    stages.into_iter().collect()
+}
+
+/// How many good phases of the outer algorithm a component needs.
+fn phases_to_terminate(Component { algorithm, .. }: &Component) -> usize {
+    let least = if algorithm.has_consecutive_good_phases() { CONSECUTIVE_PHASES } else { 1 };
+    good_stages(algorithm).len().max(least)
+}
+
 /// A state of a run.
 #[derive(Clone)]
 pub(super) struct Point {
@@ -119,21 +148,7 @@ impl<'a> Model<'a> {
         typed: &'a Typed,
         fixed: &'a [(String, Datum)],
     ) -> Model<'a> {
-        let source = &typed.source;
-        let stages = typed.specs.iter().filter_map(|spec| match spec.kind {
-            SpecKind::Progress { stage, .. } => Some(stage),
-            _ => None,
-        });
-        let mut stages: BTreeSet<usize> = stages.collect();
-        // The termination of a composed algorithm needs good phases, but no stage of its own.
-        let terminates =
-            |spec: &SpecText| spec.kind == SpecKind::Termination && claims(source, spec);
-        let is_inherited =
-            stages.is_empty() && is_composed(source) && source.specs.iter().any(terminates);
-        if source.has_consecutive_good_phases() || is_inherited {
-            stages.insert(1);
-        }
-
+        let stages = good_stages(&typed.source);
         let safety = typed.specs.iter().filter(|spec| spec.kind == SpecKind::Safety);
         let mut thresholds =
             Mentions::of(typed, safety.map(|spec| &spec.function).collect()).constants;
