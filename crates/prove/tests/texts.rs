@@ -2,6 +2,7 @@
 //! what has none is named.
 
 use heardof_check::mutants::generate;
+use heardof_core::ir::components::with_contracts;
 use heardof_core::ir::{Algorithm, Boundary, SpecKind};
 use heardof_prove::condition::Problem;
 use heardof_prove::lower::lower;
@@ -44,7 +45,7 @@ fn mutants_are_covered() {
         for mutant in generate(entry.machine.algorithm()).into_iter().step_by(stride) {
             count += 1;
             gaps.extend(
-                lower(&mutant.algorithm)
+                lower(&with_contracts(&mutant.algorithm).expect("its components are supported"))
                     .uncovered
                     .into_iter()
                     .map(|gap| format!("{}: {gap}", mutant.id)),

@@ -7,6 +7,7 @@
 //! counterexamples first.
 
 use heardof_core::Sort;
+use heardof_core::ir::components::with_contracts;
 use heardof_prove::condition::Condition;
 use heardof_prove::finite::{Outcome, Sizes, search};
 use heardof_prove::lower::lower;
@@ -54,7 +55,8 @@ fn look(next: &AtomicUsize, to: u32) {
     let proved = registry.right().filter(|entry| registry.gap(&entry.name).is_none());
     let proved: Vec<_> = proved.filter(|entry| is_due(&entry.machine.algorithm().state)).collect();
     while let Some(entry) = proved.get(next.fetch_add(1, Ordering::Relaxed)) {
-        let problem = lower(entry.machine.algorithm());
+        let modular = with_contracts(entry.machine.algorithm());
+        let problem = lower(&modular.expect("its components are supported"));
         assert!(!problem.conditions.is_empty(), "{}: no conditions", entry.name);
         let (mut searched, mut given_up) = (0, vec![]);
         for condition in &problem.conditions {
