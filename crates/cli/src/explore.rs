@@ -40,7 +40,7 @@ pub fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Fai
     opened.remarks.iter().for_each(|remark| println!("{remark}"));
     let file =
         entry.file.as_ref().map(|_| source::parts(&args.algorithm).0).filter(|file| *file != "-");
-    let mut host = host::LocalHost::new(file, registry);
+    let mut host = host::LocalHost::new(file, registry.files(entry), registry);
     let bounds = Bounds { values: args.values, time: args.time_limit.unwrap_or(SEARCH_TIME) };
     let mut session = Session::new(model, opened.run, opened.remarks, &mut host, bounds);
     server::serve(listener, &entry.name, &mut session).map(|()| Verdict::Holds)

@@ -9,6 +9,7 @@ use heardof_core::ir::{Algorithm, Function, Pos, SpecKind, SpecText};
 use heardof_core::machine::Compiled;
 use heardof_core::typed::Typed;
 use heardof_core::{Datum, Described, Interpreted, Machine, Native};
+use heardof_reader::File;
 use std::fmt;
 use std::ops::Deref;
 use std::path::Path;
@@ -319,7 +320,7 @@ impl Registry {
     /// [`Registry::with_problems`].
     #[must_use]
     pub fn with_texts(mut self, texts: &'static [Text]) -> Self {
-        self.texts.extend(texts.iter().filter(|text| text.wrong.is_none()));
+        self.texts.extend(texts);
         for text in texts {
             let program = Lazy::of(*text, texts, self.problems);
             let (machine, typed) = (Box::new(program.clone()), Box::new(program));
@@ -446,7 +447,21 @@ impl Registry {
     pub(crate) fn module(&self, path: &Path) -> Option<&'static str> {
         let file = path.strip_prefix(heardof_reader::CATALOGUE).ok()?.to_str()?;
         let name = file.strip_suffix(".rs")?;
-        self.texts.iter().find(|text| text.name == name).map(|text| text.text)
+        self.texts
+            .iter()
+            .find(|text| text.name == name && text.wrong.is_none())
+            .map(|text| text.text)
+    }
+
+    /// The files of an algorithm. A compiled one has none.
+    pub(crate) fn files(&self, entry: &Entry) -> Vec<File> {
+        let file = |(path, text): &(String, String)| File { path: path.into(), text: text.clone() };
+        match self.texts.iter().find(|text| text.name == outermost(&entry.name)) {
+            Some(text) if entry.sources.is_empty() && !entry.is_compiled => {
+                text.reading(&self.texts, self.problems).files
+            }
+            _ => entry.sources.iter().map(file).collect(),
+        }
     }
 
     /// The algorithm that a recording is of: from a file that was given, or else a compiled one.

@@ -58,15 +58,21 @@ impl Text {
     pub const fn wrong(self, why: &'static str) -> Text {
         Text { wrong: Some(why), ..self }
     }
-    fn program(self, beside: &[Text], problems: &str) -> &'static Program {
+    /// Reads it, and the texts `beside` it that it uses.
+    #[doc(hidden)]
+    pub fn reading(self, beside: &[Text], problems: &str) -> heardof_reader::Reading {
         let named = |path: &Path| beside.iter().find(|text| path.to_str() == Some(&text.path()));
         let load = |path: &Path| {
             let path = path.strip_prefix(heardof_reader::CATALOGUE).unwrap_or(path);
             named(path).map(|text| text.text.into()).ok_or(std::io::ErrorKind::NotFound.into())
         };
         let path = self.path();
-        let reading = heardof_reader::read(Path::new(&path), &load, problems)
-            .unwrap_or_else(|error| panic!("{path}: {error}"));
+        heardof_reader::read(Path::new(&path), &load, problems)
+            .unwrap_or_else(|error| panic!("{path}: {error}"))
+    }
+    fn program(self, beside: &[Text], problems: &str) -> &'static Program {
+        let path = self.path();
+        let reading = self.reading(beside, problems);
         let found = reading.algorithms.iter().find(|read| read.algorithm.name == self.name);
         program(
             &found

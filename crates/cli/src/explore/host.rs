@@ -7,6 +7,7 @@ use crate::{source, watch};
 use heardof_check::Interrupt;
 use heardof_core::ir::Algorithm;
 use heardof_explorer::explore::Host;
+use heardof_reader::File;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -14,6 +15,7 @@ use std::time::{Duration, Instant};
 pub struct LocalHost<'a> {
     /// `None` if the algorithm has no file that can change.
     file: Option<&'a str>,
+    sources: Vec<File>,
     registry: &'a Registry,
     /// What the file and those that it uses contained when they were last read.
     contents: Option<BTreeMap<PathBuf, Vec<u8>>>,
@@ -21,8 +23,8 @@ pub struct LocalHost<'a> {
 }
 
 impl<'a> LocalHost<'a> {
-    pub fn new(file: Option<&'a str>, registry: &'a Registry) -> Self {
-        LocalHost { file, registry, contents: None, start: now() }
+    pub fn new(file: Option<&'a str>, sources: Vec<File>, registry: &'a Registry) -> Self {
+        LocalHost { file, sources, registry, contents: None, start: now() }
     }
 }
 
@@ -35,7 +37,13 @@ impl Host for LocalHost<'_> {
 
         // The contents are taken first, so that a save during the reading counts as another change.
         self.contents = Some(watch::contents(&[file.into()], self.registry));
-        Some(source::reread(file, name, source::load(file, self.registry)))
+        let reading = source::load(file, self.registry);
+        self.sources = reading.as_ref().map_or(vec![], |reading| reading.files.clone());
+        Some(source::reread(file, name, reading))
+    }
+
+    fn sources(&self) -> &[File] {
+        &self.sources
     }
 
     fn now(&self) -> Duration {

@@ -12,6 +12,9 @@ const runOf = url => url.replace(/&at=\d+$/, '')
 // The entries that this page has added to the history are numbered, so that "undo" never leaves the page.
 const depth = () => history.state?.depth ?? 0
 
+// The host answers calls, and watches the source. It is the server of the command, unless the document has defined another.
+const host = globalThis.heardofHost ?? { call: callServer, watch: poll }
+
 function say(text) {
   byId('activity').hidden = !text
   byId('activity').textContent = text
@@ -21,7 +24,7 @@ function say(text) {
 function send(action) {
   waiting += 1
   page.ariaBusy = 'true'
-  queue = queue.then(() => perform(action)).catch(error => say(`No answer from heardof explore: ${error.message}`)).then(() => {
+  queue = queue.then(() => perform(action)).catch(error => say(error.message)).then(() => {
     waiting -= 1
     page.ariaBusy = String(waiting > 0)
   })
@@ -32,9 +35,7 @@ async function perform(action) {
   const doing = action.do === 'search' ? 'Searching for a violation' : 'Computing'
   const timer = setInterval(() => say(`${doing}… ${Math.round((performance.now() - start) / 1000)} s`), 500)
   try {
-    const response = await fetch('/call', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ url, action }) })
-    if (!response.ok) throw new Error(await response.text())
-    const reply = await response.json()
+    const reply = await host.call({ url, action })
     say('')
     // If the user has gone to another URL meanwhile, that one is shown next.
     if (fragment() === url) receive(action, url, reply)
@@ -163,7 +164,7 @@ function moveInGrid(cell, [right, down]) {
 }
 
 document.addEventListener('keydown', event => {
-  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]')) return
+  if (event.ctrlKey || event.metaKey || event.altKey || event.target.isContentEditable || document.querySelector('dialog[open]')) return
   if (event.key === 'Escape') return event.target.blur()
   const direction = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] }[event.key]
   const cell = event.target.closest('.matrix :is(td, th)')
@@ -180,6 +181,16 @@ document.addEventListener('keydown', event => {
   event.preventDefault()
 })
 
+async function callServer(request) {
+  try {
+    const response = await fetch('/call', { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(request) })
+    if (!response.ok) throw new Error(await response.text())
+    return await response.json()
+  } catch (error) {
+    throw new Error(`No answer from heardof explore: ${error.message}`)
+  }
+}
+
 async function poll() {
   try {
     const current = waiting === 0 ? await (await fetch('/version')).json() : version
@@ -194,4 +205,4 @@ async function poll() {
 addEventListener('popstate', () => send({ do: 'show' }))
 showBranches()
 send({ do: 'show' })
-poll()
+host.watch(send)
