@@ -50,20 +50,37 @@ impl fmt::Display for Limit {
 
 /// Stops a running check from another thread. The check returns the results that are complete.
 #[derive(Debug, Default)]
-pub struct Interrupt(OnceLock<Limit>);
+pub struct Interrupt {
+    limit: OnceLock<Limit>,
+    #[cfg(target_family = "wasm")]
+    watchdog: Option<fn() -> Option<Limit>>,
+}
 
 impl Interrupt {
     /// An interrupt that has not been raised.
     pub const fn new() -> Interrupt {
-        Interrupt(OnceLock::new())
+        Interrupt {
+            limit: OnceLock::new(),
+            #[cfg(target_family = "wasm")]
+            watchdog: None,
+        }
+    }
+    /// An interrupt for a target without threads: every poll calls `watchdog`, which may raise it.
+    #[cfg(target_family = "wasm")]
+    pub const fn polling(watchdog: fn() -> Option<Limit>) -> Interrupt {
+        Interrupt { limit: OnceLock::new(), watchdog: Some(watchdog) }
     }
     /// Stops the check. The first limit that is raised is the one reported.
     pub fn raise(&self, limit: Limit) {
-        self.0.get_or_init(|| limit);
+        self.limit.get_or_init(|| limit);
     }
     /// The limit that was reached, if any.
     pub fn raised(&self) -> Option<Limit> {
-        self.0.get().copied()
+        #[cfg(target_family = "wasm")]
+        if let Some(limit) = self.watchdog.and_then(|watchdog| watchdog()) {
+            self.raise(limit);
+        }
+        self.limit.get().copied()
     }
 }
 

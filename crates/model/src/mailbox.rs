@@ -409,14 +409,20 @@ impl Mailbox<usize> {
     /// The mean, rounded down, of `count` numbers: those of the ranks `first`, `first + step`, ..,
     /// from 0. `None` if a rank is missing or `count` is 0.
     pub fn mean_ranked(&self, first: usize, step: usize, count: usize) -> Option<usize> {
-        let mut sorted: Vec<usize> = self.values().copied().collect();
-        sorted.sort_unstable();
-        // A faulty process may send the largest number, so the sum needs a wider type.
-        let sum = (0..count)
-            .map(|k| sorted.get(first + k * step).map(|m| *m as u128))
-            .sum::<Option<u128>>()?;
-        sum.checked_div(count as u128).map(|mean| mean as usize)
+        let numbers = self.values().map(|m| *m as u64).collect();
+        mean_ranked(numbers, first, step, count).map(|mean| mean as usize)
     }
+}
+
+/// [`Mailbox::mean_ranked`] for the evaluator, whose numbers have 64 bits on every target.
+#[doc(hidden)]
+pub fn mean_ranked(mut numbers: Vec<u64>, first: usize, step: usize, count: usize) -> Option<u64> {
+    numbers.sort_unstable();
+    // A faulty process may send the largest number, so the sum needs a wider type.
+    let sum = (0..count)
+        .map(|k| numbers.get(first + k * step).map(|m| *m as u128))
+        .sum::<Option<u128>>()?;
+    sum.checked_div(count as u128).map(|mean| mean as u64)
 }
 
 /// What a process sends in a round.

@@ -173,7 +173,7 @@ impl<'a> Parser<'a> {
             }
             Sort::Phase => {
                 self.eat("φ");
-                Datum::Phase(Phase::new(self.read("a phase number")?))
+                Datum::Phase(Phase::from_u64(self.read("a phase number")?))
             }
             Sort::Tuple(sorts) => {
                 let fields: Vec<(&'static str, Sort)> =

@@ -51,18 +51,30 @@ impl fmt::Display for Pid {
 
 /// A phase: one pass through the rounds of an algorithm. The first is phase 0.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Phase(usize);
+pub struct Phase(u64);
 
 impl Phase {
     /// The phase with this number.
     #[inline]
     pub const fn new(number: usize) -> Phase {
+        Phase(number as u64)
+    }
+    /// For the tools, in which an algorithm's `usize` has 64 bits on every target.
+    #[doc(hidden)]
+    #[inline]
+    pub const fn from_u64(number: u64) -> Phase {
         Phase(number)
+    }
+    #[doc(hidden)]
+    #[inline]
+    pub const fn to_u64(self) -> u64 {
+        self.0
     }
     /// Its number, from 0.
     #[inline]
     pub const fn number(self) -> usize {
-        self.0
+        assert!(self.0 <= usize::MAX as u64, "the phase fits into a `usize`");
+        self.0 as usize
     }
     /// Whether it is phase 0.
     #[inline]
@@ -72,7 +84,7 @@ impl Phase {
     /// The rotating coordinator: phase mod n.
     #[inline]
     pub fn rotate(self, n: usize) -> Pid {
-        Pid::new(self.0 % n)
+        Pid::new((self.0 % n as u64) as usize)
     }
     /// As the body of `coordinator`: any of the `n` processes may coordinate this phase. The
     /// checker and the prover cover every sequence of coordinators. A node rotates, which is one of
@@ -84,7 +96,7 @@ impl Phase {
     /// The rotating coordinator when `first` leads phase 0.
     #[inline]
     pub fn rotate_from(self, first: Pid, n: usize) -> Pid {
-        Pid::new((self.0 % n + first.index()) % n)
+        Pid::new(((self.0 % n as u64) as usize + first.index()) % n)
     }
 }
 

@@ -79,6 +79,13 @@ fn spread<J, R: Send, E: Send>(
 ) -> Result<Vec<R>, E> {
     let threads = jobs.size_hint().1.map_or(threads, |most| threads.min(most)).max(1);
     let jobs = Mutex::new(Some(jobs.fuse()));
+    // WebAssembly has no threads.
+    if cfg!(target_family = "wasm") {
+        let result = thread(&mut Queue(&jobs));
+        meanwhile();
+        return Ok(vec![result?]);
+    }
+
     std::thread::scope(|scope| {
         let running: Vec<_> =
             (0..threads).map(|_| scope.spawn(|| thread(&mut Queue(&jobs)))).collect();

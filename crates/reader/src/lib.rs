@@ -100,6 +100,11 @@ pub fn read(path: &Path, load: Load<'_>, problems: &str) -> io::Result<Reading> 
 }
 
 fn with_stack<T: Send>(work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
+    // WebAssembly has no threads. It traps if its stack overflows.
+    if cfg!(target_family = "wasm") {
+        return work();
+    }
+
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, work)?;
         thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))

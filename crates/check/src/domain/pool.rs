@@ -45,7 +45,7 @@ impl Pool {
     /// Adds a number, if `sort` has it and the enumeration within `bounds` does not.
     pub(crate) fn add_number(&mut self, sort: &Sort, number: i128, bounds: &Bounds) {
         let value = match sort {
-            Sort::Phase => usize::try_from(number).ok().map(|k| Datum::Phase(Phase::new(k))),
+            Sort::Phase => u64::try_from(number).ok().map(|k| Datum::Phase(Phase::from_u64(k))),
             _ => sort.number(number),
         };
         if let Some(value) = value.filter(|_| !enumerated(sort, bounds).contains(&number)) {
@@ -207,7 +207,7 @@ pub(crate) fn number_of(value: &Datum) -> Option<i128> {
     match value {
         Datum::Nat(number) => Some((*number).into()),
         Datum::Int(number) => Some((*number).into()),
-        Datum::Phase(phase) => Some(phase.number() as i128),
+        Datum::Phase(phase) => Some(phase.to_u64().into()),
         _ => None,
     }
 }

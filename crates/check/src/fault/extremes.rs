@@ -51,7 +51,7 @@ impl Replacement<'_> {
         match (sort.range(), self.is_largest) {
             (Some(range), true) => sort.number(*range.end()),
             (Some(range), false) => sort.number(*range.start()).filter(|_| *range.start() < 0),
-            (None, true) => Some(Datum::Phase(Phase::new(usize::MAX))),
+            (None, true) => Some(Datum::Phase(Phase::from_u64(u64::MAX))),
             (None, false) => None,
         }
     }

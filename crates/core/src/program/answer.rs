@@ -1,5 +1,6 @@
 //! What `ready` and `faults` answer, as values of the text.
 
+use super::parts::narrow;
 use super::value::{AnyValue, Bare};
 use crate::process::{Faults, Progress};
 
@@ -26,7 +27,7 @@ pub(super) fn progress(answer: &AnyValue) -> Option<Progress> {
         0 => Progress::GoAhead,
         1 => Progress::Deadline,
         2 => Progress::Block,
-        _ => Progress::Sync((k - SYNC) as usize),
+        _ => Progress::Sync(narrow(k - SYNC)),
     })
 }
 
@@ -37,7 +38,7 @@ pub(super) fn faults(answer: &AnyValue) -> Option<Faults> {
     else {
         return None;
     };
-    let at_most = *at_most as usize;
+    let at_most = narrow(*at_most);
     match *kind {
         BENIGN => Some(Faults::Benign),
         VALUE => Some(Faults::Value { at_most }),

@@ -14,8 +14,24 @@ pub(super) fn phase(value: &AnyValue) -> Step<Phase> {
     if let Bare::Phase(phase) = value.bare { Ok(phase) } else { wrong("not a phase") }
 }
 
+pub(super) fn nat(value: &AnyValue) -> Step<u64> {
+    if let Bare::Nat(k) = value.bare { Ok(k) } else { wrong("not a number") }
+}
+
 pub(super) fn usize(value: &AnyValue) -> Step<usize> {
-    if let Bare::Nat(k) = value.bare { Ok(k as usize) } else { wrong("not a number") }
+    nat(value).map(narrow)
+}
+
+/// A position in a collection. One beyond the target's `usize` is beyond every collection.
+pub(super) fn position(value: &AnyValue) -> Step<usize> {
+    Ok(usize::try_from(nat(value)?).unwrap_or(usize::MAX))
+}
+
+/// An algorithm's `usize` has 64 bits. A target with fewer gives up, because a truncated number or
+/// a stuck step would change the verdict.
+#[inline]
+pub(super) fn narrow(k: u64) -> usize {
+    usize::try_from(k).unwrap_or_else(|_| panic!("the count {k} needs a 64-bit target"))
 }
 
 #[inline]

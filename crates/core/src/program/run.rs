@@ -10,7 +10,7 @@ mod patterns;
 mod quantified;
 
 use super::code::{Change, Code, Local, Method, Place, Register, Root, Routine, Send, Target, Who};
-use super::parts::{elements, fields, number, pid};
+use super::parts::{elements, fields, narrow, number, pid};
 use super::step::{Step, Surroundings, wrong};
 use super::subject::Subjects;
 use super::value::{AnyValue, Bare};
@@ -388,7 +388,7 @@ impl<'a> Frame<'a> {
             }
             Code::Call(helper, args) => return self.call(&self.helpers[*helper], args),
             Code::Send(send) => self.send(send)?,
-            Code::Sync(count) => answer::of_progress(Progress::Sync(self.count(count)? as usize)),
+            Code::Sync(count) => answer::of_progress(Progress::Sync(narrow(self.count(count)?))),
             Code::Method(method) => return self.method(method),
             Code::Consume(of) => return self.consume(&of.0, &of.1),
             Code::Mark(mark) => {

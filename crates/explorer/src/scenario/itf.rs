@@ -136,7 +136,7 @@ fn value(datum: &Datum) -> Value {
         Datum::Int(number) => integer(number),
         Datum::Text(text) => json!(**text),
         Datum::Pid(p) => process(*p),
-        Datum::Phase(phase) => integer(phase.number()),
+        Datum::Phase(phase) => integer(phase.to_u64()),
         Datum::Tuple(values) => tuple(values),
         Datum::Option(content) => option(content.as_deref().map(value)),
         Datum::Struct(_, names, values) => contents(names, values),

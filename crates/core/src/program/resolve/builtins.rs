@@ -6,10 +6,11 @@
 //! that most steps consist of have instructions of their own.
 
 use super::{Resolved, Resolver, Term, closure, read, signed, state, wrong};
+use crate::mailbox::mean_ranked;
 use crate::program::code::{
     Binary, Change, Code, Count, Domain, Keyed, Method, OnMailbox, Root, Send, Test, Unary,
 };
-use crate::program::parts::{elements, entries, pid, ring_size, union, usize};
+use crate::program::parts::{elements, entries, nat, pid, position, ring_size, union, usize};
 use crate::program::step::Step;
 use crate::program::value::{AnyValue, Bare};
 use crate::semantics::caught;
@@ -116,7 +117,7 @@ impl<'a> Resolver<'a> {
                 Term::method(Method::MapOn(self.code(&args[0]), self.lambda(&args[1])?))
             }
             FunctionOp::PhaseNew => {
-                self.unary(args, |number| Ok(AnyValue::phase(Phase::new(usize(number)?))))
+                self.unary(args, |number| Ok(AnyValue::phase(Phase::from_u64(nat(number)?))))
             }
         })
     }
@@ -236,18 +237,17 @@ impl<'a> Resolver<'a> {
                 self.on_mailbox(args, |mailbox, _| found(most_often_largest(mailbox)))
             }
             MailboxOp::Ranked => {
-                self.on_mailbox(args, |mailbox, args| found(mailbox.ranked(usize(&args[0])?)))
+                self.on_mailbox(args, |mailbox, args| found(mailbox.ranked(position(&args[0])?)))
             }
             MailboxOp::MeanRanked => self.on_mailbox(args, |mailbox, args| {
                 let (numbers, first, step, count) = (
-                    mailbox.map(|m| usize(m).ok()),
+                    mailbox.values().map(nat).collect::<Step<_>>()?,
                     usize(&args[0])?,
                     usize(&args[1])?,
                     usize(&args[2])?,
                 );
                 Ok(AnyValue::option(
-                    caught(|| numbers.mean_ranked(first, step, count))?
-                        .map(|mean| AnyValue::nat(mean as u64)),
+                    caught(|| mean_ranked(numbers, first, step, count))?.map(AnyValue::nat),
                 ))
             }),
             MailboxOp::Count => Term::Count(Count::Messages(Box::new((

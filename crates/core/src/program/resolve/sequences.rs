@@ -3,7 +3,7 @@
 use super::{Resolved, Resolver, Term, wrong};
 use crate::datum::Sort;
 use crate::program::code::{Method, Partial};
-use crate::program::parts::{fields, sequence_len, usize};
+use crate::program::parts::{fields, position, sequence_len};
 use crate::program::value::AnyValue;
 use crate::typed::{Expr, NewOp, PanicOp, Ty, VecOp, WordOp};
 use crate::{MAX_PROCESSES, Pid};
@@ -51,10 +51,10 @@ impl<'a> Resolver<'a> {
                 Term::method(Method::Sequence(args.iter().map(|arg| self.code(arg)).collect()))
             }
             NewOp::Repeat => self.binary(args, |element, len| {
-                Ok(AnyValue::fields(vec![element.clone(); sequence_len(usize(len)?)?]))
+                Ok(AnyValue::fields(vec![element.clone(); sequence_len(position(len)?)?]))
             }),
             NewOp::Pid => self.partial(e, args, |args| {
-                let index = usize(&args[0])?;
+                let index = position(&args[0])?;
                 let pid = (index < MAX_PROCESSES).then(|| AnyValue::pid(Pid::new(index)));
                 Ok(pid
                     .ok_or_else(|| format!("process number {index} is not below {MAX_PROCESSES}")))
@@ -66,7 +66,7 @@ impl<'a> Resolver<'a> {
         Ok(match op {
             VecOp::Len => self.unary(args, |v| Ok(AnyValue::nat(fields(v)?.len() as u64))),
             VecOp::Get => self.binary(args, |v, index| {
-                Ok(AnyValue::option(fields(v)?.get(usize(index)?).cloned()))
+                Ok(AnyValue::option(fields(v)?.get(position(index)?).cloned()))
             }),
             VecOp::Last => self.unary(args, |v| Ok(AnyValue::option(fields(v)?.last().cloned()))),
             VecOp::StartsWith => self.binary(args, |v, prefix| {
@@ -77,11 +77,11 @@ impl<'a> Resolver<'a> {
                 Ok(AnyValue::fields([fields(a)?, fields(b)?].concat()))
             }),
             VecOp::At => self.partial(e, args, |args| {
-                let (v, index) = (fields(&args[0])?, usize(&args[1])?);
+                let (v, index) = (fields(&args[0])?, position(&args[1])?);
                 Ok(v.get(index).cloned().ok_or_else(|| out_of_bounds(index, v)))
             }),
             VecOp::With => self.partial(e, args, |args| {
-                let (mut v, index) = (fields(&args[0])?.to_vec(), usize(&args[1])?);
+                let (mut v, index) = (fields(&args[0])?.to_vec(), position(&args[1])?);
                 let Some(element) = v.get_mut(index) else {
                     return Ok(Err(out_of_bounds(index, &v)));
                 };
@@ -89,7 +89,7 @@ impl<'a> Resolver<'a> {
                 Ok(Ok(AnyValue::fields(v)))
             }),
             VecOp::Slice => self.partial(e, args, |args| {
-                let (v, from, to) = (fields(&args[0])?, usize(&args[1])?, usize(&args[2])?);
+                let (v, from, to) = (fields(&args[0])?, position(&args[1])?, position(&args[2])?);
                 let slice = v.get(from..to).map(|slice| AnyValue::fields(slice.to_vec()));
                 Ok(slice.ok_or_else(|| {
                     format!("the range {from}..{to} is out of bounds: the length is {}", v.len())

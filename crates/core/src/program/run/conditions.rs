@@ -5,6 +5,7 @@ use super::{AnyValue, Bare, Frame, Step, is_so, wrong};
 use crate::context::is_quorum;
 use crate::ir::Op;
 use crate::program::code::{Code, Count, Messages, Pattern, Test};
+use crate::program::parts::narrow;
 use crate::semantics::Stuck;
 
 impl<'a> Frame<'a> {
@@ -54,7 +55,7 @@ impl<'a> Frame<'a> {
             Test::IsQuorum(of) => {
                 let (count, ctx) = (self.count(of)?, self.ctx()?);
                 is_quorum(
-                    count as usize,
+                    narrow(count),
                     ctx.n(),
                     self.program.faults_of(&ctx.parameters().0)?.byzantine(),
                 )
@@ -106,7 +107,7 @@ impl<'a> Frame<'a> {
                 a.abs_diff(b)
             }
             Count::OfPhase(of) => self.look(of, |value| match value.bare {
-                Bare::Phase(p) => Ok(p.number() as u64),
+                Bare::Phase(p) => Ok(p.to_u64()),
                 _ => wrong("not a phase"),
             })?,
             Count::OfPid(of) => self.pid(of)?.index() as u64,

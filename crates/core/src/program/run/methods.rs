@@ -3,7 +3,7 @@
 use super::{AnyValue, Bare, Frame, Step, elements, pid};
 use crate::process::provided;
 use crate::program::code::{Code, Domain, Each, Method};
-use crate::program::parts::{fields, integer, number, phase, ring_size, union};
+use crate::program::parts::{fields, integer, narrow, number, phase, ring_size, union};
 use crate::semantics::arithmetic;
 use crate::semantics::{Stuck, caught, of_process};
 use crate::{Datum, Pid};
@@ -152,12 +152,12 @@ impl<'a> Frame<'a> {
             }
 
             Method::Rotate(of, n) => {
-                let (phase, n) = (self.look(of, phase)?, ring_size(self.count(n)? as usize)?);
+                let (phase, n) = (self.look(of, phase)?, ring_size(narrow(self.count(n)?))?);
                 AnyValue::pid(caught(|| phase.rotate(n))?)
             }
             Method::RotateFrom(of, first, n) => {
                 let (phase, first, n) =
-                    (self.look(of, phase)?, self.pid(first)?, ring_size(self.count(n)? as usize)?);
+                    (self.look(of, phase)?, self.pid(first)?, ring_size(narrow(self.count(n)?))?);
                 AnyValue::pid(caught(|| phase.rotate_from(first, n))?)
             }
             of_mailbox => return self.of_mailbox(of_mailbox),
