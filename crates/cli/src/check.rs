@@ -10,7 +10,7 @@ use crate::args;
 use crate::branches::Recorder;
 use crate::counterexample::{Printer, meant, violation_json};
 use crate::registry::{Entry, Registry, quoted};
-use crate::show::{grouped, json, now, program, spinner, table};
+use crate::show::{grouped, json, now, program, spinner};
 use crate::{Failure, Verdict};
 use heardof_check::limits::Cause;
 use heardof_check::options::parameter_values;
@@ -20,10 +20,14 @@ use heardof_check::{
     assess, assess_induction,
 };
 use heardof_core::machine::Machine;
-use heardof_core::{Bounds, Datum, Sort};
+use heardof_core::{Bounds, Datum};
 use heardof_explorer::page::story::Story;
 use heardof_explorer::page::{Page, tell};
 use heardof_explorer::parameters::constraint;
+use heardof_explorer::report::{
+    figures_text, induction_figures_text, induction_summary, progress_text, requirements_text,
+    summary, verdict,
+};
 use serde_json::{Value, json};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::time::Duration;
@@ -73,32 +77,7 @@ pub fn parameters(
     machine: &dyn Machine,
     given: &[String],
 ) -> Result<Vec<(String, Datum)>, Failure> {
-    let a = machine.algorithm();
-    let fields = match heardof_core::ir::schedule::given_sort(a) {
-        Sort::Struct(_, fields) => fields.as_slice(),
-        _ => &[],
-    };
-    let one = |text: &String| {
-        let (name, value) = text
-            .split_once('=')
-            .ok_or_else(|| Failure::usage(format!("--param {text}: expected NAME=VALUE")))?;
-        let Some((_, sort)) = fields.iter().find(|(n, _)| *n == name) else {
-            let known: Vec<String> = fields.iter().map(|(n, s)| format!("{n}: {s}")).collect();
-            let known = if known.is_empty() {
-                "it has none".into()
-            } else {
-                format!("it has {}", known.join(", "))
-            };
-            return Err(Failure::usage(format!(
-                "--param {text}: {} has no parameter `{name}`; {known}",
-                a.name
-            )));
-        };
-        let value = Datum::parse(value, sort)
-            .map_err(|e| Failure::usage(format!("--param {text}: expected a {sort}: {e}")))?;
-        Ok((name.to_string(), value))
-    };
-    given.iter().map(one).collect()
+    heardof_explorer::arguments::parameters(machine.algorithm(), given).map_err(Failure::usage)
 }
 
 /// So many threads as cores, unless told otherwise.
@@ -281,10 +260,6 @@ pub fn check(
     Ok(verdict)
 }
 
-fn progress_text(name: &str, Progress { n, done, total }: Progress) -> String {
-    format!("{name}: n = {n}, {done} of {total} initial configurations")
-}
-
 /// A check within given or default bounds. Returns the violations that `show` has shown as well.
 fn within_bounds(
     machine: &dyn Machine,
@@ -352,8 +327,8 @@ fn check_one(
     let report = &assessment.report;
     let (seconds, cpu) =
         (start.elapsed().as_secs_f64(), cpu_seconds().zip(cpu).map(|(now, then)| now - then));
-    let verdict = requirements::verdict(&assessment, &report.violations);
-    let summary = bounds::summary(verdict, &assessment, searched.as_ref());
+    let verdict = verdict(&assessment, &report.violations);
+    let summary = summary(verdict, &assessment, searched.as_ref());
     let origin = searched.as_ref().map_or(given, |searched| searched.origin);
     let reproduce = |v: &Violation| command(entry.argument(), args, v.run.n, origin);
     if !args.json {
@@ -364,14 +339,14 @@ fn check_one(
             .filter(|v| !shown.contains(v))
             .for_each(|v| printer.violation(v, &reproduce(v)));
         printer.witnesses(&assessment.requirements);
-        print!("{}{}", recorder.text(&assessment), requirements::text(&assessment));
+        print!("{}{}", recorder.text(&assessment), requirements_text(&assessment));
         // A search spends much of its time on work that the table does not show.
         let rate =
             cpu.filter(|cpu| *cpu > 0.0 && searched.is_none()).map(|cpu| rate_text(report, cpu));
         println!("{summary} ({seconds:.2} s{})\n", rate.unwrap_or_default());
     }
     if args.pictures.any() {
-        let figures = figures_text(report) + &requirements::text(&assessment);
+        let figures = figures_text(report) + &requirements_text(&assessment);
         draw(page, machine, &reproduce, &report.violations, (verdict, &summary), &figures)?;
     }
     let violations: Vec<Value> =
@@ -442,27 +417,6 @@ fn draw(
     Ok(())
 }
 
-fn figures_text(report: &Report) -> String {
-    let head = ["n", "parameters", "states", "successors", "assignments", "depth", "good phases"];
-    let mut rows = vec![head.map(String::from).to_vec()];
-    for f in &report.figures {
-        let parameters =
-            if f.parameters == Datum::Unit { "–".into() } else { f.parameters.to_string() };
-        let depth = f.rounds.map_or(format!("{} (all rounds)", f.depth), |r| format!("{r} rounds"));
-        let good = f.good_phases.map_or("–".into(), |g| g.to_string());
-        rows.push(vec![
-            f.n.to_string(),
-            parameters,
-            grouped(f.states.into()),
-            grouped(f.successors),
-            grouped(f.assignments),
-            depth,
-            good,
-        ]);
-    }
-    table(&rows)
-}
-
 fn print_figures(entry: &Entry, report: &Report) {
     println!("{}", entry.heading());
     if !report.figures.is_empty() {
@@ -494,8 +448,8 @@ fn check_induction(
     bar.finish_and_clear();
     let assessment = assessment.map_err(|e| refused(entry, args, e))?;
     let (report, seconds) = (&assessment.report, start.elapsed().as_secs_f64());
-    let verdict = requirements::verdict(&assessment, &report.violations);
-    let summary = bounds::induction_summary(verdict, &assessment);
+    let verdict = verdict(&assessment, &report.violations);
+    let summary = induction_summary(verdict, &assessment);
     let reproduce = |v: &Violation| {
         command(entry.argument(), args, v.run.n, Origin::Bounds { phases: args.phases })
     };
@@ -504,15 +458,6 @@ fn check_induction(
         .iter()
         .map(|f| json!({ "n": f.n, "states": f.states, "successors": f.successors.to_string(), "assignments": f.assignments.to_string() }))
         .collect();
-    let mut rows = vec![["n", "states", "successors", "assignments"].map(String::from).to_vec()];
-    rows.extend(report.figures.iter().map(|f| {
-        vec![
-            f.n.to_string(),
-            grouped(f.states.into()),
-            grouped(f.successors),
-            grouped(f.assignments),
-        ]
-    }));
     if args.pictures.any() {
         draw(
             page,
@@ -520,7 +465,7 @@ fn check_induction(
             &reproduce,
             &report.violations,
             (verdict, &summary),
-            &(table(&rows) + &requirements::text(&assessment)),
+            &(induction_figures_text(report) + &requirements_text(&assessment)),
         )?;
     }
     if !args.json {
@@ -528,14 +473,14 @@ fn check_induction(
             "{}: every state that satisfies the invariants, reachable or not, through each round",
             entry.name
         );
-        print!("{}", table(&rows));
+        print!("{}", induction_figures_text(report));
         report.notes.iter().for_each(|note| println!("note: {note}"));
         let printer = Printer::new(entry, args);
         for violation in &report.violations {
             printer.violation(violation, &reproduce(violation));
         }
         printer.witnesses(&assessment.requirements);
-        println!("{}{summary} ({seconds:.2} s)\n", requirements::text(&assessment));
+        println!("{}{summary} ({seconds:.2} s)\n", requirements_text(&assessment));
     }
     let violations: Vec<Value> =
         report.violations.iter().map(|v| violation_json(entry, v, &reproduce(v))).collect();

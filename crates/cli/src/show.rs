@@ -1,6 +1,7 @@
 //! Tables, JSON and progress bars, the same for every command.
 
 pub use heardof_explorer::page::grouped;
+pub use heardof_explorer::report::table;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -9,31 +10,6 @@ use std::time::{Duration, Instant};
 #[expect(clippy::disallowed_methods, reason = "a command measures how long it takes")]
 pub fn now() -> Instant {
     Instant::now()
-}
-
-/// Rows of cells as aligned columns; the first row is the head, underlined.
-pub fn table(rows: &[Vec<String>]) -> String {
-    let columns = rows.iter().map(Vec::len).max().unwrap_or(0);
-    let width = |k: usize| {
-        rows.iter().filter_map(|r| r.get(k)).map(|c| c.chars().count()).max().unwrap_or(0)
-    };
-    let widths: Vec<usize> = (0..columns).map(width).collect();
-    let mut out = String::new();
-    for (k, row) in rows.iter().enumerate() {
-        let cells: Vec<String> = row
-            .iter()
-            .zip(&widths)
-            .map(|(cell, w)| format!("{cell}{}", " ".repeat(w - cell.chars().count())))
-            .collect();
-        out.push_str(cells.join("  ").trim_end());
-        out.push('\n');
-        if k == 0 && rows.len() > 1 {
-            let rule: Vec<String> = widths.iter().map(|w| "─".repeat(*w)).collect();
-            out.push_str(&rule.join("  "));
-            out.push('\n');
-        }
-    }
-    out
 }
 
 /// The name of this program, for commands to repeat: `heardof`, or that of a user's own crate.

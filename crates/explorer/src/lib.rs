@@ -1,14 +1,17 @@
-//! Pictures of runs, scenarios, and the explorer. **No stable API**: use `heardof-cli`.
+//! Pictures of runs, scenarios, reports, and the explorer. **No stable API**: use `heardof-cli`.
 //!
 //! This crate turns values into text. It opens no file or socket and reads no clock: an
 //! [`explore::Host`] does that for it.
 
 #![allow(missing_docs, reason = "the items are public only for `heardof-cli`")]
 
+pub mod arguments;
 pub mod explore;
 pub mod page;
 pub mod parameters;
+pub mod report;
 pub mod scenario;
 mod verdict;
+pub mod warnings;
 
 pub use verdict::Verdict;

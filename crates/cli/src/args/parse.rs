@@ -1,10 +1,10 @@
 //! Parsers for command-line values. An error states what was expected, and in which form.
 
 use super::{Sizes, Values};
+pub use heardof_explorer::arguments::{count, range};
 use heardof_net::TransportKind;
 use heardof_node::faulty::Lie;
 use heardof_sim::Condition;
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// `3`, or `n` for as many as processes.
@@ -16,35 +16,9 @@ pub fn values(text: &str) -> Result<Values, String> {
     }
 }
 
-/// `4`, `1..5`, `1..=5`: both ends included.
-pub fn range(text: &str) -> Result<RangeInclusive<usize>, String> {
-    let expected =
-        || "expected a number such as 4, or a range such as 1..5 (both ends included)".to_string();
-    let number = |text: &str| text.parse::<usize>().map_err(|_| expected());
-    let (low, high) = match text.split_once("..") {
-        Some((low, high)) => (number(low)?, number(high.strip_prefix('=').unwrap_or(high))?),
-        None => (number(text)?, number(text)?),
-    };
-    match (low, high) {
-        (0, _) => Err("expected sizes from 1 on: a system has at least one process".into()),
-        (low, high) if low > high => {
-            Err(format!("expected the smaller number first: {high}..{low}"))
-        }
-        (low, high) => Ok(low..=high),
-    }
-}
-
 /// Ranges with commas between them.
 pub fn sizes(text: &str) -> Result<Sizes, String> {
     Ok(Sizes { text: text.into(), parts: text.split(',').map(range).collect::<Result<_, _>>()? })
-}
-
-/// A number of at least 1.
-pub fn count(text: &str) -> Result<usize, String> {
-    text.parse()
-        .ok()
-        .filter(|count| *count > 0)
-        .ok_or_else(|| "expected a number of at least 1".into())
 }
 
 /// The number of a process, with or without its `p`.

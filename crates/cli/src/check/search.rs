@@ -5,11 +5,10 @@
 
 use super::watchdog::Limits;
 use crate::args;
-use crate::show::grouped;
 use heardof_check::run::search::{DEFAULT_BUDGET, End, Event};
-use heardof_check::scope::counted;
 use heardof_check::{CheckError, Monitor, Options, Search, Searched};
 use heardof_core::machine::Machine;
+use heardof_explorer::report::{finished_text, progress_text, walking_text};
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -35,22 +34,12 @@ pub fn run(
 ) -> Result<Searched, CheckError> {
     let on_event = |event: Event| match event {
         Event::Finished { scope, states, spent, .. } if spent > QUIET && !args.json => {
-            let depth = scope.phases.map_or("all rounds".into(), |phases| counted(phases, "phase"));
-            bar.suspend(|| {
-                eprintln!(
-                    "{name}: no violation with n = {} in {depth} ({} states)",
-                    scope.n,
-                    grouped(states.into())
-                )
-            });
+            bar.suspend(|| eprintln!("{}", finished_text(name, &scope, states)));
         }
-        Event::Walking { n, phases, .. } => bar.set_message(format!(
-            "{name}: n = {n}, random walks of up to {}",
-            counted(phases, "phase")
-        )),
+        Event::Walking { n, phases, .. } => bar.set_message(walking_text(name, n, phases)),
         _ => {}
     };
-    let on_progress = |news| bar.set_message(super::progress_text(name, news));
+    let on_progress = |news| bar.set_message(progress_text(name, news));
     // The budget leaves a margin, so that usually the work ends the search and not the clock.
     let search = Search::new(args.time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3))
         .on_event(&on_event);
@@ -64,18 +53,6 @@ pub fn run(
             Monitor::default().on_progress(&on_progress).interrupted_by(interrupt),
         )
     })
-}
-
-/// `12 000 random walks up to n = 7 and 16 phases`; `None` if there was none.
-pub fn walks_text(searched: &Searched) -> Option<String> {
-    let (n, phases) =
-        (searched.walks.last()?.n, searched.walks.iter().map(|walked| walked.phases).max()?);
-    let runs: u64 = searched.walks.iter().map(|walked| walked.runs).sum();
-    Some(format!(
-        "{} random walks up to n = {n} and {}",
-        grouped(runs.into()),
-        counted(phases, "phase")
-    ))
 }
 
 pub fn to_json(searched: &Searched) -> Value {

@@ -9,10 +9,11 @@ use crate::check::{no_parameters, parameters, threads};
 use crate::registry::Entry;
 use crate::replay::{self, Judging};
 use crate::show::{program, spinner};
-use crate::{Failure, Verdict, args, scenario};
+use crate::{Failure, args, scenario};
 use heardof_check::run::search::DEFAULT_BUDGET;
 use heardof_check::scope::describe;
 use heardof_check::{CheckError, Monitor, Options, Progress, Search, Values, assess, search};
+use heardof_explorer::report::{caveat, first_to_open};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::recordings::Recorded;
 use heardof_explorer::scenario::run::Run;
@@ -167,12 +168,8 @@ impl Opening<'_> {
             other => Failure::usage(format!("{}: {other}", entry.name)),
         })?;
         let violations = &assessment.report.violations;
-        let wanted = violations
-            .iter()
-            .filter(|found| self.is_wanted(&found.property) && found.kind != "vacuous");
-        let Some(found) =
-            wanted.min_by_key(|found| (found.kind != "property", found.kind == "liveness"))
-        else {
+        let wanted = violations.iter().filter(|found| self.is_wanted(&found.property));
+        let Some(found) = first_to_open(wanted) else {
             let names: Vec<String> = violations
                 .iter()
                 .map(|found| format!("{} `{}`", found.kind, found.property))
@@ -195,12 +192,7 @@ impl Opening<'_> {
     }
 
     fn counterexample(&self, run: Run, origin: String) -> Opened {
-        let is_shown = run.report(self.model).verdict == Verdict::Violated;
-        let caveat = (!is_shown).then(|| {
-            "No property or invariant fails in these rounds, so the run does not fail as a \
-             scenario."
-                .into()
-        });
+        let caveat = caveat(self.model, &run).map(String::from);
         Opened {
             run,
             remarks: [origin].into_iter().chain(caveat).collect(),

@@ -1,0 +1,52 @@
+//! The verdict and the report of `check`, for the command line and the playground.
+//!
+//! Example: a report is [`figures_text`], then [`requirements_text`], then [`summary()`].
+
+mod figures;
+mod requirements;
+mod summary;
+
+pub use figures::{figures_text, induction_figures_text, table};
+pub use requirements::{requirements_text, stopped, verdict};
+pub use summary::{induction_summary, summary};
+
+use crate::Verdict;
+use crate::page::grouped;
+use crate::scenario::model::Model;
+use crate::scenario::run::Run;
+use heardof_check::scope::{Scope, counted};
+use heardof_check::{Progress, Violation};
+
+pub fn progress_text(name: &str, Progress { n, done, total }: Progress) -> String {
+    format!("{name}: n = {n}, {done} of {total} initial configurations")
+}
+
+/// A search has finished an exhaustive check.
+pub fn finished_text(name: &str, scope: &Scope, states: u64) -> String {
+    let depth = scope.phases.map_or("all rounds".into(), |phases| counted(phases, "phase"));
+    let states = grouped(states.into());
+    format!("{name}: no violation with n = {} in {depth} ({states} states)", scope.n)
+}
+
+/// A search begins random walks.
+pub fn walking_text(name: &str, n: usize, phases: usize) -> String {
+    format!("{name}: n = {n}, random walks of up to {}", counted(phases, "phase"))
+}
+
+/// The violation that the explorer opens: of a property if there is one, and of liveness last.
+pub fn first_to_open<'a>(all: impl Iterator<Item = &'a Violation>) -> Option<&'a Violation> {
+    all.filter(|found| has_run(found))
+        .min_by_key(|found| (found.kind != "property", found.kind == "liveness"))
+}
+
+/// Whether a run shows the violation. Vacuous assumptions admit none.
+pub fn has_run(violation: &Violation) -> bool {
+    violation.kind != "vacuous"
+}
+
+/// The remark on a counterexample that the explorer does not mark, such as one to liveness.
+pub fn caveat(model: &Model<'_>, run: &Run) -> Option<&'static str> {
+    (run.report(model).verdict != Verdict::Violated).then_some(
+        "No property or invariant fails in these rounds, so the run does not fail as a scenario.",
+    )
+}

@@ -1,0 +1,74 @@
+//! The result for each marked function, and the verdict that follows from them.
+//!
+//! Example: `not covered: termination - skipped by --no-liveness` leaves the verdict "holds"; any
+//! other reason makes it undecided.
+
+use crate::Verdict;
+use heardof_check::limits::{Cause, Incomplete};
+use heardof_check::{Assessment, Limit, Requirement, Status, Violation};
+
+pub fn verdict<R>(assessment: &Assessment<R>, violations: &[Violation]) -> Verdict {
+    match (violations.is_empty(), assessment.holds()) {
+        (false, _) => Verdict::Violated,
+        (true, true) => Verdict::Holds,
+        (true, false) => Verdict::Undecided,
+    }
+}
+
+/// One line for each status and reason, with the names of its functions; then why the check is
+/// partial or empty.
+pub fn requirements_text<R>(assessment: &Assessment<R>) -> String {
+    let mut statuses: Vec<Status> = vec![];
+    for requirement in &assessment.requirements {
+        if !statuses.contains(&requirement.status) {
+            statuses.push(requirement.status);
+        }
+    }
+    // The lines that need attention come last, next to the verdict.
+    statuses.sort_by_key(|status| {
+        (
+            *status != Status::Assumed,
+            *status != Status::Holds,
+            *status != Status::Reached,
+            *status == Status::Violated,
+        )
+    });
+    let mut out = String::new();
+    for status in statuses {
+        let names: Vec<&str> = assessment
+            .requirements
+            .iter()
+            .filter(|r| r.status == status)
+            .map(|r| r.name.as_str())
+            .collect();
+        let reason = status.reason().map_or(String::new(), |reason| format!(" - {reason}"));
+        out += &format!("{}: {}{reason}\n", status.word(), names.join(", "));
+    }
+    let is_idle = |r: &Requirement| {
+        r.status == Status::Assumed || r.status.reason().is_some_and(|reason| reason.is_requested())
+    };
+    if assessment.requirements.iter().all(is_idle) {
+        out += "nothing to check: no `#[property]`, `#[invariant]`, `#[lemma]`, `#[progress]` or \
+                `#[termination]` applies\n";
+    }
+    out.extend(
+        assessment
+            .incomplete
+            .iter()
+            .map(|incomplete| format!("stopped: {}\n", stopped(incomplete))),
+    );
+    out
+}
+
+pub fn stopped(incomplete: &Incomplete) -> String {
+    match incomplete.cause {
+        Cause::Limit(Limit::Time) => {
+            format!("{incomplete}; raise --time-limit, or lower -n, --values or --phases")
+        }
+        Cause::Limit(Limit::Memory) => {
+            format!("{incomplete}; raise --memory-limit, or lower -n, --values or --phases")
+        }
+        Cause::Budget => format!("{incomplete}; raise --time-limit, or lower --values or --phases"),
+        _ => incomplete.to_string(),
+    }
+}

@@ -1,0 +1,78 @@
+//! The last line of a check: the verdict with the bounds that it covers.
+//!
+//! Example: `holds, checked for n = 1..4 with 2 values: exhaustive for 2 phases`.
+
+use crate::Verdict;
+use crate::page::grouped;
+use heardof_check::cuts::Cuts;
+use heardof_check::run::search::Origin;
+use heardof_check::scope::counted;
+use heardof_check::{Assessment, InductionReport, Report, Searched};
+
+pub fn summary(
+    verdict: Verdict,
+    assessment: &Assessment<Report>,
+    searched: Option<&Searched>,
+) -> String {
+    let said = match verdict {
+        Verdict::Holds => "holds",
+        Verdict::Violated => "VIOLATED",
+        Verdict::Undecided => "UNDECIDED",
+    };
+    let is_walk = searched.is_some_and(|searched| searched.origin == Origin::Walk);
+    let run = assessment.report.violations.first().map(|violation| &violation.run);
+    // The bounds of a violation that the finished sizes do not contain.
+    let rounds = |n: usize| {
+        assessment
+            .report
+            .figures
+            .iter()
+            .filter(move |row| row.n == n)
+            .map(|row| row.rounds.unwrap_or(usize::MAX))
+    };
+    let beyond = run
+        .filter(|run| rounds(run.n).all(|rounds| searched.is_some() && rounds < run.rounds.len()))
+        .map(|run| {
+            format!(
+                " with n = {} in {}{}",
+                run.n,
+                counted(run.rounds.len(), "round"),
+                if is_walk { " of a random walk" } else { "" }
+            )
+        });
+    let walks = searched
+        .filter(|_| run.is_none())
+        .and_then(walks_text)
+        .map_or(String::new(), |walks| format!("; not exhaustive: {walks}"));
+    match beyond {
+        Some(beyond) => format!("{said}{beyond}; before that, {}", checked(verdict, assessment)),
+        None => format!("{said}, {}{walks}", checked(verdict, assessment)),
+    }
+}
+
+pub fn induction_summary(verdict: Verdict, assessment: &Assessment<InductionReport>) -> String {
+    let said = match verdict {
+        Verdict::Holds => "inductive within these bounds",
+        Verdict::Violated => "NOT INDUCTIVE",
+        Verdict::Undecided => "UNDECIDED",
+    };
+    format!("{said}, {}", checked(verdict, assessment))
+}
+
+/// A violation is one whatever was cut.
+fn checked<R>(verdict: Verdict, assessment: &Assessment<R>) -> String {
+    let cuts = if verdict == Verdict::Violated { &Cuts::default() } else { &assessment.cuts };
+    cuts.describe(&assessment.scope)
+}
+
+/// `12 000 random walks up to n = 7 and 16 phases`; `None` if there was none.
+fn walks_text(searched: &Searched) -> Option<String> {
+    let (n, phases) =
+        (searched.walks.last()?.n, searched.walks.iter().map(|walked| walked.phases).max()?);
+    let runs: u64 = searched.walks.iter().map(|walked| walked.runs).sum();
+    Some(format!(
+        "{} random walks up to n = {n} and {}",
+        grouped(runs.into()),
+        counted(phases, "phase")
+    ))
+}
