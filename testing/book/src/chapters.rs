@@ -41,6 +41,7 @@ chapters! {
     Operations = "../../../docs/book/src/operations.md";
     Orderings = "../../../docs/book/src/orderings.md";
     Pictures = "../../../docs/book/src/pictures.md";
+    Playground = "../../../docs/book/src/playground.md";
     Prove = "../../../docs/book/src/prove.md";
     Raft = "../../../docs/book/src/raft.md";
     Recovery = "../../../docs/book/src/recovery.md";

@@ -1,0 +1,215 @@
+// Connects editor, URL and workers, and is the host of the explorer's script, which runs after this one.
+import CATALOGUE from 'heardof-catalogue'
+import { drafts, saveDraft } from './drafts.js'
+import { Editor } from './editor.js'
+import { Engine, download } from './engine.js'
+import { BOUNDS, MAX_LINK_CHARS, MAX_SOURCE_BYTES, formatLink, pack, parseLink, runOf, unpack } from './link.js'
+import * as view from './view.js'
+import { element, part } from './view.js'
+
+const FIRST_LINK = 'algorithm=one_third_rule&n=1..5'
+// The source is read again after this pause in typing.
+const EDIT_DELAY_MS = 400
+
+const editor = new Editor(part('editor'), { onEdit, onSubmit: check })
+const explorerPage = document.getElementById('page')
+// The open file: its name, and the packed versions of it that the history contains.
+let opened = null
+// Settles when the editor has the file of the URL.
+let opening = Promise.resolve()
+// The workers. Both end when the text changes, so no result of another text is shown.
+let explorer = null
+let checker = null
+let editTimer = null
+let refreshExplorer = () => {}
+
+const fragment = () => location.hash.slice(1)
+const fileName = () => `${opened.name}.rs`
+
+function bounds() {
+  const fields = [...new FormData(part('bounds'))].map(([key, value]) => [key, value.trim()])
+  return Object.fromEntries(fields.filter(([, value]) => value))
+}
+
+async function linkTo(run) {
+  const { name, versions } = opened
+  const packed = await pack(editor.text)
+  versions.add(packed)
+  return formatLink({ name, bounds: bounds(), packed, run })
+}
+
+function open(name, text, given = {}) {
+  opened = { name, versions: new Set() }
+  editor.open(text)
+  for (const key of BOUNDS) {
+    const input = part('bounds').elements[key]
+    if (input.type === 'checkbox') input.checked = key in given
+    else input.value = given[key] ?? ''
+  }
+
+  discardResults()
+  view.showPicker(name, CATALOGUE, drafts())
+  view.showCommands(fileName(), bounds())
+}
+
+async function openLink(link) {
+  const { name, bounds, packed } = parseLink(link)
+  // The explorer's undo returns to an earlier run, and keeps the edits. An entry without a state is a link from outside.
+  if (history.state && opened?.name === name && opened.versions.has(packed)) return
+
+  if (packed !== null) return open(name, await unpack(packed), bounds)
+  if (!CATALOGUE.some(group => group.names.includes(name))) throw new Error(`the catalogue has no \`${name}\``)
+  open(name, await (await download(`algorithms/${name}.rs`)).text(), bounds)
+}
+
+async function followUrl() {
+  try {
+    await openLink(fragment() || FIRST_LINK)
+    view.showMessage('')
+    history.replaceState(history.state ?? {}, '')
+  } catch (error) {
+    const [draft] = drafts()
+    if (!opened && draft) open(draft.name, draft.text)
+    if (!opened) await openLink(FIRST_LINK)
+    view.showMessage(`The link cannot be opened: ${error.message}. The editor shows \`${fileName()}\` instead.`)
+    history.replaceState({}, '', `#${await linkTo('')}`)
+    refreshExplorer()
+  }
+}
+
+function onNavigation() {
+  opening = opening.then(followUrl).catch(error => view.showMessage(`The playground cannot start: ${error.message}.`))
+}
+
+function discardResults() {
+  explorer?.end('The source has changed.')
+  explorerPage.inert = true
+  endCheck()
+  part('result').replaceChildren()
+  view.showDiagnostics([])
+}
+
+function onEdit() {
+  discardResults()
+  clearTimeout(editTimer)
+  editTimer = setTimeout(refreshExplorer, EDIT_DELAY_MS)
+
+  try {
+    saveDraft(opened.name, editor.text)
+    view.showPicker(opened.name, CATALOGUE, drafts())
+  } catch {
+    view.showMessage('The browser does not store this edit. Download the file to keep it.')
+  }
+}
+
+function endCheck() {
+  checker?.end('The check has ended.')
+  checker = null
+  part('result').ariaBusy = 'false'
+}
+
+async function check() {
+  const start = performance.now()
+  const seconds = () => (performance.now() - start) / 1000
+  let progress = 'reading the source'
+  const tick = () => view.showProgress(`Checking for ${seconds().toFixed(0)} s · ${progress}`)
+
+  endCheck()
+  const engine = new Engine(fileName(), editor.text, text => { progress = text })
+  checker = engine
+  part('result').ariaBusy = 'true'
+  tick()
+
+  const timer = setInterval(tick, 250)
+  try {
+    const outcome = await engine.call('check', bounds())
+    view.showOutcome(outcome, seconds(), stepThrough)
+    if (outcome.violations[0]?.run) openRun(outcome.violations[0].run)
+  } catch (error) {
+    if (checker === engine) view.showFailure(error.message)
+  }
+  clearInterval(timer)
+  if (checker === engine) endCheck()
+}
+
+async function openRun(run) {
+  explorerPage.ariaBusy = 'true'
+  // The explorer numbers the entries that its undo may leave.
+  history.pushState({ depth: (history.state?.depth ?? 0) + 1 }, '', `#${await linkTo(run)}`)
+  refreshExplorer()
+}
+
+function stepThrough(run) {
+  openRun(run)
+  document.activeElement.blur()
+  explorerPage.scrollIntoView()
+}
+
+async function askExplorer(run, action) {
+  if (explorer && !explorer.ended) return explorer.call('explore', { url: run, action })
+
+  explorer = new Engine(fileName(), editor.text)
+  const diagnostics = await explorer.call('diagnostics')
+  editor.mark(diagnostics)
+  view.showDiagnostics(diagnostics, place => editor.goTo(place))
+  // The old run may be what has ended the last worker.
+  return explorer.call('explore', { url: action.do === 'new' ? '' : run, action })
+}
+
+globalThis.heardofHost = {
+  watch(send) {
+    refreshExplorer = () => send({ do: 'show' })
+  },
+
+  async call({ action }) {
+    await opening
+    const run = runOf(fragment())
+    const reply = await askExplorer(run, action).catch(error => {
+      // Any other action has changed nothing, so the explorer's page is still right.
+      if (action.do !== 'show') throw error
+      return { url: run, html: view.explorerFailure(opened.name, error.message) }
+    })
+    explorerPage.inert = false
+    return { ...reply, url: await linkTo(reply.url) }
+  },
+}
+
+part('picker').onchange = async ({ target }) => {
+  const [kind, name] = target.value.split(':')
+  const draft = kind === 'draft' && drafts().find(draft => draft.name === name)
+  location.hash = formatLink({ name, packed: draft && (await pack(draft.text)) })
+}
+
+part('bounds').oninput = () => view.showCommands(fileName(), bounds())
+part('bounds').onchange = () => refreshExplorer()
+part('bounds').onsubmit = event => {
+  event.preventDefault()
+  check()
+}
+
+part('stop').onclick = () => [checker, explorer].forEach(engine => engine?.end('You have stopped it.'))
+
+part('download').onclick = () => {
+  const href = URL.createObjectURL(new Blob([editor.text], { type: 'application/octet-stream' }))
+  element('a', { href, download: fileName() }).click()
+  setTimeout(() => URL.revokeObjectURL(href), 60_000)
+}
+
+part('share').onclick = async () => {
+  const link = await linkTo(runOf(fragment()))
+  if (link.length > MAX_LINK_CHARS || new Blob([editor.text]).size > MAX_SOURCE_BYTES) {
+    return view.showMessage('The source and the run are too large for a link. Download the file, and save the scenario.')
+  }
+
+  try {
+    await navigator.clipboard.writeText(new URL(`#${link}`, location).href)
+    view.showMessage('The link is copied. It holds the source, the bounds and the run.')
+  } catch {
+    view.showMessage('The clipboard is not available. Copy the link from the address bar.')
+  }
+}
+
+// Keys in this part of the page are not shortcuts of the explorer.
+part('top').onkeydown = event => event.stopPropagation()
+addEventListener('popstate', onNavigation)
+onNavigation()
