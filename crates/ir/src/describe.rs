@@ -348,6 +348,20 @@ pub fn assemble_composed(
     Ok(algorithm)
 }
 
+/// An assembled algorithm with one more helper, which was translated from Rust and which nothing
+/// calls.
+#[doc(hidden)]
+pub fn with_helper(algorithm: &Algorithm, helper: Function) -> Result<Algorithm, DescribeError> {
+    let mut extended = algorithm.clone();
+    extended.functions.push(helper);
+
+    bodies::take_complete(&mut extended);
+    imported::qualify(&mut extended)?;
+    members::spell_out_sequences(&mut extended)?;
+    crate::sorts::infer_last_helper(&mut extended).map_err(DescribeError::Sort)?;
+    Ok(extended)
+}
+
 /// Resolves the names of an algorithm, and infers its sorts. The `offered` functions stay only if
 /// they are called.
 fn resolved(

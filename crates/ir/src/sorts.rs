@@ -119,17 +119,40 @@ pub(crate) fn infer_lowered(
     inference.check_own_operations(algorithm, declarations)?;
     inference.check_generic_defaults(algorithm)?;
     let resolution = inference.finish();
-    overridden::check_changed_places(algorithm, &resolution)?;
+    overridden::check_changed_places(algorithm.all_functions(), &resolution)?;
     instances::check(algorithm, &resolution, declarations)?;
-    let mut have_values = vec![];
-    visit(algorithm, &mut |e| {
-        have_values
-            .extend(ascription::dropped(e).map(|inner| resolution.ty(inner) != Some(&Ty::Unit)))
-    });
-    let of_sets = copied::of_sets(algorithm, &resolution);
-    copied::keep(algorithm, &of_sets);
-    ascription::remove_erased_operations(algorithm, &have_values);
+    Erasure::of(algorithm, &resolution).apply(algorithm);
     infer(algorithm)
+}
+
+/// The same if only the last helper was just lowered. The other functions have lost their marks.
+pub(crate) fn infer_last_helper(algorithm: &mut Algorithm) -> Result<(), SortError> {
+    let resolution = resolve(algorithm)?;
+    overridden::check_changed_places(algorithm.functions.last(), &resolution)?;
+    Erasure::of(algorithm, &resolution).apply(algorithm);
+    infer(algorithm)
+}
+
+/// What the types decide about the marks of the translation, in the order of the marks.
+struct Erasure {
+    have_values: Vec<bool>,
+    of_sets: Vec<bool>,
+}
+
+impl Erasure {
+    fn of(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Erasure {
+        let mut have_values = vec![];
+        visit(algorithm, &mut |e| {
+            have_values
+                .extend(ascription::dropped(e).map(|inner| resolution.ty(inner) != Some(&Ty::Unit)))
+        });
+        Erasure { have_values, of_sets: copied::of_sets(algorithm, resolution) }
+    }
+
+    fn apply(self, algorithm: &mut Algorithm) {
+        copied::keep(algorithm, &self.of_sets);
+        ascription::remove_erased_operations(algorithm, &self.have_values);
+    }
 }
 
 /// The sorts that some part of the text compares by order (`<`, `min`, `most_often`, `max_by_key`,

@@ -27,6 +27,8 @@ mod brackets;
 mod cfg;
 mod components;
 mod diagnostic;
+#[doc(hidden)]
+pub mod expression;
 mod file;
 mod heads;
 mod helpers;
@@ -37,6 +39,8 @@ mod items;
 mod lengths;
 mod members;
 mod names;
+#[doc(hidden)]
+pub mod outline;
 mod paths;
 mod plain;
 mod requested;

@@ -65,7 +65,10 @@ impl Fragment {
     }
 
     /// The value of an expression of the sort `result`, whose `values` are given with their sorts.
-    pub(crate) fn value(
+    ///
+    /// # Errors
+    /// Where compiled code panics.
+    pub fn value(
         &self,
         program: &Program,
         subject: Subject<'_>,

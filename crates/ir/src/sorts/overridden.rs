@@ -6,16 +6,16 @@ use super::{Inference, Inferred, SortError, Ty};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::ascription::{Erased, has_mark, is_changeable};
-use heardof_model::ir::{Algorithm, Expr, ExprNode};
+use heardof_model::ir::{Algorithm, Expr, ExprNode, Function};
 
 /// Refuses a call that changes an operand which the source has not marked as a place that may
 /// change there.
-pub(super) fn check_changed_places(
-    algorithm: &Algorithm,
+pub(super) fn check_changed_places<'a>(
+    functions: impl IntoIterator<Item = &'a Function>,
     resolution: &Resolution<'_>,
 ) -> Inferred<()> {
     let mut errors = vec![];
-    for function in algorithm.all_functions() {
+    for function in functions {
         let Ok(body) = &function.body else { continue };
         body.walk(&mut |e| {
             if resolution.changed(e).into_iter().any(|place| has_mark(place, ".read-later")) {
