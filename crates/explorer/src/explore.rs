@@ -11,8 +11,12 @@
 
 mod action;
 mod address;
+mod coverage;
+mod crash;
 mod edit;
+mod expression;
 mod host;
+mod inspector;
 mod search;
 mod session;
 mod view;

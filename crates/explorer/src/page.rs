@@ -16,11 +16,13 @@ mod states;
 pub mod story;
 mod svg;
 pub mod tell;
+mod terse;
 
 pub use diagram::playable;
 use story::{Run, Story};
 use svg::{DECISIONS, Drawing, PALETTE};
 pub use svg::{STYLE as PICTURE_STYLE, cut, escaped, grouped};
+pub use terse::{added, terse};
 
 /// How many rounds of a run are shown.
 const MOST_ROUNDS: usize = 90;
@@ -67,7 +69,8 @@ impl Page {
             );
             self.add("<figure>\n");
             diagram::draw(&run).iter().for_each(|row| self.add(&row.inline(&title)));
-            self.add(&format!("<figcaption>{}</figcaption>\n</figure>\n", legend(&run)));
+            let caption = legend(&run) + &decisions_legend(&run) + &squares_legend(&run);
+            self.add(&format!("<figcaption>{caption}</figcaption>\n</figure>\n"));
             self.pictures.push((title, diagram::drawn(&run)));
         }
         self.add(&format!(
@@ -151,14 +154,8 @@ pub fn prose(text: &str) -> String {
 }
 
 /// What the signs of a diagram mean, of those that are there.
-fn legend(run: &Run) -> String {
+pub fn legend(run: &Run) -> String {
     let steps = || run.rounds.iter().flat_map(|round| &round.steps);
-    let sign = |markup: &str, says: &str| {
-        format!(
-            "<span><svg class=picture width=36 height=14 aria-hidden=true>{markup}</svg> {}</span>\n",
-            escaped(says)
-        )
-    };
     let mut out = String::new();
     let line = |class: &str| format!("<path class={class} d=\"M2 7H34\"/>");
     let head = |class: &str| format!("<path class={class} d=\"M2 7H34M26 3.5L34 7L26 10.5\"/>");
@@ -179,17 +176,37 @@ fn legend(run: &Run) -> String {
             "<path class=lead d=\"M18 1l6 6l-6 6l-6 -6z\"/>".into(),
             "coordinator",
         ),
+        (steps().any(|s| s.is_down), line("rest"), "crashed"),
     ];
     signs
         .iter()
         .filter(|(there, ..)| *there)
         .for_each(|(_, markup, says)| out += &sign(markup, says));
+    out
+}
+
+/// The colour of each decision.
+fn decisions_legend(run: &Run) -> String {
+    let mut out = String::new();
     for (number, decision) in run.decisions().iter().enumerate() {
         let markup =
             format!("<path class=\"life decided d{}\" d=\"M2 7H34\"/>", number % DECISIONS);
         out += &sign(&markup, &format!("has decided {decision}"));
     }
-    out += &sign("<path class=\"cell h\" d=\"M12 1h12v12h-12z\"/>", "row hears column");
+    out
+}
+
+/// An entry of a legend.
+pub fn sign(markup: &str, says: &str) -> String {
+    format!(
+        "<span><svg class=picture width=36 height=14 aria-hidden=true>{markup}</svg> {}</span>\n",
+        escaped(says)
+    )
+}
+
+/// The legend of the heard-of sets below a diagram.
+fn squares_legend(run: &Run) -> String {
+    let mut out = sign("<path class=\"cell h\" d=\"M12 1h12v12h-12z\"/>", "row hears column");
     if run.processes.len() > diagram::MOST_PROCESSES {
         out += &format!(
             "<span>lines and states are drawn for up to {} processes</span>\n",

@@ -101,6 +101,8 @@ pub struct Origin {
 /// What is chosen in a round.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Choices {
+    /// The processes that crash or recover before they send.
+    pub transitions: BTreeMap<Pid, Transition>,
     /// By sender and receiver.
     pub links: BTreeMap<(Pid, Pid), Link>,
     /// The processes whose coin is true.
@@ -111,6 +113,14 @@ pub struct Choices {
     pub picks: BTreeMap<Pid, Vec<usize>>,
     /// Of the round, and of the state after it.
     pub expected: Vec<Expectation>,
+}
+
+/// The beginning or the end of a crash. The model has no crashes of its own: a crash cuts links in
+/// every round until the recovery, and the process still executes `update`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Transition {
+    Crash,
+    Recover,
 }
 
 /// What happens between a sender and a receiver instead of a delivery.

@@ -29,6 +29,10 @@ pub enum Action {
     Last,
     /// Gives the next round the losses of this one.
     Repeat,
+    /// Crashes `p`, or lets it run again.
+    Crash {
+        p: usize,
+    },
     /// Drops the later rounds.
     Branch,
     Search,
@@ -48,6 +52,18 @@ pub enum Action {
     Round(RoundEdit),
     #[serde(untagged)]
     Setup(SetupEdit),
+    #[serde(untagged)]
+    Focus(FocusEdit),
+}
+
+/// A change to what the page shows of the run.
+#[derive(Serialize, Deserialize, Clone, Debug)]
+#[serde(tag = "do", rename_all = "snake_case")]
+pub enum FocusEdit {
+    /// Shows the source as `p` executes it.
+    Select { p: usize },
+    /// Replaces or appends an expression. An empty value removes it.
+    Watch { index: usize, value: String },
 }
 
 /// A change to the choices of a round. An empty value removes a choice.

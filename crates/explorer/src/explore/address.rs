@@ -1,10 +1,29 @@
 //! A run in the fragment of a URL: the text of its scenario, and the point that is shown.
 //!
 //! Example: `run=heardof+scenario+1;algorithm+raft;processes+3;phase+0+Vote;lose+p0+to+p1;&at=2`.
-//! The point comes last, so a URL that was cut off is noticed. The version of the URL is that of
-//! the scenario.
+//! The point comes last, so a URL that was cut off is noticed. Before it may stand a focus:
+//! `&watch=p.term&process=1`. The version of the URL is that of the scenario.
 
 use crate::page::cut;
+
+/// The most expressions of a page.
+pub const MAX_EXPRESSIONS: usize = 8;
+
+/// What the user inspects.
+#[derive(Default)]
+pub struct Focus {
+    pub expressions: Vec<String>,
+    /// The index of the process whose branches are shown.
+    pub process: Option<usize>,
+}
+
+/// The parts of a fragment.
+pub struct Address<'a> {
+    /// The encoded scenario.
+    pub run: &'a str,
+    pub focus: Focus,
+    pub at: usize,
+}
 
 /// Encodes lines of a scenario, without their indentation.
 pub fn encode(text: &str) -> String {
@@ -42,20 +61,34 @@ pub fn decode(encoded: &str) -> Result<String, String> {
     String::from_utf8(bytes).map_err(|_| "its `%` escapes are not UTF-8".into())
 }
 
-pub fn join(run: &str, at: usize) -> String {
-    format!("run={run}&at={at}")
+pub fn join(run: &str, focus: &Focus, at: usize) -> String {
+    let watch = |text: &String| format!("&watch={}", encode(text).trim_end_matches(';'));
+    let expressions: String = focus.expressions.iter().map(watch).collect();
+    let process = focus.process.map_or(String::new(), |p| format!("&process={p}"));
+    format!("run={run}{expressions}{process}&at={at}")
 }
 
-/// The encoded run, and the point.
-pub fn split(fragment: &str) -> Result<(&str, usize), String> {
+pub fn split(fragment: &str) -> Result<Address<'_>, String> {
     let rest = fragment
         .strip_prefix("run=")
         .ok_or_else(|| format!("expected `#run=`, found `#{}`", cut(fragment, 30)))?;
-    let (run, at) =
+    let (rest, at) =
         rest.rsplit_once("&at=").ok_or("expected `&at=` at its end; it may have been cut off")?;
-    Ok((
-        run,
-        at.parse()
-            .map_err(|_| format!("expected a number after `&at=`, found `{}`", cut(at, 30)))?,
-    ))
+    let (rest, process) = match rest.rsplit_once("&process=") {
+        Some((rest, process)) => (rest, Some(number("process", process)?)),
+        None => (rest, None),
+    };
+
+    let mut parts = rest.split("&watch=");
+    let run = parts.next().unwrap_or_default();
+    let expressions = parts.map(decode).collect::<Result<Vec<_>, _>>()?;
+    if expressions.len() > MAX_EXPRESSIONS {
+        return Err(format!("expected at most {MAX_EXPRESSIONS} expressions"));
+    }
+    Ok(Address { run, focus: Focus { expressions, process }, at: number("at", at)? })
+}
+
+fn number(key: &str, text: &str) -> Result<usize, String> {
+    text.parse()
+        .map_err(|_| format!("expected a number after `&{key}=`, found `{}`", cut(text, 30)))
 }

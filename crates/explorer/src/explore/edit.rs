@@ -5,6 +5,7 @@
 //! second time.
 
 use super::action::{RoundEdit, SetupEdit};
+use super::crash;
 use crate::scenario::findings::Kind;
 use crate::scenario::model::{Model, value};
 use crate::scenario::run::Run;
@@ -57,7 +58,7 @@ pub fn round(model: &Model<'_>, run: &mut Run, at: usize, edit: &RoundEdit) -> R
             .find(|found| found.kind == Kind::Inapplicable && !old.findings.contains(found));
         refusal.filter(|found| found.function.is_none()).map_or(Ok(()), |found| Err(found.text))?;
     }
-    run.set(model, at - 1, choices);
+    crash::set_round(model, run, at, choices);
     Ok(())
 }
 
@@ -72,6 +73,12 @@ fn edited(
     match edit {
         RoundEdit::Toggle { from, to } => {
             let (from, to) = (process(*from, n)?, process(*to, n)?);
+            if let Some(p) = taken.crashed_end(model, from, to) {
+                return Err(format!(
+                    "{p} has crashed; for a crash while sending, lose some of its messages and \
+                     crash it in the next round"
+                ));
+            }
             if choices.links.remove(&(from, to)).is_none() {
                 choices.links.insert(
                     (from, to),
@@ -178,6 +185,7 @@ pub fn setup(
                 choices
                     .links
                     .retain(|(from, to), link| *from != p && *to != p || *link == Link::Cut);
+                choices.transitions.remove(&p);
                 choices.coins.remove(&p);
                 choices.requests.remove(&p);
                 choices.picks.remove(&p);

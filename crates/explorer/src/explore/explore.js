@@ -8,7 +8,7 @@ let version = null
 let isRendering = false
 
 const fragment = () => location.hash.slice(1)
-const runOf = url => url.replace(/&at=\d+$/, '')
+const runOf = url => url.replace(/(&process=\d+)?&at=\d+$/, '')
 // The entries that this page has added to the history are numbered, so that "undo" never leaves the page.
 const depth = () => history.state?.depth ?? 0
 
@@ -74,6 +74,8 @@ function render(html) {
   const controls = [...page.querySelectorAll('[data-act], [data-local]')]
   const same = key && controls.find(control => (control.dataset.act ?? control.dataset.local) === key)
   ;(same || (wasInGrid && page.querySelector('.message')))?.focus({ preventScroll: true })
+  if (same?.matches('input') && focused.matches('input')) keepTyping(focused, same)
+  page.querySelectorAll('.values').forEach(values => centre(values, values.querySelector('[aria-pressed=true]')))
   centre(page.querySelector('.timeline'), page.querySelector('[aria-current]'))
   const diagram = byId('diagram')
   if (!diagram) return
@@ -83,6 +85,13 @@ function render(html) {
   else centre(diagram, round)
   diagram.onscroll = () => byId('names').setAttribute('transform', `translate(${diagram.scrollLeft})`)
   diagram.onscroll()
+}
+
+// An answer replaces the field that the user has entered meanwhile. The new one takes over its unsent text and its selection.
+function keepTyping(old, field) {
+  if (old.value !== old.defaultValue) field.value = old.value
+  if (field.value === old.value) field.setSelectionRange(old.selectionStart, old.selectionEnd, old.selectionDirection)
+  else field.select()
 }
 
 function centre(container, element) {
@@ -143,12 +152,20 @@ document.addEventListener('pointerdown', event => {
   released = new Promise(resolve => ['pointerup', 'pointercancel'].forEach(name => addEventListener(name, () => setTimeout(resolve), { once: true })))
 })
 
+// Sends the value of a field once: `defaultValue` is the last one that was sent or received.
+function commit(field) {
+  if (isRendering || !field.dataset.act || field.value === field.defaultValue) return
+  field.defaultValue = field.value
+  const click = released
+  queue = queue.then(() => click)
+  send({ ...JSON.parse(field.dataset.act), value: field.value })
+}
+
+// Text that a field has taken over causes no `change` event, so leaving the field and Enter send it too.
+document.addEventListener('focusout', ({ target }) => target.matches('input') && commit(target))
+
 document.addEventListener('change', async ({ target }) => {
-  if (target.dataset.act && !isRendering) {
-    const click = released
-    queue = queue.then(() => click)
-    send({ ...JSON.parse(target.dataset.act), value: target.value })
-  }
+  commit(target)
   if (target.id === 'file' && target.files.length) byId('text').value = await target.files[0].text()
 })
 
@@ -166,6 +183,7 @@ function moveInGrid(cell, [right, down]) {
 document.addEventListener('keydown', event => {
   if (event.ctrlKey || event.metaKey || event.altKey || event.target.isContentEditable || document.querySelector('dialog[open]')) return
   if (event.key === 'Escape') return event.target.blur()
+  if (event.key === 'Enter' && !event.isComposing && event.target.matches('input')) return commit(event.target)
   const direction = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] }[event.key]
   const cell = event.target.closest('.matrix :is(td, th)')
   const leavesEmptyField = event.target.matches('.matrix input') && !event.target.value && direction?.[0]
@@ -174,6 +192,7 @@ document.addEventListener('keydown', event => {
   const button = [...page.querySelectorAll('[data-key]')].find(button => button.dataset.key === key)
   if (cell && direction) moveInGrid(cell, direction)
   else if (key === 'g') (page.querySelector('.message:not(.empty)') ?? page.querySelector('.main :is(.message, select, input)'))?.focus()
+  else if (key === 'e') [...page.querySelectorAll('.expression input')].pop()?.focus()
   // While answers are outstanding, a button may be disabled only in the old page.
   else if (button?.dataset.act && waiting > 0) send(JSON.parse(button.dataset.act))
   else if (button) button.click()

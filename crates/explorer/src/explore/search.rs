@@ -2,14 +2,15 @@
 //!
 //! Half of the time goes to exhaustive searches of ever more phases, and the rest to random walks.
 //! Example: from the start of Raft, it may cover three phases completely, and walk through
-//! twenty-four.
+//! twenty-four. From the setup, the search of `check` follows, which also varies the inputs.
 
 use super::host::Host;
 use heardof_check::run::onward::{Method, search_from};
-use heardof_check::scope::counted;
-use heardof_check::{CheckError, Monitor, Options, Values, Violation};
-use heardof_core::Machine;
+use heardof_check::scope::{counted, describe};
+use heardof_check::{CheckError, Monitor, Options, Search, Values, Violation};
+use heardof_core::ir::schedule;
 use heardof_core::system::SystemData;
+use heardof_core::{Datum, Machine};
 use std::time::Duration;
 
 /// The most phases of an exhaustive search.
@@ -102,4 +103,52 @@ pub fn search(
         format!(", and random walks of up to {walked} phases were tried")
     };
     Ok(Found::Nothing(format!("No violation was found. {exhaustive}{walks}. {within}")))
+}
+
+/// Searches the runs with the size and the parameters of `first`, from any inputs, faulty members
+/// and coordinators.
+pub fn search_setups(
+    machine: &dyn Machine,
+    first: &SystemData,
+    bounds: Bounds,
+    host: &dyn Host,
+) -> Result<Found, CheckError> {
+    let n = first.now.len();
+    let parameters = match schedule::given(&first.parameters) {
+        Datum::Struct(_, names, values) => {
+            names.iter().map(ToString::to_string).zip(values.iter().cloned()).collect()
+        }
+        _ => vec![],
+    };
+    let options = Options {
+        n: Some(n..=n),
+        values: Values::Fixed(bounds.values),
+        parameters,
+        liveness: false,
+        hurry: true,
+        ..Options::default()
+    };
+
+    let mut outcome = None;
+    host.run_limited(bounds.time, &mut |interrupt| {
+        let monitor = Monitor::default().interrupted_by(interrupt);
+        outcome = Some(heardof_check::search(machine, &options, Search::new(bounds.time), monitor));
+    });
+    let scope = match outcome.expect("the host calls the work") {
+        Ok(searched) => {
+            let violations = searched.assessment.report.violations.into_iter();
+            let with_run = violations.filter(|found| found.kind != "vacuous");
+            if let Some(found) = with_run.min_by_key(|found| found.kind != "property") {
+                return Ok(Found::Violation(Box::new(found)));
+            }
+            describe(&searched.assessment.scope)
+        }
+        Err(CheckError::TooLarge { .. }) => None,
+        Err(error) => return Err(error),
+    };
+
+    let covered = scope.map_or("No phase was searched completely for all inputs".into(), |scope| {
+        format!("Checked for {scope}")
+    });
+    Ok(Found::Nothing(format!("No violation was found, from this setup or another. {covered}.")))
 }

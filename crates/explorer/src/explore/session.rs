@@ -5,10 +5,12 @@
 //! one round, and encodes only that one.
 
 use super::action::{Action, File, Reply, Request, SetupEdit};
+use super::address::{Address, Focus};
 use super::host::Host;
-use super::search::{Bounds, Found, search};
+use super::inspector::Inspector;
+use super::search::{Bounds, Found, search, search_setups};
 use super::view::{self, Notice};
-use super::{address, edit};
+use super::{address, crash, edit};
 use crate::Verdict;
 use crate::scenario::findings::Kind;
 use crate::scenario::model::Model;
@@ -36,6 +38,7 @@ pub struct Session<'a> {
     opening: (String, Vec<String>),
     /// `None` after the source has changed.
     current: Option<Current>,
+    inspector: Inspector,
 }
 
 /// A run with its encoding.
@@ -86,15 +89,16 @@ impl<'a> Session<'a> {
     ) -> Session<'a> {
         let subject = run.scenario().subject.clone();
         let current = Current::new(&model, run);
-        let opening = (address::join(&current.encoded, current.highlight(&model)), remarks);
+        let url = address::join(&current.encoded, &Focus::default(), current.highlight(&model));
         let mut session = Session {
             model,
             subject,
+            inspector: Inspector::new(host.sources()),
             host,
             version: 0,
             errors: None,
             bounds,
-            opening,
+            opening: (url, remarks),
             current: Some(current),
         };
 
@@ -113,6 +117,7 @@ impl<'a> Session<'a> {
         let Some(read) = self.host.changed_algorithm(&self.subject.algorithm) else { return };
         self.version += 1;
         self.errors = read.as_ref().err().cloned();
+        self.inspector = Inspector::new(self.host.sources());
 
         if let Some(algorithm) = read.ok().filter(|algorithm| algorithm != self.model.algorithm()) {
             (self.model, self.current) = (Model::interpreting(&algorithm), None);
@@ -153,15 +158,16 @@ impl<'a> Session<'a> {
             };
         };
         notices.extend(result.err().map(Notice::Refusal));
-        if address::split(&self.opening.0).is_ok_and(|(opened, _)| opened == current.encoded)
+        if address::split(&self.opening.0).is_ok_and(|opened| opened.run == current.encoded)
             && version <= 1
         {
             notices.extend(self.opening.1.iter().cloned().map(Notice::Remark));
         }
         let at = at.min(current.last());
-        let html = view::page(&self.model, &current.run, at, &notices);
+        self.inspector.compile(&self.model, &current.run);
+        let html = view::page(&self.model, &current.run, at, &self.inspector, &notices);
         Reply {
-            url: address::join(&current.encoded, at),
+            url: address::join(&current.encoded, &self.inspector.focus, at),
             html,
             evaluated: self.model.evaluated.get() - before,
             ..reply
@@ -170,8 +176,9 @@ impl<'a> Session<'a> {
 
     /// Makes the run of `url` the current one, and returns the frame to show.
     fn open(&mut self, url: &str, notices: &mut Vec<Notice>) -> Result<usize, String> {
-        let (encoded, at) =
+        let Address { run: encoded, focus, at } =
             address::split(url).map_err(|why| format!("The URL is malformed: {why}"))?;
+        self.inspector.focus = focus;
         if self.current.as_ref().is_none_or(|current| current.encoded != encoded) {
             let text =
                 address::decode(encoded).map_err(|why| format!("The URL is malformed: {why}"))?;
@@ -259,6 +266,7 @@ impl<'a> Session<'a> {
                 let scenario = edit::setup(&self.model, current.run.scenario().clone(), change)?;
                 self.replace(scenario);
             }
+            (Action::Focus(change), Some(_)) => self.inspector.edit(change)?,
             (_, Some(current)) => {
                 Turn { model: &self.model, current, at, host: self.host, bounds: self.bounds }
                     .act(action, reply, notices)?
@@ -273,7 +281,7 @@ impl<'a> Session<'a> {
 
 /// As much of the scenario in a URL as can be read.
 fn recovered(url: &str) -> String {
-    address::decode(address::split(url).map_or(url.trim_start_matches("run="), |(run, _)| run))
+    address::decode(address::split(url).map_or(url.trim_start_matches("run="), |parts| parts.run))
         .unwrap_or_default()
 }
 
@@ -298,7 +306,11 @@ impl Turn<'_> {
             Some(File { name: format!("{}.{extension}", model.algorithm().name), text })
         };
         match action {
-            Action::Show | Action::New | Action::Load { .. } | Action::Setup(_) => {}
+            Action::Show
+            | Action::New
+            | Action::Load { .. }
+            | Action::Setup(_)
+            | Action::Focus(_) => {}
             Action::Go { at } => *self.at = *at,
             Action::Back => *self.at = at.saturating_sub(1),
             Action::Last => *self.at = self.current.last(),
@@ -307,6 +319,14 @@ impl Turn<'_> {
                 self.advance(run.scenario().rounds.get(at).cloned().unwrap_or_default())?
             }
             Action::Repeat => self.advance(edit::repeated(run.scenario(), at))?,
+            Action::Crash { p } => {
+                let round = run.frames().get(at).and_then(|frame| frame.round.as_ref());
+                let active = &round.ok_or("there is no round at the start")?.sets.active;
+                let process = active.iter().copied().find(|active| active.index() == *p);
+                let process = process.ok_or_else(|| format!("p{p} takes no step in this round"))?;
+                crash::toggle(model, &mut self.current.run, at, process)?;
+                self.current.encode(model, at - 1);
+            }
             Action::Branch => {
                 self.current.run.truncate(at);
                 self.current.encode(model, at);
@@ -345,6 +365,7 @@ impl Turn<'_> {
             ));
         }
         run.set(self.model, at, choices);
+        crash::follow_losses(self.model, run, at);
         self.current.encode(self.model, at);
         *self.at += 1;
         Ok(())
@@ -376,9 +397,15 @@ impl Turn<'_> {
         } else {
             ""
         };
-        let violation = match search(run.machine(model), &frame.state, self.bounds, self.host)
+
+        // At the setup, the user's own inputs get the first half of the time.
+        let varies_setup = at == 0 && run.scenario().setup.origin.is_none();
+        let time = if varies_setup { self.bounds.time / 2 } else { self.bounds.time };
+        let bounds = Bounds { time, ..self.bounds };
+        let violation = match search(run.machine(model), &frame.state, bounds, self.host)
             .map_err(|error| format!("the search failed: {error}"))?
         {
+            Found::Nothing(_) if varies_setup => return self.search_setups(bounds),
             Found::Nothing(covered) => return Ok(covered + schedule),
             Found::Violation(violation) => violation,
         };
@@ -388,13 +415,46 @@ impl Turn<'_> {
             run.replace(model, old);
             return Err(failure.into());
         }
+
+        let added = run.scenario().rounds[at..].iter();
+        let recoveries: String = added
+            .flat_map(|choices| choices.transitions.keys())
+            .map(|p| format!(" {p} recovers, which the fault model allows."))
+            .collect();
         self.current.encode(model, at);
         *self.at = self.current.last();
         Ok(format!(
-            "The checker has added {}: {}.",
+            "The checker has added {}: {}.{recoveries}",
             counted(*self.at - at, "round"),
             violation.explanation
         ))
+    }
+
+    /// Replaces the whole run by one from another setup to a violation. Returns what happened.
+    fn search_setups(&mut self, bounds: Bounds) -> Result<String, String> {
+        let run = &self.current.run;
+        let found = search_setups(self.model.plain(), &run.frames()[0].state, bounds, self.host);
+        let violation = match found.map_err(|error| format!("the search failed: {error}"))? {
+            Found::Nothing(covered) => return Ok(covered),
+            Found::Violation(violation) => violation,
+        };
+
+        let run = import::counterexample(self.model, &run.scenario().subject, &violation.run)?;
+        let setup = &run.scenario().setup;
+        let correct = setup.inputs.iter().filter(|(p, _)| !setup.faulty.contains(p));
+        let inputs = correct.map(|(p, input)| format!(", input {p} = {input}"));
+        let faulty = setup.faulty.iter().map(|p| format!(", {p} is faulty"));
+        let remark = format!(
+            "The checker has chosen a setup (n = {}{}) and {}: {}.",
+            setup.n,
+            inputs.chain(faulty).collect::<String>(),
+            counted(run.scenario().rounds.len(), "round"),
+            violation.explanation
+        );
+
+        *self.current = Current::new(self.model, run);
+        *self.at = self.current.last();
+        Ok(remark)
     }
 
     /// What the correct processes send in the round that is shown, then the other messages that the

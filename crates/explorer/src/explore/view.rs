@@ -4,14 +4,17 @@
 //! A control carries its action as JSON. Example:
 //! `<button data-act='{"do":"next"}' data-key="ArrowRight">`.
 
+mod expressions;
 mod grid;
 mod markup;
 mod setup;
+mod source;
 mod tables;
 
 use super::action::Action;
+use super::inspector::Inspector;
 use crate::Verdict;
-use crate::page::{escaped, playable, prose};
+use crate::page::{escaped, legend, playable, prose, sign};
 use crate::scenario::drawn::drawn;
 use crate::scenario::findings::Kind;
 use crate::scenario::model::Model;
@@ -36,7 +39,13 @@ pub enum Notice {
     Refusal(String),
 }
 
-pub fn page(model: &Model<'_>, run: &Run, at: usize, notices: &[Notice]) -> String {
+pub fn page(
+    model: &Model<'_>,
+    run: &Run,
+    at: usize,
+    inspector: &Inspector,
+    notices: &[Notice],
+) -> String {
     let (report, scenario) = (run.report(model), run.scenario());
     let mut facts = vec![format!("n = {}", scenario.setup.n)];
     facts.extend(scenario.setup.parameters.iter().map(|(name, value)| format!("{name} = {value}")));
@@ -65,6 +74,8 @@ pub fn page(model: &Model<'_>, run: &Run, at: usize, notices: &[Notice]) -> Stri
         [
             tables::specification(model, frame),
             diagram(model, run, &report, at),
+            expressions::panel(model, run, at, inspector),
+            source::panel(model, run, at, inspector).unwrap_or_default(),
             tables::states(model, run, at),
         ]
         .concat()
@@ -169,7 +180,11 @@ fn toolbar(run: &Run, at: usize) -> String {
                 &Action::Search,
                 "Find a violation from here",
                 "f",
-                "Let the checker continue this run",
+                if at == 0 {
+                    "Let the checker try these inputs, then others"
+                } else {
+                    "Let the checker continue this run"
+                },
             ),
         ),
     ];
@@ -292,9 +307,21 @@ fn diagram(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
     let (before, first) = (at.saturating_sub(DIAGRAM_ROUNDS), run.scenario().setup.first_round());
     let picture = drawn(model, run, report, before..run.frames().len().min(at + DIAGRAM_ROUNDS));
     let drawing = playable(&picture, (before > 0).then_some(first + before));
+
+    let card = "<g class=card><rect x=6 y=1 width=24 height=12 rx=3 /></g>";
+    let mut signs = legend(&picture) + &sign(card, "what a round changes");
+    if !picture.decisions().is_empty() {
+        let line = "<path class=\"life decided d0\" d=\"M2 7H34\"/>";
+        signs += &sign(line, "has an output, coloured by its value");
+    }
+    if drawing.body.contains('φ') {
+        signs += "<span><code>φ2</code> means phase 2</span>";
+    }
+
     format!(
         "<section class=\"diagram\"><h2>Run</h2><div class=\"scroll\" id=\"diagram\" \
-         data-first=\"{first}\" data-at=\"{at}\">{}</div></section>",
+         data-first=\"{first}\" data-at=\"{at}\">{}</div><p class=\"legend\">{signs}</p>\
+         </section>",
         drawing.inline("The messages and changes of the rounds near the current one")
     )
 }

@@ -2,14 +2,18 @@
 
 use super::story::{End, Run, State, brief};
 use super::svg::{DECISIONS, Drawing, cut, escaped};
+use super::terse::{added, terse};
+use heardof_core::Datum;
 
 /// The width of a character.
 const CHAR: f64 = 7.3;
 /// The height of a line.
 const LINE: f64 = 15.0;
 /// How much of a state is written; all of it is in the table.
-const MOST_CHARS: usize = 26;
+const MOST_CHARS: usize = 48;
 const MOST_LINES: usize = 4;
+/// A longer line is abbreviated.
+const MOST_PLAIN_CHARS: usize = 26;
 
 /// Lines of text in a frame; without any a dot.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -20,7 +24,7 @@ pub struct Card {
     pub decided: Option<usize>,
     /// It tells of this decision.
     pub decides: bool,
-    /// It says how the process ended.
+    /// It says how the process ended, or the process is down.
     pub last: bool,
 }
 
@@ -108,12 +112,20 @@ impl<'a> Cards<'a> {
         self.decided(p, state)
     }
 
-    /// `x = 3`
-    fn field(&self, f: usize, value: &str) -> String {
-        self.run
-            .fields
-            .get(f)
-            .map_or_else(|| value.to_string(), |field| format!("{} = {}", field.name, brief(value)))
+    /// `x = 3`. A long value loses the names of its parts, and a long collection that has grown
+    /// from `old` shows its new elements: `log += (φ1, 7)`.
+    fn field(&self, f: usize, old: Option<&String>, value: &str) -> String {
+        let Some(field) = self.run.fields.get(f) else { return value.into() };
+        let assignment = |value: &str| format!("{} = {}", field.name, brief(value));
+        let fits = |line: &str| line.chars().count() <= MOST_PLAIN_CHARS;
+        let parse = |text: &str| Datum::parse(text, field.sort.as_ref()?).ok();
+
+        let plain = assignment(value);
+        let Some(new) = Some(value).filter(|_| !fits(&plain)).and_then(parse) else { return plain };
+
+        let short = assignment(&terse(&new));
+        let gained = old.filter(|_| !fits(&short)).and_then(|old| added(&parse(old)?, &new));
+        gained.map_or(short, |gained| format!("{} += {gained}", field.name))
     }
 
     /// Of the first state what tells processes apart; if nothing does, what is not empty.
@@ -138,7 +150,8 @@ impl<'a> Cards<'a> {
         if shown.is_empty() {
             shown = fields().take(1).collect();
         }
-        let lines: Vec<String> = shown.into_iter().map(|f| self.field(f, &state[f])).collect();
+        let lines: Vec<String> =
+            shown.into_iter().map(|f| self.field(f, None, &state[f])).collect();
         (!lines.is_empty()).then(|| Card::new(lines, self.decided(p, state), true))
     }
 
@@ -157,13 +170,17 @@ impl<'a> Cards<'a> {
         let changed = self.run.changed(k, p);
         let mut lines: Vec<String> = (0..changed.len())
             .filter(|f| changed[*f])
-            .map(|f| self.field(f, &step.after[f]))
+            .map(|f| self.field(f, self.run.before(k, p).get(f), &step.after[f]))
             .collect();
+        let crashes = step.is_down && (k == 0 || !self.run.rounds[k - 1].steps[p].is_down);
+        if crashes {
+            lines.insert(0, "✕ crashed".into());
+        }
         lines.extend(step.coin.map(|coin| format!("coin: {coin}")));
         lines.extend(step.request.as_ref().map(|request| format!("request: {request}")));
         let (before, after) =
             (self.decided(p, self.run.before(k, p)), self.decided(p, &step.after));
-        Some(Card::new(lines, after, before != after))
+        Some(Card { last: step.is_down, ..Card::new(lines, after, before != after) })
     }
 
     /// What became of process `p` by round `next`, after the last one shown. `None`: there is

@@ -420,6 +420,8 @@ impl Artist<'_> {
         let before = self.cards.decided(p, self.run.before(k, p));
         if process.byzantine {
             out.line("lies", (x, y), (to, y));
+        } else if step.is_down {
+            out.line(&line("rest", before), (x, y), (to, y));
         } else if step.acts {
             out.line(&line("life", before), (x, y), (middle, y));
             out.line(&line("life", self.cards.decided(p, &step.after)), (middle, y), (to, y));

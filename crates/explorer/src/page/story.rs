@@ -6,7 +6,9 @@
 //!   p1  start ────────► step ─────────────► step ── end
 //! ```
 //!
-//! States are strings, one for each field, so that nothing here knows the types of an algorithm.
+//! States are strings, one for each field.
+
+use heardof_core::{Sort, ir};
 
 /// A run with what is said about it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -45,6 +47,14 @@ pub struct Field {
     pub name: String,
     /// Whether it is an output: once it has a value, the process has decided.
     pub output: bool,
+    /// Its sort, with which a long value can be abbreviated.
+    pub sort: Option<Sort>,
+}
+
+impl From<&ir::Field> for Field {
+    fn from(field: &ir::Field) -> Field {
+        Field { name: field.name.into(), output: field.output, sort: Some(field.sort.clone()) }
+    }
 }
 
 /// A state: the texts of its fields. Empty: nothing is known of it, or it means nothing.
@@ -98,6 +108,8 @@ pub struct Round {
 pub struct Step {
     /// Whether it executes the round.
     pub acts: bool,
+    /// A scenario has crashed it. The model still lets it execute the round.
+    pub is_down: bool,
     /// It had crashed and came back into this round.
     pub came_back: bool,
     /// What it hears.

@@ -206,11 +206,7 @@ impl<'a> Teller<'a> {
         states: Vec<Option<Datum>>,
     ) -> Teller<'a> {
         let a = machine.algorithm();
-        let fields = a
-            .fields
-            .iter()
-            .map(|field| Field { name: field.name.into(), output: field.output })
-            .collect();
+        let fields = a.fields.iter().map(Field::from).collect();
         let processes = states
             .iter()
             .map(|state| Process { start: texts(state.as_ref()), ..Process::default() })

@@ -10,7 +10,7 @@ fn message(from: usize) -> Message {
 /// Two processes; in each round p0 hears both and takes 1, and p1 hears only itself.
 pub fn two(rounds: usize) -> Run {
     let state = |x: &str, decision: &str| vec![x.to_string(), decision.to_string()];
-    let field = |name: &str, output: bool| Field { name: name.into(), output };
+    let field = |name: &str, output: bool| Field { name: name.into(), output, sort: None };
     let step = |heard: &[usize], missed: &[usize], after: Vec<String>| Step {
         acts: true,
         heard: heard.iter().map(|q| message(*q)).collect(),

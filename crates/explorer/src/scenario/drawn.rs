@@ -34,7 +34,9 @@ pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>
         phase: round.sets.round / algorithm.rounds.len(),
         coordinator: Some(round.coordinator.index()).filter(|p| model.has_coordinator && *p < n),
         good: false,
-        steps: Pid::all(n).map(|p| step(frame, round, p)).collect(),
+        steps: Pid::all(n)
+            .map(|p| step(&run.frames()[round.sets.round - first.state.round], frame, round, p))
+            .collect(),
     };
     // One mark for each round: the labels of several would overlap.
     let mut marks: Vec<Mark> = vec![];
@@ -56,11 +58,7 @@ pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>
         }));
     }
     story::Run {
-        fields: algorithm
-            .fields
-            .iter()
-            .map(|field| Field { name: field.name.into(), output: field.output })
-            .collect(),
+        fields: algorithm.fields.iter().map(Field::from).collect(),
         processes: Pid::all(n).map(process).collect(),
         rounds: rounds().map(round).collect(),
         marks,
@@ -71,7 +69,7 @@ fn state(frame: &Frame, p: Pid) -> State {
     texts((!frame.state.byzantine.contains(&p)).then(|| &frame.state.now[p.index()]))
 }
 
-fn step(frame: &Frame, round: &Round, to: Pid) -> Step {
+fn step(previous: &Frame, frame: &Frame, round: &Round, to: Pid) -> Step {
     let (mailbox, acts) = (&round.mailboxes[to.index()], round.sets.active.contains(&to));
     let heard = mailbox.iter().map(|(from, message)| Message {
         from: from.index(),
@@ -79,12 +77,14 @@ fn step(frame: &Frame, round: &Round, to: Pid) -> Step {
         forged: round.is_forged(from, to),
     });
     let unheard = Pid::all(frame.state.now.len()).filter(|from| acts && !mailbox.has_heard(*from));
-    let missed = unheard.filter_map(|from| {
+    let is_down = round.crashed.contains(&to);
+    let missed = unheard.filter(|from| !round.crashed.contains(from)).filter_map(|from| {
         Some(Message { from: from.index(), text: round.sent(from, to)?.to_string(), forged: false })
     });
     Step {
         acts,
-        came_back: false,
+        is_down,
+        came_back: !is_down && previous.crashed().contains(&to),
         heard: heard.collect(),
         missed: missed.collect(),
         coin: round.tossed[to.index()].then_some(round.sets.coins[to.index()]),

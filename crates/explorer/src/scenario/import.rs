@@ -9,7 +9,9 @@ use super::model::Model;
 use super::run::Run;
 use super::start::{examples, input_texts, parameter_texts};
 use super::step::Frame;
-use super::{Choices, Link, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario, Setup, Subject};
+use super::{
+    Choices, Link, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario, Setup, Subject, Transition,
+};
 use heardof_check::run::onward::forgeable;
 use heardof_check::{Counterexample, Values};
 use heardof_core::ir::schedule;
@@ -67,6 +69,16 @@ pub fn choices(model: &Model<'_>, run: &Run, given: &[Given]) -> Option<(Choices
         );
         choices.pick(to, &mine.ties);
     }
+
+    // The checker knows only heard-of sets, so it may use the links of a crashed process.
+    for p in run.frames().get(index)?.crashed().iter() {
+        let is_heard = given.iter().any(|other| other.heard.contains(p));
+        let listens_again = !model.has_safety_predicate && !given[p.index()].heard.is_empty();
+        choices
+            .transitions
+            .extend((is_heard || listens_again).then_some((*p, Transition::Recover)));
+    }
+
     let frame = run.attempt(model, index, &choices)?;
     let round = frame.round.as_ref()?;
     let is_active = |p: &Pid| round.sets.active.contains(p);

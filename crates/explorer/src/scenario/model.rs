@@ -19,6 +19,10 @@ pub struct Model<'a> {
     effects: Vec<Effects>,
     /// Whether some predicate reads the coins.
     pub predicates_read_coins: bool,
+    /// Whether a `#[safety]` predicate restricts the heard-of sets.
+    pub has_safety_predicate: bool,
+    /// Whether such a predicate depends on who was missed in earlier rounds.
+    pub assumes_crashes: bool,
     pub has_coordinator: bool,
     /// How many rounds have been evaluated with it.
     pub evaluated: Cell<usize>,
@@ -75,6 +79,8 @@ impl<'a> Model<'a> {
             effects: (0..rounds).map(of_round).collect(),
             predicates_read_coins: predicates
                 .any(|spec| spec.function.effects().contains(Effects::COIN)),
+            has_safety_predicate: specs().any(|spec| spec.kind == SpecKind::Safety),
+            assumes_crashes: typed.as_deref().is_some_and(Typed::models_crashes),
             has_coordinator: typed.as_ref().is_some_and(|typed| {
                 typed.visibly_has(typed.round_functions(), Effects::COORDINATOR)
             }),

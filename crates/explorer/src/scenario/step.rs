@@ -7,7 +7,7 @@
 use super::findings::{Finding, Kind, Point, Reached, Values};
 use super::model::{Model, value};
 use super::text::{link_statement, pick_statement};
-use super::{Choices, Link};
+use super::{Choices, Link, Transition};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Tape};
@@ -33,6 +33,8 @@ pub struct Frame {
 pub struct Round {
     pub coordinator: Pid,
     pub sets: HeardOfData,
+    /// The processes that are down.
+    pub crashed: Set<Pid>,
     pub requests: Vec<Option<Datum>>,
     pub outboxes: Vec<Option<Outbox<Datum>>>,
     pub mailboxes: Vec<Mailbox<Datum>>,
@@ -55,6 +57,11 @@ impl Frame {
         self.round.as_ref().is_some_and(|round| round.is_stuck)
     }
 
+    /// The processes that are down.
+    pub fn crashed(&self) -> Set<Pid> {
+        self.round.as_ref().map_or_else(Set::new, |round| round.crashed.clone())
+    }
+
     /// Whether it breaks an assumption of the algorithm.
     pub fn is_outside(&self) -> bool {
         self.findings.iter().any(|finding| finding.kind == Kind::Outside)
@@ -70,6 +77,29 @@ impl Round {
     /// Whether `to` receives something else from `from` than a correct process sent.
     pub fn is_forged(&self, from: Pid, to: Pid) -> bool {
         self.sets.heard[to.index()].contains(&from) && !self.sets.safe[to.index()].contains(&from)
+    }
+
+    /// The process whose crash cuts this link. No process hears a crashed one, which hears none
+    /// either. But a `#[safety]` predicate restricts the heard-of sets of all processes, so there a
+    /// crashed one goes on listening, as in the Heard-Of papers.
+    pub fn crashed_end(&self, model: &Model<'_>, from: Pid, to: Pid) -> Option<Pid> {
+        let receiver = (!model.has_safety_predicate).then_some(to);
+        [from].into_iter().chain(receiver).find(|p| self.crashed.contains(p))
+    }
+
+    /// Makes the calls of `send` and `update` at `p` again, on a machine that observes them.
+    pub fn repeat_calls(&self, machine: &dyn Machine, before: &SystemData, p: Pid) {
+        let place = self.sets.round % machine.algorithm().rounds.len();
+        let state = &before.now[p.index()];
+        let at = self.moment(machine, p);
+        let _ = machine.send(place, state, &at);
+
+        // If a `send` had no result, no process has called `update`.
+        if self.sets.active.all(|q| self.outboxes[q.index()].is_some()) {
+            let ties = Tape::clamped(self.scripts[p.index()].clone());
+            let mailbox = self.mailboxes[p.index()].clone().with_ties(ties);
+            let _ = machine.update(place, state, &mailbox, &at);
+        }
     }
 
     fn moment(&self, machine: &dyn Machine, id: Pid) -> Moment<'_> {
@@ -138,6 +168,7 @@ pub fn step(
     let round = Round {
         coordinator: Pid::new(0),
         sets,
+        crashed: previous.crashed(),
         requests,
         outboxes,
         mailboxes,
@@ -218,6 +249,7 @@ impl Step<'_> {
                 self.round.sets.active.insert(p);
             }
         }
+        self.crash_and_recover();
         self.read_requests();
         let active = self.round.sets.active.clone();
         active.iter().for_each(|p| self.send(*p));
@@ -231,6 +263,23 @@ impl Step<'_> {
             self.report_unused();
         }
         now
+    }
+
+    fn crash_and_recover(&mut self) {
+        for (p, transition) in &self.choices.transitions {
+            let statement = format!("{transition} {p}");
+            match (transition, self.round.crashed.contains(p)) {
+                _ if !self.round.sets.active.contains(p) => {
+                    self.note(statement, format_args!("{p} takes no step"));
+                }
+                (Transition::Crash, false) => self.round.crashed.insert(*p),
+                (Transition::Recover, true) => self.round.crashed.remove(p),
+                (Transition::Crash, true) => self.note(statement, format_args!("{p} is down")),
+                (Transition::Recover, false) => {
+                    self.note(statement, format_args!("{p} is running"))
+                }
+            }
+        }
     }
 
     fn read_requests(&mut self) {
@@ -262,6 +311,7 @@ impl Step<'_> {
     fn deliver(&mut self, to: Pid, faults: Faults) {
         for from in Pid::all(self.n()) {
             let forged = match self.choices.links.get(&(from, to)) {
+                _ if self.round.crashed_end(self.model, from, to).is_some() => continue,
                 Some(Link::Lost | Link::Cut) => continue,
                 Some(link @ Link::Forged(text)) => {
                     let inapplicable =
@@ -346,6 +396,9 @@ impl Step<'_> {
                         link_statement(*from, &[*to], link),
                         format_args!("{from} sends {to} nothing"),
                     );
+                }
+                Link::Forged(_) if let Some(p) = self.round.crashed_end(self.model, *from, *to) => {
+                    self.note(link_statement(*from, &[*to], link), format_args!("{p} is down"));
                 }
                 Link::Lost | Link::Forged(_) if !active.contains(to) => {
                     self.note(

@@ -6,7 +6,7 @@
 
 use super::{
     Choices, Expectation, Link, MAX_BYTES, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario, Setup,
-    Subject,
+    Subject, Transition,
 };
 use heardof_core::Pid;
 use heardof_core::ir::Algorithm;
@@ -16,7 +16,7 @@ use std::fmt;
 const VERSION: usize = 1;
 
 /// Each statement, with an example.
-const STATEMENTS: [(&str, &str); 19] = [
+const STATEMENTS: [(&str, &str); 21] = [
     ("algorithm", "algorithm raft from raft.rs"),
     ("processes", "processes 3"),
     ("parameter", "parameter f = 1"),
@@ -31,6 +31,8 @@ const STATEMENTS: [(&str, &str); 19] = [
     ("lose", "lose p0 to p1 p2"),
     ("cut", "cut p0 to p1 p2"),
     ("isolate", "isolate p0"),
+    ("crash", "crash p0"),
+    ("recover", "recover p0"),
     ("forge", "forge p3 to p0 p1 = Some(7)"),
     ("coin", "coin p0 = true"),
     ("request", "request p0 = 7"),
@@ -361,6 +363,13 @@ impl Parser<'_> {
                     }
                 }
             }
+            ([keyword @ ("crash" | "recover"), all @ ..], None) if !all.is_empty() => {
+                let transition =
+                    if *keyword == "crash" { Transition::Crash } else { Transition::Recover };
+                for p in self.processes(all)? {
+                    once(&mut choices.transitions, p, transition)?;
+                }
+            }
             (["coin", all @ ..], Some(side @ ("true" | "false"))) if !all.is_empty() => {
                 let all = self.processes(all)?;
                 if !all.is_disjoint(&choices.coins) {
@@ -423,6 +432,15 @@ impl fmt::Display for Expectation {
                 write!(f, "expect {process}.{field} = {value}")
             }
         }
+    }
+}
+
+impl fmt::Display for Transition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Transition::Crash => "crash",
+            Transition::Recover => "recover",
+        })
     }
 }
 
@@ -493,6 +511,7 @@ pub fn section(scenario: &Scenario, algorithm: &Algorithm, index: usize) -> Stri
     lines.extend(
         (!choices.coins.is_empty()).then(|| format!("coin {} = true", listed(&choices.coins))),
     );
+    lines.extend(choices.transitions.iter().map(|(p, transition)| format!("{transition} {p}")));
     let isolated: Vec<Pid> = Pid::all(n).filter(|p| choices.isolates(*p, n)).collect();
     lines.extend((!isolated.is_empty()).then(|| format!("isolate {}", listed(&isolated))));
     let mut groups: Vec<(Pid, &Link, Vec<Pid>)> = vec![];

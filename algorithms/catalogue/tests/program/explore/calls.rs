@@ -6,14 +6,14 @@ use serde_json::{Value, json};
 
 /// Performs an action whose page has to contain `part`, and returns that page.
 #[track_caller]
-fn shows(server: &mut Server, action: Value, part: &str) -> String {
+pub fn shows(server: &mut Server, action: Value, part: &str) -> String {
     let html =
         server.call(action.clone())["html"].as_str().expect("a reply has a page").to_string();
     assert!(html.contains(part), "{action}: `{part}` is missing in\n{html}");
     html
 }
 
-fn saved(server: &mut Server) -> String {
+pub fn saved(server: &mut Server) -> String {
     server.call(json!({ "do": "save_scenario" }))["file"]["text"]
         .as_str()
         .expect("the reply has a file")
@@ -228,5 +228,22 @@ fn the_states_are_grouped_by_component() {
     for (name, fields, head) in table {
         let mut server = serve(&here, &format!("{name} --rounds 2"));
         shows(&mut server, json!({ "do": "next" }), &format!("colspan=\"{fields}\">{head}</th>"));
+    }
+}
+
+#[test]
+fn the_search_from_the_setup_varies_the_inputs() {
+    let here = prepared("setups");
+    for (name, verdict, remark) in [
+        ("otr_half", "verdict violated", "The checker has chosen a setup (n = 3, input p0 = "),
+        ("one_third_rule", "verdict holds", "from this setup or another. Checked for n = 3"),
+    ] {
+        let mut server = serve(&here, &format!("{name} -n 3 --time-limit 10m"));
+        for p in 0..3 {
+            server.call(json!({ "do": "input", "p": p, "value": "7" }));
+        }
+        server.call(json!({ "do": "go", "at": 0 }));
+        let html = shows(&mut server, json!({ "do": "search" }), verdict);
+        assert!(html.contains(remark), "{html}");
     }
 }

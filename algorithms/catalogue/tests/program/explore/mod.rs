@@ -3,7 +3,9 @@
 
 mod calls;
 mod client;
+mod crashes;
 mod exports;
+mod inspection;
 #[cfg(unix)]
 mod page;
 mod scenarios;

@@ -150,7 +150,11 @@ impl Browser {
             _ if key.len() == 1 => key,
             _ => "",
         };
-        let code = if key == "Enter" { 13 } else { 0 };
+        let code = match key {
+            "Enter" => 13,
+            "Tab" => 9,
+            _ => 0,
+        };
         self.call(
             "Input.dispatchKeyEvent",
             json!({ "type": "keyDown", "key": key, "text": text, "windowsVirtualKeyCode": code }),
@@ -226,4 +230,34 @@ fn figure_8_of_raft_is_played_undone_and_fixed() {
     browser.evaluate("document.querySelector('#text').value += 'phase 6 Vote'");
     browser.click("#editor [data-field]");
     browser.shows("No violation in this run of 32 rounds");
+}
+
+#[test]
+#[ignore = "slow"]
+fn typing_survives_the_answers_that_replace_its_field() {
+    let Some(chromium) = require(Tool::Chromium) else { return };
+    let here = prepared("typing");
+    let server = serve(&here, "one_third_rule -n 3");
+    let mut browser = Browser::start(chromium, &here.join("profile"));
+    browser.load("Page.navigate", json!({ "url": format!("http://{}/", server.host) }));
+    browser.shows("Round 0");
+    browser.press("Home");
+    browser.shows("input of p0");
+
+    browser.evaluate("document.querySelector('[aria-label=Processes]').focus()");
+    for key in ["Tab", "7", "Tab", "8", "Tab", "9", "Tab"] {
+        browser.press(key);
+        browser.shows("input of p0");
+    }
+    let url = browser.evaluate("location.hash").to_string();
+    assert!(url.contains("p0+=+7;input+p1+=+8;input+p2+=+9;"), "{url}");
+
+    // An answer arrives after every key.
+    for key in ["Escape", "e", "p", ".", "x", "*", "1", "1", "1"] {
+        browser.press(key);
+        browser.evaluate("send({ do: 'show' })");
+        browser.shows("input of p0");
+    }
+    browser.press("Enter");
+    browser.shows("888");
 }

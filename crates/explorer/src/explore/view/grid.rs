@@ -6,9 +6,9 @@
 //!   p0 hears  ✓ 0       ✗ 1       x 0 → 1
 //! ```
 
-use super::markup::{act, button, field, select, shown, suggestions, terse};
-use crate::explore::action::{RoundEdit, SetupEdit};
-use crate::page::{cut, escaped};
+use super::markup::{act, button, field, select, shown, suggestions};
+use crate::explore::action::{Action, RoundEdit, SetupEdit};
+use crate::page::{added, cut, escaped, terse};
 use crate::scenario::model::{Model, fields};
 use crate::scenario::run::Run;
 use crate::scenario::start::examples;
@@ -83,13 +83,14 @@ pub fn round(model: &Model<'_>, run: &Run, at: usize) -> String {
         "<section class=\"main\"><div class=\"title\"><h2>Round {} <b>{}</b></h2><span \
          class=\"facts\">{}</span>{reset}</div>{doc}<div class=\"scroll\"><table \
          class=\"matrix{}\"><thead><tr><td></td>{senders}<th scope=\"col\" \
-         class=\"effect\">changes</th></tr></thead><tbody>{rows}</tbody></table></div><p \
-         class=\"hint\">Click a message to lose it or to deliver it, a receiver to isolate it, a \
-         sender to silence it.</p>{}{}</section>",
+         class=\"effect\">changes</th></tr></thead><tbody>{rows}</tbody>{}</table></div><p \
+         class=\"hint\">✓ heard, ✗ not heard, · no message. Click a message to lose it or to \
+         deliver it, a receiver to isolate it, a sender to silence it.</p>{}{}</section>",
         before.round,
         escaped(&text.name),
         grid.phase(),
         if n > 4 { " many" } else { "" },
+        grid.crashes(),
         grid.messages(),
         suggestions("requests", &requests),
     )
@@ -142,6 +143,30 @@ impl Grid<'_> {
         )
     }
 
+    /// The row with a button to crash each process.
+    fn crashes(&self) -> String {
+        let cell = |p: Pid| {
+            if !self.round.sets.active.contains(&p) {
+                return "<td></td>".into();
+            }
+
+            let is_down = self.round.crashed.contains(&p);
+            let (label, title) = if is_down { ("crashed", "Run") } else { ("crash", "Crash") };
+            format!(
+                "<td><button {} aria-pressed=\"{is_down}\" title=\"{title} {p} from this round \
+                 on\">{label}</button></td>",
+                act(&Action::Crash { p: p.index() })
+            )
+        };
+        let cells: String = Pid::all(self.n()).map(cell).collect();
+        let note = match self.model.has_safety_predicate {
+            _ if self.round.crashed.is_empty() => "",
+            true => "In this model a crashed process listens, but is never heard.",
+            false => "A crashed process is never heard, and its mailbox is empty.",
+        };
+        format!("<tfoot><tr><td></td>{cells}<td class=\"effect idle\">{note}</td></tr></tfoot>")
+    }
+
     fn row(&self, to: Pid) -> String {
         let (name, n) = (self.name(to), self.n());
         if !self.round.sets.active.contains(&to) {
@@ -179,7 +204,9 @@ impl Grid<'_> {
         let input = |label: &str| {
             field(&forge, &format!("{label} from {from} to {to}"), forged, sort, "forgeries")
         };
-        if self.before.byzantine.contains(&from) {
+        if let Some(p) = self.round.crashed_end(self.model, from, to) {
+            return format!("<span class=\"down\" title=\"{p} has crashed\">✕</span>");
+        } else if self.before.byzantine.contains(&from) {
             return input("Forged message");
         } else if !self.round.sets.active.contains(&from) {
             return String::new();
@@ -301,14 +328,17 @@ impl Grid<'_> {
     /// full.
     fn changes(&self, p: Pid) -> String {
         let line = |(name, old, new): (&str, &Datum, &Datum)| {
-            let (before, after) = (terse(old), escaped(&cut(&terse(new), 120)));
-            let before = if before.chars().count() > MAX_OLD_CHARS {
-                String::new()
+            let before = terse(old);
+            let (arrow, after) = if before.chars().count() <= MAX_OLD_CHARS {
+                (format!("<del>{}</del> →", escaped(&before)), terse(new))
+            } else if let Some(gained) = added(old, new) {
+                ("+=".into(), gained)
             } else {
-                format!("<del>{}</del> ", escaped(&before))
+                ("→".into(), terse(new))
             };
+            let after = escaped(&cut(&after, 120));
             format!(
-                "<div class=\"change\" title=\"{name}: {} → {}\">{name} {before}→ \
+                "<div class=\"change\" title=\"{name}: {} → {}\">{name} {arrow} \
                  <b>{after}</b></div>",
                 shown(old),
                 shown(new)

@@ -78,40 +78,17 @@ pub fn suggestions(id: &str, values: &[Datum]) -> String {
 
 /// A value as escaped text.
 pub fn shown(value: &Datum) -> String {
-    let text = value.to_string();
+    shortened(&value.to_string())
+}
+
+/// The text of a value, escaped.
+pub fn shortened(text: &str) -> String {
     match text
         .char_indices()
         .nth_back(MAX_CHARS / 2)
         .filter(|_| text.chars().nth(MAX_CHARS).is_some())
     {
-        Some((tail, _)) => escaped(&format!("{}{}", cut(&text, MAX_CHARS / 2), &text[tail..])),
-        None => escaped(&text),
-    }
-}
-
-/// A value without the names of structs and fields, not escaped: `[Entry { term: φ1, command: 0 }]`
-/// is `[(φ1, 0)]`.
-pub fn terse(value: &Datum) -> String {
-    let list =
-        |values: &mut dyn Iterator<Item = &Datum>| values.map(terse).collect::<Vec<_>>().join(", ");
-    match value.as_btree().unwrap_or(value) {
-        _ if let Some(elements) = value.as_sequence() => {
-            format!("[{}]", list(&mut elements.iter()))
-        }
-        Datum::Option(Some(content)) => format!("Some({})", terse(content)),
-        Datum::Struct(_, [_], fields) => list(&mut fields.iter()),
-        Datum::Tuple(fields) | Datum::Struct(_, [_, ..], fields) => {
-            format!("({})", list(&mut fields.iter()))
-        }
-        Datum::Variant(_, name, [_, ..], fields) => format!("{name}({})", list(&mut fields.iter())),
-        Datum::Set(elements) => format!("{{{}}}", list(&mut elements.iter())),
-        Datum::Map(entries) => {
-            let entries: Vec<String> = entries
-                .iter()
-                .map(|(key, entry)| format!("{}: {}", terse(key), terse(entry)))
-                .collect();
-            format!("{{{}}}", entries.join(", "))
-        }
-        other => other.to_string(),
+        Some((tail, _)) => escaped(&format!("{}{}", cut(text, MAX_CHARS / 2), &text[tail..])),
+        None => escaped(text),
     }
 }

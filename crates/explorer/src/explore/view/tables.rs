@@ -4,8 +4,8 @@
 //! Example: after a round in which p0 decides, its field `decision` is marked as changed, and
 //! `agreement` has a ✓.
 
-use super::markup::shown;
-use crate::page::{escaped, prose};
+use super::markup::{shortened, shown};
+use crate::page::{escaped, prose, terse};
 use crate::scenario::findings::{Role, role};
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
@@ -18,6 +18,12 @@ use std::collections::BTreeSet;
 
 const GROUPS: [&str; 5] =
     ["Properties", "Invariants and lemmas", "Assumptions", "Good rounds", "Progress"];
+
+const LEGEND: &str = "<p class=\"legend\"><span>✓ holds</span><span>✗ fails</span><span>● ○ true \
+                      or false, and may be either</span><span>– does not apply here</span></p>";
+
+/// A longer value is shown without the names of its parts, which its tooltip has.
+const MAX_PLAIN_CHARS: usize = 48;
 
 /// The index in [`GROUPS`].
 fn group(spec: &SpecText) -> Option<usize> {
@@ -42,12 +48,12 @@ pub fn specification(model: &Model<'_>, frame: &Frame) -> String {
         if items.is_empty() { items } else { format!("<h3>{title}</h3><ul>{items}</ul>") }
     };
     let lists: String = GROUPS.iter().enumerate().map(list).collect();
-    let lists = if lists.is_empty() {
+    let footer = if lists.is_empty() {
         "<p class=\"idle\">The algorithm has no specification.</p>"
     } else {
-        &lists
+        LEGEND
     };
-    format!("<section class=\"specification\"><h2>Specification here</h2>{lists}</section>")
+    format!("<section class=\"specification\"><h2>Specification here</h2>{lists}{footer}</section>")
 }
 
 fn item(spec: &SpecText, value: Option<&Result<bool, Stuck>>) -> String {
@@ -145,12 +151,14 @@ pub fn states(model: &Model<'_>, run: &Run, at: usize) -> String {
     let row = |p: Pid| {
         let cell = |column: &Column<'_>| {
             let new = column.value(&state.now[p.index()]);
-            let text = new.map(shown).unwrap_or_default();
-            let length = if text.len() > 24 { "long" } else { "short" };
+            let full = new.map(shown).unwrap_or_default();
+            let long = new.filter(|_| full.chars().count() > MAX_PLAIN_CHARS);
+            let text = long.map_or(full.clone(), |value| shortened(&terse(value)));
+            let length = if text.chars().count() > 32 { "long" } else { "short" };
             if column.value(&before.now[p.index()]) == new {
-                format!("<td class=\"{length}\">{text}</td>")
+                format!("<td class=\"{length}\" title=\"{full}\">{text}</td>")
             } else {
-                format!("<td class=\"{length}\"><mark>{text}</mark></td>")
+                format!("<td class=\"{length}\" title=\"{full}\"><mark>{text}</mark></td>")
             }
         };
         let cells: String = columns.iter().map(cell).collect();

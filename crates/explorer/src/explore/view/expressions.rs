@@ -1,0 +1,109 @@
+//! The user's expressions, each with its values along the run. Equal neighbours share a cell.
+//!
+//! ```text
+//!   p.decision     start  0  1        2
+//!             p0   None      Some(1)
+//! ```
+
+use super::markup::{act, shown};
+use crate::explore::action::{Action, FocusEdit};
+use crate::explore::address::MAX_EXPRESSIONS;
+use crate::explore::expression::Expression;
+use crate::explore::inspector::Inspector;
+use crate::page::{cut, escaped, prose, terse};
+use crate::scenario::model::Model;
+use crate::scenario::run::Run;
+use heardof_core::{Datum, Pid};
+
+/// How many rounds before and after the current one are evaluated.
+const NEARBY_ROUNDS: usize = 30;
+
+/// The most characters of a value in a cell.
+const MAX_CELL_CHARS: usize = 60;
+
+const HINT: &str = "Rust, as in the specification: `s` is the system after a round, `old` the one \
+                    before, `ho` the heard-of sets, `p0` a process id. With `p` (a state) or `i` \
+                    (its id), each process gets a row.";
+
+pub fn panel(model: &Model<'_>, run: &Run, at: usize, inspector: &Inspector) -> String {
+    let name = model.algorithm().fields.first().map_or(String::new(), |f| format!(".{}", f.name));
+    let example = escaped(&format!("Add one, such as s.count(|q| s[q]{name} == p{name})"));
+    let watch = |index: usize| act(&FocusEdit::Watch { index, value: String::new() });
+    let input = |index: usize, text: &str| {
+        format!(
+            "<input {} aria-label=\"Expression {}\" value=\"{}\" placeholder=\"{example}\" \
+             autocomplete=\"off\" autocapitalize=\"off\" spellcheck=\"false\">",
+            watch(index),
+            index + 1,
+            escaped(text)
+        )
+    };
+
+    let mut out = String::new();
+    for (index, (text, compiled)) in inspector.expressions().enumerate() {
+        out += &format!(
+            "<div class=\"expression\">{}<button {}>Remove</button></div>",
+            input(index, text),
+            watch(index)
+        );
+        out += &match compiled {
+            Ok(expression) => table(run, at, expression),
+            Err(why) => format!("<p class=\"error\">{}</p>", prose(&why.to_string())),
+        };
+    }
+
+    let count = inspector.focus.expressions.len();
+    if count < MAX_EXPRESSIONS {
+        out += &format!("<div class=\"expression\">{}</div>", input(count, ""));
+    }
+    format!(
+        "<section class=\"expressions\"><h2>Expressions along the run</h2>{out}<p \
+         class=\"hint\">{}</p></section>",
+        prose(HINT)
+    )
+}
+
+fn table(run: &Run, at: usize, expression: &Expression) -> String {
+    let frames = run.frames();
+    let nearby = at.saturating_sub(NEARBY_ROUNDS)..frames.len().min(at + NEARBY_ROUNDS + 1);
+    let head = |frame: usize| {
+        let round = frames[frame].round.as_ref();
+        format!(
+            "<th scope=\"col\"><button tabindex=\"-1\" aria-pressed=\"{}\" {}>{}</button></th>",
+            frame == at,
+            act(&Action::Go { at: frame }),
+            round.map_or("start".into(), |round| round.sets.round.to_string())
+        )
+    };
+
+    let row = |p: Pid| {
+        let values: Vec<_> = nearby.clone().map(|k| (k, expression.value(frames, k, p))).collect();
+        let name = if expression.is_per_process() { p.to_string() } else { String::new() };
+        let mut out = format!("<tr><th scope=\"row\">{name}</th>");
+        for equal in values.chunk_by(|(_, a), (_, b)| a == b) {
+            let (class, text, title) = match &equal[0].1 {
+                None => ("idle", "–".into(), "no value here".into()),
+                Some(Err(why)) => ("error", why.to_string(), escaped(&why.to_string())),
+                Some(Ok(value @ Datum::Bool(true))) => ("true", terse(value), shown(value)),
+                Some(Ok(value)) => ("value", terse(value), shown(value)),
+            };
+            let current = if equal.iter().any(|(k, _)| *k == at) { " current" } else { "" };
+            out += &format!(
+                "<td class=\"{class}{current}\" title=\"{title}\" colspan=\"{}\"><span>{}</span></td>",
+                equal.len(),
+                escaped(&cut(&text, MAX_CELL_CHARS))
+            );
+        }
+        out + "</tr>"
+    };
+
+    let setup = &run.scenario().setup;
+    let correct = Pid::all(setup.n).filter(|p| !setup.faulty.contains(p));
+    let count = if expression.is_per_process() { setup.n } else { 1 };
+    format!(
+        "<div class=\"values scroll\"><table><thead><tr><th scope=\"row\">round</th>{}</tr></thead>\
+         <tbody>{}</tbody></table></div>",
+        nearby.clone().map(head).collect::<String>(),
+        correct.take(count).map(row).collect::<String>()
+    )
+}
