@@ -5,6 +5,7 @@
 //! twenty-four. From the setup, the search of `check` follows, which also varies the inputs.
 
 use super::host::Host;
+use crate::report;
 use heardof_check::run::onward::{Method, search_from};
 use heardof_check::scope::{counted, describe};
 use heardof_check::{CheckError, Monitor, Options, Search, Values, Violation};
@@ -136,10 +137,9 @@ pub fn search_setups(
     });
     let scope = match outcome.expect("the host calls the work") {
         Ok(searched) => {
-            let violations = searched.assessment.report.violations.into_iter();
-            let with_run = violations.filter(|found| found.kind != "vacuous");
-            if let Some(found) = with_run.min_by_key(|found| found.kind != "property") {
-                return Ok(Found::Violation(Box::new(found)));
+            if let Some(found) = report::first_to_open(searched.assessment.report.violations.iter())
+            {
+                return Ok(Found::Violation(Box::new(found.clone())));
             }
             describe(&searched.assessment.scope)
         }

@@ -11,12 +11,12 @@ use super::inspector::Inspector;
 use super::search::{Bounds, Found, search, search_setups};
 use super::view::{self, Notice};
 use super::{address, crash, edit};
-use crate::Verdict;
 use crate::scenario::findings::Kind;
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
 use crate::scenario::start::suggested;
 use crate::scenario::{Choices, MAX_BYTES, MAX_ROUNDS, Scenario, Subject, import, itf, text};
+use crate::{Verdict, report};
 use heardof_check::Values;
 use heardof_check::run::onward::forgeable;
 use heardof_check::scope::counted;
@@ -444,13 +444,14 @@ impl Turn<'_> {
         let correct = setup.inputs.iter().filter(|(p, _)| !setup.faulty.contains(p));
         let inputs = correct.map(|(p, input)| format!(", input {p} = {input}"));
         let faulty = setup.faulty.iter().map(|p| format!(", {p} is faulty"));
-        let remark = format!(
+        let mut remark = format!(
             "The checker has chosen a setup (n = {}{}) and {}: {}.",
             setup.n,
             inputs.chain(faulty).collect::<String>(),
             counted(run.scenario().rounds.len(), "round"),
             violation.explanation
         );
+        remark.extend(report::caveat(self.model, &run).map(|caveat| format!(" {caveat}")));
 
         *self.current = Current::new(self.model, run);
         *self.at = self.current.last();

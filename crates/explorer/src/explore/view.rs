@@ -312,7 +312,7 @@ fn diagram(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
     let mut signs = legend(&picture) + &sign(card, "what a round changes");
     if !picture.decisions().is_empty() {
         let line = "<path class=\"life decided d0\" d=\"M2 7H34\"/>";
-        signs += &sign(line, "has an output, coloured by its value");
+        signs += &sign(line, "output, coloured by value");
     }
     if drawing.body.contains('φ') {
         signs += "<span><code>φ2</code> means phase 2</span>";

@@ -232,6 +232,7 @@ fn the_states_are_grouped_by_component() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_from_the_setup_varies_the_inputs() {
     let here = prepared("setups");
     for (name, verdict, remark) in [

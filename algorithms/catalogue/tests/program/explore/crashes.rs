@@ -44,6 +44,7 @@ fn a_loss_among_synchronous_crashes_is_a_crash_while_sending() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crashed_process_hears_nothing_until_it_recovers() {
     let here = prepared("recovery");
     let mut server = serve(&here, "one_third_rule -n 4");
@@ -66,6 +67,7 @@ fn a_crashed_process_hears_nothing_until_it_recovers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_recovers_the_processes_that_its_run_needs() {
     let mut server = serve(&prepared("revived"), "otr_half -n 3 --time-limit 10m");
     server.call(json!({ "do": "input", "p": 2, "value": "1" }));

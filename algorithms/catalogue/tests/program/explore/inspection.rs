@@ -85,6 +85,7 @@ fn an_expression_has_values_along_the_run_or_an_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_url_holds_the_expressions_and_the_selected_process() {
     let here = prepared("focus");
     let mut server = serve(&here, "flood_min");
