@@ -1,6 +1,6 @@
 //! The labels on the line of a process: what a round changed, or how the process ended.
 
-use super::story::{End, Run, State, brief};
+use super::story::{End, Message, Run, State, brief};
 use super::svg::{DECISIONS, Drawing, cut, escaped};
 use super::terse::{added, terse};
 use heardof_core::Datum;
@@ -14,6 +14,14 @@ const MOST_CHARS: usize = 48;
 const MOST_LINES: usize = 4;
 /// A longer line is abbreviated.
 const MOST_PLAIN_CHARS: usize = 26;
+
+/// The most characters of a forged message beside its arrow.
+const MOST_ARROW_CHARS: usize = 12;
+
+/// Whether a forged message is written beside its arrow. If not, the receiver's card has it.
+pub fn fits_arrow(message: &Message) -> bool {
+    message.text.chars().count() <= MOST_ARROW_CHARS
+}
 
 /// Lines of text in a frame; without any a dot.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -178,6 +186,9 @@ impl<'a> Cards<'a> {
         }
         lines.extend(step.coin.map(|coin| format!("coin: {coin}")));
         lines.extend(step.request.as_ref().map(|request| format!("request: {request}")));
+        let forged = step.heard.iter().filter(|message| message.forged && !fits_arrow(message));
+        lines.extend(forged.map(|message| format!("from p{}: {}", message.from, message.text)));
+
         let (before, after) =
             (self.decided(p, self.run.before(k, p)), self.decided(p, &step.after));
         Some(Card { last: step.is_down, ..Card::new(lines, after, before != after) })

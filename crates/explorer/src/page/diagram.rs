@@ -12,7 +12,7 @@
 //!
 //! Rounds that do not fit in one row continue in the next.
 
-use super::card::{Card, Cards};
+use super::card::{Card, Cards, fits_arrow};
 use super::story::{Message, Run, Step};
 use super::svg::{DECISIONS, Drawing, cut, escaped};
 use std::fmt::Write as _;
@@ -519,9 +519,9 @@ fn heard(out: &mut Drawing, from: (f64, f64), to: (f64, f64), p: usize, message:
         to.1,
         title(p, message, what)
     ));
-    if message.forged {
+    if message.forged && fits_arrow(message) {
         let at = |share: f64| (from.0 + share * dx, from.1 + share * dy - 4.0);
-        out.text("note lie halo", at(0.72).0, at(0.72).1, &cut(&message.text, 12));
+        out.text("note lie halo", at(0.72).0, at(0.72).1, &message.text);
     }
 }
 

@@ -9,6 +9,7 @@ use super::run::{Report, Run};
 use super::step::{Frame, Round};
 use crate::page::story::{self, End, Field, Mark, Message, Process, State, Step};
 use crate::page::tell::texts;
+use crate::page::terse;
 use heardof_core::Pid;
 use std::ops::Range;
 
@@ -73,7 +74,7 @@ fn step(previous: &Frame, frame: &Frame, round: &Round, to: Pid) -> Step {
     let (mailbox, acts) = (&round.mailboxes[to.index()], round.sets.active.contains(&to));
     let heard = mailbox.iter().map(|(from, message)| Message {
         from: from.index(),
-        text: message.to_string(),
+        text: if round.is_forged(from, to) { terse(message) } else { message.to_string() },
         forged: round.is_forged(from, to),
     });
     let unheard = Pid::all(frame.state.now.len()).filter(|from| acts && !mailbox.has_heard(*from));

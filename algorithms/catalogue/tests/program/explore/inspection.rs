@@ -128,6 +128,12 @@ fn every_round_of_the_catalogue_has_its_source_and_evaluates_an_expression() {
 #[ignore = "slow"]
 fn the_diagram_shows_signed_values_whole() {
     let mut server = serve(&prepared("signed"), "hotstuff --rounds 16");
+    let vote = "Signed { signer: p3, value: Vote { view: 0, step: Prepare, value: 1 } }";
+    server.call(json!({ "do": "faulty", "p": 3 }));
+    server.call(json!({ "do": "go", "at": 3 }));
+    let forge = json!({ "do": "forge", "from": 3, "to": 0, "value": vote });
+    shows(&mut server, forge, "from p3: (φ0, Prepare, 1) by p3</text>");
+
     let html = shows(&mut server, json!({ "do": "go", "at": 8 }), "vote = (φ0, Prepare, 0) by p1");
     let labels = between(&html, "<text", "</text>").concat();
     assert!(labels.contains("key += (φ1, Commit, 0)") && !labels.contains('…'), "{labels}");
