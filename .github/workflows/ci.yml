@@ -31,6 +31,9 @@ jobs:
       # `.ci/run` installs the solver with pip, and actionlint with micromamba.
       - run: apt-get update && apt-get install -y --no-install-recommends python3-pip
       - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20
       - run: .ci/run
 
   deep:

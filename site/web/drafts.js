@@ -1,5 +1,6 @@
-// Keeps the last edit of each algorithm in the browser's storage, the newest first.
+// Keeps edited files in the browser's storage, the newest first. The id of a draft is the time at which its file was opened.
 const KEY = 'heardof drafts 1'
+const MAX_DRAFTS = 20
 
 export function drafts() {
   try {
@@ -11,6 +12,7 @@ export function drafts() {
 }
 
 // Throws if the storage is full or disabled.
-export function saveDraft(name, text) {
-  localStorage.setItem(KEY, JSON.stringify([{ name, text }, ...drafts().filter(draft => draft.name !== name)]))
+export function saveDraft({ id, name }, text) {
+  const others = drafts().filter(draft => draft.id !== id)
+  localStorage.setItem(KEY, JSON.stringify([{ id, name, text }, ...others].slice(0, MAX_DRAFTS)))
 }

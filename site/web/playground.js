@@ -13,7 +13,7 @@ const EDIT_DELAY_MS = 400
 
 const editor = new Editor(part('editor'), { onEdit, onSubmit: check })
 const explorerPage = document.getElementById('page')
-// The open file: its name, and the packed versions of it that the history contains.
+// The open file: the id of its draft, its name, and the packed versions of it that the history contains.
 let opened = null
 // Settles when the editor has the file of the URL.
 let opening = Promise.resolve()
@@ -21,8 +21,12 @@ let opening = Promise.resolve()
 let explorer = null
 let checker = null
 let editTimer = null
-let refreshExplorer = () => {}
+// Appends an action to the explorer's queue.
+let sendAction = () => {}
 
+const refreshExplorer = () => sendAction({ do: 'show' })
+// Only this host knows the action. Unlike `show`, it gets an entry in the history.
+const openRun = run => sendAction({ do: 'open', run })
 const fragment = () => location.hash.slice(1)
 const fileName = () => `${opened.name}.rs`
 
@@ -39,7 +43,7 @@ async function linkTo(run) {
 }
 
 function open(name, text, given = {}) {
-  opened = { name, versions: new Set() }
+  opened = { id: Date.now(), name, versions: new Set() }
   editor.open(text)
   for (const key of BOUNDS) {
     const input = part('bounds').elements[key]
@@ -95,7 +99,7 @@ function onEdit() {
   editTimer = setTimeout(refreshExplorer, EDIT_DELAY_MS)
 
   try {
-    saveDraft(opened.name, editor.text)
+    saveDraft(opened, editor.text)
     view.showPicker(opened.name, CATALOGUE, drafts())
   } catch {
     view.showMessage('The browser does not store this edit. Download the file to keep it.')
@@ -132,13 +136,6 @@ async function check() {
   if (checker === engine) endCheck()
 }
 
-async function openRun(run) {
-  explorerPage.ariaBusy = 'true'
-  // The explorer numbers the entries that its undo may leave.
-  history.pushState({ depth: (history.state?.depth ?? 0) + 1 }, '', `#${await linkTo(run)}`)
-  refreshExplorer()
-}
-
 function stepThrough(run) {
   openRun(run)
   document.activeElement.blur()
@@ -158,26 +155,26 @@ async function askExplorer(run, action) {
 
 globalThis.heardofHost = {
   watch(send) {
-    refreshExplorer = () => send({ do: 'show' })
+    sendAction = send
   },
 
   async call({ action }) {
     await opening
-    const run = runOf(fragment())
-    const reply = await askExplorer(run, action).catch(error => {
+    const { text } = editor
+    const run = action.run ?? runOf(fragment())
+    const reply = await askExplorer(run, action.do === 'open' ? { do: 'show' } : action).catch(error => {
       // Any other action has changed nothing, so the explorer's page is still right.
       if (action.do !== 'show') throw error
       return { url: run, html: view.explorerFailure(opened.name, error.message) }
     })
-    explorerPage.inert = false
+    explorerPage.inert = text !== editor.text
     return { ...reply, url: await linkTo(reply.url) }
   },
 }
 
 part('picker').onchange = async ({ target }) => {
-  const [kind, name] = target.value.split(':')
-  const draft = kind === 'draft' && drafts().find(draft => draft.name === name)
-  location.hash = formatLink({ name, packed: draft && (await pack(draft.text)) })
+  const draft = drafts().find(({ id }) => id === Number(target.value))
+  location.hash = formatLink(draft ? { name: draft.name, packed: await pack(draft.text) } : { name: target.value })
 }
 
 part('bounds').oninput = () => view.showCommands(fileName(), bounds())

@@ -21,11 +21,13 @@ export function showMessage(text) {
 
 // `groups` has a label and names for each group of the catalogue.
 export function showPicker(current, groups, drafts) {
-  const group = (label, kind, names) => element('optgroup', { label }, ...names.map(name => new Option(name, `${kind}:${name}`)))
+  const group = (label, options) => element('optgroup', { label }, ...options)
+  const time = id => new Date(id).toLocaleString([], { dateStyle: 'short', timeStyle: 'short' })
+  const edits = drafts.map(({ id, name }) => new Option(`${name}, ${time(id)}`, id))
   part('picker').replaceChildren(
     element('option', { selected: true, hidden: true }, `${current}.rs`),
-    ...(drafts.length ? [group('Your edits', 'draft', drafts.map(draft => draft.name))] : []),
-    ...groups.map(({ label, names }) => group(label, 'catalogue', names)),
+    ...(drafts.length ? [group('Your edits', edits)] : []),
+    ...groups.map(({ label, names }) => group(label, names.map(name => new Option(name)))),
   )
 }
 

@@ -142,6 +142,7 @@ fn files(root: &Path) -> io::Result<Vec<PathBuf>> {
         root.join("crates"),
         root.join("testing"),
         root.join("algorithms"),
+        root.join("site/src"),
         root.join("xtask"),
         root.join("examples"),
     ];
