@@ -1,6 +1,6 @@
 // Renders the book, with links that open its algorithms in the playground. The chapters themselves stay readable in the repository.
 //
-// Example: `heardof check raft_figure8 -n 3` becomes a link to `play/#algorithm=raft_figure8&n=3`.
+// Example: `heardof check raft_figure8 -n 3` becomes a link to `play/#algorithm=raft_figure8&n=3&check=`.
 import { execFileSync } from 'node:child_process'
 import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, posix } from 'node:path'
@@ -12,7 +12,7 @@ const TOKEN = /^```(?<info>.*)\n(?<block>[^]*?)^```$|\[(?<label>[^[\]]*)\]\((?<t
 const COMMAND = /^(?:\$ )?heardof (?<verb>check|explore|prove|explain|mutants|simulate) (?<subject>\S+)(?<options>.*)$/
 
 const hasOneAlgorithm = text => text.match(/^#\[spec\b/gm)?.length === 1 && text.includes('#[process]')
-const url = async (name, text, bounds) => `play/index.html#${formatLink({ name, bounds, packed: text && (await pack(text)) })}`
+const url = async (name, text, check) => `play/index.html#${formatLink({ name, ...check, packed: text && (await pack(text)) })}`
 
 export async function buildBook(catalogue) {
   const book = join(BUILD, 'book')
@@ -45,7 +45,7 @@ class Chapter {
   }
 
   async inline(code) {
-    const target = this.catalogue.has(code) ? await url(code) : (await this.command(code))?.target
+    const target = this.catalogue.has(code) ? await url(code) : /^heardof (check|explore) /.test(code) && (await this.command(code))?.target
     return target ? `[\`${code}\`](${target} "Open in the playground")` : `\`${code}\``
   }
 
@@ -74,8 +74,12 @@ class Chapter {
     const { verb, subject, options } = line.match(COMMAND)?.groups ?? {}
     if (!this.catalogue.has(subject) && !this.files.has(subject)) return null
 
-    const bounds = ['check', 'explore'].includes(verb) ? boundsOf(options) : {}
-    return { subject, target: await url(basename(subject, '.rs'), this.files.get(subject), bounds) }
+    const isCheck = verb === 'check' || options.includes(' --check')
+    // A link cannot express the other options of `explore`.
+    if (verb === 'explore' && !isCheck && options.split('#')[0].trim()) return null
+
+    const check = isCheck ? { bounds: boundsOf(options), only: options.match(/ --only (\S+)/)?.[1] ?? '' } : {}
+    return { subject, target: await url(basename(subject, '.rs'), this.files.get(subject), check) }
   }
 
   // The site has no other files of the repository than the book and the algorithms.

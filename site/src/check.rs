@@ -43,6 +43,7 @@ pub struct Outcome {
 
 #[derive(Serialize)]
 struct Finding {
+    property: String,
     title: String,
     /// The URL of its run in the explorer.
     run: Option<String>,
@@ -145,9 +146,11 @@ impl Check<'_> {
 
     fn finding(&self, violation: &Violation) -> Finding {
         let Violation { kind, property, explanation, run, .. } = violation;
-        let title = format!("{kind} `{property}`, n = {}: {explanation}", run.n);
+        let property = property.clone();
+        let named = if *kind == property { String::new() } else { format!(" `{property}`") };
+        let title = format!("{kind}{named}, n = {}: {explanation}", run.n);
         if !report::has_run(violation) {
-            return Finding { title, run: None, remark: None };
+            return Finding { property, title, run: None, remark: None };
         }
 
         let imported = if run.inputs.is_empty() {
@@ -162,11 +165,11 @@ impl Check<'_> {
                 let show = serde_json::from_value(json!({ "url": "", "action": { "do": "show" } }))
                     .expect("the page sends the same request");
                 let reply = session(Model::of(self.model.plain()), run, &[]).answer(show);
-                Finding { title, run: Some(reply.url), remark }
+                Finding { property, title, run: Some(reply.url), remark }
             }
             Err(why) => {
                 let remark = format!("Only the command line shows this run: {why}.");
-                Finding { title, run: None, remark: Some(remark) }
+                Finding { property, title, run: None, remark: Some(remark) }
             }
         }
     }

@@ -188,6 +188,12 @@ test('the book opens its algorithms with one click', async () => {
   }
 })
 
+test('a command of the book runs its check, and opens the violation that it names', () => site.visit('tutorial.html', async page => {
+  await page.click('a[href$="check=agreement"]')
+  assert.match(await page.textContent('#verdict.violated'), /^\W*agreement/)
+  assert.match(await page.textContent('#page .facts'), /n = 4/)
+}))
+
 test('every relative link of the book has a target', () => {
   for (const chapter of readdirSync(SITE).filter(file => file.endsWith('.html'))) {
     for (const [, file, fragment] of readFileSync(join(SITE, chapter), 'utf8').matchAll(/<a href="([^":#]+)(?:#([^"]*))?"/g)) {

@@ -1,6 +1,7 @@
 // The fragment of a playground URL: `algorithm=NAME&n=4&source=1.DATA&run=..&at=2`.
 //
 // `1` is the version of the format, and DATA the source in zlib and base64url. Without a source, the name is one of the catalogue.
+// `check=TEXT` starts the check, and opens a violation whose name contains the text.
 // Everything from `run=` on belongs to the explorer.
 
 // Every browser takes a URL of this length.
@@ -12,8 +13,9 @@ const VERSION = '1.'
 // zlib expands by about 1000 at most, so one chunk exceeds the limit by little.
 const CHUNK_BYTES = 1024
 
-export function formatLink({ name, bounds, packed, run }) {
+export function formatLink({ name, bounds, only, packed, run }) {
   const fields = new URLSearchParams({ algorithm: name, ...bounds, ...(packed && { source: packed }) })
+  if (only !== undefined) fields.set('check', only)
   return run ? `${fields}&${run}` : String(fields)
 }
 
@@ -27,7 +29,7 @@ export function parseLink(fragment) {
   if (!/^\w{1,80}$/.test(name)) throw new Error('expected `algorithm=` and a name of letters, digits and `_`')
 
   const bounds = Object.fromEntries([...fields].filter(([key]) => BOUNDS.includes(key)))
-  return { name, bounds, packed: fields.get('source'), run }
+  return { name, bounds, only: fields.get('check'), packed: fields.get('source'), run }
 }
 
 export function runOf(fragment) {

@@ -57,13 +57,17 @@ function open(name, text, given = {}) {
 }
 
 async function openLink(link) {
-  const { name, bounds, packed } = parseLink(link)
+  const { name, bounds, only, packed } = parseLink(link)
   // The explorer's undo returns to an earlier run, and keeps the edits. An entry without a state is a link from outside.
   if (history.state && opened?.name === name && opened.versions.has(packed)) return
 
-  if (packed !== null) return open(name, await unpack(packed), bounds)
+  open(name, await (packed === null ? catalogueText(name) : unpack(packed)), bounds)
+  if (only !== null) check(only)
+}
+
+async function catalogueText(name) {
   if (!CATALOGUE.some(group => group.names.includes(name))) throw new Error(`the catalogue has no \`${name}\``)
-  open(name, await (await download(`algorithms/${name}.rs`)).text(), bounds)
+  return (await download(`algorithms/${name}.rs`)).text()
 }
 
 async function followUrl() {
@@ -94,6 +98,7 @@ function discardResults() {
 }
 
 function onEdit() {
+  view.showMessage('')
   discardResults()
   clearTimeout(editTimer)
   editTimer = setTimeout(refreshExplorer, EDIT_DELAY_MS)
@@ -112,7 +117,7 @@ function endCheck() {
   part('result').ariaBusy = 'false'
 }
 
-async function check() {
+async function check(only = '') {
   const start = performance.now()
   const seconds = () => (performance.now() - start) / 1000
   let progress = 'reading the source'
@@ -128,7 +133,8 @@ async function check() {
   try {
     const outcome = await engine.call('check', bounds())
     view.showOutcome(outcome, seconds(), stepThrough)
-    if (outcome.violations[0]?.run) openRun(outcome.violations[0].run)
+    const wanted = outcome.violations.find(({ property, run }) => run && property.includes(only))
+    if (wanted) openRun(wanted.run)
   } catch (error) {
     if (checker === engine) view.showFailure(error.message)
   }
@@ -160,6 +166,8 @@ globalThis.heardofHost = {
 
   async call({ action }) {
     await opening
+    if (action.do !== 'show') view.showMessage('')
+
     const { text } = editor
     const run = action.run ?? runOf(fragment())
     const reply = await askExplorer(run, action.do === 'open' ? { do: 'show' } : action).catch(error => {
