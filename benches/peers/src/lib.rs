@@ -5,10 +5,15 @@
 //! payload. The reply is the id, once a majority has the command and the leader has applied it.
 //! [`ASK_LEADER`] and [`ASK_DIGEST`] are the ids of two questions.
 
+#[path = "../../../crates/log/examples/harness/buffer.rs"]
+pub mod buffer;
 pub mod net;
+#[path = "../../../crates/log/examples/harness/state.rs"]
+mod state;
 pub mod wal;
 
 use clap::{Parser, ValueEnum};
+use state::{Fold, Operation};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
@@ -46,40 +51,77 @@ pub struct NodeArgs {
     /// The data directory.
     #[arg(long)]
     pub dir: PathBuf,
+    /// Turns each payload into an enum of structs, and replicates that.
+    #[arg(long)]
+    pub structs: bool,
+    /// Makes all timers twenty times as long, for a run under valgrind.
+    #[arg(long)]
+    pub slow_timers: bool,
+    /// Reuses the space of old entries.
+    #[arg(long)]
+    pub reuse: bool,
 }
 
 impl NodeArgs {
+    /// The length of a timer that normally has so many milliseconds.
+    pub fn timer(&self, milliseconds: u64) -> u64 {
+        milliseconds * if self.slow_timers { 20 } else { 1 }
+    }
+
+    pub fn state(&self) -> State {
+        State { fold: Fold::default(), structs: self.structs }
+    }
+
+    pub fn encoder(&self) -> Encoder {
+        Encoder { buffer: vec![], structs: self.structs }
+    }
+
     /// The write-ahead log, if the mode has one.
     pub fn wal(&self) -> Option<wal::Wal> {
-        (self.mode == Mode::Fsync)
-            .then(|| wal::Wal::open(&self.dir, "wal").expect("the data directory is writable"))
+        let open = if self.reuse { wal::Wal::ring } else { wal::Wal::growing };
+        (self.mode == Mode::Fsync).then(|| open(&self.dir).expect("the data directory is writable"))
     }
 }
 
-/// Counts and folds commands, with the same code as the state in `crates/log/examples/harness`.
-#[derive(Default, Clone, Debug)]
-pub struct Fold {
-    count: u64,
-    fold: u64,
+/// Makes the entries of the log. A structured command is encoded once, with bincode, so that the
+/// libraries clone only a pointer to its bytes.
+#[derive(Default)]
+pub struct Encoder {
+    buffer: Vec<u8>,
+    structs: bool,
 }
 
-impl Fold {
+impl Encoder {
     #[inline]
-    pub fn apply(&mut self, payload: &[u8]) {
-        let mix = |fold: u64, word: [u8; 8]| {
-            (fold ^ u64::from_le_bytes(word)).wrapping_mul(0x9e37_79b9_7f4a_7c15)
-        };
-        let (words, rest) = payload.as_chunks();
-        self.count += 1;
-        self.fold = words.iter().copied().fold(self.fold ^ payload.len() as u64, mix);
-        if !rest.is_empty() {
-            let mut word = [0; 8];
-            word[..rest.len()].copy_from_slice(rest);
-            self.fold = mix(self.fold, word);
+    pub fn entry<'a>(&'a mut self, payload: &'a [u8]) -> &'a [u8] {
+        if !self.structs {
+            return payload;
+        }
+
+        self.buffer.clear();
+        bincode::serialize_into(&mut self.buffer, &Operation::parse(payload))
+            .expect("an operation can be encoded");
+        &self.buffer
+    }
+}
+
+/// Decodes and applies entries.
+pub struct State {
+    fold: Fold,
+    structs: bool,
+}
+
+impl State {
+    #[inline]
+    pub fn apply(&mut self, entry: &[u8]) {
+        if self.structs {
+            self.fold.execute(&bincode::deserialize(entry).expect("the leader has encoded it"));
+        } else {
+            self.fold.add(entry);
         }
     }
 
     pub fn digest(&self) -> u64 {
-        self.fold ^ self.count
+        self.fold.fold ^ self.fold.count
     }
 }

@@ -3,6 +3,7 @@
 //!
 //! Each turn handles everything that has arrived, and then writes once to each connection.
 
+use crate::buffer::ReadBuffer;
 use crate::{ASK_DIGEST, ASK_LEADER, NOT_LEADER, NodeArgs};
 use rustix::buffer::spare_capacity;
 use rustix::event::epoll::{self, Event, EventData, EventFlags};
@@ -46,7 +47,7 @@ enum Kind {
 struct Connection {
     socket: TcpStream,
     kind: Kind,
-    input: Vec<u8>,
+    input: ReadBuffer,
     filled: usize,
     output: Vec<u8>,
     written: usize,
@@ -151,7 +152,7 @@ impl Net {
             self.connections.len() - 1
         });
         epoll::add(&self.epoll, &socket, EventData::new_u64(index as u64), EventFlags::IN)?;
-        let (input, output) = (vec![0; BUFFER_BYTES], Vec::with_capacity(BUFFER_BYTES));
+        let (input, output) = (ReadBuffer::new(BUFFER_BYTES), Vec::with_capacity(BUFFER_BYTES));
         self.connections[index] = Some(Connection {
             socket,
             kind,
@@ -238,7 +239,9 @@ impl Connection {
             self.input.copy_within(used..self.filled, 0);
             self.filled -= used;
         } else if self.filled == self.input.len() {
-            self.input.resize(2 * self.filled, 0);
+            let mut larger = ReadBuffer::new(2 * self.filled);
+            larger[..self.filled].copy_from_slice(&self.input);
+            self.input = larger;
         }
         Ok(())
     }

@@ -1,24 +1,35 @@
 //! A bare replica for the [benchmark](harness): its clients are served in its own loop. SIGTERM
-//! ends it.
+//! ends it. It encodes structured commands with MessagePack.
 
 mod harness;
 
-use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER};
+use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER, Operation};
 use heardof_log::{Config, Protocol, ReplicaHandle, Start, StateMachine};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, LazyLock};
 
 static ENDS: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
-impl StateMachine for Fold {
+struct Machine {
+    state: Fold,
+    structs: bool,
+}
+
+impl StateMachine for Machine {
     #[inline]
     fn apply(&mut self, command: &[u8], answer: &mut Vec<u8>) {
         let (id, payload) = command.split_at(8);
-        self.add(payload);
+        if self.structs {
+            self.state.execute(&rmp_serde::from_slice(payload).expect("a replica has encoded it"));
+        } else {
+            self.state.add(payload);
+        }
         answer.extend_from_slice(id);
     }
     fn snapshot(&self, out: &mut Vec<u8>) {
-        [self.count, self.fold].iter().for_each(|word| out.extend_from_slice(&word.to_le_bytes()));
+        [self.state.count, self.state.fold]
+            .iter()
+            .for_each(|word| out.extend_from_slice(&word.to_le_bytes()));
     }
     fn restore(&mut self, snapshot: &[u8]) -> bool {
         let word = |k: usize| {
@@ -26,11 +37,14 @@ impl StateMachine for Fold {
                 .get(8 * k..8 * k + 8)
                 .and_then(|bytes| Some(u64::from_le_bytes(bytes.try_into().ok()?)))
         };
-        word(0).zip(word(1)).map(|(count, fold)| *self = Fold { count, fold }).is_some()
+        word(0).zip(word(1)).map(|(count, fold)| self.state = Fold { count, fold }).is_some()
     }
 }
 
-struct Harness;
+struct Harness {
+    structs: bool,
+    encoded: Vec<u8>,
+}
 
 impl Protocol for Harness {
     type Connection = ();
@@ -46,6 +60,13 @@ impl Protocol for Harness {
                 ASK_LEADER => replica
                     .say(&if replica.leads() { ASK_LEADER } else { NOT_LEADER }.to_le_bytes()),
                 ASK_DIGEST => replica.say(&replica.digest().to_le_bytes()),
+                id if self.structs => {
+                    self.encoded.clear();
+                    self.encoded.extend(id.to_le_bytes());
+                    let operation = Operation::parse(&request[8..]);
+                    rmp_serde::encode::write(&mut self.encoded, &operation).ok()?;
+                    replica.submit(&self.encoded);
+                }
                 _ => replica.submit(request),
             }
         }
@@ -58,11 +79,12 @@ impl Protocol for Harness {
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     signal_hook::flag::register(signal_hook::consts::SIGTERM, ENDS.clone())?;
+    let structs = harness::has_flag("--structs");
     heardof_log::run_as(
         &Config { ends: || ENDS.load(Relaxed), ..harness::config()? },
         &Start::Member,
-        Fold::default(),
-        Harness,
+        Machine { state: Fold::default(), structs },
+        Harness { structs, encoded: vec![] },
     )?;
     Ok(())
 }

@@ -5,6 +5,8 @@
 //! With `--stable-log` the catalogue's `stable_log` orders the commands. With `--threads` the clients
 //! are served as in `peer_runtime.rs`, without tasks.
 
+#[path = "harness/buffer.rs"]
+mod buffer;
 #[path = "harness/drive.rs"]
 mod drive;
 mod harness;
@@ -13,11 +15,12 @@ mod payload;
 #[path = "harness/threads.rs"]
 mod threads;
 
+use buffer::ReadBuffer;
 use drive::drive;
-use harness::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER};
+use harness::{ASK_DIGEST, ASK_LEADER, NOT_LEADER, Operation, has_flag};
 use heardof_algorithms::StableLog;
-use heardof_log::{Batches, Builder, Config, Entry, Log, Pending, State};
-use payload::Payload;
+use heardof_log::{Batches, Builder, Config, Log, Pending};
+use payload::{Command, Folded, Payload};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
@@ -26,15 +29,7 @@ use tokio::sync::mpsc::{Receiver, Sender, channel};
 /// How many reads of one client may have unanswered requests.
 const MAX_OPEN_READS: usize = 1024;
 
-impl State for Fold {
-    type Command = Payload;
-    type Answer = ();
-    fn apply(&mut self, command: Payload, _: &Entry) {
-        self.add(&command.0);
-    }
-}
-
-impl threads::Replica for Log<Fold> {
+impl<C: Command> threads::Replica for Log<Folded<C>> {
     type Answer = ();
 
     fn leads(&self) -> Option<bool> {
@@ -42,11 +37,11 @@ impl threads::Replica for Log<Fold> {
     }
 
     fn digest(&self) -> Option<u64> {
-        self.read(|state| state.fold ^ state.count).wait().ok()
+        self.read(Folded::digest).wait().ok()
     }
 
-    fn submit(&self, commands: impl Iterator<Item = Payload>) -> Vec<Pending<()>> {
-        let mut answers = self.propose_all(commands);
+    fn submit(&self, payloads: &[&[u8]]) -> Vec<Pending<()>> {
+        let mut answers = self.propose_all(payloads.iter().copied().map(C::from_payload));
         answers.reverse();
         answers
     }
@@ -56,12 +51,12 @@ impl threads::Replica for Log<Fold> {
 /// sent.
 type Replies = (Vec<u8>, Vec<Pending<()>>);
 
-async fn read_requests(
-    log: Log<Fold>,
+async fn read_requests<C: Command>(
+    log: Log<Folded<C>>,
     mut client: OwnedReadHalf,
     replies: Sender<Replies>,
 ) -> Option<()> {
-    let (mut buffer, mut filled) = (vec![0; 1 << 20], 0);
+    let (mut buffer, mut filled) = (ReadBuffer::new(1 << 20), 0);
     loop {
         filled += client.read(&mut buffer[filled..]).await.ok().filter(|count| *count > 0)?;
         let (mut rest, mut payloads, mut out) = (&buffer[..filled], vec![], vec![]);
@@ -70,7 +65,7 @@ async fn read_requests(
             let reply = match u64::from_le_bytes(*id) {
                 ASK_LEADER if log.status().leads => ASK_LEADER,
                 ASK_LEADER => NOT_LEADER,
-                ASK_DIGEST => log.read(|state| state.fold ^ state.count).await.ok()?,
+                ASK_DIGEST => log.read(Folded::digest).await.ok()?,
                 id => {
                     payloads.push(payload);
                     id
@@ -78,7 +73,7 @@ async fn read_requests(
             };
             out.extend_from_slice(&reply.to_le_bytes());
         }
-        let answers = log.propose_all(payloads.iter().map(|payload| Payload(payload.to_vec())));
+        let answers = log.propose_all(payloads.iter().copied().map(C::from_payload));
         replies.send((out, answers)).await.ok()?;
         let used = filled - rest.len();
         buffer.copy_within(used..filled, 0);
@@ -97,7 +92,7 @@ async fn write_replies(mut client: OwnedWriteHalf, mut replies: Receiver<Replies
     }
 }
 
-async fn serve() -> Result<(), Box<dyn std::error::Error>> {
+async fn serve<C: Command>() -> Result<(), Box<dyn std::error::Error>> {
     let config = harness::config()?;
     let listener = TcpListener::bind(config.client_addresses[config.me].to_string()).await?;
     // The client port is taken, so both addresses of the replica share the other one.
@@ -113,19 +108,19 @@ async fn serve() -> Result<(), Box<dyn std::error::Error>> {
         client_addresses: at("log")?,
         ..config
     });
-    if std::env::args().any(|word| word == "--stable-log") {
+    if has_flag("--stable-log") {
         builder = builder.ordered_by::<StableLog<Batches>>();
     }
-    if std::env::args().any(|word| word == "--threads") {
+    if has_flag("--threads") {
         let listener = listener.into_std()?;
         listener.set_nonblocking(false)?;
-        return Ok(threads::serve(&builder.open(Fold::default()).await?, &listener)?);
+        return Ok(threads::serve(&builder.open(Folded::<C>::new()).await?, &listener)?);
     }
 
-    let log = if std::env::args().any(|word| word == "--own-thread") {
-        builder.open(Fold::default()).await?
+    let log = if has_flag("--own-thread") {
+        builder.open(Folded::<C>::new()).await?
     } else {
-        let (replica, log) = builder.open_local(Fold::default())?;
+        let (replica, log) = builder.open_local(Folded::<C>::new())?;
         tokio::task::spawn_local(drive(replica));
         log.await?
     };
@@ -140,5 +135,10 @@ async fn serve() -> Result<(), Box<dyn std::error::Error>> {
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    tokio::task::LocalSet::new().run_until(serve()).await
+    let tasks = tokio::task::LocalSet::new();
+    if has_flag("--structs") {
+        tasks.run_until(serve::<Operation>()).await
+    } else {
+        tasks.run_until(serve::<Payload>()).await
+    }
 }

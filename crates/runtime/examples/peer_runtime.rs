@@ -2,6 +2,8 @@
 //! submits typed commands and waits for their answers. Every process applies the committed commands
 //! on its own thread.
 
+#[path = "../../log/examples/harness/buffer.rs"]
+mod buffer;
 #[path = "../../log/examples/harness/mod.rs"]
 mod harness;
 #[path = "../../log/examples/harness/payload.rs"]
@@ -9,23 +11,23 @@ mod payload;
 #[path = "../../log/examples/harness/threads.rs"]
 mod threads;
 
-use harness::Fold;
+use harness::Operation;
 use heardof_algorithms::StableLog;
 use heardof_log::Pending;
 use heardof_runtime::{Batch, Cluster, Runtime, TransportKind};
-use payload::Payload;
+use payload::{Command, Folded, Payload};
 use std::net::TcpListener;
 use std::sync::{Arc, Mutex};
 
-type Log = Runtime<StableLog<Batch<Payload>>>;
+type Log<C> = Runtime<StableLog<Batch<C>>>;
 
-struct Member {
-    log: Log,
-    state: Arc<Mutex<Fold>>,
+struct Member<C: Command> {
+    log: Log<C>,
+    state: Arc<Mutex<Folded<C>>>,
     me: usize,
 }
 
-impl threads::Replica for Member {
+impl<C: Command> threads::Replica for Member<C> {
     type Answer = u64;
 
     /// A new cluster elects the process that gets the first command.
@@ -35,15 +37,19 @@ impl threads::Replica for Member {
     }
 
     fn digest(&self) -> Option<u64> {
-        self.state.lock().map(|state| state.fold ^ state.count).ok()
+        self.state.lock().map(|state| state.digest()).ok()
     }
 
-    fn submit(&self, commands: impl Iterator<Item = Payload>) -> Vec<Pending<u64>> {
-        self.log.submit_all(commands)
+    fn submit(&self, payloads: &[&[u8]]) -> Vec<Pending<u64>> {
+        self.log.submit_all(payloads.iter().copied().map(C::from_payload))
     }
 }
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
+    if harness::has_flag("--structs") { serve::<Operation>() } else { serve::<Payload>() }
+}
+
+fn serve<C: Command>() -> Result<(), Box<dyn std::error::Error>> {
     let config = harness::config()?;
     let listener = TcpListener::bind(config.client_addresses[config.me].to_string())?;
     let addresses = config
@@ -51,16 +57,19 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .iter()
         .map(|address| address.to_string().parse())
         .collect::<Result<_, _>>()?;
-    let builder = Log::builder(Cluster::local("peers", TransportKind::Tcp, addresses), config.me);
+    let mut cluster = Cluster::local("peers", TransportKind::Tcp, addresses);
+    cluster.round_timeout = harness::timer(cluster.round_timeout);
+
+    let builder = Log::<C>::builder(cluster, config.me);
     let log = config
         .storage
         .into_iter()
         .fold(builder, |builder, directory| builder.storage(directory))
         .start(())
         .wait()?;
-    let state = Arc::new(Mutex::new(Fold::default()));
+    let state = Arc::new(Mutex::new(Folded::new()));
     let applied = state.clone();
     let _applying =
-        log.apply(0, move |_, command| applied.lock().expect("no holder panics").add(&command.0));
+        log.apply(0, move |_, command| applied.lock().expect("no holder panics").add(&command));
     Ok(threads::serve(&Member { log, state, me: config.me }, &listener)?)
 }

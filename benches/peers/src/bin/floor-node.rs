@@ -3,7 +3,7 @@
 //! election, no term, no conflict check: no consensus logic at all.
 
 use clap::Parser;
-use peerbench::{Fold, NodeArgs, net::*, wal::Wal};
+use peerbench::{Encoder, NodeArgs, State, net::*, wal::Wal};
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -20,7 +20,8 @@ struct Floor {
     pending: VecDeque<(u32, u64)>,
     ack_due: bool,
     beat: bool,
-    sm: Fold,
+    sm: State,
+    encoder: Encoder,
     wal: Option<Wal>,
 }
 
@@ -70,7 +71,9 @@ impl Node for Floor {
     fn on_client(&mut self, conn: u32, id: u64, payload: &[u8]) {
         if self.me == 1 {
             self.pending.push_back((conn, id));
-            self.append(payload);
+            let mut encoder = std::mem::take(&mut self.encoder);
+            self.append(encoder.entry(payload));
+            self.encoder = encoder;
         }
     }
     fn is_leader(&self) -> bool {
@@ -149,8 +152,9 @@ fn main() {
         pending: VecDeque::new(),
         ack_due: false,
         beat: false,
-        sm: Fold::default(),
+        sm: a.state(),
+        encoder: a.encoder(),
         wal,
     };
-    net.run(f, Duration::from_millis(100))
+    net.run(f, Duration::from_millis(a.timer(100)))
 }

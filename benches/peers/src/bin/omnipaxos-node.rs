@@ -11,7 +11,7 @@ use omnipaxos::{
     storage::{Entry, NoSnapshot, StopSign, Storage, StorageOp, StorageResult},
     util::LogEntry,
 };
-use peerbench::{Fold, NodeArgs, net::*, wal::Wal};
+use peerbench::{Encoder, NodeArgs, State, net::*, wal::Wal};
 use serde::{Deserialize, Serialize};
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -24,8 +24,14 @@ impl Entry for Cmd {
     type Snapshot = NoSnapshot;
 }
 
+/// How many decided entries `--reuse` keeps in memory.
+const KEPT_ENTRIES: usize = 1 << 16;
+
 struct Store {
-    log: Vec<Cmd>,
+    log: VecDeque<Cmd>,
+    /// The index of the first entry in `log`.
+    first: usize,
+    kept_entries: usize,
     promise: Option<Ballot>,
     accepted: Option<Ballot>,
     decided: usize,
@@ -35,6 +41,9 @@ struct Store {
 }
 
 impl Store {
+    fn position(&self, index: usize) -> StorageResult<usize> {
+        Ok(index.checked_sub(self.first).ok_or("a replica needs an entry that was dropped")?)
+    }
     fn rec(&self, kind: u8, v: &impl Serialize) {
         if let Some(w) = &self.wal {
             w.borrow_mut().append_with(kind, |b| bincode::serialize_into(b, v).unwrap());
@@ -64,7 +73,7 @@ impl Storage<Cmd> for Store {
         if let Some(w) = &self.wal {
             w.borrow_mut().append(1, &e.0);
         }
-        self.log.push(e);
+        self.log.push_back(e);
         Ok(())
     }
     fn append_entries(&mut self, es: Vec<Cmd>) -> StorageResult<()> {
@@ -75,7 +84,7 @@ impl Storage<Cmd> for Store {
     }
     fn append_on_prefix(&mut self, from: usize, es: Vec<Cmd>) -> StorageResult<()> {
         self.rec(2, &(from as u64));
-        self.log.truncate(from);
+        self.log.truncate(self.position(from)?);
         self.append_entries(es)
     }
     fn set_promise(&mut self, b: Ballot) -> StorageResult<()> {
@@ -85,6 +94,11 @@ impl Storage<Cmd> for Store {
     }
     // the decided index need not be durable: it is learnt again from a majority
     fn set_decided_idx(&mut self, i: usize) -> StorageResult<()> {
+        let obsolete = self.decided.saturating_sub(self.kept_entries).saturating_sub(self.first);
+        if obsolete > 0 {
+            self.log.drain(..obsolete);
+            self.first += obsolete;
+        }
         self.decided = i;
         Ok(())
     }
@@ -100,13 +114,17 @@ impl Storage<Cmd> for Store {
         Ok(self.accepted)
     }
     fn get_entries(&self, from: usize, to: usize) -> StorageResult<Vec<Cmd>> {
-        Ok(self.log.get(from..to).unwrap_or(&[]).to_vec())
+        let range = self.position(from)?..self.position(to)?;
+        if range.is_empty() || range.end > self.log.len() {
+            return Ok(vec![]);
+        }
+        Ok(self.log.range(range).cloned().collect())
     }
     fn get_log_len(&self) -> StorageResult<usize> {
-        Ok(self.log.len())
+        Ok(self.first + self.log.len())
     }
     fn get_suffix(&self, from: usize) -> StorageResult<Vec<Cmd>> {
-        Ok(self.log.get(from..).unwrap_or(&[]).to_vec())
+        self.get_entries(from, self.get_log_len()?)
     }
     fn get_promise(&self) -> StorageResult<Option<Ballot>> {
         Ok(self.promise)
@@ -141,7 +159,8 @@ struct Op {
     out: Vec<Message<Cmd>>,
     applied: usize,
     pending: VecDeque<(u32, u64)>,
-    sm: Fold,
+    sm: State,
+    encoder: Encoder,
     wal: Option<Rc<RefCell<Wal>>>,
 }
 
@@ -154,7 +173,8 @@ impl Node for Op {
         self.op.handle_incoming(bincode::deserialize(d).expect("decode"));
     }
     fn on_client(&mut self, conn: u32, id: u64, payload: &[u8]) {
-        if self.is_leader() && self.op.append(Cmd(Bytes::copy_from_slice(payload))).is_ok() {
+        let command = Cmd(Bytes::copy_from_slice(self.encoder.entry(payload)));
+        if self.is_leader() && self.op.append(command).is_ok() {
             self.pending.push_back((conn, id));
         }
     }
@@ -202,7 +222,9 @@ fn main() {
     let net = Net::start(&a).expect("net");
     let wal = a.wal().map(|wal| Rc::new(RefCell::new(wal)));
     let store = Store {
-        log: vec![],
+        log: VecDeque::new(),
+        first: 0,
+        kept_entries: if a.reuse { KEPT_ENTRIES } else { usize::MAX },
         promise: None,
         accepted: None,
         decided: 0,
@@ -218,14 +240,23 @@ fn main() {
         },
         server_config: ServerConfig {
             pid: a.id,
-            election_tick_timeout: 10,
-            resend_message_tick_timeout: 200,
+            // Rare ticks keep an idle cluster cheap, and the filling of a file causes no election.
+            election_tick_timeout: if a.slow_timers { 1 } else { 5 },
+            resend_message_tick_timeout: 20,
             ..Default::default()
         },
     };
     let op = cfg.build(store).expect("config");
     net.run(
-        Op { op, out: vec![], applied: 0, pending: VecDeque::new(), sm: Fold::default(), wal },
-        Duration::from_millis(10),
+        Op {
+            op,
+            out: vec![],
+            applied: 0,
+            pending: VecDeque::new(),
+            sm: a.state(),
+            encoder: a.encoder(),
+            wal,
+        },
+        Duration::from_millis(a.timer(100)),
     )
 }

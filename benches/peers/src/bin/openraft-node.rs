@@ -12,7 +12,8 @@ use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::*;
 use openraft::storage::*;
 use openraft::{alias::*, *};
-use peerbench::{ASK_DIGEST, ASK_LEADER, Fold, NOT_LEADER, NodeArgs, wal::Wal};
+use peerbench::buffer::ReadBuffer;
+use peerbench::{ASK_DIGEST, ASK_LEADER, Encoder, NOT_LEADER, NodeArgs, State, wal::Wal};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::fmt::Debug;
 use std::future::Future;
@@ -72,7 +73,7 @@ impl RaftTypeConfig for C {
 type Id = u64;
 type Ent = EntryOf<C>;
 type EntriesAndVote = (Vec<Ent>, Option<VoteOf<C>>);
-type Applied = (Fold, Option<LogIdOf<C>>, StoredMembershipOf<C>);
+type Applied = (State, Option<LogIdOf<C>>, StoredMembershipOf<C>);
 
 #[derive(Clone)]
 struct Store {
@@ -183,7 +184,7 @@ impl RaftLogStorage<C> for Store {
     }
 }
 
-#[derive(Clone, Default)]
+#[derive(Clone)]
 struct Machine(Arc<Mutex<Applied>>);
 
 impl RaftSnapshotBuilder<C> for Machine {
@@ -383,11 +384,14 @@ impl RaftNetworkFactory<C> for Links {
     }
 }
 
+/// A `BufReader` cannot be aligned like a `ReadBuffer`. From 128 KB on, glibc gives it the slow offset.
+const PEER_BUFFER_BYTES: usize = 120 << 10;
+
 type R = Raft<C, Machine>;
 
 async fn serve_peer(s: TcpStream, raft: R) -> io::Result<()> {
     s.set_nodelay(true)?;
-    let mut s = BufReader::with_capacity(256 << 10, s);
+    let mut s = BufReader::with_capacity(PEER_BUFFER_BYTES, s);
     let mut buf = vec![];
     loop {
         let out = match read_msg(&mut s, &mut buf).await? {
@@ -406,7 +410,7 @@ async fn serve_stream(s: BufReader<TcpStream>, raft: R) -> io::Result<()> {
     let (r, mut w) = s.into_inner().into_split();
     let r = early.chain(r);
     let input = futures_util::stream::unfold(
-        (BufReader::with_capacity(256 << 10, r), vec![]),
+        (BufReader::with_capacity(PEER_BUFFER_BYTES, r), vec![]),
         |(mut r, mut buf)| async {
             let m = read_msg::<AppendEntriesRequest<C>>(&mut r, &mut buf).await.ok()?;
             Some((m, (r, buf)))
@@ -419,7 +423,13 @@ async fn serve_stream(s: BufReader<TcpStream>, raft: R) -> io::Result<()> {
     Ok(())
 }
 
-async fn serve_client(s: TcpStream, raft: R, me: Id, sm: Machine) -> io::Result<()> {
+async fn serve_client(
+    s: TcpStream,
+    raft: R,
+    me: Id,
+    sm: Machine,
+    mut encoder: Encoder,
+) -> io::Result<()> {
     s.set_nodelay(true)?;
     let (mut r, mut w) = s.into_split();
     let (tx, mut rx) = unbounded_channel::<u64>();
@@ -435,7 +445,7 @@ async fn serve_client(s: TcpStream, raft: R, me: Id, sm: Machine) -> io::Result<
             }
         }
     });
-    let mut buf = vec![0u8; 256 << 10];
+    let mut buf = ReadBuffer::new(256 << 10);
     let mut have = 0;
     loop {
         let k = r.read(&mut buf[have..]).await?;
@@ -458,7 +468,7 @@ async fn serve_client(s: TcpStream, raft: R, me: Id, sm: Machine) -> io::Result<
                 }
                 ASK_DIGEST => drop(tx.send(sm.0.lock().unwrap().0.digest())),
                 _ => {
-                    let c = Cmd(Bytes::copy_from_slice(&f[8..]));
+                    let c = Cmd(Bytes::copy_from_slice(encoder.entry(&f[8..])));
                     let _ = raft.client_write_ff(c, Some(Reply(tx.clone(), id, PhantomData))).await;
                 }
             }
@@ -472,16 +482,16 @@ async fn serve_client(s: TcpStream, raft: R, me: Id, sm: Machine) -> io::Result<
 async fn run(a: NodeArgs) {
     let cfg = Config {
         cluster_name: "bench".into(),
-        heartbeat_interval: 100,
-        election_timeout_min: 300,
-        election_timeout_max: 600,
+        heartbeat_interval: a.timer(100),
+        election_timeout_min: a.timer(300),
+        election_timeout_max: a.timer(600),
         max_payload_entries: 1024,
         snapshot_policy: SnapshotPolicy::Never,
         ..Default::default()
     };
     let wal = a.wal().map(wal_thread);
     let store = Store { log: Default::default(), wal };
-    let sm = Machine::default();
+    let sm = Machine(Arc::new(Mutex::new((a.state(), None, Default::default()))));
     let pl = TcpListener::bind(a.peers[a.id as usize - 1]).await.expect("bind");
     let cl = TcpListener::bind(a.clients[a.id as usize - 1]).await.expect("bind");
     let cfg = Arc::new(cfg.validate().expect("config"));
@@ -499,7 +509,7 @@ async fn run(a: NodeArgs) {
         raft.initialize(ids).await.expect("initialize");
     }
     while let Ok((s, _)) = cl.accept().await {
-        tokio::spawn(serve_client(s, raft.clone(), a.id, sm.clone()));
+        tokio::spawn(serve_client(s, raft.clone(), a.id, sm.clone(), a.encoder()));
     }
 }
 

@@ -4,40 +4,19 @@
 //! `--id 1 --peers a,b,c --clients a,b,c`; ids begin with 1. A request is
 //! `length 4 │ id 8 │ payload`, its answer the id, once the command is decided and applied. The id
 //! 2^64 − 1 asks whether the replica leads, 2^64 − 3 for a digest of its state.
+//!
+//! With `--structs`, each payload becomes an [`Operation`]. `--slow-timers` is for valgrind.
+
+mod state;
+
+pub use state::{Fold, Operation};
 
 use heardof_log::Config;
-use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 pub const ASK_LEADER: u64 = u64::MAX;
 pub const NOT_LEADER: u64 = u64::MAX - 1;
 pub const ASK_DIGEST: u64 = u64::MAX - 2;
-
-/// Counts and folds commands.
-#[derive(Clone, Default, Serialize, Deserialize)]
-pub struct Fold {
-    pub count: u64,
-    pub fold: u64,
-}
-
-impl Fold {
-    #[inline]
-    pub fn add(&mut self, payload: &[u8]) {
-        self.count += 1;
-        let mut h = self.fold ^ payload.len() as u64;
-        let chunks = payload.chunks_exact(8);
-        let rest = chunks.remainder();
-        for c in chunks {
-            h = (h ^ u64::from_le_bytes(c.try_into().expect("eight bytes")))
-                .wrapping_mul(0x9e37_79b9_7f4a_7c15);
-        }
-        if !rest.is_empty() {
-            let mut word = [0; 8];
-            word[..rest.len()].copy_from_slice(rest);
-            h = (h ^ u64::from_le_bytes(word)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-        }
-        self.fold = h;
-    }
-}
 
 /// Takes the next request from the bytes, if it is whole.
 #[inline]
@@ -46,6 +25,15 @@ pub fn request<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
     let (request, rest) = rest.split_at_checked(u32::from_le_bytes(*head) as usize)?;
     *bytes = rest;
     Some(request)
+}
+
+pub fn has_flag(flag: &str) -> bool {
+    std::env::args().any(|word| word == flag)
+}
+
+/// The length of a timer in this run.
+pub fn timer(normal: Duration) -> Duration {
+    normal * if has_flag("--slow-timers") { 20 } else { 1 }
 }
 
 pub fn config() -> Result<Config, Box<dyn std::error::Error>> {
@@ -59,5 +47,6 @@ pub fn config() -> Result<Config, Box<dyn std::error::Error>> {
         None
     };
     let me = after("--id")?.parse::<usize>()?.checked_sub(1).ok_or("--id: expected 1 or more")?;
-    Ok(Config { storage, ..Config::parse(me, after("--peers")?, after("--clients")?)? })
+    let config = Config::parse(me, after("--peers")?, after("--clients")?)?;
+    Ok(Config { storage, timeout: timer(config.timeout), ..config })
 }

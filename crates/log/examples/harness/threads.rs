@@ -1,8 +1,8 @@
 //! Serves each client of the benchmark in a thread that waits for its answers. The log and the
 //! runtime share this code, so that their comparison measures only them.
 
+use crate::buffer::ReadBuffer;
 use crate::harness::{self, ASK_DIGEST, ASK_LEADER, NOT_LEADER};
-use crate::payload::Payload;
 use heardof_log::Pending;
 use std::io::{self, Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -12,7 +12,7 @@ pub trait Replica: Sync {
     fn leads(&self) -> Option<bool>;
     fn digest(&self) -> Option<u64>;
     /// The answer that comes last is the first, so that the thread is woken once.
-    fn submit(&self, commands: impl Iterator<Item = Payload>) -> Vec<Pending<Self::Answer>>;
+    fn submit(&self, payloads: &[&[u8]]) -> Vec<Pending<Self::Answer>>;
 }
 
 pub fn serve(replica: &impl Replica, listener: &TcpListener) -> io::Result<()> {
@@ -30,7 +30,7 @@ fn ends_within_a_request(mut bytes: &[u8]) -> bool {
 
 fn serve_client(replica: &impl Replica, mut client: TcpStream) -> Option<()> {
     client.set_nodelay(true).ok()?;
-    let (mut buffer, mut filled, mut out) = (vec![0; 1 << 20], 0, vec![]);
+    let (mut buffer, mut filled, mut out) = (ReadBuffer::new(1 << 20), 0, vec![]);
     loop {
         filled += client.read(&mut buffer[filled..]).ok().filter(|count| *count > 0)?;
         // The thread does not read while it waits for answers, so it first takes all that was sent.
@@ -52,7 +52,7 @@ fn serve_client(replica: &impl Replica, mut client: TcpStream) -> Option<()> {
             };
             out.extend_from_slice(&answer.to_le_bytes());
         }
-        let answers = replica.submit(payloads.iter().map(|payload| Payload(payload.to_vec())));
+        let answers = replica.submit(&payloads);
         let used = filled - rest.len();
         buffer.copy_within(used..filled, 0);
         filled -= used;

@@ -1,156 +1,146 @@
-//! Three replica processes, and the client process that measures them.
+//! Three replica processes, and a client at their leader.
 
-use crate::client::{Sample, ask};
-use crate::system::System;
-use anyhow::{Context, Result, bail, ensure};
-use peerbench::{ASK_DIGEST, ASK_LEADER, Mode};
-use std::fmt;
+use crate::callgrind;
+use crate::client::{Client, Extent, ask};
+use crate::disk::Disk;
+use crate::options::{Options, Storage};
+use crate::system::Subject;
+use anyhow::{Context, Result, ensure};
+use peerbench::{ASK_DIGEST, ASK_LEADER};
 use std::fs::{self, File};
+use std::io::{Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
-use std::path::{Path, PathBuf};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-const REPLICAS: usize = 3;
+pub const REPLICAS: usize = 3;
+const DUMP_LIBRARY: &str = concat!(env!("OUT_DIR"), "/dump.so");
+/// The commands with which a cluster begins.
+const SETTLE_COMMANDS: u64 = 300;
 /// How long an election may take, and how long followers may take to apply the last commands.
-const SETTLE_TIMEOUT: Duration = Duration::from_secs(20);
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(60);
 const RETRY_PERIOD: Duration = Duration::from_millis(50);
-
-/// How the replicas and the client are scheduled.
-#[derive(Clone, Copy, Debug)]
-pub enum Scheduling {
-    Normal,
-    /// On a busy machine, a thread otherwise continues up to a scheduler tick after its sync has
-    /// ended.
-    RealTime,
-    /// Wake-ups of idle cores would take longer than the work.
-    OneCore,
-}
-
-impl Scheduling {
-    pub fn choose(mode: Mode, allows_real_time: bool) -> Result<Scheduling> {
-        let works = |scheduling: Scheduling| {
-            scheduling.command("true".as_ref()).output().is_ok_and(|output| output.status.success())
-        };
-        match mode {
-            Mode::Mem if works(Scheduling::OneCore) => Ok(Scheduling::OneCore),
-            Mode::Mem => bail!("`taskset -c 0` fails: runs in memory need it"),
-            Mode::Fsync if !allows_real_time => Ok(Scheduling::Normal),
-            Mode::Fsync if works(Scheduling::RealTime) => Ok(Scheduling::RealTime),
-            Mode::Fsync => {
-                eprintln!(
-                    "warning: `chrt --rr 1` fails, so the figures with disks are valid only if \
-                     the machine is idle"
-                );
-                Ok(Scheduling::Normal)
-            }
-        }
-    }
-
-    /// Both tools replace themselves with the program, so the process id is that of the program.
-    fn command(self, program: &Path) -> Command {
-        let (tool, arguments) = match self {
-            Scheduling::Normal => return Command::new(program),
-            Scheduling::RealTime => ("chrt", ["--rr", "1"]),
-            Scheduling::OneCore => ("taskset", ["-c", "0"]),
-        };
-        let mut command = Command::new(tool);
-        command.args(arguments).arg(program);
-        command
-    }
-}
-
-impl fmt::Display for Scheduling {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let cores = std::thread::available_parallelism().map_or(1, usize::from);
-        match self {
-            Scheduling::Normal => write!(f, "{cores} cores"),
-            Scheduling::RealTime => write!(f, "{cores} cores with real-time scheduling"),
-            Scheduling::OneCore => write!(f, "one core"),
-        }
-    }
-}
 
 /// Dropping it kills the replicas and removes their data.
 pub struct Cluster {
-    system: System,
-    scheduling: Scheduling,
+    pub subject: Subject,
+    pub disk: Disk,
     replicas: Vec<Child>,
+    /// Their standard inputs, for `dump.c`.
+    inputs: Vec<UnixStream>,
     clients: Vec<SocketAddr>,
+    client: Option<Client>,
+    command_bytes: usize,
     dir: PathBuf,
 }
 
 impl Cluster {
+    /// Clusters that are alive together need different positions.
     pub fn start(
-        system: System,
-        mode: Mode,
-        scheduling: Scheduling,
-        parent: &Path,
-        port: u16,
+        options: &Options,
+        storage: Storage,
+        subject: Subject,
+        position: usize,
     ) -> Result<Cluster> {
-        let addresses: Vec<SocketAddr> =
-            (0..2 * REPLICAS as u16).map(|k| (Ipv4Addr::LOCALHOST, port + k).into()).collect();
-        for address in &addresses {
-            TcpListener::bind(address)
-                .with_context(|| format!("cannot listen at {address}: choose another --port"))?;
-        }
-        let (program, arguments) = system.command();
-        ensure!(program.exists(), "{} is not built", program.display());
-        let dir = parent.join(format!("peerbench-{}", std::process::id()));
-        fs::create_dir(&dir).with_context(|| format!("cannot create {}", dir.display()))?;
+        let addresses = free_addresses(usize::from(options.port) + position * 2 * REPLICAS)?;
         let (peers, clients) = addresses.split_at(REPLICAS);
-        let mut cluster =
-            Cluster { system, scheduling, replicas: vec![], clients: clients.to_vec(), dir };
         let list = |addresses: &[SocketAddr]| {
             addresses.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",")
         };
+        let (program, arguments) = subject.command(options.baseline.as_deref());
+        ensure!(program.exists(), "{} is not built", program.display());
+
+        let dir =
+            options.directory(storage).join(format!("peerbench-{}-{position}", std::process::id()));
+        fs::create_dir(&dir).with_context(|| format!("cannot create {}", dir.display()))?;
+        let mut cluster = Cluster {
+            subject,
+            disk: Disk::create(&dir)?,
+            replicas: vec![],
+            inputs: vec![],
+            clients: clients.to_vec(),
+            client: None,
+            command_bytes: options.bytes,
+            dir,
+        };
+
         for id in 1..=REPLICAS {
-            let mut command = scheduling.command(&program);
-            command.args(arguments).args([
-                "--id",
-                &id.to_string(),
-                "--peers",
-                &list(peers),
-                "--clients",
-                &list(clients),
-            ]);
+            let (input, replica_input) = UnixStream::pair()?;
+            input.set_read_timeout(Some(SETTLE_TIMEOUT))?;
+            cluster.inputs.push(input);
+
+            let mut command = Command::new(&program);
+            if options.counts {
+                command = callgrind::command(&cluster.profile_path(id));
+                command.env("LD_PRELOAD", DUMP_LIBRARY).arg(&program).arg("--slow-timers");
+            } else if storage != Storage::Mem {
+                let latency = (storage == Storage::Fixed).then_some(options.sync_microseconds);
+                cluster.disk.attach(&mut command, latency);
+            }
+
             command
-                .args(["--mode", if mode == Mode::Fsync { "fsync" } else { "mem" }, "--dir"])
-                .arg(cluster.dir.join(id.to_string()));
-            command
-                .stdin(Stdio::null())
+                .args(arguments)
+                .args(options.structs.then_some("--structs"))
+                .args(["--id", &id.to_string()])
+                .args(["--peers", &list(peers), "--clients", &list(clients)])
+                .args(["--mode", if storage == Storage::Mem { "mem" } else { "fsync" }, "--dir"])
+                .arg(cluster.dir.join(id.to_string()))
+                .stdin(OwnedFd::from(replica_input))
                 .stdout(Stdio::null())
                 .stderr(File::create(cluster.log_path(id))?);
-            cluster.replicas.push(
-                command.spawn().with_context(|| format!("cannot start {}", program.display()))?,
-            );
+            let replica = command
+                .spawn()
+                .with_context(|| format!("cannot start {}", command.get_program().display()))?;
+            cluster.replicas.push(replica);
         }
         Ok(cluster)
     }
 
-    pub fn measure(&mut self, window: usize, bytes: usize, milliseconds: u64) -> Result<Sample> {
+    /// Sends the first commands, which may cause an election, and waits until all replicas have
+    /// them.
+    pub fn settle(&mut self) -> Result<()> {
+        self.client()?.run(1, Extent::Commands(SETTLE_COMMANDS), |_| {})?;
+        self.check_agreement()
+    }
+
+    /// The client, connected to the current leader.
+    pub fn client(&mut self) -> Result<&mut Client> {
+        if let Some(client) = self.client.take() {
+            if client.is_at_leader() {
+                return Ok(self.client.insert(client));
+            }
+            eprintln!("{}: the leader has changed", self.subject);
+        }
+
         let leads =
             |address: &SocketAddr| ask(*address, ASK_LEADER).is_ok_and(|reply| reply == ASK_LEADER);
-        let leader =
-            retry(|| self.clients.iter().copied().find(leads)).context("no replica leads")?;
-        let mut client = self.scheduling.command(&std::env::current_exe()?);
-        client.arg("client").args([
-            leader.to_string(),
-            window.to_string(),
-            bytes.to_string(),
-            milliseconds.to_string(),
-        ]);
-        let output =
-            client.args(self.replicas.iter().map(|replica| replica.id().to_string())).output()?;
-        ensure!(
-            output.status.success(),
-            "the client has failed: {}",
-            String::from_utf8_lossy(&output.stderr)
-        );
-        for replica in &mut self.replicas {
-            ensure!(replica.try_wait()?.is_none(), "a replica has exited");
-        }
-        String::from_utf8(output.stdout)?.parse()
+        let leader = retry(|| match self.check_alive() {
+            Ok(()) => self.clients.iter().copied().find(leads).map(Ok),
+            Err(error) => Some(Err(error)),
+        });
+        let leader = leader.context("no replica leads")??;
+        Ok(self.client.insert(Client::connect(leader, self.command_bytes)?))
+    }
+
+    /// The user and system time of all replicas.
+    pub fn cpu_seconds(&self) -> Result<f64> {
+        self.replicas.iter().map(Child::id).map(cpu_seconds).sum()
+    }
+
+    /// Makes callgrind dump and reset its counts, in all replicas at once: idle time counts too.
+    pub fn dump_profiles(&self) -> Result<()> {
+        self.inputs.iter().try_for_each(|mut input| input.write_all(&[0]))?;
+        let dumped = self.inputs.iter().try_for_each(|mut input| input.read_exact(&mut [0]));
+        dumped.context("callgrind does not dump its profile")
+    }
+
+    /// The latest dump of a replica that runs under callgrind.
+    pub fn last_profile(&self, id: usize) -> Result<PathBuf> {
+        let dumps = (1_u32..).map(|dump| self.profile_path(id).with_extension(dump.to_string()));
+        dumps.take_while(|path| path.exists()).last().context("callgrind has written no profile")
     }
 
     /// All replicas must reach the same state, and not the initial one.
@@ -166,11 +156,25 @@ impl Cluster {
         retry(agree).context("the replicas do not reach the same state")
     }
 
-    /// The context of an error, with what the replicas have printed.
-    pub fn describe(&self) -> String {
-        let logs: String =
-            (1..=REPLICAS).filter_map(|id| fs::read_to_string(self.log_path(id)).ok()).collect();
-        format!("the run of `{}` has failed\n{logs}", self.system)
+    /// Runs a step that all replicas must survive. An error includes what they have printed.
+    pub fn with_logs(&mut self, step: impl FnOnce(&mut Cluster) -> Result<()>) -> Result<()> {
+        step(self).and_then(|()| self.check_alive()).with_context(|| {
+            let logs: String = (1..=REPLICAS)
+                .filter_map(|id| fs::read_to_string(self.log_path(id)).ok())
+                .collect();
+            format!("the run of `{}` has failed\n{logs}", self.subject)
+        })
+    }
+
+    fn check_alive(&mut self) -> Result<()> {
+        for replica in &mut self.replicas {
+            ensure!(replica.try_wait()?.is_none(), "a replica has exited");
+        }
+        Ok(())
+    }
+
+    fn profile_path(&self, id: usize) -> PathBuf {
+        self.dir.join(format!("profile-{id}"))
     }
 
     fn log_path(&self, id: usize) -> PathBuf {
@@ -191,7 +195,25 @@ impl Drop for Cluster {
     }
 }
 
-fn retry<T>(attempt: impl Fn() -> Option<T>) -> Option<T> {
+fn free_addresses(first_port: usize) -> Result<Vec<SocketAddr>> {
+    let check = |port: usize| -> Result<SocketAddr> {
+        Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, u16::try_from(port)?))?.local_addr()?)
+    };
+    let hint = |port| format!("cannot listen at port {port}: choose another --port");
+    (first_port..).take(2 * REPLICAS).map(|port| check(port).with_context(|| hint(port))).collect()
+}
+
+/// The user and system time of a process, with all its threads.
+fn cpu_seconds(process: u32) -> Result<f64> {
+    let stat = fs::read_to_string(format!("/proc/{process}/stat"))?;
+    // They are fields 14 and 15. Field 2, the name, may contain spaces.
+    let (_, fields) = stat.rsplit_once(')').context("expected a name in /proc/PID/stat")?;
+    let ticks: u64 =
+        fields.split_whitespace().skip(11).take(2).map(str::parse::<u64>).sum::<Result<_, _>>()?;
+    Ok(ticks as f64 / rustix::param::clock_ticks_per_second() as f64)
+}
+
+fn retry<T>(mut attempt: impl FnMut() -> Option<T>) -> Option<T> {
     let deadline = Instant::now() + SETTLE_TIMEOUT;
     while Instant::now() < deadline {
         std::thread::sleep(RETRY_PERIOD);

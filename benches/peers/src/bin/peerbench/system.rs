@@ -25,8 +25,18 @@ pub enum System {
     Floor,
     /// OmniPaxos 0.2.4.
     Omnipaxos,
+    /// OmniPaxos with a storage that drops old entries and reuses its file.
+    OmnipaxosReuse,
     /// openraft 0.10.0-alpha.37.
     Openraft,
+}
+
+/// A build of a system: a row of the tables.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Subject {
+    Current(System),
+    /// From the directory `--baseline`.
+    Baseline(System),
 }
 
 /// Where the program of a replica comes from.
@@ -35,20 +45,46 @@ enum Program {
     Own { name: &'static str, features: &'static str },
 }
 
-impl System {
+impl Subject {
     /// The program of a replica, and its first arguments.
-    pub fn command(self) -> (PathBuf, &'static [&'static str]) {
-        let path = match self.program() {
-            Program::Example { name, .. } => project().join("target/release/examples").join(name),
+    pub fn command(self, baseline: Option<&Path>) -> (PathBuf, &'static [&'static str]) {
+        let (Subject::Current(system) | Subject::Baseline(system)) = self;
+        let examples = match (self, baseline) {
+            (Subject::Baseline(_), Some(directory)) => directory.into(),
+            _ => project().join("target/release/examples"),
+        };
+        let path = match system.program() {
+            Program::Example { name, .. } => examples.join(name),
             Program::Own { name, .. } => own().join("target/release").join(name),
         };
-        let arguments: &[&str] = match self {
+
+        let arguments: &[&str] = match system {
+            System::OmnipaxosReuse => &["--reuse"],
             System::HandleThread => &["--own-thread"],
             System::Segments => &["--stable-log", "--threads"],
             System::SegmentsLocal => &["--stable-log"],
             _ => &[],
         };
         (path, arguments)
+    }
+
+    pub fn file_name(self) -> String {
+        self.to_string().to_lowercase().replace(',', "").replace(' ', "-")
+    }
+}
+
+impl fmt::Display for Subject {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Subject::Current(system) => write!(f, "{system}"),
+            Subject::Baseline(system) => write!(f, "{system}, baseline"),
+        }
+    }
+}
+
+impl System {
+    pub fn is_heardof(self) -> bool {
+        matches!(self.program(), Program::Example { .. })
     }
 
     fn program(self) -> Program {
@@ -61,7 +97,9 @@ impl System {
                 Program::Example { package: "heardof-runtime", name: "peer_runtime" }
             }
             System::Floor => Program::Own { name: "floor-node", features: "" },
-            System::Omnipaxos => Program::Own { name: "omnipaxos-node", features: "" },
+            System::Omnipaxos | System::OmnipaxosReuse => {
+                Program::Own { name: "omnipaxos-node", features: "" }
+            }
             System::Openraft => Program::Own { name: "openraft-node", features: "openraft" },
         }
     }
@@ -78,6 +116,7 @@ impl fmt::Display for System {
             System::SegmentsLocal => "segments, local",
             System::Floor => "no consensus",
             System::Omnipaxos => "OmniPaxos",
+            System::OmnipaxosReuse => "OmniPaxos, reuse",
             System::Openraft => "openraft",
         })
     }

@@ -1,0 +1,147 @@
+//! Timed runs. The clusters of all systems are alive together and get the load in turns, in short
+//! slices, so that a slow period of the machine affects all of them.
+
+use crate::client::Extent;
+use crate::cluster::{Cluster, REPLICAS};
+use crate::options::{Options, Storage};
+use crate::report::{Sample, Samples};
+use anyhow::{Result, ensure};
+use hdrhistogram::Histogram;
+use std::time::{Duration, Instant};
+
+const WARM_UP_WINDOW: usize = 512;
+/// The length and the id in front of a payload.
+const REQUEST_HEAD_BYTES: u64 = 12;
+
+pub fn measure(options: &Options, storage: Storage) -> Result<Samples> {
+    let mut samples = Samples::default();
+    let mut order = options.subjects();
+    let rounds = Vec::from_iter(1..=options.rounds);
+
+    for rounds in rounds.chunks(options.rounds_per_cluster) {
+        let mut clusters = vec![];
+        for (position, &subject) in order.iter().enumerate() {
+            let mut cluster = Cluster::start(options, storage, subject, position)?;
+            cluster.with_logs(|cluster| warm_up(options, storage, cluster))?;
+            clusters.push(cluster);
+        }
+
+        for round in rounds {
+            for &window in &options.windows {
+                let results = alternate(options, &mut clusters, window)?;
+                let mut rates = vec![];
+                for (&subject, sample) in order.iter().zip(results) {
+                    rates.push(format!("{subject} {:.0}/s", sample.per_second));
+                    samples.add(subject, window, sample);
+                }
+                let rates = rates.join("; ");
+                eprintln!("round {round} of {}, {window} in flight: {rates}", options.rounds);
+            }
+        }
+
+        for cluster in &mut clusters {
+            cluster.with_logs(|cluster| cluster.check_agreement())?;
+        }
+        order.reverse();
+    }
+    Ok(samples)
+}
+
+/// Takes a new cluster past the files and the memory that it has prepared at its start.
+fn warm_up(options: &Options, storage: Storage, cluster: &mut Cluster) -> Result<()> {
+    let megabytes = options.warm_up_megabytes / if storage == Storage::Mem { 4 } else { 1 };
+    let commands = (megabytes << 20) / (options.bytes as u64 + REQUEST_HEAD_BYTES);
+    eprintln!("{}: warming up with {megabytes} MB", cluster.subject);
+
+    cluster.settle()?;
+    cluster.client()?.run(WARM_UP_WINDOW, Extent::Commands(commands), |_| {})?;
+    cluster.disk.wait_until_quiet()?;
+
+    // Unseen syncs would have no latency.
+    let counters = cluster.disk.counters()?;
+    let is_seen =
+        counters.syncs > commands / WARM_UP_WINDOW as u64 && counters.bytes > megabytes << 20;
+    ensure!(is_seen || storage == Storage::Mem, "the replicas write or sync unseen by disk.c");
+    Ok(())
+}
+
+/// One sample of each cluster. The order is reversed from one slice to the next.
+fn alternate(options: &Options, clusters: &mut [Cluster], window: usize) -> Result<Vec<Sample>> {
+    let slices = options.milliseconds.div_ceil(options.slice_milliseconds) as u32;
+    let length = Duration::from_millis(options.milliseconds) / slices;
+    let mut tallies = clusters.iter().map(Tally::new).collect::<Result<Vec<_>>>()?;
+
+    let mut turns = Vec::from_iter(clusters.iter_mut().zip(&mut tallies));
+    for _ in 0..slices {
+        for (cluster, tally) in &mut turns {
+            cluster.with_logs(|cluster| tally.add_slice(cluster, window, length))?;
+        }
+        turns.reverse();
+    }
+
+    clusters.iter().zip(tallies).map(|(cluster, tally)| tally.finish(cluster, options)).collect()
+}
+
+/// The sums over the slices of one cluster.
+struct Tally {
+    start: Instant,
+    cpu_at_start: f64,
+    disk_at_start: crate::disk::Counters,
+    /// In nanoseconds.
+    latencies: Histogram<u64>,
+    /// The time with commands in flight, and for how long writing went on after it.
+    loaded: Duration,
+    overhang: Duration,
+    /// The CPU time in the cluster's own turns, in seconds.
+    cpu: f64,
+}
+
+impl Tally {
+    fn new(cluster: &Cluster) -> Result<Tally> {
+        Ok(Tally {
+            start: Instant::now(),
+            cpu_at_start: cluster.cpu_seconds()?,
+            disk_at_start: cluster.disk.counters()?,
+            latencies: Histogram::new_with_bounds(1, 60_000_000_000, 3)?,
+            loaded: Duration::ZERO,
+            overhang: Duration::ZERO,
+            cpu: 0.0,
+        })
+    }
+
+    fn add_slice(&mut self, cluster: &mut Cluster, window: usize, length: Duration) -> Result<()> {
+        let cpu_before = cluster.cpu_seconds()?;
+        let client = cluster.client()?;
+
+        let start = Instant::now();
+        client.run(window, Extent::Until(start + length), |latency| {
+            self.latencies.saturating_record(latency.as_nanos() as u64);
+        })?;
+        self.loaded += start.elapsed();
+
+        // Background work must not slow down the next system.
+        self.overhang += cluster.disk.wait_until_quiet()?;
+        self.cpu += cluster.cpu_seconds()? - cpu_before;
+        Ok(())
+    }
+
+    fn finish(self, cluster: &Cluster, options: &Options) -> Result<Sample> {
+        let commands = self.latencies.len() as f64;
+        let latency = |quantile| self.latencies.value_at_quantile(quantile) as f64 / 1e3;
+        let disk = cluster.disk.counters()?;
+        let idle_cpu = (cluster.cpu_seconds()? - self.cpu_at_start - self.cpu).max(0.0);
+
+        Ok(Sample {
+            per_second: commands / self.loaded.as_secs_f64(),
+            p50: latency(0.5),
+            p99: latency(0.99),
+            cpu: self.cpu * 1e6 / commands,
+            commands,
+            command_bytes: commands * (options.bytes * REPLICAS) as f64,
+            syncs: (disk.syncs - self.disk_at_start.syncs) as f64,
+            written: (disk.bytes - self.disk_at_start.bytes) as f64,
+            overhang: self.overhang.div_duration_f64(self.loaded),
+            idle_load: idle_cpu / (self.start.elapsed() - self.loaded).as_secs_f64(),
+        })
+    }
+}
