@@ -1,63 +1,85 @@
-//! What a decided instance costs, in instructions: the engine of the node under callgrind, which
-//! counts the same on every machine.
+//! Budgets for the work of the node's engine and of the log. Callgrind counts it, so the load of
+//! the machine does not matter.
 //!
-//! The difference of two runs of different length, so that neither the start nor the filling of
-//! memory counts. The bar is kept in continuous integration; raising it needs a sentence that says
-//! why.
+//! Continuous integration checks the budgets; raising one needs a sentence that says why. The
+//! profiles stay in `target/instructions`, for `callgrind_annotate`.
 
+mod callgrind;
+mod log;
+
+use crate::files::{empty_directory, output};
+use callgrind::Counts;
 use std::path::Path;
 use std::process::Command;
 
 /// The most instructions for an instance of LastVoting that all three processes decide, all three
 /// together, 1 000 in flight.
-const BAR: u64 = 8_000;
+const ENGINE_BUDGET: f64 = 8_000.0;
 const IN_FLIGHT: &str = "1000";
 /// How many instances the two runs decide. The first is long enough for every place to have been
 /// used.
 const RUNS: [u64; 2] = [8_000, 18_000];
 
-/// What was measured.
-pub enum Measured {
-    /// So many instructions an instance, at most the bar.
-    Kept(u64),
-    /// So many, and the bar.
-    Broken(u64, u64),
-    /// Valgrind is not installed.
-    NoValgrind,
+/// A count and its budget.
+pub struct Measured {
+    what: String,
+    value: f64,
+    budget: f64,
+}
+
+impl Measured {
+    /// A count of zero fails too: the counting has missed the work.
+    pub fn passes(&self) -> bool {
+        self.value > 0.0 && self.value <= self.budget
+    }
+}
+
+impl std::fmt::Display for Measured {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Measured { what, value, budget } = self;
+        let verdict = if self.passes() { "ok" } else { "FAILED" };
+        let decimals = if *value < 100.0 { 4 } else { 0 };
+        write!(f, "{verdict:6} {value:8.decimals$} of at most {budget:<7} {what}")
+    }
+}
+
+pub fn has_valgrind() -> bool {
+    Command::new("valgrind").arg("--version").output().is_ok()
 }
 
 /// Builds and measures.
-pub fn run(root: &Path) -> Result<Measured, String> {
-    if Command::new("valgrind").arg("--version").output().is_err() {
-        return Ok(Measured::NoValgrind);
-    }
+pub fn run(root: &Path) -> Result<Vec<Measured>, String> {
     let built = crate::manifest::cargo(root)
         .args(["build", "--release", "-p", "heardof-node", "--example", "engine"])
+        .args(["-p", "heardof-log", "--example", "counted"])
         .status()
         .map_err(|e| format!("cargo build: {e}"))?;
     if !built.success() {
-        return Err("the example `engine` of heardof-node does not build".into());
+        return Err("the examples `engine` and `counted` do not build".into());
     }
-    let target =
-        std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), Into::into);
-    let engine = target.join("release").join("examples").join("engine");
-    let [short, long] = RUNS;
-    let each = (count(&engine, &target, long)? - count(&engine, &target, short)?) / (long - short);
-    Ok(if each <= BAR { Measured::Kept(each) } else { Measured::Broken(each, BAR) })
+
+    let target = root.join(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()));
+    let examples = target.join("release").join("examples");
+    let scratch = target.join("instructions");
+    empty_directory(&scratch)?;
+
+    let mut measured = vec![measure_engine(&examples.join("engine"), &scratch.join("engine"))?];
+    measured.extend(log::measure(examples.join("counted"), &scratch)?);
+    Ok(measured)
 }
 
-fn count(engine: &Path, target: &Path, instances: u64) -> Result<u64, String> {
-    let out = format!("--callgrind-out-file={}", target.join("callgrind.engine.out").display());
-    let output = Command::new("valgrind")
-        .args(["--tool=callgrind", &out])
-        .arg(engine)
-        .args(["last_voting", "3", IN_FLIGHT, &instances.to_string()])
-        .output()
-        .map_err(|e| format!("valgrind: {e}"))?;
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    let collected =
-        said.lines().find_map(|line| line.split_once("Collected : ")?.1.trim().parse().ok());
-    collected
-        .filter(|_| output.status.success())
-        .ok_or_else(|| format!("expected `Collected : NUMBER` from callgrind, found:\n{said}"))
+/// The difference of two runs, so that neither the start nor the filling of memory counts.
+fn measure_engine(engine: &Path, profile: &Path) -> Result<Measured, String> {
+    let count = |instances: u64| {
+        let arguments = ["last_voting", "3", IN_FLIGHT, &instances.to_string()];
+        output(callgrind::command(profile).arg(engine).args(arguments))?;
+        Counts::read(profile).map(|counts| counts.instructions)
+    };
+
+    let [short, long] = RUNS;
+    Ok(Measured {
+        what: format!("instructions per decided instance of LastVoting, {IN_FLIGHT} in flight"),
+        value: (count(long)? - count(short)?) as f64 / (long - short) as f64,
+        budget: ENGINE_BUDGET,
+    })
 }

@@ -13,7 +13,6 @@ mod semver;
 mod solver;
 mod tidy;
 
-use instructions::Measured;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -25,7 +24,7 @@ Usage: cargo run -p xtask -- <COMMAND>
 Commands:
   tidy          Checks the architecture invariants; prints each violation as `file:line: what`
   solver        Finds z3 on the PATH, or has pip install it into target/solver
-  instructions  Counts the instructions of a decided instance; exits with 3 without valgrind
+  instructions  Checks the budgets of the engine and the log; exits with 3 without valgrind
   production    Builds heardof-store into target/production with profile-guided optimisation
   earlier       Builds earlier releases for the upgrade tests, and prints their directory
   semver        Checks that no published library breaks the API of a baseline release
@@ -55,7 +54,7 @@ fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, Str
         _ if arguments == ["--help"] || arguments == ["-h"] => println!("{HELP}"),
         "tidy" => return Ok(report(command, &tidy::run(root).map_err(|error| error.to_string())?)),
         "package" => return Ok(report(command, &package::run(root)?)),
-        "instructions" => return Ok(report_instructions(instructions::run(root)?)),
+        "instructions" => return check_budgets(root),
         "semver" => {
             let broken = semver::run(root)?;
             if !broken.is_empty() {
@@ -83,25 +82,17 @@ fn report(command: &str, findings: &[impl std::fmt::Display]) -> ExitCode {
     ExitCode::from(1)
 }
 
-fn report_instructions(measured: Measured) -> ExitCode {
-    match measured {
-        Measured::Kept(each) => {
-            println!(
-                "instructions: {each} per decided instance of LastVoting, three processes \
-                 together, 1 000 in flight"
-            );
-            ExitCode::SUCCESS
-        }
-        Measured::Broken(each, limit) => {
-            println!("instructions: {each} per decided instance, above the limit of {limit}");
-            ExitCode::from(1)
-        }
-        Measured::NoValgrind => {
-            eprintln!(
-                "instructions: NOTHING WAS MEASURED: valgrind is not installed (`apt-get install \
-                 valgrind`)"
-            );
-            ExitCode::from(3)
-        }
+fn check_budgets(root: &Path) -> Result<ExitCode, String> {
+    if !instructions::has_valgrind() {
+        eprintln!(
+            "instructions: NOTHING WAS MEASURED: valgrind is not installed (`apt-get install \
+             valgrind`)"
+        );
+        return Ok(ExitCode::from(3));
     }
+
+    let measured = instructions::run(root)?;
+    measured.iter().for_each(|count| println!("{count}"));
+    let passes = measured.iter().all(instructions::Measured::passes);
+    Ok(if passes { ExitCode::SUCCESS } else { ExitCode::from(1) })
 }

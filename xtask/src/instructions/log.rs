@@ -1,0 +1,115 @@
+//! The budgets of the typed log, for a command of 128 bytes and three replicas with disks together.
+//! `crates/log/examples/counted.rs` is the load, and `steady.c` makes it repeatable.
+
+use super::Measured;
+use super::callgrind::{self, Counts};
+use crate::files::{empty_directory, output};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// The most instructions, allocations, system calls and syncs.
+const BUDGETS: [(Load, [f64; 4]); 5] = [
+    (Load::new("slots", "bytes", 1), [62_000.0, 17.0, 22.0, 3.1]),
+    (Load::new("slots", "bytes", 512), [6_600.0, 6.5, 0.065, 0.0062]),
+    (Load::new("slots", "structs", 512), [14_200.0, 8.2, 0.065, 0.0062]),
+    (Load::new("stable_log", "bytes", 1), [130_000.0, 76.0, 22.0, 3.1]),
+    (Load::new("stable_log", "bytes", 512), [6_400.0, 6.5, 0.065, 0.0062]),
+];
+/// The most bytes that a replica writes to its files for a byte of a command, in the steady state.
+const WRITE_BUDGETS: [(Load, f64); 2] =
+    [(Load::new("slots", "bytes", 512), 3.2), (Load::new("stable_log", "bytes", 512), 3.8)];
+
+/// The bytes of a command on all replicas.
+const REPLICATED_BYTES: u64 = 3 * 128;
+/// So many commands pass several journal files: 200 MB.
+const STEADY_COMMANDS: u64 = 1_600_000;
+
+struct Load {
+    ordering: &'static str,
+    commands: &'static str,
+    in_flight: u64,
+}
+
+struct Runner {
+    program: PathBuf,
+    library: PathBuf,
+    data: PathBuf,
+}
+
+/// Leaves the profiles in `scratch`.
+pub fn measure(program: PathBuf, scratch: &Path) -> Result<Vec<Measured>, String> {
+    let runner = Runner::new(program, scratch)?;
+    let mut measured = vec![];
+
+    for (load, budgets) in &BUDGETS {
+        let profile =
+            scratch.join(format!("{}-{}-{}", load.ordering, load.commands, load.in_flight));
+        let mut command = callgrind::command(&profile);
+        // So few commands start no background job, whose timing would vary.
+        let windows = (16_000 / load.in_flight).min(1000);
+        runner.run(command.arg(&runner.program), load, windows / 3, windows)?;
+
+        // The first dump is that of the warm-up.
+        let counts = Counts::read(&profile.with_extension("2"))?;
+        let totals = [
+            ("instructions", counts.instructions),
+            ("allocations", counts.allocations),
+            ("system calls", counts.system_calls),
+            ("syncs", counts.syncs),
+        ];
+        measured.extend(totals.into_iter().zip(*budgets).map(|((unit, total), budget)| Measured {
+            what: format!("{unit} per command, {load}"),
+            value: total as f64 / (windows * load.in_flight) as f64,
+            budget,
+        }));
+    }
+
+    for (load, budget) in WRITE_BUDGETS {
+        let windows = STEADY_COMMANDS / load.in_flight;
+        let written = runner.run(&mut Command::new(&runner.program), &load, windows, windows)?;
+        let value = written as f64 / (windows * load.in_flight * REPLICATED_BYTES) as f64;
+        measured.push(Measured { what: format!("write amplification, {load}"), value, budget });
+    }
+    Ok(measured)
+}
+
+impl Load {
+    const fn new(ordering: &'static str, commands: &'static str, in_flight: u64) -> Load {
+        Load { ordering, commands, in_flight }
+    }
+}
+
+impl std::fmt::Display for Load {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}, {}, {} in flight", self.ordering, self.commands, self.in_flight)
+    }
+}
+
+impl Runner {
+    fn new(program: PathBuf, scratch: &Path) -> Result<Runner, String> {
+        let source = concat!(env!("CARGO_MANIFEST_DIR"), "/src/instructions/steady.c");
+        let library = scratch.join("steady.so");
+        output(Command::new("cc").args(["-O1", "-shared", "-fPIC", source, "-o"]).arg(&library))?;
+        Ok(Runner { program, library, data: scratch.join("data") })
+    }
+
+    /// Returns the bytes that were written after the warm-up.
+    fn run(
+        &self,
+        command: &mut Command,
+        load: &Load,
+        warm_up: u64,
+        windows: u64,
+    ) -> Result<u64, String> {
+        eprintln!("instructions: {windows} windows of {load}");
+        command
+            .env("LD_PRELOAD", &self.library)
+            .arg(&self.data)
+            .args([load.ordering, load.commands]);
+        command.args([load.in_flight, warm_up, windows].map(|number| number.to_string()));
+        let printed = output(command)?;
+
+        empty_directory(&self.data)?;
+        printed.trim().parse().map_err(|_| format!("expected a number of bytes, found {printed:?}"))
+    }
+}
