@@ -17,6 +17,7 @@ use crate::address::{Endpoint, Tag};
 use crate::error::would_block;
 use crate::listener::Listener;
 use crate::queue::Queue;
+use crate::read_buffer::ReadBuffer;
 use crate::stream::{Stream, ends_when_dead, ends_when_lost};
 use crate::tls::Tls;
 use crate::{Address, NetError};
@@ -132,7 +133,7 @@ pub struct Clients {
     next: u64,
     /// How many bytes are to be read by all.
     unwritten: usize,
-    buffer: Vec<u8>,
+    buffer: ReadBuffer,
     /// Places with something to write.
     waiting: Vec<usize>,
     /// Places with something to read, perhaps.
@@ -144,7 +145,7 @@ pub struct Clients {
 impl Clients {
     /// With `tls`, all connections are secured.
     pub(crate) fn new(registry: Registry, tls: Option<Tls>) -> Clients {
-        let (places, free, buffer) = (vec![], vec![], vec![0; FEW + READ]);
+        let (places, free, buffer) = (vec![], vec![], ReadBuffer::new(FEW + READ));
         let (waiting, unread, gone) = (vec![], vec![], vec![]);
         Clients {
             most: most_clients(),

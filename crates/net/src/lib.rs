@@ -32,6 +32,7 @@ mod local;
 mod lock;
 mod queue;
 mod random;
+mod read_buffer;
 mod refused;
 mod serve;
 mod stream;

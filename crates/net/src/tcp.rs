@@ -24,6 +24,7 @@ use crate::address::{Endpoint, Tag};
 use crate::clock::now;
 use crate::error::would_block;
 use crate::listener::Listener;
+use crate::read_buffer::ReadBuffer;
 use crate::refused::{Losses, Origin, Why};
 use crate::stream::{Stream, ends_when_lost};
 use crate::tls::Tls;
@@ -123,7 +124,7 @@ pub(crate) struct Tcp {
     connections: Vec<Option<Connection>>,
     /// Connections that were not read to their end in the last turn.
     unread: Vec<usize>,
-    buffer: Vec<u8>,
+    buffer: ReadBuffer,
     now: Instant,
     look_at: Instant,
     /// Accepting failed; it is tried again then.
@@ -164,7 +165,7 @@ impl Tcp {
             waiting: vec![],
             connections: vec![],
             unread: vec![],
-            buffer: vec![0; READ.0 + MAX_FRAME + LENGTH],
+            buffer: ReadBuffer::new(READ.0 + MAX_FRAME + LENGTH),
             now,
             look_at: now,
             accept_at: None,
