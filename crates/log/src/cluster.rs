@@ -15,8 +15,9 @@ use std::fmt;
 use std::str::FromStr;
 
 /// The version of the protocol between replicas that this release speaks. Charters exist since 2,
-/// and commands with tag 2 since 3. Earlier releases report nothing.
-pub(crate) const PROTOCOL: u32 = 3;
+/// commands with tag 2 since 3, and groups and stamped journals since 4. Earlier releases report
+/// nothing.
+pub(crate) const PROTOCOL: u32 = 4;
 
 /// The identity of a cluster: a random number that is drawn once, and that all its replicas store.
 /// It is shown as 32 hexadecimal digits.

@@ -14,24 +14,25 @@ mod files;
 mod journal_file;
 mod load;
 mod offline;
+mod snapshots;
 
 pub(crate) use offline::Purpose;
 
 use crate::directory::Location;
 use crate::environment::{Environment, Job};
-use crate::error::{MachineStep, ReplicaError};
+use crate::error::ReplicaError;
 use crate::fs::{Lock, Mode};
-use crate::injected_bug::{Bug, injected};
-use crate::journal::{Journal, RoundEntry, Seat, StoredRounds, Write, write_snapshot_file};
-use crate::machine::{FaultCell, StateMachine};
+use crate::journal::{Journal, RoundEntry, Seat, StoredRounds, Write};
+use crate::machine::StateMachine;
 use crate::ordering::Orderings;
 use crate::replica::{CommitTimer, Past, Replica, Vote};
 use files::{Files, JOURNAL_BYTES, RESERVE, is_full};
 use heardof_net::NetError;
 use heardof_node::InstanceId;
 use heardof_node::storage::Owner;
-use journal_file::{GROWTH_BYTES, JournalFile, NextJournal};
+use journal_file::{GROWTH_BYTES, JournalFile, Layout, NextJournal};
 use load::{Loaded, Loader, Restoring, load};
+use snapshots::{Snapshots, journal_limit};
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::ops::Range;
@@ -42,11 +43,8 @@ use std::path::{Path, PathBuf};
 const RESTART_JOURNAL_BYTES: u64 = 8 << 20;
 /// The next journal begins when the current one has this much space left.
 const SWITCH_BYTES: u64 = 2 << 20;
-/// Journals of this total size need no snapshot.
-const MIN_BYTES_BEFORE_SNAPSHOT: u64 = 256 << 20;
-/// The same for a state machine with its own storage, which is only synced. A restart reads these
-/// journals.
-const MIN_BYTES_BEFORE_CHECKPOINT: u64 = 60 << 20;
+/// The first [protocol](crate::cluster::PROTOCOL) whose release reads stamped journals.
+const STAMPS_PROTOCOL: u32 = 4;
 /// The pause before a write to a full disk is tried again, and before the next attempt to free
 /// space, in nanoseconds.
 const RETRY_WRITE: u64 = 100_000_000;
@@ -64,6 +62,8 @@ pub struct Disk {
     /// The last journals that end in filler. The next one gets the number at the end of this range.
     filled: Range<u64>,
     next: Option<NextJournal>,
+    /// That of the journals that are prepared from now on.
+    layout: Layout,
     /// How many temporary files have been named.
     temporaries: u64,
     /// How many bytes of journals there are since the last snapshot, without the current one.
@@ -84,43 +84,6 @@ pub struct Disk {
     /// How often the disk was full.
     pub full: u64,
     _lock: Lock,
-}
-
-#[derive(Default)]
-struct Snapshots {
-    /// The job that writes one, and returns its length; `None` if it has failed without
-    /// changing the directory.
-    job: Option<Job<io::Result<Option<u64>>>>,
-    /// Why the last job has failed in that way.
-    fault: FaultCell,
-    /// How many have, and the last reason.
-    failures: (u64, String),
-    /// The length of the last one.
-    bytes: u64,
-    /// Journals of this total size need none.
-    min_bytes: u64,
-    /// The journals of earlier incarnations are still to be replaced.
-    is_due: bool,
-    /// None is to be started now, if it can wait.
-    is_postponed: bool,
-    /// The job needs the space of the reserve, so the journal must not grow.
-    uses_reserve: bool,
-    /// The replica has taken the state of another one, which no snapshot on this disk has yet.
-    is_missing: bool,
-    /// The journals lack decisions before this slot, for example after a full disk.
-    gap_end: Option<u64>,
-    /// How many slots are applied in the one that the job writes, in the last durable one of this
-    /// run, and in one that an operator waits for.
-    job_slot: u64,
-    slot: Option<u64>,
-    requested_slot: Option<u64>,
-}
-
-impl Snapshots {
-    /// Whether only a further snapshot lets a restart reach the slots of the current journal.
-    fn has_gap(&self) -> bool {
-        self.is_missing || self.gap_end > self.slot
-    }
 }
 
 #[derive(Clone, Copy)]
@@ -164,7 +127,7 @@ impl Disk {
         let stored = replica.applied();
         let blame =
             |error: ReplicaError| if stored > 0 { error.blame_state(directory) } else { error };
-        let (mut disk, Loaded { mut past, standing, journaled, .. }) =
+        let (disk, Loaded { mut past, standing, journaled, .. }) =
             Disk::load(env, directory, own.owner(), purpose, &mut Restoring { replica, orderings })
                 .map_err(blame)?;
         if stored > 0 && disk.is_new() {
@@ -174,9 +137,6 @@ impl Disk {
             past.votes_from = past
                 .votes_from
                 .filter(|from| replica.keeps_place(own.identity(), &standing, *from, journaled));
-        }
-        if replica.has_own_storage() {
-            disk.snapshots.min_bytes = MIN_BYTES_BEFORE_CHECKPOINT;
         }
         replica.resume_from(past, standing);
         replica.take_failure().map_or(Ok(disk), |failure| Err(blame(failure.at(directory))))
@@ -208,17 +168,14 @@ impl Disk {
             current: None,
             filled: loaded.filled.clone(),
             next: None,
+            layout: Layout::Plain,
             temporaries: 0,
             older_bytes: 0,
             votes: loaded.past.votes.clone(),
             rounds: std::mem::take(&mut loaded.rounds),
             carried_bytes: 0,
             stuck: None,
-            snapshots: Snapshots {
-                bytes: loaded.snapshot_bytes,
-                min_bytes: MIN_BYTES_BEFORE_SNAPSHOT,
-                ..Snapshots::default()
-            },
+            snapshots: Snapshots { bytes: loaded.snapshot_bytes, ..Snapshots::default() },
             commit_timer: CommitTimer::default(),
             scarcity: None,
             is_closing: false,
@@ -303,6 +260,15 @@ impl Disk {
         self.snapshots.is_postponed = is_postponed;
     }
 
+    /// All replicas speak this protocol. Until the last one is upgraded, this one can return to the
+    /// earlier release.
+    #[inline]
+    pub(crate) fn note_protocol(&mut self, protocol: u32) {
+        if protocol >= STAMPS_PROTOCOL {
+            self.layout = Layout::Stamped;
+        }
+    }
+
     /// Starts writing, for a replica restored from the result of [`open`](Disk::open). The last
     /// write of the previous incarnation may be torn, so a new journal begins. On a full disk the
     /// replica waits for space, and meanwhile sends nothing that must be durable.
@@ -336,8 +302,8 @@ impl Disk {
         }
         self.write(first, replica, 0)?;
         let (me, n) = replica.place();
-        self.older_bytes =
-            self.files.env.scaled(self.snapshots.min_bytes) / n as u64 * (me.index() % n) as u64;
+        self.older_bytes = journal_limit(&self.files.env, self.snapshots.bytes) / n as u64
+            * (me.index() % n) as u64;
         self.snapshots.is_due = !is_new;
         Ok(())
     }
@@ -455,16 +421,15 @@ impl Disk {
         Ok(resumed)
     }
 
-    fn needs_snapshot(&self) -> bool {
-        let Snapshots { job, bytes, min_bytes, is_due, is_postponed, .. } = &self.snapshots;
-        let used = self.journal_bytes();
-        let limit = self.scarcity.map_or_else(
-            || self.files.env.scaled(*min_bytes).max(*bytes),
-            |scarcity| scarcity.max_journal_bytes,
-        );
-        let is_long = if *is_postponed { used > 2 * limit } else { used > limit || *is_due };
-        (is_long || self.snapshots.has_gap() || self.snapshots.requested_slot > self.snapshots.slot)
-            && job.is_none()
+    /// How many bytes a segment is expected to take, if several fit into a journal.
+    fn segment_bytes(&self) -> u64 {
+        self.rounds.expected_size(self.files.env.scaled(JOURNAL_BYTES / 3))
+    }
+
+    /// A new journal begins with a copy of the current segment. So its rest counts as written, and
+    /// journals tend to end where a segment has just begun.
+    fn rest_of_segment(&self) -> u64 {
+        self.segment_bytes().saturating_sub(self.rounds.size())
     }
 
     fn journal_bytes(&self) -> u64 {
@@ -488,7 +453,7 @@ impl Disk {
         now: u64,
     ) -> io::Result<Resumed> {
         let Some((_, file)) = &mut self.current else { return Ok(vec![]) };
-        match file.append(&self.files, &write.bytes) {
+        match file.append(&self.files, self.filled.end, &write.bytes) {
             Ok(()) => self.publish().map(|()| write.done(replica)),
             Err(error) if is_full(&error) => {
                 self.stuck = Some((write, now + RETRY_WRITE));
@@ -526,7 +491,7 @@ impl Disk {
         let Some((old, _)) = &self.current else { return Ok(vec![]) };
         let (journal, first) =
             Journal::with_rounds(&self.owner, replica, old.votes().clone(), &self.rounds);
-        if let Err(error) = file.append(&self.files, &first.bytes) {
+        if let Err(error) = file.append(&self.files, self.filled.end, &first.bytes) {
             file.discard(&self.files);
             return Err(error);
         }
@@ -564,17 +529,19 @@ impl Disk {
         }
         let [size, margin] =
             [JOURNAL_BYTES, SWITCH_BYTES].map(|bytes| self.files.env.scaled(bytes));
-        // Filling starts after a quarter of the current journal, and ends shortly before that is
+        // Preparing starts after a quarter of the current journal, and ends shortly before that is
         // used up.
-        let due = size * used.saturating_sub(quarter)
+        let due = size * (used + self.segment_bytes()).saturating_sub(quarter)
             / (capacity - quarter).saturating_sub(2 * margin).max(1);
         let next = self.next.take().unwrap_or_else(|| {
             let path = self.temporary_path();
-            NextJournal::start(&self.files, path)
+            NextJournal::start(&self.files, path, self.layout)
         });
         let next = next.request(if needs_snapshot { size } else { due });
         // A large segment must not be copied from journal to journal without progress in between.
-        let is_used_up = has_written && used + margin > capacity && used > 2 * self.carried_bytes;
+        let is_used_up = has_written
+            && used + self.rest_of_segment() + margin > capacity
+            && used > 2 * self.carried_bytes;
         if !(is_used_up || needs_snapshot) || !next.is_ready() {
             self.next = Some(next);
             return Ok(vec![]);
@@ -635,72 +602,6 @@ impl Disk {
             Err(error) if is_full(&error) => Ok(vec![]),
             Err(error) => Err(error),
         }
-    }
-
-    /// Writes a snapshot of the present state, which belongs to the journal that has just begun.
-    fn start_snapshot<S: StateMachine>(&mut self, replica: &mut Replica<S>) {
-        self.snapshots.fault = FaultCell::default();
-        let fault = self.snapshots.fault.clone();
-        let state = replica.checkpoint_writer(&fault);
-        let owner = self.owner;
-        let files = self.files.clone();
-        let min_bytes = files.env.scaled(self.snapshots.min_bytes);
-        let (number, keeps_spares) = (self.filled.end - 1, self.scarcity.is_none());
-        (self.older_bytes, self.snapshots.is_due, self.snapshots.job_slot) =
-            (0, false, replica.applied());
-        self.snapshots.job = Some(self.files.env.spawn(move || {
-            let [new, path] = ["new", "snapshot"].map(|name| files.path(name, number));
-            let written = files.open(&new, Mode::Create).and_then(|mut file| {
-                let length = write_snapshot_file(
-                    &owner,
-                    &|take| state(take) || injected(Bug::WriteUnchecked),
-                    |part| files.write_slowly(&mut *file, part),
-                )?;
-                file.sync_all().map(|()| length)
-            });
-            drop(state);
-            let Ok(Some(length)) = written else {
-                files.discard(&new);
-                return match written {
-                    Err(error) if !is_full(&error) => {
-                        fault.set(NetError::File { path: new, error });
-                        Ok(None)
-                    }
-                    other => other,
-                };
-            };
-            files.rename(&new, &path)?;
-            let spares = min_bytes.max(length) / files.env.scaled(JOURNAL_BYTES);
-            files.remove_obsolete(number, if keeps_spares { spares } else { 0 })?;
-            files.create_reserve().map(|()| Some(length))
-        }));
-    }
-
-    fn end_snapshot<S: StateMachine>(
-        &mut self,
-        job: Job<io::Result<Option<u64>>>,
-        replica: &mut Replica<S>,
-    ) -> io::Result<()> {
-        self.snapshots.uses_reserve = false;
-        match job.join() {
-            Ok(Ok(Some(length))) => {
-                (self.snapshots.bytes, self.snapshots.is_missing) = (length, false);
-                self.snapshots.slot = Some(self.snapshots.job_slot);
-            }
-            Ok(Err(error)) => return Err(error),
-            // The journals have a gap that only this snapshot would have closed.
-            _ if self.snapshots.is_missing || injected(Bug::FailedSnapshotStops) => {
-                let fault = self.snapshots.fault.get().or(replica.machine().fault()).cloned();
-                replica.fail(ReplicaError::Machine(MachineStep::WriteSnapshot, fault));
-            }
-            // The journals still have everything. The next attempt follows when they have grown.
-            Ok(Ok(None)) | Err(_) => {
-                let Snapshots { fault, failures, requested_slot, .. } = &mut self.snapshots;
-                *failures = (failures.0 + 1, fault.reason());
-                *requested_slot = None;
-            }
-        }
-        Ok(())
     }
 }
 

@@ -91,7 +91,7 @@ pub(crate) fn encode_cbor_command<T: Serialize + DeserializeOwned>(
 
 /// [`encode_cbor_command`], which also returns whether serde decodes a part of the command by its
 /// content instead of its type.
-#[inline]
+#[cfg_attr(not(debug_assertions), inline(always))]
 pub(crate) fn encode_noting_buffers<T: Serialize + DeserializeOwned>(
     command: &T,
     out: &mut Vec<u8>,
@@ -105,6 +105,7 @@ pub(crate) fn encode_noting_buffers<T: Serialize + DeserializeOwned>(
         let mut decoder = Decoder::new(Input::slice(&out[start..]), &[], EmptyFields::Drop, None);
         let decoded = decoder.read_all().map_err(|error| EncodeError::Unreadable(*error));
         has_buffered = decoder.has_buffered;
+        decoder.release();
         decoded
     })?;
     Ok(has_buffered)
@@ -126,7 +127,7 @@ pub(crate) fn command_format(bytes: &[u8]) -> Result<Format, DecodeError> {
 /// In format 2, a stored field that `T` does not know is an error, unless its name is in `retired`
 /// or its value is empty. The names of such empty fields are passed to `dropped`, once each and
 /// only if decoding succeeds.
-#[inline]
+#[cfg_attr(not(debug_assertions), inline(always))]
 pub(crate) fn decode_command<T: Serialize + DeserializeOwned>(
     bytes: &[u8],
     retired: &[&str],
@@ -139,7 +140,7 @@ pub(crate) fn decode_command<T: Serialize + DeserializeOwned>(
 }
 
 /// Decodes what follows the marker and the number of format 2.
-#[inline]
+#[cfg_attr(not(debug_assertions), inline(always))]
 fn decode_cbor_body<T: Serialize + DeserializeOwned>(
     body: &[u8],
     retired: &[&str],
@@ -153,6 +154,7 @@ fn decode_cbor_body<T: Serialize + DeserializeOwned>(
     if !decoder.dropped.is_empty() {
         report_once(mem::take(&mut decoder.dropped), dropped);
     }
+    decoder.release();
     Ok(command)
 }
 
@@ -219,7 +221,7 @@ pub(crate) fn write_cbor<T: Serialize>(value: &T) -> Result<Vec<u8>, EncodeError
 }
 
 /// `append` encodes the command, and returns what it decodes from the result.
-#[inline]
+#[cfg_attr(not(debug_assertions), inline(always))]
 fn append_verified<T: Serialize>(
     command: &T,
     out: &mut Vec<u8>,

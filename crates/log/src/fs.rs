@@ -4,7 +4,7 @@
 pub(crate) use heardof_net::files::parent_directory as parent;
 
 use heardof_net::{FileLock, files};
-use std::io::{self, Read, Seek, Write};
+use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 
 /// An exclusive lock, which is released when this is dropped.
@@ -15,7 +15,7 @@ pub(crate) type Lock = Box<dyn Send + Sync>;
 pub(crate) enum Mode {
     /// For reading. The file must exist.
     Read,
-    /// For writing. It is created if it is missing, and keeps its content otherwise.
+    /// For reading and writing. It is created if it is missing, and keeps its content otherwise.
     Write,
     /// For writing. It is created or emptied.
     Create,
@@ -29,6 +29,12 @@ pub(crate) trait File: Read + Write + Seek + Send + Sync {
     fn sync_data(&mut self) -> io::Result<()>;
     /// Makes the content and all metadata durable.
     fn sync_all(&mut self) -> io::Result<()>;
+
+    /// Writes at this offset. The position in the file is unspecified afterwards.
+    fn write_all_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()> {
+        self.seek(SeekFrom::Start(offset))?;
+        self.write_all(bytes)
+    }
 }
 
 /// The file operations that a replica uses. A change of a directory is durable after
@@ -96,7 +102,7 @@ impl FileSystem for OsFiles {
 
     fn open(&self, path: &Path, mode: Mode) -> io::Result<Box<dyn File>> {
         let file = files::owner_only()
-            .read(mode == Mode::Read)
+            .read(mode != Mode::Create)
             .write(mode != Mode::Read)
             .create(mode != Mode::Read)
             .truncate(mode == Mode::Create)
@@ -138,5 +144,10 @@ impl File for std::fs::File {
 
     fn sync_all(&mut self) -> io::Result<()> {
         std::fs::File::sync_all(self)
+    }
+
+    #[cfg(unix)]
+    fn write_all_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()> {
+        std::os::unix::fs::FileExt::write_all_at(self, bytes, offset)
     }
 }

@@ -13,6 +13,7 @@ mod entries;
 mod error;
 mod executor;
 mod fault;
+mod group;
 mod head;
 mod in_memory;
 mod launcher;

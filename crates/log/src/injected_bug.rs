@@ -50,6 +50,8 @@ heardof_core::bugs! {
     RemovedRejoins "removed-rejoins",
     /// A journal that is cut short or zeroed is taken for one with a torn last write.
     DamageIsTorn "damage-is-torn",
+    /// Sectors from an earlier use of a journal's file are read.
+    OldSectorsRead "old-sectors-read",
     /// A missing last journal goes unnoticed.
     LastJournalOptional "last-journal-optional",
     /// Replicas with conflicting decisions go on.
@@ -104,6 +106,8 @@ heardof_core::bugs! {
     StatesByPosition "states-by-position",
     /// A command gets a tag that a member of an earlier release cannot read.
     TagTooNew "tag-too-new",
+    /// Commands are grouped although a member of an earlier release cannot read that.
+    GroupTooNew "group-too-new",
     /// A subscriber is not told that a snapshot has replaced entries.
     GapUnreported "gap-unreported",
     /// Entries that an algorithm commits after a seal are applied.

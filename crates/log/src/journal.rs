@@ -15,11 +15,15 @@
 mod batches;
 mod reading;
 mod rounds;
+mod sectors;
 mod snapshot;
 
-pub(crate) use batches::{FILLER, TRAILER, Tail};
+pub(crate) use batches::{FILLER, SECTOR, TRAILER, Tail};
 pub(crate) use reading::Reading;
 pub(crate) use rounds::{RoundEntry, Seat, StoredRounds};
+pub(crate) use sectors::{Generation, Stamper};
+#[cfg(any(test, feature = "testing"))]
+pub(crate) use sectors::{stamped_offset, unstamp};
 pub use snapshot::{read_snapshot, write_snapshot};
 pub(crate) use snapshot::{visit_snapshot, write_snapshot_file};
 

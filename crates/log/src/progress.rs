@@ -8,7 +8,7 @@
 //!   digest SLOT DIGEST                              of the last states of a bare state machine
 //!   state SLOT LAYOUT FIELDS DIGEST                 the same for a typed state
 //!   answers LAYOUT FIELDS SERIES SLOT:SUM,..        the running digest of a state on disk
-//!   protocol 3 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
+//!   protocol 4 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
 //!   conflict SLOT                                   the sender stops, because two logs differ before that slot

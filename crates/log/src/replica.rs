@@ -266,6 +266,9 @@ impl<S: StateMachine> Replica<S> {
     /// Proposes waiting commands, and handles slots that have made no progress for `patience`
     /// nanoseconds, the time-out.
     pub fn turn(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64, patience: u64) {
+        if self.postpones_turn() {
+            return;
+        }
         self.resume_after_pause();
         if self.has_left_epoch() || self.has_failed() {
             return;
@@ -292,10 +295,17 @@ impl<S: StateMachine> Replica<S> {
         self.propose(node, now);
         if std::mem::take(&mut self.forwarded.is_urgent) {
             node.hurry();
+            self.forwarded.has_hurried = true;
         }
         if self.leadership.timer.expires(patience) {
             self.time_out(node, now);
         }
+    }
+
+    /// Whether another replica has waited for a decision since the last call.
+    #[inline]
+    pub(crate) fn take_hurry(&mut self) -> bool {
+        std::mem::take(&mut self.forwarded.has_hurried)
     }
 
     /// Whether anything waits for the next decision.

@@ -23,6 +23,7 @@
 //! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
 //! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
 //! | `segments`, `segment_run`, `switching` | runs an algorithm in the place of the slots; chooses the ordering |
+//! | `thrift` | batches the frames for followers that a majority does not need |
 //! | `operations` | transfers of the leadership, snapshots on demand, backups, new certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
 
@@ -47,6 +48,7 @@ mod shutdown;
 mod startup;
 mod streams;
 mod switching;
+mod thrift;
 mod timing;
 mod transfer;
 mod versions;
@@ -247,7 +249,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 Duration::from_nanos(self.timing.timeout())
             },
             max_instances: 4 * WINDOW as usize,
-            max_finished: 4 * WINDOW as usize,
+            // A replica that is further behind asks for the log.
+            max_finished: WINDOW as usize,
             ..ServeOptions::new(crate::fingerprint())
         }
     }
@@ -423,6 +426,9 @@ impl<S: StateMachine, F: Protocol> App<SlotVoting<Batch>> for Server<S, F> {
         self.replica.join(instance)
     }
     fn decided(&mut self, instance: InstanceId, outputs: &SlotVoting<Batch>, told_by: Option<Pid>) {
+        if self.disk.is_some() {
+            self.replica.vote_before_applying(instance);
+        }
         self.replica.decided(instance, outputs, told_by);
     }
     fn keep(&mut self, instance: InstanceId, round: u64, state: &SlotVoting<Batch>) {
@@ -472,6 +478,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             return Ok(self.digest_committed());
         };
         disk.postpone(is_postponed);
+        disk.note_protocol(self.heartbeats.health.protocol);
         disk.is_closing = self.shutdown.is_draining();
         let durable = disk.persist(&mut self.replica, now)?;
         let has_paused = self.digest_committed();

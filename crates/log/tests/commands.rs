@@ -71,6 +71,19 @@ fn a_command_that_panics_changes_nothing_and_stops_nobody() {
 }
 
 #[test]
+fn a_panic_spares_the_commands_that_were_proposed_with_it() {
+    let logs = open(&configs(3));
+    let name = || String::from("a counter with a long name");
+    let commands = [Command::Add(name(), 1), Command::Take(name(), 9), Command::Add(name(), 2)];
+
+    let answers = Vec::from_iter(logs[1].propose_all(commands).into_iter().map(|one| one.wait()));
+    assert!(matches!(answers[..], [Ok(1), Err(Error::Panicked(_)), Ok(3)]), "{answers:?}");
+    for log in &logs {
+        assert_eq!(log.read(move |state| state.counts[&name()]).wait(), Ok(3));
+    }
+}
+
+#[test]
 fn long_commands_are_executed_and_too_long_ones_refused() {
     let logs = open(&configs(3));
     for length in [0, 100, 48 << 10, 3 << 20] {

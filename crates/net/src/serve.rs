@@ -85,10 +85,10 @@ pub trait Service<P: Process>: App<P> {
         false
     }
 
-    /// [`Node::poll_transmit`] of that node. **No stable API.**
+    /// [`Node::poll_transmit`] of both nodes. **No stable API.**
     #[doc(hidden)]
-    fn next_frame(&mut self, _frame: &mut Vec<u8>) -> Option<Pid> {
-        None
+    fn next_frame(&mut self, node: &mut Node<P>, frame: &mut Vec<u8>) -> Option<Pid> {
+        node.poll_transmit(frame)
     }
 
     /// [`sync`](Service::sync) has returned true at this time. **No stable API.**
@@ -127,7 +127,7 @@ impl<P: Process, S: Service<P>> Engine for Serving<'_, P, S> {
         self.node.poll_output()
     }
     fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
-        self.node.poll_transmit(frame).or_else(|| self.app.next_frame(frame))
+        self.app.next_frame(&mut self.node, frame)
     }
     fn poll_timer(&self) -> Option<u64> {
         self.node.poll_timer()

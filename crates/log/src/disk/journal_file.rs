@@ -1,23 +1,36 @@
-//! The file of a journal. It is filled before it is used, so that a sync has to write no metadata.
+//! The file of a journal. It has its full length before it is used, so that a sync has to write no
+//! metadata. A new file is filled for that; an obsolete stamped journal is only checked.
 
 use super::files::{Files, JOURNAL_BYTES, fill, is_full};
 use crate::environment::{Job, Worker, lock};
 use crate::fs::{File, Mode};
-use crate::journal::{FILLER, TRAILER};
+use crate::journal::{FILLER, Generation, SECTOR, Stamper, TRAILER};
 use std::io::{self, Seek, SeekFrom};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 /// A journal that is full grows by this many bytes at a time.
 pub(super) const GROWTH_BYTES: u64 = 1 << 20;
-/// The next journal is filled in parts of this size.
+/// The next journal is prepared in parts of this size, and read or written in such steps.
 const PART_BYTES: u64 = 256 << 10;
+const STEP_BYTES: u64 = 32 << 10;
 /// A job that is behind writes up to so many parts before it syncs and pauses. One at a time would
 /// fill only about 40 MB a second.
 const MAX_PARTS_PER_SYNC: u64 = 8;
 
+/// How a journal lies in its file.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Layout {
+    /// Every release reads it.
+    Plain,
+    /// Its file can be reused as it is.
+    Stamped,
+}
+
 pub(super) struct JournalFile {
     file: Box<dyn File>,
+    /// `None` for a plain journal.
+    stamper: Option<Stamper>,
     /// Its path, as long as it is not named `journal.N`.
     pub(super) temporary: Option<PathBuf>,
     /// How many bytes are written, and how many are filled.
@@ -26,10 +39,11 @@ pub(super) struct JournalFile {
 }
 
 impl JournalFile {
-    /// Creates a file with the first of these sizes for which there is space, or an empty one.
+    /// Creates a plain file with the first of these sizes that fits, or an empty one.
     pub(super) fn create(files: &Files, path: PathBuf, sizes: &[u64]) -> io::Result<JournalFile> {
         let mut file = JournalFile {
             file: files.open(&path, Mode::Create)?,
+            stamper: None,
             temporary: Some(path),
             used: 0,
             capacity: 0,
@@ -47,21 +61,32 @@ impl JournalFile {
         fill(&mut *self.file, bytes).map(|()| self.capacity += bytes)
     }
 
-    /// Appends durably. If the disk is full, nothing is written.
-    pub(super) fn append(&mut self, files: &Files, bytes: &[u8]) -> io::Result<()> {
-        let missing = (self.used + (bytes.len() + TRAILER) as u64).saturating_sub(self.capacity);
+    /// Appends durably. If the disk is full, nothing is written. The first write stores `number`,
+    /// which the name of the journal must get.
+    pub(super) fn append(&mut self, files: &Files, number: u64, bytes: &[u8]) -> io::Result<()> {
+        let end = match &self.stamper {
+            Some(stamper) => stamper.end_of(bytes.len()),
+            None => self.used + (bytes.len() + TRAILER) as u64,
+        };
+        let missing = end.saturating_sub(self.capacity);
         if missing > 0 {
             let grown = self.grow(files.env.scaled(GROWTH_BYTES).max(missing));
             grown.or_else(|error| if is_full(&error) { self.grow(missing) } else { Err(error) })?;
         }
-        self.file.seek(SeekFrom::Start(self.used))?;
-        self.file.write_all(bytes)?;
+
+        match &mut self.stamper {
+            Some(stamper) => {
+                stamper.append(number, bytes, |part, at| self.file.write_all_at(part, at))?
+            }
+            None => self.file.write_all_at(bytes, self.used)?,
+        }
+
         // A failed sync is never repeated: the system may have dropped what it could not write, and
         // report success the next time.
         self.file.sync_data().map_err(|error| {
             io::Error::other(format!("cannot sync the journal to disk: {error}"))
         })?;
-        self.used += bytes.len() as u64;
+        self.used = self.stamper.as_ref().map_or(self.used + bytes.len() as u64, Stamper::offset);
         Ok(())
     }
 
@@ -71,12 +96,12 @@ impl JournalFile {
     }
 }
 
-/// The next journal, which a background job fills as fast as the current one is used up.
+/// The next journal, which a background job prepares as fast as the current one is used up.
 pub(super) struct NextJournal {
     files: Files,
     path: PathBuf,
-    file: Arc<Mutex<io::Result<Box<dyn File>>>>,
-    /// How many bytes the job has been told to fill.
+    file: Arc<Mutex<io::Result<Draft>>>,
+    /// How many bytes the job has been told to prepare.
     requested: u64,
     /// How many requested parts the job has not begun.
     backlog: Arc<Mutex<u64>>,
@@ -90,11 +115,13 @@ enum Stage {
 
 impl NextJournal {
     /// Begins with a spare file, if there is one.
-    pub(super) fn start(files: &Files, path: PathBuf) -> NextJournal {
+    pub(super) fn start(files: &Files, path: PathBuf, layout: Layout) -> NextJournal {
         let file = Arc::new(Mutex::new(Err(io::Error::other("the next journal is not open yet"))));
         let worker = files.env.system.worker();
         let (job_files, job_path, job_file) = (files.clone(), path.clone(), file.clone());
-        worker.submit(Box::new(move || *lock(&job_file) = open_spare(&job_files, &job_path)));
+        worker.submit(Box::new(move || {
+            *lock(&job_file) = Draft::open(&job_files, &job_path, layout)
+        }));
         NextJournal {
             files: files.clone(),
             path,
@@ -105,7 +132,7 @@ impl NextJournal {
         }
     }
 
-    /// Lets the job fill the first `bytes` of the file.
+    /// Lets the job prepare the first `bytes` of the file.
     pub(super) fn request(mut self, bytes: u64) -> NextJournal {
         let Stage::Filling(worker) = self.stage else { return self };
         let size = self.files.env.scaled(JOURNAL_BYTES);
@@ -116,7 +143,7 @@ impl NextJournal {
             let (files, file, backlog) =
                 (self.files.clone(), self.file.clone(), self.backlog.clone());
             worker.submit(Box::new(move || {
-                attempt(&file, |file| fill_backlog(&files, file, &backlog, part))
+                attempt(&file, |draft| draft.prepare(&files, &backlog, part))
             }));
         }
         if self.requested < size {
@@ -124,7 +151,9 @@ impl NextJournal {
         }
         let file = self.file.clone();
         NextJournal {
-            stage: Stage::Syncing(Job::on(worker, move || attempt(&file, |file| file.sync_all()))),
+            stage: Stage::Syncing(Job::on(worker, move || {
+                attempt(&file, |draft| draft.file.sync_all())
+            })),
             ..self
         }
     }
@@ -145,45 +174,85 @@ impl NextJournal {
             &mut *lock(&self.file),
             Err(io::Error::other("the next journal is taken")),
         );
-        let file = file.inspect_err(|_| self.files.discard(&self.path))?;
-        Ok(JournalFile { file, temporary: Some(self.path), used: 0, capacity: self.requested })
+        let Draft { file, generation, .. } =
+            file.inspect_err(|_| self.files.discard(&self.path))?;
+        Ok(JournalFile {
+            file,
+            stamper: generation.map(Stamper::new),
+            temporary: Some(self.path),
+            used: 0,
+            capacity: self.requested,
+        })
     }
 }
 
-/// Writes the next requested parts, unless earlier steps have written them all.
-fn fill_backlog(
-    files: &Files,
-    file: &mut dyn File,
-    backlog: &Mutex<u64>,
-    part_bytes: u64,
-) -> io::Result<()> {
-    let parts = lock(backlog).min(MAX_PARTS_PER_SYNC);
-    if parts == 0 {
-        return Ok(());
-    }
-    *lock(backlog) -= parts;
-    let part = vec![FILLER; part_bytes as usize];
-    (1..parts).try_for_each(|_| file.write_all(&part))?;
-    files.write_slowly(file, &part)
+/// A file that is being prepared.
+struct Draft {
+    file: Box<dyn File>,
+    /// `None` for a plain journal.
+    generation: Option<Generation>,
+    /// How many bytes it had from an earlier use, and how many are prepared.
+    old_bytes: u64,
+    prepared: u64,
 }
 
-fn open_spare(files: &Files, path: &std::path::Path) -> io::Result<Box<dyn File>> {
-    if let Some(spare) = files.numbers("spare")?.first() {
-        // Durably, for its old name must not come back with new content.
-        files.rename(&files.path("spare", *spare), path)?;
+impl Draft {
+    fn open(files: &Files, path: &Path, layout: Layout) -> io::Result<Draft> {
+        if let Some(spare) = files.numbers("spare")?.first() {
+            // Durably, for its old name must not come back with new content.
+            files.rename(&files.path("spare", *spare), path)?;
+        }
+        let mut file = files.open(path, Mode::Write)?;
+        let old_bytes = file.length()?.min(files.env.scaled(JOURNAL_BYTES));
+        file.set_length(old_bytes)?;
+
+        let mut draft = Draft { file, generation: None, old_bytes, prepared: 0 };
+        if layout == Layout::Stamped {
+            let earlier = draft.read_next(&mut [0; SECTOR]).and_then(Generation::of);
+            draft.generation = Some(earlier.map_or(Generation::FIRST, Generation::next));
+        }
+        Ok(draft)
     }
-    let mut file = files.open(path, Mode::Write)?;
-    file.set_length(file.length()?.min(files.env.scaled(JOURNAL_BYTES)))?;
-    Ok(file)
+
+    /// The first bytes that are not prepared. What cannot be read is obsolete, and gets overwritten.
+    fn read_next<'a>(&mut self, buffer: &'a mut [u8]) -> Option<&'a [u8]> {
+        if self.prepared >= self.old_bytes {
+            return None;
+        }
+        self.file.seek(SeekFrom::Start(self.prepared)).ok()?;
+        self.file.read_exact(buffer).ok()?;
+        Some(buffer)
+    }
+
+    /// Prepares the next requested parts, unless earlier steps have prepared them all.
+    fn prepare(&mut self, files: &Files, backlog: &Mutex<u64>, part_bytes: u64) -> io::Result<()> {
+        let parts = lock(backlog).min(MAX_PARTS_PER_SYNC);
+        *lock(backlog) -= parts;
+
+        let end = self.prepared + parts * part_bytes;
+        let mut buffer = vec![0; STEP_BYTES.min(part_bytes) as usize];
+        let mut has_written = false;
+        while self.prepared < end {
+            let offset = self.prepared;
+            let is_reusable = self.generation.is_some_and(|generation| {
+                self.read_next(&mut buffer).is_some_and(|old| generation.ignores(offset, old))
+            });
+            if !is_reusable {
+                buffer.fill(FILLER);
+                self.file.write_all_at(&buffer, offset)?;
+                has_written = true;
+            }
+            self.prepared += buffer.len() as u64;
+        }
+
+        if has_written { files.write_slowly(&mut *self.file, &[]) } else { Ok(()) }
+    }
 }
 
 /// Runs a step unless an earlier one has failed, and keeps the first error.
-fn attempt(
-    file: &Mutex<io::Result<Box<dyn File>>>,
-    step: impl FnOnce(&mut dyn File) -> io::Result<()>,
-) {
-    let mut file = lock(file);
-    if let Ok(Err(error)) = file.as_mut().map(|file| step(&mut **file)) {
-        *file = Err(error);
+fn attempt(draft: &Mutex<io::Result<Draft>>, step: impl FnOnce(&mut Draft) -> io::Result<()>) {
+    let mut draft = lock(draft);
+    if let Ok(Err(error)) = draft.as_mut().map(step) {
+        *draft = Err(error);
     }
 }

@@ -152,7 +152,7 @@ pub(super) fn load(
 
     let read = |reading: &mut Reading, number: u64| -> Result<Tail, NetError> {
         let file = files.open(&files.path("journal", number), Mode::Read).map_err(fail)?;
-        let tail = reading.journal(owner, file).map_err(fail)?;
+        let tail = reading.journal(owner, Some(number), file).map_err(fail)?;
         tail.and_then(|tail| check_tail(tail, marker.contains(&number), snapshot == Some(number)))
             .map_err(refused("journal", number))
     };

@@ -113,7 +113,7 @@ impl Files {
 
         let path = self.path("journal", last);
         let mut reading = Reading::default();
-        let is_intact = reading.journal(owner, self.open(&path, Mode::Read)?)?.is_ok();
+        let is_intact = reading.journal(owner, Some(last), self.open(&path, Mode::Read)?)?.is_ok();
         let is_empty = is_intact && reading.batches().next().is_none();
         let slot = reading.applied();
         if !is_empty || !fork.begins_at(slot, reading.end().1.charter.as_ref()) {

@@ -75,6 +75,14 @@ impl<'r, 'de> Decoder<'r, 'de> {
         Ok(value)
     }
 
+    /// Drops it. Usually it owns nothing, and then this costs no call.
+    #[inline]
+    pub(super) fn release(self) {
+        if self.dropped.capacity() == 0 && self.unknown_field.is_none() && self.input.is_slice() {
+            mem::forget(self);
+        }
+    }
+
     /// Checks the position after the value.
     #[inline]
     pub(super) fn finish(&self) -> Result {
@@ -248,7 +256,7 @@ impl<'r, 'de> Decoder<'r, 'de> {
         })
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn bytes<V: Visitor<'de>>(&mut self, length: u64, visitor: V) -> Result<V::Value> {
         match self.content(Head::Bytes, length)? {
             Content::Borrowed(bytes) => visitor.visit_borrowed_bytes(bytes),

@@ -9,6 +9,7 @@ use std::io;
 pub(crate) type Result<T = ()> = std::result::Result<T, Box<EncodeError>>;
 
 /// Passes the items of `value` to `sink`.
+#[inline]
 pub(super) fn encode<T: Serialize>(
     value: &T,
     sink: &mut impl Sink,
@@ -44,13 +45,16 @@ impl<W: io::Write> Output<W> {
     /// Writes a major type with its argument in the shortest form (RFC 8949, section 3).
     #[inline]
     fn argument(&mut self, major: u8, n: u64) -> Result {
-        if n < 24 { self.write(&[major | n as u8]) } else { self.long_argument(major, n) }
+        match n {
+            ..24 => self.write(&[major | n as u8]),
+            24..=0xFF => self.write(&[major | 24, n as u8]),
+            _ => self.long_argument(major, n),
+        }
     }
 
     fn long_argument(&mut self, major: u8, n: u64) -> Result {
         match n {
-            ..=0xFF => self.write(&[major | 24, n as u8]),
-            0x100..=0xFFFF => self.prefixed(major | 25, (n as u16).to_be_bytes()),
+            ..=0xFFFF => self.prefixed(major | 25, (n as u16).to_be_bytes()),
             0x1_0000..=0xFFFF_FFFF => self.prefixed(major | 26, (n as u32).to_be_bytes()),
             _ => self.prefixed(major | 27, n.to_be_bytes()),
         }

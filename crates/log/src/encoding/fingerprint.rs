@@ -71,21 +71,34 @@ impl Digest {
     }
 
     #[inline]
+    fn wide(self, chunk: &[u8; 16]) -> Digest {
+        let words = u128::from_le_bytes(*chunk);
+        self.mix(words as u64, (words >> 64) as u64)
+    }
+
+    /// Hashes four lanes, whose multiplications do not wait for each other.
+    fn blocks(self, blocks: &[[u8; 64]], last: &[u8; 64]) -> Digest {
+        let step = |lanes: [Digest; 4], block: &[u8; 64]| {
+            std::array::from_fn(|k| lanes[k].wide(&block.as_chunks().0[k]))
+        };
+        let [a, b, c, d] = step(blocks.iter().fold([self; 4], step), last);
+        a.mix(0, b.state).mix(c.state, d.state)
+    }
+
+    #[inline]
     fn kind(self, kind: Kind, size: usize) -> Digest {
         self.mix(0, (size as u64) << 8 | kind as u64)
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn bytes(self, kind: Kind, bytes: &[u8]) -> Digest {
-        let wide = |digest: Digest, chunk: &[u8; 16]| {
-            let words = u128::from_le_bytes(*chunk);
-            digest.mix(words as u64, (words >> 64) as u64)
-        };
         let digest = self.kind(kind, bytes.len());
         // The first and the last part of the bytes may overlap, which is unambiguous because the
         // digest includes the length.
         if let Some(last) = bytes.last_chunk() {
-            wide(bytes[..bytes.len() - 1].as_chunks().0.iter().fold(digest, wide), last)
+            digest.blocks(bytes[..bytes.len() - 1].as_chunks().0, last)
+        } else if let Some(last) = bytes.last_chunk() {
+            bytes[..bytes.len() - 1].as_chunks().0.iter().fold(digest, Digest::wide).wide(last)
         } else if let (Some(first), Some(last)) = (bytes.first_chunk(), bytes.last_chunk()) {
             digest.mix(u64::from_le_bytes(*first), u64::from_le_bytes(*last))
         } else if let (Some(first), Some(last)) = (bytes.first_chunk(), bytes.last_chunk()) {

@@ -49,6 +49,11 @@ impl<'de> Input<'de> {
     }
 
     #[inline]
+    pub(super) fn is_slice(&self) -> bool {
+        self.stream.reader.is_none()
+    }
+
+    #[inline]
     pub(super) fn is_slice_empty(&self) -> bool {
         self.slice.is_empty()
     }

@@ -188,7 +188,7 @@ fn fingerprints_differ() {
     }
     // This number is a constant of the hash function, and makes one of its factors zero.
     all.extend([1, 2].map(|first| fingerprint(&(first, 0xA409_3822_299F_31D1u64))));
-    for length in 0..50 {
+    for length in 0..200 {
         all.extend((0..=length).map(|one| {
             fingerprint(&Blob((0..length).map(|index| u8::from(index == one)).collect()))
         }));

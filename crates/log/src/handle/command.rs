@@ -28,6 +28,8 @@ pub(crate) enum RecordKind {
     Verdict,
     /// Like `Last`, for a command that begins with a [tag](super::request_id::Tag).
     Tagged,
+    /// Several [whole commands](super::group).
+    Group,
 }
 
 /// A record of the log.
@@ -57,6 +59,7 @@ impl<'a> Record<'a> {
             2 => RecordKind::Read,
             3 => RecordKind::Verdict,
             4 => RecordKind::Tagged,
+            5 => RecordKind::Group,
             _ => return None,
         };
         let (incarnation, number) = (u64::from_le_bytes(*incarnation), u64::from_le_bytes(*number));
@@ -73,13 +76,11 @@ impl<'a> Record<'a> {
     }
 }
 
-/// The parts of a command, the last one of this kind. An empty command is one part.
-pub(crate) fn parts(command: &[u8], last: RecordKind) -> impl Iterator<Item = (RecordKind, &[u8])> {
-    let count = command.len().div_ceil(PART).max(1);
-    (1..=count).map(move |k| {
-        let end = command.len().min(k * PART);
-        (if k == count { last } else { RecordKind::Part }, &command[(k - 1) * PART..end])
-    })
+/// The leading parts of a command, and the last one. An empty command is one part.
+#[inline]
+pub(crate) fn parts(command: &[u8]) -> (impl Iterator<Item = &[u8]>, &[u8]) {
+    let (leading, last) = command.split_at(command.len().saturating_sub(1) / PART * PART);
+    (leading.chunks(PART), last)
 }
 
 #[cfg(test)]
@@ -92,7 +93,10 @@ mod tests {
             let command: Vec<u8> = (0..length).map(|k| k as u8).collect();
             let mut whole = vec![];
             let mut ends = 0;
-            for (number, (kind, bytes)) in parts(&command, RecordKind::Last).enumerate() {
+            let (leading, last) = parts(&command);
+            let parts =
+                leading.map(|part| (RecordKind::Part, part)).chain([(RecordKind::Last, last)]);
+            for (number, (kind, bytes)) in parts.enumerate() {
                 let record = Record {
                     kind,
                     version: 3,

@@ -2,6 +2,7 @@
 
 use super::command::HEAD;
 use super::error::{Error, SubscriptionError};
+use super::group::MIN_BYTES_PER_COMMAND;
 use super::panics::CommandId;
 use super::pending::Pending;
 use super::state::Entry;
@@ -15,7 +16,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 /// An index is `slot │ position in the slot`, and the position has this many bits. Positions count
 /// from 1.
 const POSITION_BITS: u32 = 12;
-const _: () = assert!(crate::replica::MOST / HEAD < 1 << POSITION_BITS);
+const _: () = assert!(HEAD >= MIN_BYTES_PER_COMMAND);
+const _: () = assert!(crate::replica::MOST / MIN_BYTES_PER_COMMAND < 1 << POSITION_BITS);
 /// The memory that an entry takes besides its command.
 const ENTRY_BYTES: usize = 80;
 /// A replica that has caught up since its start refuses a position that is more slots ahead of it.

@@ -40,14 +40,16 @@ pub(crate) struct Head {
 
 impl Head {
     /// The whole command, if this is its last part and it was not executed before.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(super) fn collect<'a>(&mut self, record: &Record<'a>) -> Option<Cow<'a, [u8]>> {
         let time = self.time;
         if time > self.looked + FORGOTTEN {
             self.forget_old(time);
         }
-        let fresh = || Proposer { last: record.number.wrapping_sub(1), ..Proposer::default() };
-        let proposer = self.proposers.entry(record.incarnation).or_insert_with(fresh);
+        let proposer = match self.proposers.get_mut(&record.incarnation) {
+            Some(proposer) => proposer,
+            None => self.add_proposer(record),
+        };
         if record.number != proposer.last.wrapping_add(1) {
             return None;
         }
@@ -58,6 +60,12 @@ impl Head {
         }
         proposer.parts.extend_from_slice(record.bytes);
         is_last.then(|| std::mem::take(&mut proposer.parts).into())
+    }
+
+    #[cold]
+    fn add_proposer(&mut self, first: &Record<'_>) -> &mut Proposer {
+        let fresh = Proposer { last: first.number.wrapping_sub(1), ..Proposer::default() };
+        self.proposers.entry(first.incarnation).or_insert(fresh)
     }
 
     #[cold]

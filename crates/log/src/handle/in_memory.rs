@@ -71,7 +71,7 @@ impl<S: State> Executor for Undo<S> {
         &self.state
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn apply(
         &mut self,
         command: &[u8],
@@ -149,6 +149,7 @@ impl<S: State> Undo<S> {
         Ok(())
     }
 
+    #[cold]
     fn copy_if_due(&mut self) {
         let now = self.env.system.unix_time();
         if self.since.size() >= BYTES || now.abs_diff(self.copied) >= SHARE * self.cost {
@@ -161,7 +162,7 @@ impl<S: State> Undo<S> {
     }
 }
 
-#[inline]
+#[cfg_attr(not(debug_assertions), inline(always))]
 fn execute<S: State>(
     state: &mut S,
     command: &[u8],

@@ -8,6 +8,7 @@ use super::entries::{Entries, Label, first_index};
 use super::error::{Error, RequestError};
 use super::executor::{Execution, Executor, Failure, Replicated, check_version};
 use super::fault::StateFault;
+use super::group;
 use super::head::{DROPPED_PARTS, Head};
 use super::panics::{CommandId, Previewed, Verdict};
 use super::questions::View;
@@ -137,9 +138,22 @@ impl<S: Replicated> Machine<S> {
         requests.counters.ids = self.head.completed.len() as u64;
     }
 
+    /// Executes a record, or those for which a group stands.
     #[inline]
-    fn execute(&mut self, record: &Record<'_>) -> Result<(), StateFault> {
+    fn execute_all(&mut self, mut record: Record<'_>) -> Result<(), StateFault> {
         check_version::<S::Executor>(record.version)?;
+        let is_group = record.kind == RecordKind::Group;
+        loop {
+            let next = if is_group { group::take(&mut record)? } else { record };
+            self.execute(&next)?;
+            if !is_group || record.bytes.is_empty() {
+                return Ok(());
+            }
+        }
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn execute(&mut self, record: &Record<'_>) -> Result<(), StateFault> {
         self.index += 1;
         let answer = match (self.head.collect(record), record.kind) {
             (Some(Cow::Owned(rest)), _) if rest.starts_with(&DROPPED_PARTS) => {
@@ -160,6 +174,7 @@ impl<S: Replicated> Machine<S> {
 
     /// Runs a command unless one with its request id has run. One that panics leaves no trace, so a
     /// retry runs again.
+    #[inline(never)]
     fn run_once(&mut self, record: &Record<'_>, tagged: &[u8]) -> Result<Outcome<S>, StateFault> {
         let (tag, command) = Tag::read(tagged).ok_or(StateFault::UnknownRecord)?;
         let keeping = S::Executor::ANSWERS.0.ok_or(StateFault::AnswersNotKept)?;
@@ -216,12 +231,12 @@ impl<S: Replicated> Machine<S> {
                 .is_ok_and(|decoded| had_positional(&decoded, command.len(), stored))
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn run(&mut self, record: &Record<'_>, command: &[u8]) -> Result<Outcome<S>, StateFault> {
         let id = CommandId { incarnation: record.incarnation, number: record.number };
         let entry = Entry { time: Duration::from_millis(self.head.time), version: record.version };
         // Such a command proves that all members know format 2, and verdicts.
-        let is_upgraded = command_format(command) == Ok(Format::Cbor);
+        let is_upgraded = matches!(command_format(command), Ok(Format::Cbor));
         let answers = {
             let mut requests = self.requests.borrow_mut();
             if is_upgraded {
@@ -256,6 +271,7 @@ impl<S: Replicated> Machine<S> {
 
     /// Gives an executed command to subscribers. Like an answer, it waits for the verdicts on
     /// earlier commands.
+    #[inline(never)]
     fn publish(&mut self, label: Label, command: &[u8]) {
         self.head.last_index = Some(label.index);
         self.entries.push(label, command);
@@ -337,7 +353,7 @@ impl<S: Replicated> StateMachine for Machine<S> {
                 }
                 Ok(())
             }
-            Some(record) => self.execute(&record),
+            Some(record) => self.execute_all(record),
             None => Err(StateFault::UnknownRecord),
         };
         result.unwrap_or_else(|fault| self.fault.set(fault));

@@ -6,7 +6,6 @@ use super::clock::Moment;
 use super::entries::Entries;
 use super::pending::{Pending, Sender};
 use super::questions::Question;
-use super::request_id::TAG_2_PROTOCOL;
 use super::requests::{CatchUp, Proposal, REQUEST_BYTES, Requests};
 use super::status::{Board, Measured, Status};
 use super::strings::Strings;
@@ -133,7 +132,7 @@ impl<S: Replicated> Queue<S> {
     }
 
     /// The queue, once it has room for so many bytes; or why the request is refused.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn open(
         &self,
         bytes: usize,
@@ -188,6 +187,7 @@ impl<S: Replicated> Queue<S> {
         Ok(waiting)
     }
 
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn propose(&self, command: &[u8], proposal: Proposal<S::Answer>, wakes: bool) {
         // Blocking would ignore the deadline of a request.
         match self.open(
@@ -338,7 +338,8 @@ impl<S: Replicated> Program<S> {
             leader: replica.leader(),
             leads: figures.leads,
             replicas: figures.replicas,
-            open: figures.open,
+            // The replica counts a group as one.
+            open: figures.open.max(self.requests.borrow().submitted()),
             health,
         };
         let requests = self.requests.borrow();
@@ -387,7 +388,7 @@ impl<S: Replicated> Program<S> {
 
 #[inline]
 fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
-    requests.allows_tag_2 = health.protocol >= TAG_2_PROTOCOL;
+    requests.protocol = health.protocol;
     requests.catch_up = match requests.catch_up {
         CatchUp::Passed | CatchUp::Done if !health.is_ready => CatchUp::Unknown,
         CatchUp::Passed => CatchUp::Done,

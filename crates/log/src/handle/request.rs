@@ -40,7 +40,7 @@ pub(crate) enum Reply<T> {
 
 impl<T> Reply<T> {
     /// The caller may have stopped waiting.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn send(self, outcome: Result<T, RequestError>) {
         match self {
             Reply::Plain(sender) => _ = sender.send(outcome.map_err(RequestError::into_plain)),

@@ -5,11 +5,12 @@ use super::answering::Answering;
 use super::claim::{Claim, Claimant};
 use super::clock::{Clock, Moment};
 use super::command::{Record, RecordKind, parts};
+use super::group::{self, GROUP_PROTOCOL};
 use super::head::FORGOTTEN;
 use super::panics::{CommandId, Doubts, Verdict};
 use super::questions::{Questions, View};
 use super::request::Reply;
-use super::request_id::{Attempt, Tag};
+use super::request_id::{Attempt, TAG_2_PROTOCOL, Tag};
 use super::strings::Strings;
 use crate::encoding::Format;
 use crate::environment::System;
@@ -38,6 +39,7 @@ pub(crate) enum CatchUp {
 
 /// A record that is not executed yet.
 struct Part<A> {
+    kind: RecordKind,
     number: u64,
     /// The last part of a command has it.
     answer: Option<Reply<A>>,
@@ -86,9 +88,12 @@ pub(crate) struct Requests<A> {
     pub(crate) counters: Counters,
     pub(crate) clock: Clock,
     pub(crate) catch_up: CatchUp,
-    /// Whether the log has a tag 2, and whether all replicas report that they can read one.
+    /// Whether the log has a tag 2.
     pub(crate) has_tag_2: bool,
-    pub(crate) allows_tag_2: bool,
+    /// The [protocol](crate::cluster::PROTOCOL) that all replicas report.
+    pub(crate) protocol: u32,
+    /// Memory for the record that is submitted.
+    record: Vec<u8>,
     sweep_at: u64,
 }
 
@@ -111,7 +116,8 @@ impl<A: 'static> Requests<A> {
             clock: Clock::new(system),
             catch_up: CatchUp::Unknown,
             has_tag_2: false,
-            allows_tag_2: false,
+            protocol: 0,
+            record: vec![],
             sweep_at: 0,
         }
     }
@@ -124,22 +130,15 @@ impl<A: 'static> Requests<A> {
             + REQUEST_BYTES * (self.held.len() + self.parts.len() + self.questions.len())
     }
 
-    #[inline]
-    fn put_record(
-        &mut self,
-        kind: RecordKind,
-        version: u16,
-        bytes: &[u8],
-        answer: Option<Reply<A>>,
-    ) {
-        let record =
-            Record { kind, version, incarnation: self.incarnation, number: self.next_part, bytes };
-        self.parts.push(Part { number: self.next_part, answer }, |out| record.write(out));
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn put_record(&mut self, kind: RecordKind, bytes: &[u8], answer: Option<Reply<A>>) {
+        let part = Part { kind, number: self.next_part, answer };
+        self.parts.push(part, |out| out.extend_from_slice(bytes));
         self.next_part += 1;
     }
 
     pub(crate) fn put_verdict(&mut self, verdict: Verdict, command: CommandId) {
-        self.put_record(RecordKind::Verdict, 0, &verdict.to_bytes(command), None);
+        self.put_record(RecordKind::Verdict, &verdict.to_bytes(command), None);
     }
 
     /// Counts an answer. It depends on the outcome of all commands before it.
@@ -149,7 +148,7 @@ impl<A: 'static> Requests<A> {
         if self.doubts.is_empty() { Answering::Now } else { Answering::Later }
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn put_command(&mut self, command: &[u8], proposal: Proposal<A>) {
         if proposal.reply.claim().is_some() || self.held.len() > 0 {
             self.held.push(proposal, |out| out.extend_from_slice(command));
@@ -158,12 +157,11 @@ impl<A: 'static> Requests<A> {
         }
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn put_parts(&mut self, command: &[u8], Proposal { kind: last, reply }: Proposal<A>) {
-        let mut reply = Some(reply);
-        for (kind, bytes) in parts(command, last) {
-            self.put_record(kind, self.version, bytes, reply.take_if(|_| kind == last));
-        }
+        let (leading, rest) = parts(command);
+        leading.for_each(|bytes| self.put_record(RecordKind::Part, bytes, None));
+        self.put_record(last, rest, Some(reply));
     }
 
     /// Drops the cancelled commands at the front. If the replica has all earlier commands, it
@@ -204,7 +202,9 @@ impl<A: 'static> Requests<A> {
         let submitted = self.clock.log_time_at(submitted);
         let attempt = tag
             .attempt
-            .filter(|_| self.has_tag_2 || self.allows_tag_2 || injected(Bug::TagTooNew))
+            .filter(|_| {
+                self.has_tag_2 || self.protocol >= TAG_2_PROTOCOL || injected(Bug::TagTooNew)
+            })
             .map(|attempt| Attempt { submitted, ..attempt });
 
         let mut bytes = Vec::with_capacity(tagged.len());
@@ -251,12 +251,39 @@ impl<A: 'static> Requests<A> {
         self.sweep_at = self.clock.monotonic_time() + SWEEP_INTERVAL;
     }
 
-    /// The next record of a command for the replica.
+    /// The next record for the replica: a part, or a group of them.
     pub(crate) fn submit(&mut self) -> Option<&[u8]> {
-        let (record, part) = self.parts.get(self.submitted)?;
-        self.submitted += 1;
-        self.last_submitted = self.last_submitted.max(part.number);
-        Some(record)
+        let (bytes, &Part { kind, number, .. }) = self.parts.get(self.submitted)?;
+        let version = if kind == RecordKind::Verdict { 0 } else { self.version };
+        // The incarnation changes only when no part is open.
+        let first = Record { kind, version, incarnation: self.incarnation, number, bytes };
+
+        let mut count = 0;
+        if self.parts.len() > self.submitted + 1
+            && (self.protocol >= GROUP_PROTOCOL || injected(Bug::GroupTooNew))
+        {
+            self.record.clear();
+            Record { kind: RecordKind::Group, bytes: &[], ..first }.write(&mut self.record);
+            // The numbers of the parts are consecutive.
+            let parts = self.parts.skip(self.submitted);
+            let commands =
+                parts.map_while(|(bytes, part)| (part.kind == RecordKind::Last).then_some(bytes));
+            count = group::fill(&mut self.record, commands);
+        }
+        if count < 2 {
+            self.record.clear();
+            first.write(&mut self.record);
+            count = 1;
+        }
+
+        self.submitted += count;
+        self.last_submitted = self.last_submitted.max(number + count as u64 - 1);
+        Some(&self.record)
+    }
+
+    /// How many parts the replica has taken and not executed.
+    pub(crate) fn submitted(&self) -> u64 {
+        self.submitted as u64
     }
 
     pub(crate) fn has_commands(&self) -> bool {
@@ -271,8 +298,11 @@ impl<A: 'static> Requests<A> {
     }
 
     /// A part was executed; with the last one of a command comes its answer.
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn executed(&mut self, number: u64, answer: Option<Result<A, RequestError>>) {
-        self.forget_before(number);
+        if self.parts.get(0).is_some_and(|(_, part)| part.number < number) {
+            self.forget_before(number);
+        }
         if let Some(part) = self.parts.pop_front_if(|part| part.number == number) {
             self.submitted = self.submitted.saturating_sub(1);
             if let (Some(sender), Some(answer)) = (part.answer, answer)
@@ -385,6 +415,48 @@ mod tests {
         requests.submit_again();
         requests.end(&Error::Closed);
         assert_eq!(answers.map(Pending::wait), [Err(Error::Unknown), Err(Error::Closed)]);
+    }
+
+    #[test]
+    fn groups_stand_for_the_records_of_earlier_releases() {
+        let lengths =
+            [0, 9000, 20, 3, 3, 3, 3, 128, 128, 7000, 7000, 20, 100_000, 20, 9000, 13, 13];
+        let [plain, grouped] = [GROUP_PROTOCOL - 1, GROUP_PROTOCOL].map(|protocol| {
+            let mut requests = Requests::<()>::new(Environment::os().system, 2);
+            requests.incarnation = 7;
+            requests.protocol = protocol;
+            for (position, length) in (0..).zip(lengths.repeat(3)) {
+                let reply = Reply::Plain(Pending::new().0);
+                let proposal = Proposal { kind: RecordKind::Last, reply };
+                requests.put_command(&vec![position; length], proposal);
+                if position == 20 {
+                    requests.put_verdict(Verdict::Void, CommandId { incarnation: 1, number: 1 });
+                }
+            }
+
+            let records = Vec::from_iter(std::iter::from_fn(|| requests.submit().map(Vec::from)));
+            assert_eq!(requests.last_submitted + 1, requests.next_part);
+            records
+        });
+
+        let mut expanded = vec![];
+        for bytes in &grouped {
+            let before = expanded.len();
+            let mut record = Record::read(bytes).unwrap();
+            if record.kind != RecordKind::Group {
+                expanded.push(record);
+            }
+            while record.kind == RecordKind::Group && !record.bytes.is_empty() {
+                expanded.push(group::take(&mut record).unwrap());
+            }
+            assert!((expanded.len() - before) * group::MIN_BYTES_PER_COMMAND <= bytes.len());
+        }
+        assert_eq!(
+            grouped[2][..24],
+            *b"\x05\x02\0\x07\0\0\0\0\0\0\0\x03\0\0\0\0\0\0\0\x14\0\x02\x02\x02"
+        );
+        assert!(grouped.len() + 10 < plain.len());
+        assert!(expanded.into_iter().eq(plain.iter().map(|bytes| Record::read(bytes).unwrap())));
     }
 
     #[test]

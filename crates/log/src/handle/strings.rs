@@ -39,7 +39,7 @@ impl<T> Strings<T> {
     }
 
     /// Adds the string that `write` appends.
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn push(&mut self, value: T, write: impl FnOnce(&mut Vec<u8>)) {
         let start = self.removed + self.bytes.len() as u64;
         write(&mut self.bytes);
@@ -55,12 +55,18 @@ impl<T> Strings<T> {
         self.entries.get(k).map(|(range, value)| (self.string(range), value))
     }
 
+    /// All but the first `count`.
+    #[inline]
+    pub(crate) fn skip(&self, count: usize) -> impl Iterator<Item = (&[u8], &T)> {
+        self.entries.range(count..).map(|(range, value)| (self.string(range), value))
+    }
+
     /// How many values at the front satisfy `is_before`, which holds for a prefix.
     pub(crate) fn partition_point(&self, is_before: impl Fn(&T) -> bool) -> usize {
         self.entries.partition_point(|(_, value)| is_before(value))
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn pop_front_if(&mut self, is_wanted: impl FnOnce(&T) -> bool) -> Option<T> {
         let (range, value) = self.entries.pop_front_if(|(_, value)| is_wanted(value))?;
         let unused = (range.end - self.removed) as usize;
@@ -75,8 +81,11 @@ impl<T> Strings<T> {
 
     /// Removes all, in order.
     pub(crate) fn drain(&mut self, mut take: impl FnMut(&[u8], T)) {
-        while let Some((range, value)) = self.entries.pop_front() {
-            take(self.string(&range), value);
+        let mut rest = &self.bytes[self.bytes.len() - self.total_length()..];
+        for (range, value) in self.entries.drain(..) {
+            let (string, later) = rest.split_at((range.end - range.start) as usize);
+            rest = later;
+            take(string, value);
         }
         self.clear();
     }

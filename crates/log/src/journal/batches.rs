@@ -14,7 +14,7 @@ pub(crate) const FILLER: u8 = 0xf5;
 /// How many bytes of filler follow every write.
 pub(crate) const TRAILER: usize = 8;
 /// The smallest unit that a disk writes atomically.
-const SECTOR: usize = 512;
+pub(crate) const SECTOR: usize = 512;
 /// The magic number and the length, with which a batch begins.
 const BATCH_HEAD: usize = 8;
 const MAGIC: &[u8] = b"BTCH";
@@ -67,9 +67,11 @@ pub(super) fn visit_batches(
     Ok(at)
 }
 
-/// Visits the entries of a journal. If it is refused, they must not be used.
-pub(super) fn visit_journal(
+/// Visits the entries of a plain journal, of which `sector` bytes are written atomically. If it is
+/// refused, they must not be used.
+pub(super) fn visit_plain(
     owner: &Owner,
+    sector: usize,
     mut file: impl Read + Seek,
     visit: &mut VisitEntry<'_>,
 ) -> io::Result<Result<Tail, Refusal>> {
@@ -96,7 +98,7 @@ pub(super) fn visit_journal(
             return Ok(Err(refusal));
         }
     }
-    Ok(Ok(tail(at, &rest)))
+    Ok(Ok(tail(at, &rest, sector)))
 }
 
 fn is_all(bytes: &[u8], byte: u8) -> bool {
@@ -116,13 +118,13 @@ fn has_valid_batch(bytes: &[u8]) -> bool {
 }
 
 /// Classifies `rest`, which begins at offset `at` of its file and not with a valid batch.
-fn tail(at: usize, rest: &[u8]) -> Tail {
+fn tail(at: usize, rest: &[u8], sector: usize) -> Tail {
     let Some(head) = rest.first_chunk::<BATCH_HEAD>().filter(|_| at > 0) else {
         return Tail::Truncated { at };
     };
     let has_unwritten_sector = |bytes: &[u8]| {
-        let (first, others) = bytes.split_at((SECTOR - at % SECTOR).min(bytes.len()));
-        std::iter::once(first).chain(others.chunks(SECTOR)).any(|sector| is_all(sector, FILLER))
+        let (first, others) = bytes.split_at((sector - at % sector).min(bytes.len()));
+        std::iter::once(first).chain(others.chunks(sector)).any(|sector| is_all(sector, FILLER))
     };
     if has_unwritten_sector(head)
         && head.iter().zip(MAGIC).all(|(found, magic)| found == magic || *found == FILLER)
@@ -166,7 +168,7 @@ mod tests {
     /// How many entries a replica would start with.
     fn accepted(bytes: &[u8]) -> Option<usize> {
         let mut count = 0;
-        let tail = visit_journal(&owner(), Cursor::new(bytes), &mut |_, _, _| count += 1)
+        let tail = visit_plain(&owner(), SECTOR, Cursor::new(bytes), &mut |_, _, _| count += 1)
             .expect("memory can be read");
         (tail == Ok(Tail::Filled)).then_some(count)
     }

@@ -1,6 +1,7 @@
 //! Reads the journals that were written since a snapshot, the oldest first.
 
-use super::batches::{Tail, visit_journal};
+use super::batches::Tail;
+use super::sectors::visit_journal;
 use super::{LIVES, MARK, ROUNDS, STANDING, StoredRounds, read_vote};
 use crate::batch::Batch;
 use crate::replica::{Incarnations, Past, Vote};
@@ -41,10 +42,11 @@ impl Reading {
     pub(crate) fn journal(
         &mut self,
         owner: &Owner,
+        number: Option<u64>,
         file: impl Read + Seek,
     ) -> io::Result<Result<Tail, Refusal>> {
         let (mut known, mut is_understood) = (0..0, true);
-        let tail = visit_journal(owner, file, &mut |slot, round, bytes| {
+        let tail = visit_journal(owner, number, file, &mut |slot, round, bytes| {
             is_understood &= self.put(slot, round, bytes, &mut known).is_some()
         })?;
         self.known.push(known);
@@ -156,7 +158,7 @@ impl Past {
     ) -> Result<Past, Refusal> {
         let mut reading = Reading::default();
         for journal in journals {
-            reading.journal(owner, Cursor::new(journal)).expect("memory can be read")?;
+            reading.journal(owner, None, Cursor::new(journal)).expect("memory can be read")?;
         }
         Ok(Past { snapshot, ..reading.end().0 })
     }

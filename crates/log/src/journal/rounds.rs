@@ -46,6 +46,9 @@ pub(crate) struct RoundEntry {
 pub(crate) struct StoredRounds {
     pub(crate) seat: Option<Seat>,
     entries: Vec<RoundEntry>,
+    /// What they take in a file, and what those before the checkpoint took.
+    size: u64,
+    earlier_size: u64,
     /// The entry and the byte at which the last referenced value ends. The next one usually follows.
     cursor: (usize, usize),
 }
@@ -61,8 +64,10 @@ impl StoredRounds {
             self.seat = Some(seat.clone());
             self.entries.clear();
             self.cursor = (0, 0);
+            self.earlier_size = std::mem::take(&mut self.size);
         }
         assert_eq!(seat.segment.first, self.first(), "a segment begins with a checkpoint");
+        self.size += ENTRY_HEAD_BYTES + entry.bytes.len() as u64;
         self.entries.push(entry);
     }
 
@@ -72,7 +77,15 @@ impl StoredRounds {
     }
 
     pub(crate) fn size(&self) -> u64 {
-        self.entries.iter().map(|entry| ENTRY_HEAD_BYTES + entry.bytes.len() as u64).sum()
+        self.size
+    }
+
+    /// The size that they will probably have at the next checkpoint, if that is at most `limit`.
+    /// Otherwise 0.
+    pub(crate) fn expected_size(&self, limit: u64) -> u64 {
+        let is_algorithm = |seat: &Seat| seat.segment.ordering.is_algorithm();
+        let is_known = self.earlier_size <= limit && self.seat.as_ref().is_some_and(is_algorithm);
+        if is_known { self.earlier_size } else { 0 }
     }
 
     pub(super) fn write(&self, log: &mut Log) {

@@ -42,6 +42,8 @@ pub(super) struct Forwarded {
     passed_on: Vec<u8>,
     /// Other replicas are to learn of decisions at once.
     pub(super) is_urgent: bool,
+    /// See [`Replica::take_hurry`].
+    pub(super) has_hurried: bool,
     /// Reads of other replicas wait for the slots before this one.
     pub(super) awaited: u64,
 }

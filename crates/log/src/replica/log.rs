@@ -170,14 +170,16 @@ impl Log {
     }
 
     /// All but the first `count`.
-    pub(super) fn skip(&self, mut count: usize) -> impl Iterator<Item = &[u8]> {
-        let is_skipped = |block: &&Block| {
-            let is_skipped = block.ends.len() <= count;
-            count -= if is_skipped { block.ends.len() } else { 0 };
-            is_skipped
-        };
-        let whole = self.blocks.iter().take_while(is_skipped).count();
-        let starts = std::iter::once(count).chain(std::iter::repeat(0));
+    pub(super) fn skip(&self, count: usize) -> impl Iterator<Item = &[u8]> {
+        // The journal asks for the last few slots in every turn, so the search begins at the end.
+        let mut whole = self.blocks.len();
+        let mut before = self.slots;
+        while before > count {
+            whole -= 1;
+            before -= self.blocks[whole].ends.len();
+        }
+
+        let starts = std::iter::once(count - before).chain(std::iter::repeat(0));
         self.blocks
             .range(whole..)
             .zip(starts)

@@ -37,8 +37,19 @@ pub(super) struct Voting {
     /// Votes that are to be made durable, by slot.
     to_store: Vec<(u64, Vote)>,
     reservation: Reservation,
+    applying: Applying,
     /// How this replica has begun in slots, if that is recorded.
     begun: Option<Vec<Begun>>,
+}
+
+/// When the decisions of the node are applied.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum Applying {
+    #[default]
+    AtOnce,
+    /// In the turn after the next sync.
+    AfterSync,
+    NextTurn,
 }
 
 /// Which slots this replica may lead. What a leader proposes is not durable, so the disk has to
@@ -73,6 +84,9 @@ impl Voting {
 
 impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
     fn join(&mut self, slot: InstanceId) -> Join<SlotVoting<Batch>> {
+        if slot >= self.applied + WINDOW {
+            self.apply_postponed();
+        }
         if self.is_decided(slot) {
             return Join::Finished;
         }
@@ -108,7 +122,10 @@ impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
         if let (Some(k), Some(batch)) = (slot.checked_sub(self.applied), &outputs.decision)
             && !self.has_algorithm()
         {
-            self.put_decision(k as usize, batch.clone());
+            self.decisions.put(k as usize, batch.clone());
+            if self.voting.applying == Applying::AtOnce || !batch.has_commands() {
+                self.advance();
+            }
         }
     }
 }
@@ -118,6 +135,37 @@ impl<S: StateMachine> Replica<S> {
     /// [`Node::handle_durable`].
     pub fn votes_to_store(&mut self) -> std::vec::Drain<'_, (u64, Vote)> {
         self.voting.to_store.drain(..)
+    }
+
+    /// This slot is about to be decided. Its decision usually comes with the next proposal, and the
+    /// leader waits for the vote on that. So a follower without clients applies it after the sync,
+    /// as if the decision had arrived a turn later.
+    #[inline]
+    pub(crate) fn vote_before_applying(&mut self, slot: u64) {
+        if slot == self.applied && self.leader() != self.me && !self.waits() {
+            self.voting.applying = Applying::AfterSync;
+        }
+    }
+
+    /// Whether this turn is left to the sync. Otherwise the postponed decisions are applied.
+    #[inline]
+    pub(super) fn postpones_turn(&mut self) -> bool {
+        let is_postponed = self.voting.applying == Applying::AfterSync
+            && !self.voting.to_store.is_empty()
+            && self.open() == 0;
+        if is_postponed {
+            self.voting.applying = Applying::NextTurn;
+        } else {
+            self.apply_postponed();
+        }
+        is_postponed
+    }
+
+    #[inline]
+    fn apply_postponed(&mut self) {
+        if std::mem::take(&mut self.voting.applying) != Applying::AtOnce {
+            self.advance();
+        }
     }
 
     /// Allows this replica to lead the slots before this one. The reservation must be durable.

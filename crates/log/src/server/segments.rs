@@ -11,6 +11,7 @@
 //! | the replica that hears a later segment asks the sender for the log | progress: the others have left its rounds |
 
 use super::segment_run::{RunError, SegmentRun};
+use super::thrift::{MAX_WAIT, Thrift};
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::cluster::ClusterId;
@@ -53,12 +54,14 @@ pub(crate) struct Segmented<'a, S, F: Protocol> {
     early: VecDeque<(u64, Pid, Vec<u8>)>,
     /// The last frames of a run that has ended.
     parting: VecDeque<(Pid, Vec<u8>)>,
+    thrift: Thrift,
     pub(crate) recorded: Option<Vec<Recorded>>,
 }
 
 impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
     pub(crate) fn new(server: &'a mut Server<S, F>) -> Self {
         Segmented {
+            thrift: Thrift::new(server.members.list.len()),
             server,
             run: None,
             started: 0,
@@ -235,6 +238,23 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         }
     }
 
+    /// Frames are held only in the steady state of a leader, if no other replica has clients.
+    #[inline]
+    fn update_thrift(&mut self, now: u64, goes_on: bool) {
+        let Server { replica, shutdown, timing, me, .. } = &mut *self.server;
+        self.thrift.turn(now, replica.open() > 0);
+
+        let is_steady = goes_on
+            && replica.leader() == *me
+            && !replica.has_algorithm()
+            && !replica.has_left_epoch()
+            && !shutdown.is_draining();
+        let may_wait = timing.election_timeout() >= 2 * MAX_WAIT;
+        if replica.take_hurry() || !is_steady || !may_wait {
+            self.thrift.suspend();
+        }
+    }
+
     fn has_synced(&self) -> bool {
         self.run.as_ref().is_some_and(SegmentRun::awaits_disk)
             && self.server.disk.as_ref().is_some_and(Disk::has_written_rounds)
@@ -247,6 +267,7 @@ impl<S: StateMachine, F: Protocol> App<Slots> for Segmented<'_, S, F> {
     }
 
     fn decided(&mut self, slot: InstanceId, outputs: &Slots, told_by: Option<Pid>) {
+        self.thrift.note_decision(slot);
         self.server.decided(slot, outputs, told_by);
     }
 
@@ -267,6 +288,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             Ok(())
         });
         let goes_on = self.server.turn(node, now);
+        self.update_thrift(now, goes_on);
 
         self.end_stale_run();
         if self.may_start() {
@@ -297,6 +319,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
     fn take_frame(&mut self, now: u64, from: Pid, frame: &[u8]) -> bool {
         let Some((_, cluster, first)) = wire::names(frame) else { return false };
         if self.cluster().is_none_or(|(_, own)| *own != cluster) {
+            self.thrift.note_frame(from, frame);
             return false;
         }
         if let Some(run) = self.run.as_mut().filter(|run| run.first() == first) {
@@ -314,7 +337,10 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
     }
 
     #[inline]
-    fn next_frame(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
+    fn next_frame(&mut self, node: &mut Node<Slots>, frame: &mut Vec<u8>) -> Option<Pid> {
+        if let Some(to) = self.thrift.next_frame(frame, |frame| node.poll_transmit(frame)) {
+            return Some(to);
+        }
         if let Some((to, parting)) = self.parting.pop_front() {
             *frame = parting;
             return Some(to);
@@ -323,6 +349,9 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
     }
 
     fn patience(&self) -> Duration {
+        if self.thrift.holds_frames() {
+            return self.server.patience().min(Duration::from_nanos(MAX_WAIT));
+        }
         let Some(run) = &self.run else { return self.server.patience() };
         let mut pause = run.due_at().saturating_sub(self.server.now);
         if self.server.replica.request().next().is_some() {

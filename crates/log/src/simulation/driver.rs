@@ -142,9 +142,7 @@ impl Driver {
             }
         }
         let mut frame = vec![];
-        while let Some(to) =
-            node.poll_transmit(&mut frame).or_else(|| service.next_frame(&mut frame))
-        {
+        while let Some(to) = service.next_frame(node, &mut frame) {
             peers[to.index()]
                 .inspect(|to| self.network.borrow_mut().send_frame((self.host, me), *to, &frame));
         }

@@ -9,6 +9,7 @@ use super::{MS, PEER_PORT, TIMEOUT};
 use crate::environment::lock;
 use crate::error::ReplicaError;
 use crate::handle::StateFault;
+use crate::journal::{Generation, stamped_offset, unstamp};
 use crate::members::Change;
 use crate::operation::Action;
 use crate::replica::WINDOW;
@@ -322,24 +323,35 @@ impl World {
         self.start(host);
         let has_started = self.hosts[host].is_running() && !lock(&self.hosts[host].volume).is_full;
         self.crash(host, Crash::Process);
+
+        if has_started {
+            // A replica may run without a missing file, so that comes last.
+            for event in [
+                "truncated files",
+                "zeroed ends of files",
+                "zeroed sectors",
+                "flipped bits",
+                "missing files",
+            ] {
+                self.damage_file(host, event);
+            }
+        }
+    }
+
+    fn damage_file(&mut self, host: usize, event: &'static str) {
         let mut content = lock(&self.hosts[host].volume).clone();
         let files = data_files(&content);
         let names: Vec<&String> = files.keys().collect();
-        if !has_started || names.is_empty() {
+        if names.is_empty() {
             return;
         }
         let name = self.random.pick(&names);
         let mut data = files[name].clone();
         let written = valid_length(&data);
         let at = self.random.below(written as u64) as usize;
-        let event = self.random.pick(&[
-            "missing files",
-            "truncated files",
-            "zeroed ends of files",
-            "zeroed sectors",
-        ]);
         match event {
             "truncated files" => data.truncate(at),
+            "flipped bits" => data[at] ^= 1 << self.random.below(8),
             "zeroed ends of files" => data[at..].fill(0),
             _ => data.iter_mut().skip(at / 512 * 512).take(512).for_each(|byte| *byte = 0),
         }
@@ -348,6 +360,9 @@ impl World {
             return;
         }
         self.count(event);
+        if Generation::of(&files[name]).is_some_and(|found| found != Generation::FIRST) {
+            self.count("damaged journals in reused files");
+        }
         content.set_file(name, (!is_removed).then_some(data));
         let damaged = content.files();
         let (after, error) = self.try_directory(host, content, 0);
@@ -483,6 +498,10 @@ impl World {
 /// The length of the valid batches of a file. What follows them is filler, or a write that was
 /// never durable.
 fn valid_length(data: &[u8]) -> usize {
+    if let Ok(plain) = unstamp(data.to_vec(), None) {
+        return stamped_offset(valid_length(&plain));
+    }
+
     let mut at = heardof_node::storage::HEADER;
     for number in 0.. {
         let batch = data[at..]

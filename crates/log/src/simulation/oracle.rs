@@ -128,6 +128,12 @@ pub(super) struct Oracle {
     pub(super) coverage: Coverage,
 }
 
+/// Whether it has a typed record of kind 5.
+fn has_group(batch: &Batch) -> bool {
+    let is_group = |bytes: &[u8]| bytes.len() > 19 && bytes[0] == 5;
+    batch.records().any(|record| matches!(record, Record::Command { bytes, .. } if is_group(bytes)))
+}
+
 impl Oracle {
     pub(super) fn count(&mut self, event: &'static str) {
         *self.coverage.entry(event).or_default() += 1;
@@ -169,6 +175,9 @@ impl Oracle {
                 "host {host} applies another value in slot {slot}"
             );
             let batch = Batch::from_bytes(batch).expect("it was applied");
+            if has_group(&batch) {
+                self.count("slots with groups of commands");
+            }
             if let Some(Marker::Seal { next, admits }) = batch.marker()
                 && self.seals.insert(slot, next.is_algorithm()).is_none()
             {
@@ -210,6 +219,13 @@ let batch = Batch::from_bytes(batch).expect("it was applied");
 // A record of kind 4 has its tag after a head of 19 bytes.
 batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [4, ..], .. } if bytes[19] == 2))
 })
+    }
+
+    pub(super) fn has_groups(&self) -> bool {
+        self.slots
+            .values()
+            .flat_map(|batch| Batch::from_bytes(batch))
+            .any(|batch| has_group(&batch))
     }
 
     /// Whether an operation has begun so long ago that its client must not retry.

@@ -6,6 +6,7 @@ use super::system::START;
 use super::world::{Crash, Shape, World};
 use super::{Coverage, MS, TIMEOUT, run};
 use crate::RequestId;
+use crate::environment::lock;
 use crate::error::ReplicaError;
 
 #[test]
@@ -26,6 +27,10 @@ fn random_runs_lose_no_acknowledged_write() {
         "missing files",
         "truncated files",
         "zeroed ends of files",
+        "flipped bits",
+        "damaged journals in reused files",
+        "slots with groups of commands",
+        "damaged spare files",
         "starts refused for undecodable data",
         "repaired panics",
         "slots skipped",
@@ -43,7 +48,6 @@ fn random_runs_lose_no_acknowledged_write() {
         "subscribers that lag",
         "lost commits of a store",
         "crashes after the installation of a snapshot",
-        "refused stores",
         "old copies of data directories beside a store",
         "learners with a store",
         "stores that are completed from the log",
@@ -94,6 +98,22 @@ fn two_histories_also_stop_a_store_that_is_behind() {
     (0..12).for_each(|seed| World::new(seed, shape).roll_back());
 }
 
+/// Random runs seldom get there.
+#[test]
+#[ignore = "slow"]
+fn a_wrong_store_is_refused() {
+    let shape =
+        Shape { replicas: 3, has_disks: true, is_typed: true, has_store: true, size_divisor: 4096 };
+    let is_refused = |seed| {
+        let mut world = World::new(seed, shape);
+        world.make_whole();
+        world.replace_store(1);
+        world.check();
+        world.oracle.borrow().coverage.contains_key("refused stores")
+    };
+    assert!((0..40).any(is_refused));
+}
+
 /// A cluster in which all members vote.
 fn cluster(seed: u64, replicas: usize, has_disks: bool) -> World {
     let mut world = World::new(
@@ -139,6 +159,59 @@ impl World {
         );
         self.network.borrow_mut().sockets[end].received.clear();
         self.now() - begun
+    }
+}
+
+/// A cluster with fast links and disks whose leader has just answered a series of writes. Also
+/// returns how often each host has synced meanwhile.
+fn busy_leader(replicas: usize, writes: usize) -> (World, End, Vec<u64>) {
+    let mut world = cluster(1, replicas, true);
+    world.network.borrow_mut().weather = Weather { jitter: 0, ..Weather::calm() };
+    world.hosts.iter().for_each(|host| host.machine.sync_time.set(MS / 10));
+    world.run_for(10 * TIMEOUT);
+
+    let end = world.connect(0);
+    world.hosts.iter().for_each(|host| lock(&host.volume).syncs = 0);
+    (0..writes).for_each(|_| _ = world.write(end));
+    let syncs = world.hosts.iter().map(|host| lock(&host.volume).syncs).collect();
+    (world, end, syncs)
+}
+
+#[test]
+fn only_a_majority_syncs_each_write_and_all_get_it() {
+    for (replicas, majority) in [(2, 2), (3, 2), (4, 3), (5, 3)] {
+        let (mut world, _, syncs) = busy_leader(replicas, 200);
+        let total: u64 = syncs.iter().sum();
+        assert!((200 * majority..200 * majority + 100).contains(&total), "{syncs:?}");
+
+        world.run_for(TIMEOUT / 2);
+        let applied = world.hosts[0].view().applied;
+        assert!(world.hosts.iter().all(|host| host.view().applied == applied));
+    }
+}
+
+#[test]
+fn the_crash_of_a_follower_delays_one_write_briefly() {
+    for follower in [1, 2] {
+        let (mut world, end, _) = busy_leader(3, 50);
+        world.crash(follower, Crash::Power);
+
+        let delays: Vec<u64> =
+            (0..600).map(|_| world.write(end)).filter(|time| *time > MS).collect();
+        assert!(delays.len() <= 1 && delays.iter().all(|time| *time < 15 * MS), "{delays:?}");
+        assert_eq!(world.leader_at(0), 0);
+    }
+}
+
+#[test]
+fn the_clients_of_a_follower_wait_for_no_held_frame() {
+    for follower in [1, 2] {
+        let (mut world, end, _) = busy_leader(3, 50);
+        let own = world.connect(follower);
+        for _ in 0..20 {
+            world.write(end);
+            assert!(world.write(own) < 2 * MS);
+        }
     }
 }
 

@@ -6,6 +6,8 @@ use super::ledger::{Command, Program};
 use super::world::World;
 use super::{MS, TIMEOUT};
 use crate::RequestError;
+use crate::environment::lock;
+use crate::journal::Generation;
 
 impl World {
     /// For a new cluster of three with a typed state.
@@ -24,6 +26,12 @@ impl World {
             assert!(
                 !world.oracle.borrow().has_tag_2(),
                 "the log has a tag that a member cannot read"
+            );
+            assert!(!world.oracle.borrow().has_groups(), "a member cannot read a group in the log");
+            let mut files = world.hosts.iter().flat_map(|host| lock(&host.volume).files());
+            assert!(
+                files.all(|(_, bytes)| Generation::of(&bytes).is_none()),
+                "a member cannot return to the earlier release"
             );
             world.hosts[host].machine.is_earlier_release.set(false);
         });

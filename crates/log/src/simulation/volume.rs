@@ -137,6 +137,19 @@ impl Content {
         kept < unsynced
     }
 
+    /// Zeroes a sector of an obsolete journal, if there is one. That must do no harm.
+    pub(super) fn spoil_spare(&mut self, random: &mut Random) -> bool {
+        let Some((_, inode)) = self.names.iter().find(|(name, _)| name.starts_with("spare")) else {
+            return false;
+        };
+
+        let Inode { data, durable, .. } = &mut self.inodes[*inode];
+        let position = random.below((data.len() / SECTOR + 1) as u64) as usize;
+        data.chunks_mut(SECTOR).skip(position).take(1).for_each(|sector| sector.fill(0));
+        durable.clone_from(data);
+        true
+    }
+
     fn change_names(&mut self) -> &mut Names {
         self.earlier_names.push(self.names.clone());
         &mut self.names

@@ -311,6 +311,9 @@ impl World {
         if crash == Crash::Power && lock(&self.hosts[host].volume).lose_power(&mut self.random) {
             self.oracle.borrow_mut().count("lost commits of a store");
         }
+        if crash == Crash::Power && lock(&self.hosts[host].volume).spoil_spare(&mut self.random) {
+            self.oracle.borrow_mut().count("damaged spare files");
+        }
     }
 
     /// Asks a replica to shut down, and waits for that.

@@ -1,0 +1,142 @@
+//! When a snapshot replaces the journals, and the background job that writes it.
+
+use super::files::{JOURNAL_BYTES, is_full};
+use super::{Disk, SWITCH_BYTES};
+use crate::environment::{Environment, Job};
+use crate::error::{MachineStep, ReplicaError};
+use crate::fs::Mode;
+use crate::injected_bug::{Bug, injected};
+use crate::journal::write_snapshot_file;
+use crate::machine::{FaultCell, StateMachine};
+use crate::replica::Replica;
+use heardof_net::NetError;
+use std::io;
+
+/// A snapshot is due when the journals have this multiple of the length of the last one, within
+/// these bounds, but not before they are as long as it. The lower bound is nearly two journals.
+const JOURNAL_BYTES_PER_SNAPSHOT_BYTE: u64 = 64;
+const MIN_BYTES_BEFORE_SNAPSHOT: u64 = 2 * JOURNAL_BYTES - 5 * SWITCH_BYTES / 2;
+const MAX_BYTES_BEFORE_SNAPSHOT: u64 = 256 << 20;
+
+#[derive(Default)]
+pub(super) struct Snapshots {
+    /// The job that writes one, and returns its length; `None` if it has failed without
+    /// changing the directory.
+    pub(super) job: Option<Job<io::Result<Option<u64>>>>,
+    /// Why the last job has failed in that way.
+    pub(super) fault: FaultCell,
+    /// How many have, and the last reason.
+    pub(super) failures: (u64, String),
+    /// The length of the last one.
+    pub(super) bytes: u64,
+    /// The journals of earlier incarnations are still to be replaced.
+    pub(super) is_due: bool,
+    /// None is to be started now, if it can wait.
+    pub(super) is_postponed: bool,
+    /// The job needs the space of the reserve, so the journal must not grow.
+    pub(super) uses_reserve: bool,
+    /// The replica has taken the state of another one, which no snapshot on this disk has yet.
+    pub(super) is_missing: bool,
+    /// The journals lack decisions before this slot, for example after a full disk.
+    pub(super) gap_end: Option<u64>,
+    /// How many slots are applied in the one that the job writes, in the last durable one of this
+    /// run, and in one that an operator waits for.
+    pub(super) job_slot: u64,
+    pub(super) slot: Option<u64>,
+    pub(super) requested_slot: Option<u64>,
+}
+
+impl Snapshots {
+    /// Whether only a further snapshot lets a restart reach the slots of the current journal.
+    pub(super) fn has_gap(&self) -> bool {
+        self.is_missing || self.gap_end > self.slot
+    }
+}
+
+/// How many bytes of journals follow a snapshot of this length, if there is enough space.
+pub(super) fn journal_limit(env: &Environment, snapshot_bytes: u64) -> u64 {
+    (JOURNAL_BYTES_PER_SNAPSHOT_BYTE * snapshot_bytes)
+        .clamp(env.scaled(MIN_BYTES_BEFORE_SNAPSHOT), env.scaled(MAX_BYTES_BEFORE_SNAPSHOT))
+        .max(snapshot_bytes)
+}
+
+impl Disk {
+    pub(super) fn needs_snapshot(&self) -> bool {
+        let Snapshots { job, bytes, is_due, is_postponed, .. } = &self.snapshots;
+        let used = self.journal_bytes();
+        let limit = self.scarcity.map_or_else(
+            || journal_limit(&self.files.env, *bytes) - self.rest_of_segment(),
+            |scarcity| scarcity.max_journal_bytes,
+        );
+        let is_long = if *is_postponed { used > 2 * limit } else { used > limit || *is_due };
+        (is_long || self.snapshots.has_gap() || self.snapshots.requested_slot > self.snapshots.slot)
+            && job.is_none()
+    }
+
+    /// Writes a snapshot of the present state, which belongs to the journal that has just begun.
+    pub(super) fn start_snapshot<S: StateMachine>(&mut self, replica: &mut Replica<S>) {
+        self.snapshots.fault = FaultCell::default();
+        let fault = self.snapshots.fault.clone();
+        let state = replica.checkpoint_writer(&fault);
+        let owner = self.owner;
+        let files = self.files.clone();
+        let (number, keeps_spares) = (self.filled.end - 1, self.scarcity.is_none());
+        (self.older_bytes, self.snapshots.is_due, self.snapshots.job_slot) =
+            (0, false, replica.applied());
+        self.snapshots.job = Some(self.files.env.spawn(move || {
+            let [new, path] = ["new", "snapshot"].map(|name| files.path(name, number));
+            let written = files.open(&new, Mode::Create).and_then(|mut file| {
+                let length = write_snapshot_file(
+                    &owner,
+                    &|take| state(take) || injected(Bug::WriteUnchecked),
+                    |part| files.write_slowly(&mut *file, part),
+                )?;
+                file.sync_all().map(|()| length)
+            });
+            drop(state);
+            let Ok(Some(length)) = written else {
+                files.discard(&new);
+                return match written {
+                    Err(error) if !is_full(&error) => {
+                        fault.set(NetError::File { path: new, error });
+                        Ok(None)
+                    }
+                    other => other,
+                };
+            };
+            files.rename(&new, &path)?;
+            // With fewer files than the journals until the next snapshot take, some would be filled.
+            let usable = files.env.scaled(JOURNAL_BYTES - SWITCH_BYTES);
+            let spares = journal_limit(&files.env, length).div_ceil(usable) + 1;
+            files.remove_obsolete(number, if keeps_spares { spares } else { 0 })?;
+            files.create_reserve().map(|()| Some(length))
+        }));
+    }
+
+    pub(super) fn end_snapshot<S: StateMachine>(
+        &mut self,
+        job: Job<io::Result<Option<u64>>>,
+        replica: &mut Replica<S>,
+    ) -> io::Result<()> {
+        self.snapshots.uses_reserve = false;
+        match job.join() {
+            Ok(Ok(Some(length))) => {
+                (self.snapshots.bytes, self.snapshots.is_missing) = (length, false);
+                self.snapshots.slot = Some(self.snapshots.job_slot);
+            }
+            Ok(Err(error)) => return Err(error),
+            // The journals have a gap that only this snapshot would have closed.
+            _ if self.snapshots.is_missing || injected(Bug::FailedSnapshotStops) => {
+                let fault = self.snapshots.fault.get().or(replica.machine().fault()).cloned();
+                replica.fail(ReplicaError::Machine(MachineStep::WriteSnapshot, fault));
+            }
+            // The journals still have everything. The next attempt follows when they have grown.
+            Ok(Ok(None)) | Err(_) => {
+                let Snapshots { fault, failures, requested_slot, .. } = &mut self.snapshots;
+                *failures = (failures.0 + 1, fault.reason());
+                *requested_slot = None;
+            }
+        }
+        Ok(())
+    }
+}
