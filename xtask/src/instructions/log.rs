@@ -9,15 +9,15 @@ use std::process::Command;
 
 /// The most instructions, allocations, system calls and syncs.
 const BUDGETS: [(Load, [f64; 4]); 5] = [
-    (Load::new("slots", "bytes", 1), [62_000.0, 17.0, 22.0, 3.1]),
-    (Load::new("slots", "bytes", 512), [6_600.0, 6.5, 0.065, 0.0062]),
-    (Load::new("slots", "structs", 512), [14_200.0, 8.2, 0.065, 0.0062]),
-    (Load::new("stable_log", "bytes", 1), [130_000.0, 76.0, 22.0, 3.1]),
-    (Load::new("stable_log", "bytes", 512), [6_400.0, 6.5, 0.065, 0.0062]),
+    (Load::new("slots", "bytes", 1), [62_000.0, 16.0, 15.5, 2.4]),
+    (Load::new("slots", "bytes", 512), [5_300.0, 6.3, 0.045, 0.0062]),
+    (Load::new("slots", "structs", 512), [13_200.0, 8.0, 0.045, 0.0062]),
+    (Load::new("stable_log", "bytes", 1), [134_000.0, 76.0, 19.5, 3.1]),
+    (Load::new("stable_log", "bytes", 512), [5_500.0, 6.5, 0.055, 0.0062]),
 ];
 /// The most bytes that a replica writes to its files for a byte of a command, in the steady state.
 const WRITE_BUDGETS: [(Load, f64); 2] =
-    [(Load::new("slots", "bytes", 512), 3.2), (Load::new("stable_log", "bytes", 512), 3.8)];
+    [(Load::new("slots", "bytes", 512), 1.3), (Load::new("stable_log", "bytes", 512), 1.3)];
 
 /// The bytes of a command on all replicas.
 const REPLICATED_BYTES: u64 = 3 * 128;
@@ -66,7 +66,10 @@ pub fn measure(program: PathBuf, scratch: &Path) -> Result<Vec<Measured>, String
 
     for (load, budget) in WRITE_BUDGETS {
         let windows = STEADY_COMMANDS / load.in_flight;
-        let written = runner.run(&mut Command::new(&runner.program), &load, windows, windows)?;
+        let mut command = Command::new(&runner.program);
+        // A replica postpones snapshots in its first two seconds, so the warm-up must outlast them.
+        command.env("NANOSECONDS_PER_READING", "100000");
+        let written = runner.run(&mut command, &load, windows, windows)?;
         let value = written as f64 / (windows * load.in_flight * REPLICATED_BYTES) as f64;
         measured.push(Measured { what: format!("write amplification, {load}"), value, budget });
     }
