@@ -13,8 +13,6 @@ use heardof_core::ir::Algorithm;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-const VERSION: usize = 1;
-
 /// Each statement, with an example.
 const STATEMENTS: [(&str, &str); 21] = [
     ("algorithm", "algorithm raft from raft.rs"),
@@ -108,15 +106,15 @@ fn body(text: &str) -> Result<(Subject, impl Iterator<Item = (usize, &str)>), Ma
     };
     let first = lines.next();
     match first.map(|(_, line)| line.split_whitespace().collect::<Vec<_>>()).as_deref() {
-        Some(["heardof", "scenario", version]) if *version == VERSION.to_string() => {}
+        Some(["heardof", "scenario", "1" | "2"]) => {}
         Some(["heardof", "scenario", version]) => {
             let problem = format!(
-                "the scenario has version {}, and this program reads version {VERSION}",
+                "the scenario has version {}, and this program reads version 1 or 2",
                 shown(version)
             );
             return Err(Malformed { line: first.map(|(line, _)| line), problem });
         }
-        _ => return Err(expected(&format!("heardof scenario {VERSION}"), first)),
+        _ => return Err(expected("heardof scenario 1", first)),
     }
     let second = lines.next();
     let named = second
@@ -474,14 +472,20 @@ pub fn pick_statement(p: Pid, script: &[usize]) -> String {
 }
 
 /// The lines before the first round.
-pub fn head(Scenario { subject, setup, always, .. }: &Scenario, algorithm: &Algorithm) -> String {
+pub fn head(
+    Scenario { subject, setup, always, rounds }: &Scenario,
+    algorithm: &Algorithm,
+) -> String {
+    // Version 2 adds crashes. Earlier releases can read a scenario that has none.
+    let version = if rounds.iter().all(|round| round.transitions.is_empty()) { 1 } else { 2 };
+
     let Setup { n, parameters, inputs, faulty, coordinators, origin, expected } = setup;
     let file = subject
         .file
         .as_ref()
         .map_or(String::new(), |file| format!(" from {}", file.replace(char::is_control, " ")));
     let mut lines = vec![
-        format!("heardof scenario {VERSION}"),
+        format!("heardof scenario {version}"),
         format!("algorithm {}{file}", subject.algorithm),
         format!("processes {n}"),
     ];

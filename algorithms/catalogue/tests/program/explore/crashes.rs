@@ -23,6 +23,7 @@ fn a_crash_stays_within_the_fault_model() {
 
     // The smallest input is lost with p0.
     let scenario = saved(&mut server);
+    assert!(scenario.starts_with("heardof scenario 2"), "{scenario}");
     assert!(scenario.contains("expect p2.decision = Some(1)"), "{scenario}");
     write(&here, "run.scenario", scenario);
     expect(&here, "explore flood_min run.scenario --record .", 0, "passes");
