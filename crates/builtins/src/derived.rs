@@ -4,7 +4,7 @@
 //! The rows have the form of those in `table.rs`. The only effect is `ASSIGNS`: the receiver is
 //! `&mut self`. The expansions are in `heardof-core`, in `ir/typed/expand`.
 
-/// Declares the operations of af242cfa, and the given further ones. The enums in the root of the
+/// Declares the operations of 0.1.2, and the given further ones. The enums in the root of the
 /// crate are exhaustive and must not gain a variant, so new operations go into `current.rs`.
 #[rustfmt::skip]
 macro_rules! derived { (

@@ -12,11 +12,11 @@ pub const SAYS: u8 = b'!';
 pub const THREE: u8 = b'3';
 
 /// A command of the log that asks what keys hold, in short; so does its answer begin, with eight
-/// bytes behind. Logs of commit 4b19c3d have it.
+/// bytes behind. Logs of release 0.1.0 have it.
 pub const WATCH: u8 = b'W';
 
 /// In a command that is several requests, before them: `digest 8 │ request`. They happen only if
-/// the keys still hold what they did. Logs of commit 4b19c3d have it.
+/// the keys still hold what they did. Logs of release 0.1.0 have it.
 pub const UNCHANGED: u8 = b'U';
 
 /// A command of the log that watches keys from now on; so does its answer begin, with eight bytes
@@ -30,7 +30,7 @@ pub(crate) const UNTOUCHED: u8 = b'u';
 /// Before a command that depends on random numbers: `seed 8`.
 pub(crate) const SEED: u8 = b'R';
 
-/// Before a command that means something else in logs of commit 4b19c3d, or nothing, and before all
+/// Before a command that means something else in logs of release 0.1.0, or nothing, and before all
 /// transactions since.
 pub(crate) const NEW: u8 = b'N';
 

@@ -79,7 +79,7 @@ pub struct Store {
 // No score of a sorted set is NaN.
 impl Eq for Store {}
 
-/// By which commands the log goes: 0 if there were none, 1 if it has only those of commit 4b19c3d.
+/// By which commands the log goes: 0 if there were none, 1 if it has only those of release 0.1.0.
 /// Nothing in a snapshot tells these two from each other.
 #[derive(Clone, Copy, Debug, Default)]
 struct Version(u32);

@@ -21,7 +21,7 @@ pub(crate) enum Group {
 pub(crate) enum CommandKind {
     /// It may change something.
     Writes,
-    /// The same, and in logs of commit 4b19c3d, which do not [mark](crate::encoding::NEW) it, it
+    /// The same, and in logs of release 0.1.0, which do not [mark](crate::encoding::NEW) it, it
     /// did that in another way.
     Changed,
     /// The same, and there it was unknown.

@@ -77,7 +77,7 @@ pub(super) fn decimal_sum(one: &[u8], other: &[u8]) -> Result<Bytes, &'static st
     Ok(if text == "-0" { "0" } else { text }.into())
 }
 
-/// The same as logs of commit 4b19c3d have it: as the sum of two floating-point numbers.
+/// The same as logs of release 0.1.0 have it: as the sum of two floating-point numbers.
 pub(super) fn old_sum(one: &[u8], other: &[u8]) -> Result<Bytes, &'static str> {
     let finite = |bytes: &[u8]| {
         float(bytes)

@@ -46,7 +46,7 @@ pub(super) struct Reply<'a> {
     has_dropped: bool,
     /// The client speaks version 3: it tells maps and sets from lists, and nothing from a text.
     pub(super) three: bool,
-    /// The request means what it means now, and not what it did in logs of commit 4b19c3d.
+    /// The request means what it means now, and not what it did in logs of release 0.1.0.
     pub(super) new: bool,
     /// Part of a transaction: it cannot wait for anything.
     pub(super) together: bool,

@@ -96,7 +96,7 @@ impl Store {
         Ok(gone)
     }
 
-    /// `SPOP`: random members. Logs of commit 4b19c3d have no random numbers: there the smallest
+    /// `SPOP`: random members. Logs of release 0.1.0 have no random numbers: there the smallest
     /// ones went.
     fn pop_members(&mut self, key: &[u8], most: &[&[u8]], out: &mut Reply<'_>) -> Answer {
         let wanted = match most {

@@ -260,7 +260,7 @@ impl Store {
         digest
     }
 
-    /// What these keys hold, in short, as transactions of logs that were written by commit 4b19c3d
+    /// What these keys hold, in short, as transactions of logs that were written by release 0.1.0
     /// compare it.
     pub(super) fn digest_keys(&self, keys: &[&[u8]]) -> u64 {
         let mut held = vec![];

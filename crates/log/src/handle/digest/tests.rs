@@ -110,7 +110,7 @@ fn stored_digests_do_not_change() {
     let value = (variants, sets, Flat { inner: NEW }, DEBIT, serde_bytes::Bytes::new(b"x"));
     let (named, positional) = CommandDigest::new(&value, 1, false);
 
-    assert_eq!(positional, 0x5ff7_1b1c_6747_f0c5, "as commit af242cfa computes it");
+    assert_eq!(positional, 0x5ff7_1b1c_6747_f0c5, "as release 0.1.2 computes it");
     assert_eq!(
         [named.exact, named.values, named.program],
         [0xa364_4839_fd4b_0627, 0xd73e_bece_2ad8_a324, 0x0409_169b_2f9e_37c7]

@@ -45,7 +45,7 @@ fn the_last_time_there_is_comes_back() {
     comes_back(&store);
 }
 
-/// Snapshots of commit 4b19c3d may have such times.
+/// Snapshots of release 0.1.0 may have such times.
 #[test]
 fn a_snapshot_with_times_beyond_63_bits_is_read() {
     let (mut store, mut snapshot) = (Store::default(), vec![]);
