@@ -1,4 +1,4 @@
-# Runs `.ci/run` for every change, and the long tests once a week.
+# Runs `.ci/run` and the quick tests on macOS for every change, and the long tests once a week.
 name: CI
 
 on:
@@ -35,6 +35,27 @@ jobs:
         with:
           node-version: 20
       - run: .ci/run
+
+  macos:
+    if: github.event_name != 'schedule'
+    runs-on: macos-15
+    timeout-minutes: 90
+    env:
+      CARGO_INCREMENTAL: "0"
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install
+      # This step fails without z3, so the next one cannot skip the proofs.
+      - run: cargo run --locked -p xtask -- solver
+      # With CI=false, a test that needs Linux or cvc5 prints NOT TESTED. The job `test` demands those.
+      # The skipped test needs a replica that knows its limit of open files, which it reads from /proc.
+      - name: Run the quick tests
+        run: |
+          ulimit -n 10240
+          CI=false cargo test --locked --no-fail-fast -- \
+            --skip idle_clients_do_not_keep_replicas_and_health_checks_out
 
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -180,6 +180,12 @@ impl Drop for Cluster {
 
 /// What a replica has in memory, in megabytes.
 pub fn memory(cluster: &Cluster, id: usize) -> u64 {
+    if cfg!(not(target_os = "linux")) {
+        let process = cluster.replicas[id].id().to_string();
+        let listed = Command::new("ps").args(["-o", "rss=", "-p", &process]).output();
+        let kilobytes = String::from_utf8(listed.expect("ps runs").stdout).expect("it is ASCII");
+        return kilobytes.trim().parse::<u64>().expect("the replica runs") / 1024;
+    }
     let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.replicas[id].id()))
         .expect("it runs");
     let kilobytes = status.lines().find_map(|line| {

@@ -3,7 +3,7 @@
 use crate::cluster::{Client, Cluster, PATIENCE, answer, folder, now, takes_part};
 use heardof_log::{MAX_COMMAND, Protocol, ReplicaHandle, Setup, StateMachine};
 use heardof_net::reserve_addresses;
-use heardof_test_support::wait_until;
+use heardof_test_support::{not_tested, wait_until};
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -64,6 +64,9 @@ fn idle_clients_do_not_keep_replicas_and_health_checks_out() {
 
 #[test]
 fn pipelined_reads_of_a_large_value_take_bounded_memory() {
+    if cfg!(not(target_os = "linux")) {
+        return not_tested("reading the peak memory needs /proc");
+    }
     let cluster = Cluster::start(1);
     let address = cluster.client_addresses[0];
     assert_eq!(answer(address, "SETRANGE large 1000000 x"), ":1000001");
@@ -89,6 +92,9 @@ fn pipelined_reads_of_a_large_value_take_bounded_memory() {
 
 #[test]
 fn who_has_gone_leaves_no_connection() {
+    if cfg!(not(target_os = "linux")) {
+        return not_tested("counting open files needs /proc");
+    }
     let cluster = Cluster::start(1);
     let address = cluster.client_addresses[0];
     let mut client = Client::new(address, now() + PATIENCE).expect("it lets clients in");
@@ -108,6 +114,9 @@ fn who_has_gone_leaves_no_connection() {
 /// runs: 2 asks now and then whether the other side is there.
 #[test]
 fn connections_on_which_nothing_is_said_are_looked_after() {
+    if cfg!(not(target_os = "linux")) {
+        return not_tested("reading the timers of TCP needs /proc");
+    }
     let cluster = Cluster::start(1);
     let mut client =
         Client::new(cluster.client_addresses[0], now() + PATIENCE).expect("it lets clients in");
