@@ -50,12 +50,10 @@ jobs:
       # This step fails without z3, so the next one cannot skip the proofs.
       - run: cargo run --locked -p xtask -- solver
       # With CI=false, a test that needs Linux or cvc5 prints NOT TESTED. The job `test` demands those.
-      # The skipped test needs a replica that knows its limit of open files, which it reads from /proc.
       - name: Run the quick tests
         run: |
           ulimit -n 10240
-          CI=false cargo test --locked --no-fail-fast -- \
-            --skip idle_clients_do_not_keep_replicas_and_health_checks_out
+          CI=false cargo test --locked --no-fail-fast
 
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -110,13 +110,21 @@ struct Client {
 
 /// How many clients this process may have: there are open files for so many.
 fn most_clients() -> usize {
-    let limits = std::fs::read_to_string("/proc/self/limits").unwrap_or_default();
-    let files = limits.lines().find_map(|line| {
-        line.strip_prefix("Max open files")?.split_whitespace().next()?.parse::<usize>().ok()
-    });
-    files.map_or(MAX_CLIENTS, |files| {
+    max_open_files().map_or(MAX_CLIENTS, |files| {
         files.saturating_sub(NOT_FOR_CLIENTS).max(files / 2).min(MAX_CLIENTS)
     })
+}
+
+/// The limit that `ulimit -n` sets, if there is one.
+#[cfg(unix)]
+fn max_open_files() -> Option<usize> {
+    let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile);
+    usize::try_from(limit.current?).ok()
+}
+
+#[cfg(not(unix))]
+fn max_open_files() -> Option<usize> {
+    None
 }
 
 /// The clients of a process.
