@@ -11,8 +11,9 @@ mod references;
 #[doc(hidden)]
 pub use composed::Contained;
 
+use crate::components::Component;
 use crate::components::rounds::Declaration;
-use crate::sorts::{SortError, bodies, dropped};
+use crate::sorts::{MissingMember, SortError, bodies, dropped, missing};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::text::TextError;
@@ -279,6 +280,53 @@ pub fn assemble_composed(
     declarations: &Declarations,
     contained: &Contained,
 ) -> Result<Algorithm, DescribeError> {
+    let mut draft = draft(texts, declarations, contained)?;
+    let imports = composed::add_stubs(&mut draft.algorithm, &contained.called)?;
+    let mut algorithm = resolved(draft.algorithm, &draft.offered, declarations)?;
+    composed::complete(&mut algorithm, &draft.components, imports, contained)?;
+    Ok(algorithm)
+}
+
+/// The methods and defaults that these texts need, and that `declarations` lacks. The result is
+/// empty if another error comes first; [`assemble_composed`] reports that.
+#[doc(hidden)]
+pub fn missing_members(
+    texts: Texts,
+    declarations: &Declarations,
+    contained: &Contained,
+) -> Vec<MissingMember> {
+    let find = || -> Result<_, DescribeError> {
+        let Draft { mut algorithm, offered, .. } = draft(texts, declarations, contained)?;
+        composed::add_stubs(&mut algorithm, &contained.called)?;
+        members::take_hidden(&mut algorithm);
+        bodies::take_complete(&mut algorithm);
+        resolve_names(&mut algorithm)?;
+
+        let methods = missing::methods(&algorithm);
+        if !methods.is_empty() {
+            return Ok(methods);
+        }
+
+        members::keep_called(&mut algorithm, &offered)?;
+        members::missing_defaults(&algorithm)
+    };
+    find().unwrap_or_default()
+}
+
+/// An algorithm whose names and sorts are not resolved yet.
+struct Draft {
+    algorithm: Algorithm,
+    /// The members in its pool, which it may or may not call.
+    offered: Vec<String>,
+    components: Vec<Component>,
+}
+
+/// Parses the texts, and pools their helpers.
+fn draft(
+    texts: Texts,
+    declarations: &Declarations,
+    contained: &Contained,
+) -> Result<Draft, DescribeError> {
     let type_name = texts.type_name;
     let mut reader = TextReader::new(type_name.clone());
     let mut process = reader.read(&texts.process)?;
@@ -341,11 +389,7 @@ pub fn assemble_composed(
     local::offer(&mut algorithm, &[declarations.local_types.clone(), contained.sorts()].concat())?;
     let offered = members::add(&mut algorithm, reader, declarations)?;
     names::unplace_library(&mut algorithm);
-
-    let imports = composed::add_stubs(&mut algorithm, &contained.called)?;
-    let mut algorithm = resolved(algorithm, &offered, declarations)?;
-    composed::complete(&mut algorithm, &components, imports, contained)?;
-    Ok(algorithm)
+    Ok(Draft { algorithm, offered, components })
 }
 
 /// An assembled algorithm with one more helper, which was translated from Rust and which nothing
@@ -371,10 +415,7 @@ fn resolved(
 ) -> Result<Algorithm, DescribeError> {
     let hidden = members::take_hidden(&mut algorithm);
     let complete = bodies::take_complete(&mut algorithm);
-    pool::no_cycles(&algorithm.functions, &pool::by_name)?;
-    names::check(&algorithm)?;
-    imported::qualify(&mut algorithm)?;
-    members::spell_out_sequences(&mut algorithm)?;
+    resolve_names(&mut algorithm)?;
     if let Some(mut complete) = complete {
         // A name that stays unqualified makes the complete bodies untypable, which is allowed.
         let _ = imported::qualify(&mut complete);
@@ -391,6 +432,14 @@ fn resolved(
     // Every tool starts from the typed program, so its limits are errors of the source.
     crate::typed::Typed::new(&algorithm).map_err(DescribeError::Sort)?;
     Ok(algorithm)
+}
+
+/// The steps that inference relies on.
+fn resolve_names(algorithm: &mut Algorithm) -> Result<(), DescribeError> {
+    pool::no_cycles(&algorithm.functions, &pool::by_name)?;
+    names::check(algorithm)?;
+    imported::qualify(algorithm)?;
+    members::spell_out_sequences(algorithm)
 }
 
 /// The algorithm's own rounds, and the declarations of its components.

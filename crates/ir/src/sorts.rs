@@ -19,6 +19,7 @@ mod exhaustive;
 pub(crate) mod fragment;
 mod instances;
 mod methods;
+pub(crate) mod missing;
 mod numbers;
 pub(crate) mod ordering;
 mod overridden;
@@ -44,6 +45,8 @@ use ty::Solver;
 use typing::Signature;
 use written::Generics;
 
+#[doc(hidden)]
+pub use missing::MissingMember;
 pub use ty::Ty;
 
 pub(crate) use collections::item_of;

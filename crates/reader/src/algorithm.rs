@@ -25,40 +25,11 @@ pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
     if world.errors() > before || !modules.iter().all(|m| members::has_language(world, *m)) {
         return vec![];
     }
-    let named: Vec<(Id, Vec<Sort>)> = modules.iter().flat_map(|m| programs(world, *m)).collect();
-    let processes = |module: usize| {
-        let entries = &world.module(module).items.entries;
-        (0..entries.len())
-            .filter(|k| matches!(entries[*k].content, Content::Process(_)))
-            .map(|k| (module, k))
-            .collect::<Vec<_>>()
-    };
-    let mut found: Vec<Id> = modules.iter().flat_map(|m| processes(*m)).collect();
-    let states: Vec<Option<Id>> = found.iter().map(|process| state_of(world, *process)).collect();
-    // What `cli!` names may be in other files.
-    for (state, _) in named.iter().filter(|(state, _)| !states.contains(&Some(*state))) {
-        let before = found.len();
-        found.extend(
-            (0..world.len())
-                .flat_map(processes)
-                .filter(|process| state_of(world, *process) == Some(*state)),
-        );
-        if found.len() == before {
-            let message =
-                format!("`{}` has no `#[process]` that the tools can read", name_of(world, *state));
-            world.report(
-                state.0,
-                &world.entry(*state).name,
-                message,
-                "write `#[process] impl Process for` it, or remove it from `cli!`",
-            );
-        }
-    }
+    let processes = Processes::of(world, root);
     modules.iter().for_each(|m| members::check(world, *m));
-    let definitions: Vec<Definition<'_, '_>> =
-        found.iter().filter_map(|process| Definition::new(world, *process, &named)).collect();
-    definitions.iter().for_each(typing::check);
-    modules.iter().for_each(|m| typing::of_helpers(world, *m));
+    let definitions = processes.definitions(world, &|_, _| {});
+    definitions.iter().flat_map(typing::bodies).for_each(|body| body.check(world));
+    modules.iter().for_each(|m| typing::check_helpers(world, *m));
     // Checking a module can cause further files to be read.
     for module in (0..)
         .take_while(|m| *m < world.len())
@@ -68,11 +39,11 @@ pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
             world.check_imports(module);
             members::macros(world, module);
             members::check(world, module);
-            typing::of_helpers(world, module);
+            typing::check_helpers(world, module);
         }
     }
     impls::check(world);
-    if found.is_empty() && world.errors() == 0 {
+    if processes.found.is_empty() && world.errors() == 0 {
         let help = "an algorithm is a struct with `#[derive(State)]`, `#[process] impl Process \
                     for` it, its rounds, and a `#[spec]`";
         world.report_at(crate::Diagnostic {
@@ -80,14 +51,14 @@ pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
             ..crate::file::at(1, 1, "there is no algorithm in this file", help)
         });
     }
-    twice(world, &found);
+    twice(world, &processes.found);
     let read: Vec<Read> = if world.errors() > 0 {
         vec![]
     } else {
         definitions.iter().filter_map(Definition::read).collect()
     };
     // No algorithm is left out without a word.
-    if read.len() < found.len() && world.errors() == 0 {
+    if read.len() < processes.found.len() && world.errors() == 0 {
         world.report_at(crate::file::at(
             1,
             1,
@@ -96,6 +67,68 @@ pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
         ));
     }
     read
+}
+
+/// Called with the specification and the state of an algorithm, before the `impl`s of its problems
+/// are looked up.
+pub type BeforeProblems<'a> = &'a dyn Fn(Id, Id);
+
+/// The processes of a file, and those that its `cli!` names.
+pub struct Processes {
+    found: Vec<Id>,
+    /// The states in `cli!`, with their type arguments.
+    named: Vec<(Id, Vec<Sort>)>,
+}
+
+impl Processes {
+    /// Those of the file of the module `root`.
+    pub fn of(world: &World<'_>, root: usize) -> Processes {
+        let modules = world.in_file(root);
+        let named: Vec<(Id, Vec<Sort>)> =
+            modules.iter().flat_map(|m| programs(world, *m)).collect();
+        let processes = |module: usize| {
+            let entries = &world.module(module).items.entries;
+            (0..entries.len())
+                .filter(|k| matches!(entries[*k].content, Content::Process(_)))
+                .map(|k| (module, k))
+                .collect::<Vec<_>>()
+        };
+        let mut found: Vec<Id> = modules.iter().flat_map(|m| processes(*m)).collect();
+        let states: Vec<Option<Id>> =
+            found.iter().map(|process| state_of(world, *process)).collect();
+        // What `cli!` names may be in other files.
+        for (state, _) in named.iter().filter(|(state, _)| !states.contains(&Some(*state))) {
+            let before = found.len();
+            found.extend(
+                (0..world.len())
+                    .flat_map(processes)
+                    .filter(|process| state_of(world, *process) == Some(*state)),
+            );
+            if found.len() == before {
+                let message = format!(
+                    "`{}` has no `#[process]` that the tools can read",
+                    name_of(world, *state)
+                );
+                world.report(
+                    state.0,
+                    &world.entry(*state).name,
+                    message,
+                    "write `#[process] impl Process for` it, or remove it from `cli!`",
+                );
+            }
+        }
+        Processes { found, named }
+    }
+
+    /// The algorithms that have all their parts. The others are reported.
+    pub fn definitions<'w, 'l>(
+        &self,
+        world: &'w World<'l>,
+        before_problems: BeforeProblems<'_>,
+    ) -> Vec<Definition<'w, 'l>> {
+        let define = |process: &Id| Definition::new(world, *process, &self.named, before_problems);
+        self.found.iter().filter_map(define).collect()
+    }
 }
 
 /// Reports two algorithms of one name.
@@ -132,7 +165,12 @@ fn state_of(world: &World<'_>, process: Id) -> Option<Id> {
 
 impl<'w, 'l> Definition<'w, 'l> {
     /// The algorithm of a process. `None` if something of it is missing, which is reported.
-    fn new(world: &'w World<'l>, process: Id, named: &[(Id, Vec<Sort>)]) -> Option<Self> {
+    fn new(
+        world: &'w World<'l>,
+        process: Id,
+        named: &[(Id, Vec<Sort>)],
+        before_problems: BeforeProblems<'_>,
+    ) -> Option<Self> {
         let entry = world.entry(process);
         let Content::Process(item) = &entry.content else { return None };
         let ty = &item.item.self_ty;
@@ -169,6 +207,7 @@ impl<'w, 'l> Definition<'w, 'l> {
         let rounds = rounds(world, process.0, &item.item, state);
         let spec = specification(world, state, ty, process.0);
         let (rounds, spec) = (rounds?, spec?);
+        before_problems(spec, state);
         let problems = members::problems(world, spec, state)?;
         let mut definition = Definition {
             world,
@@ -183,7 +222,7 @@ impl<'w, 'l> Definition<'w, 'l> {
         };
 
         let define = |components::Instance { process, state, args }| {
-            Definition::new(world, process, &[(state, args)])
+            Definition::new(world, process, &[(state, args)], before_problems)
         };
         let all = |instances: Vec<_>| instances.into_iter().map(define).collect::<Option<_>>();
         definition.components = all(components::declared(&definition)?)?;

@@ -5,7 +5,9 @@
 
 use crate::attributes::meant;
 use crate::items::{Content, Entry};
-use crate::names::{everything, item_at, item_of, last, members, name_of, signature};
+use crate::names::{
+    everything, item_at, item_of, last, members, members_called, name_of, signature,
+};
 use crate::paths::{last_name, owner};
 use crate::types::Scope;
 use crate::world::{Found, Id, Space, World};
@@ -27,7 +29,7 @@ pub fn is_offered(entry: &Entry) -> bool {
 }
 
 /// The path in front of the last name, if it is written like a type.
-fn type_before(path: &Path) -> Option<Path> {
+pub fn type_before(path: &Path) -> Option<Path> {
     owner(path).filter(|owner| last_name(owner).starts_with(char::is_uppercase))
 }
 
@@ -37,9 +39,9 @@ pub fn helper(world: &World<'_>, module: usize, hidden: &Path) -> (Path, Option<
     let found = match type_before(&path) {
         Some(ty) => {
             let (ty, name) = (item_at(world, module, &ty), last_name(&path));
-            members(world)
+            members_called(world, &|member| *member == name)
                 .into_iter()
-                .find(|(_, of, member)| Some(*of) == ty && *member == name)
+                .find(|(_, of, _)| Some(*of) == ty)
                 .map(|(id, ..)| Found::Item(id))
         }
         None => world.resolve(module, &path, Space::Value),
@@ -61,7 +63,7 @@ pub fn callees(world: &World<'_>, id: Id) -> Vec<Id> {
     let methods: BTreeSet<String> =
         entry.mentions.methods.iter().map(|(name, _)| name.unraw().to_string()).collect();
     let by_name =
-        members(world).into_iter().filter(|(.., name)| methods.contains(name) || name == "default");
+        members_called(world, &|name| methods.contains(name) || name == "default").into_iter();
     by_path
         .chain(
             by_name.map(|(member, ..)| member).filter(|member| is_offered(&world.entry(*member))),
@@ -110,9 +112,6 @@ fn of_item(world: &World<'_>, id: Id, name: &str) -> Option<(String, String)> {
             help,
         ));
     }
-    if matches!(world.entry(id).content, Content::Function | Content::Constant(Some(_))) {
-        world.request(id);
-    }
     let help = match world.entry(id).content {
         Content::Helper(_) | Content::Other => return None,
         Content::Constant(Some(_)) => format!("write `#[pure]` above `const {name}`"),
@@ -132,7 +131,6 @@ fn of_member(
     name: &str,
     found: Option<Found>,
 ) -> Option<(String, String)> {
-    world.request_alias(module, path);
     let (ty, written) = (item_at(world, module, path), last_name(path));
     let Some(ty) = ty.filter(|ty| matches!(world.entry(*ty).content, Content::Type(_))) else {
         let help = match world.quietly(|| world.named(path, &Scope { module, ..Scope::default() }))
@@ -158,7 +156,6 @@ fn of_member(
         }
         Some(_) => (format!("`{name}` is private here"), "write `pub` on it".to_string()),
         None => {
-            world.request_member(name, &|owner| owner == ty);
             let known: Vec<String> = members(world)
                 .into_iter()
                 .filter(|(_, of, _)| *of == ty)

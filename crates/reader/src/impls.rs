@@ -179,7 +179,7 @@ fn macro_calls(world: &World<'_>) {
         .map(|name| name.unraw().to_string())
         .collect();
     for (module, here) in modules.iter().filter(|(k, m)| {
-        m.items.has_language() || world.ancestors(*k).iter().any(|a| world.module(*a).file == 0)
+        m.items.has_language() || world.ancestors(*k).any(|a| world.module(a).file == 0)
     }) {
         for call in
             here.items.plain.beside_impls.iter().filter(|call| names.contains(&last_name(call)))

@@ -1,7 +1,10 @@
 //! The items of a module, each read by the attribute that stands above it.
 
+mod unmarked;
+
+pub use unmarked::is_called;
+
 use crate::plain::Plain;
-use crate::requested::Requested;
 use crate::{attributes, cfg};
 use heardof_syntax::items::{
     self, Helper, Marked, Members, Methods, Problem, Process, Pure, Round, Shape, Spec, State,
@@ -38,6 +41,8 @@ pub struct Entry {
     pub owner: Option<syn::Type>,
     /// Whether it is a `#[pure] const`, whose content is that of a function.
     pub is_pure_constant: bool,
+    /// The source of an item that is translated on demand, until it is.
+    source: Option<Box<Item>>,
 }
 
 /// What an item is to the language.
@@ -118,6 +123,7 @@ impl Type {
 }
 
 /// `use a::b as c;`
+#[derive(Clone)]
 pub struct Import {
     /// `a::b`; for a glob what stands before `*`.
     pub path: Vec<Ident>,
@@ -130,6 +136,7 @@ pub struct Import {
 }
 
 /// `mod name;` or `mod name { .. }`
+#[derive(Clone)]
 pub struct Child {
     /// Its name.
     pub name: Ident,
@@ -153,7 +160,7 @@ pub enum Declared {
 }
 
 /// What stands in a module.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Items {
     /// Items with a name, and `impl`s.
     pub entries: Vec<Rc<Entry>>,
@@ -173,39 +180,55 @@ pub struct Items {
     pub names: BTreeMap<String, Vec<Declared>>,
     /// The numbers of the glob imports.
     pub globs: Vec<usize>,
+    /// The aliases, which are expanded in every item that is translated.
+    aliases: Vec<ItemType>,
 }
 
 impl Items {
     /// Reads these items; what is wrong with one of them goes to `errors`.
-    pub fn read(items: Vec<Item>, requested: &Requested, errors: &mut Errors) -> Items {
-        let mut out = Items::default();
-        let aliases = requested.aliases(&items);
+    pub fn read(mut items: Vec<Item>, errors: &mut Errors) -> Items {
+        items.retain_mut(|item| {
+            attributes::of(item).is_none_or(|attrs| cfg::configure(attrs, errors))
+        });
+        let alias =
+            |item: &Item| if let Item::Type(alias) = item { Some(alias.clone()) } else { None };
+        let mut out =
+            Items { aliases: items.iter().filter_map(alias).collect(), ..Items::default() };
+
         for mut item in items {
-            if attributes::of(&mut item).is_some_and(|attrs| !cfg::configure(attrs, errors)) {
-                continue;
-            }
-
-            let is_requested = requested.includes(&item);
-            let members = requested.take_members(&mut item);
-            let mark = attributes::of(&mut item).and_then(attributes::take);
-            let translated = if is_requested || mark.is_some() {
-                Some(item)
-            } else {
-                out.item(item, errors);
-                members
-            };
-
-            if let Some(mut item) = translated {
-                aliases::expand(&mut item, &aliases);
-                let (attribute, args) = mark.unzip();
-                out.marked(attribute, &args.unwrap_or_default(), item, errors);
+            match attributes::of(&mut item).and_then(attributes::take) {
+                Some(mark) => {
+                    let entry = out.translated(Some(mark), item, errors);
+                    out.entries.push(entry);
+                }
+                None => out.item(item, errors),
             }
         }
         out.indexed()
     }
 
+    /// The problems of the language. Few are used, so each is translated when its name is resolved.
+    pub fn of_problems(items: Vec<Item>) -> Items {
+        let is_trait = |item: &Item| matches!(item, Item::Trait(_));
+        let (problems, others): (Vec<Item>, _) = items.into_iter().partition(is_trait);
+        let mut out = Items::read(others, &mut Errors::default());
+
+        for problem in problems {
+            let Item::Trait(item) = &problem else { continue };
+            let entry = Entry::new(Some(item.ident.clone()), item.vis.clone(), Content::Trait);
+            out.entries.push(Rc::new(Entry { source: Some(Box::new(problem)), ..entry }));
+        }
+        out.indexed()
+    }
+
+    /// A module of the language, which has only these entries and imports.
+    pub fn built_in(entries: Vec<Rc<Entry>>, imports: Vec<Import>) -> Items {
+        Items { entries, imports, ..Items::default() }.indexed()
+    }
+
     /// The same with `names` and `globs`.
-    pub fn indexed(mut self) -> Items {
+    fn indexed(mut self) -> Items {
+        self.names.clear();
         let entries = self
             .entries
             .iter()
@@ -245,7 +268,7 @@ impl Items {
         }
     }
 
-    /// Whether an item has an attribute or a derive of the language, or was requested.
+    /// Whether an item has an attribute or a derive of the language, or is translated without one.
     pub fn has_language(&self) -> bool {
         self.entries
             .iter()
@@ -266,6 +289,7 @@ impl Items {
         if !matches!(item, Item::Mod(_)) {
             self.plain.add(&item, errors);
         }
+        let source = matches!(item, Item::Fn(_) | Item::Const(_)).then(|| Box::new(item.clone()));
         let (name, visibility, content) = match item {
             Item::Use(item) => {
                 let start = Import {
@@ -330,7 +354,7 @@ impl Items {
                 );
             }
         };
-        self.entries.push(Rc::new(Entry::new(name, visibility, content)));
+        self.entries.push(Rc::new(Entry { source, ..Entry::new(name, visibility, content) }));
     }
 
     fn foreign_item(&mut self, item: ForeignItem, errors: &mut Errors) {
@@ -362,14 +386,18 @@ impl Items {
         }
     }
 
-    /// The item below an attribute of the language, or a requested one.
-    fn marked(
+    /// The entry of an item below an attribute of the language. Without one, it is that of
+    /// `#[pure]`. The members of an `impl` are added as entries of their own.
+    fn translated(
         &mut self,
-        attribute: Option<Path>,
-        args: &TokenStream,
-        item: Item,
+        mark: Option<(Path, TokenStream)>,
+        mut item: Item,
         errors: &mut Errors,
-    ) {
+    ) -> Rc<Entry> {
+        let (attribute, args) = mark.unzip();
+        let args = &args.unwrap_or_default();
+
+        aliases::expand(&mut item, &self.aliases);
         if !matches!(item, Item::Mod(_)) {
             self.plain.add_nested(&item, errors);
         }
@@ -390,11 +418,7 @@ impl Items {
             _ => Ok(self.pure(args, item, errors).unwrap_or(Content::Other)),
         };
         let entry = Entry::new(name, visibility, content.unwrap_or(Content::Other));
-        self.entries.push(Rc::new(Entry {
-            attributes: attribute.into_iter().collect(),
-            is_pure_constant,
-            ..entry
-        }));
+        Rc::new(Entry { attributes: attribute.into_iter().collect(), is_pure_constant, ..entry })
     }
 
     /// The item below `#[pure]`.
@@ -595,6 +619,7 @@ impl Entry {
             mentions,
             owner: None,
             is_pure_constant: false,
+            source: None,
         }
     }
 

@@ -43,7 +43,6 @@ mod names;
 pub mod outline;
 mod paths;
 mod plain;
-mod requested;
 #[doc(hidden)]
 pub mod snapshot;
 mod spelling;
@@ -60,6 +59,7 @@ pub use file::{File, MAX_BYTES};
 use heardof_core::ir::{Algorithm, Pos};
 use std::io;
 use std::path::Path;
+use world::World;
 
 /// An algorithm, and where its specification stands.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -100,7 +100,13 @@ const STACK: usize = 256 << 20;
 /// # Errors
 /// If `load` cannot read the file itself. Everything else is among [`Reading::errors`].
 pub fn read(path: &Path, load: Load<'_>, problems: &str) -> io::Result<Reading> {
-    with_stack(|| world::World::read(path, load, problems, &algorithm::all))
+    with_stack(|| World::read(path, load, problems, &algorithms))
+}
+
+/// The algorithms of the module `root`. There are none if anything is wrong.
+fn algorithms(world: &World<'_>, root: usize) -> Vec<Read> {
+    unmarked::resolve(world, root);
+    if world.is_well_formed() { algorithm::all(world, root) } else { vec![] }
 }
 
 fn with_stack<T: Send>(work: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {

@@ -388,8 +388,10 @@ fn problem(world: &World<'_>, module: usize, path: &Path) -> Option<Id> {
 }
 
 fn problems_of_the_language(world: &World<'_>) -> Vec<String> {
+    let is_problem =
+        |entry: &Entry| entry.is_deferred_problem() || matches!(entry.content, Content::Problem(_));
     everything(world)
-        .filter(|(m, k)| matches!(world.entry((*m, *k)).content, Content::Problem(_)))
+        .filter(|id| is_problem(&world.entry(*id)))
         .map(|id| name_of(world, id))
         .collect()
 }
@@ -416,13 +418,6 @@ pub fn problems(world: &World<'_>, spec: Id, state: Id) -> Option<Vec<(Id, Id)>>
             );
         }
         if methods.is_none() {
-            for id in everything(world) {
-                if let Content::Impl(item) = &world.entry(id).content
-                    && item.trait_.as_ref().is_some_and(|(of, _)| is_it(id.0, item, of))
-                {
-                    world.request(id);
-                }
-            }
             let (name, of) = (name_of(world, problem), name_of(world, state));
             let help = format!("write `#[pure] impl {name} for {of} {{ .. }}`");
             world.report(

@@ -95,15 +95,26 @@ pub fn signature(entry: &Entry) -> Option<&Signature> {
 
 /// The members of all `#[pure] impl` blocks that are read so far, each with its type and its name.
 pub fn members(world: &World<'_>) -> Vec<(Id, Id, String)> {
+    members_called(world, &|_| true)
+}
+
+/// Those of the [`members`] whose name is wanted.
+pub fn members_called(
+    world: &World<'_>,
+    is_wanted: &dyn Fn(&str) -> bool,
+) -> Vec<(Id, Id, String)> {
     let member = |id: Id| {
         let entry = world.entry(id);
-        Some((
-            id,
-            item_of(world, id.0, entry.owner.as_ref()?)?,
-            signature(&entry)?.ident.unraw().to_string(),
-        ))
+        let owner = entry.owner.as_ref()?;
+        let ident = &signature(&entry)?.ident;
+        let name = Some(ident.unraw().to_string()).filter(|name| is_wanted(name))?;
+        Some(((id.0, ident.span().start()), (id, item_of(world, id.0, owner)?, name)))
     };
-    everything(world).filter_map(member).collect()
+
+    // Unmarked members are entered as they are found, and must mean the same as marked ones.
+    let mut members: Vec<_> = everything(world).filter_map(member).collect();
+    members.sort_by_key(|(place, _)| *place);
+    members.into_iter().map(|(_, member)| member).collect()
 }
 
 /// The type without references and parentheses.

@@ -14,7 +14,7 @@ use syn::{
 };
 
 /// What the items without an attribute of the language contain, at any depth.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Plain {
     /// The `impl` blocks.
     pub impls: Vec<ItemImpl>,

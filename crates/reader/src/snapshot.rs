@@ -14,7 +14,7 @@ use crate::names::{everything, item_of};
 use crate::types::Scope;
 use crate::view::promised;
 use crate::world::{ALGORITHMS, World};
-use crate::{Load, Read, algorithm, with_stack};
+use crate::{Load, Read, with_stack};
 use heardof_core::describe::snake_case;
 use heardof_core::ir::{Algorithm, Pos};
 use heardof_syntax::items::bounds;
@@ -61,7 +61,7 @@ impl Snapshot {
         with_stack(|| {
             let snapshot = RefCell::new(None);
             let reading = World::read(path, load, problems, &|world, root| {
-                let algorithms = algorithm::all(world, root);
+                let algorithms = crate::algorithms(world, root);
                 snapshot.replace(Some(Snapshot::new(world, root, &algorithms)));
                 algorithms
             })?;

@@ -341,7 +341,6 @@ fn constructor(
         _ => false,
     };
     if !is_right {
-        owner(path).inspect(|owner| world.request_alias(module, owner));
         world.report(module, path, format!("`{name}` is not what its spelling says here"), RENAMED);
     }
 }

@@ -15,8 +15,9 @@ use heardof_core::datum::interned;
 use heardof_core::declarations::Declarations;
 use heardof_core::describe::{
     Contained, DescribeError, Passage, RoundSource, SpecSource, Texts, assemble_composed,
+    missing_members,
 };
-use heardof_core::ir::sorts::SortError;
+use heardof_core::ir::sorts::{MissingMember, SortError};
 use heardof_core::ir::{self, Algorithm, Boundary, Pos};
 use heardof_syntax::items::component::Form;
 use heardof_syntax::items::{Marked, Spec, StateField, TypeParameter};
@@ -34,12 +35,36 @@ impl Definition<'_, '_> {
         let module = self.world.module(self.spec.0);
         let entry = self.world.entry(self.spec);
         let Content::Spec(spec) = &entry.content else { return None };
-        let algorithm = self.described()?;
+        let algorithm = assembled(self, self.texts()?)?;
         spelling::check_types(self, &algorithm);
         Some(Read { algorithm, file: module.file, at: position(spec.item.self_ty.span().start()) })
     }
 
-    fn described(&self) -> Option<Algorithm> {
+    /// The methods and defaults that the algorithm or one inside it needs, and that are not
+    /// translated.
+    pub fn missing_members(&self) -> Vec<MissingMember> {
+        let inner = self.components.iter().chain(&self.called);
+        let missing: Vec<MissingMember> = inner.flat_map(Definition::missing_members).collect();
+        if !missing.is_empty() {
+            return missing;
+        }
+
+        let Some((texts, contained)) = self.texts().zip(self.contained()) else { return vec![] };
+        let declarations = declarations(self.world, &texts, local_types(self, &texts));
+        missing_members(texts, &declarations, &contained)
+    }
+
+    fn contained(&self) -> Option<Contained> {
+        let read = |inner: &[Definition<'_, '_>]| -> Option<Vec<Algorithm>> {
+            inner.iter().map(|inner| Some(inner.read()?.algorithm)).collect()
+        };
+        let mut contained = Contained::default();
+        contained.components = read(&self.components)?;
+        contained.called = read(&self.called)?;
+        Some(contained)
+    }
+
+    fn texts(&self) -> Option<Texts> {
         let world = self.world;
         let entry = self.world.entry(self.process);
         let Content::Process(process) = &entry.content else { return None };
@@ -58,7 +83,7 @@ impl Definition<'_, '_> {
         };
         let written = state.state()?;
         let (sources, specs, problems) = self.specification()?;
-        let texts = Texts {
+        Some(Texts {
             type_name: name_of(world, self.state),
             doc: written.doc.clone(),
             process: passage(world, self.process.0, &process.functions),
@@ -73,8 +98,7 @@ impl Definition<'_, '_> {
             parameters: view.parameters,
             request: view.request,
             problems,
-        };
-        assembled(self, texts)
+        })
     }
 
     fn round(&self, id: Id) -> Option<RoundSource> {
@@ -120,18 +144,9 @@ impl Definition<'_, '_> {
 /// The algorithm of these texts; what is wrong with them as a whole is reported.
 fn assembled(definition: &Definition<'_, '_>, texts: Texts) -> Option<Algorithm> {
     let world = definition.world;
-    let read = |inner: &[Definition<'_, '_>]| -> Option<Vec<Algorithm>> {
-        inner.iter().map(|inner| Some(inner.read()?.algorithm)).collect()
-    };
-    let mut contained = Contained::default();
-    contained.components = read(&definition.components)?;
-    contained.called = read(&definition.called)?;
-
+    let contained = definition.contained()?;
     let assemble = |local_types: Vec<Sort>| {
-        let mut declarations = impls::declarations(world);
-        declarations.local_types = local_types;
-        offer_members(world, &texts, &mut declarations);
-        assemble_composed(texts.clone(), &declarations, &contained)
+        assemble_composed(texts.clone(), &declarations(world, &texts, local_types), &contained)
     };
     // Local types come second, so that those of unused code cannot disturb an algorithm.
     let result = assemble(vec![]).or_else(|error| {
@@ -213,9 +228,10 @@ fn local_types(definition: &Definition<'_, '_>, texts: &Texts) -> Vec<Sort> {
     parts.flat_map(|id| spelling::constructed(definition.world, id)).filter(is_local).collect()
 }
 
-/// Declares the methods and the `default` of each struct and enum of the algorithm.
-fn offer_members(world: &World<'_>, texts: &Texts, declarations: &mut Declarations) {
-    let local_types = declarations.local_types.clone();
+/// The declarations of the user's types, with the methods and the `default` of each struct and enum
+/// of the algorithm.
+fn declarations(world: &World<'_>, texts: &Texts, local_types: Vec<Sort>) -> Declarations {
+    let mut declarations = impls::declarations(world);
     let mut known = stored_types(texts);
     local_types.iter().for_each(|sort| named(sort, &mut known));
 
@@ -243,6 +259,8 @@ fn offer_members(world: &World<'_>, texts: &Texts, declarations: &mut Declaratio
             declarations.read_member(&of, "default", item.default.iter().cloned().collect());
         }
     }
+    declarations.local_types = local_types;
+    declarations
 }
 
 /// Functions of a module, with the texts of all helpers that they need.

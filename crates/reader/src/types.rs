@@ -286,6 +286,9 @@ impl World<'_> {
 
     /// Reports a name of a type or trait that is not there.
     pub fn missing(&self, module: usize, path: &Path, name: &str, more: &[String]) {
+        if self.is_quiet.get() {
+            return;
+        }
         if matches!(name, "Ordering" | "Reverse") {
             let help = format!("write `use std::cmp::{name};`");
             return self.report(module, path, format!("`{name}` is not in scope"), help);

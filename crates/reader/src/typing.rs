@@ -7,7 +7,7 @@ use crate::heads::{Head, Passing, named, speaks};
 use crate::helpers::{self, helper};
 use crate::items::Content;
 use crate::members::{self, itself};
-use crate::names::{self, everything};
+use crate::names;
 use crate::paths::last_name;
 use crate::types::{Scope, arguments};
 use crate::view::{Definition, View};
@@ -15,10 +15,10 @@ use crate::world::{Found, Id, World};
 use crate::{components, spelling};
 use heardof_core::Sort;
 use heardof_core::datum::interned;
-use heardof_core::ir::sorts::typing::{Signature as Scheme, Written, check as check_types};
-use heardof_core::ir::sorts::{SortError, Ty};
+use heardof_core::ir::sorts::typing::{self, Signature as Scheme, Written};
+use heardof_core::ir::sorts::{MissingMember, SortError, Ty};
 use heardof_core::ir::text::parse_functions;
-use heardof_core::ir::{Pos, Speaks};
+use heardof_core::ir::{Function, Pos, Speaks};
 use heardof_syntax::items::component::{DirectCall, Form};
 use heardof_syntax::items::{Helper, bounds};
 use heardof_syntax::lower::Lowered;
@@ -27,26 +27,81 @@ use std::collections::BTreeMap;
 use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Signature, TraitItem, TypeParamBound};
 
-/// Checks every function of an algorithm.
-pub fn check(definition: &Definition<'_, '_>) {
-    definition.components.iter().chain(&definition.called).for_each(check);
-    of_process(definition);
-    for id in &definition.rounds {
-        of_round(definition, *id);
-    }
-    for (problem, methods) in &definition.problems {
-        of_methods(definition, *problem, *methods);
-    }
-    of_specification(definition);
+/// A function whose body is to be checked against its head.
+pub struct Body {
+    /// The item that it is in.
+    id: Id,
+    head: Head,
+    text: Lowered,
+    written: Written,
 }
 
-fn of_specification(definition: &Definition<'_, '_>) {
+impl Body {
+    /// Reports its type errors.
+    pub fn check(&self, world: &World<'_>) {
+        let Some((functions, written)) = self.parsed(world) else { return };
+        let file = world.module(self.id.0).file;
+        for function in &functions {
+            for error in
+                typing::check(function, self.head.types(), self.head.result.clone(), &written)
+            {
+                world.report_at(placed(world, file, &error));
+            }
+        }
+    }
+
+    /// The methods that it calls on the user's types, and that are not translated.
+    pub fn missing_methods(&self, world: &World<'_>) -> Vec<MissingMember> {
+        let Some((functions, written)) = self.parsed(world) else { return vec![] };
+        let missing = |function| {
+            typing::missing_methods(function, self.head.types(), self.head.result.clone(), &written)
+        };
+        functions.iter().flat_map(missing).collect()
+    }
+
+    /// Its IR, and the types and helpers that it may use. `None` if it calls what is not there, or
+    /// has an error already: nothing more is said of it then.
+    fn parsed(&self, world: &World<'_>) -> Option<(Vec<Function>, Written)> {
+        let helpers = helpers(world, self.id, &self.text).filter(|_| self.text.errors == 0)?;
+        let mut written = self.written.clone();
+        written.functions.extend(helpers);
+        // Of two types with one name the later one counts, which is that of the head.
+        written.types.splice(0..0, spelling::constructed(world, self.id));
+        written.types.splice(0..0, results(world, self.id));
+
+        let text = crate::ascriptions::resolved(world, self.id.0, &self.text);
+        Some((parse_functions(&text).ok()?, written))
+    }
+}
+
+/// Checks the heads of the functions of an algorithm, and returns the bodies of those that fit.
+pub fn bodies(definition: &Definition<'_, '_>) -> Vec<Body> {
+    let inner = definition.components.iter().chain(&definition.called);
+    let mut bodies: Vec<Body> = inner.flat_map(bodies).collect();
+
+    let mut own = of_process(definition);
+    for id in &definition.rounds {
+        own.extend(of_round(definition, *id));
+    }
+    for (problem, methods) in &definition.problems {
+        own.extend(of_methods(definition, *problem, *methods));
+    }
+    own.extend(of_specification(definition));
+
+    let methods = methods(definition);
+    own.iter_mut().for_each(|body| body.written.functions.extend(methods.clone()));
+    bodies.extend(own);
+    bodies
+}
+
+fn of_specification(definition: &Definition<'_, '_>) -> Vec<Body> {
     let entry = definition.world.entry(definition.spec);
-    let Content::Spec(spec) = &entry.content else { return };
+    let Content::Spec(spec) = &entry.content else { return vec![] };
     let Some(view) = definition.inside(definition.spec.0, &spec.item, &spec.item.self_ty, false)
     else {
-        return;
+        return vec![];
     };
+    let mut bodies = vec![];
     for marked in &spec.marked {
         marked.mark.kind.rounds().iter().for_each(|round| members::round_of(definition, round));
         let params = match speaks(&marked.sig) {
@@ -59,7 +114,14 @@ fn of_specification(definition: &Definition<'_, '_>) {
         };
         let passing = |ty: Ty| (if ty == Ty::Nat { Passing::Value } else { Passing::Shared }, ty);
         let wanted = Head { params: params.into_iter().map(passing).collect(), result: Ty::Bool };
-        function(definition, definition.spec, &view, &marked.sig, Some(wanted), &marked.text);
+        bodies.extend(function(
+            definition,
+            definition.spec,
+            &view,
+            &marked.sig,
+            Some(wanted),
+            &marked.text,
+        ));
     }
     let functions = spec
         .item
@@ -68,9 +130,10 @@ fn of_specification(definition: &Definition<'_, '_>) {
         .filter_map(|part| if let ImplItem::Fn(f) = part { Some(&f.sig) } else { None });
     for text in &spec.helpers {
         if let Some(sig) = functions.clone().find(|sig| is_of(text, sig)) {
-            function(definition, definition.spec, &view, sig, None, text);
+            bodies.extend(function(definition, definition.spec, &view, sig, None, text));
         }
     }
+    bodies
 }
 
 /// Whether a text is that of the function with this head.
@@ -80,7 +143,7 @@ fn is_of(text: &Lowered, sig: &Signature) -> bool {
         || text.text.starts_with(&format!("(native {name} "))
 }
 
-/// Checks the functions of an `impl` against what its trait asks for.
+/// Checks the heads of an `impl` against what its trait asks for.
 fn of_trait(
     definition: &Definition<'_, '_>,
     id: Id,
@@ -88,20 +151,22 @@ fn of_trait(
     item: &ItemImpl,
     texts: &[Lowered],
     wanted: &dyn Fn(&str) -> Option<Head>,
-) {
-    for part in &item.items {
-        let ImplItem::Fn(f) = part else { continue };
-        if let Some(text) = texts.iter().find(|t| is_of(t, &f.sig)) {
-            function(definition, id, view, &f.sig, wanted(&f.sig.ident.unraw().to_string()), text);
-        }
-    }
+) -> Vec<Body> {
+    let body = |part: &ImplItem| {
+        let ImplItem::Fn(f) = part else { return None };
+        let text = texts.iter().find(|t| is_of(t, &f.sig))?;
+        function(definition, id, view, &f.sig, wanted(&f.sig.ident.unraw().to_string()), text)
+    };
+    item.items.iter().filter_map(body).collect()
 }
 
-fn of_process(definition: &Definition<'_, '_>) {
+fn of_process(definition: &Definition<'_, '_>) -> Vec<Body> {
     let (world, module) = (definition.world, definition.process.0);
     let entry = world.entry(definition.process);
-    let Content::Process(p) = &entry.content else { return };
-    let Some(view) = definition.inside(module, &p.item, &p.item.self_ty, false) else { return };
+    let Content::Process(p) = &entry.content else { return vec![] };
+    let Some(view) = definition.inside(module, &p.item, &p.item.self_ty, false) else {
+        return vec![];
+    };
     let (state, parameters) = (Ty::of(&view.state), Ty::of(&view.parameters));
     let input = view.scope.own.get("Input").map_or(Ty::Unit, Ty::of);
     of_trait(definition, definition.process, &view, &p.item, &p.functions, &|name| {
@@ -123,16 +188,16 @@ fn of_process(definition: &Definition<'_, '_>) {
             _ => return None,
         };
         Some(Head { params, result })
-    });
+    })
 }
 
-fn of_round(definition: &Definition<'_, '_>, id: Id) {
+fn of_round(definition: &Definition<'_, '_>, id: Id) -> Vec<Body> {
     let entry = definition.world.entry(id);
-    let Content::Round(r) = &entry.content else { return };
+    let Content::Round(r) = &entry.content else { return vec![] };
     let Some(view) =
         arguments(&r.path).first().and_then(|state| definition.inside(id.0, &r.item, state, false))
     else {
-        return;
+        return vec![];
     };
     let (state, message) =
         (Ty::of(&view.state), view.scope.own.get("Message").map_or(Ty::Unit, Ty::of));
@@ -158,20 +223,22 @@ fn of_round(definition: &Definition<'_, '_>, id: Id) {
             _ => return None,
         };
         Some(Head { params, result })
-    });
+    })
 }
 
 /// The methods of a problem: their heads are those of the trait, with the types that the `impl`
 /// names.
-fn of_methods(definition: &Definition<'_, '_>, problem: Id, methods: Id) {
+fn of_methods(definition: &Definition<'_, '_>, problem: Id, methods: Id) -> Vec<Body> {
     let world = definition.world;
     let (problem_entry, methods_entry) = (world.entry(problem), world.entry(methods));
     let (Content::Problem(p), Content::Methods(m)) =
         (&problem_entry.content, &methods_entry.content)
     else {
-        return;
+        return vec![];
     };
-    let Some(view) = definition.inside(methods.0, &m.item, &m.item.self_ty, false) else { return };
+    let Some(view) = definition.inside(methods.0, &m.item, &m.item.self_ty, false) else {
+        return vec![];
+    };
     let in_trait = Scope { module: problem.0, context: None, ..view.scope.clone() };
     of_trait(definition, methods, &view, &m.item, &m.functions, &|name| {
         let sig = p.item.items.iter().find_map(|part| match part {
@@ -179,10 +246,10 @@ fn of_methods(definition: &Definition<'_, '_>, problem: Id, methods: Id) {
             _ => None,
         })?;
         Head::of(world, sig, &in_trait)
-    });
+    })
 }
 
-/// Checks the head of a function, and its body against the head.
+/// Checks the head of a function, and returns its body if the head fits.
 fn function(
     definition: &Definition<'_, '_>,
     id: Id,
@@ -190,13 +257,13 @@ fn function(
     sig: &Signature,
     wanted: Option<Head>,
     text: &Lowered,
-) {
+) -> Option<Body> {
     let (world, module) = (definition.world, id.0);
-    let Some(head) = Head::of(world, sig, &view.scope) else { return };
+    let head = Head::of(world, sig, &view.scope)?;
     if wanted.is_some_and(|wanted| !head.is(&wanted, world, module, sig)) {
-        return;
+        return None;
     }
-    let mut written = Written {
+    let written = Written {
         types: view
             .scope
             .own
@@ -208,11 +275,10 @@ fn function(
         state: view.state.clone(),
         parameters: view.parameters.clone(),
         request: view.request.clone(),
-        functions: methods(definition),
+        functions: components::calls(world, id).iter().map(open_scheme).collect(),
         generics: view.scope.bounds.clone(),
     };
-    written.functions.extend(components::calls(world, id).iter().map(open_scheme));
-    body(world, id, &head, text, &mut written);
+    Some(Body { id, head, text: text.clone(), written })
 }
 
 /// A direct call with any types. They are checked when both algorithms are assembled.
@@ -221,24 +287,6 @@ fn open_scheme(call: &DirectCall) -> (String, Scheme) {
     let mut params = Vec::from_iter(generics.iter().map(|name| Ty::Named(interned(name))));
     let result = params.remove(0);
     (format!("{}::{}", last_name(&call.owner), call.function), Scheme { generics, params, result })
-}
-
-/// Checks a body against its head. Where the function calls what is not there, or has an error
-/// already, nothing more is said of it.
-fn body(world: &World<'_>, id: Id, head: &Head, text: &Lowered, written: &mut Written) {
-    let module = id.0;
-    let Some(helpers) = helpers(world, id, text).filter(|_| text.errors == 0) else { return };
-    written.functions.extend(helpers);
-    // Of two types with one name the later one counts, which is that of the head.
-    written.types.splice(0..0, spelling::constructed(world, id));
-    written.types.splice(0..0, results(world, id));
-    for function in
-        parse_functions(&crate::ascriptions::resolved(world, module, text)).unwrap_or_default()
-    {
-        for error in check_types(&function, head.types(), head.result.clone(), written) {
-            world.report_at(placed(world, world.module(module).file, &error));
-        }
-    }
 }
 
 /// The sorts that the callees of an item return. A local type may occur nowhere else in the item.
@@ -325,42 +373,47 @@ fn helpers(world: &World<'_>, id: Id, text: &Lowered) -> Option<BTreeMap<String,
 }
 
 /// Checks the helpers of a module, each by itself.
-pub fn of_helpers(world: &World<'_>, module: usize) {
-    for id in everything(world).filter(|(m, _)| *m == module) {
-        let entry = world.entry(id);
-        let Content::Helper(Helper { item, function }) = &entry.content else { continue };
-        let scope = scope_of(world, id, &item.sig);
-        let Some(head) = Head::of(world, &item.sig, &scope) else { continue };
-        // What systems consist of, and what a process promises, is known where the helper is
-        // called.
-        let is_of_values = |b: &&TypeParamBound| match b {
-            TypeParamBound::Trait(t) => {
-                t.path.segments.last().is_some_and(|s| VALUES.iter().any(|name| s.ident == name))
-            }
-            _ => true,
-        };
-        let generics = &item.sig.generics;
-        if head.params.iter().any(|(_, ty)| matches!(ty, Ty::System | Ty::HeardOf | Ty::Context))
-            || !generics.type_params().all(|p| bounds(generics, p).iter().all(is_of_values))
-        {
-            continue;
+pub fn check_helpers(world: &World<'_>, module: usize) {
+    let entries = 0..world.module(module).items.entries.len();
+    entries.filter_map(|k| of_helper(world, (module, k))).for_each(|body| body.check(world));
+}
+
+/// The body of a helper, if it can be checked without a caller.
+pub fn of_helper(world: &World<'_>, id: Id) -> Option<Body> {
+    let entry = world.entry(id);
+    let Content::Helper(Helper { item, function }) = &entry.content else { return None };
+    let scope = scope_of(world, id, &item.sig);
+    let head = Head::of(world, &item.sig, &scope)?;
+
+    // What systems consist of, and what a process promises, is known where the helper is called.
+    let is_of_values = |b: &&TypeParamBound| match b {
+        TypeParamBound::Trait(t) => {
+            t.path.segments.last().is_some_and(|s| VALUES.iter().any(|name| s.ident == name))
         }
-        let mut written = Written {
-            types: scope
-                .generics
-                .values()
-                .chain(&scope.this)
-                .cloned()
-                .chain(named(world, &item.sig, &scope))
-                .collect(),
-            state: Sort::Unit,
-            parameters: Sort::Unit,
-            request: Sort::Unit,
-            functions: BTreeMap::new(),
-            generics: scope.bounds.clone(),
-        };
-        body(world, id, &head, function, &mut written);
+        _ => true,
+    };
+    let generics = &item.sig.generics;
+    if head.params.iter().any(|(_, ty)| matches!(ty, Ty::System | Ty::HeardOf | Ty::Context))
+        || !generics.type_params().all(|p| bounds(generics, p).iter().all(is_of_values))
+    {
+        return None;
     }
+
+    let written = Written {
+        types: scope
+            .generics
+            .values()
+            .chain(&scope.this)
+            .cloned()
+            .chain(named(world, &item.sig, &scope))
+            .collect(),
+        state: Sort::Unit,
+        parameters: Sort::Unit,
+        request: Sort::Unit,
+        functions: BTreeMap::new(),
+        generics: scope.bounds.clone(),
+    };
+    Some(Body { id, head, text: function.clone(), written })
 }
 
 /// The traits of values, which a helper is checked with.
@@ -377,7 +430,6 @@ pub fn placed(world: &World<'_>, file: usize, error: &SortError) -> Diagnostic {
     };
     let len = token.chars().take_while(same).count().max(1);
     let (message, help) = error.message.split_once("; ").unwrap_or((&error.message, ""));
-    world.request_missed(message);
     let help = if help.is_empty() { way_out(message) } else { help.to_string() };
     let to = Pos { line: error.at.line, column: error.at.column + u32::try_from(len).unwrap_or(1) };
     Diagnostic { file, from: error.at, to, message: message.to_string(), help }

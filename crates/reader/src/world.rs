@@ -5,7 +5,6 @@ mod resolve;
 
 use crate::file::File;
 use crate::items::{Content, Entry, Import, Items};
-use crate::requested::Requested;
 use crate::{Diagnostic, Load, Read, Reading};
 use heardof_core::Sort;
 use heardof_syntax::Errors;
@@ -25,9 +24,6 @@ pub const LANGUAGE: usize = usize::MAX;
 pub const MAX_NESTING: usize = 64;
 /// How many parts a type may have when all of its fields are written out.
 pub const MAX_PARTS: usize = 10_000;
-
-/// How often a file is read. Each pass follows the calls of unmarked items one step further.
-const MAX_PASSES: usize = 100;
 
 /// The modules `heardof`, `heardof::prelude`, `heardof::problems`, `heardof::language`,
 /// `heardof::signatures`, `heardof::components` and `heardof_algorithms`.
@@ -76,6 +72,7 @@ pub const WORDS: [&str; 32] = [
 ];
 
 /// A module.
+#[derive(Clone)]
 pub struct Module {
     /// The number of its file.
     pub file: usize,
@@ -164,8 +161,11 @@ pub struct World<'l> {
     /// The modules of directories, and of the files that were read without a `mod` item.
     known: RefCell<BTreeMap<PathBuf, usize>>,
     errors: RefCell<Vec<Diagnostic>>,
-    /// The items without an attribute that this pass or an earlier one has requested, by file.
-    pub(crate) requested: &'l RefCell<BTreeMap<PathBuf, Requested>>,
+    /// The errors of work that is done only once, such as parsing a file or translating an item.
+    /// [`World::quietly`] keeps these, because nothing would report them again.
+    lasting_errors: RefCell<Vec<Diagnostic>>,
+    /// Whether [`World::quietly`] is running, so that a hint is not worth computing.
+    pub(crate) is_quiet: Cell<bool>,
     /// The imports resolved so far.
     resolved: RefCell<resolve::Cache>,
     /// The sorts that each struct and enum has been used with.
@@ -189,27 +189,28 @@ impl<'l> World<'l> {
         algorithms: &dyn Fn(&World<'_>, usize) -> Vec<Read>,
     ) -> io::Result<Reading> {
         let bytes = load(path)?;
-        let requested = RefCell::default();
-        let mut passes = 1;
-        loop {
-            let before = RefCell::clone(&requested);
-            let reading =
-                World::new(load, &requested).pass(path, bytes.clone(), problems, algorithms);
-            if reading.errors.is_empty() || requested == before || passes == MAX_PASSES {
-                return Ok(reading);
-            }
-            passes += 1;
-        }
+        let world = World::new(load);
+        world.language(problems);
+        let root = world.file(path, bytes, Origin::Undeclared);
+        world.descendants(root);
+        let algorithms = if world.is_well_formed() { algorithms(&world, root) } else { vec![] };
+
+        let mut errors = [world.lasting_errors.take(), world.errors.take()].concat();
+        errors.sort();
+        errors.dedup();
+        let algorithms = if errors.is_empty() { algorithms } else { vec![] };
+        Ok(Reading { algorithms, files: world.files.into_inner(), errors })
     }
 
-    fn new(load: Load<'l>, requested: &'l RefCell<BTreeMap<PathBuf, Requested>>) -> Self {
+    fn new(load: Load<'l>) -> Self {
         World {
             load,
-            requested,
             files: RefCell::default(),
             modules: RefCell::default(),
             known: RefCell::default(),
             errors: RefCell::default(),
+            lasting_errors: RefCell::default(),
+            is_quiet: Cell::new(false),
             resolved: RefCell::default(),
             instances: RefCell::default(),
             inside: RefCell::default(),
@@ -219,51 +220,24 @@ impl<'l> World<'l> {
         }
     }
 
-    fn pass(
-        self,
-        path: &Path,
-        bytes: Vec<u8>,
-        problems: &str,
-        algorithms: &dyn Fn(&World<'_>, usize) -> Vec<Read>,
-    ) -> Reading {
-        self.language(problems);
-        let root = self.file(path, bytes, Origin::Undeclared);
-        self.descendants(root);
-        // Errors inside of functions leave everything else as it is; others would only be repeated.
-        let inside: usize = (0..self.len())
-            .map(|m| self.module(m).items.entries.iter().map(|e| e.errors()).sum::<usize>())
-            .sum();
-        let algorithms = if self.errors() == inside { algorithms(&self, root) } else { vec![] };
-        let mut errors = self.errors.into_inner();
-        errors.sort();
-        errors.dedup();
-        let algorithms = if errors.is_empty() { algorithms } else { vec![] };
-        Reading { algorithms, files: self.files.into_inner(), errors }
-    }
-
     /// Makes the modules of the language.
     fn language(&self, problems: &str) {
         let ident = |name: &str| Ident::new(name, Span::call_site());
         let word = |name: &&str| {
             Rc::new(Entry::new(Some(ident(name)), syn::parse_quote!(pub), Content::Word))
         };
-        let words = |names: &[&str]| {
-            Items { entries: names.iter().map(word).collect(), ..Items::default() }.indexed()
-        };
+        let words = |names: &[&str]| Items::built_in(names.iter().map(word).collect(), vec![]);
         let glob = |name| Import {
             path: vec![ident("crate"), ident(name)],
             is_absolute: false,
             name: None,
             visibility: syn::parse_quote!(pub),
         };
-        let prelude =
-            Items { imports: ["language", "problems"].map(glob).into(), ..Items::default() }
-                .indexed();
-        let mut errors = Errors::default();
+        let prelude = Items::built_in(vec![], ["language", "problems"].map(glob).into());
         let problems = syn::parse_file(problems)
-            .map(|file| Items::read(file.items, &Requested::default(), &mut errors))
+            .map(|file| Items::of_problems(file.items))
             .unwrap_or_default();
-        let signatures = Items::read(signatures(), &Requested::default(), &mut errors);
+        let signatures = Items::default();
         let components = words(&["Chain", "Component", "Copies", "CopiesOf", "RoundsOf"]);
         let inside = [prelude, problems, words(&WORDS), signatures, components]
             .map(|items| (items, Home::Inside(HEARDOF)));
@@ -285,6 +259,15 @@ impl<'l> World<'l> {
         ];
         let children = children.map(|(name, k)| (name.to_string(), Some(k)));
         self.module(HEARDOF).children.borrow_mut().extend(children);
+    }
+
+    /// Fills the module `heardof::signatures`, which is empty until a path leads to it.
+    fn read_signatures(&self) {
+        if self.module(SIGNATURES).items.entries.is_empty() {
+            self.edit(SIGNATURES, |items, _| {
+                *items = Items::read(signatures(), &mut Errors::default())
+            });
+        }
     }
 
     /// The module with this number.
@@ -341,10 +324,47 @@ impl<'l> World<'l> {
         );
     }
 
-    /// Runs `f` and forgets the errors that it reports.
+    /// Runs work whose result is kept, so that its errors outlast [`World::quietly`].
+    fn once<T>(&self, work: impl FnOnce() -> T) -> T {
+        let before = self.errors.borrow().len();
+        let result = work();
+        self.lasting_errors.borrow_mut().extend(self.errors.borrow_mut().drain(before..));
+        result
+    }
+
+    /// Changes the items of a module.
+    pub fn edit<T>(&self, module: usize, edit: impl FnOnce(&mut Items, &mut Errors) -> T) -> T {
+        let mut errors = Errors::default();
+        let mut modules = self.modules.borrow_mut();
+        let here = Rc::make_mut(&mut modules[module]);
+        let result = edit(&mut here.items, &mut errors);
+
+        self.once(|| self.report_all(here.file, errors));
+        result
+    }
+
+    /// Whether all errors so far are inside of functions. Those leave everything else as it is,
+    /// whereas the others would only be repeated by further checks.
+    pub fn is_well_formed(&self) -> bool {
+        let modules = self.modules.borrow();
+        let entries = modules.iter().flat_map(|module| &module.items.entries);
+        self.errors() == entries.map(|entry| entry.errors()).sum::<usize>()
+    }
+
+    /// Whether a file or a function that was read has an error.
+    pub fn has_lasting_errors(&self) -> bool {
+        !self.lasting_errors.borrow().is_empty()
+    }
+
+    /// Runs `f` and forgets the errors that it reports, except the lasting ones.
     pub fn quietly<T>(&self, f: impl FnOnce() -> T) -> T {
-        let (before, was_too_large) = (self.errors(), self.is_too_large.get());
+        let before = self.errors.borrow().len();
+        let was_too_large = self.is_too_large.get();
+        let was_quiet = self.is_quiet.replace(true);
+
         let result = f();
+
+        self.is_quiet.set(was_quiet);
         self.is_too_large.set(was_too_large);
         self.errors.borrow_mut().truncate(before);
         result
@@ -362,7 +382,7 @@ impl<'l> World<'l> {
 
     /// How many errors there are so far.
     pub fn errors(&self) -> usize {
-        self.errors.borrow().len()
+        self.errors.borrow().len() + self.lasting_errors.borrow().len()
     }
 
     /// The text of a file.

@@ -1,9 +1,13 @@
 //! What a Rust programmer guesses is accepted with rustc's meaning, or refused at its place.
 
 use crate::meaning::{algorithm, assert_none, not_refused, text};
+use std::io::ErrorKind;
+use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 fn fingerprint(items: &str, body: &str) -> u64 {
-    algorithm(&[("a.rs", &text(items, body))]).fingerprint()
+    let source = text(items, body).replace("<bool>, _: &Context", "<bool>, ctx: &Context");
+    algorithm(&[("a.rs", &source)]).fingerprint()
 }
 
 /// Items with `§` where a compiled crate needs `#[pure]`, and the body of `update`.
@@ -18,6 +22,16 @@ const UNMARKED: &[(&str, &str)] = &[
     ("§mod m { use super::*; §pub fn f() -> bool { g() } §fn g() -> bool { true } } fn g() { loop {} }", "p.bad = m::f();"),
     ("impl K { fn len(&self) -> usize { loop {} } } §impl W { fn len(&self) -> usize { 1 } }", "p.bad = p.w.len() > mailbox.len();"),
     ("#[derive(Data)] struct S { a: u8 } §fn f() -> S { S { a: 1 } } §impl S { fn b(&self) -> u8 { self.a } }", "p.bad = f().a > f().b();"),
+    // The receiver of a method is the result of another, or known only to a caller.
+    ("§impl W { fn k(&self) -> K { high() } } §impl K { fn is_high(&self) -> bool { *self == K::High } } §fn high() -> K { K::High }", "p.bad = p.w.k().is_high();"),
+    ("§fn f(w: &W, _: &Context) -> bool { w.k().is_high() } §impl W { fn k(&self) -> K { K::High } } §impl K { fn is_high(&self) -> bool { *self == K::High } }", "p.bad = f(&p.w, ctx);"),
+    ("§fn f(w: &W, _: &Context) -> bool { w.len() > 0 } impl K { fn len(&self) -> usize { loop {} } } §impl W { fn len(&self) -> usize { 1 } }", "p.bad = f(&p.w, ctx);"),
+    // A default needs methods and constants in turn.
+    ("§impl Default for W { fn default() -> W { W { a: K::High.is_on() } } } §impl K { fn is_on(&self) -> bool { ON } } §const ON: bool = true;", "p.w = None.unwrap_or_default();"),
+    ("impl Default for K { fn default() -> K { loop {} } } §impl Default for W { fn default() -> W { W { a: true } } }", "p.w = Default::default();"),
+    // The order in which members are found does not matter.
+    ("#[derive(Data)] enum X { A } #[derive(Data)] enum Y { B } §impl W { fn x(&self) -> bool { X::A == X::A } fn y(&self) -> bool { Y::B == Y::B && self.x() } }", "p.bad = p.w.y();"),
+    ("#[pure] fn unused(w: &W) -> bool { w.on() } §impl W { fn on(&self) -> bool { self.a } }", "p.bad = true;"),
 ];
 
 #[test]
@@ -30,12 +44,27 @@ fn an_item_means_the_same_without_its_attribute() {
     }
 }
 
+#[test]
+fn an_unmarked_method_of_a_type_argument_is_found() {
+    let items = "#[derive(Data)] pub struct Cell<T> { t: T }
+        §impl<T: Value> Cell<T> { fn get(&self) -> T { self.t.clone() } }
+        §impl W { fn is_on(&self) -> bool { self.a } }";
+    let source = text(items, "p.bad = p.w.get().is_on();")
+        .replace("pub w: W", "pub w: Cell<W>")
+        .replace("w: W { a }", "w: Cell { t: W { a } }");
+
+    let [marked, plain] = ["#[pure] ", ""]
+        .map(|mark| algorithm(&[("a.rs", &source.replace('§', mark))]).fingerprint());
+    assert_eq!(marked, plain);
+}
+
 /// Items, and two bodies of `update` with one meaning.
 #[rustfmt::skip]
 const SAME: &[(&str, &str, &str)] = &[
     ("type Ids = Set<Pid>;", "p.bad = Ids::new().is_empty();", "p.bad = Set::<Pid>::new().is_empty();"),
     ("type Of<T> = Vec<T>; type Level = Kind; type Kind = K;", "p.k = Level::High; Of::from([true]);", "p.k = K::High; Vec::from([true]);"),
     ("use std::cmp::Reverse;", "p.bad = std::cmp::Reverse(1) < core::cmp::Reverse(2);", "p.bad = Reverse(1) < Reverse(2);"),
+    ("type O = Option<bool>;", "p.o = O::Some(true); p.bad = matches!(p.o, O::None);", "p.o = Some(true); p.bad = matches!(p.o, None);"),
     ("type Term = u8;", "p.bad = Term::MAX > 3;", "p.bad = u8::MAX > 3;"),
     ("const L: u8 = 1;", "p.bad = L > 2; const L: u8 = 3; p.o = None;", "p.bad = 3u8 > 2; p.o = None;"),
     ("", "const L: u8 = 3; const M: u8 = L; p.bad = { const L: u8 = 4; L > M } && L > 0;", "p.bad = 4u8 > 3 && 3u8 > 0;"),
@@ -105,14 +134,55 @@ fn an_unmarked_helper_in_another_file_is_checked() {
 }
 
 #[test]
+fn a_file_is_loaded_once_however_deep_its_unmarked_items_are() {
+    let main = text("mod m;", "p.bad = m::f(&p.w);");
+    let other = "use super::W; pub fn f(w: &W) -> bool { w.g() } impl W { fn g(&self) -> bool { ON } } const ON: bool = true;";
+    let loads = AtomicUsize::new(0);
+    let load = |path: &Path| match path.to_str() {
+        Some("a.rs") => Ok(main.clone().into()),
+        Some("m.rs") => {
+            loads.fetch_add(1, Ordering::Relaxed);
+            Ok(other.into())
+        }
+        _ => Err(ErrorKind::NotFound.into()),
+    };
+
+    let reading = heardof_reader::read(Path::new("a.rs"), &load, "").expect("the file exists");
+    assert_eq!(reading.errors, []);
+    assert_eq!(loads.into_inner(), 1);
+}
+
+#[test]
+fn an_error_in_a_file_that_only_a_call_leads_to_is_reported() {
+    let main = text("", "p.bad = super::m::f();");
+    let other = "pub fn f() -> bool { true } #[cfg(feature = \"x\")] pub fn f() -> bool { false }";
+    assert_none([not_refused(&[("a.rs", &main), ("m.rs", other)], "#", "only a build")]);
+}
+
+fn chain(len: usize, item: fn(usize) -> String) -> String {
+    (0..len).map(item).collect()
+}
+
+#[test]
 #[ignore = "slow"]
-fn chains_of_unmarked_items_and_local_constants_have_limits() {
-    let chain = |len: usize, item: fn(usize) -> String| (0..len).map(item).collect::<String>();
-    let helpers = chain(101, |k| format!("fn f{k}() {{ f{}() }}", k + 1));
+fn long_chains_of_unmarked_items_are_resolved() {
+    let functions = chain(60, |k| format!("§fn f{k}() -> bool {{ f{}() }}", k + 1));
+    let methods = chain(60, |k| format!("fn m{k}(&self) -> bool {{ self.m{}() }}", k + 1));
+    let items = format!(
+        "{functions} §fn f60() -> bool {{ true }} §impl W {{ {methods} fn m60(&self) -> bool {{ self.a }} }}"
+    );
+
+    let [marked, plain] = ["#[pure] ", ""]
+        .map(|mark| fingerprint(&items.replace('§', mark), "p.bad = f0() && p.w.m0();"));
+    assert_eq!(marked, plain);
+}
+
+#[test]
+#[ignore = "slow"]
+fn chains_of_aliases_and_local_constants_have_limits() {
     let aliases = chain(9, |k| format!("type Ids{k} = Ids{};", k + 1)) + "type Ids9 = Set<Pid>;";
     let constants = chain(40, |k| format!("const C{}: u8 = C{k} + C{k};", k + 1));
     assert_none([
-        not_refused(&[("a.rs", &text(&helpers, "f0();"))], "f99", "cannot read"),
         not_refused(&[("a.rs", &text(&aliases, "Ids0::new();"))], "new", "not a struct"),
         not_refused(
             &[("a.rs", &text("", &format!("const C0: u8 = 0; {constants}")))],

@@ -133,7 +133,7 @@ impl Rules {
 }
 
 /// A function in the form of the text.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Lowered {
     /// `(fn name (params) body)` or `(native name (params) "reason")`
     pub text: String,

@@ -7,7 +7,7 @@
 use super::pool::{self, TextReader};
 use super::{DescribeError, Passage, names};
 use crate::sorts::resolution::Resolution;
-use crate::sorts::{self, Ty};
+use crate::sorts::{self, MissingMember, Ty};
 use heardof_lean::LeanCollect;
 use heardof_model::datum::Sort;
 use heardof_model::declarations::{Declarations, Member};
@@ -169,6 +169,25 @@ pub fn take_hidden(algorithm: &mut Algorithm) -> Vec<String> {
     hidden
 }
 
+/// The type whose default `callee` is, if the algorithm has no such function.
+fn without_default<'a>(algorithm: &Algorithm, callee: &'a str) -> Option<&'a str> {
+    callee
+        .strip_suffix("::default")
+        .filter(|_| algorithm.functions.iter().all(|f| f.name != callee))
+}
+
+/// The defaults that the algorithm needs and does not have.
+pub fn missing_defaults(algorithm: &Algorithm) -> Result<Vec<MissingMember>, DescribeError> {
+    let resolution = sorts::resolve(algorithm).map_err(DescribeError::Sort)?;
+    let mut callees = vec![];
+    for body in algorithm.all_functions().filter_map(|function| function.body.as_ref().ok()) {
+        body.walk(&mut |e| callees.extend(called(&resolution, e)));
+    }
+
+    let owners = callees.iter().filter_map(|callee| without_default(algorithm, callee));
+    Ok(owners.map(|owner| MissingMember { owner: owner.into(), name: DEFAULT.into() }).collect())
+}
+
 /// Refuses a default that has no text, and a call that rustc and the tools may resolve to different
 /// methods of one name.
 pub fn check(
@@ -185,12 +204,12 @@ pub fn check(
             .specs
             .iter()
             .any(|spec| spec.problem.is_some() && std::ptr::eq(&spec.function, function));
-        let fault = |name: String| match name.strip_suffix("::default") {
-            Some(of) if algorithm.functions.iter().all(|f| f.name != name) => Some(format!(
+        let fault = |name: String| match without_default(algorithm, &name) {
+            Some(of) => Some(format!(
                 "the tools cannot read the default of `{of}`; write `#[derive(Default)]` on it, \
                  or `#[pure]` above `impl Default for {of}`"
             )),
-            _ => {
+            None => {
                 let (is_inherent, method) =
                     name.strip_prefix(&own).map_or((false, name.as_str()), |method| (true, method));
                 let is_confused =

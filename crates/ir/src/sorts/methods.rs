@@ -3,7 +3,7 @@
 
 use super::pending::Use;
 use super::typing::Signature;
-use super::{Arg, Callee, Demand, Inference, Inferred, ordering};
+use super::{Arg, Callee, Demand, Inference, Inferred, MissingMember, ordering};
 use crate::sorts::ty::Ty;
 use heardof_builtins::current::{
     Bound, Builtin, Derived, DerivedOwner, ITERATOR_METHODS_OF_SET, ORDERING, Owner, Parameter,
@@ -200,7 +200,14 @@ impl<'a> Inference<'a> {
         }
         match operation(if self.solver.is_integer(receiver) { &Ty::Nat } else { receiver }, name) {
             Some(op) => self.builtin(e, op, Some(receiver), args),
-            None => self.fail(no_method(&self.solver.settled(receiver), name)),
+            None => {
+                let receiver = self.solver.settled(receiver);
+                if let Ty::Named(owner) = receiver {
+                    let member = MissingMember { owner: owner.into(), name: name.into() };
+                    self.resolution.missing.push(member);
+                }
+                self.fail(no_method(&receiver, name))
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 //! The result of inference: the type of every expression, and what every name refers to.
 
+use super::MissingMember;
 use super::Ty;
 use heardof_builtins::current::{Builtin, Derived, Effects};
 use heardof_model::datum::Sort;
@@ -36,6 +37,8 @@ pub struct Resolution<'a> {
     pub(crate) literals: Vec<Ty>,
     /// An additional function that is only printed, and need not be well typed.
     pub(crate) fragment: Option<&'a Function>,
+    /// The methods that are called on a type of the user which does not have them.
+    pub(super) missing: Vec<MissingMember>,
 }
 
 impl Resolution<'_> {

@@ -10,7 +10,9 @@
 //! of `V` do not promise: write `V: Value + Ord`.
 
 use super::ty::Solver;
-use super::{Callee, Demand, Inference, Inferred, SortError, Ty, collect, exhaustive};
+use super::{
+    Callee, Demand, Inference, Inferred, MissingMember, SortError, Ty, collect, exhaustive,
+};
 use heardof_lean::LeanCollect;
 use heardof_model::datum::Sort;
 use heardof_model::ir::{Arm, Expr, ExprNode, Function, Pat, Pos};
@@ -78,6 +80,38 @@ pub fn check(
     written: &Written,
 ) -> Vec<SortError> {
     let function = &super::bodies::running(function);
+    let (mut inference, end) = infer(function, params, result, written);
+
+    let mut errors = inference.passed.take().unwrap_or_default();
+    errors.extend(end.err());
+    // An unknown that an error left behind explains nothing.
+    if errors.is_empty() {
+        errors.extend(inference.unmet(written));
+        errors.extend(inference.left_out());
+        errors.extend(inference.check_literals().err());
+    }
+    errors
+}
+
+/// The methods that the function calls on the user's types, and that `written` does not have.
+#[doc(hidden)]
+pub fn missing_methods(
+    function: &Function,
+    params: Vec<Ty>,
+    result: Ty,
+    written: &Written,
+) -> Vec<MissingMember> {
+    let function = &super::bodies::running(function);
+    infer(function, params, result, written).0.resolution.missing
+}
+
+/// Infers one function, and passes over the errors of its statements.
+fn infer<'a>(
+    function: &'a Function,
+    params: Vec<Ty>,
+    result: Ty,
+    written: &Written,
+) -> (Inference<'a>, Inferred<()>) {
     let mut structs = BTreeMap::new();
     let around = [&written.state, &written.parameters, &written.request];
     around.into_iter().chain(&written.types).for_each(|sort| collect(sort, &mut structs));
@@ -99,15 +133,7 @@ pub fn check(
             .any(|callee| matches!(callee, Callee::Helper(name) if is_generic_member(name)));
         if is_open { Ok(()) } else { inference.settle() }
     });
-    let mut errors = inference.passed.take().unwrap_or_default();
-    errors.extend(end.err());
-    // An unknown that an error left behind explains nothing.
-    if errors.is_empty() {
-        errors.extend(inference.unmet(written));
-        errors.extend(inference.left_out());
-        errors.extend(inference.check_literals().err());
-    }
-    errors
+    (inference, end)
 }
 
 impl<'a> Inference<'a> {

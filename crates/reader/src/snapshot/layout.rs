@@ -29,7 +29,7 @@ pub(super) fn root(
         }
     }
 
-    let ancestors = world.ancestors(asked);
+    let ancestors = Vec::from_iter(world.ancestors(asked));
     let declared = ancestors.windows(2).take_while(|pair| world.declares(pair[1], pair[0])).count();
     let top = world.module(ancestors[declared]);
     let path = &paths[top.file];

@@ -6,7 +6,7 @@
 
 use crate::file::{self, File};
 use crate::items::{Child, Items};
-use crate::world::{Home, LANGUAGE, Module, World};
+use crate::world::{HEARDOF, Home, LANGUAGE, Module, World};
 use crate::{Diagnostic, attributes, brackets, cfg, identifiers};
 use heardof_syntax::Errors;
 use std::path::{Path, PathBuf};
@@ -29,6 +29,10 @@ pub(super) enum Origin {
 impl World<'_> {
     /// The module of a file, empty if the file has an error.
     pub(super) fn file(&self, path: &Path, bytes: Vec<u8>, origin: Origin) -> usize {
+        self.once(|| self.add_file(path, bytes, origin))
+    }
+
+    fn add_file(&self, path: &Path, bytes: Vec<u8>, origin: Origin) -> usize {
         let file = self.files.borrow().len();
         let (text, parsed) = parsed(bytes);
         let is_ascii = text.is_ascii();
@@ -84,9 +88,7 @@ impl World<'_> {
         bases: Vec<PathBuf>,
     ) -> usize {
         let mut errors = Errors::default();
-        let requested =
-            self.path(file).and_then(|path| self.requested.borrow().get(&path).cloned());
-        let mut items = Items::read(items, &requested.unwrap_or_default(), &mut errors);
+        let mut items = Items::read(items, &mut errors);
         self.report_all(file, errors);
         let mut inline = vec![];
         for child in &mut items.children {
@@ -107,6 +109,10 @@ impl World<'_> {
 
     /// The module called `name` inside this one.
     pub fn child(&self, module: usize, name: &str) -> Option<usize> {
+        if (module, name) == (HEARDOF, "signatures") {
+            self.read_signatures();
+        }
+
         let parent = self.module(module);
         if let Some(known) = parent.children.borrow().get(name) {
             return *known;
@@ -139,7 +145,7 @@ impl World<'_> {
                 Some(known.unwrap_or_else(|| self.file(path, bytes, origin)))
             }
             Err(fault) => {
-                self.no_file(module, declared, name, &candidates, &fault);
+                self.once(|| self.no_file(module, declared, name, &candidates, &fault));
                 None
             }
         };
@@ -156,11 +162,8 @@ impl World<'_> {
         if self.files.borrow().len() >= MAX_FILES {
             return Err(NoFile::TooMany);
         }
-        let enclosing: Vec<PathBuf> = self
-            .ancestors(parent)
-            .into_iter()
-            .filter_map(|m| self.path(self.module(m).file))
-            .collect();
+        let enclosing: Vec<PathBuf> =
+            self.ancestors(parent).filter_map(|m| self.path(self.module(m).file)).collect();
         // A file does not contain itself: `mod algo;` in `algo.rs` can only be `algo/algo.rs`.
         let possible = candidates.iter().filter(|path| !enclosing.contains(path));
         let mut existing =
@@ -242,13 +245,20 @@ impl World<'_> {
     }
 
     /// This module and those around it, as far as they have been read.
-    pub fn ancestors(&self, module: usize) -> Vec<usize> {
-        let parent = |module: &usize| match &self.module(*module).home {
+    pub fn ancestors(&self, module: usize) -> impl Iterator<Item = usize> {
+        let parent = |module: usize| match &self.module(module).home {
             Home::Inside(parent) => Some(*parent),
             Home::Folder(folder) => self.known.borrow().get(folder).copied(),
             Home::Root => None,
         };
-        std::iter::successors(Some(module), parent).collect()
+
+        // `successors` would look up each parent before it is asked for.
+        let mut current = Some(module);
+        let further = std::iter::from_fn(move || {
+            current = parent(current?);
+            current
+        });
+        std::iter::once(module).chain(further)
     }
 
     /// The module that `crate` means in front of `name`. The file that was asked for is the root if

@@ -9,6 +9,7 @@ use crate::items::{Content, Declared, Import};
 use crate::paths::last_name;
 use crate::world::{ALGORITHMS, Found, HEARDOF, Space, World};
 use heardof_core::datum::interned;
+use heardof_syntax::Errors;
 use heardof_syntax::lower::builtins;
 use heardof_syntax::lower::types::{INTEGERS, OTHER_NUMBERS};
 use proc_macro2::Ident;
@@ -374,6 +375,10 @@ impl World<'_> {
     ) -> Option<Meaning> {
         match declared {
             Declared::Entry(k) => {
+                if self.entry((module, k)).is_deferred_problem() {
+                    self.edit(module, |items, _| items.translate(k, &mut Errors::default()));
+                }
+
                 let content = &self.entry((module, k)).content;
                 let found = if matches!(content, Content::Word) {
                     Found::Word(interned(name))
@@ -402,12 +407,8 @@ impl World<'_> {
         let Import { path, is_absolute, .. } = &here.items.imports[k];
         if self.resolved.borrow().depth == MAX_IMPORT_CHAIN {
             let message = format!("more than {MAX_IMPORT_CHAIN} imports depend on each other");
-            self.report(
-                module,
-                path.last(),
-                message,
-                "import from the module that declares the item",
-            );
+            let help = "import from the module that declares the item";
+            self.once(|| self.report(module, path.last(), message, help));
             self.resolved.borrow_mut().imports.insert(key, None);
             return None;
         }
@@ -432,14 +433,13 @@ impl World<'_> {
 
     /// Whether `viewer` sees what `module` declares with this visibility.
     pub fn is_visible(&self, visibility: &Visibility, module: usize, viewer: usize) -> bool {
-        let outward = self.ancestors(module);
         let scope = match visibility {
             Visibility::Public(_) => None,
             Visibility::Inherited => Some(module),
             Visibility::Restricted(restricted) if restricted.path.is_ident("crate") => None,
             // A module that has not been read contains all that have.
             Visibility::Restricted(restricted) if restricted.path.is_ident("super") => {
-                outward.get(1).copied()
+                self.ancestors(module).nth(1)
             }
             Visibility::Restricted(restricted) => {
                 let path: Vec<Ident> =
@@ -447,7 +447,7 @@ impl World<'_> {
                 Some(self.enclosing(module, &path).unwrap_or(module))
             }
         };
-        scope.is_none_or(|scope| self.ancestors(viewer).contains(&scope))
+        scope.is_none_or(|scope| self.ancestors(viewer).any(|around| around == scope))
     }
 
     /// The module in `pub(in path)`. Such a path names modules directly, and no imports.
@@ -464,7 +464,7 @@ impl World<'_> {
     /// The innermost module that contains both; `a` if they are in different crates, where only
     /// `pub` counts.
     fn common_ancestor(&self, a: usize, b: usize) -> usize {
-        let around = self.ancestors(b);
-        self.ancestors(a).into_iter().find(|module| around.contains(module)).unwrap_or(a)
+        let is_around_b = |module: &usize| self.ancestors(b).any(|around| around == *module);
+        self.ancestors(a).find(is_around_b).unwrap_or(a)
     }
 }
