@@ -9,14 +9,12 @@ use super::Finding;
 use toml::{Table, Value};
 
 /// The crates that analyse and prove algorithms. They may have any level but 0.
-const ANALYSES: [&str; 5] =
-    ["heardof-certify", "heardof-infer", "heardof-ir", "heardof-logic", "heardof-prove"];
+const ANALYSES: [&str; 4] = ["heardof-certify", "heardof-infer", "heardof-logic", "heardof-prove"];
 
-/// The crates that run in no event loop and no search. They may be unoptimised.
+/// The crates that take no noticeable part of any command's time. They may be unoptimised.
 const COLD: &str = "annotate-snippets axum axum-core clap_builder clap_complete console deranged futures-util \
-    heardof-cli heardof-compare heardof-explorer heardof-harness heardof-mutate heardof-reader \
-    heardof-syntax http hyper indicatif proc-macro2 quote rcgen strsim syn time toml toml_parser \
-    unicode-ident winnow yasna";
+    heardof-cli heardof-compare heardof-explorer heardof-harness heardof-mutate http hyper \
+    indicatif rcgen strsim time toml toml_parser winnow yasna";
 
 /// The findings in one manifest.
 pub fn check(file: &str, manifest: &str) -> Vec<Finding> {
@@ -73,6 +71,7 @@ mod tests {
             ("[profile.release.package]\nring = { opt-level = 1 }\nimbl.opt-level = \"s\"", 2),
             ("[profile.release.package.heardof-log]\nopt-level = 2", 1),
             ("[profile.release.package.heardof-prove]\nopt-level = 0", 1),
+            ("[profile.release.package]\nheardof-reader.opt-level = 0\nsyn.opt-level = 0", 2),
             ("[profile.release]\nopt-level = 1", 1),
             ("[profile.production]\ninherits = \"release\"\npackage.rustls.opt-level = 0", 1),
             ("[profile.release", 1),
