@@ -1,5 +1,7 @@
 //! `list` and `explain`: descriptions of algorithms, generated from their IR.
 
+mod stored;
+
 use crate::args;
 use crate::gallery::gallery;
 use crate::registry::{Entry, Registry};
@@ -13,6 +15,23 @@ use heardof_core::ir::transfer::Transfer;
 use heardof_core::typed::{Constructor, Effects, Typed};
 use heardof_explorer::parameters::constraint;
 use serde_json::json;
+use stored::{Row, StoredRows};
+
+const MODEL_HEAD: [&str; 7] = [
+    "algorithm",
+    "problem",
+    "faults",
+    "rounds",
+    "parameters",
+    "predicates of every round",
+    "native",
+];
+const CLAIMS_HEAD: [&str; 4] = [
+    "algorithm",
+    "transfers: local to a process",
+    "transfers: stable outputs",
+    "in lock-step only",
+];
 
 /// The facts that `list` shows.
 struct Facts {
@@ -127,38 +146,17 @@ pub fn list(registry: &Registry, args: &args::List) -> Result<Verdict, Failure> 
         );
         return Ok(Verdict::Holds);
     }
-    let head = [
-        "algorithm",
-        "problem",
-        "faults",
-        "rounds",
-        "parameters",
-        "predicates of every round",
-        "native",
-    ];
-    let mut rows = vec![head.map(String::from).to_vec()];
-    for e in &shown {
-        let f = facts(&e.program());
-        let enforced = f.enforced.iter().map(|p| format!("{p} (enforced by waiting)"));
-        let assumed = f.assumed.iter().map(|p| format!("{p} (assumed)"));
-        let predicates: Vec<String> = enforced.chain(assumed).collect();
-        let parameters = if f.constraint.is_empty() {
-            f.parameters
-        } else {
-            format!("{} with {}", f.parameters, f.constraint)
-        };
-        rows.push(vec![
-            e.name.clone(),
-            dash(f.problems),
-            f.faults,
-            f.rounds.to_string(),
-            dash(parameters),
-            dash(predicates.join(", ")),
-            dash(f.native.join(", ")),
-        ]);
+
+    let stored = StoredRows::of(registry);
+    let mut models = vec![MODEL_HEAD.map(String::from).to_vec()];
+    let mut claims = vec![CLAIMS_HEAD.map(String::from).to_vec()];
+    for entry in &shown {
+        let row = stored.get(entry).unwrap_or_else(|| row(entry));
+        let named = |cells: &[String]| [std::slice::from_ref(&entry.name), cells].concat();
+        models.push(named(&row.model));
+        claims.push(named(&row.claims));
     }
-    print!("{}", table(&rows));
-    print!("\n{}", table(&transferred(&shown)));
+    print!("{}\n{}", table(&models), table(&claims));
     println!(
         "\nA property that transfers holds in the running system if it holds in lock-step and the \
          predicates of every round hold; see `explain`."
@@ -177,31 +175,45 @@ fn claim_json(claim: &Claim) -> serde_json::Value {
     json!({ "name": claim.name, "kind": claim.kind, "transfers": claim.transfer.holds(), "why": claim.transfer.to_string() })
 }
 
-/// What transfers to the asynchronous system, and what is so in lock-step only: properties before
-/// invariants.
-fn transferred(shown: &[&Entry]) -> Vec<Vec<String>> {
-    let head = [
-        "algorithm",
-        "transfers: local to a process",
-        "transfers: stable outputs",
-        "in lock-step only",
+/// Reads an algorithm, and returns its cells in the tables of `list`.
+fn row(entry: &Entry) -> Row {
+    let f = facts(&entry.program());
+    let enforced = f.enforced.iter().map(|p| format!("{p} (enforced by waiting)"));
+    let assumed = f.assumed.iter().map(|p| format!("{p} (assumed)"));
+    let predicates: Vec<String> = enforced.chain(assumed).collect();
+    let parameters = if f.constraint.is_empty() {
+        f.parameters
+    } else {
+        format!("{} with {}", f.parameters, f.constraint)
+    };
+    let model = [
+        f.problems,
+        f.faults,
+        f.rounds.to_string(),
+        parameters,
+        predicates.join(", "),
+        f.native.join(", "),
     ];
-    let mut rows = vec![head.map(String::from).to_vec()];
-    for e in shown {
-        let claims = claims(&e.program());
-        let those = |wanted: &dyn Fn(&Transfer) -> bool| {
-            let names: Vec<&str> =
-                claims.iter().filter(|c| wanted(&c.transfer)).map(|c| c.name.as_str()).collect();
-            dash(names.join(", "))
-        };
-        rows.push(vec![
-            e.name.clone(),
-            those(&|t| matches!(t, Transfer::Local)),
-            those(&|t| matches!(t, Transfer::Outputs { .. })),
-            those(&|t| !t.holds()),
-        ]);
+
+    let those = |is_wanted: fn(&Transfer) -> bool| {
+        let wanted = f.claims.iter().filter(|claim| is_wanted(&claim.transfer));
+        Vec::from_iter(wanted.map(|claim| claim.name.as_str())).join(", ")
+    };
+    let claims = [
+        those(|transfer| matches!(transfer, Transfer::Local)),
+        those(|transfer| matches!(transfer, Transfer::Outputs { .. })),
+        those(|transfer| !transfer.holds()),
+    ];
+
+    Row { model: model.map(dash), claims: claims.map(dash) }
+}
+
+impl Registry {
+    /// Reads every embedded algorithm, and returns the text for [`Registry::with_listing`].
+    #[doc(hidden)]
+    pub fn current_listing(&self) -> String {
+        stored::text(self, row)
     }
-    rows
 }
 
 pub fn explain(registry: &Registry, args: &args::Explain) -> Result<Verdict, Failure> {

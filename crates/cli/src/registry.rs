@@ -8,6 +8,7 @@ use heardof_core::ir::components::Component;
 use heardof_core::ir::{Algorithm, Function, Pos, SpecKind, SpecText};
 use heardof_core::machine::Compiled;
 use heardof_core::typed::Typed;
+use heardof_core::value::digest_bytes;
 use heardof_core::{Datum, Described, Interpreted, Machine, Native};
 use heardof_reader::File;
 use std::fmt;
@@ -134,6 +135,11 @@ impl Entry {
             }
         };
         self.components.get_or_init(|| Component::all(outer).iter().map(entry).collect())
+    }
+
+    /// Whether it is one of the texts of the program, as it stands there.
+    pub(crate) fn is_embedded(&self) -> bool {
+        !self.is_compiled && self.file.is_none() && self.derived.is_none()
     }
 
     /// Whether it is a component of another entry.
@@ -269,6 +275,7 @@ pub struct Registry {
     reasons: Vec<(&'static str, &'static str)>,
     gaps: Vec<(&'static str, &'static str)>,
     ways: &'static str,
+    listing: &'static str,
     errors: Vec<DescribeError>,
     benched: Vec<Benched>,
     wraps: bool,
@@ -401,6 +408,28 @@ impl Registry {
     /// That file; empty if there is none.
     pub fn ways(&self) -> &'static str {
         self.ways
+    }
+
+    /// Gives `list` the rows that [`Registry::current_listing`] has returned, so that it reads no
+    /// algorithm. It ignores them if a text has changed since.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_listing(mut self, text: &'static str) -> Self {
+        self.listing = text;
+        self
+    }
+
+    /// That text; empty if there is none.
+    pub(crate) fn listing(&self) -> &'static str {
+        self.listing
+    }
+
+    /// Identifies the embedded algorithms and problems.
+    pub(crate) fn digest_of_texts(&self) -> u64 {
+        let parts =
+            self.texts.iter().flat_map(|text| [text.name, text.text]).chain([self.problems]);
+        let digests = parts.flat_map(|part| digest_bytes(part.as_bytes()).to_le_bytes());
+        digest_bytes(&Vec::from_iter(digests))
     }
 
     /// Adds an algorithm to those that `bench` puts under load.

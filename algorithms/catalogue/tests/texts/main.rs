@@ -4,6 +4,7 @@ mod describe;
 mod enforced;
 mod explain;
 mod fingerprints;
+mod listing;
 mod mutants;
 mod published;
 mod stable_log;
