@@ -44,11 +44,20 @@ impl Playground {
     /// Answers a request of the explorer's page.
     pub fn explore(&mut self, request: &str) -> Result<String, String> {
         let request = serde_json::from_str(request).map_err(|error| error.to_string())?;
-        let session = match &mut self.session {
+        Ok(json!(self.session()?.answer(request)).to_string())
+    }
+
+    /// Whether this source can replay the run of `url`, which was made with another source.
+    pub fn fits(&mut self, url: &str) -> Result<String, String> {
+        let url: String = serde_json::from_str(url).map_err(|error| error.to_string())?;
+        Ok(json!(self.session()?.fits(&url)).to_string())
+    }
+
+    fn session(&mut self) -> Result<&mut Session<'static>, String> {
+        Ok(match &mut self.session {
             Some(session) => session,
             empty => empty.insert(new_session(&self.source)?),
-        };
-        Ok(json!(session.answer(request)).to_string())
+        })
     }
 }
 

@@ -4,13 +4,17 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { gzipSync } from 'node:zlib'
-import { SITE } from '../scripts/paths.js'
+import { ROOT, SITE } from '../scripts/paths.js'
 import { MAX_LINK_CHARS, MAX_SOURCE_BYTES, parseLink } from '../web/link.js'
 import { catalogueFile, catalogueText, check, linkWith, probe, settled, startSite } from './support.js'
 
 const MAX_DOWNLOAD_BYTES = 4_000_000
 const ORIGINAL = catalogueText('one_third_rule')
 const WEAKENED = ORIGINAL.replace('3 * mailbox.count(|m| m == v) > 2 * ctx.n()', '2 * mailbox.count(|m| m == v) >= ctx.n()')
+// Only the search finds its violation. With `-n 1..5` it holds.
+const WAL_FENCE_BUG = readFileSync(join(ROOT, 'site/testdata/wal_fence_bug.rs'), 'utf8')
+// It is violated with three processes, and holds with two.
+const BAD_WITH_THREE = probe('p.bad = ctx.n() == 3;').replace('Faults::Byzantine { at_most: 1 }', 'Faults::Benign')
 
 const site = await startSite()
 after(site.stop)
@@ -32,6 +36,94 @@ async function click(page, selector) {
   await settled(page)
 }
 
+const formBounds = page => page.$eval('#pg-bounds', form => Object.fromEntries([...new FormData(form)].filter(([, value]) => value)))
+
+test('a file pasted over an example gets a search and a new run', () => site.visit('play/', async page => {
+  await paste(page, `\uFEFF${WAL_FENCE_BUG.replaceAll('\n', '\r\n')}`)
+  assert.equal(await downloaded(page), WAL_FENCE_BUG)
+  assert.match(await page.textContent('#page > .notice'), /this is a new run/)
+  assert.match(await page.textContent('#verdict'), /No violation in this run of 1 round/)
+
+  assert.match(await check(page), /^VIOLATED with n = 3/)
+  await settled(page)
+  assert.match(await page.textContent('#verdict.violated'), /durable/)
+}))
+
+test('an edit removes every bound of the link, also from the URL', async () => {
+  const bounds = { n: '2', values: '1', phases: '1', param: 'f=1', induction: 'on' }
+  await site.visit(await linkWith(BAD_WITH_THREE, bounds), async page => {
+    assert.deepEqual(await formBounds(page), bounds)
+    await page.press('.cm-content', 'Space')
+    await settled(page)
+    assert.deepEqual(await formBounds(page), {})
+    assert.equal(await page.textContent('#pg-removed code'), '-n 2 --values 1 --phases 1 --param f=1 --induction')
+
+    await page.reload()
+    await settled(page)
+    assert.match(await check(page), /^VIOLATED/)
+    assert.match(await page.textContent('#pg-in-force'), /^No bounds were set/)
+  })
+})
+
+test('an edit keeps the bounds that the user has typed, and the verdict names them', async () => {
+  await site.visit(await linkWith(BAD_WITH_THREE, { n: '2', phases: '2' }), async page => {
+    await page.fill('[name=phases]', '1')
+    await paste(page, BAD_WITH_THREE)
+    assert.deepEqual(await formBounds(page), { phases: '1' })
+
+    await page.click('#pg-removed button')
+    assert.match(await page.textContent('#pg-result .verdict'), /^holds/)
+    assert.equal(await page.textContent('#pg-in-force code'), '-n 2 --phases 1')
+
+    await paste(page, BAD_WITH_THREE)
+    assert.deepEqual(await formBounds(page), { phases: '1' }, 'restored bounds last for one text')
+
+    await page.fill('[name=n]', '2')
+    assert.match(await check(page), /^holds/)
+    await page.click('#pg-in-force button')
+    assert.match(await page.textContent('#pg-result .verdict'), /^VIOLATED/)
+  })
+})
+
+test('a run gives way to a new one if it does not fit the edited text', async () => {
+  await site.visit(await linkWith(BAD_WITH_THREE), async page => {
+    const renamedRound = BAD_WITH_THREE.replaceAll('Exchange', 'Vote')
+    const otherInput = renamedRound.replace('Input = ()', 'Input = bool').replace('_input: ()', '_input: bool')
+    const renamedAlgorithm = otherInput.replaceAll('Probe', 'Other')
+    const commented = `${BAD_WITH_THREE}// A comment.`
+
+    for (const text of [commented, renamedRound, otherInput, renamedAlgorithm]) {
+      const isKept = text === commented
+      await click(page, '[data-key=ArrowRight]')
+      // A text with errors in between must not hide the change.
+      await paste(page, 'struct')
+      await paste(page, text)
+      assert.match(await page.textContent('#page .timeline'), isKept ? /rounds01$/ : /rounds0$/, text)
+      assert.equal(await page.isVisible('#page > .notice:has-text("this is a new run")'), !isKept, text)
+      assert.equal(await page.locator('#verdict.undecided').count(), 0, text)
+    }
+
+    // The explorer's undo returns to a run of the first algorithm.
+    await page.goBack()
+    await page.waitForSelector('#page > .notice:has-text("this is a new run")')
+    await settled(page)
+    assert.equal(await page.textContent('#page h1'), 'other')
+  })
+})
+
+test('an edit hides the verdict on the run at once', () => site.visit('play/', async page => {
+  assert.ok(await page.isVisible('#verdict'))
+  // The stopped clock delays the explorer's refresh.
+  await page.clock.pauseAt(Date.now() + 60_000)
+  await page.press('.cm-content', 'Space')
+  await page.waitForSelector('#verdict', { state: 'hidden' })
+}))
+
+test('a damaged run in a link gives an error in one piece', () => site.visit(
+  'play/#algorithm=raft&run=heardof+scenario+1;algorithm+raft;processes+3;phase+0+Missing;&at=0',
+  async page => assert.match(await page.textContent('#verdict > span:only-child'), /^The run in the URL cannot be opened.*Missing/),
+))
+
 test('weaken a threshold, step through the counterexample, and share it', () => site.visit('play/', async page => {
   assert.match(await check(page), /^holds, checked for n = 1..5/)
   assert.match(await page.textContent('#pg-caveat'), /rustc has not confirmed/)
@@ -39,7 +131,8 @@ test('weaken a threshold, step through the counterexample, and share it', () => 
 
   await paste(page, WEAKENED)
   assert.equal(await page.textContent('#pg-result'), '', 'an edit removes the verdict')
-  assert.match(await check(page), /^VIOLATED/)
+  await page.click('#pg-removed button')
+  assert.match(await page.textContent('#pg-result .verdict'), /^VIOLATED/)
   await click(page, 'li:has-text("agreement") .pg-step')
   assert.match(await page.textContent('#verdict.violated'), /agreement/)
 
@@ -157,6 +250,7 @@ for (const [what, statement, message] of [
     await settled(page)
     assert.equal(await downloaded(page), probe(statement))
     await paste(page, ORIGINAL)
+    await page.fill('[name=n]', '3')
     assert.match(await check(page), /^holds/)
   }))
 }

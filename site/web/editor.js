@@ -7,6 +7,8 @@ import { EditorView, keymap } from '@codemirror/view'
 import { classHighlighter } from '@lezer/highlight'
 import { basicSetup } from 'codemirror'
 
+const withoutByteOrderMark = text => text.replace(/^\uFEFF/, '')
+
 export class Editor {
   #view
   #extensions
@@ -17,6 +19,7 @@ export class Editor {
       basicSetup,
       rust(),
       EditorView.lineWrapping,
+      EditorView.clipboardInputFilter.of(withoutByteOrderMark),
       indentUnit.of('    '),
       syntaxHighlighting(classHighlighter),
       EditorView.contentAttributes.of({ 'aria-label': 'Source of the algorithm' }),
@@ -31,7 +34,7 @@ export class Editor {
 
   // Shows another file. That is not an edit.
   open(text) {
-    this.#view.setState(EditorState.create({ doc: text.replace(/^\uFEFF/, ''), extensions: this.#extensions }))
+    this.#view.setState(EditorState.create({ doc: withoutByteOrderMark(text), extensions: this.#extensions }))
     this.#view.scrollDOM.scrollTo(0, 0)
   }
 

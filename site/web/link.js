@@ -29,13 +29,16 @@ export function parseLink(fragment) {
   if (!/^\w{1,80}$/.test(name)) throw new Error('expected `algorithm=` and a name of letters, digits and `_`')
 
   const bounds = Object.fromEntries([...fields].filter(([key]) => BOUNDS.includes(key)))
-  return { name, bounds, only: fields.get('check'), packed: fields.get('source'), run }
+  return { name, bounds, only: fields.get('check'), packed: sourceOf(fragment), run }
 }
 
 export function runOf(fragment) {
   const start = fragment.indexOf('&run=')
   return start < 0 ? '' : fragment.slice(start + 1)
 }
+
+// The packed source, or `null` for an algorithm of the catalogue.
+export const sourceOf = fragment => new URLSearchParams(fragment.split('&run=')[0]).get('source')
 
 export async function pack(text) {
   const stream = new Blob([text]).stream().pipeThrough(new CompressionStream('deflate'))

@@ -1,9 +1,10 @@
 // Connects editor, URL and workers, and is the host of the explorer's script, which runs after this one.
 import CATALOGUE from 'heardof-catalogue'
+import { BoundsForm } from './bounds.js'
 import { drafts, saveDraft } from './drafts.js'
 import { Editor } from './editor.js'
 import { Engine, download } from './engine.js'
-import { BOUNDS, MAX_LINK_CHARS, MAX_SOURCE_BYTES, formatLink, pack, parseLink, runOf, unpack } from './link.js'
+import { MAX_LINK_CHARS, MAX_SOURCE_BYTES, formatLink, pack, parseLink, runOf, sourceOf, unpack } from './link.js'
 import * as view from './view.js'
 import { element, part } from './view.js'
 
@@ -12,6 +13,7 @@ const FIRST_LINK = 'algorithm=one_third_rule&n=1..5'
 const EDIT_DELAY_MS = 400
 
 const editor = new Editor(part('editor'), { onEdit, onSubmit: check })
+const bounds = new BoundsForm(part('bounds'), showBounds)
 const explorerPage = document.getElementById('page')
 // The open file: the id of its draft, its name, and the packed versions of it that the history contains.
 let opened = null
@@ -24,44 +26,41 @@ let editTimer = null
 // Appends an action to the explorer's queue.
 let sendAction = () => {}
 
+// This also writes the text and the bounds to the URL.
 const refreshExplorer = () => sendAction({ do: 'show' })
 // Only this host knows the action. Unlike `show`, it gets an entry in the history.
 const openRun = run => sendAction({ do: 'open', run })
 const fragment = () => location.hash.slice(1)
 const fileName = () => `${opened.name}.rs`
 
-function bounds() {
-  const fields = [...new FormData(part('bounds'))].map(([key, value]) => [key, value.trim()])
-  return Object.fromEntries(fields.filter(([, value]) => value))
+function showBounds() {
+  view.showCommands(fileName(), bounds.values)
+  view.showRemovedBounds(bounds.removed, checkWithRemovedBounds)
 }
 
-async function linkTo(run) {
+async function linkTo(run, text = editor.text) {
   const { name, versions } = opened
-  const packed = await pack(editor.text)
+  const { values } = bounds
+  const packed = await pack(text)
   versions.add(packed)
-  return formatLink({ name, bounds: bounds(), packed, run })
+  return formatLink({ name, bounds: values, packed, run })
 }
 
-function open(name, text, given = {}) {
+function open(name, text, linkBounds = {}) {
   opened = { id: Date.now(), name, versions: new Set() }
   editor.open(text)
-  for (const key of BOUNDS) {
-    const input = part('bounds').elements[key]
-    if (input.type === 'checkbox') input.checked = key in given
-    else input.value = given[key] ?? ''
-  }
+  bounds.inherit(linkBounds)
 
   discardResults()
   view.showPicker(name, CATALOGUE, drafts())
-  view.showCommands(fileName(), bounds())
 }
 
 async function openLink(link) {
-  const { name, bounds, only, packed } = parseLink(link)
+  const { name, bounds: linkBounds, only, packed } = parseLink(link)
   // The explorer's undo returns to an earlier run, and keeps the edits. An entry without a state is a link from outside.
   if (history.state && opened?.name === name && opened.versions.has(packed)) return
 
-  open(name, await (packed === null ? catalogueText(name) : unpack(packed)), bounds)
+  open(name, await (packed === null ? catalogueText(name) : unpack(packed)), linkBounds)
   if (only !== null) check(only)
 }
 
@@ -100,6 +99,7 @@ function discardResults() {
 function onEdit() {
   view.showMessage('')
   discardResults()
+  bounds.removeInherited()
   clearTimeout(editTimer)
   editTimer = setTimeout(refreshExplorer, EDIT_DELAY_MS)
 
@@ -131,8 +131,9 @@ async function check(only = '') {
 
   const timer = setInterval(tick, 250)
   try {
-    const outcome = await engine.call('check', bounds())
-    view.showOutcome(outcome, seconds(), stepThrough)
+    const { values } = bounds
+    const outcome = await engine.call('check', values)
+    view.showOutcome(outcome, { seconds: seconds(), bounds: values, stepThrough, checkWithoutBounds })
     const wanted = outcome.violations.find(({ property, run }) => run && property.includes(only))
     if (wanted) openRun(wanted.run)
   } catch (error) {
@@ -142,21 +143,45 @@ async function check(only = '') {
   if (checker === engine) endCheck()
 }
 
+function checkWithRemovedBounds() {
+  bounds.restoreRemoved()
+  refreshExplorer()
+  check()
+}
+
+function checkWithoutBounds() {
+  bounds.clear()
+  refreshExplorer()
+  check()
+}
+
 function stepThrough(run) {
   openRun(run)
   document.activeElement.blur()
   explorerPage.scrollIntoView()
 }
 
-async function askExplorer(run, action) {
-  if (explorer && !explorer.ended) return explorer.call('explore', { url: run, action })
+// Returns the worker that has read the editor's text, and starts one if there is none.
+async function runningExplorer() {
+  if (explorer && !explorer.ended) return explorer
 
-  explorer = new Engine(fileName(), editor.text)
-  const diagnostics = await explorer.call('diagnostics')
+  const engine = new Engine(fileName(), editor.text)
+  explorer = engine
+  const diagnostics = await engine.call('diagnostics')
   editor.mark(diagnostics)
   view.showDiagnostics(diagnostics, place => editor.goTo(place))
+  return engine
+}
+
+// `isFromOtherText` means that the text has changed since the run was last shown.
+async function askExplorer(run, action, isFromOtherText) {
   // The old run may be what has ended the last worker.
-  return explorer.call('explore', { url: action.do === 'new' ? '' : run, action })
+  const url = action.do === 'new' && explorer?.ended ? '' : run
+  const engine = await runningExplorer()
+  if (!url || !isFromOtherText || (await engine.call('fits', url))) return engine.call('explore', { url, action })
+
+  const reply = await engine.call('explore', { url: '', action: { do: 'show' } })
+  return { ...reply, html: view.explorerNotice('The previous run does not fit this source, so this is a new run.') + reply.html }
 }
 
 globalThis.heardofHost = {
@@ -169,14 +194,19 @@ globalThis.heardofHost = {
     if (action.do !== 'show') view.showMessage('')
 
     const { text } = editor
+    const source = sourceOf(fragment())
     const run = action.run ?? runOf(fragment())
-    const reply = await askExplorer(run, action.do === 'open' ? { do: 'show' } : action).catch(error => {
+    const isFromOtherText = source !== null && source !== (await pack(text))
+    const reply = await askExplorer(run, action.do === 'open' ? { do: 'show' } : action, isFromOtherText).catch(error => {
       // Any other action has changed nothing, so the explorer's page is still right.
       if (action.do !== 'show') throw error
       return { url: run, html: view.explorerFailure(opened.name, error.message) }
     })
+
+    // The URL pairs the run with its own text, even if the user has typed meanwhile.
+    const url = await linkTo(reply.url, text)
     explorerPage.inert = text !== editor.text
-    return { ...reply, url: await linkTo(reply.url) }
+    return { ...reply, url }
   },
 }
 
@@ -185,7 +215,6 @@ part('picker').onchange = async ({ target }) => {
   location.hash = formatLink(draft ? { name: draft.name, packed: await pack(draft.text) } : { name: target.value })
 }
 
-part('bounds').oninput = () => view.showCommands(fileName(), bounds())
 part('bounds').onchange = () => refreshExplorer()
 part('bounds').onsubmit = event => {
   event.preventDefault()

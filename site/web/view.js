@@ -31,14 +31,30 @@ export function showPicker(current, groups, drafts) {
   )
 }
 
-export function showCommands(file, { param = '', induction, ...numbers }) {
+// The bounds as options of `heardof check`.
+function options({ param = '', induction, ...numbers }) {
   const quoted = word => (/^[\w.=,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)
-  const options = [
+  return [
     ...Object.entries(numbers).map(([key, value]) => `${key === 'n' ? '-' : '--'}${key} ${quoted(value)}`),
     ...param.split(/\s+/).filter(Boolean).map(value => `--param ${quoted(value)}`),
     ...(induction ? ['--induction'] : []),
   ]
-  part('commands').textContent = `heardof check ${[file, ...options, '--rustc'].join(' ')}\nheardof prove ${file}`
+}
+
+// A line breaks between two options, not within one.
+const boundsCode = bounds => element('code', {}, ...options(bounds).flatMap((option, k) => [k > 0 && ' ', element('b', {}, option)]))
+const isEmpty = bounds => Object.keys(bounds).length === 0
+
+export function showCommands(file, bounds) {
+  part('commands').textContent = `heardof check ${[file, ...options(bounds), '--rustc'].join(' ')}\nheardof prove ${file}`
+}
+
+export function showRemovedBounds(bounds, checkWithThem) {
+  part('removed').hidden = isEmpty(bounds)
+  part('removed').replaceChildren(
+    element('span', {}, 'The source has changed, so its original bounds ', boundsCode(bounds), ' no longer apply.'),
+    element('button', { onclick: checkWithThem }, 'Check with them'),
+  )
 }
 
 export function showDiagnostics(diagnostics, goTo) {
@@ -60,7 +76,19 @@ export function showFailure(text) {
   part('result').replaceChildren(banner('undecided', `Not checked. ${text}`))
 }
 
-export function showOutcome({ verdict, summary, figures, details, violations }, seconds, stepThrough) {
+// States which bounds have limited a check.
+function boundsInForce(bounds, verdict, checkWithoutBounds) {
+  const line = (...children) => element('p', { id: 'pg-in-force', className: 'notice pg-offer' }, ...children)
+  if (isEmpty(bounds)) return line('No bounds were set, so the search chose them.')
+
+  const mayHideViolation = verdict !== 'violated'
+  return line(
+    element('span', {}, 'Bounds: ', boundsCode(bounds), mayHideViolation && '. A search without them may find more.'),
+    mayHideViolation && element('button', { onclick: checkWithoutBounds }, 'Check without bounds'),
+  )
+}
+
+export function showOutcome({ verdict, summary, figures, details, violations }, { seconds, bounds, stepThrough, checkWithoutBounds }) {
   const item = ({ title, run, remark }) => element(
     'li',
     { className: 'violated' },
@@ -70,11 +98,14 @@ export function showOutcome({ verdict, summary, figures, details, violations }, 
   )
   part('result').replaceChildren(
     banner(verdict, `${summary} (${seconds.toFixed(2)} s)`),
+    boundsInForce(bounds, verdict, checkWithoutBounds),
     element('ul', {}, ...violations.map(item)),
     element('pre', { id: 'pg-figures' }, figures),
     element('pre', { id: 'pg-details' }, details),
   )
 }
+
+export const explorerNotice = text => element('p', { className: 'notice', role: 'status' }, text).outerHTML
 
 // The HTML that stands for the explorer while there is no run to show.
 export function explorerFailure(name, text) {

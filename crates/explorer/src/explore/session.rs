@@ -125,6 +125,16 @@ impl<'a> Session<'a> {
         }
     }
 
+    /// Whether the run of `url` was made for an algorithm of this name, and all its choices apply.
+    pub fn fits(&self, url: &str) -> bool {
+        let scenario = text::parse(&recovered(url), self.model.algorithm()).ok();
+        scenario.filter(|run| run.subject.algorithm == self.subject.algorithm).is_some_and(|run| {
+            let findings = Run::new(&self.model, run).report(&self.model).findings;
+            // A finding without a frame, such as "nothing is tested", applies to a new run too.
+            !findings.iter().any(|(at, found)| at.is_some() && found.kind == Kind::Inapplicable)
+        })
+    }
+
     pub fn answer(&mut self, Request { url, action }: Request) -> Reply {
         let version = self.version();
         let (before, url) =

@@ -106,8 +106,8 @@ pub fn source_errors(subject: &Subject, errors: &str) -> String {
 /// The page for a run that cannot be read, with its text to repair.
 pub fn unreadable(subject: &Subject, problem: &str, text: &str) -> String {
     format!(
-        "{}<div id=\"verdict\" class=\"verdict undecided\" role=\"alert\">{}</div><textarea \
-         id=\"repair\" rows=\"18\" spellcheck=\"false\" \
+        "{}<div id=\"verdict\" class=\"verdict undecided\" role=\"alert\"><span>{}</span></div>\
+         <textarea id=\"repair\" rows=\"18\" spellcheck=\"false\" \
          aria-label=\"Scenario\">{}</textarea><p><button {} data-field=\"repair\">Open this \
          text</button></p>",
         header(subject, "", &button(&Action::New, "New run", "", "Start again")),
