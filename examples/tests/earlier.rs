@@ -1,4 +1,4 @@
-//! The program in the documentation of `heardof-smr` at commit 4b19c3d, unchanged. It is replica 0
+//! The program in the documentation of `heardof-smr` at release 0.1.0, unchanged. It is replica 0
 //! of three at fixed ports.
 
 #![allow(deprecated)]

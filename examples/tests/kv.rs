@@ -123,8 +123,8 @@ fn replay(data: &Path) {
 
 #[test]
 #[ignore = "slow"]
-fn the_data_of_af242cfa_opens_and_is_carried_over() {
-    let data = heardof_test_support::Sample::unpack("af242cfa", "kv");
+fn the_data_of_0_1_2_opens_and_is_carried_over() {
+    let data = heardof_test_support::Sample::unpack("0.1.2", "kv");
     let http = configure(&data);
     let mut servers = Servers((0..3).map(|id| spawn(&data, &http, id, &[])).collect());
     servers.0.iter_mut().for_each(await_start);

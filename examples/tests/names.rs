@@ -1,4 +1,4 @@
-//! Every public item of commit 4b19c3d still has its path. This test fails by not compiling; no
+//! Every public item of release 0.1.0 still has its path. This test fails by not compiling; no
 //! name may be removed from it.
 #![allow(deprecated, unused_imports)]
 

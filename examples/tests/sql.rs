@@ -3,6 +3,7 @@
 mod commands;
 mod earlier;
 mod generate;
+mod library;
 mod ordered;
 mod random;
 mod rollbacks;

@@ -7,7 +7,7 @@
 
 use crate::cache::{Cache, lock};
 use crate::files::{at, copy, write};
-use crate::history::{BASELINE_RELEASES, EARLIEST_RELEASE, cargo, extract};
+use crate::history::{RELEASES, cargo, edit_manifest, extract};
 use crate::production::finish;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -15,14 +15,39 @@ use std::path::{Path, PathBuf};
 /// The default feature is an allocator written in C, which only adds build time here.
 const BUILD: [&str; 5] = ["build", "--quiet", "--locked", "--no-default-features", "--bins"];
 
-/// The name and the source of the replica that each baseline is the first to compile.
-const REPLICAS: [(&str, &str); BASELINE_RELEASES.len()] = [
-    ("typed-replica", "testing/upgrade/src/main.rs"),
-    ("disk-replica", "testing/upgrade/src/on_disk.rs"),
+const TYPED: Replica = Replica { name: "typed-replica", path: "testing/upgrade/src/main.rs" };
+const ON_DISK: Replica = Replica { name: "disk-replica", path: "testing/upgrade/src/on_disk.rs" };
+
+/// What to build of each of the [`RELEASES`].
+const PLANS: [Plan; RELEASES.len()] = [
+    Plan { store: "smr", replicas: &[], has_orderings: false },
+    Plan { store: "store", replicas: &[TYPED], has_orderings: false },
+    Plan { store: "store", replicas: &[TYPED, ON_DISK], has_orderings: false },
+    Plan { store: "store", replicas: &[TYPED, ON_DISK], has_orderings: true },
 ];
 
-/// Returns a directory with `heardof-store-COMMIT` for all releases, and `REPLICA-COMMIT` for the
-/// baselines.
+/// The parts of the root of `heardof-algorithms` that the log needs.
+const SLOTS: &str = "pub mod slot_voting; pub use slot_voting::SlotVoting;";
+const ORDERINGS: &str = "pub mod raft; pub use raft::Raft;
+                         pub mod stable_log; pub use stable_log::StableLog;";
+
+#[derive(Hash)]
+struct Plan {
+    /// The directory in `crates` that has the program `heardof-store`.
+    store: &'static str,
+    replicas: &'static [Replica],
+    /// Whether an algorithm can order the log.
+    has_orderings: bool,
+}
+
+/// A program of the working tree that is compiled against an earlier release.
+#[derive(Hash)]
+struct Replica {
+    name: &'static str,
+    path: &'static str,
+}
+
+/// Returns a directory with programs such as `heardof-store-0.1.0` and `typed-replica-0.1.1`.
 pub fn run(root: &Path) -> Result<PathBuf, String> {
     let directory = root.join("target/earlier");
     let _lock = lock(&directory, "earlier")?;
@@ -30,36 +55,66 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
     let sources = directory.join("sources");
     let target = directory.join("target");
 
-    let provide = |commit: &str, package: &str, replicas: &[(&str, String)]| {
-        let names: Vec<_> =
-            replicas.iter().map(|(name, _)| *name).chain(["heardof-store"]).collect();
-        let entry = cache.entry(&format!("programs-{commit}"), (BUILD, replicas), |entry| {
-            eprintln!("earlier: building {commit}");
-            extract(root, commit, &sources)?;
-            for (name, source) in replicas {
-                // The store already depends on `heardof-log` and `serde`, so the release's lock
-                // file stays valid.
-                write(&sources.join(format!("crates/store/src/bin/{name}.rs")), source)?;
-            }
+    for (release, plan) in RELEASES.into_iter().zip(PLANS) {
+        let store = sources.join("crates").join(plan.store);
+        let mut names = vec!["heardof-store"];
+        let mut replicas = vec![];
+        for replica in plan.replicas {
+            let path = root.join(replica.path);
+            names.push(replica.name);
+            replicas.push((replica.name, fs::read_to_string(&path).map_err(at(&path))?));
+        }
 
-            finish(cargo(&sources, &target)?.args(BUILD).args(["-p", package]))?;
+        let inputs = (release.commit, BUILD, SLOTS, ORDERINGS, &plan, &replicas);
+        let entry = cache.entry(&format!("programs-{}", release.name), inputs, |entry| {
+            eprintln!("earlier: building {}", release.name);
+            extract(root, release, &sources)?;
+            remove_unused_algorithms(&sources.join("algorithms"), &plan)?;
+            add_replicas(&store, &replicas, &plan)?;
+
+            let mut build = cargo(&sources, &target)?;
+            build.args(BUILD).arg(format!("--package=heardof-{}", plan.store));
+            finish(build.args(plan.has_orderings.then_some("--features=orderings")))?;
             names.iter().try_for_each(|name| copy(name, &target.join("debug"), entry))
         })?;
 
-        // A rename can replace a program that a test is running, and a copy cannot.
-        names.iter().try_for_each(|name| {
-            let program = directory.join(format!("{name}-{commit}"));
+        for name in names {
+            // A rename can replace a program that a test is running, and a copy cannot.
+            let program = directory.join(format!("{name}-{}", release.name));
             copy(name, &entry, &directory)?;
-            fs::rename(directory.join(name), &program).map_err(at(&program))
-        })
-    };
-
-    let mut replicas = vec![];
-    provide(EARLIEST_RELEASE, "heardof-smr", &replicas)?;
-    for (commit, (name, path)) in BASELINE_RELEASES.into_iter().zip(REPLICAS) {
-        let path = root.join(path);
-        replicas.push((name, fs::read_to_string(&path).map_err(at(&path))?));
-        provide(commit, "heardof-store", &replicas)?;
+            fs::rename(directory.join(name), &program).map_err(at(&program))?;
+        }
     }
     Ok(directory)
+}
+
+/// Saves the compilation of dozens of algorithms, and of the build script for their variants. The
+/// remaining ones keep their sources, and so their fingerprints.
+fn remove_unused_algorithms(algorithms: &Path, plan: &Plan) -> Result<(), String> {
+    let orderings = if plan.has_orderings { ORDERINGS } else { "" };
+    write(&algorithms.join("src/lib.rs"), format!("#![allow(missing_docs)] {SLOTS} {orderings}"))?;
+
+    let script = algorithms.join("build.rs");
+    if script.exists() {
+        fs::remove_file(&script).map_err(at(&script))?;
+    }
+    Ok(())
+}
+
+/// Adds programs, each a name and a source, to the package of the store. Its lock file already
+/// lists what they use, so it stays valid.
+fn add_replicas(store: &Path, replicas: &[(&str, String)], plan: &Plan) -> Result<(), String> {
+    for (name, source) in replicas {
+        write(&store.join(format!("src/bin/{name}.rs")), source)?;
+    }
+
+    edit_manifest(store, |manifest| {
+        let mut insert = |table: &str, key: &str, value: toml::Value| {
+            manifest[table].as_table_mut().expect("a store has the table").insert(key.into(), value)
+        };
+        insert("features", "orderings", toml::Value::Array(vec![]));
+        if plan.has_orderings {
+            insert("dependencies", "heardof-algorithms", toml::toml! { workspace = true }.into());
+        }
+    })
 }

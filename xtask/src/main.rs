@@ -61,8 +61,8 @@ fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, Str
                 println!("semver: not compatible with {}", broken.join(", "));
                 return Ok(ExitCode::from(1));
             }
-            let releases = history::BASELINE_RELEASES.join(" or ");
-            println!("semver: no library breaks the API of {releases}");
+            let names = history::BASELINE_RELEASES.iter().map(|release| release.name);
+            println!("semver: no library breaks the API of {}", Vec::from_iter(names).join(", "));
         }
         "solver" => println!("solver: {}", solver::run(root)?),
         "production" => println!("production: {}", production::run(root)?.display()),

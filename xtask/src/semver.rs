@@ -12,7 +12,7 @@ mod tests;
 
 use crate::cache::{Cache, lock};
 use crate::files::{at, copy, empty_directory, output, write};
-use crate::history::{BASELINE_RELEASES, cargo, extract};
+use crate::history::{BASELINE_RELEASES, Release, cargo, extract};
 use crate::production::finish;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -24,11 +24,11 @@ const TOOL: &str = "cargo-semver-checks";
 /// This version must understand the rustdoc JSON of the toolchain in `rust-toolchain.toml`.
 const TOOL_VERSION: &str = "0.51.0";
 /// The optional features with a stable API. Others stay off, so an item cannot move behind one.
-const STABLE_FEATURES: [&str; 2] = ["cli", "testing"];
+const STABLE_FEATURES: [&str; 3] = ["cli", "sqlite", "testing"];
 const RUSTDOC_FLAGS: &str = "-Z unstable-options --output-format=json --document-private-items \
                              --document-hidden-items --cap-lints=allow";
 
-/// Returns the releases whose API the working tree breaks. The tool prints the reasons.
+/// Returns the names of the releases whose API the working tree breaks. The tool prints why.
 pub fn run(root: &Path) -> Result<Vec<&'static str>, String> {
     let directory = root.join("target/semver");
     let _lock = lock(&directory, "semver")?;
@@ -46,11 +46,11 @@ pub fn run(root: &Path) -> Result<Vec<&'static str>, String> {
     let sources = directory.join("sources");
     let target = directory.join("target");
     let mut baselines = vec![];
-    for commit in BASELINE_RELEASES {
-        let inputs = (RUSTDOC_FLAGS, STABLE_FEATURES);
-        baselines.push(cache.entry(&format!("rustdoc-{commit}"), inputs, |entry| {
-            eprintln!("semver: documenting {commit}");
-            extract(root, commit, &sources)?;
+    for &release in BASELINE_RELEASES {
+        let inputs = (release.commit, RUSTDOC_FLAGS, STABLE_FEATURES);
+        baselines.push(cache.entry(&format!("rustdoc-{}", release.name), inputs, |entry| {
+            eprintln!("semver: documenting {}", release.name);
+            extract(root, release, &sources)?;
             document(&sources, &target, entry)
         })?);
     }
@@ -66,13 +66,13 @@ pub fn run(root: &Path) -> Result<Vec<&'static str>, String> {
 
     let tool = install(&cache)?;
     let mut broken = vec![];
-    for (commit, crates) in BASELINE_RELEASES.into_iter().zip(baselines) {
-        let baseline = directory.join(format!("{commit}.json"));
+    for (&Release { name, .. }, crates) in BASELINE_RELEASES.iter().zip(baselines) {
+        let baseline = directory.join(format!("{name}.json"));
         merge::files(&crates, &baseline)?;
 
-        eprintln!("semver: comparing with {commit}");
+        eprintln!("semver: comparing with {name}");
         if !comparison(&tool, &baseline, &current).status().map_err(at(&tool))?.success() {
-            broken.push(commit);
+            broken.push(name);
         }
     }
 
@@ -99,8 +99,8 @@ fn working_tree(root: &Path) -> Result<BTreeMap<String, Vec<u8>>, String> {
 /// The command that compares two merged files.
 fn comparison(tool: &Path, baseline: &Path, current: &Path) -> Command {
     let mut check = Command::new(tool);
-    // Both sides have the same version number. A minor release may add to the API and deprecate
-    // items, and may break nothing.
+    // The release type overrides the version numbers, so a larger one permits no break. A minor
+    // release may add to the API and deprecate items.
     check.args(["semver-checks", "--release-type", "minor"]);
     check.arg("--baseline-rustdoc").arg(baseline).arg("--current-rustdoc").arg(current);
     check

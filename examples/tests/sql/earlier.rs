@@ -1,4 +1,4 @@
-//! The data of the example of commit af242cfa. Its one replica counted 20 sales, wrote a backup,
+//! The data of the example of release 0.1.2. Its one replica counted 20 sales, wrote a backup,
 //! counted 10 more, and was killed.
 
 use super::{ENTRY, Scripts};
@@ -11,8 +11,8 @@ use heardof_test_support::Sample;
 
 #[test]
 #[ignore = "slow"]
-fn the_database_journal_and_backup_of_af242cfa_open() {
-    let sample = Sample::unpack("af242cfa", "sqlite");
+fn the_database_journal_and_backup_of_0_1_2_open() {
+    let sample = Sample::unpack("0.1.2", "sqlite");
 
     for (name, sales) in [("0", 30), ("restored", 20)] {
         let addresses = heardof_net::reserve_addresses(2).unwrap().leak();

@@ -67,7 +67,7 @@ pub fn require(tool: Tool) -> Option<&'static str> {
     found
 }
 
-/// Returns a program of an earlier release, such as `heardof-store-3ca6a6a`, from the directory
+/// Returns a program of an earlier release, such as `heardof-store-0.1.1`, from the directory
 /// that `HEARDOF_EARLIER` names. If the variable is not set, calls [`not_tested`] and returns
 /// `None`.
 ///

@@ -11,15 +11,15 @@ use std::process::Command;
 pub struct Sample(PathBuf);
 
 impl Sample {
-    /// Unpacks `testdata/releases/COMMIT/NAME.tar.xz`. Only one test of a binary may use it.
+    /// Unpacks `testdata/releases/RELEASE/NAME.tar.xz`. Only one test of a binary may use it.
     ///
     /// # Panics
     /// If the archive, `tar` or `xz` is missing.
     #[must_use]
-    pub fn unpack(commit: &str, name: &str) -> Sample {
-        let archive = format!("../../testdata/releases/{commit}/{name}.tar.xz");
+    pub fn unpack(release: &str, name: &str) -> Sample {
+        let archive = format!("../../testdata/releases/{release}/{name}.tar.xz");
         let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join(archive);
-        let directory = format!("heardof-{commit}-{name}-{}", std::process::id());
+        let directory = format!("heardof-{release}-{name}-{}", std::process::id());
         let sample = Sample(std::env::temp_dir().join(directory));
         fs::create_dir(&*sample).expect("the temporary directory is new");
 

@@ -1,15 +1,16 @@
-//! Like `main.rs`, with a state on disk and request ids. It may use only the public API of commit
-//! af242cfa.
+//! Like `main.rs`, with a state on disk and request ids. It may use only the public API of release
+//! 0.1.2, and with the feature `orderings` that of 0.1.3.
 //!
-//! `disk-replica ID PEERS CLIENTS DIRECTORY` prints `installed` when it takes the state of another
-//! replica, and knows two more lines:
+//! `disk-replica ID PEERS CLIENTS DIRECTORY [stable_log]` prints `installed` when it takes the
+//! state of another replica, and knows three more lines:
 //!
 //! | line | effect |
 //! |---|---|
 //! | `once N` | submits or retries the only request of client N; prints `answer POSITION` |
 //! | `snapshot` | drops the journals, and prints `written` |
+//! | `ordering` | prints `ordering NAME`; needs the feature `orderings` |
 
-use heardof_log::{Answers, Commit, Config, DiskSnapshot, DiskState, Entry, Log, OnDisk};
+use heardof_log::{Answers, Builder, Commit, Config, DiskSnapshot, DiskState, Entry, Log, OnDisk};
 use heardof_log::{RequestError, RequestId, StorageError};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -119,20 +120,29 @@ impl DiskState for History {
 
 fn main() -> Fallible {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [id, peers, clients, directory] = &arguments[..] else {
-        return Err("usage: disk-replica ID PEERS CLIENTS DIRECTORY".into());
+    let [id, peers, clients, directory, ordering @ ..] = &arguments[..] else {
+        return Err("usage: disk-replica ID PEERS CLIENTS DIRECTORY [stable_log]".into());
     };
     let mut config = Config::parse(id.parse()?, peers, clients)?;
     config.storage = Some(directory.into());
     config.compare_every = Duration::from_millis(200);
     config.on_event = |event| {
-        if event.event == "states_differ" {
+        // A replica that lacks the algorithm of the others would silently fall back to the slots.
+        if event.event == "states_differ" || event.event == "ordering_missing" {
             println!("error {event}");
         }
     };
+    let builder = match ordering {
+        [] => Builder::new(config),
+        #[cfg(feature = "orderings")]
+        [name] if name == "stable_log" => {
+            Builder::new(config).ordered_by::<heardof_algorithms::StableLog<heardof_log::Batches>>()
+        }
+        _ => return Err(format!("unknown ordering {ordering:?}").into()),
+    };
 
     let state = History::open(Path::new(directory).join("history"))?;
-    let log = Log::open_with(config, OnDisk::new(state)).wait()?;
+    let log = builder.open(OnDisk::new(state)).wait()?;
     log.read(|_| ()).wait()?;
     println!("ready");
 
@@ -145,6 +155,8 @@ fn main() -> Fallible {
             }
             ["once", client] => println!("answer {}", submit(&log, client.parse()?, 0)?),
             ["snapshot"] => println!("written {}", log.snapshot().wait()?),
+            #[cfg(feature = "orderings")]
+            ["ordering"] => println!("ordering {}", log.status().health.ordering()),
             ["state"] => {
                 let commands = log.read(|history| history.commands.clone()).wait()?;
                 commands.lines().for_each(|command| println!("applied {command}"));

@@ -13,14 +13,20 @@ const REEXPORTS: &str = "
     pub use new::{module, Single, Open};
     pub use new::exported;
     pub mod globbed { pub use new::globbed::*; }";
-const GATED: &str = "#[cfg(feature = \"testing\")] pub fn gated() {}";
+const GATED: &str = "
+    #[cfg(feature = \"cli\")] pub fn with_cli() {}
+    #[cfg(feature = \"sqlite\")] pub fn with_sqlite() {}
+    #[cfg(feature = \"testing\")] pub fn with_testing() {}";
 
 /// The merged rustdoc JSON of a workspace with these two libraries.
-fn api(directory: &Path, old: &str, new: &str) -> Result<PathBuf, String> {
+fn api(directory: &Path, version: &str, old: &str, new: &str) -> Result<PathBuf, String> {
     let manifest = |name: &str, rest: &str| {
-        format!("package = {{ name = '{name}', version = '0.1.0', edition = '2024' }}\n{rest}")
+        format!("package = {{ name = '{name}', version = '{version}', edition = '2024' }}\n{rest}")
     };
-    let rest = "dependencies.new.path = 'new'\nfeatures.testing = []\n[workspace]";
+    let rest = "
+        dependencies.new.path = 'new'
+        features = { cli = [], sqlite = [], testing = [] }
+        [workspace]";
     empty_directory(directory)?;
     write(&directory.join("Cargo.toml"), manifest("old", rest))?;
     write(&directory.join("src/lib.rs"), old)?;
@@ -41,9 +47,10 @@ fn a_moved_item_passes_and_a_break_in_it_fails() -> Result<(), String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let directory = root.join("target/tmp/semver");
     let tool = install(&Cache::open(&root)?)?;
-    let baseline = api(&directory.join("baseline"), &format!("{ITEMS} {GATED}"), "")?;
+    let baseline = api(&directory.join("baseline"), "0.1.0", &format!("{ITEMS} {GATED}"), "")?;
     let compare = |old: &str, new: &str| {
-        let current = api(&directory.join("current"), old, new)?;
+        // Left to itself, the tool would permit every break in this version.
+        let current = api(&directory.join("current"), "0.2.0", old, new)?;
         comparison(&tool, &baseline, &current).output().map_err(at(&tool))
     };
 
@@ -59,7 +66,9 @@ fn a_moved_item_passes_and_a_break_in_it_fails() -> Result<(), String> {
         ("fn method", "fn renamed", "inherent_method_missing"),
         ("Open {}", "Open { fn required(); }", "trait_method_added"),
         ("pub use new::exported;", "", "declarative_macro_missing"),
-        (GATED, "", "old::gated"),
+        ("pub fn with_cli", "fn with_cli", "old::with_cli"),
+        ("pub fn with_sqlite", "fn with_sqlite", "old::with_sqlite"),
+        ("pub fn with_testing", "fn with_testing", "old::with_testing"),
     ];
     let edit =
         |text: String| breaks.iter().fold(text, |text, (from, to, _)| text.replace(from, to));

@@ -102,13 +102,28 @@ fn files_with_line_numbers_are_read_and_replaced() {
 
 #[test]
 #[ignore = "slow"]
-fn certificates_of_af242cfa_prove_raft_and_abd() {
+fn certificates_of_0_1_2_prove_raft_and_abd() {
     if !has_solver() {
         return;
     }
-    let sample = Sample::unpack("af242cfa", "certificates");
+    let sample = Sample::unpack("0.1.2", "certificates");
     let (code, printed) = run(&sample, "certify . --complete", "");
     assert!(code == Some(0) && printed.contains("292 accepted, 0 rejected"), "{printed}");
+}
+
+/// Those of `deadline.rs` depend on `one_third_rule`, which is its component.
+#[test]
+#[ignore = "slow"]
+fn certificates_of_0_1_3_prove_sums_and_a_component() {
+    if !has_solver() {
+        return;
+    }
+    let sample = Sample::unpack("0.1.3", "certificates");
+    for (name, count) in [("tally", 7), ("deadline", 33)] {
+        let (code, printed) = run(&sample, &format!("certify {name} {name}.rs --complete"), "");
+        let expected = format!(" {count} accepted, 0 rejected");
+        assert!(code == Some(0) && printed.contains(&expected), "{name}: {printed}");
+    }
 }
 
 #[test]
@@ -117,7 +132,7 @@ fn certificates_of_partly_covered_algorithms_stay_valid() {
     if !has_solver() {
         return;
     }
-    let sample = Sample::unpack("af242cfa", "partial-certificates");
+    let sample = Sample::unpack("0.1.2", "partial-certificates");
     let line = "certify . matchmaker.rs percolator.rs streamlet.rs swim.rs weighted.rs";
     let (code, printed) = run(&sample, line, "");
     assert!(code == Some(0) && printed.contains("21 accepted, 0 rejected"), "{printed}");

@@ -1,5 +1,5 @@
-//! Recordings, a scenario and data directories of an earlier release. They depend on the
-//! fingerprints of `raft` and `hotstuff`.
+//! Recordings, scenarios and data directories of earlier releases. They depend on the fingerprints
+//! of `raft` and `hotstuff`.
 
 use crate::files::run;
 use heardof_net::reserve_addresses;
@@ -11,8 +11,8 @@ use std::process::{Command, Stdio};
 
 #[test]
 #[ignore = "slow"]
-fn recordings_and_a_scenario_of_af242cfa_replay() {
-    let sample = Sample::unpack("af242cfa", "recordings");
+fn recordings_and_a_scenario_of_0_1_2_replay() {
+    let sample = Sample::unpack("0.1.2", "recordings");
     for (files, expected) in [
         (
             "raft/p0.trace raft/p1.trace raft/p2.trace",
@@ -24,16 +24,25 @@ fn recordings_and_a_scenario_of_af242cfa_replay() {
         ),
         ("overwrite.scenario", "passes: 25 rounds"),
     ] {
-        let (code, printed) = run(&sample, &format!("replay {files}"), "");
-        assert!(code == Some(0) && printed.contains(expected), "{files}: {printed}");
+        assert_replays(&sample, files, expected);
     }
+}
+
+#[test]
+fn a_scenario_of_0_1_3_with_a_crash_and_a_recovery_replays() {
+    assert_replays(&Sample::unpack("0.1.3", "scenario"), "crash.scenario", "passes: 3 rounds");
+}
+
+fn assert_replays(sample: &Sample, files: &str, expected: &str) {
+    let (code, printed) = run(sample, &format!("replay {files}"), "");
+    assert!(code == Some(0) && printed.contains(expected), "{files}: {printed}");
 }
 
 /// The three processes were killed twice. `applied.json` has their 35 entries.
 #[test]
 #[ignore = "slow"]
-fn raft_resumes_from_the_directories_of_af242cfa() {
-    let sample = Sample::unpack("af242cfa", "run-raft");
+fn raft_resumes_from_the_directories_of_0_1_2() {
+    let sample = Sample::unpack("0.1.2", "run-raft");
     let read = |name: &str| fs::read_to_string(sample.join(name)).expect("it is in the archive");
     let stored: Vec<Value> = serde_json::from_str(&read("applied.json")).expect("it is a list");
 

@@ -1,8 +1,8 @@
 //! Recordings, node logs and running clusters identify an algorithm by its fingerprint, so a
 //! release must not change it.
 
-/// `fingerprints.txt` has the values of release 3ca6a6a. Add a line for a new algorithm; never
-/// change one.
+/// `fingerprints.txt` has each algorithm's value in the release that introduced it, or in 0.1.1 for
+/// older ones. Add a line for a new algorithm; never change one.
 #[test]
 #[ignore = "slow"]
 fn fingerprints_are_pinned() {

@@ -1,4 +1,4 @@
-//! Data directories and a backup that earlier releases wrote. No replica was closed.
+//! Data directories and backups that earlier releases wrote. No replica was closed.
 
 use crate::cluster::{Client, Cluster, PATIENCE, STORE, members, now, succeeds, takes_part};
 use heardof_test_support::Sample;
@@ -13,11 +13,11 @@ const PREFIXES: [&str; 2] = ["snapshot", "journal"];
 
 #[test]
 #[ignore = "slow"]
-fn directories_of_4b19c3d_reopen() {
+fn directories_of_0_1_0_reopen() {
     // These replicas have no names, so their addresses identify them.
     let addresses = |first: u16| (first..first + 3).map(|port| ([127, 0, 0, 1], port).into());
     for (name, keys) in [("kill9", "206"), ("snapshot", "256")] {
-        let sample = Sample::unpack("4b19c3d", name);
+        let sample = Sample::unpack("0.1.0", name);
         let mut cluster = Cluster::default();
         cluster.peers = addresses(16100).collect();
         cluster.client_addresses = addresses(16380).collect();
@@ -38,8 +38,8 @@ fn directories_of_4b19c3d_reopen() {
 
 #[test]
 #[ignore = "slow"]
-fn directories_of_3ca6a6a_reopen() {
-    let sample = Sample::unpack("3ca6a6a", "store");
+fn directories_of_0_1_1_reopen() {
+    let sample = Sample::unpack("0.1.1", "store");
     let mut cluster = Cluster::new(3);
     for restarts in 0..2 {
         cluster.replicas = (0..3).map(|id| founder(&cluster, id, &[0, 1, 2], &sample)).collect();
@@ -50,8 +50,19 @@ fn directories_of_3ca6a6a_reopen() {
 
 #[test]
 #[ignore = "slow"]
-fn directories_and_a_backup_of_af242cfa_reopen() {
-    let sample = Sample::unpack("af242cfa", "store");
+fn directories_and_a_backup_of_0_1_2_reopen() {
+    reopen_and_restore("0.1.2");
+}
+
+/// Each last journal is a reused file, which still has sectors of its earlier use.
+#[test]
+#[ignore = "slow"]
+fn directories_and_a_backup_of_0_1_3_reopen() {
+    reopen_and_restore("0.1.3");
+}
+
+fn reopen_and_restore(release: &str) {
+    let sample = Sample::unpack(release, "store");
     let mut cluster = Cluster::new(4);
     let first = cluster.client_addresses[0];
     let [a, b] = [0, 1].map(|id| cluster.client_addresses[id].to_string());

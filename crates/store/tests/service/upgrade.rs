@@ -9,29 +9,35 @@ use heardof_test_support::wait_until;
 
 #[test]
 #[ignore = "slow"]
-fn replicas_of_4b19c3d_are_replaced_one_by_one() {
-    upgrade_from("4b19c3d", false);
+fn replicas_of_0_1_0_are_replaced_one_by_one() {
+    upgrade_from("0.1.0", false);
 }
 
 #[test]
 #[ignore = "slow"]
-fn replicas_of_3ca6a6a_are_replaced_one_by_one() {
-    upgrade_from("3ca6a6a", true);
+fn replicas_of_0_1_1_are_replaced_one_by_one() {
+    upgrade_from("0.1.1", true);
 }
 
 #[test]
 #[ignore = "slow"]
-fn replicas_of_af242cfa_are_replaced_one_by_one() {
-    upgrade_from("af242cfa", true);
+fn replicas_of_0_1_2_are_replaced_one_by_one() {
+    upgrade_from("0.1.2", true);
+}
+
+#[test]
+#[ignore = "slow"]
+fn replicas_of_0_1_3_are_replaced_one_by_one() {
+    upgrade_from("0.1.3", true);
 }
 
 /// `reports_role` says whether the heartbeats of that release contain a role. If not, `--members`
 /// lists a replica as `earlier-release`.
-fn upgrade_from(commit: &str, reports_role: bool) {
-    let Some(earlier) = earlier_program(&format!("heardof-store-{commit}")) else { return };
+fn upgrade_from(release: &str, reports_role: bool) {
+    let Some(earlier) = earlier_program(&format!("heardof-store-{release}")) else { return };
     let earlier = earlier.to_str().expect("the path is UTF-8");
     let mut cluster = Cluster::new(3);
-    cluster.storage = Some(folder(&format!("upgrade-{commit}")));
+    cluster.storage = Some(folder(&format!("upgrade-{release}")));
     let compare_often = ["--compare", "1"].map(String::from);
     // The release without roles has no comparison of states either.
     cluster.options = if reports_role { compare_often.to_vec() } else { vec![] };

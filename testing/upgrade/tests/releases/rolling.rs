@@ -4,7 +4,7 @@
 //! `HEARDOF_EARLIER=$(cargo run -p xtask -- earlier) cargo test -p heardof-upgrade -- --ignored`
 
 use heardof_net::reserve_addresses;
-use heardof_test_support::earlier_program;
+use heardof_test_support::{deliberate_delay, earlier_program, wait_until};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Write};
 use std::net::SocketAddr;
@@ -14,40 +14,63 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
 const REPLICAS: usize = 3;
-/// How many commands each replica must acknowledge after each replacement. They take longer than
-/// two comparisons of the states.
-const COMMANDS_PER_STEP: usize = 200;
-/// Each step takes at least half a second.
+/// How long the load runs after each replacement, for two comparisons of the states.
+const MIN_STEP_TIME: Duration = Duration::from_millis(500);
+/// How many commands each replica must acknowledge after that time.
+const COMMANDS_PER_STEP: usize = 20;
 const MAX_STEPS_BEFORE_SNAPSHOT: usize = 120;
 /// How long a replica may be silent, also on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_3ca6a6a_keeps_every_acknowledged_command() {
-    upgrade_from("3ca6a6a");
+fn a_rolling_upgrade_from_0_1_1_keeps_every_acknowledged_command() {
+    upgrade_from("0.1.1");
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_af242cfa_keeps_every_acknowledged_command() {
-    upgrade_from("af242cfa");
+fn a_rolling_upgrade_from_0_1_2_keeps_every_acknowledged_command() {
+    upgrade_from("0.1.2");
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_af242cfa_keeps_request_ids_and_a_state_on_disk() {
-    let Some(earlier) = earlier_program("disk-replica-af242cfa") else { return };
+fn a_rolling_upgrade_from_0_1_3_keeps_every_acknowledged_command() {
+    upgrade_from("0.1.3");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_rolling_upgrade_from_0_1_2_keeps_request_ids_and_a_state_on_disk() {
+    upgrade_on_disk_from("0.1.2", None);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_rolling_upgrade_from_0_1_3_keeps_request_ids_and_a_state_on_disk() {
+    upgrade_on_disk_from("0.1.3", None);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_rolling_upgrade_from_0_1_3_stays_ordered_by_stable_log() {
+    upgrade_on_disk_from("0.1.3", Some("stable_log"));
+}
+
+fn upgrade_on_disk_from(release: &str, ordering: Option<&'static str>) {
+    let Some(earlier) = earlier_program(&format!("disk-replica-{release}")) else { return };
     let current = Path::new(env!("CARGO_BIN_EXE_disk-replica"));
-    let mut cluster = Cluster::new("on-disk");
+    let name = format!("{release}-on-disk-{}", ordering.unwrap_or("slots"));
+    let mut cluster = Cluster { ordering, ..Cluster::new(&name) };
     cluster.start_all(&earlier);
+    wait_until("the new log has switched to its ordering", || cluster.has_its_ordering());
     (0..REPLICAS).for_each(|id| cluster.load(id));
     cluster.retry_everywhere();
 
     // The first step can be undone. Afterwards no replica has the beginning of the log.
     for (id, program) in [(1, current), (1, &earlier), (2, &earlier)] {
-        cluster.send(id, "snapshot");
-        cluster.wait_for(id, "written");
+        cluster.ask(id, "snapshot", "written");
         cluster.replace(id, program);
         cluster.retry_everywhere();
     }
@@ -64,10 +87,10 @@ fn a_rolling_upgrade_from_af242cfa_keeps_request_ids_and_a_state_on_disk() {
     cluster.retry_everywhere();
 }
 
-fn upgrade_from(commit: &str) {
-    let Some(earlier) = earlier_program(&format!("typed-replica-{commit}")) else { return };
+fn upgrade_from(release: &str) {
+    let Some(earlier) = earlier_program(&format!("typed-replica-{release}")) else { return };
     let current = Path::new(env!("CARGO_BIN_EXE_typed-replica"));
-    let mut cluster = Cluster::new(commit);
+    let mut cluster = Cluster::new(release);
     cluster.start_all(&earlier);
     (0..REPLICAS).for_each(|id| cluster.load(id));
     cluster.wait_for_progress();
@@ -132,6 +155,8 @@ struct Cluster {
     directory: PathBuf,
     /// The addresses for peers, followed by those for clients.
     addresses: Vec<SocketAddr>,
+    /// The algorithm that orders the commands instead of the slots.
+    ordering: Option<&'static str>,
     replicas: Vec<Replica>,
     clients: u32,
     proposed: BTreeSet<String>,
@@ -141,15 +166,16 @@ struct Cluster {
 }
 
 impl Cluster {
-    fn new(commit: &str) -> Cluster {
+    fn new(name: &str) -> Cluster {
         let directory =
-            Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("typed-upgrade-{commit}"));
+            Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("typed-upgrade-{name}"));
         // It exists only if the test ran before.
         let _ = std::fs::remove_dir_all(&directory);
         let addresses = reserve_addresses(2 * REPLICAS).expect("there are free ports").leak();
         Cluster {
             directory,
             addresses,
+            ordering: None,
             replicas: vec![],
             clients: 0,
             proposed: BTreeSet::new(),
@@ -166,7 +192,8 @@ impl Cluster {
         let mut command = Command::new(program);
         command
             .args([id.to_string(), list(peers), list(clients)])
-            .arg(self.directory.join(id.to_string()));
+            .arg(self.directory.join(id.to_string()))
+            .args(self.ordering);
         let mut process = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -220,13 +247,26 @@ impl Cluster {
                 assert_eq!(self.submit_once(id, client), first, "client {client} at replica {id}");
             }
         }
+        assert!(self.has_its_ordering(), "the log has left {:?}", self.ordering);
+    }
+
+    /// Whether every replica reports the algorithm that the cluster was started with, if any.
+    fn has_its_ordering(&mut self) -> bool {
+        let Some(ordering) = self.ordering else { return true };
+        (0..REPLICAS)
+            .all(|id| self.ask(id, "ordering", "ordering") == format!("ordering {ordering}"))
     }
 
     fn submit_once(&mut self, id: usize, client: u32) -> String {
-        self.send(id, &format!("once {client}"));
+        self.ask(id, &format!("once {client}"), "answer")
+    }
+
+    /// Sends a request, and returns the next line with this prefix.
+    fn ask(&mut self, id: usize, request: &str, prefix: &str) -> String {
+        self.send(id, request);
         let answer =
-            std::iter::from_fn(|| self.next_line(id)).find(|line| line.starts_with("answer"));
-        answer.unwrap_or_else(|| panic!("replica {id} exited at the request of client {client}"))
+            std::iter::from_fn(|| self.next_line(id)).find(|line| line.starts_with(prefix));
+        answer.unwrap_or_else(|| panic!("replica {id} exited at `{request}`"))
     }
 
     fn load(&mut self, id: usize) {
@@ -234,9 +274,10 @@ impl Cluster {
         self.send(id, &format!("load {}", self.clients));
     }
 
-    /// Waits until every replica has acknowledged further commands.
+    /// Lets the replicas compare their states, and waits until each acknowledges further commands.
     fn wait_for_progress(&mut self) {
-        // Acknowledgements from before this call do not count.
+        deliberate_delay(MIN_STEP_TIME);
+        // Earlier acknowledgements do not count.
         for id in 0..REPLICAS {
             let backlog: Vec<String> = self.replicas[id].lines.try_iter().collect();
             backlog.iter().for_each(|line| self.record(id, line));
