@@ -1,16 +1,20 @@
-//! Embeds the sources of Heardof's libraries in the program, for `heardof new`. Internal: no stable
-//! API.
+//! Embeds the sources of Heardof's libraries in a program, for `heardof new`, and their commit, for
+//! `--version`. Internal: no stable API.
 //!
 //! For example, `sources!()` contains `("crates/log/src/lib.rs", include_bytes!(..))`.
 //!
-//! This is a macro because rustc then tracks the files for the one target that calls it. A build
-//! script would rebuild its whole package and all dependents after every edit of an embedded file.
+//! These are macros because rustc then tracks the files for the one target that calls them. A build
+//! script would rebuild its whole package and all dependents after every edit or commit.
 
+mod commit;
 mod workspace;
 
 use proc_macro::TokenStream;
 use std::path::Path;
 use workspace::File;
+
+/// How many hexadecimal digits of a commit a version shows.
+const COMMIT_DIGITS: usize = 8;
 
 /// Expands to a `&[(&str, &[u8])]`: the relative path and the content of each file of a workspace
 /// with the libraries that a new crate needs.
@@ -26,12 +30,40 @@ pub fn sources(_: TokenStream) -> TokenStream {
     code.parse().expect("`Debug` writes strings as Rust literals")
 }
 
+/// Expands to the version of the calling package as a `&str`, such as `0.1.4 (a1b2c3d4)`. It has no
+/// commit if that is unknown, as in an archive of the sources or a copy in another repository.
+///
+/// The argument is the directory of the package in Heardof's repository:
+/// `version!("crates/store")`. Call it in `main.rs`, because every commit rebuilds the caller.
+#[proc_macro]
+pub fn version(location: TokenStream) -> TokenStream {
+    let package = std::env::var("CARGO_MANIFEST_DIR").unwrap_or_default();
+    let number = r#"env!("CARGO_PKG_VERSION")"#;
+
+    let code = match commit::find(Path::new(&package), location.to_string().trim_matches('"')) {
+        Some(commit) => {
+            let tracked: String = commit.tracked.iter().map(|file| track(file)).collect();
+            let hash = &commit.hash[..COMMIT_DIGITS];
+            format!(r#"{{ {tracked} concat!({number}, " ({hash})") }}"#)
+        }
+        None => number.into(),
+    };
+    code.parse().expect("`Debug` writes strings as Rust literals")
+}
+
 fn element(file: &File) -> String {
-    let original = format!("include_bytes!({:?})", file.origin.to_string_lossy());
     let content = match &file.rewritten {
-        // The unused constant makes rustc track the original.
-        Some(text) => format!("{{ const _: &[u8] = {original}; {text:?}.as_bytes() }}"),
-        None => original,
+        Some(text) => format!("{{ {} {text:?}.as_bytes() }}", track(&file.origin)),
+        None => include(&file.origin),
     };
     format!("({:?}, {content}),", file.path)
+}
+
+/// An unused constant, which makes rustc track `file`.
+fn track(file: &Path) -> String {
+    format!("const _: &[u8] = {};", include(file))
+}
+
+fn include(file: &Path) -> String {
+    format!("include_bytes!({:?})", file.to_string_lossy())
 }

@@ -2,6 +2,7 @@
 //!
 //! A library contributes what its package would: for example, `include = ["/src"]` in its manifest
 //! selects the directory `src`. The entries of `include` are plain paths, without wildcards.
+//! Modules that only its tests compile are left out.
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -36,6 +37,7 @@ pub(crate) fn files(package: &Path) -> io::Result<Vec<File>> {
     LIBRARIES.iter().try_for_each(|library| bundle.add_package(library))?;
     ROOT_FILES.iter().try_for_each(|file| bundle.add_path(file))?;
     bundle.add_root_manifest();
+    bundle.remove_test_modules()?;
 
     bundle.files.sort_by(|a, b| a.path.cmp(&b.path));
     Ok(bundle.files)
@@ -112,15 +114,45 @@ impl Bundle<'_> {
         let mut workspace = self.workspace.clone();
         workspace.remove("default-members");
         workspace.remove("exclude");
-        workspace.insert("members".into(), Vec::from_iter(self.members.clone()).into());
+        // A pattern, because a copy may leave crates out.
+        workspace.insert("members".into(), vec!["crates/*"].into());
+        // Cargo shows the warnings of a path dependency, and a user cannot act on ours.
+        workspace.insert("lints".into(), toml::toml! { rust = { warnings = "allow" } }.into());
 
         let manifest = Table::from_iter([("workspace".into(), workspace.into())]);
         self.push(MANIFEST.into(), Some(manifest.to_string()));
     }
 
+    /// Removes the file and the directory of each module that is declared for tests only.
+    fn remove_test_modules(&mut self) -> io::Result<()> {
+        let mut modules = BTreeSet::new();
+        for file in &self.files {
+            let Some(module) = file.path.strip_suffix(".rs") else { continue };
+            let directory = module.strip_suffix("/lib").unwrap_or(module);
+            let source =
+                fs::read_to_string(&file.origin).map_err(|error| error_at(&file.origin, error))?;
+            modules.extend(test_modules(&source).map(|name| Path::new(directory).join(name)));
+        }
+
+        self.files.retain(|file| {
+            let module = Path::new(file.path.trim_end_matches(".rs"));
+            !module.ancestors().any(|outer| modules.contains(outer))
+        });
+        Ok(())
+    }
+
     fn push(&mut self, path: String, rewritten: Option<String>) {
         self.files.push(File { origin: self.root.join(&path), path, rewritten });
     }
+}
+
+/// The names in `#[cfg(test)] mod name;`, as rustfmt lays it out at the top level of a file.
+fn test_modules(source: &str) -> impl Iterator<Item = &str> {
+    source.split("\n#[cfg(").skip(1).filter_map(|item| {
+        let mut lines = item.lines();
+        lines.next().filter(|cfg| *cfg == "test)]" || cfg.starts_with("all(test,"))?;
+        lines.next()?.split_once("mod ")?.1.strip_suffix(';')
+    })
 }
 
 /// The list `package.include`, unless it is inherited.

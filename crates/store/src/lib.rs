@@ -7,5 +7,7 @@ pub mod resp;
 pub mod store;
 
 pub use program::main;
+#[doc(hidden)]
+pub use program::main_with_version;
 pub use resp::Resp;
 pub use store::Store;

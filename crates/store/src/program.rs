@@ -3,6 +3,7 @@
 mod backup;
 mod config;
 mod error;
+mod help;
 mod lines;
 mod options;
 mod requests;
@@ -23,7 +24,14 @@ const FAILURE: u8 = 2;
 
 /// Does what the command line asks for.
 pub fn main() -> ExitCode {
-    let options = match Options::read(&std::env::args_os().skip(1).collect::<Vec<_>>()) {
+    main_with_version(env!("CARGO_PKG_VERSION"))
+}
+
+/// As [`main`], with the result of `heardof_bundle::version!`. Internal: no stable API.
+#[doc(hidden)]
+pub fn main_with_version(version: &'static str) -> ExitCode {
+    let arguments = Vec::from_iter(std::env::args_os().skip(1));
+    let options = match Options::read(&arguments, version) {
         Ok(options) => options,
         Err(message) => {
             // The reader of the help may have closed the pipe.

@@ -1,50 +1,15 @@
 //! Parses the command line into the task that it asks for: `--members db1:6380` is a
 //! [`Task::Request`].
 
-use super::config;
 use super::error::Error;
 use super::settings::{Listen, Settings, address, required};
+use super::{config, help};
 use clap::error::{ContextKind, ErrorKind};
 use clap::{CommandFactory, FromArgMatches, Parser};
 use heardof_log::admin::Access;
 use heardof_log::{Address, Config, Start};
 use std::ffi::OsString;
 use std::path::Path;
-
-const USAGE: &str = "\
-heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,.. [--storage FOLDER] [--timeout \
-                     MILLISECONDS]
-       heardof-store --config FILE [--id NUMBER] ..
-       heardof-store --join ADDRESS --peers ADDRESS --clients ADDRESS --storage FOLDER [--timeout \
-                     MILLISECONDS]
-       heardof-store --follow ADDRESS --peers ADDRESS --clients ADDRESS
-       heardof-store --members ADDRESS [--remove NAME | --transfer-leader NAME]
-       heardof-store --snapshot ADDRESS | --reload-certificates ADDRESS
-       heardof-store --backup ADDRESS --to FILE
-       heardof-store --verify-backup FILE
-       heardof-store --restore FILE --peers ADDRESS --clients ADDRESS --storage FOLDER
-       heardof-store --recover FOLDER --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
-       heardof-store --certify FOLDER --peers ADDRESS,.. --clients ADDRESS,..";
-
-const EXAMPLE: &str = "\
-Example, each in a terminal of its own:
-  heardof-store --id 0 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients \
-                       127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382
-  heardof-store --id 1 ..the same..
-  heardof-store --id 2 ..the same..
-  redis-cli -p 6381 set greeting hello
-
-Every replica has the whole state in memory. With --storage a command is answered once it is on \
-                       the disks of a majority,
-and all replicas may stop at once. Without it, a restarted replica fetches the state from the \
-                       others: at least half of all
-replicas must still have it.
-SIGTERM and SIGINT stop a replica: it answers the commands it has accepted and hands over \
-                       leadership.
-SIGHUP makes a replica with --certificates read them again.
-Events are logged to standard output, one per line, as key=value pairs.
-Exit codes: 2 usage, environment, data that is damaged or of another cluster, or a state that \
-                       differs from that of the others";
 
 /// What the program does.
 #[derive(Debug)]
@@ -70,7 +35,13 @@ pub enum Request {
 
 /// One replica of a key-value store: any Redis client can use any replica.
 #[derive(Parser, Debug)]
-#[command(name = "heardof-store", version, override_usage = USAGE, after_help = EXAMPLE, args_override_self = true)]
+#[command(
+    name = "heardof-store",
+    override_usage = help::USAGE,
+    after_help = help::EPILOGUE,
+    max_term_width = help::MAX_COLUMNS,
+    args_override_self = true
+)]
 pub struct Options {
     /// A configuration file; options on the command line override it
     #[arg(long, value_name = "FILE")]
@@ -140,14 +111,20 @@ impl Options {
     /// which is no failure.
     ///
     /// A repeated option replaces the earlier one, a value may begin with a hyphen, and `--help`
-    /// wins at any position.
-    pub fn read(arguments: &[OsString]) -> Result<Options, clap::Error> {
-        let command = Options::command().no_binary_name(true);
+    /// and `-h` win at any position.
+    pub fn read(arguments: &[OsString], version: &'static str) -> Result<Options, clap::Error> {
+        let command = Options::command().version(version).no_binary_name(true);
         let mut command = command.mut_args(|option| option.allow_hyphen_values(true));
-        let wants_help = arguments.is_empty()
-            || arguments.iter().any(|argument| argument == "--help" || argument == "-h");
-        let help = ["--help".into()];
-        let matches = command.try_get_matches_from_mut(if wants_help { &help } else { arguments });
+        let has = |flag: &str| arguments.iter().any(|argument| argument == flag);
+
+        let matches = if has("--help") {
+            command.try_get_matches_from_mut(["--help"])
+        } else if has("-h") || arguments.is_empty() {
+            command = help::shorten(command);
+            command.try_get_matches_from_mut(["-h"])
+        } else {
+            command.try_get_matches_from_mut(arguments)
+        };
         Options::from_arg_matches(&matches.map_err(|error| with_expectation(error, &command))?)
     }
 

@@ -14,9 +14,9 @@ pub struct Settings {
     /// The index of this replica in the address lists, from 0
     #[arg(long, value_name = "NUMBER")]
     pub id: Option<String>,
-    /// The addresses for traffic between replicas: HOST:PORT, or NAME=HOST:PORT for a replica that may move.
-    /// A replica without a name is named by its address, so OLD=NEW moves it
-    #[arg(long, value_name = "ADDRESS,..", verbatim_doc_comment)]
+    /// The addresses for traffic between replicas: HOST:PORT, or NAME=HOST:PORT for a replica that
+    /// may move. A replica without a name is named by its address, so OLD=NEW moves it
+    #[arg(long, value_name = "ADDRESS,..")]
     pub peers: Option<String>,
     /// The addresses at which the replicas accept clients
     #[arg(long, value_name = "ADDRESS,..")]

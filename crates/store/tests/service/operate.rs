@@ -171,9 +171,21 @@ fn a_wrong_word_is_an_error() {
 
 #[test]
 fn the_version_and_the_help_are_no_errors() {
-    assert_eq!(
-        succeeds(Command::new(STORE).arg("--version")),
-        concat!("heardof-store ", env!("CARGO_PKG_VERSION"), "\n")
-    );
+    let version = succeeds(Command::new(STORE).arg("--version"));
+    let number = version.trim_end().split(" (").next();
+    assert_eq!(number, Some(concat!("heardof-store ", env!("CARGO_PKG_VERSION"))));
     assert!(succeeds(&mut Command::new(STORE)).contains("Usage: heardof-store --id NUMBER"));
+}
+
+#[test]
+fn the_short_help_fits_a_screen_and_the_long_one_wraps() {
+    let help = |flag| succeeds(Command::new(STORE).arg(flag).env("COLUMNS", "80"));
+    let short = help("-h");
+    let long = help("--help");
+
+    assert!(short.lines().count() <= 24 && short.contains("`--help` shows all"), "{short}");
+    assert!(long.contains("--compare <") && !short.contains("--compare <"), "{long}{short}");
+    for line in short.lines().chain(long.lines()) {
+        assert!(line.chars().count() <= 80, "{line}");
+    }
 }

@@ -16,7 +16,7 @@ fn outcome(line: &str) -> String {
         let Config { me, peer_addresses, storage, timeout, compare_every, .. } = config;
         format!("{me} of {} in {storage:?}, {timeout:?}, {compare_every:?}", peer_addresses.len())
     };
-    match Options::read(&arguments).map(Options::task) {
+    match Options::read(&arguments, "1.2.3 (a1b2c3d4)").map(Options::task) {
         Ok(Ok(Task::Serve { config, start: Start::Member, .. })) => {
             format!("serve {}", replica(&config))
         }
@@ -112,20 +112,22 @@ fn errors_name_the_option_and_what_was_expected() {
 
 #[test]
 fn help_wins_at_any_position() {
-    for line in ["", "-h", "--help", "--colour --help", "--storage -h", "--id 0 TWO --help"] {
-        let help = outcome(line);
-        assert!(
-            help.starts_with("One replica of a key-value store")
-                && help.contains("redis-cli -p 6381"),
-            "{line}: {help}"
-        );
+    let long = outcome("--help");
+    let short = outcome("-h");
+    assert!(long.contains("redis-cli -p 6381") && !short.contains("redis-cli"), "{long}{short}");
+
+    for line in ["--colour --help", "--id 0 TWO --help", "-h --help"] {
+        assert_eq!(outcome(line), long, "{line}");
+    }
+    for line in ["", "--storage -h"] {
+        assert_eq!(outcome(line), short, "{line}");
     }
 }
 
 #[test]
 fn conventional_forms_are_accepted() {
     begin_with(&[
-        ("--version", concat!("heardof-store ", env!("CARGO_PKG_VERSION"))),
+        ("--version", "heardof-store 1.2.3 (a1b2c3d4)"),
         ("--id=1 --peers=a=db1:1,b=db2:1 --clients=db1:2,db2:2", "serve 1 of 2"),
         ("--id 0 TWO --timeout 2s --compare=5m", "serve 0 of 2 in None, 2s, 300s"),
     ]);
