@@ -8,5 +8,6 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     heardof::cli::embed_sources(heardof_bundle::sources!());
+    heardof::cli::set_version(heardof_bundle::version!("algorithms/catalogue"));
     heardof::cli::main(heardof_catalogue::registry())
 }

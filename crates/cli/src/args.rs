@@ -2,6 +2,7 @@
 
 mod aids;
 mod explore;
+mod help;
 pub mod parse;
 mod runs;
 mod rustc;
@@ -11,20 +12,38 @@ pub use explore::{Explore, Exports};
 pub use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};
 pub use rustc::Rustc;
 
+use crate::brief::Detail;
 use clap::{Args as Arguments, Parser, Subcommand};
+use help::{Brief, Epilogue};
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
+use std::sync::OnceLock;
 use std::time::Duration;
 
-/// Fault-tolerant distributed algorithms: written once in Rust, then checked, explained and run.
+static VERSION: OnceLock<&str> = OnceLock::new();
+
+/// Gives `--version` the result of `heardof_bundle::version!`. Internal: no stable API.
+#[doc(hidden)]
+pub fn set_version(version: &'static str) {
+    VERSION.get_or_init(|| version);
+}
+
+/// Fault-tolerant distributed algorithms in Rust: written once, checked and run.
 #[derive(Parser, Debug)]
 #[command(
     name = "heardof",
-    version,
-    after_help = "Examples:\n  heardof check paxos.rs\n  heardof check one_third_rule -n 1..5\n  \
-                  heardof cluster last_voting -n 3 --transport tcp --kill 0@0ms\n\nExit codes: 0 \
-                  holds; 1 a violation, counterexample or mismatch was found (and shown); 2 usage \
-                  or environment; 3 undecided"
+    version = VERSION.get().copied().unwrap_or(env!("CARGO_PKG_VERSION")),
+    max_term_width = help::MAX_COLUMNS,
+    // The commands nearly fill a screen, so `-h` has one empty line less, and no options.
+    help_template = "{about}\n{usage-heading} {usage}\n\n{all-args}{after-help}",
+    disable_help_flag = true,
+    disable_version_flag = true,
+    args = help::flags(),
+    after_help = "`COMMAND -h` describes a command. `--help` shows all options, and examples.",
+    after_long_help = "Examples:\n  heardof check paxos.rs\n  heardof check one_third_rule -n \
+                       1..5\n  heardof cluster last_voting -n 3 --transport tcp --kill \
+                       0@0ms\n\nExit codes: 0 holds; 1 a violation, counterexample or mismatch \
+                       was found (and shown); 2 usage or environment; 3 undecided"
 )]
 pub struct Args {
     /// What to do.
@@ -35,42 +54,55 @@ pub struct Args {
 /// The commands.
 #[derive(Subcommand, Debug)]
 pub enum Command {
-    /// Creates a crate with a small algorithm, a service around it, and a test that checks and
-    /// proves it
+    /// Creates a crate with an algorithm, a service and a test
+    ///
+    /// The service is built around the algorithm, and the test checks and proves it.
     New(New),
-    /// Shows the algorithms: problem, faults, rounds, parameters, predicates, and which properties
-    /// transfer to a running system
+    /// Lists the algorithms, with their problems and faults
+    ///
+    /// It also shows rounds, parameters, predicates, and which properties transfer to a running
+    /// system.
     List(List),
-    /// Prints an algorithm and its specification in the papers' notation
+    /// Prints an algorithm and its specification in paper notation
     Explain(Explain),
-    /// Checks every heard-of assignment for small n: properties, invariants, liveness
+    /// Checks every heard-of assignment for small n
+    ///
+    /// It checks properties, invariants and liveness.
     Check(Check),
-    /// Steps through an algorithm in the browser, with you as the adversary, and saves the run as a
-    /// test
+    /// Steps through an algorithm in the browser
+    ///
+    /// You are the adversary, and can save the run as a test.
     Explore(Explore),
     /// Proves every verification condition for all n
     Prove(Prove),
     /// Checks certificates of proofs, independently of the prover
     Certify(Certify),
-    /// Solves SMT-LIB formulas with sets and cardinalities, for any number of processes
+    /// Solves SMT-LIB formulas with sets and cardinalities, for all n
     Solve(Solve),
-    /// Mutates an algorithm and shows which n kill each mutant, and which mutants are proved
-    /// correct
+    /// Mutates an algorithm, and checks or proves each mutant
+    ///
+    /// It shows which n kill each mutant, and which mutants are proved correct.
     Mutants(Mutants),
-    /// Simulates the real node under every kind of fault, and replays every run in lock-step
+    /// Simulates the real node under every kind of fault
     Simulate(Simulate),
     /// Runs one process of a real cluster
     Run(Run),
-    /// Runs a local cluster of OS processes, prints decisions and the verdict
+    /// Runs a local cluster of OS processes, and checks the run
+    ///
+    /// It prints the decisions and the verdict.
     Cluster(Cluster),
     /// Runs a faulty member for `cluster`
     #[command(hide = true)]
     FaultyMember(FaultyMember),
     /// Creates TLS certificates for a cluster
     Certificates(Certificates),
-    /// Replays recorded runs in lock-step and compares every local state, or replays scenarios
+    /// Replays recorded runs or scenarios in lock-step
+    ///
+    /// It compares every local state of a recorded run with the model.
     Replay(Replay),
-    /// Puts an algorithm under load: decisions per second, CPU time and latency per decision
+    /// Measures throughput, CPU time and latency under load
+    ///
+    /// It reports decisions per second, and the CPU time and latency per decision.
     Bench(Bench),
     /// Runs a one-minute tour of the main commands
     Demo(Demo),
@@ -81,55 +113,64 @@ pub enum Command {
 /// `new`
 #[derive(Arguments, Debug)]
 #[command(
-    after_help = "Example: heardof new guestbook\n\nExit codes: 0 created; 2 usage or environment"
+    epilogue = "Example: heardof new guestbook\n\nExit codes: 0 created; 2 usage or environment"
 )]
 pub struct New {
     /// The directory to create; its last component names the crate
+    #[arg(brief = "The directory to create; it names the crate")]
     pub name: PathBuf,
     /// The source of Heardof, on which the crate depends [default: `heardof` puts a copy into the
     /// crate; other programs use the one that they were built from]
     #[arg(long, value_name = "PATH")]
+    #[arg(brief = "Depends on this checkout, instead of a copy")]
     pub heardof: Option<PathBuf>,
+    /// Also copies the libraries that the crate does not use: heardof-runtime, all algorithms of
+    /// heardof-algorithms, and the features `sqlite` and `testing` of heardof-log
+    #[arg(long, conflicts_with = "heardof")]
+    #[arg(brief = "Also copies the libraries that it does not use")]
+    pub all_libraries: bool,
 }
 
 /// `list`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Examples:\n  heardof list --wrong\n  heardof list --html gallery.html\n  \
-                        heardof list paxos.rs\n\nExit codes: 0 listed; 2 usage or environment")]
+#[command(epilogue = "Examples:\n  heardof list --wrong\n  heardof list --html gallery.html\n  \
+                      heardof list paxos.rs\n\nExit codes: 0 listed; 2 usage or environment")]
 pub struct List {
     /// The algorithms to list: names or files [default: all]
-    #[arg(value_name = "ALGORITHM|FILE")]
+    #[arg(value_name = "ALGORITHM|FILE", brief = "Names or files [default: all]")]
     pub algorithms: Vec<String>,
     /// Also lists the wrong variants that serve as test data, each with its mistake
-    #[arg(long)]
+    #[arg(long, brief = "Also lists the wrong variants")]
     pub wrong: bool,
     /// Prints one JSON object
-    #[arg(long)]
+    #[arg(long, brief = "Prints one JSON object")]
     pub json: bool,
     /// Draws two runs of each algorithm on one HTML page: one without faults, and one that starts
     /// with many faults
     #[arg(long, value_name = "FILE", conflicts_with = "json")]
+    #[arg(brief = "Draws two runs of each algorithm on a page")]
     pub html: Option<PathBuf>,
 }
 
 /// `explain`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Examples:\n  heardof explain last_voting\n  heardof explain last_voting \
-                        --html runs.html\n  heardof explain paxos.rs\n\nExit codes: 0 printed; 2 \
-                        usage or environment")]
+#[command(epilogue = "Examples:\n  heardof explain last_voting\n  heardof explain last_voting \
+                      --html runs.html\n  heardof explain paxos.rs\n\nExit codes: 0 printed; 2 \
+                      usage or environment")]
 pub struct Explain {
     /// The algorithms: names, which `heardof list` shows, or files
     #[arg(required = true, value_name = "ALGORITHM|FILE")]
+    #[arg(brief = "Names from `heardof list`, or files")]
     pub algorithms: Vec<String>,
     /// Prints the intermediate representation that the tools read, one function per line, instead
     /// of the papers' notation
-    #[arg(long)]
+    #[arg(long, brief = "Prints the intermediate representation")]
     pub ir: bool,
     /// Runs the command again whenever one of the files changes
-    #[arg(long)]
+    #[arg(long, brief = "Runs again whenever a file changes")]
     pub watch: bool,
     /// Prints one JSON object
-    #[arg(long)]
+    #[arg(long, brief = "Prints one JSON object")]
     pub json: bool,
     /// Where to draw a run without faults, and one that starts with many faults
     #[command(flatten)]
@@ -138,43 +179,48 @@ pub struct Explain {
 
 /// `check`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Examples:\n  heardof check raft.rs\n  heardof check raft.rs -n 3 \
-                        --time-limit 5m\n  heardof check one_third_rule -n 1..9 --values 2\n  \
-                        heardof check paxos.rs --watch\n  heardof check last_voting -n 1..4 \
-                        --phases 2 --param shortcut=false\n  heardof check ben_or --induction -n \
-                        2..4\n  heardof check ben_or_two_votes --html run.html\n\nWithout -n and \
-                        --phases, check searches for about 20 seconds: it deepens phases and \
-                        sizes, and takes random walks beyond them. A check covers only the \
-                        bounds that its last line states: it is not a proof.\n\nExit codes: 0 \
-                        holds within these bounds; 1 violated, and the violation is shown; 2 \
-                        usage or environment; 3 a requirement is unknown or not covered, or a \
-                        limit was reached")]
+#[command(epilogue = "Examples:\n  heardof check raft.rs\n  heardof check raft.rs -n 3 \
+                      --time-limit 5m\n  heardof check one_third_rule -n 1..9 --values 2\n  \
+                      heardof check paxos.rs --watch\n  heardof check last_voting -n 1..4 \
+                      --phases 2 --param shortcut=false\n  heardof check ben_or --induction -n \
+                      2..4\n  heardof check ben_or_two_votes --html run.html\n\nWithout -n and \
+                      --phases, check searches for about 20 seconds: it deepens phases and \
+                      sizes, and takes random walks beyond them. A check covers only the \
+                      bounds that its last line states: it is not a proof.\n\nExit codes: 0 \
+                      holds within these bounds; 1 violated, and the violation is shown; 2 \
+                      usage or environment; 3 a requirement is unknown or not covered, or a \
+                      limit was reached")]
 pub struct Check {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of
     /// several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
+    #[arg(brief = "Names from `heardof list`, or files")]
     pub algorithms: Vec<String>,
     /// Every algorithm except the wrong variants
-    #[arg(long)]
+    #[arg(long, brief = "Every algorithm except the wrong variants")]
     pub all: bool,
     /// Numbers of processes, `4` or `1..5`, both ends included [default: 1..5, or 1..4 if a
     /// predicate relates processes to each other; extended to the first n that admits a value fault
     /// or Byzantine fault; a search adds sizes up to 7; sizes that take too long are skipped and
     /// reported]
     #[arg(short, value_parser = parse::range, value_name = "SIZES")]
+    #[arg(brief = "Numbers of processes, such as `4` or `1..5`")]
     pub n: Option<RangeInclusive<usize>>,
     /// How many values an input can have: a number, or `n` for as many as there are processes
     /// [default: 2, and a search then tries more]
     #[arg(long, value_parser = parse::values, value_name = "NUMBER|n")]
+    #[arg(brief = "How many values an input can have")]
     pub values: Option<Values>,
     /// How many phases to explore if the algorithm depends on the phase number; otherwise all
     /// phases are explored [default: as many as the search reaches; with -n or --all 2, or n + 1
     /// where a phase is one round; 3 with --induction]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
+    #[arg(brief = "How many phases to explore")]
     pub phases: Option<usize>,
     /// Fixes a parameter, such as `--param f=1`; otherwise every value that the constraint admits
     /// is tried
     #[arg(long = "param", value_name = "NAME=VALUE")]
+    #[arg(brief = "Fixes a parameter, such as `f=1`")]
     pub parameters: Vec<String>,
     /// Starts from every state that satisfies the invariants, reachable or not, and takes each
     /// round once
@@ -195,6 +241,7 @@ pub struct Check {
     /// what was finished by then is reported [default: a search of about 20s; 60s with --all or
     /// --phases; no limit with -n]
     #[arg(long, visible_alias = "timeout", value_parser = parse::duration, value_name = "TIME")]
+    #[arg(brief = "Time for each algorithm")]
     pub time_limit: Option<Duration>,
     /// Memory of the process, such as `500MB` or `8GB`; the sizes that were finished within it are
     /// reported [default: half of the machine's memory, and at most a quarter of the address space]
@@ -204,51 +251,57 @@ pub struct Check {
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub threads: Option<usize>,
     /// Prints every heard-of set and every state of a run, instead of the changes and their causes
-    #[arg(long)]
+    #[arg(long, brief = "Prints every state of a run")]
     pub full: bool,
     /// Where to draw what was found
     #[command(flatten)]
     pub pictures: Pictures,
     /// Runs the command again whenever one of the files changes
-    #[arg(long)]
+    #[arg(long, brief = "Runs again whenever a file changes")]
     pub watch: bool,
     /// Compiles a file with rustc first, runs its functions, and compares them with what was read
     #[arg(long)]
     pub rustc: bool,
     /// Prints one JSON object
-    #[arg(long)]
+    #[arg(long, brief = "Prints one JSON object")]
     pub json: bool,
+    /// Set by `demo`.
+    #[arg(skip)]
+    pub detail: Detail,
 }
 
 /// `prove`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Examples:\n  heardof prove one_third_rule\n  heardof prove paxos.rs\n  \
-                        heardof prove last_voting --only anchored --certificates proofs\n  \
-                        heardof prove paxos.rs --write\n  heardof prove last_voting --param \
-                        shortcut=false\n  heardof prove one_third_rule --only agreement \
-                        --explain --html proofs.html\n\nA condition is proved for every n, \
-                        refuted by a run, not proved (it has only a counterexample to \
-                        induction), or unknown. \
-                        The solver z3 (4.8.12 or newer) is taken from the PATH or from Python's \
-                        packages; if it is missing, pip fetches it.\n\nExit codes: 0 every \
-                        requirement is proved; 1 a condition is refuted or not proved \
-                        (the counterexample is \
-                        explained) or vacuous; 2 usage or environment; 3 a requirement is \
-                        unknown or not covered, there is nothing to prove, or rustc contradicts \
-                        the reading of a file")]
+#[command(epilogue = "Examples:\n  heardof prove one_third_rule\n  heardof prove paxos.rs\n  \
+                      heardof prove last_voting --only anchored --certificates proofs\n  \
+                      heardof prove paxos.rs --write\n  heardof prove last_voting --param \
+                      shortcut=false\n  heardof prove one_third_rule --only agreement \
+                      --explain --html proofs.html\n\nA condition is proved for every n, \
+                      refuted by a run, not proved (it has only a counterexample to \
+                      induction), or unknown. \
+                      The solver z3 (4.8.12 or newer) is taken from the PATH or from Python's \
+                      packages; if it is missing, pip fetches it.\n\nExit codes: 0 every \
+                      requirement is proved; 1 a condition is refuted or not proved \
+                      (the counterexample is \
+                      explained) or vacuous; 2 usage or environment; 3 a requirement is \
+                      unknown or not covered, there is nothing to prove, or rustc contradicts \
+                      the reading of a file")]
 pub struct Prove {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of
     /// several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
+    #[arg(brief = "Names from `heardof list`, or files")]
     pub algorithms: Vec<String>,
     /// Every algorithm except the wrong variants
-    #[arg(long)]
+    #[arg(long, brief = "Every algorithm except the wrong variants")]
     pub all: bool,
     /// Fixes a parameter, such as `--param f=1`; the proof then covers only this value
     #[arg(long = "param", value_name = "NAME=VALUE", conflicts_with = "all")]
+    #[arg(brief = "Fixes a parameter, such as `f=1`")]
     pub parameters: Vec<String>,
     /// Only conditions whose name contains this
     #[arg(long, value_name = "TEXT")]
+    #[arg(brief = "Only conditions whose name contains this")]
     pub only: Option<String>,
     /// Lists the names of the conditions without proving them
     #[arg(long)]
@@ -276,6 +329,7 @@ pub struct Prove {
     /// times as long. It also limits the translation to formulas, and the explanation of a
     /// counterexample
     #[arg(long, value_parser = parse::duration, default_value = "60s", value_name = "TIME")]
+    #[arg(brief = "Work limit for one condition")]
     pub timeout: Duration,
     /// Gives every condition its whole timeout, even after another one is refuted. --certificates
     /// implies this
@@ -293,13 +347,15 @@ pub struct Prove {
     pub ways: Option<PathBuf>,
     /// Writes the certificate of every proof into this folder
     #[arg(long, value_name = "FOLDER")]
+    #[arg(brief = "Writes the certificate of every proof")]
     pub certificates: Option<PathBuf>,
     /// Prints every proof in words: the facts that it needs, their sources, and its counting
     /// arguments
-    #[arg(long, conflicts_with = "json")]
+    #[arg(long, conflicts_with = "json", brief = "Prints every proof in words")]
     pub explain: bool,
     /// Writes an HTML page with the formulas, the verdict and the proof in words of every condition
     #[arg(long, value_name = "FILE", conflicts_with_all = ["list", "show"])]
+    #[arg(brief = "Writes the proofs as a page")]
     pub html: Option<PathBuf>,
     /// The options for interactive work
     #[command(flatten)]
@@ -308,8 +364,11 @@ pub struct Prove {
     #[command(flatten)]
     pub rustc: Rustc,
     /// Prints one JSON object
-    #[arg(long)]
+    #[arg(long, brief = "Prints one JSON object")]
     pub json: bool,
+    /// Set by `demo`.
+    #[arg(skip)]
+    pub detail: Detail,
 }
 
 /// The options of `prove` for inference.
@@ -324,6 +383,7 @@ pub struct Inference {
     pub no_infer: bool,
     /// As --infer, and adds the inferred functions to the `#[spec]` block in the file
     #[arg(long, conflicts_with_all = ["only", "list", "show", "all", "parameters", "watch"])]
+    #[arg(brief = "Infers invariants, and adds them to the file")]
     pub write: bool,
     /// Time for the inference of one algorithm [default: twice --timeout]
     #[arg(long, value_parser = parse::duration, value_name = "TIME")]
@@ -342,95 +402,102 @@ impl Prove {
 
 /// `solve`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Example: heardof solve majorities.smt2\n\nThe files are SMT-LIB 2.6 with \
-                        finite sets and cardinalities as cvc5 writes them: sorts, functions, \
-                        assertions, one check-sat.\n`sat` comes with a model that was checked; \
-                        `unsat` means that no model exists for any number of processes.\n\nExit \
-                        codes: 0 answered; 2 usage or environment; 3 unknown")]
+#[command(epilogue = "Example: heardof solve majorities.smt2\n\nThe files are SMT-LIB 2.6 with \
+                      finite sets and cardinalities as cvc5 writes them: sorts, functions, \
+                      assertions, one check-sat. `sat` comes with a model that was checked; \
+                      `unsat` means that no model exists for any number of processes.\n\nExit \
+                      codes: 0 answered; 2 usage or environment; 3 unknown")]
 pub struct Solve {
     /// The files
-    #[arg(required = true, value_name = "FILE")]
+    #[arg(required = true, value_name = "FILE", brief = "SMT-LIB 2.6 files")]
     pub files: Vec<PathBuf>,
     /// Approximate time limit for one file; after it the answer is unknown
     #[arg(long, value_parser = parse::duration, default_value = "9s", value_name = "TIME")]
+    #[arg(brief = "Time limit for one file")]
     pub timeout: Duration,
     /// Prints one JSON object
-    #[arg(long)]
+    #[arg(long, brief = "Prints one JSON object")]
     pub json: bool,
 }
 
 /// `certify`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Examples:\n  heardof certify proofs\n  heardof certify proofs \
-                        paxos.rs\n\nThe conditions are generated from the algorithms. Every step \
-                        of a proof is derived again from its condition by a program that \
-                        shares\nnothing with the prover, and a solver confirms it.\n\nExit \
-                        codes: 0 all accepted; 1 a certificate is rejected, and the reason is \
-                        shown; 2 usage or environment; 3 see --complete")]
+#[command(epilogue = "Examples:\n  heardof certify proofs\n  heardof certify proofs \
+                      paxos.rs\n\nThe conditions are generated from the algorithms. Every step \
+                      of a proof is derived again from its condition by a program that \
+                      shares nothing with the prover, and a solver confirms it.\n\nExit \
+                      codes: 0 all accepted; 1 a certificate is rejected, and the reason is \
+                      shown; 2 usage or environment; 3 see --complete")]
 #[command(mut_arg("rustc", |flag| flag.requires("complete")))]
 pub struct Certify {
     /// Exits with 3 unless the certificates prove every requirement, and with 1 if a proof is
     /// vacuous
-    #[arg(long)]
+    #[arg(long, brief = "Exits with 3 unless every requirement is proved")]
     pub complete: bool,
     /// Fixes a parameter as `prove --param` did; the certificates then cover only this value
     #[arg(long = "param", value_name = "NAME=VALUE")]
+    #[arg(brief = "Fixes a parameter, as `prove --param` did")]
     pub parameters: Vec<String>,
     /// The folder with the certificates that `prove --certificates` wrote
     #[arg(value_name = "FOLDER")]
+    #[arg(brief = "The folder that `prove --certificates` wrote")]
     pub folder: PathBuf,
     /// The source files of the proved algorithms, unless they are built into this program
     #[arg(value_name = "FILE")]
+    #[arg(brief = "The source files of the proved algorithms")]
     pub algorithms: Vec<String>,
     /// Whether a file is compared with its compiled code
     #[command(flatten)]
     pub rustc: Rustc,
     /// Prints one JSON object
-    #[arg(long)]
+    #[arg(long, brief = "Prints one JSON object")]
     pub json: bool,
 }
 
 /// `simulate`
 #[derive(Arguments, Debug)]
-#[command(
-    after_help = "Examples:\n  heardof simulate last_voting\n  heardof simulate paxos.rs\n  \
-                  heardof simulate last_voting --seed 18\n  heardof simulate --all --seeds \
-                  2000000 --time-limit 10m\n  heardof simulate one_third_rule -n 3 --faults \
-                  loss,crash,split\n  heardof simulate last_voting --param shortcut=true\n  \
-                  heardof simulate stable_log --faults restart,distant,partial-partition\n  \
-                  heardof simulate otr_half --seeds 50 --html run.html\n\nEvery run is replayed \
-                  in the lock-step model on the heard-of sets that the processes recorded: each \
-                  state has to match the model,\nand the properties have to hold. At the end the \
-                  faults stop, and every process that can decide has to decide.\nA replicated log \
-                  has to commit at every connected member.\n\nExit codes: 0 \
-                  no run fails; 1 a run fails, and the smallest failing run found is shown; 2 \
-                  usage or environment; 3 no run completed a round"
-)]
+#[command(epilogue = "Examples:\n  heardof simulate last_voting\n  heardof simulate paxos.rs\n  \
+                heardof simulate last_voting --seed 18\n  heardof simulate --all --seeds \
+                2000000 --time-limit 10m\n  heardof simulate one_third_rule -n 3 --faults \
+                loss,crash,split\n  heardof simulate last_voting --param shortcut=true\n  \
+                heardof simulate stable_log --faults restart,distant,partial-partition\n  \
+                heardof simulate otr_half --seeds 50 --html run.html\n\nEvery run is replayed \
+                in the lock-step model on the heard-of sets that the processes recorded: each \
+                state has to match the model, and the properties have to hold. At the end the \
+                faults stop, and every process that can decide has to decide. A replicated log \
+                has to commit at every connected member.\n\nExit codes: 0 \
+                no run fails; 1 a run fails, and the smallest failing run found is shown; 2 \
+                usage or environment; 3 no run completed a round")]
 pub struct Simulate {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of
     /// several in a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
+    #[arg(brief = "Names from `heardof list`, or files")]
     pub algorithms: Vec<String>,
     /// Every algorithm except the wrong variants
-    #[arg(long)]
+    #[arg(long, brief = "Every algorithm except the wrong variants")]
     pub all: bool,
     /// How many runs of each algorithm
     #[arg(long, default_value = "1000", value_name = "NUMBER", conflicts_with = "seed", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(brief = "How many runs of each algorithm")]
     pub seeds: u64,
     /// The first seed
     #[arg(long, default_value = "0", value_name = "NUMBER", conflicts_with = "seed")]
     pub from: u64,
     /// Simulates only the run with this seed and shows its details
     #[arg(long, value_name = "NUMBER")]
+    #[arg(brief = "Shows only the run with this seed")]
     pub seed: Option<u64>,
     /// Numbers of processes, `4` or `3..5`, both ends included [default: 1, 2, 3, 4, 5 and 7, most
     /// often 3 and 5]. A list such as `3,30,300` simulates each size separately and reports its
     /// cost per round
     #[arg(short, value_parser = parse::sizes, value_name = "SIZES")]
+    #[arg(brief = "Numbers of processes, such as `4` or `3..5`")]
     pub n: Option<Sizes>,
     /// Fixes a parameter, such as `--param f=1`; otherwise each run draws an admissible value that
     /// tolerates the most faulty members
     #[arg(long = "param", value_name = "NAME=VALUE", conflicts_with = "all")]
+    #[arg(brief = "Fixes a parameter, such as `f=1`")]
     pub parameters: Vec<String>,
     /// How many instances each run has [default: 20]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..=100_000))]
@@ -442,9 +509,11 @@ pub struct Simulate {
     /// The kinds of fault to inject, such as `loss,crash` or `twins,forge`, and the lasting
     /// conditions of a log, such as `distant,partial-partition`; or `none` [default: all]
     #[arg(long, value_name = "KINDS")]
+    #[arg(brief = "The faults to inject, such as `loss,crash`")]
     pub faults: Option<String>,
     /// Starts no new run after this time, and reports the number of completed runs
     #[arg(long, value_parser = parse::duration, value_name = "TIME")]
+    #[arg(brief = "Starts no new run after this time")]
     pub time_limit: Option<Duration>,
     /// Worker threads [default: as many as cores]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
@@ -453,7 +522,7 @@ pub struct Simulate {
     #[command(flatten)]
     pub pictures: Pictures,
     /// Prints one JSON object
-    #[arg(long)]
+    #[arg(long, brief = "Prints one JSON object")]
     pub json: bool,
 }
 
@@ -471,7 +540,7 @@ pub struct Sizes {
 pub struct Pictures {
     /// Draws the result on one HTML page; a run is shown with its heard-of sets, its states, and
     /// the command that reproduces it
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", brief = "Draws the result on a page")]
     pub html: Option<PathBuf>,
     /// Writes only the first picture of that page, for papers and slides
     #[arg(long, value_name = "FILE")]
@@ -498,31 +567,35 @@ pub enum SolverChoice {
 
 /// `mutants`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Examples:\n  heardof mutants one_third_rule -n 1..9\n  heardof mutants \
-                        last_voting --only Collect -n 1..3\n  heardof mutants one_third_rule \
-                        --with both\n\nExit codes: 0 every survivor is proved or has a written \
-                        reason; 1 a survivor has no reason, or a reason has no survivor; 2 usage \
-                        or environment, or a mutant is both killed and proved: the checker or \
-                        the prover is wrong; 3 a mutant is undecided")]
+#[command(epilogue = "Examples:\n  heardof mutants one_third_rule -n 1..9\n  heardof mutants \
+                      last_voting --only Collect -n 1..3\n  heardof mutants one_third_rule \
+                      --with both\n\nExit codes: 0 every survivor is proved or has a written \
+                      reason; 1 a survivor has no reason, or a reason has no survivor; 2 usage \
+                      or environment, or a mutant is both killed and proved: the checker or \
+                      the prover is wrong; 3 a mutant is undecided")]
 pub struct Mutants {
     /// The algorithms: names, which `heardof list` shows, files, `FILE:NAME` for one of several in
     /// a file, or `-` for standard input
     #[arg(required_unless_present = "all", value_name = "ALGORITHM|FILE")]
+    #[arg(brief = "Names from `heardof list`, or files")]
     pub algorithms: Vec<String>,
     /// Every algorithm except the wrong variants
-    #[arg(long)]
+    #[arg(long, brief = "Every algorithm except the wrong variants")]
     pub all: bool,
     /// Numbers of processes, `4` or `1..5`, both ends included [default: 1..9 if a phase is one
     /// round and there are no parameters; otherwise 1..5, or one beyond the first n that admits a
     /// value fault or Byzantine fault, stopping at the first n that kills the mutant]
     #[arg(short, value_parser = parse::range, value_name = "SIZES")]
+    #[arg(brief = "Numbers of processes: `4` or `1..5`")]
     pub n: Option<RangeInclusive<usize>>,
     /// Only mutants whose name contains this
     #[arg(long, value_name = "TEXT")]
+    #[arg(brief = "Only mutants whose name contains this")]
     pub only: Option<String>,
     /// How many phases to explore if the algorithm depends on the phase number
     /// [default: 3 for n up to 3, then 2; n + 1 where a phase is one round]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
+    #[arg(brief = "How many phases to explore")]
     pub phases: Option<usize>,
     /// The tool that judges mutants: `check` for small n, `prove` for all n, or `both`. A proved
     /// mutant needs no written reason
@@ -533,6 +606,7 @@ pub struct Mutants {
         value_name = "check|prove|both",
         hide_possible_values = true
     )]
+    #[arg(brief = "The tool that judges")]
     pub with: Judges,
     /// Work limit for one condition of a mutant, as time on an idle machine
     #[arg(long, value_parser = parse::duration, default_value = "5s", value_name = "TIME")]
@@ -545,10 +619,10 @@ pub struct Mutants {
     #[arg(long, value_name = "FILE")]
     pub reasons: Option<PathBuf>,
     /// Runs the command again whenever one of the files changes
-    #[arg(long)]
+    #[arg(long, brief = "Runs again whenever a file changes")]
     pub watch: bool,
     /// Prints one JSON object
-    #[arg(long)]
+    #[arg(long, brief = "Prints one JSON object")]
     pub json: bool,
 }
 
@@ -565,18 +639,22 @@ pub enum Judges {
 
 /// `demo`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Example: heardof demo\n\nExit codes: the worst of its commands: 0 \
-                        success; 1 violated; 2 usage or environment")]
-pub struct Demo {}
+#[command(epilogue = "Example: heardof demo\n\nExit codes: the worst of its commands: 0 \
+                      success; 1 violated; 2 usage or environment")]
+pub struct Demo {
+    /// Prints the whole report of every command, instead of only that of a failure
+    #[arg(long, brief = "Prints the whole report of every command")]
+    pub full: bool,
+}
 
 /// `completions`
 #[derive(Arguments, Debug)]
-#[command(after_help = "Example: heardof completions bash\n\nTo load the script in bash, add \
-                        `source <(heardof completions bash)` to ~/.bashrc.\n\nExit codes: 0 \
-                        printed; 2 usage")]
+#[command(epilogue = "Example: heardof completions bash\n\nTo load the script in bash, add \
+                      `source <(heardof completions bash)` to ~/.bashrc.\n\nExit codes: 0 \
+                      printed; 2 usage")]
 pub struct Completions {
     /// The shell
-    #[arg(value_enum)]
+    #[arg(value_enum, brief = "The shell")]
     pub shell: clap_complete::Shell,
 }
 
@@ -599,7 +677,7 @@ mod tests {
         let command = Args::command();
         command.clone().debug_assert();
         for sub in command.get_subcommands() {
-            let help = sub.get_after_help().map(ToString::to_string).unwrap_or_default();
+            let help = sub.get_after_long_help().map(ToString::to_string).unwrap_or_default();
             assert!(
                 help.contains("heardof ") && help.contains("Exit codes: "),
                 "{}",
@@ -611,7 +689,7 @@ mod tests {
     #[test]
     fn examples_are_accepted() {
         for sub in Args::command().get_subcommands() {
-            let help = sub.get_after_help().map(ToString::to_string).unwrap_or_default();
+            let help = sub.get_after_long_help().map(ToString::to_string).unwrap_or_default();
             let commands = help.lines().filter_map(|line| {
                 line.trim().trim_start_matches("Example: ").strip_prefix("heardof ")
             });

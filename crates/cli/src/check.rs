@@ -8,6 +8,7 @@ pub(crate) mod watchdog;
 
 use crate::args;
 use crate::branches::Recorder;
+use crate::brief::{self, Detail};
 use crate::counterexample::{Printer, meant, violation_json};
 use crate::registry::{Entry, Registry, quoted};
 use crate::show::{grouped, json, now, program, spinner};
@@ -331,7 +332,9 @@ fn check_one(
     let summary = summary(verdict, &assessment, searched.as_ref());
     let origin = searched.as_ref().map_or(given, |searched| searched.origin);
     let reproduce = |v: &Violation| command(entry.argument(), args, v.run.n, origin);
-    if !args.json {
+    if !args.json && args.detail.for_verdict(verdict) == Detail::Brief {
+        print_brief(entry, &assessment, &summary, seconds);
+    } else if !args.json {
         print_figures(entry, report);
         report
             .violations
@@ -423,6 +426,17 @@ fn print_figures(entry: &Entry, report: &Report) {
         print!("{}", figures_text(report));
     }
     report.notes.iter().for_each(|note| println!("note: {note}"));
+}
+
+/// Prints a success without its table, its witnesses and its branches.
+fn print_brief(entry: &Entry, assessment: &Assessment<Report>, summary: &str, seconds: f64) {
+    let states = grouped(assessment.report.figures.iter().map(|row| u128::from(row.states)).sum());
+
+    // Symmetry affects only the speed. Other notes can limit the verdict.
+    let notes = assessment.report.notes.iter().filter(|note| !note.contains("symmetry reduction"));
+    notes.for_each(|note| brief::print(&format!("note: {note}")));
+    brief::print(&requirements_text(assessment));
+    brief::print(&format!("{}: {summary} ({states} states, {seconds:.2} s)", entry.heading()));
 }
 
 fn rate_text(report: &Report, cpu: f64) -> String {

@@ -10,11 +10,12 @@ mod report;
 mod verdict;
 
 use crate::args;
+use crate::brief::Detail;
 use crate::check::{no_parameters, parameters};
 use crate::registry::{Entry, Registry};
 use crate::replay::{Judging, read, replay_traces};
 use crate::run::{assumed, secure};
-use crate::show::{json, now, program};
+use crate::show::{json, now, program, spinner};
 use crate::simulate::lies::most_tolerant;
 use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
@@ -176,7 +177,12 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
         std::fs::create_dir_all(&folder)
             .map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
         let mut plan = Plan { entry, args, inputs, parameters, faulty, long_lived, seed, folder };
-        let ran = plan.run_long_enough()?;
+        let bar = spinner(args.json || args.detail == Detail::Full);
+        bar.set_message(format!("{}: {} processes are running", entry.name, args.n));
+        let ran = plan.run_long_enough();
+        bar.finish_and_clear();
+
+        let ran = ran?;
         let holds = ran.assessment.verdict() == Verdict::Holds;
         verdicts.push(ran.assessment.verdict());
         below += ran.processes.iter().map(Process::left_below_ready).sum::<u64>();

@@ -1,32 +1,53 @@
 //! `demo`: a one-minute tour of the main commands.
+//!
+//! For example, it prints `$ heardof prove one_third_rule`, and then the result in a few lines.
 
 use crate::args::{Args, Command, Demo};
+use crate::brief::Detail;
 use crate::check::{Unbounded, check};
 use crate::registry::Registry;
-use crate::show::now;
+use crate::show::{now, program};
 use crate::{Failure, Verdict};
 use clap::Parser;
 
-pub fn demo(registry: &Registry, _: &Demo) -> Result<Verdict, Failure> {
+pub fn demo(registry: &Registry, args: &Demo) -> Result<Verdict, Failure> {
     let start = now();
+    let program = program();
+    let detail = if args.full { Detail::Full } else { Detail::Brief };
+
     let mut verdict = Verdict::Holds;
     for words in registry.demos() {
-        println!("$ heardof {}", words.join(" "));
-        let parsed = Args::try_parse_from(
-            std::iter::once("heardof".to_string()).chain(words.iter().cloned()),
-        );
-        let command = parsed.map_err(|e| Failure::usage(e.to_string()))?.command;
-        verdict = verdict.and(match &command {
-            Command::Demo(_) => return Err(Failure::usage("a demo does not run itself")),
-            // A search would take a third of the minute.
-            Command::Check(args) => {
-                crate::warnings::print(registry, &command);
-                check(registry, args, Unbounded::Defaults)?
-            }
-            _ => crate::dispatch(registry, command)?,
-        });
+        println!("$ {program} {}", words.join(" "));
+        verdict = verdict.and(step(registry, &words, detail)?);
         println!();
     }
-    println!("demo: {} ({:.1} s)", verdict.word(), start.elapsed().as_secs_f64());
+
+    let hint = match detail {
+        Detail::Full => String::new(),
+        Detail::Brief => format!("; `{program} demo --full` prints the whole reports"),
+    };
+    println!("demo: {} ({:.1} s){hint}", verdict.word(), start.elapsed().as_secs_f64());
     Ok(verdict)
+}
+
+/// Runs one command. Only `check`, `prove` and `cluster` have a short form.
+fn step(registry: &Registry, words: &[String], detail: Detail) -> Result<Verdict, Failure> {
+    let parsed = Args::try_parse_from(["heardof".to_string()].iter().chain(words));
+    let mut command = parsed.map_err(|error| Failure::usage(error.to_string()))?.command;
+    match &mut command {
+        Command::Check(args) => args.detail = detail,
+        Command::Prove(args) => args.detail = detail,
+        Command::Cluster(args) => args.detail = detail,
+        _ => {}
+    }
+
+    match &command {
+        Command::Demo(_) => Err(Failure::usage("a demo does not run itself")),
+        // A search would take a third of the minute.
+        Command::Check(args) => {
+            crate::warnings::print(registry, &command);
+            check(registry, args, Unbounded::Defaults)
+        }
+        _ => crate::dispatch(registry, command),
+    }
 }

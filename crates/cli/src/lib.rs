@@ -11,6 +11,7 @@
 mod args;
 pub mod bench;
 mod branches;
+mod brief;
 mod certify;
 mod check;
 mod cluster;
@@ -44,6 +45,8 @@ mod warnings;
 mod watch;
 mod ways;
 
+#[doc(hidden)]
+pub use args::set_version;
 pub use heardof_drivers::Failure;
 pub use heardof_explorer::Verdict;
 #[doc(hidden)]

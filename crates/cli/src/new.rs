@@ -5,6 +5,7 @@
 //! compiles and tests the same files as the program `starter` of `examples`.
 
 pub(crate) mod libraries;
+mod vendor;
 
 pub use libraries::embed_sources;
 
@@ -14,6 +15,7 @@ use libraries::{File, Libraries};
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
+use vendor::{Extent, VENDOR};
 
 /// The name of the crate in the template.
 const PLACEHOLDER: &str = "starter";
@@ -52,7 +54,9 @@ const MAX_NAME: usize = 64;
 pub fn new(args: &New) -> Result<Verdict, Failure> {
     let directory = &args.name;
     let name = crate_name(directory)?;
-    let files = files(name, &Libraries::find(args.heardof.as_deref())?)?;
+    let libraries = Libraries::find(args.heardof.as_deref())?;
+    let extent = if args.all_libraries { Extent::All } else { Extent::Needed };
+    let files = files(name, &libraries, extent)?;
 
     fs::create_dir(directory).map_err(|error| match error.kind() {
         ErrorKind::AlreadyExists => {
@@ -71,9 +75,10 @@ pub fn new(args: &New) -> Result<Verdict, Failure> {
     println!("  src/main.rs       a key-value service on it");
     println!("  cluster.toml      three processes on this machine");
     println!("  tests/verify.rs   checks and proves the algorithm");
-    println!(
-        "next, in that directory: `cargo test`, then `cargo run` for the commands of the service"
-    );
+    if matches!(libraries, Libraries::Vendored(_)) {
+        println!("  {VENDOR}    Heardof's libraries; give them a commit of their own");
+    }
+    println!("next, in that directory: `cargo test`, then `cargo run` for the service's usage");
     Ok(Verdict::Holds)
 }
 
@@ -100,12 +105,12 @@ fn crate_name(directory: &Path) -> Result<&str, Failure> {
     )))
 }
 
-fn files(name: &str, libraries: &Libraries) -> Result<Vec<File>, Failure> {
+fn files(name: &str, libraries: &Libraries, extent: Extent) -> Result<Vec<File>, Failure> {
     let manifest = libraries.manifest(&MANIFEST.replace(PLACEHOLDER, name));
     let mut files = vec![("Cargo.toml".into(), manifest.into())];
     files
         .extend(TEMPLATE.map(|(path, text)| (path.into(), text.replace(PLACEHOLDER, name).into())));
-    files.extend(libraries.files()?);
+    files.extend(libraries.files(extent)?);
     Ok(files)
 }
 

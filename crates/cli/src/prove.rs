@@ -19,6 +19,7 @@ mod words;
 mod write;
 
 use crate::args;
+use crate::brief::{self, Detail};
 use crate::check::threads;
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now};
@@ -388,7 +389,27 @@ fn print_report(
     confirmation: &rustc::Confirmation,
     seconds: f64,
 ) {
-    println!("{}", confirmation.heading(entry));
+    let with = inferred.map(Inferred::summary).unwrap_or_default();
+    let witnesses = judgement.witnesses.iter().filter(|_| judgement.verdict == Verdict::Holds);
+    let reservation = witness::reservation(witnesses);
+    let scope = match (&args.only, judgement.verdict) {
+        (Some(_), Verdict::Holds) => "; no verdict on the conditions that --only skipped",
+        _ => "",
+    };
+    let totals = output::totals(entry, problem, judgement);
+    let rustc = confirmation.summary();
+    let last_line = format!("{totals}{with}{rustc}{reservation}{scope} ({seconds:.2} s)");
+
+    let heading = confirmation.heading(entry);
+    if args.detail.for_verdict(judgement.verdict) == Detail::Brief {
+        brief::print(&output::assumptions(problem));
+        if args.only.is_none() {
+            brief::print(&output::requirements_by_status(judgement));
+        }
+        return brief::print(&format!("{heading}: {last_line}"));
+    }
+
+    println!("{heading}");
     judgement.runs.iter().for_each(|runs| runs.print(entry));
     inferred.iter().for_each(|inferred| inferred.print_functions());
     // Inferred functions have many conditions, and the table of requirements has their
@@ -409,13 +430,5 @@ fn print_report(
         .iter()
         .filter(|_| judgement.verdict != Verdict::Holds)
         .for_each(|inferred| inferred.print_failure());
-    let with = inferred.map(Inferred::summary).unwrap_or_default();
-    let summary = output::summary(entry, problem, judgement) + &with + &confirmation.summary();
-    let witnesses = judgement.witnesses.iter().filter(|_| judgement.verdict == Verdict::Holds);
-    let reservation = witness::reservation(witnesses);
-    let scope = match (&args.only, judgement.verdict) {
-        (Some(_), Verdict::Holds) => "; no verdict on the conditions that --only skipped",
-        _ => "",
-    };
-    println!("{}{summary}{reservation}{scope} ({seconds:.2} s)\n", confirmation.text());
+    println!("{}{}{last_line}\n", confirmation.text(), output::evidence(judgement));
 }

@@ -2,6 +2,7 @@
 //! the template.
 
 use crate::files::{folder, run};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -11,9 +12,9 @@ fn root() -> PathBuf {
 }
 
 /// Creates a crate in the folder of `test`, and returns the directory to which it was then moved.
-fn moved_crate(test: &str) -> PathBuf {
+fn moved_crate(test: &str, flags: &str) -> PathBuf {
     let here = folder(test);
-    let (code, output) = run(&here, "new guestbook", "");
+    let (code, output) = run(&here, &format!("new guestbook {flags}"), "");
     assert_eq!(code, Some(0), "{output}");
 
     // At another depth, a relative path out of the crate breaks too.
@@ -35,9 +36,75 @@ fn cargo(directory: &Path, line: &str) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
+fn git(directory: &Path, line: &str) -> String {
+    let mut git = Command::new("git");
+    // A hook of git sets variables that name the project's own repository.
+    git.env_clear().envs(std::env::var_os("PATH").map(|path| ("PATH", path)));
+    let output = git.args(line.split(' ')).current_dir(directory).output().expect("git runs");
+
+    assert!(output.status.success(), "git {line}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+#[test]
+fn the_copy_has_only_what_the_crate_compiles() {
+    let needed = moved_crate("new_needed", "");
+    let all = moved_crate("new_all", "--all-libraries");
+    for (path, is_needed, is_library) in [
+        ("algorithms/src/stable_log.rs", true, true),
+        ("algorithms/src/zab.rs", false, true),
+        ("crates/runtime/src/lib.rs", false, true),
+        ("crates/log/src/simulation/driver.rs", false, true),
+        ("crates/log/src/handle/tests.rs", false, false),
+        ("crates/explorer/src/page/tests", false, false),
+        ("crates/logic/src/solver/impostor.rs", false, false),
+        ("crates/log/LICENSE-MIT", false, false),
+        ("Cargo.lock", false, false),
+    ] {
+        let is_in = |directory: &Path| directory.join("vendor/heardof").join(path).exists();
+        assert!(root().join(path).exists(), "{path} has moved");
+        assert_eq!((is_in(&needed), is_in(&all)), (is_needed, is_library), "{path}");
+    }
+
+    let tree = cargo(&needed, "tree --edges normal,dev");
+    let copied = fs::read_dir(needed.join("vendor/heardof/crates")).expect("it is readable");
+    let unused: BTreeSet<_> = copied
+        .map(|entry| entry.expect("it is readable").file_name().display().to_string())
+        .filter(|name| !tree.contains(&format!("/crates/{name})")))
+        .collect();
+    // Without it, the feature `testing` would fail with an error of Cargo instead of our hint.
+    assert_eq!(unused, BTreeSet::from(["linear".into()]));
+}
+
+#[test]
+fn git_tracks_the_copy_and_shows_none_of_its_lines() {
+    let directory = moved_crate("new_git", "");
+    git(&directory, "init");
+    git(&directory, "add .");
+    assert_eq!(git(&directory, "ls-files --others"), "", "a clone would lack these files");
+
+    let changes = git(&directory, "diff --cached --numstat");
+    assert!(changes.contains("vendor/heardof/") && changes.contains("src/main.rs"), "{changes}");
+    for line in changes.lines() {
+        assert_eq!(line.starts_with("-\t-\t"), line.contains("\tvendor/"), "{line}");
+    }
+}
+
+#[test]
+fn rustfmt_skips_the_copy() {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.args(["fmt", "--all", "--", "--verbose"]).current_dir(moved_crate("new_format", ""));
+    let output = cargo.output().expect("cargo runs");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+
+    let log = String::from_utf8_lossy(&output.stdout);
+    let files = String::from_iter(log.lines().filter_map(|line| line.strip_prefix("Formatting ")));
+    assert!(files.contains("src/main.rs") && !files.contains("copy/vendor/"), "{log}");
+}
+
 #[test]
 fn the_crate_contains_no_absolute_path() {
-    let directory = moved_crate("new_paths");
+    let directory = moved_crate("new_paths", "");
     for file in ["Cargo.lock", "vendor/heardof/LICENSE-APACHE", "vendor/heardof/LICENSE-MIT"] {
         assert!(directory.join(file).is_file(), "{file} is missing");
     }
@@ -60,12 +127,12 @@ fn the_crate_contains_no_absolute_path() {
 #[test]
 #[ignore = "slow"]
 fn the_crate_compiles_after_a_move() {
-    cargo(&moved_crate("new_moved"), "check --all-targets");
+    cargo(&moved_crate("new_moved", ""), "check --all-targets");
 }
 
 #[test]
 fn the_crate_resolves_and_its_service_links_no_tool() {
-    let directory = moved_crate("new");
+    let directory = moved_crate("new", "");
     let manifest = fs::read_to_string(directory.join("Cargo.toml")).expect("it was created");
     assert!(
         include_str!("../../../../docs/book/src/new.md").contains(&manifest),

@@ -1,11 +1,10 @@
 //! Runs every command once on a small input, so that the quick tier leaves none out.
 
 use super::files::{folder, run};
-use std::collections::BTreeSet;
 use std::fs;
 
 /// A command line and a part of its output. Later lines read the files of earlier ones.
-const LINES: [(&str, &str); 18] = [
+const LINES: [(&str, &str); 17] = [
     ("new guestbook", "created the crate"),
     ("list one_third_rule", "Consensus"),
     ("explain one_third_rule", "Exchange"),
@@ -21,7 +20,6 @@ const LINES: [(&str, &str); 18] = [
     ("cluster one_third_rule -n 3", "0 mismatches"),
     ("certificates --cluster cluster.toml", "ca.pem"),
     ("bench slot_voting --in-flight 1 --lasts 300ms", "in flight"),
-    ("demo", "demo: holds"),
     ("completions bash", "_heardof"),
     ("help check", "--induction"),
 ];
@@ -54,9 +52,9 @@ fn every_command_runs() {
 
 #[test]
 fn every_command_has_a_line() {
-    let (_, help) = run(&folder("smoke_help"), "--help", "");
-    let rows = help.lines().skip_while(|line| *line != "Commands:").skip(1);
-    let commands: BTreeSet<&str> = rows.map_while(|row| row.split_whitespace().next()).collect();
+    let commands = super::help::commands();
 
-    assert_eq!(commands, LINES.iter().filter_map(|(line, _)| line.split(' ').next()).collect());
+    // `demo.rs` runs the demo.
+    let tested = LINES.iter().filter_map(|(line, _)| line.split(' ').next()).chain(["demo"]);
+    assert_eq!(commands, tested.map(String::from).collect());
 }

@@ -1,11 +1,12 @@
 //! The options of `prove` for interactive work, such as `--no-reuse`.
 
+use super::help::Brief;
 use clap::Args as Arguments;
 
 #[derive(Arguments, Debug)]
 pub struct Aids {
     /// Runs the command again whenever one of the files changes
-    #[arg(long)]
+    #[arg(long, brief = "Runs again whenever a file changes")]
     pub watch: bool,
     /// Proves every condition of a file again, and stores no proofs. HEARDOF_NO_REUSE=1 does the
     /// same

@@ -1,5 +1,6 @@
 //! The arguments of `explore`.
 
+use super::help::{Brief, Epilogue};
 use super::parse;
 use clap::{ArgGroup, Args as Arguments};
 use std::path::PathBuf;
@@ -10,26 +11,32 @@ use std::time::Duration;
 #[command(
     group = ArgGroup::new("opening").args(["open", "check", "prove"]),
     group = ArgGroup::new("counterexample").args(["check", "prove"]),
-    after_help = "Examples:\n  heardof explore raft.rs\n  heardof explore tendermint -n 4\n  heardof explore raft.rs figure8.scenario\n  \
-    heardof explore raft_figure8 --check -n 3 --phases 5 --values 1 --save figure8.scenario\n  heardof explore paxos.rs --prove\n  \
-    heardof explore last_voting traces/p0.trace traces/p1.trace traces/p2.trace --itf run.itf.json\n\n\
-    The command serves a page on this machine, and prints its address. When you save the algorithm's file, the page replays the same\n\
-    choices on the new source. With --save, --itf or --record, the command writes the run and exits instead.\n\n\
-    Exit codes: 0 written; 2 usage or environment, or there is no counterexample to open"
+    epilogue = "Examples:\n  heardof explore raft.rs\n  heardof explore tendermint -n 4\n  heardof \
+                explore raft.rs figure8.scenario\n  heardof explore raft_figure8 --check -n 3 \
+                --phases 5 --values 1 --save figure8.scenario\n  heardof explore paxos.rs \
+                --prove\n  heardof explore last_voting traces/p0.trace traces/p1.trace \
+                traces/p2.trace --itf run.itf.json\n\nThe command serves a page on this machine, \
+                and prints its address. When you save the algorithm's file, the page replays the \
+                same choices on the new source. With --save, --itf or --record, the command \
+                writes the run and exits instead.\n\nExit codes: 0 written; 2 usage or \
+                environment, or there is no counterexample to open"
 )]
 pub struct Explore {
     /// The algorithm: a name, a file, or `FILE:NAME` for one of several in a file
     #[arg(value_name = "ALGORITHM|FILE")]
+    #[arg(brief = "A name from `heardof list`, or a file")]
     pub algorithm: String,
     /// The run to open: a scenario (*.scenario), or the traces of all processes of one run
     /// [default: a new run]
     #[arg(value_name = "SCENARIO|TRACE", conflicts_with_all = ["n", "parameters"])]
+    #[arg(brief = "The run to open [default: a new run]")]
     pub open: Vec<PathBuf>,
     /// Opens a counterexample of `check`; it prefers one to a property
-    #[arg(long)]
+    #[arg(long, brief = "Opens a counterexample of `check`")]
     pub check: bool,
     /// Opens a counterexample to induction that `prove` finds
     #[arg(long, conflicts_with_all = ["n", "parameters"])]
+    #[arg(brief = "Opens a counterexample of `prove`")]
     pub prove: bool,
     /// Opens only a counterexample to a function or condition whose name contains this
     #[arg(long, value_name = "TEXT", requires = "counterexample")]
@@ -37,9 +44,11 @@ pub struct Explore {
     /// How many processes, 1 to 16 [default: the fewest from 3 on that tolerate a fault; with
     /// --check, its sizes]
     #[arg(short, value_parser = parse::count, value_name = "NUMBER")]
+    #[arg(brief = "How many processes, 1 to 16")]
     pub n: Option<usize>,
     /// Fixes a parameter, such as `--param f=1`
     #[arg(long = "param", value_name = "NAME=VALUE")]
+    #[arg(brief = "Fixes a parameter, such as `f=1`")]
     pub parameters: Vec<String>,
     /// How many rounds to open: of a new run, without faults [default: 1], or of traces [default:
     /// at most 500]
@@ -58,6 +67,7 @@ pub struct Explore {
     pub time_limit: Option<Duration>,
     /// The port on 127.0.0.1; 0 takes a free one [default: 7878, or a free one if that is taken]
     #[arg(long, value_name = "NUMBER", conflicts_with = "exports")]
+    #[arg(brief = "The port on 127.0.0.1 [default: 7878]")]
     pub port: Option<u16>,
     /// Where to write the run
     #[command(flatten)]
@@ -70,6 +80,7 @@ pub struct Explore {
 pub struct Exports {
     /// Writes the run as a scenario that expects no violation, for `replay` and for tests
     #[arg(long, value_name = "FILE")]
+    #[arg(brief = "Writes the run as a scenario, and exits")]
     pub save: Option<PathBuf>,
     /// Writes the run in the Informal Trace Format of Apalache and Quint
     #[arg(long, value_name = "FILE")]

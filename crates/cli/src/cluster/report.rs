@@ -5,6 +5,7 @@ use super::process::Process;
 use super::progress::Progress;
 use super::verdict::Assessment;
 use super::{Plan, Ran};
+use crate::brief::{self, Detail};
 use crate::registry::quoted;
 use crate::replay::{abbreviated, claims_json, coverage, drawn, outside};
 use crate::show::{dash, program, table};
@@ -163,7 +164,16 @@ impl Plan<'_> {
     }
 
     pub(super) fn print(&self, ran: &Ran) {
-        println!("{}", self.heading());
+        let detail = self.args.detail.for_verdict(ran.assessment.verdict());
+        let print = |line: &str| match detail {
+            Detail::Full => println!("{line}"),
+            Detail::Brief => brief::print(line),
+        };
+
+        // The command above a brief report has the facts of the heading.
+        if detail == Detail::Full {
+            println!("{}", self.heading());
+        }
         print!(
             "{}",
             table(&if self.long_lived.is_some() { progress(ran) } else { self.decisions(ran) })
@@ -175,7 +185,7 @@ impl Plan<'_> {
             "replayed in lock-step: {} process-rounds, {} mismatches",
             ran.found.replay.process_rounds, ran.found.replay.mismatch_count
         );
-        for p in ran.found.replay.predicates.iter() {
+        for p in ran.found.replay.predicates.iter().filter(|_| detail == Detail::Full) {
             println!(
                 "predicate {}: held in {} of {} rounds",
                 p.name,
@@ -184,13 +194,13 @@ impl Plan<'_> {
             );
         }
         if self.long_lived.is_some() {
-            coverage(&ran.found).iter().for_each(|line| println!("{line}"));
+            coverage(&ran.found).iter().for_each(|line| print(line));
         }
         if ran.progress == Some(Progress::Shown) {
             println!("progress: every connected member committed requests and kept up");
         }
         let Assessment { problems, doubts, notes, success } = &ran.assessment;
-        notes.iter().for_each(|note| println!("note: {note}"));
+        notes.iter().for_each(|note| print(&format!("note: {note}")));
         // The last line has the first finding.
         problems.iter().skip(1).for_each(|problem| println!("PROBLEM: {problem}"));
         doubts
@@ -202,7 +212,10 @@ impl Plan<'_> {
             (None, Some(doubt)) => format!("INCONCLUSIVE: {doubt}"),
             (None, None) => format!("{success}; the run is an execution of the model"),
         };
-        println!("{said} (seed {}, {:.2} s)", self.seed, ran.seconds);
+        match detail {
+            Detail::Full => println!("{said} (seed {}, {:.2} s)", self.seed, ran.seconds),
+            Detail::Brief => brief::print(&format!("{said} ({:.2} s)", ran.seconds)),
+        }
     }
 
     pub(super) fn json(&self, ran: &Ran) -> Value {

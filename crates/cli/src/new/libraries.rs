@@ -2,6 +2,7 @@
 //!
 //! For example, the program `heardof` contains their sources, and writes them to `vendor/heardof`.
 
+use super::vendor::{self, Extent, VENDOR};
 use crate::Failure;
 use std::path::Path;
 use std::sync::OnceLock;
@@ -9,18 +10,17 @@ use std::{fs, io};
 
 /// The relative path and the content of a file of the new crate.
 pub(crate) type File = (String, Vec<u8>);
-type Sources = &'static [(&'static str, &'static [u8])];
+pub(crate) type Sources = &'static [(&'static str, &'static [u8])];
 
 /// Stands for the root of the sources in the template's manifest.
 const ROOT: &str = "$HEARDOF";
-const VENDOR: &str = "vendor/heardof";
 
 /// The crates that the manifest names, as directories of the source.
 const DEPENDENCIES: [&str; 2] = ["crates/heardof", "crates/log"];
 
 /// The files of the source that make the new crate use the same versions of compiler and
 /// dependencies.
-const VERSIONS: [&str; 2] = ["Cargo.lock", "rust-toolchain.toml"];
+pub(super) const VERSIONS: [&str; 2] = ["Cargo.lock", "rust-toolchain.toml"];
 
 static EMBEDDED: OnceLock<Sources> = OnceLock::new();
 
@@ -97,17 +97,10 @@ impl Libraries {
     }
 
     /// The files that the new crate needs besides those of the template.
-    pub(super) fn files(&self) -> Result<Vec<File>, Failure> {
+    pub(super) fn files(&self, extent: Extent) -> Result<Vec<File>, Failure> {
         let mut files = vec![];
         match self {
-            Libraries::Vendored(sources) => {
-                for &(path, content) in *sources {
-                    files.push((format!("{VENDOR}/{path}"), content.into()));
-                    if VERSIONS.contains(&path) {
-                        files.push((path.into(), content.into()));
-                    }
-                }
-            }
+            Libraries::Vendored(sources) => files = vendor::files(sources, extent),
             Libraries::Directory(root) => {
                 for name in VERSIONS {
                     let path = Path::new(root).join(name);

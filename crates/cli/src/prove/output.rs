@@ -42,14 +42,32 @@ pub fn print_conditions<'a>(
             if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
         println!("unknown: {}{more}: {}", first.proof.name, first.means);
     }
-    problem
-        .assumed
-        .iter()
-        .for_each(|p| println!("assumed of the network: {p} (no `ready` blocks)"));
-    problem.uncovered.iter().for_each(|u| println!("not covered: {u}"));
+    print!("{}", assumptions(problem));
     conditions
         .filter_map(|j| j.refuted.as_ref())
         .for_each(|refuted| print!("\n{}", refuted.text()));
+}
+
+/// One line for each predicate that is assumed, and for each function that is not covered.
+pub fn assumptions(problem: &Problem) -> String {
+    let assumed = problem
+        .assumed
+        .iter()
+        .map(|predicate| format!("assumed of the network: {predicate} (no `ready` blocks)\n"));
+    assumed.chain(problem.uncovered.iter().map(|what| format!("not covered: {what}\n"))).collect()
+}
+
+/// One line for each status, with its requirements: `proved: agreement, integrity`.
+pub fn requirements_by_status(judgement: &Judgement<'_>) -> String {
+    let mut groups: Vec<(String, Vec<&str>)> = vec![];
+    for (requirement, status) in &judgement.requirements {
+        let status = status_text(status);
+        match groups.iter_mut().find(|(known, _)| *known == status) {
+            Some((_, names)) => names.push(&requirement.name),
+            None => groups.push((status, vec![&requirement.name])),
+        }
+    }
+    groups.iter().map(|(status, names)| format!("{status}: {}\n", names.join(", "))).collect()
 }
 
 /// Prints a table of the requirements, after an empty line.
@@ -112,8 +130,8 @@ pub fn status_text(status: &Status) -> String {
     })
 }
 
-/// The last lines, without the time.
-pub fn summary(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> String {
+/// The last line, without the time.
+pub fn totals(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> String {
     let judged = &judgement.conditions;
     let vacuous = judged.iter().filter(|j| j.is_vacuous()).count();
     let count = |wanted: Verdict| judged.iter().filter(|j| j.verdict == wanted).count();
@@ -142,6 +160,12 @@ pub fn summary(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> S
         true => format!(", {confirmed} confirmed by {}", second::NAME),
         false => String::new(),
     };
+    format!("{} conditions: {said}{second}", judged.len())
+}
+
+/// The lines above the [`totals`]: components, reused proofs, witnesses and the cross-check.
+pub fn evidence(judgement: &Judgement<'_>) -> String {
+    let judged = &judgement.conditions;
     let no_claim =
         if judgement.has_claim { String::new() } else { format!("NOTHING TO PROVE: {NO_CLAIM}\n") };
     let compared = if judged.is_empty() {
@@ -162,7 +186,7 @@ pub fn summary(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>) -> S
         ),
     };
     let components: String = judgement.components.iter().map(Usage::text).collect();
-    format!("{components}{reused}{compared}{no_claim}{} conditions: {said}{second}", judged.len())
+    format!("{components}{reused}{compared}{no_claim}")
 }
 
 /// The object of one algorithm in `--json`.

@@ -4,6 +4,7 @@
 //! as proved only in the report, after the tests for vacuity.
 
 use crate::args;
+use crate::brief::Detail;
 use crate::show::{now, spinner};
 use heardof_prove::condition::Problem;
 use heardof_prove::prove::{Proof, Verdict};
@@ -28,6 +29,7 @@ pub struct Progress<'a> {
     screen: Mutex<Screen>,
     bar: ProgressBar,
     prints_lines: bool,
+    detail: Detail,
 }
 
 struct Search<'a> {
@@ -55,6 +57,7 @@ impl<'a> Progress<'a> {
             screen: Mutex::new(Screen { search: 0, since: now(), last_line: None }),
             bar: spinner(args.json),
             prints_lines: !args.json && args.aids.shows_progress(),
+            detail: args.detail,
         }
     }
 
@@ -114,6 +117,10 @@ impl<'a> Progress<'a> {
 
         let mut lines = std::mem::take(&mut search.unprinted);
         drop(search);
+        // A brief report has only the line that ends a long silence.
+        if self.detail == Detail::Brief {
+            lines.clear();
+        }
         if lines.is_empty() && screen.last_line.unwrap_or(screen.since).elapsed() >= MAX_SILENCE {
             lines.push(status);
         }

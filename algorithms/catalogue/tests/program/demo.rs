@@ -1,0 +1,46 @@
+//! `heardof demo`: a success in a few lines, and a failure with its whole report.
+
+use crate::files::{folder, run};
+use heardof::cli::{Registry, execute};
+use std::process::Command;
+
+/// If it is set, the test of a crate's demo is that crate's program, with these arguments.
+const ARGUMENTS: &str = "HEARDOF_TEST_DEMO";
+
+#[test]
+fn five_results_take_about_forty_lines() {
+    let (code, output) = run(&folder("demo"), "demo", "");
+    assert_eq!(code, Some(0), "{output}");
+
+    assert_eq!(output.matches("$ heardof ").count(), 5, "{output}");
+    for result in ["holds, checked for", "all proved, for every n", "0 mismatches", "demo: holds"] {
+        assert!(output.contains(result), "{result}\n{output}");
+    }
+    assert!(output.lines().count() <= 46, "{output}");
+    assert!(output.lines().all(|line| line.chars().count() <= 100), "{output}");
+}
+
+#[test]
+fn only_a_failure_has_its_whole_report_unless_all_are_requested() {
+    if let Ok(line) = std::env::var(ARGUMENTS) {
+        let registry = Registry::new()
+            .with::<heardof_algorithms::OneThirdRule<u8>>()
+            .with::<heardof_algorithms::newcomer::OtrHalf<u8>>()
+            .with_demo(&["check", "otr_half", "-n", "3"])
+            .with_demo(&["check", "one_third_rule", "-n", "3"]);
+        return println!("{:?}", execute(&registry, &Vec::from_iter(line.split(' '))));
+    }
+
+    for (line, tables) in [("demo", 1), ("demo --full", 2)] {
+        // Only another process can read what `execute` prints.
+        let mut program = Command::new(std::env::current_exe().expect("the test has a path"));
+        program.args(["only_a_failure_has_its_whole_report", "--nocapture"]).env(ARGUMENTS, line);
+        let output = program.output().expect("the test starts").stdout;
+        let output = String::from_utf8_lossy(&output);
+
+        for part in ["reproduce: ", "holds, checked for n = 3", "Ok(Violated)"] {
+            assert!(output.contains(part), "{line}: {part}\n{output}");
+        }
+        assert_eq!(output.matches(" assignments").count(), tables, "{line}\n{output}");
+    }
+}

@@ -1,0 +1,79 @@
+//! The copy of Heardof's libraries in a new crate, and the files that keep tools out of it.
+//!
+//! For example, the copy lacks `crates/runtime`, on which the template does not depend. The user
+//! commits the copy: then a clone and a container build need Cargo only, and no `heardof` of
+//! exactly this version.
+
+use super::libraries::{File, Sources, VERSIONS};
+use std::path::Path;
+
+/// The directory of the copy in the new crate.
+pub(super) const VENDOR: &str = "vendor/heardof";
+
+/// The crates and files that the template does not use.
+const UNUSED: [&str; 3] = ["algorithms/build.rs", "algorithms/src", "crates/runtime"];
+
+/// The features of the log that the template does not enable, each with its module.
+const UNUSED_FEATURES: [(&str, &str); 2] =
+    [("sqlite", "crates/log/src/sqlite"), ("testing", "crates/log/src/simulation")];
+
+/// The module and the type of each algorithm that the log links.
+const LOG_ALGORITHMS: [(&str, &str); 3] =
+    [("raft", "Raft"), ("slot_voting", "SlotVoting"), ("stable_log", "StableLog")];
+
+const HINT: &str = "`heardof new --all-libraries` writes a complete vendor/heardof";
+
+/// How much of the libraries a new crate gets.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Extent {
+    /// What the template and its tests compile.
+    Needed,
+    /// Also the runtime, the catalogue of algorithms, and all features of the log.
+    All,
+}
+
+/// The files of the copy and its `.gitattributes`, relative to the new crate.
+pub(super) fn files(sources: Sources, extent: Extent) -> Vec<File> {
+    let wanted = sources.iter().filter(|(path, _)| extent == Extent::All || is_needed(path));
+    let mut copy = Vec::from_iter(wanted.map(|&(path, content)| (path.into(), content.into())));
+    if extent == Extent::Needed {
+        copy.extend(replacements());
+    }
+    // `cargo fmt --all` also formats path dependencies.
+    copy.push(("rustfmt.toml".into(), "disable_all_formatting = true\n".into()));
+
+    // Cargo and rustup read their files only at the root of the new crate.
+    for (path, _) in copy.iter_mut().filter(|(path, _)| !VERSIONS.contains(&path.as_str())) {
+        *path = format!("{VENDOR}/{path}");
+    }
+
+    let attributes = format!("/{VENDOR}/** -diff linguist-vendored linguist-generated\n");
+    copy.push((".gitattributes".into(), attributes.into()));
+    copy
+}
+
+fn is_needed(path: &str) -> bool {
+    let stem = Path::new(path).with_extension("");
+    let is_log_algorithm =
+        LOG_ALGORITHMS.iter().any(|(module, _)| stem == Path::new("algorithms/src").join(module));
+    let is_unused = UNUSED.iter().any(|unused| Path::new(path).starts_with(unused))
+        || UNUSED_FEATURES.iter().any(|(_, module)| stem.starts_with(module));
+
+    is_log_algorithm || !is_unused
+}
+
+/// The files that stand for what was left out, and that say how to get it.
+fn replacements() -> Vec<File> {
+    let mut files = vec![];
+    for (feature, module) in UNUSED_FEATURES {
+        let message = format!("this copy of heardof-log lacks the feature `{feature}`; {HINT}");
+        files.push((format!("{module}.rs"), format!("compile_error!({message:?});\n").into()));
+    }
+
+    let mut algorithms = format!("//! Only the algorithms that the log links.\n//! {HINT}.\n\n");
+    for (module, name) in LOG_ALGORITHMS {
+        algorithms += &format!("pub mod {module};\npub use {module}::{name};\n");
+    }
+    files.push(("algorithms/src/lib.rs".into(), algorithms.into()));
+    files
+}
