@@ -704,7 +704,7 @@ fn changes_that_no_closure_or_operand_can_observe_are_accepted() {
     }
 }
 
-/// The fingerprints are those that af242cfa computes.
+/// The fingerprints are those that 0.1.2 computes.
 #[test]
 fn checks_of_bounds_change_no_stored_fingerprint() {
     const HEAD: &str = "fn f(mut v: Vec<Option<u8>>, mut k: usize, o: Option<u8>) -> Option<usize>";
