@@ -58,15 +58,16 @@ jobs:
   deep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
-    timeout-minutes: 260
+    timeout-minutes: 320
     steps:
       - uses: actions/checkout@v6
         with:
+          fetch-depth: 0
           persist-credentials: false
       - run: rustup toolchain install
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends cvc5
       - name: Run the long tests with new seeds
-        run: cargo run --locked -p xtask -- deep --minutes 240 --seed "$((GITHUB_RUN_NUMBER % 4000 * 1000000))"
+        run: cargo run --locked -p xtask -- deep --minutes 300 --seed "$((GITHUB_RUN_NUMBER % 4000 * 1000000))"
       - if: failure()
         uses: actions/upload-artifact@v6
         with:

@@ -17,9 +17,11 @@ pub const RELEASES: [Release; 4] = [
 ];
 /// The releases whose public API must stay compatible. `examples/tests/names.rs` covers 0.1.0.
 pub const BASELINE_RELEASES: &[Release] = RELEASES.as_slice().split_at(1).1;
+/// The last release. It has passed the comparison with the others, so its API contains theirs.
+pub const LATEST_RELEASE: &[Release] = RELEASES.as_slice().split_at(RELEASES.len() - 1).1;
 
 /// A version that users may run.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Hash, Debug)]
 pub struct Release {
     /// The version number, which messages, tests and file names use.
     pub name: &'static str,

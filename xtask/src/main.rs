@@ -27,7 +27,8 @@ Commands:
   instructions  Checks the budgets of the engine and the log; exits with 3 without valgrind
   production    Builds heardof-store into target/production with profile-guided optimisation
   earlier       Builds earlier releases for the upgrade tests, and prints their directory
-  semver        Checks that no published library breaks the API of a baseline release
+  semver        Checks that no published library breaks the API of an earlier release;
+                with --latest, only that of the last one
   package       Packages the published crates into target/package, and checks the archives
   deep          Runs canaries, campaigns and fuzz targets within a time limit; see `deep --help`
   help          Prints this
@@ -55,15 +56,7 @@ fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, Str
         "tidy" => return Ok(report(command, &tidy::run(root).map_err(|error| error.to_string())?)),
         "package" => return Ok(report(command, &package::run(root)?)),
         "instructions" => return check_budgets(root),
-        "semver" => {
-            let broken = semver::run(root)?;
-            if !broken.is_empty() {
-                println!("semver: not compatible with {}", broken.join(", "));
-                return Ok(ExitCode::from(1));
-            }
-            let names = history::BASELINE_RELEASES.iter().map(|release| release.name);
-            println!("semver: no library breaks the API of {}", Vec::from_iter(names).join(", "));
-        }
+        "semver" => return check_api(root, arguments),
         "solver" => println!("solver: {}", solver::run(root)?),
         "production" => println!("production: {}", production::run(root)?.display()),
         "earlier" => println!("{}", earlier::run(root)?.display()),
@@ -80,6 +73,24 @@ fn report(command: &str, findings: &[impl std::fmt::Display]) -> ExitCode {
     findings.iter().for_each(|finding| println!("{finding}"));
     println!("{command}: {} findings", findings.len());
     ExitCode::from(1)
+}
+
+fn check_api(root: &Path, arguments: &[String]) -> Result<ExitCode, String> {
+    let releases = match arguments {
+        [] => history::BASELINE_RELEASES,
+        [option] if option == "--latest" => history::LATEST_RELEASE,
+        _ => return Err(format!("the only option is --latest, not `{}`", arguments.join(" "))),
+    };
+
+    let broken = semver::run(root, releases)?;
+    if !broken.is_empty() {
+        println!("semver: not compatible with {}", broken.join(", "));
+        return Ok(ExitCode::from(1));
+    }
+
+    let names = Vec::from_iter(releases.iter().map(|release| release.name));
+    println!("semver: no library breaks the API of {}", names.join(", "));
+    Ok(ExitCode::SUCCESS)
 }
 
 fn check_budgets(root: &Path) -> Result<ExitCode, String> {

@@ -12,7 +12,7 @@ mod tests;
 
 use crate::cache::{Cache, lock};
 use crate::files::{at, copy, empty_directory, output, write};
-use crate::history::{BASELINE_RELEASES, Release, cargo, extract};
+use crate::history::{Release, cargo, extract};
 use crate::production::finish;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -28,16 +28,16 @@ const STABLE_FEATURES: [&str; 3] = ["cli", "sqlite", "testing"];
 const RUSTDOC_FLAGS: &str = "-Z unstable-options --output-format=json --document-private-items \
                              --document-hidden-items --cap-lints=allow";
 
-/// Returns the names of the releases whose API the working tree breaks. The tool prints why.
-pub fn run(root: &Path) -> Result<Vec<&'static str>, String> {
+/// Returns the names of the `releases` whose API the working tree breaks. The tool prints why.
+pub fn run(root: &Path, releases: &[Release]) -> Result<Vec<&'static str>, String> {
     let directory = root.join("target/semver");
     let _lock = lock(&directory, "semver")?;
     let cache = Cache::open(root)?;
 
-    // The digest covers this program too, and so the list of baselines.
+    // The digest covers this program too.
     let files = working_tree(root)?;
     let code: Vec<_> = files.iter().filter(|(name, _)| !name.ends_with(".md")).collect();
-    let digest = cache.key(code);
+    let digest = cache.key((code, releases));
     let last_passed = directory.join("passed");
     if fs::read_to_string(&last_passed).is_ok_and(|passed| passed == digest) {
         return Ok(vec![]);
@@ -46,7 +46,7 @@ pub fn run(root: &Path) -> Result<Vec<&'static str>, String> {
     let sources = directory.join("sources");
     let target = directory.join("target");
     let mut baselines = vec![];
-    for &release in BASELINE_RELEASES {
+    for &release in releases {
         let inputs = (release.commit, RUSTDOC_FLAGS, STABLE_FEATURES);
         baselines.push(cache.entry(&format!("rustdoc-{}", release.name), inputs, |entry| {
             eprintln!("semver: documenting {}", release.name);
@@ -66,7 +66,7 @@ pub fn run(root: &Path) -> Result<Vec<&'static str>, String> {
 
     let tool = install(&cache)?;
     let mut broken = vec![];
-    for (&Release { name, .. }, crates) in BASELINE_RELEASES.iter().zip(baselines) {
+    for (&Release { name, .. }, crates) in releases.iter().zip(baselines) {
         let baseline = directory.join(format!("{name}.json"));
         merge::files(&crates, &baseline)?;
 

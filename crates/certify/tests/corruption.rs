@@ -4,6 +4,7 @@ use crate::models::satisfiable;
 use crate::solvers::solvers;
 use crate::support::{Sexp, read, write};
 use heardof_certify::{Solver, check};
+use heardof_test_support::by_tier;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -113,6 +114,8 @@ fn no_step_can_be_left_out() {
 #[ignore = "slow"]
 fn corrupted_assumptions_are_not_refuted_when_they_have_a_model() {
     let Some(accepted) = judge() else { return };
+    // Neighbouring corruptions differ only in their place.
+    let stride = by_tier(11, 3);
     let (mut models, mut proofs) = (0, 0);
     for (name, lines) in certificates() {
         // There are infinitely many values: quantifiers over them have no finite models.
@@ -126,13 +129,12 @@ fn corrupted_assumptions_are_not_refuted_when_they_have_a_model() {
             ["true", "false", "0", "1", "n", "v0", "c"].map(|w| Sexp::Word(w.into())).into();
         for (k, line) in lines.iter().enumerate().filter(|(_, line)| line.head() == "assume") {
             let corrupted = corruptions(line, &pool).into_iter().map(Some).chain([None]);
-            for (number, changed) in corrupted.enumerate() {
-                // Every third: the others differ in the place only.
+            for changed in corrupted.step_by(stride) {
                 let lines = with(&lines, k, changed);
-                if number % 3 == 0 && satisfiable(&lines) == Some(true) {
+                if satisfiable(&lines) == Some(true) {
                     models += 1;
                     assert!(!accepted(&lines), "{name} is accepted, with {}", lines[k]);
-                } else if number % 3 == 0 && accepted(&lines) {
+                } else if accepted(&lines) {
                     proofs += 1;
                     assert_eq!(
                         satisfiable(&lines),

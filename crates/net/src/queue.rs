@@ -42,9 +42,12 @@ impl Queue {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use heardof_test_support::by_tier;
     use proptest::prelude::*;
 
     proptest! {
+        #![proptest_config(ProptestConfig::with_cases(by_tier(32, 256)))]
+
         #[test]
         #[ignore = "slow"]
         fn a_queue_is_bytes_of_which_the_first_are_dropped(steps in proptest::collection::vec((0usize..200_000, 0.0..=1.0), 1..60)) {

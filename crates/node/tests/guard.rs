@@ -8,6 +8,7 @@ use heardof_algorithms::StableLog;
 use heardof_node::limits::{HEARTBEAT_INTERVAL, MISSED_HEARTBEATS};
 use heardof_node::storage::Entry;
 use heardof_node::{Attempt, Config, Exclusion, LongLived, NoApp, Node, Notice, Offer, Output};
+use heardof_test_support::by_tier;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
@@ -508,5 +509,5 @@ fn crashes_lock_nobody_out() {
 #[test]
 #[ignore = "slow"]
 fn crashes_lock_nobody_out_in_many_runs() {
-    (12..500).for_each(storm);
+    (12..by_tier(100, 500)).for_each(storm);
 }

@@ -6,6 +6,7 @@ use heardof_core::ir::components::with_contracts;
 use heardof_core::ir::{Algorithm, Boundary, SpecKind};
 use heardof_prove::condition::Problem;
 use heardof_prove::lower::lower;
+use heardof_test_support::by_tier;
 use std::collections::BTreeSet;
 
 #[test]
@@ -38,9 +39,9 @@ fn mutants_are_covered() {
         let stride = if state.has_signatures()
             || state.any(&|sort| matches!(sort, heardof_core::Sort::Map(..)))
         {
-            25
+            by_tier(75, 25)
         } else {
-            1
+            by_tier(3, 1)
         };
         for mutant in generate(entry.machine.algorithm()).into_iter().step_by(stride) {
             count += 1;

@@ -4,7 +4,7 @@
 //! knows nothing of them. Up to n = 2 in the ordinary tests; `UNREFUTED=4 cargo test --release -p
 //! heardof-prove unrefuted -- --include-ignored --nocapture` looks at n = 1..4. Only that longer
 //! run includes the algorithms with collections or keys, for which `prove` itself searches small
-//! counterexamples first.
+//! counterexamples first. CI takes every third algorithm, and the deep tier all.
 
 use heardof_core::Sort;
 use heardof_core::ir::components::with_contracts;
@@ -12,7 +12,7 @@ use heardof_prove::condition::Condition;
 use heardof_prove::finite::{Outcome, Sizes, search};
 use heardof_prove::lower::lower;
 use heardof_prove::solver::{Choice, Options, Solver};
-use heardof_test_support::not_tested;
+use heardof_test_support::{by_tier, not_tested};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -53,6 +53,7 @@ fn look(next: &AtomicUsize, to: u32) {
             || !(state.has_signatures() || state.any(&|sort| matches!(sort, Sort::Map(..))))
     };
     let proved = registry.right().filter(|entry| registry.gap(&entry.name).is_none());
+    let proved = proved.step_by(if to > LARGEST { 1 } else { by_tier(3, 1) });
     let proved: Vec<_> = proved.filter(|entry| is_due(&entry.machine.algorithm().state)).collect();
     while let Some(entry) = proved.get(next.fetch_add(1, Ordering::Relaxed)) {
         let modular = with_contracts(entry.machine.algorithm());

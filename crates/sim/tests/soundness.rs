@@ -12,6 +12,7 @@ use heardof_algorithms::published::LastVotingDeafFollowers;
 use heardof_core::describe::Described;
 use heardof_core::program::TextProcess;
 use heardof_sim::{Choices, Failure, FaultKind, Plan, Swarm, What, campaign};
+use heardof_test_support::by_tier;
 
 /// How runs with these faults fail, in the order of [`What`].
 fn fails<P: Described>(allowed: &[FaultKind]) -> Vec<What> {
@@ -20,7 +21,7 @@ fn fails<P: Described>(allowed: &[FaultKind]) -> Vec<What> {
         campaign(
             &swarm,
             &Choices::<TextProcess>::all(&swarm.sizes, 2).heeding_text().with_rounds(4),
-            0..200,
+            0..by_tier(50, 200),
             1,
             &|_| true,
         )

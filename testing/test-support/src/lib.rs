@@ -9,9 +9,11 @@
 //! ```
 
 mod sample;
+mod tier;
 mod wait;
 
 pub use sample::Sample;
+pub use tier::by_tier;
 pub use wait::{deliberate_delay, poll_for, wait_for, wait_until};
 
 use std::fmt::Display;

@@ -8,11 +8,13 @@ Runs the tests that are too long for every change.
 Usage: cargo run -p xtask -- deep [OPTIONS] [PART]...
 
 Parts [default: all]:
-  canaries    Injects bugs into the node, the log and the tools; each must be found
-  campaigns   Tests with random algorithms, simulations of the log, frames and certificates
-  fuzz        Runs every target in fuzz/ (needs a C++ compiler)
-  algorithms  Compares every algorithm of the catalogue with its compiled code
-  benches     Type-checks benches/peers
+  canaries     Injects bugs into the node, the log and the tools; each must be found
+  campaigns    Tests with random algorithms, simulations of the log, frames and certificates
+  fuzz         Runs every target in fuzz/ (needs a C++ compiler)
+  algorithms   Compares every algorithm of the catalogue with its compiled code
+  repetitions  Runs the slow tests with all the repetitions of which CI takes a sample
+  releases     Compares the API with that of every earlier release; CI takes the last
+  benches      Type-checks benches/peers
 
 Options:
   --minutes N  The limit of the whole command, including builds [default: 240]
@@ -33,12 +35,21 @@ pub enum Part {
     Campaigns,
     Fuzz,
     Algorithms,
+    Repetitions,
+    Releases,
     Benches,
 }
 
 impl Part {
-    const ALL: [Part; 5] =
-        [Part::Canaries, Part::Campaigns, Part::Fuzz, Part::Algorithms, Part::Benches];
+    const ALL: [Part; 7] = [
+        Part::Canaries,
+        Part::Campaigns,
+        Part::Fuzz,
+        Part::Algorithms,
+        Part::Repetitions,
+        Part::Releases,
+        Part::Benches,
+    ];
 
     pub fn name(self) -> String {
         format!("{self:?}").to_lowercase()

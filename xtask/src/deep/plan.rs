@@ -88,13 +88,16 @@ pub fn steps(root: &Path, options: &Options) -> Result<Vec<Step>, String> {
             (Part::Fuzz, true) => check(&cargo, FUZZ, "--no-default-features"),
             (Part::Algorithms, false) => algorithms(&cargo),
             (Part::Algorithms, true) => check_algorithms(&cargo),
+            (Part::Repetitions, false) => repetitions(&cargo),
+            (Part::Releases, false) => releases(&cargo),
+            (Part::Repetitions | Part::Releases, true) => vec![],
             (Part::Benches, _) => check(&cargo, BENCHES, "--locked --all-features"),
         };
         steps.extend(works.into_iter().map(|(name, work)| Step { part, name, work }));
     }
 
     if steps.is_empty() {
-        return Err("nothing to check: the campaigns are in the workspace and in `canaries`".into());
+        return Err("nothing to check: the workspace and `canaries` contain these parts".into());
     }
     Ok(steps)
 }
@@ -169,6 +172,20 @@ fn algorithms(cargo: &Cargo) -> Works {
         ("build".into(), Work::Setup(test("--no-run"))),
         ("compare".into(), Work::Test(test("-- --include-ignored"))),
     ]
+}
+
+fn repetitions(cargo: &Cargo) -> Works {
+    // The slow tests are written for the profile of `cargo test`. CI runs those that need a tool or
+    // a privilege, so here they may print NOT TESTED.
+    let mut tests = cargo.command("test --locked --no-fail-fast --tests -- --ignored");
+    tests.env("HEARDOF_DEEP", "1").env("CI", "false");
+
+    let build = cargo.command("test --locked --tests --no-run");
+    vec![solver(cargo), ("build".into(), Work::Setup(build)), ("test".into(), Work::Test(tests))]
+}
+
+fn releases(cargo: &Cargo) -> Works {
+    vec![("semver".into(), Work::Test(cargo.command("run --quiet -p xtask -- semver")))]
 }
 
 fn check_algorithms(cargo: &Cargo) -> Works {

@@ -5,7 +5,8 @@
 //!   `coordinator` and `faults` on all arguments; `send`, `update` and `ready` on all states,
 //!   contexts and mailboxes; specification functions on all arguments that differ in what their
 //!   text reads (see [`reads`]), and on random ones for what native code alone might read. A
-//!   function of more than [`BUDGET`] arguments is given that many random ones.
+//!   function of more than [`BUDGET`] arguments is given that many random ones. Outside the deep
+//!   tier, the limit is a fifth of that.
 //! * The same with `HEARDOF_EXHAUSTIVE=1`, where every function of every algorithm (not of the
 //!   wrong variants) is given all of them.
 //! * For n = 4, 5 and 7, a million random cases.
@@ -22,6 +23,7 @@ use heardof_core::Program;
 use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, ExprNode};
 use heardof_core::machine::{Compiled, Machine};
+use heardof_test_support::by_tier;
 
 /// Cases of one function at one size before random ones are taken.
 const BUDGET: u64 = 20_000;
@@ -96,12 +98,13 @@ fn with_maps() {
 fn small_systems() {
     let (right, wrong) = (right_machines(), wrong_machines());
     let exhaustive = std::env::var_os("HEARDOF_EXHAUSTIVE").is_some();
-    let most = if exhaustive { EXHAUSTIVE } else { BUDGET };
+    let budget = by_tier(BUDGET / 5, BUDGET);
+    let most = if exhaustive { EXHAUSTIVE } else { budget };
     let mut sampled = vec![];
     for n in 1..=3 {
         for (kind, machines, limit) in [
             ("algorithms", enumerated(&right), most),
-            ("wrong variants", enumerated(&wrong), BUDGET),
+            ("wrong variants", enumerated(&wrong), budget),
         ] {
             let read = compare(&machines, &[n], Limits { rounds: limit, read: limit, any: 0 });
             let any = compare(&machines, &[n], Limits { rounds: 1, read: 0, any: BESIDE });

@@ -5,6 +5,7 @@ use heardof_cli::typed::Campaign;
 use heardof_core::ir;
 use heardof_core::ir::lifetime::{Lifetime, promises_outputs};
 use heardof_sim::{FaultKind, Swarm, Tally, What};
+use heardof_test_support::by_tier;
 use std::process::Command;
 
 fn simulated(name: &str, seeds: u64, threads: usize) -> Tally {
@@ -21,25 +22,26 @@ fn with(name: &str, swarm: Swarm, seeds: u64, threads: usize) -> Tally {
 #[test]
 #[ignore = "slow"]
 fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
+    let runs = by_tier(30, 100);
     let mut silent = FaultKind::ALL.to_vec();
     for entry in registry().right() {
         let is_long_lived = Lifetime::of(entry.machine.algorithm()).is_long_lived();
         let tally = with(
             &entry.name,
             Swarm { slots: if is_long_lived { 2 } else { 20 }, ..Swarm::default() },
-            100,
+            runs,
             2,
         );
         let failures: Vec<_> =
             tally.first.values().map(|(plan, failures)| (plan.seed, failures)).collect();
-        assert_eq!((tally.runs, tally.failed_runs), (100, 0), "{}: {failures:?}", entry.name);
+        assert_eq!((tally.runs, tally.failed_runs), (runs, 0), "{}: {failures:?}", entry.name);
         assert!(
-            tally.process_rounds > 100 * 40,
+            tally.process_rounds > runs * 40,
             "{}: {} process-rounds",
             entry.name,
             tally.process_rounds
         );
-        assert!(tally.hostile >= 50, "{}: {}", entry.name, tally.hostile);
+        assert!(tally.hostile >= runs / 2, "{}: {}", entry.name, tally.hostile);
         silent.retain(|kind| tally.fired.times(*kind) == 0);
         // At least half of what survives decides, if it is to decide at all: a simulation in which
         // nothing happens finds nothing.

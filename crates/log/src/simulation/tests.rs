@@ -8,6 +8,7 @@ use super::{Coverage, MS, TIMEOUT, run};
 use crate::RequestId;
 use crate::environment::lock;
 use crate::error::ReplicaError;
+use heardof_test_support::by_tier;
 
 #[test]
 #[ignore = "slow"]
@@ -68,7 +69,7 @@ fn random_runs_lose_no_acknowledged_write() {
     // Any change of the server changes the runs, so the sample goes on until it has the rare
     // events.
     for seed in 0..400 {
-        if seed >= 72 && missing(&coverage).is_none() {
+        if seed >= by_tier(24, 72) && missing(&coverage).is_none() {
             break;
         }
         let again = format!(

@@ -1,6 +1,7 @@
 use super::*;
 use heardof_core::Pid;
 use heardof_node::storage;
+use heardof_test_support::by_tier;
 use std::collections::BTreeSet;
 
 const NUMBER: u64 = 9;
@@ -79,7 +80,7 @@ fn every_torn_write_is_dropped_and_no_old_batch_is_read() {
 #[test]
 #[ignore = "slow"]
 fn damage_never_hides_a_write() {
-    for padding in (380..440).step_by(3) {
+    for padding in (380..440).step_by(by_tier(15, 3)) {
         // A value may look like a sector that was not written.
         let values = [vec![2; padding], vec![FILLER; 2 * PAYLOAD - 41]];
         let whole = written(spare(&values), NUMBER, &values);

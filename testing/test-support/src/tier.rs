@@ -1,0 +1,10 @@
+//! How often a slow test repeats: a sample in CI, and all of it in the deep tier.
+//!
+//! For example, `0..by_tier(25, 100)` are the seeds of a simulation.
+
+/// Returns `deep` if `HEARDOF_DEEP` is set, as in `cargo run -p xtask -- deep repetitions`, and
+/// otherwise `sample`.
+#[must_use]
+pub fn by_tier<T>(sample: T, deep: T) -> T {
+    if std::env::var_os("HEARDOF_DEEP").is_some() { deep } else { sample }
+}
