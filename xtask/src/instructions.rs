@@ -20,6 +20,19 @@ const IN_FLIGHT: &str = "1000";
 /// used.
 const RUNS: [u64; 2] = [8_000, 18_000];
 
+/// Dependencies that are slow to optimise, and that run only at the start of a measured program, or
+/// not at all. A mistake in this list can only raise a count.
+const UNMEASURED: [&str; 8] = [
+    "heardof-ir",
+    "proptest",
+    "regex-syntax",
+    "ring",
+    "rustls",
+    "rustls-webpki",
+    "serde_json",
+    "tokio",
+];
+
 /// A count and its budget.
 pub struct Measured {
     what: String,
@@ -49,9 +62,12 @@ pub fn has_valgrind() -> bool {
 
 /// Builds and measures.
 pub fn run(root: &Path) -> Result<Vec<Measured>, String> {
+    let unoptimised =
+        UNMEASURED.map(|name| format!("--config=profile.release.package.{name}.opt-level=0"));
     let built = crate::manifest::cargo(root)
         .args(["build", "--release", "-p", "heardof-node", "--example", "engine"])
         .args(["-p", "heardof-log", "--example", "counted"])
+        .args(unoptimised)
         .status()
         .map_err(|e| format!("cargo build: {e}"))?;
     if !built.success() {

@@ -91,7 +91,9 @@ pub fn steps(root: &Path, options: &Options) -> Result<Vec<Step>, String> {
             (Part::Repetitions, false) => repetitions(&cargo),
             (Part::Releases, false) => releases(&cargo),
             (Part::Repetitions | Part::Releases, true) => vec![],
-            (Part::Benches, _) => check(&cargo, BENCHES, "--locked --all-features"),
+            (Part::Benches, false) => check(&cargo, BENCHES, "--locked --all-features"),
+            // The feature adds only the program of openraft, and many dependencies.
+            (Part::Benches, true) => check(&cargo, BENCHES, "--locked"),
         };
         steps.extend(works.into_iter().map(|(name, work)| Step { part, name, work }));
     }

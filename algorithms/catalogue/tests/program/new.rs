@@ -2,6 +2,7 @@
 //! the template.
 
 use crate::files::{folder, run};
+use heardof_test_support::by_tier;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -127,7 +128,8 @@ fn the_crate_contains_no_absolute_path() {
 #[test]
 #[ignore = "slow"]
 fn the_crate_compiles_after_a_move() {
-    cargo(&moved_crate("new_moved", ""), "check --all-targets");
+    // Only the crate's tests link the tools, whose packaged files `xtask package` type-checks.
+    cargo(&moved_crate("new_moved", ""), by_tier("check", "check --all-targets"));
 }
 
 #[test]

@@ -44,7 +44,8 @@ fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
         assert!(tally.hostile >= runs / 2, "{}: {}", entry.name, tally.hostile);
         silent.retain(|kind| tally.fired.times(*kind) == 0);
         // At least half of what survives decides, if it is to decide at all: a simulation in which
-        // nothing happens finds nothing.
+        // nothing happens finds nothing. The share varies more in a sample, where a quarter suffices.
+        let deciding = tally.pairs - tally.excused;
         let terminates = entry
             .machine
             .algorithm()
@@ -57,7 +58,7 @@ fn no_run_of_the_catalogue_fails_and_every_fault_fires() {
             entry.name
         );
         assert!(
-            !terminates || is_long_lived || tally.excused * 2 < tally.pairs,
+            !terminates || is_long_lived || deciding * by_tier(4, 2) > tally.pairs,
             "{}: {} of {} need not decide",
             entry.name,
             tally.excused,
