@@ -159,6 +159,18 @@ fn an_error_in_a_file_that_only_a_call_leads_to_is_reported() {
     assert_none([not_refused(&[("a.rs", &main), ("m.rs", other)], "#", "only a build")]);
 }
 
+#[test]
+fn a_macro_that_may_redirect_an_import_is_reported() {
+    let main = text("use super::b::f;", "p.bad = f();");
+    let files = [
+        ("a.rs", main.as_str()),
+        ("b.rs", "pub use super::c::f;"),
+        ("c.rs", "pub use super::d::*; declare_f! {}"),
+        ("d.rs", "pub fn f() -> bool { true }"),
+    ];
+    assert_none([not_refused(&files, "declare_f", "cannot read the items")]);
+}
+
 fn chain(len: usize, item: fn(usize) -> String) -> String {
     (0..len).map(item).collect()
 }

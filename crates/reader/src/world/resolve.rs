@@ -415,7 +415,7 @@ impl World<'_> {
         self.resolved.borrow_mut().imports.insert(key, None);
         self.resolved.borrow_mut().depth += 1;
         let mark = self.resolved.borrow().failed.len();
-        let meaning = self.follow(module, *is_absolute, path, space);
+        let meaning = self.once(|| self.follow(module, *is_absolute, path, space));
         let mut resolved = self.resolved.borrow_mut();
         resolved.depth -= 1;
         resolved.imports.insert(key, meaning);
