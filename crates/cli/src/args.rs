@@ -104,7 +104,7 @@ pub enum Command {
     ///
     /// It reports decisions per second, and the CPU time and latency per decision.
     Bench(Bench),
-    /// Runs a one-minute tour of the main commands
+    /// Runs a short tour of the main commands
     Demo(Demo),
     /// Prints the script that completes these commands in a shell
     Completions(Completions),
@@ -366,9 +366,6 @@ pub struct Prove {
     /// Prints one JSON object
     #[arg(long, brief = "Prints one JSON object")]
     pub json: bool,
-    /// Set by `demo`.
-    #[arg(skip)]
-    pub detail: Detail,
 }
 
 /// The options of `prove` for inference.

@@ -235,7 +235,7 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
 fn instance(entry: &Entry, args: &args::Cluster) -> Result<Datum, Failure> {
     let given = parameters(&*entry.machine, &args.parameters)?;
     // With value faults, the messages of a faulty member count as altered.
-    let bound = |faults| byzantine(faults).max(tolerated(faults).min(args.faulty.len()));
+    let bound = |faults| byzantine(faults).max(tolerated(faults).min(args.liars.faulty.len()));
     let found = most_tolerant(entry, args.n, &given, bound).map(|(parameters, _)| parameters);
     found.ok_or_else(|| no_parameters(entry, args.n, &args.parameters))
 }

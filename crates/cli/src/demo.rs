@@ -1,4 +1,4 @@
-//! `demo`: a one-minute tour of the main commands.
+//! `demo`: a short tour of the main commands.
 //!
 //! For example, it prints `$ heardof prove one_third_rule`, and then the result in a few lines.
 
@@ -36,14 +36,14 @@ fn step(registry: &Registry, words: &[String], detail: Detail) -> Result<Verdict
     let mut command = parsed.map_err(|error| Failure::usage(error.to_string()))?.command;
     match &mut command {
         Command::Check(args) => args.detail = detail,
-        Command::Prove(args) => args.detail = detail,
+        Command::Prove(args) => args.aids.detail = detail,
         Command::Cluster(args) => args.detail = detail,
         _ => {}
     }
 
     match &command {
         Command::Demo(_) => Err(Failure::usage("a demo does not run itself")),
-        // A search would take a third of the minute.
+        // A search would take longer than all other steps together.
         Command::Check(args) => {
             crate::warnings::print(registry, &command);
             check(registry, args, Unbounded::Defaults)

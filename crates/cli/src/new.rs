@@ -5,17 +5,17 @@
 //! compiles and tests the same files as the program `starter` of `examples`.
 
 pub(crate) mod libraries;
-mod vendor;
+pub(crate) mod vendor;
 
 pub use libraries::embed_sources;
 
 use crate::args::New;
 use crate::{Failure, Verdict};
-use libraries::{File, Libraries};
+use libraries::Libraries;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
-use vendor::{Extent, VENDOR};
+use vendor::{Extent, File, VENDOR};
 
 /// The name of the crate in the template.
 const PLACEHOLDER: &str = "starter";

@@ -401,7 +401,7 @@ fn print_report(
     let last_line = format!("{totals}{with}{rustc}{reservation}{scope} ({seconds:.2} s)");
 
     let heading = confirmation.heading(entry);
-    if args.detail.for_verdict(judgement.verdict) == Detail::Brief {
+    if args.aids.detail.for_verdict(judgement.verdict) == Detail::Brief {
         brief::print(&output::assumptions(problem));
         if args.only.is_none() {
             brief::print(&output::requirements_by_status(judgement));

@@ -1,6 +1,7 @@
 //! The options of `prove` for interactive work, such as `--no-reuse`.
 
 use super::help::Brief;
+use crate::brief::Detail;
 use clap::Args as Arguments;
 
 #[derive(Arguments, Debug)]
@@ -18,6 +19,9 @@ pub struct Aids {
     /// Does not search for the open case of an unknown condition, or for lemmas
     #[arg(long)]
     pub no_hints: bool,
+    /// Set by `demo`.
+    #[arg(skip)]
+    pub detail: Detail,
 }
 
 impl Aids {

@@ -83,6 +83,20 @@ pub struct Run {
     pub json: bool,
 }
 
+/// The faulty members of a local cluster.
+#[derive(Arguments, Debug)]
+pub struct Liars {
+    /// Makes these processes faulty members, such as `3` or `0,5`. The algorithm must tolerate that
+    /// many
+    #[arg(long, value_delimiter = ',', value_parser = parse::process, value_name = "PROCESSES")]
+    #[arg(brief = "Makes these processes faulty members")]
+    pub faulty: Vec<usize>,
+    /// What faulty members do: `twins` (equivocate), `favour` (send selectively or late), `forge`
+    /// (payloads), `claim` (false rounds and decisions)
+    #[arg(long, value_delimiter = ',', value_parser = parse::lie, default_value = "twins,forge", requires = "faulty", value_name = "KINDS")]
+    pub lies: Vec<Lie>,
+}
+
 /// The faults of a local cluster that last for the whole run.
 #[derive(Arguments, Debug)]
 pub struct LastingFaults {
@@ -144,15 +158,8 @@ pub struct Cluster {
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     #[arg(brief = "Kills and restarts processes this often")]
     pub restarts: Option<usize>,
-    /// Makes these processes faulty members, such as `3` or `0,5`. The algorithm must tolerate that
-    /// many
-    #[arg(long, value_delimiter = ',', value_parser = parse::process, value_name = "PROCESSES")]
-    #[arg(brief = "Makes these processes faulty members")]
-    pub faulty: Vec<usize>,
-    /// What faulty members do: `twins` (equivocate), `favour` (send selectively or late), `forge`
-    /// (payloads), `claim` (false rounds and decisions)
-    #[arg(long, value_delimiter = ',', value_parser = parse::lie, default_value = "twins,forge", requires = "faulty", value_name = "KINDS")]
-    pub lies: Vec<Lie>,
+    #[command(flatten)]
+    pub liars: Liars,
     /// Stores the state of the processes in a new folder inside this one, removed after a
     /// successful run [default with --restarts: next to the traces]
     #[arg(long, value_name = "FOLDER")]

@@ -25,18 +25,18 @@ pub(super) fn members(
     args: &args::Cluster,
     parameters: &Datum,
 ) -> Result<Set<Pid>, Failure> {
-    if let Some(id) = args.faulty.iter().find(|id| **id >= args.n) {
+    if let Some(id) = args.liars.faulty.iter().find(|id| **id >= args.n) {
         return Err(Failure::usage(format!(
             "--faulty {id}: expected a process of this cluster, 0 to {}",
             args.n - 1
         )));
     }
-    if let Some((id, _)) = args.kills.iter().find(|(id, _)| args.faulty.contains(id)) {
+    if let Some((id, _)) = args.kills.iter().find(|(id, _)| args.liars.faulty.contains(id)) {
         return Err(Failure::usage(format!(
             "--kill {id}: expected a correct process, found one of --faulty"
         )));
     }
-    let members: Set<Pid> = args.faulty.iter().map(|id| Pid::new(*id)).collect();
+    let members: Set<Pid> = args.liars.faulty.iter().map(|id| Pid::new(*id)).collect();
     let most = entry.machine.faults(parameters).map_or(0, tolerated).min(args.n - 1);
     if members.len() > most {
         let (name, n, found) = (&entry.name, args.n, members.len());
@@ -64,7 +64,7 @@ impl Plan<'_> {
             format!("--input={other}"),
             format!("--seed={}", self.seed),
         ]);
-        command.arg(format!("--lies={}", names(&self.args.lies)));
+        command.arg(format!("--lies={}", names(&self.args.liars.lies)));
         command.args(self.faulty.iter().map(|p| format!("--accomplice={}", p.index())));
         if let Some(run) = self.long_lived {
             command.arg("--long-lived").args((!run.has_requests).then_some("--no-rest"));

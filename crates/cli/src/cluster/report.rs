@@ -106,7 +106,7 @@ impl Plan<'_> {
         words.extend(self.faulty.iter().map(|p| format!("--faulty {}", p.index())));
         words.extend(
             (!self.faulty.is_empty())
-                .then(|| format!("--lies {}", super::faulty::names(&args.lies))),
+                .then(|| format!("--lies {}", super::faulty::names(&args.liars.lies))),
         );
         words.extend(args.lasting.condition.map(|condition| format!("--condition {condition}")));
         words.extend(args.restarts.map(|restarts| format!("--restarts {restarts}")));

@@ -2,25 +2,17 @@
 //!
 //! For example, the program `heardof` contains their sources, and writes them to `vendor/heardof`.
 
-use super::vendor::{self, Extent, VENDOR};
+use super::vendor::{self, Extent, File, Sources, VENDOR, VERSIONS};
 use crate::Failure;
 use std::path::Path;
 use std::sync::OnceLock;
 use std::{fs, io};
-
-/// The relative path and the content of a file of the new crate.
-pub(crate) type File = (String, Vec<u8>);
-pub(crate) type Sources = &'static [(&'static str, &'static [u8])];
 
 /// Stands for the root of the sources in the template's manifest.
 const ROOT: &str = "$HEARDOF";
 
 /// The crates that the manifest names, as directories of the source.
 const DEPENDENCIES: [&str; 2] = ["crates/heardof", "crates/log"];
-
-/// The files of the source that make the new crate use the same versions of compiler and
-/// dependencies.
-pub(super) const VERSIONS: [&str; 2] = ["Cargo.lock", "rust-toolchain.toml"];
 
 static EMBEDDED: OnceLock<Sources> = OnceLock::new();
 

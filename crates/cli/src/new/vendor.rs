@@ -4,8 +4,15 @@
 //! commits the copy: then a clone and a container build need Cargo only, and no `heardof` of
 //! exactly this version.
 
-use super::libraries::{File, Sources, VERSIONS};
 use std::path::Path;
+
+/// The relative path and the content of a file of the new crate.
+pub(crate) type File = (String, Vec<u8>);
+pub(crate) type Sources = &'static [(&'static str, &'static [u8])];
+
+/// The files of the source that make the new crate use the same versions of compiler and
+/// dependencies.
+pub(super) const VERSIONS: [&str; 2] = ["Cargo.lock", "rust-toolchain.toml"];
 
 /// The directory of the copy in the new crate.
 pub(super) const VENDOR: &str = "vendor/heardof";

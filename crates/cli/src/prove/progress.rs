@@ -57,7 +57,7 @@ impl<'a> Progress<'a> {
             screen: Mutex::new(Screen { search: 0, since: now(), last_line: None }),
             bar: spinner(args.json),
             prints_lines: !args.json && args.aids.shows_progress(),
-            detail: args.detail,
+            detail: args.aids.detail,
         }
     }
 
