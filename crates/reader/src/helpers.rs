@@ -4,7 +4,7 @@
 //! `is_newer` of any type: inference selects.
 
 use crate::attributes::meant;
-use crate::items::{Content, Entry};
+use crate::items::{Content, Entry, is_called};
 use crate::names::{
     everything, item_at, item_of, last, members, members_called, name_of, signature,
 };
@@ -243,8 +243,10 @@ pub fn check_block(world: &World<'_>, id: Id, item: &ItemImpl) {
         crate::imported::is_standard(world, module, path, "default::Default", Space::Type);
     }
     let mut seen = BTreeSet::new();
+    let is_here = |name: &str| item.items.iter().any(|member| is_called(member, name));
+    let namesakes = members_called(world, &is_here).into_iter();
     for (member, _, name) in
-        members(world).into_iter().filter(|(_, of, name)| *of == ty && !seen.insert(name.clone()))
+        namesakes.filter(|(_, of, name)| *of == ty && !seen.insert(name.clone()))
     {
         let place = signature(&world.entry(member)).map(|sig| sig.ident.clone());
         world.report(

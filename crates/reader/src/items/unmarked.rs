@@ -36,8 +36,9 @@ impl Items {
             return self.translate(k, errors);
         }
 
-        let items = rest.items.extract_if(.., |member| is_called(member, name)).collect();
-        let block = ItemImpl { items, ..rest.clone() };
+        let members = std::mem::take(&mut rest.items);
+        let mut block = rest.clone();
+        (block.items, rest.items) = members.into_iter().partition(|member| is_called(member, name));
 
         if let Some(plain) = self.plain.impls.iter_mut().find(|other| is_same_block(other, &rest)) {
             plain.items.retain(|member| !is_called(member, name));
