@@ -4,7 +4,7 @@
 //! `HEARDOF_EARLIER=$(cargo run -p xtask -- earlier) cargo test -p heardof-upgrade -- --ignored`
 
 use heardof_net::reserve_addresses;
-use heardof_test_support::{deliberate_delay, earlier_program, wait_until};
+use heardof_test_support::{by_tier, deliberate_delay, earlier_program, wait_until};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Write};
 use std::net::SocketAddr;
@@ -16,8 +16,11 @@ use std::time::Duration;
 const REPLICAS: usize = 3;
 /// How long the load runs after each replacement, for two comparisons of the states.
 const MIN_STEP_TIME: Duration = Duration::from_millis(500);
+
 /// How many commands each replica must acknowledge after that time.
-const COMMANDS_PER_STEP: usize = 20;
+fn commands_per_step() -> usize {
+    by_tier(20, 200)
+}
 const MAX_STEPS_BEFORE_SNAPSHOT: usize = 120;
 /// How long a replica may be silent, also on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -283,7 +286,7 @@ impl Cluster {
             backlog.iter().for_each(|line| self.record(id, line));
         }
         for id in 0..REPLICAS {
-            (0..COMMANDS_PER_STEP).for_each(|_| self.wait_for(id, "acknowledged"));
+            (0..commands_per_step()).for_each(|_| self.wait_for(id, "acknowledged"));
         }
     }
 
