@@ -6,7 +6,7 @@
 //!
 //! | module | is |
 //! |---|---|
-//! | `system`, `volume`, `network` | clock and background jobs; a disk that tears writes; connections and frames |
+//! | `system`, `volume` | clock and background jobs; a disk that tears writes. The network is that of `heardof-sim` |
 //! | `driver` | the event loop of one replica |
 //! | `ledger`, `store`, `application` | the replicated state, typed and bare; the same on disk; the program around it |
 //! | `clients`, `attempts`, `subscribers` | its clients; their cancellations and retries; their subscriptions |
@@ -29,13 +29,11 @@ mod driver;
 mod ledger;
 mod lockstep;
 mod neighbour;
-mod network;
 mod operations;
 mod operator;
 mod oracle;
 #[cfg(any(test, feature = "canaries"))]
 mod orderings;
-mod random;
 mod restore;
 mod rollout;
 mod segments;
@@ -57,8 +55,8 @@ pub use oracle::Coverage;
 pub use orderings::{ORDERINGS, run_ordered};
 pub use storm::run;
 
-/// A millisecond, in the nanoseconds of the virtual time.
-const MS: u64 = 1_000_000;
+use heardof_sim::platform::MS;
+
 /// The configured time-out of the replicas.
 const TIMEOUT: u64 = 50 * MS;
 /// Host k has the ports `PEER_PORT + k` and `CLIENT_PORT + k`.

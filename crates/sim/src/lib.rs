@@ -24,7 +24,8 @@
 //! * `liveness`: whether the survivors have to decide;
 //! * `campaign`: many seeds, and the smallest run that fails;
 //! * `coverage`: how much the runs have tested;
-//! * `traces`: one instance of a run as traces, for inspection.
+//! * `traces`: one instance of a run as traces, for inspection;
+//! * `platform`: the virtual operating system on which the log and the runtime are simulated.
 //!
 //! What a run does follows from its [`Plan`] alone: a seed that fails today fails tomorrow.
 
@@ -52,6 +53,8 @@ mod machine;
 mod network;
 pub mod oracle;
 pub mod plan;
+#[doc(hidden)]
+pub mod platform;
 mod requests;
 mod rotation;
 pub mod run;

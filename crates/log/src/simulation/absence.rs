@@ -3,11 +3,11 @@
 //! four hours later.
 
 use super::ledger::{Answer, Command, ID_LIFETIME};
-use super::network::Cut;
 use super::operator::RECOVERY_TIME;
 use super::world::{Crash, World};
 use super::{MS, TIMEOUT};
 use crate::{Request, RequestError, RequestId};
+use heardof_sim::platform::Cut;
 
 const MINUTE: u64 = 60_000 * MS;
 const HOUR: u64 = 60 * MINUTE;

@@ -5,8 +5,8 @@ use super::MS;
 use super::application::Handle;
 use super::ledger::{Answer, Command};
 use super::oracle::{Oracle, Retry};
-use super::random::Random;
 use crate::{Request, RequestError, RequestId};
+use heardof_sim::platform::Random;
 
 /// How many clients count their requests.
 const COUNTING_CLIENTS: usize = 3;

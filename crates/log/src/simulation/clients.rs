@@ -5,10 +5,10 @@ use super::MS;
 use super::application::{Access, Later, poll};
 use super::attempts::Attempt;
 use super::ledger::{Answer, Command, REPLY, parse_reply, request};
-use super::network::{End, Network};
 use super::oracle::Oracle;
 use super::subscribers::Subscriber;
 use crate::{Error, Pending, RequestError};
+use heardof_sim::platform::{End, Network};
 use std::collections::VecDeque;
 use std::task::Poll;
 

@@ -1,7 +1,6 @@
 //! The event loop of a simulated replica. It calls the server in the order of
 //! [`heardof_net::serve_on`], and yields to the world where that waits for the network or the disk.
 
-use super::network::{End, Input, Network};
 use super::oracle::{Oracle, View};
 use super::volume::Volume;
 use super::{CLIENT_PORT, MS, PEER_PORT};
@@ -18,6 +17,7 @@ use heardof_net::{
     Waker, frame_header,
 };
 use heardof_node::{Config, Node, Output, Timing};
+use heardof_sim::platform::{End, Input, Network};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;

@@ -48,7 +48,7 @@ impl World {
 
         // The old member answers the new ones until its host is taken over.
         let mut order: Vec<usize> = (0..size).collect();
-        order.sort_by_cached_key(|_| self.random.next());
+        order.sort_by_cached_key(|_| self.random.number());
         let mut of_old = vec![1];
         let mut of_new = vec![];
         for (me, id) in order.into_iter().zip(2..) {

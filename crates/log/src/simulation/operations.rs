@@ -1,7 +1,6 @@
 //! Transfers of the leadership, snapshots on demand and backups, through a handle or a connection,
 //! while anything goes wrong.
 
-use super::network::{Cut, End};
 use super::system::Process;
 use super::volume::{Mount, Volume};
 use super::world::{Crash, SECRET, World, address};
@@ -11,6 +10,7 @@ use crate::backup::{self, Writer};
 use crate::environment::{Environment, lock};
 use crate::operation::{Action, Answer, Outcome};
 use crate::{Operation, OperationError};
+use heardof_sim::platform::{Cut, End};
 use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ pub(super) fn name_of(host: usize) -> String {
 impl World {
     /// A process that works on a volume, and is no replica.
     pub(super) fn tool(&mut self, volume: &Volume) -> Environment {
-        let system = Arc::new(Process::new(self.random.next()));
+        let system = Arc::new(Process::new(self.random.number()));
         Environment {
             system,
             files: Arc::new(Mount::new(volume)),

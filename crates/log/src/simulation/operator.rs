@@ -1,7 +1,6 @@
 //! What operators do to a simulated cluster, right and wrong.
 
 use super::ledger::Program;
-use super::network::Weather;
 use super::operations::name_of;
 use super::volume::{Content, Volume};
 use super::world::{Crash, Host, Shape, World, address};
@@ -14,6 +13,7 @@ use crate::members::Change;
 use crate::operation::Action;
 use crate::replica::WINDOW;
 use heardof_net::NetError;
+use heardof_sim::platform::Weather;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -280,7 +280,7 @@ impl World {
     pub(super) fn use_foreign_directory(&mut self, host: usize) {
         self.count("foreign data directories");
         let mut earlier = World::new(
-            self.random.next(),
+            self.random.number(),
             Shape { replicas: self.shape.replicas.max(host + 1), ..self.shape },
         );
         earlier.oracle.borrow_mut().first_id = 1 << 30;

@@ -73,7 +73,7 @@ impl World {
     /// The commands in a backup.
     fn content_of(&mut self, file: &[u8]) -> Vec<u32> {
         let mut other =
-            World::new(self.random.next(), Shape { replicas: 1, has_disks: true, ..self.shape });
+            World::new(self.random.number(), Shape { replicas: 1, has_disks: true, ..self.shape });
         other.oracle.borrow_mut().is_suspended = true;
         other.restore(0, file).unwrap_or_else(|error| panic!("{error}"));
         other.crash(0, Crash::Power);

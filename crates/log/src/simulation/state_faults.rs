@@ -269,7 +269,7 @@ impl World {
     }
 
     fn draw_deviation(&mut self) -> Deviation {
-        let noise = self.random.next();
+        let noise = self.random.number();
         self.random.pick(&[
             Deviation::Answers(noise),
             Deviation::Contents(noise),
@@ -305,10 +305,10 @@ impl World {
             match deviation {
                 _ if is_migrated => defects.layout = 1,
                 Deviation::Answers(_) => {
-                    defects.deviation = Some(Deviation::Answers(self.random.next()))
+                    defects.deviation = Some(Deviation::Answers(self.random.number()))
                 }
                 _ if self.random.one_in(2) => defects.deviation = Some(Deviation::Damage),
-                _ => defects.deviation = Some(Deviation::Contents(self.random.next())),
+                _ => defects.deviation = Some(Deviation::Contents(self.random.number())),
             }
         }
         self.make_whole();

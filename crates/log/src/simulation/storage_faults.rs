@@ -142,7 +142,8 @@ impl World {
                 store_of(self, other)
             }
             _ => {
-                let mut other = World::new(self.random.next(), Shape { replicas: 1, ..self.shape });
+                let mut other =
+                    World::new(self.random.number(), Shape { replicas: 1, ..self.shape });
                 other.oracle.borrow_mut().first_id = 1 << 30;
                 other.make_whole();
                 other.write_more(self.random.pick(&[5, 100]));

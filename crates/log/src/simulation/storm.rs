@@ -4,13 +4,12 @@
 //! replicas that no majority remembers.
 
 use super::lockstep::Recordings;
-use super::network::{Cut, Weather};
 use super::oracle::Coverage;
-use super::random::Random;
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT};
 use crate::Ordering;
 use crate::environment::lock;
+use heardof_sim::platform::{Cut, Random, Weather};
 
 const MAX_MEMBERS: usize = 6;
 const FAULTS_PER_RUN: usize = 5;
@@ -118,7 +117,7 @@ impl World {
             host.machine.sync_time.set(MS + draw(2) * draw(6 * TIMEOUT));
         }
         let (one, other, mask) =
-            (random.below(hosts) as usize, random.below(hosts) as usize, random.next());
+            (random.below(hosts) as usize, random.below(hosts) as usize, random.number());
         let cuts = [
             Cut::Split(mask),
             Cut::Bridge(mask, one),
@@ -279,7 +278,7 @@ impl World {
     fn storm(&mut self) {
         // The replicas start in any order, and some crash before all are up.
         let mut order = self.members();
-        order.sort_by_cached_key(|_| self.random.next());
+        order.sort_by_cached_key(|_| self.random.number());
         for host in order {
             if self.shape.is_typed && self.random.one_in(4) {
                 self.count("local replicas");
@@ -337,7 +336,7 @@ pub fn run(seed: u64, is_traced: bool) -> Coverage {
 
 /// The same with one of these orderings at a time, if there are any.
 pub(super) fn run_among(seed: u64, orderings: Vec<Ordering>, is_traced: bool) -> Coverage {
-    let mut random = Random(seed);
+    let mut random = Random::new(seed);
     let rolls_back = random.one_in(40);
     let recovers = !rolls_back && random.one_in(30);
     let has_two_clusters = !rolls_back && !recovers && random.one_in(9);
@@ -359,7 +358,7 @@ pub(super) fn run_among(seed: u64, orderings: Vec<Ordering>, is_traced: bool) ->
         },
     };
     shape.has_store = shape.is_typed && shape.has_disks && random.one_in(2);
-    let mut world = World::new(random.next(), shape);
+    let mut world = World::new(random.number(), shape);
     world.is_traced = is_traced;
     world.trace(format_args!("{shape:?}"));
     world.oracle.borrow_mut().recordings = random.one_in(3).then(Recordings::default);

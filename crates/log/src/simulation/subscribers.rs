@@ -7,8 +7,8 @@
 use super::application::{Feed, Handle, Later, poll};
 use super::ledger::{Answer, extend_hash};
 use super::oracle::{Cursor, Oracle};
-use super::random::Random;
 use crate::SubscriptionError;
+use heardof_sim::platform::Random;
 use std::task::Poll;
 
 /// The subscriber at one replica.

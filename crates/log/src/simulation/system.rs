@@ -2,8 +2,8 @@
 //! when a task runs.
 
 use super::MS;
-use super::random::Random;
 use crate::environment::{System, Task, Worker, lock};
+use heardof_sim::platform::Random;
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -27,7 +27,7 @@ impl Process {
         Process {
             wall_clock: START.into(),
             monotonic_clock: 0.into(),
-            random: Random(seed).into(),
+            random: Random::new(seed).into(),
             workers: Mutex::default(),
         }
     }
@@ -72,7 +72,7 @@ impl System for Process {
     }
 
     fn random(&self) -> u64 {
-        lock(&self.random).next()
+        lock(&self.random).number()
     }
 
     fn worker(&self) -> Box<dyn Worker> {

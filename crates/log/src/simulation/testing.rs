@@ -34,8 +34,8 @@ mod run;
 mod tests;
 mod value;
 
-pub use super::random::Random;
 pub use failure::{Cause, Failure};
+pub use heardof_sim::platform::Random;
 pub use run::Summary;
 
 use crate::encoding::encode_cbor_command;
@@ -232,7 +232,7 @@ pub fn commit(index: u64, records: Vec<(String, Option<Vec<u8>>)>) -> crate::Com
 #[doc(hidden)]
 #[must_use]
 pub fn random(seed: u64) -> Random {
-    Random(seed)
+    Random::new(seed)
 }
 
 fn encode_typed<C: Serialize + DeserializeOwned + Debug>(command: &C) -> Input {

@@ -1,13 +1,13 @@
 //! A sample of the random runs, and scenarios with an expected outcome.
 
 use super::ledger::{Command, ID_LIFETIME, request};
-use super::network::{Cut, End, Weather};
 use super::system::START;
 use super::world::{Crash, Shape, World};
 use super::{Coverage, MS, TIMEOUT, run};
 use crate::RequestId;
 use crate::environment::lock;
 use crate::error::ReplicaError;
+use heardof_sim::platform::{Cut, End, Weather};
 use heardof_test_support::by_tier;
 
 #[test]

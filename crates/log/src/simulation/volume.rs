@@ -4,9 +4,9 @@
 //! few changes of the directory.
 
 use super::defects::Defects;
-use super::random::Random;
 use crate::environment::lock;
 use crate::fs::{File, FileSystem, Lock, Mode};
+use heardof_sim::platform::Random;
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::ops::Range;

@@ -4,9 +4,7 @@ use super::application::{Access, Handle, Later, Launch, Started, poll};
 use super::clients::Clients;
 use super::driver::{Driver, Machine};
 use super::ledger::{Ledger, PROGRAM, Program};
-use super::network::{Network, Weather};
 use super::oracle::{Oracle, View, host_of};
-use super::random::Random;
 use super::store::Store;
 use super::system::Process;
 use super::volume::{Mount, Volume};
@@ -18,6 +16,7 @@ use crate::run::{Admission, Contact};
 use crate::server::{frame, hello, kind};
 use crate::settings::Settings;
 use crate::{Config, Event, Members, OnDisk, Ordering, Start};
+use heardof_sim::platform::{Network, Random, Weather};
 use std::cell::{Cell, RefCell};
 use std::io;
 use std::net::SocketAddr;
@@ -126,9 +125,9 @@ fn print_event(event: &Event) {
 impl World {
     /// The hosts of the first members, none of them running.
     pub(super) fn new(seed: u64, shape: Shape) -> World {
-        let mut random = Random(seed);
+        let mut random = Random::new(seed);
         let (mut network, mut oracle) = (Network::default(), Oracle::default());
-        (network.random, network.weather) = (Random(random.next()), Weather::calm());
+        (network.random, network.weather) = (Random::new(random.number()), Weather::calm());
         let [peers, clients] = [PEER_PORT, CLIENT_PORT]
             .map(|port| (0..shape.replicas).map(|host| address(port, host)).collect::<Vec<_>>());
         (oracle.members, oracle.first_id) = (Members::first(&peers, &clients), 1);
@@ -252,7 +251,7 @@ impl World {
     pub(super) fn prepare(&mut self, host: usize) -> (Arc<Process>, Launch) {
         let (config, start, contact) = self.command_line(host);
         self.trace(format_args!("host {host} starts as {start:?}"));
-        let process = Arc::new(Process::new(self.random.next()));
+        let process = Arc::new(Process::new(self.random.number()));
         let Host { machine, volume, .. } = &self.hosts[host];
         let env = Environment {
             system: process.clone(),

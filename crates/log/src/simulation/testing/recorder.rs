@@ -9,7 +9,7 @@ use super::value::{Value, difference};
 use crate::Entry;
 use crate::encoding::decode_command;
 use crate::handle::message;
-use crate::simulation::random::Random;
+use heardof_sim::platform::Random;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::any::Any;
@@ -102,7 +102,7 @@ impl Recorder {
     pub(super) fn new(seed: u64, draw: Draw, observer: Observer) -> Recorder {
         Recorder {
             seed,
-            random: Random(!seed),
+            random: Random::new(!seed),
             draw,
             observer,
             commands: vec![],

@@ -7,10 +7,10 @@ use crate::environment::Environment;
 use crate::error::{MachineStep, ReplicaError};
 use crate::simulation::application::{Launch, Started};
 use crate::simulation::lockstep::Recordings;
-use crate::simulation::network::Cut;
 use crate::simulation::world::{Crash, Guest, Shape, World};
 use crate::simulation::{MS, TIMEOUT};
 use crate::{Entry, Ordering};
+use heardof_sim::platform::Cut;
 use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -229,7 +229,7 @@ impl Plan {
             Fault::Outage,
             Fault::Replacement,
         ];
-        faults.sort_by_cached_key(|_| world.random.next());
+        faults.sort_by_cached_key(|_| world.random.number());
         for (fault, done) in faults.into_iter().zip(1..) {
             world.make_whole();
             while recorder::length() < self.commands_per_seed * done / faults.len() {

@@ -1,17 +1,20 @@
 //! The simulated network. Frames with votes may be lost, duplicated, damaged and reordered.
-//! Connections deliver their bytes in order, or break.
+//! Connections deliver their bytes in order, or break. Both share the queue of a limited link.
 
-use super::MS;
-use super::random::Random;
+use super::{Limits, MS, Random};
 use heardof_core::Pid;
 use std::collections::BTreeMap;
 
 /// A connection breaks when its bytes are held up for longer than this.
 const MAX_STALL: u64 = 500 * MS;
+/// A frame is lost if so many bytes wait for its link: the buffers of a process and its system.
+const MAX_QUEUED_BYTES: u64 = 12 << 20;
+/// A limited connection delivers so many bytes at once.
+const PIECE_BYTES: usize = 16 << 10;
 
 /// The links that are cut for a while.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Cut {
+pub enum Cut {
     /// Two parts: the hosts whose bits are set, and the others.
     Split(u64),
     /// The same, with one host that reaches both.
@@ -29,20 +32,20 @@ pub(super) enum Cut {
 
 /// How the network behaves. Shares are in hundredths.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Weather {
-    pub(super) min_delay: u64,
-    pub(super) jitter: u64,
-    pub(super) loss: u64,
+pub struct Weather {
+    pub min_delay: u64,
+    pub jitter: u64,
+    pub loss: u64,
     /// Frames that arrive twice, that arrive again long after, and that have a wrong bit.
-    pub(super) twice: u64,
-    pub(super) stale: u64,
-    pub(super) flipped: u64,
+    pub twice: u64,
+    pub stale: u64,
+    pub flipped: u64,
     /// And when it ends.
-    pub(super) cut: Option<(u64, Cut)>,
+    pub cut: Option<(u64, Cut)>,
 }
 
 impl Weather {
-    pub(super) fn calm() -> Weather {
+    pub fn calm() -> Weather {
         Weather { min_delay: MS / 20, jitter: MS / 5, ..Weather::default() }
     }
 
@@ -68,23 +71,23 @@ impl Weather {
 }
 
 /// One end of a connection. The other end has the index `end ^ 1`.
-pub(super) type End = usize;
+pub type End = usize;
 
 #[derive(Default)]
-pub(super) struct Socket {
+pub struct Socket {
     /// `None` for a client or an operator, whom no cut affects.
     host: Option<usize>,
     /// Bytes that have arrived and are not consumed.
-    pub(super) received: Vec<u8>,
+    pub received: Vec<u8>,
     /// The other end has closed, or cannot be reached.
-    pub(super) is_broken: bool,
+    pub is_broken: bool,
     is_closed: bool,
     /// When the last bytes that are on their way here arrive.
     arrives_at: u64,
 }
 
 /// What has arrived at a server.
-pub(super) enum Input {
+pub enum Input {
     Frame(Pid, Vec<u8>),
     Accepted(End),
     Readable(End),
@@ -105,19 +108,33 @@ enum Packet {
 
 /// The ports of a host.
 #[derive(Default)]
-pub(super) struct Ports {
+pub struct Ports {
     /// The number of the server that listens.
-    pub(super) server: Option<u64>,
-    pub(super) inbox: Vec<Input>,
+    pub server: Option<u64>,
+    pub inbox: Vec<Input>,
+}
+
+/// A limited link, in one direction.
+#[derive(Default)]
+struct Queue {
+    /// When its last byte has left, and when its last frame arrives.
+    idle_at: u64,
+    frame_at: u64,
 }
 
 #[derive(Default)]
-pub(super) struct Network {
-    pub(super) now: u64,
-    pub(super) weather: Weather,
-    pub(super) random: Random,
-    pub(super) sockets: Vec<Socket>,
-    pub(super) ports: BTreeMap<usize, Ports>,
+pub struct Network {
+    pub now: u64,
+    pub weather: Weather,
+    pub random: Random,
+    pub sockets: Vec<Socket>,
+    pub ports: BTreeMap<usize, Ports>,
+    /// By host. While there are any, frames keep their order, as on a connection.
+    pub limits: Vec<Limits>,
+    /// What hosts have sent each other.
+    pub sent_bytes: u64,
+    /// By sender and receiver.
+    queues: BTreeMap<(usize, usize), Queue>,
     /// By time of arrival, and then in the order of sending.
     packets: BTreeMap<(u64, u64), Packet>,
     count: u64,
@@ -133,17 +150,47 @@ impl Network {
         self.weather.min_delay + self.random.below(self.weather.jitter)
     }
 
+    fn link(&self, from: usize, to: usize) -> Limits {
+        let of = |host: usize| self.limits.get(host).copied().unwrap_or_default();
+        of(from).combined(of(to))
+    }
+
+    /// Queues bytes that may leave at this time. Returns when the link has delivered them.
+    fn enqueue(&mut self, from: usize, to: usize, leaves: u64, bytes: usize) -> u64 {
+        let Limits { round_trip, byte_time, .. } = self.link(from, to);
+        self.sent_bytes += bytes as u64;
+        if byte_time == 0 {
+            return leaves + round_trip / 2;
+        }
+
+        let queue = self.queues.entry((from, to)).or_default();
+        queue.idle_at = queue.idle_at.max(leaves) + bytes as u64 * byte_time;
+        queue.idle_at + round_trip / 2
+    }
+
+    fn is_full(&self, from: usize, to: usize) -> bool {
+        let byte_time = self.link(from, to).byte_time;
+        let is_long = |queue: &Queue| queue.idle_at > self.now + MAX_QUEUED_BYTES * byte_time;
+        byte_time > 0 && self.queues.get(&(from, to)).is_some_and(is_long)
+    }
+
+    /// Ends all limits. Bytes that are queued keep their time of arrival.
+    pub fn lift_limits(&mut self) {
+        self.limits.clear();
+        self.queues.clear();
+    }
+
     fn chance(&mut self, hundredths: u64) -> bool {
         hundredths > 0 && self.random.below(100) < hundredths
     }
 
-    pub(super) fn listen(&mut self, host: usize) {
+    pub fn listen(&mut self, host: usize) {
         self.count += 1;
         self.ports.insert(host, Ports { server: Some(self.count), inbox: vec![] });
     }
 
     /// The server of a host has ended. Connections that it has not looked at yet end with it.
-    pub(super) fn stop_listening(&mut self, host: usize) {
+    pub fn stop_listening(&mut self, host: usize) {
         for input in self.ports.remove(&host).unwrap_or_default().inbox {
             if let Input::Accepted(end) = input {
                 self.close(end);
@@ -151,13 +198,18 @@ impl Network {
         }
     }
 
-    pub(super) fn send_frame(&mut self, (host, from): (usize, Pid), to: usize, frame: &[u8]) {
+    pub fn send_frame(&mut self, (host, from): (usize, Pid), to: usize, frame: &[u8]) {
         let Some(server) = self.ports.get(&to).and_then(|ports| ports.server) else { return };
         let leaves = match (self.weather.blocked_until(self.now, host, to), self.weather.cut) {
             (None, _) => self.now,
             (Some(until), Some((_, Cut::Clog(_)))) => until,
             _ => return,
         };
+        if self.is_full(host, to) {
+            return;
+        }
+
+        let delivered = self.enqueue(host, to, leaves, frame.len());
         let Weather { loss, twice, stale, flipped, .. } = self.weather;
         let copies = [
             (!self.chance(loss)).then_some(0),
@@ -170,24 +222,33 @@ impl Network {
                 let bit = self.random.below(8 * bytes.len() as u64) as usize;
                 bytes[bit / 8] ^= 1 << (bit % 8);
             }
-            let at = leaves + self.delay() + self.random.below(lateness);
+            let mut at = delivered + self.delay() + self.random.below(lateness);
+            if !self.limits.is_empty() {
+                let queue = self.queues.entry((host, to)).or_default();
+                at = at.max(queue.frame_at);
+                queue.frame_at = at;
+            }
             self.schedule(at, Packet::Frame { to, server, from, bytes });
         }
     }
 
     /// Opens a connection to the client address of a host, and returns the caller's end.
-    pub(super) fn connect(&mut self, from: Option<usize>, to: usize) -> End {
+    pub fn connect(&mut self, from: Option<usize>, to: usize) -> End {
         let end = self.sockets.len();
         self.sockets.extend([from, Some(to)].map(|host| Socket { host, ..Socket::default() }));
         self.transmit(end ^ 1, Packet::Connect(end ^ 1));
         end
     }
 
-    pub(super) fn send(&mut self, from: End, bytes: Vec<u8>) {
-        self.transmit(from ^ 1, Packet::Bytes(from ^ 1, bytes));
+    pub fn send(&mut self, from: End, bytes: Vec<u8>) {
+        // On a narrow link, the first bytes arrive long before the last.
+        let piece = if self.limits.is_empty() { usize::MAX } else { PIECE_BYTES };
+        for piece in bytes.chunks(piece) {
+            self.transmit(from ^ 1, Packet::Bytes(from ^ 1, piece.to_vec()));
+        }
     }
 
-    pub(super) fn close(&mut self, end: End) {
+    pub fn close(&mut self, end: End) {
         if !std::mem::replace(&mut self.sockets[end].is_closed, true) {
             self.sockets[end].received = vec![];
             self.transmit(end ^ 1, Packet::Reset(end ^ 1));
@@ -199,8 +260,9 @@ impl Network {
         let mut at = self.now + MS / 50;
         if let (Some(sender), Some(receiver)) = (self.sockets[to ^ 1].host, self.sockets[to].host) {
             let leaves = self.weather.blocked_until(self.now, sender, receiver).unwrap_or(self.now);
+            let length = if let Packet::Bytes(_, bytes) = &packet { bytes.len() } else { 0 };
             // A lost packet is sent again.
-            at = leaves
+            at = self.enqueue(sender, receiver, leaves, length)
                 + self.delay()
                 + if self.chance(self.weather.loss / 4) { 20 * MS } else { 0 };
             if leaves > self.now + MAX_STALL {
@@ -213,12 +275,12 @@ impl Network {
         self.schedule(at, packet);
     }
 
-    pub(super) fn next_arrival(&self) -> u64 {
+    pub fn next_arrival(&self) -> u64 {
         self.packets.first_key_value().map_or(u64::MAX, |((at, _), _)| *at)
     }
 
     /// Delivers the next packet. Returns the host whose server or clients have something to read.
-    pub(super) fn deliver(&mut self) -> Option<usize> {
+    pub fn deliver(&mut self) -> Option<usize> {
         let (end, input) = match self.packets.pop_first()?.1 {
             Packet::Frame { to, server, from, bytes } => {
                 self.ports

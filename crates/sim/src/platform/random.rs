@@ -3,10 +3,18 @@
 /// Random numbers that depend on the seed alone.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct Random(pub(super) u64);
+pub struct Random(u64);
 
 impl Random {
-    pub(super) fn next(&mut self) -> u64 {
+    /// **No stable API.**
+    #[doc(hidden)]
+    pub fn new(seed: u64) -> Random {
+        Random(seed)
+    }
+
+    /// Any number. **No stable API.**
+    #[doc(hidden)]
+    pub fn number(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let z = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
@@ -15,7 +23,7 @@ impl Random {
 
     /// A number that is less than the bound; 0 if the bound is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
-        self.next() % bound.max(1)
+        self.number() % bound.max(1)
     }
 
     /// True once in so many calls, on average.
