@@ -1,14 +1,13 @@
-//! The rules for data directories, for nodes and for the replicated log. For example,
+//! The real file system, for nodes and for the replicated log. For example,
 //! `create_directory(path, sync_directory)` survives a power failure. No stable API.
 
-use std::fs::{DirBuilder, File, OpenOptions};
-use std::io::{self, ErrorKind};
-use std::path::Path;
+pub use heardof_node::disk::{is_full, parent_directory};
 
-/// Whether a write may succeed once the disk has room.
-pub fn is_full(error: &io::Error) -> bool {
-    matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
-}
+use crate::FileLock;
+use heardof_node::disk::{self, FileSystem, Lock, Mode};
+use std::fs::{DirBuilder, File, OpenOptions};
+use std::io::{self, IoSlice, Read, Seek, SeekFrom, Write};
+use std::path::Path;
 
 /// Creates a directory, with mode 0700 on Unix, and its missing ancestors, and calls `sync` with the
 /// parent of each. Without that sync, a power failure can remove the new directory together with the
@@ -25,12 +24,6 @@ pub fn create_directory(path: &Path, sync: impl FnMut(&Path) -> io::Result<()>) 
     missing.into_iter().map(parent_directory).try_for_each(sync)
 }
 
-/// The directory that contains `path`. For a bare name, `Path::parent` returns an empty path, which
-/// cannot be opened.
-pub fn parent_directory(path: &Path) -> &Path {
-    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
-}
-
 /// Makes the names in a directory durable.
 pub fn sync_directory(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
@@ -44,4 +37,116 @@ pub fn owner_only() -> OpenOptions {
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     options
+}
+
+/// The files of the operating system. Only their owner can read those that it creates.
+#[derive(Debug)]
+pub struct OsFiles;
+
+impl FileSystem for OsFiles {
+    fn create_directory(&self, path: &Path) -> io::Result<()> {
+        create_directory(path, sync_directory)
+    }
+
+    fn sync_directory(&self, path: &Path) -> io::Result<()> {
+        sync_directory(path)
+    }
+
+    fn list(&self, path: &Path) -> io::Result<Vec<String>> {
+        std::fs::read_dir(path)?
+            .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
+            .collect()
+    }
+
+    fn lock(&self, path: &Path) -> io::Result<Option<Lock>> {
+        Ok(FileLock::acquire(path)?.map(|lock| Box::new(lock) as Lock))
+    }
+
+    fn open(&self, path: &Path, mode: Mode) -> io::Result<Box<dyn disk::File>> {
+        let mut options = owner_only();
+        match mode {
+            Mode::Read => options.read(true),
+            Mode::Write => options.read(true).write(true).create(true),
+            Mode::Create => options.write(true).create(true).truncate(true),
+            Mode::Overwrite => options.write(true),
+            Mode::Append => options.append(true),
+            Mode::AppendNew => options.append(true).create_new(true),
+        };
+        let file = options.open(path)?;
+        #[cfg(unix)]
+        if mode == Mode::Write {
+            // A file that is reused may come from a release that let everybody read it. Some file
+            // systems have no permissions.
+            let _ = file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o600));
+        }
+        Ok(Box::new(OsFile(file)))
+    }
+
+    fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
+        std::fs::rename(from, to)
+    }
+
+    fn remove(&self, path: &Path) -> io::Result<()> {
+        std::fs::remove_file(path)
+    }
+
+    fn is_special(&self, path: &Path) -> bool {
+        std::fs::symlink_metadata(path).is_ok_and(|found| !found.is_file())
+    }
+}
+
+struct OsFile(File);
+
+impl Read for OsFile {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        self.0.read(out)
+    }
+
+    /// A file reserves its length at once.
+    fn read_to_end(&mut self, out: &mut Vec<u8>) -> io::Result<usize> {
+        self.0.read_to_end(out)
+    }
+}
+
+impl Write for OsFile {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.write(bytes)
+    }
+
+    fn write_vectored(&mut self, parts: &[IoSlice<'_>]) -> io::Result<usize> {
+        self.0.write_vectored(parts)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}
+
+impl Seek for OsFile {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        self.0.seek(to)
+    }
+}
+
+impl disk::File for OsFile {
+    fn length(&self) -> io::Result<u64> {
+        Ok(self.0.metadata()?.len())
+    }
+
+    fn set_length(&mut self, length: u64) -> io::Result<()> {
+        self.0.set_len(length)
+    }
+
+    fn sync_data(&mut self) -> io::Result<()> {
+        self.0.sync_data()
+    }
+
+    fn sync_all(&mut self) -> io::Result<()> {
+        self.0.sync_all()
+    }
+
+    #[cfg(unix)]
+    fn write_all_at(&mut self, bytes: &[u8], offset: u64) -> io::Result<()> {
+        std::os::unix::fs::FileExt::write_all_at(&self.0, bytes, offset)
+    }
 }

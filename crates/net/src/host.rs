@@ -12,7 +12,7 @@
 use crate::clients::Clients;
 use crate::clock::now;
 use crate::cluster::AUTHENTIC_LINKS;
-use crate::disk::{Disk, Edition, FULL, Opened, Truncation};
+use crate::disk::{self, Disk, Edition, FULL, Opened, Truncation};
 use crate::files::is_full;
 use crate::refused::Losses;
 use crate::refused::{Greeting, Origin, Refusals, Refused};
@@ -222,7 +222,7 @@ impl Identity {
         truncation: Truncation,
     ) -> Result<Opened, NetError> {
         let Some(behaviour) = self.behaviour else {
-            return Disk::open(folder, &self.owner(), truncation);
+            return disk::open(folder, &self.owner(), truncation);
         };
         let me = self.header.sender;
         let fingerprint = self.greeting.fingerprint;
@@ -234,8 +234,10 @@ impl Identity {
             earlier.header = header(cluster, me, first, &self.parameters);
             earlier.greeting.fingerprint = first;
         }
-        if earlier.header != self.header && Disk::belongs_to(folder, &earlier.owner()) {
-            let opened = Disk::open(folder, &earlier.owner(), truncation)?;
+        if earlier.header != self.header
+            && Disk::belongs_to(&disk::directory(folder), &earlier.owner())
+        {
+            let opened = disk::open(folder, &earlier.owner(), truncation)?;
             if !opened.entries.is_empty() {
                 *self = earlier;
                 Edition { first: self.greeting.fingerprint, ..own }.store(folder, me)?;
@@ -246,7 +248,7 @@ impl Identity {
         }
 
         let opened =
-            Disk::open(folder, &self.owner(), truncation).map_err(|error| match error {
+            disk::open(folder, &self.owner(), truncation).map_err(|error| match error {
                 NetError::Refused { path, refusal: Refusal::Foreign { what: "algorithm" } } => {
                     let what = Edition::explain(stored.as_ref(), &own);
                     NetError::Refused { path, refusal: Refusal::Foreign { what } }
@@ -274,7 +276,6 @@ pub(crate) struct Host {
     hello: Vec<u8>,
     pub(crate) identity: Identity,
     pub(crate) disk: Option<Disk>,
-    owner: Owner,
     pub(crate) trace: Option<TraceFile>,
     /// Frames and outputs wait for the disk, so a trace without room can hold them back.
     is_durable_service: bool,
@@ -319,7 +320,6 @@ impl Host {
             .transpose()?
             .map(|Opened { disk, entries }| (disk, entries))
             .unzip();
-        let owner = identity.owner();
         let Identity { header, greeting, .. } = &identity;
         let loss = Loss::new(cluster.loss, !seed);
         let hello = wire::hello(header, &greeting.bytes());
@@ -333,7 +333,6 @@ impl Host {
                 hello,
                 identity,
                 disk,
-                owner,
                 trace: None,
                 is_durable_service: storage.is_some() && truncation == Truncation::Refused,
                 loss,
@@ -392,7 +391,7 @@ impl Host {
     }
     /// How often the disk was full.
     pub(crate) fn full_disk(&self) -> u64 {
-        self.disk.as_ref().map_or(0, |disk| disk.full)
+        self.disk.as_ref().map_or(0, Disk::full_count)
     }
 
     /// The next refusal to report.
@@ -411,15 +410,14 @@ impl Host {
 
     /// How long it is to the next thing that must happen, whatever the network does.
     pub(crate) fn idle(&self, node: &dyn Engine) -> Duration {
-        let now = now();
+        let now = self.start.elapsed();
         let timer = node.poll_timer().map_or(Duration::MAX, Duration::from_nanos);
         let again = if self.is_trace_stuck() {
             Some(now + FULL)
         } else {
-            self.disk.as_ref().and_then(|disk| disk.again(now))
+            self.disk.as_ref().and_then(|disk| disk.again(nanos(now))).map(Duration::from_nanos)
         };
-        let disk = again.map_or(Duration::MAX, |again| again.saturating_duration_since(self.start));
-        timer.min(disk).saturating_sub(now - self.start)
+        timer.min(again.unwrap_or(Duration::MAX)).saturating_sub(now)
     }
 
     /// Waits at most so long for frames, hands them to the node, tells `heard` of those it took,
@@ -472,9 +470,9 @@ impl Host {
                 return Ok(());
             }
             let Some(disk) = &mut self.disk else { return Ok(()) };
-            let done = disk.commit(now())?;
+            let done = disk.commit(nanos(self.start.elapsed()))?;
             if done.is_empty() {
-                return disk.tidy(&self.owner);
+                return Ok(disk.tidy()?);
             }
             let now = nanos(self.start.elapsed());
             for (instance, round) in done {
@@ -575,7 +573,7 @@ mod tests {
         host.trace =
             Some(TraceFile { path: path.clone(), file: small, lines, has_messages: false });
         host.disk.as_mut().unwrap().put(0, &Entry::State { round: 1, bytes: vec![] }, Some(1));
-        let is_stored = |host: &Host| host.disk.as_ref().unwrap().again(now()).is_none();
+        let is_stored = |host: &Host| host.disk.as_ref().unwrap().again(0).is_none();
 
         host.settle(&mut hosted, &mut |_, _| ()).unwrap();
         assert!(host.is_disk_full() && !is_stored(&host));

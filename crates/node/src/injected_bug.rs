@@ -72,6 +72,8 @@ heardof_core::bugs! {
     DamageIsTheEnd "damage-is-the-end",
     /// A last batch with one flipped bit is mistaken for a torn one.
     FlipIsTorn "flip-is-torn",
+    /// The directory is not synced after a running process has compacted its log.
+    RenameUnsynced "rename-unsynced",
     /// With liars and assumed synchrony, a process that has heard all leaves its round early.
     RoundEndsEarly "round-ends-early",
     /// With liars, a deadline starts without n − f processes in the round, and one late sender

@@ -51,6 +51,8 @@ mod clock;
 mod config;
 mod counters;
 mod decision;
+#[doc(hidden)]
+pub mod disk;
 mod early;
 mod evidence;
 pub mod faulty;

@@ -11,9 +11,10 @@
 //!
 //! Without the file, the log accepts only its first text.
 
-use super::{failed, is_full, parent_directory, sync_directory, write};
 use crate::NetError;
+use crate::files::{OsFiles, is_full, parent_directory, sync_directory};
 use heardof_core::Pid;
+use heardof_node::disk::FileSystem;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
@@ -64,7 +65,7 @@ impl Edition {
             {
                 return Ok(None);
             }
-            Err(error) => return Err(failed(process, &path)(error)),
+            Err(error) => return Err(NetError::Storage { process, path, error }),
         };
 
         Edition::parse(&String::from_utf8_lossy(&bytes)).map(Some).ok_or_else(|| {
@@ -95,11 +96,12 @@ impl Edition {
         let path = path(directory, process);
         let beside = path.with_extension("algorithm.new");
 
-        let stored = write(&beside, text.as_bytes())
+        let stored = OsFiles
+            .write_new(&beside, text.as_bytes())
             .and_then(|_| std::fs::rename(&beside, &path))
             .and_then(|()| sync_directory(parent_directory(&path)));
         match stored {
-            Err(error) if !is_full(&error) => Err(failed(process, &path)(error)),
+            Err(error) if !is_full(&error) => Err(NetError::Storage { process, path, error }),
             _ => Ok(()),
         }
     }

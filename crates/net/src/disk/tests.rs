@@ -1,9 +1,17 @@
 //! Logs in real files, on a disk that fails as it is told.
 
 use super::*;
-use crate::clock::now;
+use crate::files::{create_directory, parent_directory};
+use heardof_core::Pid;
+use heardof_node::InstanceId;
+use heardof_node::disk::Medium;
+use heardof_node::storage::{self, Entry};
 use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::fs::{File, OpenOptions};
+use std::io::{self, ErrorKind, Write};
 use std::ops::Range;
+use std::path::PathBuf;
 use std::rc::Rc;
 
 /// The file of a log, and how its disk fails. The test can change that through a shared handle.
@@ -28,8 +36,8 @@ impl Fails {
     /// The disk fails as it is told from now on.
     pub(crate) fn on(disk: &mut Disk, told: Told) -> Rc<RefCell<Told>> {
         let told = Rc::new(RefCell::new(told));
-        let file = OpenOptions::new().append(true).open(&disk.path).expect("it is there");
-        disk.medium = Box::new(Fails { file, synced: disk.length, told: told.clone() });
+        let file = OpenOptions::new().append(true).open(disk.path()).expect("it is there");
+        disk.set_medium(Box::new(Fails { file, synced: disk.length(), told: told.clone() }));
         told
     }
 }
@@ -77,12 +85,12 @@ pub(crate) fn folder(name: &str) -> PathBuf {
 
 fn open(folder: &Path) -> (Disk, BTreeMap<InstanceId, Entry>) {
     let Opened { disk, entries } =
-        Disk::open(folder, &owner(), Truncation::Unnoticed).expect("a log that can be trusted");
+        super::open(folder, &owner(), Truncation::Unnoticed).expect("a log that can be trusted");
     (disk, entries)
 }
 
 fn refused(folder: &Path) -> String {
-    Disk::open(folder, &owner(), Truncation::Unnoticed).err().expect("refused").to_string()
+    super::open(folder, &owner(), Truncation::Unnoticed).err().expect("refused").to_string()
 }
 
 #[test]
@@ -93,8 +101,8 @@ fn a_batch_is_one_sync() {
     disk.put(1, &state(4), Some(4));
     disk.put(2, &state(5), Some(5));
     disk.put(3, &Entry::Over { bytes: vec![] }, None);
-    assert_eq!(disk.commit(now()).expect("durable"), [(1, 4), (2, 5)]);
-    assert_eq!((told.borrow().syncs, disk.commit(now()).expect("nothing to do")), (1, vec![]));
+    assert_eq!(disk.commit(0).expect("durable"), [(1, 4), (2, 5)]);
+    assert_eq!((told.borrow().syncs, disk.commit(0).expect("nothing to do")), (1, vec![]));
     drop(disk);
     assert_eq!(open(&folder).1.len(), 3);
     std::fs::remove_dir_all(&folder).expect("removed");
@@ -103,19 +111,22 @@ fn a_batch_is_one_sync() {
 #[test]
 fn a_full_disk_is_tried_again_in_order() {
     let folder = folder("full");
-    let (mut disk, start) = (open(&folder).0, now());
+    let (mut disk, start) = (open(&folder).0, 0);
     Fails::on(&mut disk, Told { full: 0..1, ..Told::default() });
     disk.put(1, &state(4), Some(4));
-    assert_eq!((disk.commit(start).expect("waits"), disk.full, disk.is_full()), (vec![], 1, true));
     assert_eq!(
-        std::fs::metadata(&disk.path).expect("there").len(),
-        disk.length,
+        (disk.commit(start).expect("waits"), disk.full_count(), disk.is_full()),
+        (vec![], 1, true)
+    );
+    assert_eq!(
+        std::fs::metadata(disk.path()).expect("there").len(),
+        disk.length(),
         "half a batch is cut off"
     );
     disk.put(2, &state(7), Some(7));
-    assert_eq!(disk.commit(start + FULL / 2).expect("not yet"), []);
-    assert_eq!(disk.again(start), Some(start + FULL));
-    assert_eq!(disk.commit(start + FULL).expect("durable"), [(1, 4), (2, 7)]);
+    assert_eq!(disk.commit(start + FULL_DISK_RETRY / 2).expect("not yet"), []);
+    assert_eq!(disk.again(start), Some(start + FULL_DISK_RETRY));
+    assert_eq!(disk.commit(start + FULL_DISK_RETRY).expect("durable"), [(1, 4), (2, 7)]);
     assert_eq!((disk.again(start), disk.is_full()), (None, false));
     drop(disk);
     assert_eq!(open(&folder).1.len(), 2);
@@ -128,7 +139,7 @@ fn a_sync_that_fails_is_the_end() {
     let mut disk = open(&folder).0;
     Fails::on(&mut disk, Told { fails: Some(0), ..Told::default() });
     disk.put(1, &state(4), Some(4));
-    let error = disk.commit(now()).expect_err("nobody goes on").to_string();
+    let error = NetError::from(disk.commit(0).expect_err("nobody goes on")).to_string();
     let expected = "p3.log: p3 cannot persist its state: as asked; the process has stopped, and \
                     recovers from its disk when restarted";
     assert!(error.ends_with(expected), "{error}");
@@ -142,21 +153,21 @@ fn what_is_durable_comes_back() {
     assert!(entries.is_empty());
     for round in 0..10 {
         disk.put(8, &state(round), Some(round));
-        assert_eq!(disk.commit(now()).expect("durable"), [(8, round)]);
+        assert_eq!(disk.commit(0).expect("durable"), [(8, round)]);
     }
     let error = refused(&folder);
     assert!(error.ends_with("p3.log: p3 is already running and uses this log"), "{error}");
-    let long = disk.length;
+    let long = disk.length();
     drop(disk);
     let (disk, entries) = open(&folder);
     assert_eq!((entries.get(&8), entries.len()), (Some(&state(9)), 1));
-    assert!(disk.length < long / 5, "only the last record is kept");
+    assert!(disk.length() < long / 5, "only the last record is kept");
     drop(disk);
     let path = folder.join("p3.log");
     let mut bytes = std::fs::read(&path).expect("there");
     *bytes.last_mut().expect("a checksum") ^= 1;
     std::fs::write(&path, &bytes).expect("written");
-    let error = Disk::open(&folder, &owner(), Truncation::Unnoticed).err().expect("a flipped bit");
+    let error = super::open(&folder, &owner(), Truncation::Unnoticed).err().expect("a flipped bit");
     assert!(matches!(error, NetError::Refused { .. }), "{error}");
     assert_eq!(std::fs::read(&path).expect("there"), bytes, "and left as it is");
     std::fs::remove_dir_all(&folder).expect("removed");
@@ -169,7 +180,7 @@ fn a_replacement_that_was_not_finished_is_void() {
     let folder = folder("replaced");
     let mut disk = open(&folder).0;
     disk.put(8, &state(1), Some(1));
-    disk.commit(now()).expect("durable");
+    disk.commit(0).expect("durable");
     drop(disk);
     let new = std::fs::read(folder.join("p3.log")).expect("there");
     for written in [0, 1, storage::HEADER, storage::HEADER + 1, 100, new.len()] {
@@ -190,15 +201,38 @@ fn a_log_that_has_grown_long_is_written_anew() {
     let large = |k: u8| Entry::State { round: k.into(), bytes: vec![k; 1 << 20] };
     for k in 0..17 {
         disk.put(1, &large(k), Some(k.into()));
-        disk.commit(now()).expect("durable");
-        disk.tidy(&owner()).expect("written anew");
+        disk.commit(0).expect("durable");
+        disk.tidy().expect("written anew");
     }
-    assert!(disk.length < 3 << 20, "{} bytes", disk.length);
+    assert!(disk.length() < 3 << 20, "{} bytes", disk.length());
     disk.put(1, &large(99), None);
-    disk.commit(now()).expect("durable");
+    disk.commit(0).expect("durable");
     drop(disk);
     assert_eq!(open(&folder).1.get(&1), Some(&large(99)));
     std::fs::remove_dir_all(&folder).expect("removed");
+}
+
+#[test]
+fn a_filled_log_seldom_grows_and_recovery_ignores_its_zeros() {
+    let folder = folder("filled");
+    let mut disk = super::open(&folder, &owner(), Truncation::Refused).expect("it is new").disk;
+    let (mut plain, mut log) = storage::create(&owner());
+
+    let mut lengths = vec![];
+    for key in 0..200 {
+        disk.put(key, &state(key), None);
+        disk.commit(0).expect("durable");
+        log.put(key, &state(key));
+        plain.extend(log.seal().expect("it has an entry"));
+
+        let bytes = std::fs::read(disk.path()).expect("there");
+        assert_eq!(storage::recover(&owner(), &bytes), storage::recover(&owner(), &plain));
+        lengths.push(bytes.len());
+    }
+
+    std::fs::remove_dir_all(&folder).expect("removed");
+    lengths.dedup();
+    assert!(lengths.len() < 50, "{lengths:?}");
 }
 
 #[test]

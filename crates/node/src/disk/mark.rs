@@ -5,23 +5,17 @@
 //! The file has the length and its complement, as two little-endian `u64`. It is not synced when it
 //! rises, because an older bound holds too.
 
-use crate::files::owner_only;
+use super::fs::{File, FileSystem, Mode};
 use heardof_core::value::{decode_all, encoded};
-use std::fs::File;
 use std::io::{self, Read, Seek, Write};
 use std::path::Path;
 
-pub(super) struct Mark(File);
+pub(super) struct Mark(Box<dyn File>);
 
 impl Mark {
     /// Opens or creates the mark of the log at `log`, and returns its bound. A torn mark gives 0.
-    pub(super) fn open(log: &Path) -> io::Result<(Mark, u64)> {
-        let mut file = owner_only()
-            .read(true)
-            .write(true)
-            .create(true)
-            .truncate(false)
-            .open(log.with_extension("length"))?;
+    pub(super) fn open(files: &dyn FileSystem, log: &Path) -> io::Result<(Mark, u64)> {
+        let mut file = files.open(&log.with_extension("length"), Mode::Write)?;
         let mut bytes = vec![];
         file.read_to_end(&mut bytes)?;
         let bound = decode_all::<(u64, u64)>(&bytes)
@@ -38,7 +32,7 @@ impl Mark {
 
     /// Call it before the log is replaced by a shorter one.
     pub(super) fn clear(&mut self) -> io::Result<()> {
-        self.0.set_len(0)?;
+        self.0.set_length(0)?;
         self.0.sync_all()
     }
 }
