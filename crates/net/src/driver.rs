@@ -209,7 +209,7 @@ pub fn run<P: Specified>(
 
 /// What this process derives coins and injected loss from.
 fn own_seed(options: &Options, me: Pid) -> u64 {
-    options.seed.wrapping_add((me.index() as u64 + 1).wrapping_mul(0xd134_2543_de82_ef95))
+    crate::serve::own_seed(options.seed, me)
 }
 
 fn config(cluster: &Cluster, me: Pid, options: &Options, host: &Host) -> Config {

@@ -1,13 +1,6 @@
-//! The part that all drivers share: wait for the network, then persist and send the node's results.
-//!
-//! ```text
-//!   wait ──► frames, timers ──► the node ──► settle: trace ─► disk: one write, one sync ─► who waited goes on ─► .. ─► network
-//!                                                └────► what does not depend on the disk leaves at once
-//! ```
-//!
-//! **Persist before send**: an instance that waits for the disk has queued no message that depends
-//! on its record. So queued frames may be sent before the sync, and messages that depend on the
-//! record are sent after it.
+//! The sockets, files and clock of a node. [`heardof_node::turn`] decides in which order they are
+//! used. For example, [`Host::sync`] makes the entries of one turn durable with one write and one
+//! sync.
 
 use crate::clients::Clients;
 use crate::clock::now;
@@ -25,6 +18,7 @@ use heardof_core::process::{Faults, Process};
 use heardof_core::trace::{Header, algorithm_name, has_messages};
 use heardof_core::value::{Value, digest_bytes};
 use heardof_node::storage::{Entry, Owner, Refusal};
+use heardof_node::turn::{self, Durable, Io};
 use heardof_node::{Engine, InstanceId, Output, wire};
 use mio::Events;
 use std::collections::BTreeMap;
@@ -32,9 +26,6 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
-
-/// Settling goes on while instances go on, at most so many times: then the network has its turn.
-const SYNCS_PER_TURN: usize = 16;
 
 /// The trace file: one write for what happened at once.
 pub(crate) struct TraceFile {
@@ -285,8 +276,6 @@ pub(crate) struct Host {
     /// Where frames are written before they are sent.
     frame: Vec<u8>,
     start: Instant,
-    /// What the clock said last.
-    now: u64,
 }
 
 /// In nanoseconds, as a node counts.
@@ -339,7 +328,6 @@ impl Host {
                 injected_loss: 0,
                 frame: vec![],
                 start: now(),
-                now: 0,
             },
             entries,
         ))
@@ -382,10 +370,6 @@ impl Host {
     pub(crate) fn elapsed(&self) -> Duration {
         self.start.elapsed()
     }
-    /// What the node takes for the time: what the clock said when something was last waited for.
-    pub(crate) fn time(&self) -> u64 {
-        self.now
-    }
     pub(crate) fn losses(&self) -> &Losses {
         &self.transport.losses
     }
@@ -408,37 +392,51 @@ impl Host {
         self.trace.as_ref().is_some_and(|trace| !trace.lines.is_empty())
     }
 
-    /// How long it is to the next thing that must happen, whatever the network does.
-    pub(crate) fn idle(&self, node: &dyn Engine) -> Duration {
-        let now = self.start.elapsed();
-        let timer = node.poll_timer().map_or(Duration::MAX, Duration::from_nanos);
-        let again = if self.is_trace_stuck() {
-            Some(now + FULL)
-        } else {
-            self.disk.as_ref().and_then(|disk| disk.again(nanos(now))).map(Duration::from_nanos)
-        };
-        timer.min(again.unwrap_or(Duration::MAX)).saturating_sub(now)
+    /// When [`sync`](Host::sync) has to be called again, whatever the network does.
+    pub(crate) fn sync_due_at(&self, now: u64) -> Option<u64> {
+        if self.is_trace_stuck() {
+            return Some(now + nanos(FULL));
+        }
+        self.disk.as_ref()?.again(now)
     }
 
-    /// Waits at most so long for frames, hands them to the node, tells `heard` of those it took,
-    /// and fires the timers that are due.
+    /// The time until the node or the disk needs a turn.
+    pub(crate) fn idle(&self, node: &dyn Engine) -> Duration {
+        let now = nanos(self.elapsed());
+        turn::idle(node, now, self.sync_due_at(now))
+    }
+
+    /// [Receives](Host::receive) frames, and fires the timers that are due.
     pub(crate) fn wait(
         &mut self,
         at_most: Duration,
         node: &mut dyn Engine,
         heard: &mut dyn FnMut(&dyn Engine, Pid, u64),
-    ) -> Result<(), NetError> {
-        let Host { transport, refusals, hello, loss, injected_loss, start, now, .. } = self;
+    ) -> Result<u64, NetError> {
+        let now = self.receive(at_most, node, heard)?;
+        turn::fire_timer(node, now);
+        Ok(now)
+    }
+
+    /// Waits at most so long for frames, passes them to the node, and tells `heard` of the valid
+    /// ones. Returns the time at which it woke.
+    pub(crate) fn receive(
+        &mut self,
+        at_most: Duration,
+        node: &mut dyn Engine,
+        heard: &mut dyn FnMut(&dyn Engine, Pid, u64),
+    ) -> Result<u64, NetError> {
+        let Host { transport, refusals, hello, loss, injected_loss, start, .. } = self;
         // One look at the clock for all that is there: it has come at the same time.
         let woken = transport.wait(at_most)?;
-        *now = nanos(woken - *start);
+        let now = nanos(woken - *start);
         transport.receive(woken, |from, frame| {
             if loss.strikes() {
                 *injected_loss += 1;
                 return Origin::Unknown;
             }
-            if node.accept_frame(*now, from, frame) {
-                heard(node, from, *now);
+            if node.accept_frame(now, from, frame) {
+                heard(node, from, now);
                 Origin::Peer
             } else {
                 refusals.frame(from, frame);
@@ -447,43 +445,44 @@ impl Host {
         });
         transport.losses.refused.drain(..).for_each(|refused| refusals.tell(refused));
         refusals.greet().into_iter().for_each(|peer| transport.send(peer, hello));
-        if node.poll_timer().is_some_and(|at| at <= self.now) {
-            node.handle_timer(self.now);
-        }
-        Ok(())
+        Ok(now)
     }
 
-    /// Reports the node's outputs, persists its records and sends its frames.
+    /// [`turn::settle`], which passes each output to `tell`.
     pub(crate) fn settle(
         &mut self,
         node: &mut dyn Engine,
         tell: &mut dyn FnMut(InstanceId, &Output),
     ) -> Result<(), NetError> {
-        for _ in 0..SYNCS_PER_TURN {
-            self.outputs(node, tell)?;
-            while let Some(to) = node.poll_transmit(&mut self.frame) {
-                self.transport.send(to, &self.frame);
-            }
-            self.transport.flush();
-            // A round that is durable must be in the trace.
-            if self.is_trace_stuck() {
-                return Ok(());
-            }
-            let Some(disk) = &mut self.disk else { return Ok(()) };
-            let done = disk.commit(nanos(self.start.elapsed()))?;
-            if done.is_empty() {
-                return Ok(disk.tidy()?);
-            }
-            let now = nanos(self.start.elapsed());
-            for (instance, round) in done {
-                node.handle_durable(now, instance, round);
-            }
-        }
-        // Not to be forgotten until the next turn: what is told is taken before frames are.
-        self.outputs(node, tell)
+        turn::settle_blocking(&mut Settling { host: self, node, tell })
     }
 
-    fn outputs(
+    /// See [`Io::send`].
+    pub(crate) fn send(&mut self, node: &mut dyn Engine) {
+        while let Some(to) = node.poll_transmit(&mut self.frame) {
+            self.transport.send(to, &self.frame);
+        }
+        self.transport.flush();
+    }
+
+    /// See [`Io::sync`].
+    pub(crate) fn sync(&mut self) -> Result<Option<Durable>, NetError> {
+        // A round that is durable must be in the trace.
+        if self.is_trace_stuck() {
+            return Ok(None);
+        }
+        let Some(disk) = &mut self.disk else { return Ok(None) };
+
+        let rounds = disk.commit(nanos(self.start.elapsed()))?;
+        if rounds.is_empty() {
+            disk.tidy()?;
+            return Ok(None);
+        }
+        Ok(Some(Durable { now: nanos(self.elapsed()), rounds }))
+    }
+
+    /// See [`Io::record`]. Passes each output to `tell`.
+    pub(crate) fn record(
         &mut self,
         node: &mut dyn Engine,
         tell: &mut dyn FnMut(InstanceId, &Output),
@@ -494,33 +493,14 @@ impl Host {
             );
         }
         while let Some((instance, output)) = node.poll_output() {
-            match &output {
-                Output::Record(record) => {
-                    if let Some(trace) = &mut self.trace {
-                        trace.lines.extend(record.line().as_bytes());
-                    }
-                }
-                Output::Persist { round, bytes } => {
-                    let disk = self
-                        .disk
-                        .as_mut()
-                        .expect("a node parks its instances only where there is a disk");
-                    disk.put(
-                        instance,
-                        &Entry::State { round: *round, bytes: bytes.clone() },
-                        Some(*round),
-                    );
-                }
-                Output::Over { bytes } => {
-                    let disk = self
-                        .disk
-                        .as_mut()
-                        .expect("a node parks its instances only where there is a disk");
-                    disk.put(instance, &Entry::Over { bytes: bytes.clone() }, None);
-                }
-                _ => {}
+            if let (Output::Record(record), Some(trace)) = (&output, &mut self.trace) {
+                trace.lines.extend(record.line().as_bytes());
             }
             tell(instance, &output);
+            if let Some((entry, waits)) = turn::entry_of(output) {
+                let disk = self.disk.as_mut().expect("a node that persists has a disk");
+                disk.put(instance, &entry, waits);
+            }
         }
 
         match self.trace.as_mut().map_or(Ok(()), TraceFile::flush) {
@@ -529,6 +509,34 @@ impl Host {
             }
             flushed => flushed,
         }
+    }
+}
+
+/// A node on its host, for a driver with a loop of its own.
+struct Settling<'a> {
+    host: &'a mut Host,
+    node: &'a mut dyn Engine,
+    tell: &'a mut dyn FnMut(InstanceId, &Output),
+}
+
+impl<'a> Io for Settling<'a> {
+    type Node = dyn Engine + 'a;
+    type Error = NetError;
+
+    fn node(&mut self) -> &mut Self::Node {
+        self.node
+    }
+
+    fn record(&mut self) -> Result<(), NetError> {
+        self.host.record(self.node, self.tell)
+    }
+
+    fn send(&mut self) {
+        self.host.send(self.node);
+    }
+
+    async fn sync(&mut self) -> Result<Option<Durable>, NetError> {
+        self.host.sync()
     }
 }
 

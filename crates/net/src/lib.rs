@@ -67,6 +67,8 @@ pub use lock::FileLock;
 pub use random::random_seed;
 pub use refused::{Refused, Why};
 pub use serve::{Extensions, SHORTEST_SLEEP, ServeOptions, Served, Service, serve, serve_on};
+#[doc(hidden)]
+pub use serve::{Serving, Setup};
 pub use thread::{PolledNode, Scheduler, SharedThread};
 pub use tls::{AUTHORITY, Certificates, certificate_files, certificate_name};
 

@@ -7,7 +7,7 @@
 //!
 //! Each turn handles its input as a batch. Decisions are reported before the application proposes,
 //! new proposals share frames with those decisions, and all records share one sync. So the busier a
-//! node is, the less a decision costs.
+//! node is, the less a decision costs. The loop itself is [`heardof_node::turn::serve`].
 
 use crate::disk::Truncation;
 use crate::host::{Host, Identity, TraceFile, nanos};
@@ -17,20 +17,18 @@ use crate::{
 use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_core::trace::{Header, Received};
+use heardof_node::storage::Entry;
+use heardof_node::turn::{self, Durable, Io, LONGEST_SLEEP, Platform};
 use heardof_node::{
     Alarm, App, Config, Counters, Engine, InstanceId, LongLived, Node, Output, Timing,
 };
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// How long a node sleeps at most before it asks the application.
-const LONGEST_WAIT: Duration = Duration::from_millis(100);
-
-/// The minimum sleep of a node, unless the network wakes it: one tick of the scheduler. Few rounds
-/// end at their deadline, and a shorter sleep makes the kernel reprogram its timer each time, which
-/// costs more than the rest of the turn.
-pub const SHORTEST_SLEEP: Duration = Duration::from_millis(10);
+/// The minimum sleep of a node, unless the network wakes it: one tick of the scheduler.
+pub const SHORTEST_SLEEP: Duration = turn::SHORTEST_SLEEP;
 
 /// An application that proposes by itself.
 pub trait Service<P: Process>: App<P> {
@@ -68,7 +66,7 @@ pub trait Service<P: Process>: App<P> {
 
     /// The longest time that the node may sleep now. It wakes at least ten times a second anyway.
     fn patience(&self) -> Duration {
-        LONGEST_WAIT
+        LONGEST_SLEEP
     }
 
     /// Something went wrong with an instance.
@@ -96,10 +94,47 @@ pub trait Service<P: Process>: App<P> {
     fn synced(&mut self, _now: u64) {}
 }
 
-/// A node and its service, which may send and receive frames, too.
-struct Serving<'a, P: Process, S> {
-    node: Node<P>,
-    app: &'a mut S,
+/// A node and its service, as [`turn::serve`] runs them on any platform. **No stable API.**
+#[doc(hidden)]
+pub struct Serving<'a, P: Process, S> {
+    /// The node.
+    pub node: Node<P>,
+    /// Its service.
+    pub app: &'a mut S,
+    /// Those of this turn.
+    alarms: Vec<(InstanceId, Alarm)>,
+}
+
+impl<'a, P: Process, S: Service<P>> Serving<'a, P, S> {
+    /// Starts the node at the time 0.
+    pub fn start(mut node: Node<P>, app: &'a mut S) -> Self {
+        app.begin(&mut node);
+        node.handle_start(0, app);
+        Serving { node, app, alarms: vec![] }
+    }
+}
+
+impl<P: Process, S: Service<P>> turn::Service for Serving<'_, P, S> {
+    type Error = NetError;
+
+    fn advance(&mut self, now: u64) -> bool {
+        self.app.turn(&mut self.node, now)
+    }
+    fn sync(&mut self, now: u64) -> Result<bool, NetError> {
+        self.app.sync(&mut self.node, now)
+    }
+    fn synced(&mut self, now: u64) {
+        self.app.synced(now);
+    }
+    fn set_disk_full(&mut self, is_full: bool) {
+        self.node.set_disk_full(is_full);
+    }
+    fn end_turn(&mut self) {
+        self.alarms.drain(..).for_each(|(instance, alarm)| self.app.alarm(instance, &alarm));
+    }
+    fn sleep(&self, idle: Duration) -> Duration {
+        turn::bounded_sleep(idle.min(self.app.patience()))
+    }
 }
 
 impl<P: Process, S: Service<P>> Engine for Serving<'_, P, S> {
@@ -124,7 +159,11 @@ impl<P: Process, S: Service<P>> Engine for Serving<'_, P, S> {
         self.node.handle_durable(now, instance, round, self.app)
     }
     fn poll_output(&mut self) -> Option<(InstanceId, Output)> {
-        self.node.poll_output()
+        let polled = self.node.poll_output();
+        if let Some((instance, Output::Alarm(alarm))) = &polled {
+            self.alarms.push((*instance, alarm.clone()));
+        }
+        polled
     }
     fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
         self.app.next_frame(&mut self.node, frame)
@@ -257,56 +296,79 @@ pub async fn serve_on<P: Process>(
     service: &mut impl Service<P>,
 ) -> Result<Served, NetError> {
     let (mut host, node) = open(cluster, me, options, service)?;
-    let mut hosted = Serving { node, app: service };
-    hosted.app.begin(&mut hosted.node);
-    hosted.handle_start(0);
-    let mut clients = host.clients(cluster, me, clients)?;
-    let mut alarms = vec![];
+    let serving = Serving::start(node, service);
+    let clients = host.clients(cluster, me, clients)?;
+    let mut sockets = Sockets { scheduler, host: &mut host, clients, serving };
     scheduler.begin();
-    loop {
-        let goes_on = hosted.app.turn(&mut hosted.node, host.time());
-        hosted.app.answer(&mut clients);
-        clients.flush();
-        let mut listen = |instance, output: &Output| {
-            if let Output::Alarm(alarm) = output {
-                alarms.push((instance, alarm.clone()));
-            }
-        };
-        host.settle(&mut hosted, &mut listen)?;
-        let durable = hosted.app.sync(&mut hosted.node, host.time())?;
-        if durable {
-            hosted.app.synced(nanos(host.elapsed()));
-            // Others wait for what has waited for the disk.
-            host.settle(&mut hosted, &mut listen)?;
-        }
-        if host.disk.is_some() {
-            hosted.node.set_disk_full(host.is_disk_full());
-        }
-        alarms.drain(..).for_each(|(instance, alarm)| hosted.app.alarm(instance, &alarm));
-        while let Some(refused) = host.refused() {
-            hosted.app.refused(&refused);
-        }
-        if !goes_on {
-            break;
-        }
-        let idle = if durable || clients.has_more() {
-            Duration::ZERO
-        } else {
-            host.idle(&hosted).min(hosted.app.patience())
-        };
-        let sleep = if idle.is_zero() { idle } else { idle.clamp(SHORTEST_SLEEP, LONGEST_WAIT) };
-        let sleep = host.yield_to(scheduler, sleep).await;
-        host.wait(sleep, &mut hosted, &mut |_, _, _| ())?;
-        clients.turn(host.events(), &mut |client, what| hosted.app.client(client, what));
-    }
+    turn::serve(&mut sockets).await?;
+
+    let counters = *sockets.serving.counters();
     let losses = host.losses();
     Ok(Served {
-        counters: *hosted.counters(),
+        counters,
         overflow: losses.overflow,
         strangers: losses.strangers,
         injected_loss: host.injected_loss,
         full_disk: host.full_disk(),
     })
+}
+
+/// A service on the sockets, files and clock of the operating system.
+pub(crate) struct Sockets<'a, P: Process, S> {
+    pub(crate) scheduler: &'a Scheduler,
+    pub(crate) host: &'a mut Host,
+    pub(crate) clients: Clients,
+    pub(crate) serving: Serving<'a, P, S>,
+}
+
+impl<'a, P: Process, S: Service<P>> Io for Sockets<'a, P, S> {
+    type Node = Serving<'a, P, S>;
+    type Error = NetError;
+
+    fn node(&mut self) -> &mut Self::Node {
+        &mut self.serving
+    }
+    fn record(&mut self) -> Result<(), NetError> {
+        self.host.record(&mut self.serving, &mut |_, _| ())
+    }
+    fn send(&mut self) {
+        self.host.send(&mut self.serving);
+    }
+    async fn sync(&mut self) -> Result<Option<Durable>, NetError> {
+        self.host.sync()
+    }
+}
+
+impl<P: Process, S: Service<P>> Platform for Sockets<'_, P, S> {
+    fn clock(&self) -> u64 {
+        nanos(self.host.elapsed())
+    }
+    fn answer(&mut self) {
+        self.serving.app.answer(&mut self.clients);
+        self.clients.flush();
+    }
+    fn is_disk_full(&self) -> Option<bool> {
+        self.host.disk.is_some().then(|| self.host.is_disk_full())
+    }
+    fn sync_due_at(&self, now: u64) -> Option<u64> {
+        self.host.sync_due_at(now)
+    }
+    fn report_refusals(&mut self) {
+        while let Some(refused) = self.host.refused() {
+            self.serving.app.refused(&refused);
+        }
+    }
+    fn has_input(&self) -> bool {
+        self.clients.has_more()
+    }
+    async fn wait(&mut self, sleep: Duration) -> Result<u64, NetError> {
+        let sleep = self.host.yield_to(self.scheduler, sleep).await;
+        self.host.receive(sleep, &mut self.serving, &mut |_, _, _| ())
+    }
+    fn read_clients(&mut self) {
+        let app = &mut *self.serving.app;
+        self.clients.turn(self.host.events(), &mut |client, what| app.client(client, what));
+    }
 }
 
 /// Opens network and disk, and makes the node with its durable instances.
@@ -316,51 +378,16 @@ fn open<P: Process>(
     options: &ServeOptions,
     service: &mut impl Service<P>,
 ) -> Result<(Host, Node<P>), NetError> {
-    let mut identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
-    let extensions = service.extensions();
-    identity.certificates = extensions.certificates;
-    identity.behaviour = extensions.behaviour;
-    let timing = Timing {
-        round_timeout: nanos(cluster.round_timeout),
-        grace: nanos(options.grace.unwrap_or(cluster.round_timeout / 4)),
-        gather: nanos(options.gather),
-    };
-    let seed =
-        options.seed.wrapping_add((me.index() as u64 + 1).wrapping_mul(0xd134_2543_de82_ef95));
-    let truncation =
-        if extensions.checks_amnesia { Truncation::Refused } else { Truncation::Unnoticed };
+    let mut setup = Setup::new(cluster, me, options, service)?;
+    let storage = options.storage.as_deref();
     let (mut host, entries) =
-        Host::open_with(cluster, &identity, options.storage.as_deref(), seed, truncation)?;
-    let recording = extensions.recording.filter(|_| extensions.long_lived.is_some());
-    let config = Config {
-        timing,
-        seed,
-        park: entries.is_some(),
-        record: recording.is_some(),
-        passes_on: !extensions.withholds_outputs,
-        linger: nanos(options.linger),
-        votes: options.votes,
-        max_instances: options.max_instances,
-        max_finished: options.max_finished,
-        greeting: host.identity.greeting.bytes(),
-        ..Config::new(&cluster.name, host.identity.header.fingerprint, me, cluster.n())
-    };
-    let node = match extensions.long_lived {
-        Some(settings) => Node::long_lived(config, settings),
-        None => Node::new(config),
-    };
-    let mut node = node.map_err(NetError::Start)?;
-    crate::keys::equip(&mut node, cluster, me)?;
-    node.expect_liars(identity.liars);
-    if extensions.checks_amnesia {
-        node.check_amnesia();
-    }
-    if extensions.is_guarded {
-        node.guard(crate::random_seed());
-    }
-    for (instance, entry) in entries.into_iter().flatten() {
-        node.recover(instance, &entry, service).map_err(NetError::Recover)?;
-    }
+        Host::open_with(cluster, &setup.identity, storage, setup.seed(), setup.truncation())?;
+    // After a harmless edit of the algorithm, the node keeps the fingerprint of its file.
+    setup.identity = host.identity.clone();
+
+    let is_long_lived = setup.extensions.long_lived.is_some();
+    let recording = setup.extensions.recording.take().filter(|_| is_long_lived);
+    let node = setup.node(entries, recording.is_some(), crate::random_seed, service)?;
     host.trace = match recording {
         None => None,
         Some((path, _)) if node.status(0).is_some() => Some(TraceFile::append(&path)?),
@@ -369,4 +396,98 @@ fn open<P: Process>(
         }
     };
     Ok((host, node))
+}
+
+/// Makes the node of a service, whatever its transport, clock and disk. **No stable API.**
+#[doc(hidden)]
+pub struct Setup<'a> {
+    cluster: &'a Cluster,
+    options: &'a ServeOptions,
+    identity: Identity,
+    extensions: Extensions,
+}
+
+impl<'a> Setup<'a> {
+    /// Asks the service of process `me` for its [`Extensions`].
+    ///
+    /// # Errors
+    /// If the cluster's parameters, transport or public keys do not fit the algorithm.
+    pub fn new<P: Process>(
+        cluster: &'a Cluster,
+        me: Pid,
+        options: &'a ServeOptions,
+        service: &mut impl Service<P>,
+    ) -> Result<Setup<'a>, NetError> {
+        let mut identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
+        let extensions = service.extensions();
+        identity.certificates = extensions.certificates.clone();
+        identity.behaviour = extensions.behaviour;
+        Ok(Setup { cluster, options, identity, extensions })
+    }
+
+    fn seed(&self) -> u64 {
+        own_seed(self.options.seed, self.identity.header.sender)
+    }
+
+    fn truncation(&self) -> Truncation {
+        if self.extensions.checks_amnesia { Truncation::Refused } else { Truncation::Unnoticed }
+    }
+
+    /// The node with the `entries` of its file, which are `None` if it has no file. `record` is
+    /// [`Config::record`]. `incarnation` draws the number of a [guarded](Node::guard) node.
+    ///
+    /// # Errors
+    /// If the settings are invalid, a private key is missing, or an entry cannot be recovered.
+    pub fn node<P: Process>(
+        &self,
+        entries: Option<BTreeMap<InstanceId, Entry>>,
+        record: bool,
+        incarnation: impl FnOnce() -> u64,
+        service: &mut impl Service<P>,
+    ) -> Result<Node<P>, NetError> {
+        let Setup { cluster, options, identity, extensions } = self;
+        let me = identity.header.sender;
+        let timing = Timing {
+            round_timeout: nanos(cluster.round_timeout),
+            grace: nanos(options.grace.unwrap_or(cluster.round_timeout / 4)),
+            gather: nanos(options.gather),
+        };
+        let config = Config {
+            timing,
+            seed: self.seed(),
+            park: entries.is_some(),
+            record,
+            passes_on: !extensions.withholds_outputs,
+            linger: nanos(options.linger),
+            votes: options.votes,
+            max_instances: options.max_instances,
+            max_finished: options.max_finished,
+            greeting: identity.greeting.bytes(),
+            ..Config::new(&cluster.name, identity.header.fingerprint, me, cluster.n())
+        };
+
+        let node = match extensions.long_lived {
+            Some(settings) => Node::long_lived(config, settings),
+            None => Node::new(config),
+        };
+        let mut node = node.map_err(NetError::Start)?;
+        crate::keys::equip(&mut node, cluster, me)?;
+        node.expect_liars(identity.liars);
+        if extensions.checks_amnesia {
+            node.check_amnesia();
+        }
+        if extensions.is_guarded {
+            node.guard(incarnation());
+        }
+
+        for (instance, entry) in entries.into_iter().flatten() {
+            node.recover(instance, &entry, service).map_err(NetError::Recover)?;
+        }
+        Ok(node)
+    }
+}
+
+/// The seed from which process `me` derives coins and injected loss.
+pub(crate) fn own_seed(seed: u64, me: Pid) -> u64 {
+    seed.wrapping_add((me.index() as u64 + 1).wrapping_mul(0xd134_2543_de82_ef95))
 }

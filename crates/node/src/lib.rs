@@ -84,6 +84,8 @@ mod slab;
 mod steady;
 pub mod storage;
 mod together;
+#[doc(hidden)]
+pub mod turn;
 mod validation;
 mod wheel;
 pub mod wire;

@@ -1,5 +1,5 @@
-//! The event loop of a simulated replica. It calls the server in the order of
-//! [`heardof_net::serve_on`], and yields to the world where that waits for the network or the disk.
+//! The platform of a simulated replica. [`turn::serve`] runs the server on it, and yields to the
+//! world where a real replica waits for the network or the disk.
 
 use super::oracle::{Oracle, View};
 use super::volume::Volume;
@@ -13,18 +13,18 @@ use heardof_core::Pid;
 use heardof_core::trace::Record;
 use heardof_net::clients::place;
 use heardof_net::{
-    Address, ClientId, Cluster, Endpoint, FromClient, NetError, SHORTEST_SLEEP, Served, Service,
-    Waker, frame_header,
+    Address, ClientId, Cluster, Endpoint, FromClient, NetError, Served, Service, Serving, Setup,
+    Waker,
 };
-use heardof_node::{Config, Node, Output, Timing};
+use heardof_node::turn::{self, Durable, Io, Platform};
+use heardof_node::{Engine, Output};
 use heardof_sim::platform::{End, Input, Network};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::rc::Rc;
 use std::task::Poll;
-
-const LONGEST_SLEEP: u64 = 100 * MS;
+use std::time::Duration;
 
 /// What the world and the driver of a host share. It outlives the processes there.
 #[derive(Default)]
@@ -113,82 +113,6 @@ impl Driver {
         }
         bytes
     }
-
-    /// Records the rounds of the node, and sends its frames.
-    fn settle<S: StateMachine, F: Protocol>(
-        &self,
-        service: &mut Segmented<'_, S, F>,
-        node: &mut Node<SlotVoting<Batch>>,
-        peers: &[Option<usize>],
-    ) {
-        let me = service.server.me();
-        let replica = service.server.replica();
-        let mut oracle = self.oracle.borrow_mut();
-        let mut recordings = oracle.recordings.as_mut().filter(|_| !self.machine.is_foreign.get());
-        for begun in replica.begun() {
-            recordings
-                .iter_mut()
-                .for_each(|all| all.begun(replica.epoch(), replica.place(), begun.clone()));
-        }
-        while let Some((slot, output)) = node.poll_output() {
-            match (output, &mut recordings) {
-                (Output::Record(Record::Round(record)), Some(all)) => {
-                    all.round(replica.epoch(), slot, me, record)
-                }
-                (Output::Alarm(alarm), _) => {
-                    panic!("host {} raises an alarm in slot {slot}: {alarm}", self.host)
-                }
-                _ => {}
-            }
-        }
-        let mut frame = vec![];
-        while let Some(to) = service.next_frame(node, &mut frame) {
-            peers[to.index()]
-                .inspect(|to| self.network.borrow_mut().send_frame((self.host, me), *to, &frame));
-        }
-        let recorded = service.recorded.as_mut().map(std::mem::take).unwrap_or_default();
-        let replica = service.server.replica();
-        if !self.machine.is_foreign.get() {
-            if let Some(all) = &mut oracle.recordings {
-                all.segments.add(replica.place(), &self.machine.orderings.borrow(), recorded);
-            }
-            oracle.observe(self.host, replica, &self.machine.view.borrow());
-        }
-        if let Some(out) = self.machine.snapshot.borrow_mut().as_mut().filter(|out| out.is_empty())
-        {
-            replica.machine().snapshot(out);
-        }
-        self.machine.view.replace(View::of(replica, node.live()));
-    }
-
-    fn node<S: StateMachine, F: Protocol>(
-        &self,
-        server: &mut Server<S, F>,
-        cluster: &Cluster,
-    ) -> Result<Node<SlotVoting<Batch>>, NetError> {
-        let (me, options, record) =
-            (server.me(), server.options(), self.oracle.borrow().recordings.is_some());
-        let round_timeout = cluster.round_timeout.as_nanos() as u64;
-        let fingerprint =
-            frame_header::<SlotVoting<Batch>>(cluster, me, options.fingerprint)?.fingerprint;
-        if record {
-            server.replica().records();
-        }
-        let config = Config {
-            timing: Timing {
-                round_timeout,
-                grace: round_timeout / 4,
-                gather: options.gather.as_nanos() as u64,
-            },
-            linger: options.linger.as_nanos() as u64,
-            votes: options.votes,
-            max_instances: options.max_instances,
-            max_finished: options.max_finished,
-            record,
-            ..Config::new(&cluster.name, fingerprint, me, cluster.n())
-        };
-        Node::new(config).map_err(NetError::Start)
-    }
 }
 
 impl crate::run::Driver for Driver {
@@ -205,63 +129,165 @@ impl crate::run::Driver for Driver {
             "host {} has deleted votes, and lost the entries that replace them",
             self.host
         );
-        let peers: Vec<_> =
-            cluster.endpoints.iter().map(|endpoint| host_at(endpoint, PEER_PORT)).collect();
-        let (mut node, mut connections) = (
-            self.node(server, cluster)?,
-            Connections::open(self, server.client_address().is_some()),
-        );
-        let (started, speed, mut now) = (self.now(), 100 + self.machine.drift.get(), 0);
-        let clock = || (self.now() - started) * speed / 100;
-        let service = &mut Segmented::new(server);
-        service.recorded = self.oracle.borrow().recordings.as_ref().map(|_| vec![]);
-        service.begin(&mut node);
-        node.handle_start(0, service);
-        loop {
-            let goes_on = service.turn(&mut node, now);
-            service.server.write_to(&mut connections);
-            connections.flush();
-            self.settle(service, &mut node, &peers);
-            let syncs = lock(&self.volume).syncs;
-            let has_resumed = service.sync(&mut node, now)?;
-            if lock(&self.volume).syncs > syncs {
-                self.block(self.machine.sync_time.get()).await;
-            }
-            if has_resumed {
-                service.synced(clock());
-                self.settle(service, &mut node, &peers);
-            }
-            if !goes_on {
-                return Ok(Served {
-                    counters: *node.counters(),
-                    overflow: 0,
-                    strangers: 0,
-                    injected_loss: 0,
-                    full_disk: 0,
-                });
-            }
-            let patience = service.patience().as_nanos().min(LONGEST_SLEEP.into()) as u64;
-            let idle = node
-                .poll_timer()
-                .map_or(patience, |timer| timer.saturating_sub(clock()).min(patience));
-            let is_busy = has_resumed || idle == 0 || connections.has_more();
-            let turn_ends = self.now()
-                + 1000
-                + self.network.borrow_mut().random.below(self.machine.turn_time.get());
-            self.machine.blocked_until.set(turn_ends);
-            self.machine.wakes_at.set(
-                self.now()
-                    + if is_busy {
-                        0
-                    } else {
-                        idle.max(SHORTEST_SLEEP.as_nanos() as u64) * 100 / speed + 1
-                    },
-            );
-            self.shift_local_turn();
-            yield_to_world().await;
-            now = clock();
-            connections.receive(service, &mut node, now);
+
+        let me = server.me();
+        let options = server.options();
+        let record = self.oracle.borrow().recordings.is_some();
+        if record {
+            server.replica().records();
         }
+        let connections = Connections::open(self, server.client_address().is_some());
+        let mut service = Segmented::new(server);
+        service.recorded = record.then(Vec::new);
+        let setup = Setup::new(cluster, me, &options, &mut service)?;
+        let incarnation = || self.network.borrow_mut().random.below(u64::MAX);
+        let node = setup.node(None, record, incarnation, &mut service)?;
+
+        let mut process = Process {
+            driver: self,
+            serving: Serving::start(node, &mut service),
+            connections,
+            peers: cluster.endpoints.iter().map(|peer| host_at(peer, PEER_PORT)).collect(),
+            started_at: self.now(),
+            speed: 100 + self.machine.drift.get(),
+            syncs: 0,
+        };
+        turn::serve(&mut process).await?;
+        Ok(Served {
+            counters: *process.serving.counters(),
+            overflow: 0,
+            strangers: 0,
+            injected_loss: 0,
+            full_disk: 0,
+        })
+    }
+}
+
+/// One server on the virtual network, disk and clock.
+struct Process<'a, 's, S, F: Protocol> {
+    driver: &'a Driver,
+    serving: Serving<'a, SlotVoting<Batch>, Segmented<'s, S, F>>,
+    connections: Connections<'a>,
+    /// The host of each member.
+    peers: Vec<Option<usize>>,
+    started_at: u64,
+    /// The rate of its monotonic clock, in percent.
+    speed: u64,
+    /// How many syncs the volume had counted before the server's sync.
+    syncs: u64,
+}
+
+impl<S: StateMachine, F: Protocol> Process<'_, '_, S, F> {
+    /// Shows the replica to the oracle and to the world.
+    fn observe(&mut self) {
+        let Driver { host, machine, oracle, .. } = self.driver;
+        let service = &mut *self.serving.app;
+        let recorded = service.recorded.as_mut().map(std::mem::take).unwrap_or_default();
+        let replica = service.server.replica();
+        if !machine.is_foreign.get() {
+            let mut oracle = oracle.borrow_mut();
+            if let Some(all) = &mut oracle.recordings {
+                all.segments.add(replica.place(), &machine.orderings.borrow(), recorded);
+            }
+            oracle.observe(*host, replica, &machine.view.borrow());
+        }
+
+        if let Some(out) = machine.snapshot.borrow_mut().as_mut().filter(|out| out.is_empty()) {
+            replica.machine().snapshot(out);
+        }
+        machine.view.replace(View::of(replica, self.serving.node.live()));
+    }
+}
+
+impl<'a, 's, S: StateMachine, F: Protocol> Io for Process<'a, 's, S, F> {
+    type Node = Serving<'a, SlotVoting<Batch>, Segmented<'s, S, F>>;
+    type Error = NetError;
+
+    fn node(&mut self) -> &mut Self::Node {
+        &mut self.serving
+    }
+
+    fn record(&mut self) -> Result<(), NetError> {
+        let Driver { host, machine, oracle, .. } = self.driver;
+        let me = self.serving.app.server.me();
+        let replica = self.serving.app.server.replica();
+        let epoch = replica.epoch();
+        let mut oracle = oracle.borrow_mut();
+        let mut recordings = oracle.recordings.as_mut().filter(|_| !machine.is_foreign.get());
+        for begun in replica.begun() {
+            recordings.iter_mut().for_each(|all| all.begun(epoch, replica.place(), begun.clone()));
+        }
+
+        while let Some((slot, output)) = self.serving.poll_output() {
+            match (output, &mut recordings) {
+                (Output::Record(Record::Round(record)), Some(all)) => {
+                    all.round(epoch, slot, me, record)
+                }
+                (Output::Alarm(alarm), _) => {
+                    panic!("host {host} raises an alarm in slot {slot}: {alarm}")
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn send(&mut self) {
+        let from = (self.driver.host, self.serving.app.server.me());
+        let mut frame = vec![];
+        while let Some(to) = self.serving.poll_transmit(&mut frame) {
+            if let Some(to) = self.peers[to.index()] {
+                self.driver.network.borrow_mut().send_frame(from, to, &frame);
+            }
+        }
+        self.observe();
+    }
+
+    /// The node has no file: the server keeps the votes in its journal.
+    async fn sync(&mut self) -> Result<Option<Durable>, NetError> {
+        self.syncs = lock(&self.driver.volume).syncs;
+        Ok(None)
+    }
+}
+
+impl<S: StateMachine, F: Protocol> Platform for Process<'_, '_, S, F> {
+    fn clock(&self) -> u64 {
+        (self.driver.now() - self.started_at) * self.speed / 100
+    }
+
+    fn answer(&mut self) {
+        self.serving.app.server.write_to(&mut self.connections);
+        self.connections.flush();
+    }
+
+    async fn await_service_sync(&mut self) {
+        if lock(&self.driver.volume).syncs > self.syncs {
+            self.driver.block(self.driver.machine.sync_time.get()).await;
+        }
+    }
+
+    fn has_input(&self) -> bool {
+        self.connections.has_more()
+    }
+
+    async fn wait(&mut self, sleep: Duration) -> Result<u64, NetError> {
+        let Driver { machine, network, .. } = self.driver;
+        let turn_time = 1000 + network.borrow_mut().random.below(machine.turn_time.get());
+        machine.blocked_until.set(self.driver.now() + turn_time);
+
+        let sleep = sleep.as_nanos() as u64;
+        let sleep = if sleep == 0 { 0 } else { sleep * 100 / self.speed + 1 };
+        machine.wakes_at.set(self.driver.now() + sleep);
+        self.driver.shift_local_turn();
+        yield_to_world().await;
+
+        let now = self.clock();
+        self.connections.receive(&mut self.serving, now);
+        Ok(now)
+    }
+
+    fn read_clients(&mut self) {
+        self.connections.read(self.serving.app);
     }
 }
 
@@ -328,28 +354,24 @@ impl<'a> Connections<'a> {
             .for_each(|client| crate::network::Network::cut(self, client));
     }
 
-    fn receive<S: StateMachine, F: Protocol>(
-        &mut self,
-        server: &mut Segmented<'_, S, F>,
-        node: &mut Node<SlotVoting<Batch>>,
-        now: u64,
-    ) {
+    /// Passes frames to the node, and notes the connections that have input.
+    fn receive(&mut self, node: &mut impl Engine, now: u64) {
         let network = &self.driver.network;
         let inbox = std::mem::take(
             &mut network.borrow_mut().ports.entry(self.driver.host).or_default().inbox,
         );
         for input in inbox {
             match input {
-                Input::Frame(from, bytes) if server.take_frame(now, from, &bytes) => {}
-                Input::Frame(from, bytes) => node.handle_frame(now, from, &bytes, server),
+                Input::Frame(from, bytes) => node.handle_frame(now, from, &bytes),
                 Input::Accepted(end) if self.accepts => _ = self.add(end),
                 Input::Accepted(end) => network.borrow_mut().close(end),
                 Input::Readable(end) => _ = self.unread.insert(end),
             }
         }
-        if node.poll_timer().is_some_and(|at| at <= now) {
-            node.handle_timer(now, server);
-        }
+    }
+
+    fn read<S: StateMachine, F: Protocol>(&mut self, server: &mut Segmented<'_, S, F>) {
+        let network = &self.driver.network;
         for end in std::mem::take(&mut self.unread) {
             let Some(&client) =
                 self.by_end.get(&end).filter(|client| !self.hanging_up.contains(client))

@@ -184,6 +184,7 @@ pub fn run_long_lived<P: Specified>(
         outputs,
         outcome,
         compared: None,
+        now: 0,
         begun: None,
         waits_for_room: false,
         alarm: None,
@@ -204,6 +205,8 @@ struct Driver<'a, P: Specified> {
     /// The time and the CPU time of its first round.
     begun: Option<(Duration, Option<Duration>)>,
     waits_for_room: bool,
+    /// When the turn began.
+    now: u64,
     alarm: Option<Alarm>,
     impairment: Option<Impairment>,
 }
@@ -247,8 +250,8 @@ impl<P: Specified> Driver<'_, P> {
             } else {
                 self.host.idle(&self.hosted).min(LONGEST_WAIT).min(remaining)
             };
-            let held = self.impairment.as_ref().map_or(idle, |held| held.idle(self.host.time()));
-            self.host.wait(idle.min(held), &mut self.hosted, &mut |_, _, _| ())?;
+            let held = self.impairment.as_ref().map_or(idle, |held| held.idle(self.now));
+            self.now = self.host.wait(idle.min(held), &mut self.hosted, &mut |_, _, _| ())?;
         }
     }
 
@@ -269,7 +272,7 @@ impl<P: Specified> Driver<'_, P> {
             self;
         let on_news = &mut |event: &Event<'_>| application.report(Report::Event(event));
         let node: &mut dyn Engine = match &mut self.impairment {
-            Some(impairment) => &mut impairment.apply(hosted, host.time()),
+            Some(impairment) => &mut impairment.apply(hosted, self.now),
             None => hosted,
         };
         host.settle(node, &mut |_, output| match (output, &mut *monitor) {
@@ -340,12 +343,7 @@ impl<P: Specified> Driver<'_, P> {
             self.application.report(Report::Rejected);
         }
         if was_read || request.is_some() {
-            self.hosted.node.handle_offer(
-                self.host.time(),
-                request,
-                Attempt::First,
-                &mut self.hosted.app,
-            );
+            self.hosted.node.handle_offer(self.now, request, Attempt::First, &mut self.hosted.app);
         }
         was_read || datum.is_some()
     }
