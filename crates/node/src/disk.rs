@@ -176,10 +176,7 @@ impl Disk {
         let compacted = directory.compact(&path, owner, &found.entries).map_err(&fail)?;
         let was_full = compacted.is_none();
         let Written { file, log, length } = match compacted {
-            Some(compacted) => {
-                files.sync_directory(parent_directory(&path)).map_err(&fail)?;
-                compacted
-            }
+            Some(compacted) => compacted,
             None if found.whole == 0 => return Err(fail(ErrorKind::StorageFull.into())),
             None => {
                 let mut file = files.open(&path, Mode::Append).map_err(&fail)?;
@@ -189,6 +186,8 @@ impl Disk {
                 Written { file, log: found.log, length: found.whole as u64 }
             }
         };
+        // An old file needs this too: its process may have been killed right after a rename.
+        files.sync_directory(parent_directory(&path)).map_err(&fail)?;
 
         let mut disk = Disk {
             directory: directory.clone(),
