@@ -6,7 +6,8 @@
 //!
 //! * `plan`: how large the cluster is, what goes wrong and how long, drawn by a swarm: each seed
 //!   has some kinds of faults and not others;
-//! * `faults`, `network`, `clock`, `disk`: every kind of fault, with a knob and a unit test;
+//! * `faults`, `network`, `clock`, `disk`: every kind of fault, with a knob and a unit test. The
+//!   disk holds the node's own log file;
 //! * `machine`: one process: node, application, clock and disk, from its start through crashes;
 //! * `adversary`, `faulty`: faulty members and altered messages;
 //! * `keys`: signatures;

@@ -13,6 +13,7 @@ use crate::task::Task;
 use heardof_core::process::Process;
 use heardof_core::trace::Record;
 use heardof_core::{Pid, Set};
+use heardof_node::disk::Truncation;
 use heardof_node::faulty::Lie;
 use heardof_node::storage::Entry;
 use heardof_node::{
@@ -46,6 +47,10 @@ pub trait Member: Engine {
     /// The digest of a long-lived instance's state, while the application may report its outputs.
     fn durable_state(&self) -> Option<u64> {
         None
+    }
+    /// Whether its log has a length mark, and is filled ahead.
+    fn truncation(&self) -> Truncation {
+        Truncation::Unnoticed
     }
     /// Whether an instance has halted without a decision.
     fn has_halted(&self, _: InstanceId) -> bool {
@@ -240,13 +245,14 @@ impl<'a> Machine<'a> {
         k: usize,
         fired: &mut Fired,
     ) -> Machine<'a> {
+        let truncation = member.truncation();
         Machine {
             member,
             clock: Clock::of(plan.seed, k, &plan.weather, plan.stormy, fired),
             steady: Steady::default(),
             disk: plan
                 .durable
-                .then(|| Disk::new(plan.seed, Pid::new(k), FINGERPRINT, &plan.weather)),
+                .then(|| Disk::new(plan.seed, Pid::new(k), FINGERPRINT, truncation, &plan.weather)),
             life: Life::Up,
             crashes: 0,
             crash: None,
@@ -313,11 +319,11 @@ impl<'a> Machine<'a> {
                 }
                 Output::Persist { round, bytes } => {
                     let disk = self.disk.as_mut().expect("a node that persists has a disk");
-                    disk.put(instance, &Entry::State { round, bytes }, Some(round));
+                    disk.put(instance, Entry::State { round, bytes }, Some(round));
                 }
                 Output::Over { bytes } => {
                     let disk = self.disk.as_mut().expect("a node that persists has a disk");
-                    disk.put(instance, &Entry::Over { bytes }, None);
+                    disk.put(instance, Entry::Over { bytes }, None);
                 }
                 Output::Alarm(what) => alarm(instance, what),
                 _ => {}

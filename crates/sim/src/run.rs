@@ -464,6 +464,7 @@ impl<'a> World<'a> {
             }
             Event::Written(_) if self.is_in(p, FaultKind::DiskFull) => {
                 self.outcome.fired.count(FaultKind::DiskFull);
+                self.machines[p].disk.iter_mut().for_each(|disk| disk.try_without_room());
                 self.postpone(self.now + FULL, p, event);
                 return false;
             }

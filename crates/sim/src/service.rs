@@ -14,6 +14,7 @@ use crate::rotation::Rotation;
 use crate::workload::Client;
 use heardof_core::value::digest;
 use heardof_core::{Pid, Process, Value};
+use heardof_node::disk::Truncation;
 use heardof_node::storage::Entry;
 use heardof_node::{
     App, Attempt, Config, Hosted, InstanceId, Join, LongLived, NoApp, Node, Offer, RecoverError,
@@ -209,6 +210,9 @@ impl<P: Process> Member for Hosted<P, Service<'_, P>> {
         if let Source::Client(client, _) = self.app.source {
             client.rewind();
         }
+    }
+    fn truncation(&self) -> Truncation {
+        Truncation::Refused
     }
     fn durable_state(&self) -> Option<u64> {
         let shows = self.open() > 0 && self.node.is_durable();

@@ -174,6 +174,8 @@ fn shows(bug: Bug) -> Canary {
             Canary::nothing::<Tosses>()
         }
         Bug::BatchUnchecked | Bug::DamageIsTheEnd | Bug::FlipIsTorn => Canary::nothing::<Tosses>(),
+        // The log has to grow long enough for a compaction.
+        Bug::RenameUnsynced => Canary::nothing::<LastVoting<u64>>(),
         Bug::RoundEndsEarly => Canary::phase_king(),
         Bug::LiarSetsPace => Canary::tolerant::<PbftNormal<u64>>(4),
         Bug::HelperNeverPulls | Bug::OneDecisionRetires => Canary::tolerant::<EarlyCommit>(4),
