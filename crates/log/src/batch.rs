@@ -256,6 +256,12 @@ impl Batch {
         self.word(8)
     }
 
+    /// The origin and the number in the [bytes](Batch::bytes) of a batch.
+    pub(crate) fn id_in(bytes: &[u8]) -> (u64, u64) {
+        let (words, _) = bytes.as_chunks();
+        (u64::from_le_bytes(words[0]), u64::from_le_bytes(words[1]))
+    }
+
     /// The creation time by its origin's clock, in milliseconds since 1970.
     pub fn time(&self) -> u64 {
         self.word(18)

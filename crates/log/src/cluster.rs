@@ -12,6 +12,7 @@ pub(crate) use heardof_node::lineage::Founders;
 use crate::environment::System;
 use crate::injected_bug::{Bug, injected};
 use std::fmt;
+use std::num::NonZeroU64;
 use std::str::FromStr;
 
 /// The version of the protocol between replicas that this release speaks. Charters exist since 2,
@@ -51,6 +52,11 @@ impl Charter {
     /// creation, which are the numbers of no replica.
     pub(crate) fn restored(id: ClusterId, at: u64) -> Charter {
         Charter { id, founders: Founders(vec![0, at]) }
+    }
+
+    /// The hash of a log that ends with this charter.
+    pub(crate) fn first_history(&self) -> NonZeroU64 {
+        NonZeroU64::MIN | self.id.0 as u64
     }
 
     /// When the cluster was restored or recovered, in milliseconds since 1970.

@@ -56,6 +56,8 @@ heardof_core::bugs! {
     LastJournalOptional "last-journal-optional",
     /// Replicas with conflicting decisions go on.
     ConflictIgnored "conflict-ignored",
+    /// A replica takes the slots of another one before it has compared their logs.
+    HistoryUnchecked "history-unchecked",
     /// A backup is taken without asking the other replicas how far the log is.
     BackupWithoutBarrier "backup-without-barrier",
     /// A backup gets its name before its content is durable.

@@ -19,7 +19,7 @@
 //! | `serving`, `streams`, `transfer` | serves replicas that are behind, with slots of the log or with the state |
 //! | `catch_up` | gets this replica the log, or the state of another one, when it is behind |
 //! | `startup` | asks whether an earlier incarnation of a replica without stored votes may have voted |
-//! | `identity` | gives the cluster its identity, and checks that of every other replica |
+//! | `identity` | gives the cluster its identity, and checks the identity and the history of every other replica |
 //! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
 //! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
 //! | `segments`, `segment_run`, `switching` | runs an algorithm in the place of the slots; chooses the ordering |
@@ -296,6 +296,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.announce_credentials(clients);
         self.serve_learners();
         self.send_heartbeats(clients);
+        self.ask_for_histories(clients);
         self.connections.flush(clients);
         self.operate(clients);
         self.forward(clients);
@@ -450,6 +451,9 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     fn turn(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> bool {
         self.update_timing(node, now);
         self.update_cluster_name(node);
+        while let Some((from, frame)) = self.peers.identity.histories.next_released() {
+            node.handle_frame(now, from, &frame, self);
+        }
         let patience = self.timing.election_timeout();
         self.submit_embedded();
         self.replica.turn(node, now, patience);
@@ -488,6 +492,13 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         Ok(has_paused || !durable.is_empty())
     }
 
+    #[inline]
+    fn take_frame(&mut self, now: u64, from: Pid, frame: &[u8]) -> bool {
+        !self.trusts_frames_of(from, now)
+            && self.peers.identity.is_named_in(frame)
+            && self.hold_frame(from, frame)
+    }
+
     fn alarm(&mut self, slot: InstanceId, alarm: &Alarm) {
         self.events.emit(&Event::warn("alarm").with("slot", slot).with("why", alarm));
     }
@@ -511,7 +522,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                 self.waiting.remove(client);
                 self.replica.forget_reads(session_of(client));
                 if let Some(to) = self.peers.at(client) {
-                    (self.peers.list[to].link, self.peers.list[to].credentials) = (None, None);
+                    self.peers.replace_link(to, None, self.now);
                     self.heartbeats.link_is_gone(to);
                     self.link_is_gone(to);
                 }

@@ -9,7 +9,9 @@
 use super::RETAINED;
 use super::integrity::History;
 use crate::batch::Batch;
+use heardof_node::lineage::retract_history;
 use std::collections::{BTreeMap, VecDeque};
+use std::num::NonZeroU64;
 
 /// What slots have decided that are not applied.
 #[derive(Default)]
@@ -169,6 +171,20 @@ impl Log {
         None
     }
 
+    /// Derives the hash before each slot from the hash after the last one. The hashes begin with
+    /// `first`, after the charter.
+    pub(super) fn derive_histories(&mut self, last: NonZeroU64, first: NonZeroU64) {
+        let mut hash = Some(last);
+        for block in self.blocks.iter_mut().rev() {
+            for k in (0..block.ends.len()).rev() {
+                let (origin, number) = Batch::id_in(block.slot(k));
+                hash = hash.filter(|after| *after != first);
+                hash = hash.and_then(|after| retract_history(after, origin, number));
+                block.histories[k] = hash;
+            }
+        }
+    }
+
     /// All but the first `count`.
     pub(super) fn skip(&self, count: usize) -> impl Iterator<Item = &[u8]> {
         // The journal asks for the last few slots in every turn, so the search begins at the end.
@@ -207,6 +223,21 @@ mod tests {
         log.unjournaled = Some(0);
         log.push(&[0; 100], None);
         assert_eq!(log.len(), 17);
+    }
+
+    #[test]
+    fn hashes_are_derived_back_to_the_charter() {
+        let mut log = Log { retained: 1600, ..Log::default() };
+        let mut hashes = vec![None, None, Some(NonZeroU64::MIN)];
+        for number in 0..20 {
+            log.push(Batch::new(7, number, None, 0, &[]).bytes(), None);
+            if let Some(before) = hashes[number as usize] {
+                hashes.push(Some(heardof_node::lineage::extend_history(before, 7, number)));
+            }
+        }
+
+        log.derive_histories(hashes.pop().flatten().expect("a hash"), NonZeroU64::MIN);
+        assert!((1..=20).rev().map(|back| log.history_before(back)).eq(hashes));
     }
 
     #[test]

@@ -16,7 +16,6 @@ use crate::members::{Member, Members};
 use crate::standing::{Standing, Ticket};
 use heardof_core::Pid;
 use std::net::SocketAddr;
-use std::num::NonZeroU64;
 
 /// How many removed joiners are remembered.
 const MAX_REMOVED: usize = 1024;
@@ -250,7 +249,7 @@ impl<S: StateMachine> Replica<S> {
     /// Only the first charter in the log counts.
     pub(super) fn apply_charter(&mut self, charter: Charter) {
         if self.integrity.history.is_none() {
-            self.integrity.history = NonZeroU64::new(charter.id.0 as u64 | 1);
+            self.integrity.history = Some(charter.first_history());
             self.adopt_charter(charter);
         }
     }

@@ -100,6 +100,10 @@ impl<S: StateMachine> Replica<S> {
         }
         if *end == self.applied {
             self.log = std::mem::take(log);
+            // A replica that takes these slots first compares the hash before them.
+            if let Some((last, charter)) = self.integrity.history.zip(self.charter()) {
+                self.log.derive_histories(last, charter.first_history());
+            }
         }
     }
 

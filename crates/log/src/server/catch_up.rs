@@ -9,6 +9,7 @@ use super::transfer::{Received, SILENT, StateReceiver};
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::events::Event;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::network::Network;
 use crate::snapshot::{Incoming, SnapshotId};
@@ -36,6 +37,8 @@ pub(super) struct CatchUp {
     ask_at: u64,
     /// It is to be asked in this turn.
     is_due: bool,
+    /// The logs are to be compared first: the request does not continue the last answer.
+    needs_comparison: bool,
     /// A replica has sent some slots, and there may be more.
     learns: bool,
     /// The state that this replica takes.
@@ -99,6 +102,7 @@ impl CatchUp {
             source,
             ask_at: 0,
             is_due: has_others,
+            needs_comparison: false,
             learns: false,
             fetch: None,
             failures: 0,
@@ -153,6 +157,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     fn ask_for_log(&mut self, source: usize) {
         (self.catch_up.source, self.catch_up.ask_at, self.catch_up.is_due) =
             (source, self.now + ASK_AGAIN + self.timing.round_trip, true);
+        self.catch_up.needs_comparison = true;
     }
 
     /// Sends the question for the log, if it is due.
@@ -160,6 +165,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if std::mem::take(&mut self.catch_up.is_due)
             && let Some(link) = self.lively_link(self.catch_up.source, clients)
         {
+            if std::mem::take(&mut self.catch_up.needs_comparison) {
+                self.ask_for_history(self.catch_up.source, clients);
+            }
             let how = if self.replica.is_learner() { FOLLOW } else { 1 };
             clients.write(link, |out| {
                 frame(out, kind::ASK, &[&self.replica.applied().to_le_bytes(), &[how]])
@@ -169,6 +177,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// A replica has sent what a slot has decided.
     pub(super) fn learn(&mut self, slot: u64, batch: Batch) {
+        // Since the comparison, other replicas may have filled the first slots of this answer.
+        if self.replica.contradicts(slot, &batch)
+            && self.checks_histories()
+            && !injected(Bug::ConflictIgnored)
+        {
+            return self.stop_for_conflict(slot + 1);
+        }
         self.replica.learn(slot, batch);
         (self.catch_up.learns, self.catch_up.ask_at) =
             (true, self.now + ASK_AGAIN + self.timing.round_trip);
@@ -352,6 +367,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }),
         );
         self.events.emit(&Event::info("has_snapshot").with("slot", self.replica.applied()));
+        // Its log can be compared with those of the others again.
+        self.heartbeats.hurry();
     }
 
     /// Asks for more of the state that this replica needs, or for one from another replica.
@@ -388,6 +405,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let mut out = vec![];
         if fetch.ask_at.is_some_and(|at| self.now >= at) {
             fetch.ask_at = Some(self.now + ASK_AGAIN);
+            self.ask_for_history(fetch.source, clients);
             let resumed = match &fetch.coming {
                 Coming::Stream(receiver) => &receiver.id.to_le_bytes()[..],
                 _ => &[],

@@ -130,6 +130,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[cold]
     fn beat(&mut self, clients: &mut impl Network) {
         self.heartbeats.ask_at = self.now + EVERY;
+        self.peers.identity.histories.set_timeout(self.timing.timeout());
         self.compare_states();
         self.expire_request();
         self.propose_charter();
@@ -148,7 +149,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn send_heartbeat(&mut self, to: usize, link: ClientId, clients: &mut impl Network) {
         let contact = &mut self.heartbeats.contacts[to];
         contact.asked = Some(Question { sent_at: self.now, applied: self.replica.applied() });
-        let theirs = contact.report.map(|report| report.applied);
+        self.send_untimed_heartbeat(to, link, clients);
+    }
+
+    /// The same without measuring the round trip, so that an open measurement goes on.
+    pub(super) fn send_untimed_heartbeat(
+        &self,
+        to: usize,
+        link: ClientId,
+        clients: &mut impl Network,
+    ) {
+        let theirs = self.heartbeats.contacts[to].report.map(|report| report.applied);
         clients.send(
             link,
             &Heartbeat {
@@ -232,12 +243,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 );
             }
         }
-        // After a change of the members, no frame tells this replica of the next segment.
-        if beat.orderings.segment > self.replica.segment().first
-            && let Some(who) = beat.from.and_then(|sender| self.members.place(sender.identity))
+        if let Some(who) = beat.from.and_then(|sender| self.members.place(sender.identity))
             && who != self.me.index()
         {
-            self.note_segment_of(who, beat.orderings.segment);
+            self.compare_call(who, beat);
+            // After a change of the members, no frame tells this replica of the next segment.
+            if beat.orderings.segment > self.replica.segment().first {
+                self.note_segment_of(who, beat.orderings.segment);
+            }
         }
         self.learn_locations(beat, None);
         self.follow_redirect(beat);
@@ -258,6 +271,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.heartbeats.link_is_gone(who);
             return self.check_own_cluster();
         }
+        self.compare_answer(who, &beat);
+
         let contact = &mut self.heartbeats.contacts[who];
         // A replica that reports an epoch also sends heartbeats that answer no question; those have
         // no time.

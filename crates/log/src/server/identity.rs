@@ -6,10 +6,14 @@
 //! | a frame with votes | its cluster name, which contains the identity |
 //! | this replica's own data | the members: it stops if a majority of them has another identity |
 //! | the identity that a new replica adopts | its configuration: see [`recognition`] |
+//! | the slots of another replica | the hash of its log: see [`history`] |
 
+mod history;
 mod recognition;
 
 pub(super) use recognition::Route;
+
+use history::Histories;
 
 use super::connections::Connection;
 use super::messages::kind;
@@ -23,9 +27,10 @@ use crate::machine::StateMachine;
 use crate::network::Network;
 use crate::progress::{Heartbeat, Role};
 use heardof_algorithms::SlotVoting;
+use heardof_core::value::digest_bytes;
 use heardof_net::ClientId;
-use heardof_node::Node;
 use heardof_node::lineage::is_majority;
+use heardof_node::{Node, wire};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
@@ -42,7 +47,10 @@ const MAX_FOREIGN: usize = 64;
 pub(super) struct Identity {
     /// What this replica has last told the others.
     pub(super) own: Credentials,
+    pub(super) histories: Histories,
     naming: Naming,
+    /// The digests of the cluster names that the node accepts.
+    names: Vec<u64>,
     /// The foreign replicas that were reported, each with its cluster if that lists all members of
     /// this one.
     foreign: BTreeMap<SocketAddr, Option<ClusterId>>,
@@ -69,8 +77,20 @@ enum Naming {
 }
 
 impl Identity {
-    pub(super) fn new(own: Credentials) -> Identity {
-        Identity { own, naming: Naming::Unset, foreign: BTreeMap::new(), conflict: None }
+    pub(super) fn new(own: Credentials, n: usize) -> Identity {
+        Identity {
+            own,
+            histories: Histories::new(n),
+            naming: Naming::Unset,
+            names: vec![],
+            foreign: BTreeMap::new(),
+            conflict: None,
+        }
+    }
+
+    /// Whether a frame is meant for the slots of this cluster, once that has its identity.
+    pub(super) fn is_named_in(&self, frame: &[u8]) -> bool {
+        wire::names(frame).is_some_and(|(_, cluster, _)| self.names.contains(&cluster))
     }
 
     /// Whether members may run an earlier release, as far as the state machine knew at the start of
@@ -307,11 +327,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         } else {
             format!("{old} {}", charter.id)
         };
-        match naming {
-            Naming::Accepting => node.set_cluster(&old, Some(&new)),
-            Naming::Sending { .. } => node.set_cluster(&new, Some(&old)),
-            _ => node.set_cluster(&new, None),
-        }
+        let (name, alias) = match naming {
+            Naming::Accepting => (&*old, Some(&*new)),
+            Naming::Sending { .. } => (&*new, Some(&*old)),
+            _ => (&*new, None),
+        };
+        node.set_cluster(name, alias);
+        let names = alias.into_iter().chain([name]);
+        self.peers.identity.names = names.map(|name| digest_bytes(name.as_bytes())).collect();
+
         // The protocol learns from the health that all members are upgraded.
         self.update_health();
     }

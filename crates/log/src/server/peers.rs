@@ -82,10 +82,18 @@ impl Peers {
             secret: config.secret.clone(),
             are_certified: config.certificates.is_some(),
             ask_at: 0,
-            identity: Identity::new(replica.credentials()),
+            identity: Identity::new(replica.credentials(), members.list.len()),
             changes: Changes::new(replica, has_disk, config.orderings.clone()),
             startup: Startup::new(me.index() as u16, replica.life(), members.list.len()),
             listen: config.listen.clone(),
+        }
+    }
+
+    /// The connection to a replica has ended. If it has answered there, it may have restarted.
+    pub(super) fn replace_link(&mut self, to: usize, link: Option<ClientId>, now: u64) {
+        self.list[to].link = link;
+        if self.list[to].credentials.take().is_some() {
+            self.identity.histories.forget(to, now);
         }
     }
 
@@ -237,6 +245,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// What a replica answers that this one has called. `None`: it is no answer.
     fn answered(&mut self, from: ClientId, kind: u8, word: u64, body: &[u8]) -> Option<()> {
         match kind {
+            kind::DECIDED | kind::SNAPSHOT | kind::OFFER | kind::STREAM
+                if !self.peers.at(from).is_some_and(|who| self.trusts_log_of(who)) => {}
             kind::NOTHING => {
                 if let Some(time) = body.first_chunk() {
                     self.replica.hear_time(u64::from_le_bytes(*time));
@@ -369,10 +379,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// A connection with a replica, new if need be.
     pub(super) fn link(&mut self, to: usize, clients: &mut impl Network) -> Option<ClientId> {
-        let peer = &mut self.peers.list[to];
+        let peer = &self.peers.list[to];
         if peer.link.is_none() {
             let link = clients.call(Pid::new(to), &peer.endpoints.clients).ok()?;
-            (peer.link, peer.credentials) = (Some(link), None);
+            self.peers.replace_link(to, Some(link), self.now);
             clients.send(link, &hello(&self.peers.secret));
             self.connections.all.insert(link, Connection::Called);
             self.send_heartbeat(to, link, clients);

@@ -278,6 +278,11 @@ impl<S: StateMachine, F: Protocol> App<Slots> for Segmented<'_, S, F> {
 
 impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
     fn turn(&mut self, node: &mut Node<Slots>, now: u64) -> bool {
+        while let Some((from, frame)) = self.server.peers.identity.histories.next_released() {
+            if !self.take_frame(now, from, &frame) {
+                node.handle_frame(now, from, &frame, self);
+            }
+        }
         self.end_stale_run();
         self.drive(|run, server| {
             run.handle_timer(now);
@@ -320,7 +325,10 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
         let Some((_, cluster, first)) = wire::names(frame) else { return false };
         if self.cluster().is_none_or(|(_, own)| *own != cluster) {
             self.thrift.note_frame(from, frame);
-            return false;
+            return self.server.take_frame(now, from, frame);
+        }
+        if !self.server.trusts_frames_of(from, now) && self.server.hold_frame(from, frame) {
+            return true;
         }
         if let Some(run) = self.run.as_mut().filter(|run| run.first() == first) {
             return run.handle_frame(now, from, frame);

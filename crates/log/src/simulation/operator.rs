@@ -2,6 +2,7 @@
 
 use super::ledger::Program;
 use super::operations::name_of;
+use super::oracle::Fork;
 use super::volume::{Content, Volume};
 use super::world::{Crash, Host, Shape, World, address};
 use super::{MS, PEER_PORT, TIMEOUT};
@@ -13,9 +14,9 @@ use crate::members::Change;
 use crate::operation::Action;
 use crate::replica::WINDOW;
 use heardof_net::NetError;
+use heardof_node::lineage::SILENT;
 use heardof_sim::platform::Weather;
-use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// How long a cluster may take to recover once nothing goes wrong any more.
 pub(super) const RECOVERY_TIME: u64 = 30_000 * MS;
@@ -436,13 +437,14 @@ impl World {
     }
 
     /// Restores a copy of a data directory, so that a new cluster of three decides slots twice. The
-    /// replicas have to notice that.
+    /// replicas have to notice that before any of them appends a slot of the other history.
     pub(super) fn roll_back(&mut self) {
         self.count("data directories rolled back");
-        let write = |world: &mut World, host: usize| {
+        let write = |world: &mut World, host: usize, min_slots: u64| {
             // A replica stores that a slot is decided only with a later vote, and an election
             // decides a window of slots at once. So the writes go on for more than a window.
             let slots = world.hosts[host].view().applied + WINDOW + 10 + world.random.below(100);
+            let slots = slots.max(min_slots);
             world.load = Some(5 * MS);
             assert!(
                 world.run_until(RECOVERY_TIME, |world| world.hosts[host].view().applied > slots),
@@ -452,23 +454,42 @@ impl World {
             world.run_for(2 * TIMEOUT);
         };
         self.make_whole();
-        write(self, 0);
+        write(self, 0, 0);
         self.crash(2, Crash::Process);
         let copy = lock(&self.hosts[1].volume).clone();
-        write(self, 0);
-        (0..2).for_each(|host| self.crash(host, Crash::Process));
+        write(self, 0, 0);
+        let first_length = self.hosts[0].view().applied;
+
+        // Host 0 keeps the first history, while it is down or paused.
+        let is_paused = self.random.one_in(3);
+        if is_paused {
+            self.hosts[0].machine.blocked_until.set(u64::MAX / 2);
+        } else {
+            self.crash(0, Crash::Process);
+        }
+        self.crash(1, Crash::Process);
         self.oracle.borrow_mut().is_suspended = true;
         self.oracle.borrow_mut().recordings = None;
         self.hosts[1].volume = Volume::new(copy.into());
         lock(&self.hosts[1].volume).detach();
         (1..3).for_each(|host| self.start(host));
-        write(self, 1);
+        let min_slots = self.random.pick(&[0, first_length]);
+        write(self, 1, min_slots);
+        if is_paused {
+            self.count("histories that diverge during a pause");
+            self.run_for(2 * SILENT);
+        }
+
         let kept = data_files(&lock(&self.hosts[0].volume));
+        self.oracle.borrow_mut().fork =
+            Some(Fork { keeper: 0, from: self.hosts[1].view().applied });
+        self.load = self.random.pick(&[None, Some(MS)]);
+        // Votes and decisions may arrive long before the first heartbeat.
+        self.network.borrow_mut().stalled_until = self.now() + self.random.pick(&[0, 4 * TIMEOUT]);
+        self.hosts[0].machine.blocked_until.set(self.now());
         self.start(0);
-        // Until the next heartbeat, it may append slots of the other history to its own.
-        let histories = RefCell::new(BTreeSet::new());
+        let before = self.hosts[0].view();
         let has_stopped = |world: &World| {
-            histories.borrow_mut().extend(world.hosts[0].view().history);
             world.hosts.iter().all(|host| matches!(host.error, Some(ReplicaError::Conflict { .. })))
         };
         // An idle replica may first have to catch up, and each stays to report the conflict.
@@ -485,13 +506,13 @@ impl World {
             return;
         }
 
-        // The rounds of an algorithm have filled the journal, and a snapshot has replaced the files.
+        // The journal has grown, or a snapshot has replaced the files.
         self.count("snapshots before a conflict");
         lock(&self.hosts[0].volume).set_file("diverged", None);
         self.start(0);
-        let history = self.hosts[0].view().history.filter(|_| self.hosts[0].is_running());
-        let is_kept = history.is_some_and(|history| histories.borrow().contains(&history));
-        assert!(is_kept, "a history is not kept");
+        let after = self.hosts[0].view();
+        assert!(self.hosts[0].is_running() && after.history.is_some(), "a history is lost");
+        assert_eq!((after.applied, after.history), (before.applied, before.history));
     }
 }
 

@@ -89,10 +89,19 @@ pub(super) struct Cursor {
     pub(super) hash: u64,
 }
 
+/// Two histories that meet. One host has the slots that the oracle knows.
+#[derive(Clone, Copy)]
+pub(super) struct Fork {
+    pub(super) keeper: usize,
+    /// The other hosts have another history before this slot.
+    pub(super) from: u64,
+}
+
 #[derive(Default)]
 pub(super) struct Oracle {
     /// An operator has done what no log survives, so histories may differ.
     pub(super) is_suspended: bool,
+    pub(super) fork: Option<Fork>,
     pub(super) recordings: Option<Recordings>,
     /// What each slot has decided.
     slots: BTreeMap<u64, Vec<u8>>,
@@ -155,6 +164,17 @@ impl Oracle {
             }
         }
         let from = if before.incarnation == replica.incarnation() { before.applied } else { 0 };
+        if let Some(fork) = self.fork.filter(|_| from > 0) {
+            for slot in from.max(if host == fork.keeper { 0 } else { fork.from })..replica.applied()
+            {
+                let batch = replica.log_from(slot).and_then(|mut later| later.next());
+                let is_first = batch.is_some() && batch == self.slots.get(&slot).map(Vec::as_slice);
+                assert!(
+                    is_first == (host == fork.keeper),
+                    "host {host} appends slot {slot} of another history"
+                );
+            }
+        }
         if self.is_suspended || from == replica.applied() {
             return;
         }

@@ -30,6 +30,8 @@ mod tests {
     use super::super::{MS, TIMEOUT};
     use super::*;
     use crate::environment::lock;
+    use heardof_test_support::by_tier;
+    use std::panic::{AssertUnwindSafe, catch_unwind};
 
     #[test]
     #[ignore = "slow"]
@@ -55,6 +57,33 @@ mod tests {
             missing.retain(|event| covered.get(event).is_none_or(|count| *count == 0));
         }
         panic!("no run has {missing:?}");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn no_replica_appends_a_slot_of_another_history() {
+        let mut failed = vec![];
+        for ordering in [None, Some(&*RAFT), Some(&*STABLE_LOG)] {
+            for seed in 0..by_tier(8, 100) {
+                let has_store = seed % 2 == 1;
+                let shape = Shape {
+                    replicas: 3,
+                    has_disks: true,
+                    is_typed: has_store,
+                    has_store,
+                    size_divisor: 1 << 8,
+                };
+                let run = || {
+                    let mut world = World::new(seed, shape);
+                    world.use_orderings(ordering.into_iter().cloned().collect());
+                    world.roll_back();
+                };
+                if catch_unwind(AssertUnwindSafe(run)).is_err() {
+                    failed.push(format!("{ordering:?}, seed {seed}"));
+                }
+            }
+        }
+        assert!(failed.is_empty(), "{failed:#?}");
     }
 
     fn cluster(ordering: &Ordering) -> World {

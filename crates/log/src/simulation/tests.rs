@@ -90,7 +90,7 @@ fn a_run_depends_on_its_seed_alone() {
     (0..6).for_each(|seed| assert_eq!(run(seed, false), run(seed, false), "seed {seed}"));
 }
 
-/// After a restart, a store knows the hash of its log at no earlier slot.
+/// After a restart, a store has to derive the hashes of its log at earlier slots.
 #[test]
 #[ignore = "slow"]
 fn two_histories_also_stop_a_store_that_is_behind() {

@@ -131,6 +131,8 @@ pub struct Network {
     pub ports: BTreeMap<usize, Ports>,
     /// By host. While there are any, frames keep their order, as on a connection.
     pub limits: Vec<Limits>,
+    /// Connections between hosts deliver nothing before this time, so frames overtake them.
+    pub stalled_until: u64,
     /// What hosts have sent each other.
     pub sent_bytes: u64,
     /// By sender and receiver.
@@ -262,7 +264,7 @@ impl Network {
             let leaves = self.weather.blocked_until(self.now, sender, receiver).unwrap_or(self.now);
             let length = if let Packet::Bytes(_, bytes) = &packet { bytes.len() } else { 0 };
             // A lost packet is sent again.
-            at = self.enqueue(sender, receiver, leaves, length)
+            at = self.enqueue(sender, receiver, leaves, length).max(self.stalled_until)
                 + self.delay()
                 + if self.chance(self.weather.loss / 4) { 20 * MS } else { 0 };
             if leaves > self.now + MAX_STALL {
