@@ -332,13 +332,19 @@ impl<S: StateMachine> Replica<S> {
             && !self.awaits_commit()
             && let Some(batch) = self.decisions.next(self.applied)
         {
+            let slot = self.applied;
             self.apply(&batch);
+            assert!(self.applied == slot + 1, "slots are applied one by one, in order");
             self.pause_if_batch_is_full();
         }
     }
 
     fn apply(&mut self, batch: &Batch) {
         let slot = self.applied;
+        assert!(!self.has_failed(), "only a running replica applies slots");
+        assert!(slot >= self.segment().first, "the segment of a slot has begun");
+        assert!(self.log.len() as u64 <= slot, "the log retains only applied slots");
+
         self.applied += 1;
         self.log.push(batch.bytes(), self.integrity.history);
         self.integrity.extend(batch);

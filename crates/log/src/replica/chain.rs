@@ -113,6 +113,7 @@ impl<S: StateMachine> Replica<S> {
     /// The slot that was applied last names members, which ends the segment of an algorithm.
     pub(super) fn renew_segment(&mut self) {
         if self.has_algorithm() {
+            assert!(self.segment().first < self.applied, "a change begins a later segment");
             let next = Segment { first: self.applied, ..self.segment().clone() };
             self.enter_segment(next, self.applied - 1);
         }
@@ -127,6 +128,7 @@ impl<S: StateMachine> Replica<S> {
             }
             Marker::Seal { next, admits } => (next, admits),
         };
+        assert!(self.segment().first < self.applied, "a seal begins a later segment");
         self.enter_segment(Segment { first: self.applied, ordering: next }, self.applied - 1);
 
         // This incarnation is older than the seal, so no earlier one has seen the new segment.
@@ -143,6 +145,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// Takes the segment of a seal or a snapshot. Until then the slots before `applied` were applied.
     pub(super) fn enter_segment(&mut self, segment: Segment, applied: u64) {
+        assert!(applied < self.applied, "a segment changes only with new slots");
+        assert!(segment.first <= self.applied, "all slots before a segment are applied");
         let chain = &mut self.membership.chain;
         if chain.segment == segment {
             return;

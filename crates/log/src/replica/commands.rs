@@ -149,6 +149,7 @@ impl Commands {
                 sent = if was_sent && !again { kept.len() } else { sent };
             }
         }
+        assert!(records.0.is_empty(), "own commands are whole records");
         self.scratch = std::mem::replace(&mut self.records, kept);
         (self.sent, self.compacted, self.open_bytes) =
             (sent, self.records.len(), self.records.len());

@@ -83,7 +83,10 @@ impl Queue {
 
     #[inline]
     fn pop(&mut self) -> Option<Part> {
-        self.parts.pop_front().inspect(|part| self.bytes -= part.records.len())
+        let part = self.parts.pop_front()?;
+        self.bytes -= part.records.len();
+        assert!(!self.parts.is_empty() || self.bytes == 0, "only waiting commands count as bytes");
+        Some(part)
     }
 
     pub(super) fn clear(&mut self) {

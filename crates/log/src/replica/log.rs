@@ -59,7 +59,12 @@ impl Decisions {
     /// What the next slot has decided, if that is known.
     #[inline]
     pub(super) fn next(&mut self, applied: u64) -> Option<Batch> {
-        let remembered = self.remembered.remove(&applied);
+        let oldest = self.remembered.first_entry();
+        assert!(
+            oldest.as_ref().is_none_or(|oldest| *oldest.key() >= applied),
+            "a stored decision is kept only until its slot is applied"
+        );
+        let remembered = oldest.filter(|oldest| *oldest.key() == applied).map(|next| next.remove());
         let is_known = remembered.is_some() || matches!(self.slots.front(), Some(Some(_)));
         // Where it is not, its place has to stay.
         is_known.then(|| self.slots.pop_front().flatten().or(remembered)).flatten()
@@ -157,6 +162,10 @@ impl Log {
         last.histories.push(before);
         self.slots += 1;
         self.unjournaled = self.unjournaled.map(|count| count + 1);
+        assert!(
+            self.unjournaled <= Some(self.slots),
+            "slots are retained until they are journaled"
+        );
     }
 
     /// The hash of the log without its last `back` slots, if these are retained.

@@ -119,6 +119,7 @@ impl<S: StateMachine> Replica<S> {
     /// The slot that was applied last has decided these members.
     pub(super) fn apply_change(&mut self, members: Members) {
         let Membership { members: before, removed, proposed, .. } = &mut self.membership;
+        assert_eq!(members.epoch, before.epoch + 1, "the log passes through every epoch");
         removed.extend(
             before
                 .list

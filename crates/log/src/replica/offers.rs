@@ -48,6 +48,15 @@ impl Offers {
         self.relay.next_segment();
     }
 
+    fn push(&mut self, batch: Batch) {
+        assert!(!self.is_sealing, "a seal is the last batch of its request");
+        assert!(
+            self.open.back().is_none_or(|last| last.number() < batch.number()),
+            "own batches are offered in the order of their numbers"
+        );
+        self.open.push_back(batch);
+    }
+
     fn is_committed(&self, batch: &Batch) -> bool {
         self.committed.get(&batch.origin()).is_some_and(|last| batch.number() <= *last)
     }
@@ -214,7 +223,7 @@ impl<S: StateMachine> Replica<S> {
         {
             self.proposals.number += 1;
             let batch = self.next_commands(self.proposals.number, time);
-            self.membership.chain.offers.open.push_back(batch);
+            self.membership.chain.offers.push(batch);
         }
     }
 
@@ -242,6 +251,6 @@ impl<S: StateMachine> Replica<S> {
 
     fn push_offer(&mut self, batch: impl FnOnce(u64, u64) -> Batch) {
         self.proposals.number += 1;
-        self.membership.chain.offers.open.push_back(batch(self.incarnation, self.proposals.number));
+        self.membership.chain.offers.push(batch(self.incarnation, self.proposals.number));
     }
 }

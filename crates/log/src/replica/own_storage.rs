@@ -99,6 +99,7 @@ impl<S: StateMachine> Replica<S> {
             }
         }
         if *end == self.applied {
+            assert!(log.len() as u64 <= *end, "the retained slots are consecutive");
             self.log = std::mem::take(log);
             // A replica that takes these slots first compares the hash before them.
             if let Some((last, charter)) = self.integrity.history.zip(self.charter()) {

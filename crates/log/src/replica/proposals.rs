@@ -41,6 +41,7 @@ impl Proposals {
     pub(super) fn close(&mut self, slot: u64) -> Option<u64> {
         let proposal = self.open.pop_front_if(|proposal| proposal.slot == slot)?;
         self.bytes -= proposal.bytes;
+        assert!(!self.open.is_empty() || self.bytes == 0, "only open proposals count as bytes");
         Some(proposal.number)
     }
 

@@ -253,7 +253,12 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn answer_reads(&mut self) {
-        self.reads.barriers.passed = self.reads.barriers.asked;
+        let Barriers { requested, asked, passed } = self.reads.barriers;
+        assert!(self.reads.is_asking(), "reads are answered after their question");
+        assert!(passed <= asked, "barriers pass in order");
+        assert!(asked <= requested, "a question covers only barriers that precede it");
+
+        self.reads.barriers.passed = asked;
         let asked = std::mem::take(&mut self.reads.asked);
         for record in Records(&asked) {
             let Record::Command { session, bytes, .. } = record else { continue };

@@ -33,6 +33,8 @@ use std::sync::Arc;
 
 const FORMAT: &str = "head 2\n";
 const FORMAT_WITH_SEGMENT: &str = "head 3\n";
+/// No log has more slots, so that sums of slots do not overflow.
+const MAX_APPLIED: u64 = i64::MAX as u64;
 
 /// What a snapshot holds besides the state of the machine.
 struct Head {
@@ -80,6 +82,9 @@ impl Head {
             }
             None => (Segment::default(), text.strip_prefix(FORMAT)),
         };
+        if segment.first > applied || applied > MAX_APPLIED {
+            return None;
+        }
         if let Some(extended) = extended {
             let [cluster, hash, lives, members] = extended.splitn(4, '\n').collect::<Vec<_>>()[..]
             else {
@@ -272,6 +277,7 @@ impl<S: StateMachine> Replica<S> {
             return None;
         }
         let before = self.applied;
+        assert!(applied > before, "a snapshot moves the replica forward");
         self.catch_up.skip(before, applied);
         self.decisions.skip(before, applied - before);
         (self.applied, self.sessions, self.log, self.clock.log) =
@@ -296,5 +302,25 @@ impl<S: StateMachine> Replica<S> {
         self.machine.time(time);
         self.advance();
         Some(unanswered.into_keys().collect())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::Plain;
+
+    #[test]
+    fn a_snapshot_with_an_impossible_position_is_refused() {
+        let new = || Replica::new(Pid::new(0), 1, 7, Plain::default());
+        for (applied, first, is_taken) in
+            [(5, 5, true), (5, 6, false), (MAX_APPLIED, 1, true), (MAX_APPLIED + 1, 1, false)]
+        {
+            let mut source = new();
+            source.apply_charter("cluster a 1".parse().expect("a charter"));
+            source.applied = applied;
+            source.membership.chain.segment.first = first;
+            assert_eq!(new().restore(&source.snapshot()).is_some(), is_taken, "{applied}, {first}");
+        }
     }
 }

@@ -220,6 +220,15 @@ impl<S: StateMachine> Replica<S> {
         now: u64,
     ) {
         let parameters = self.parameters(slot);
+        assert!(slot >= self.applied, "a replica enters only slots that it has yet to apply");
+        assert!(slot < self.applied + WINDOW, "a replica votes only inside its window");
+        assert!(self.recovery.participation.includes(slot), "it remembers its votes in this slot");
+        assert!(!self.has_algorithm(), "instances run only while the slots order the log");
+        assert!(
+            parameters.first != self.me || self.voting.may_lead(slot),
+            "a leader has reserved its slot on disk"
+        );
+
         self.voting.end = self.voting.end.max(slot + 1);
         // That the node does not know the slot was asked before, and there is room for a window.
         let _ = if self.has_voted_before(slot) {

@@ -457,6 +457,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
 
         if let Coming::Stream(receiver) = fetch.coming {
+            assert!(receiver.has_all(), "only a whole state is installed");
+            assert!(receiver.slot > self.replica.applied(), "the state is ahead of the own one");
             match receiver.into_state() {
                 Some(Received { head, reader, is_readable, .. }) => {
                     let unanswered = self.replica.adopt(&head, reader, is_readable);

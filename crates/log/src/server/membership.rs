@@ -126,6 +126,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 // its caller has given up. Without one of the next members these could decide
                 // nothing, not even the slots after which a restarted replica votes again.
                 if self.has_majority_of(&self.members) && self.has_majority_of(&next) {
+                    let present = self.replica.members();
+                    assert_eq!(next.epoch, present.epoch + 1, "a change names the next epoch");
+                    assert_eq!(
+                        next.list.len().abs_diff(present.list.len()),
+                        1,
+                        "one member changes"
+                    );
                     self.peers.changes.requested_at = self.now;
                     self.replica.change(next);
                 }

@@ -173,6 +173,7 @@ impl StateSender {
             let next = unlocked(&mut self.pieces).try_recv();
             self.has_failed = next == Err(TryRecvError::Disconnected);
             let Ok((place, piece)) = next else { break };
+            assert!(place > self.sent, "the pieces of a state are sent in order");
             out.extend_from_slice(&piece);
             self.sent = place;
             // The writer needs no buffer once it has finished.
@@ -281,7 +282,9 @@ impl StateReceiver {
 
     /// The next range to ask for, if there is room for it.
     pub(crate) fn wants(&mut self) -> Option<Range<u64>> {
-        let to = self.read.load(Ordering::Relaxed) + UNDER_WAY;
+        let read = self.read.load(Ordering::Relaxed);
+        assert!(read <= self.came, "only bytes that have arrived are read");
+        let to = read + UNDER_WAY;
         let is_wanted = !self.has_all() && to >= self.asked + UNDER_WAY / 4;
         is_wanted.then(|| std::mem::replace(&mut self.asked, to)..to)
     }
@@ -351,6 +354,7 @@ impl StateReceiver {
     /// What was read; `None` if it differs from what was sent.
     pub(crate) fn into_state(self) -> Option<Received> {
         let Stage::Reading(job, digest) = self.stage else { return None };
+        assert!(self.piece.is_empty(), "the reader has got every part");
         job.join().ok()?;
         lock(&self.received).take().filter(|received| received.digest == digest)
     }
