@@ -16,6 +16,7 @@ use heardof_core::{Pid, Set};
 use heardof_node::disk::Truncation;
 use heardof_node::faulty::Lie;
 use heardof_node::storage::Entry;
+use heardof_node::turn::{self, Durable};
 use heardof_node::{
     Alarm, App, Config, Engine, Hosted, InstanceId, Join, LongLived, Node, Output, RecoverError,
     Status, Steady, Timing,
@@ -317,16 +318,13 @@ impl<'a> Machine<'a> {
                         self.record(instance, record);
                     }
                 }
-                Output::Persist { round, bytes } => {
-                    let disk = self.disk.as_mut().expect("a node that persists has a disk");
-                    disk.put(instance, Entry::State { round, bytes }, Some(round));
-                }
-                Output::Over { bytes } => {
-                    let disk = self.disk.as_mut().expect("a node that persists has a disk");
-                    disk.put(instance, Entry::Over { bytes }, None);
-                }
                 Output::Alarm(what) => alarm(instance, what),
-                _ => {}
+                output => {
+                    if let Some((entry, waits)) = turn::entry_of(output) {
+                        let disk = self.disk.as_mut().expect("a node that persists has a disk");
+                        disk.put(instance, entry, waits);
+                    }
+                }
             }
         }
         if let Some(durability) = self.durability.as_mut().filter(|_| keeps) {
@@ -349,10 +347,8 @@ impl<'a> Machine<'a> {
         let now = self.time(now);
         match self.disk.as_mut().expect("something was written").end(fired) {
             Written::Failed => false,
-            Written::Durable(waits) => {
-                for (instance, round) in waits {
-                    self.member.handle_durable(now, instance, round);
-                }
+            Written::Durable(rounds) => {
+                turn::confirm(&mut *self.member, Durable { now, rounds });
                 true
             }
         }

@@ -4,6 +4,7 @@
 //! survivor proposes the instances that it has not heard of. The survivors then have to decide if
 //! they can. A long-lived algorithm takes the course in `long_lived`.
 
+mod drain;
 mod long_lived;
 mod progress;
 mod schedule;
@@ -534,41 +535,6 @@ impl<'a> World<'a> {
     /// Whether a process is in a window of this kind.
     fn is_in(&self, p: usize, kind: FaultKind) -> bool {
         self.windows.iter().any(|w| w.is_of(kind, p, self.now))
-    }
-
-    /// Takes a node's outputs, frames and timer. A pending crash takes effect during these steps.
-    fn drain(&mut self, p: usize) {
-        let crash = self.machines[p].crash.take();
-        if let Some(Crash { frames: None, back: back @ Some(_) }) = crash {
-            return self.crash(p, back);
-        }
-        self.machines[p].request(self.now);
-        let (mut digest, keeps) = (self.outcome.log, self.outcome.forgot.is_none());
-        let alarms = &mut self.outcome.alarms;
-        let alarm = |instance, alarm| alarms.push((Pid::new(p), instance, alarm));
-        if self.machines[p].outputs(keeps, &mut |what| digest = mixed(digest, what), alarm) {
-            self.news = self.news.max(self.now);
-        }
-        self.outcome.log = digest;
-        // A process that never restarts is judged by its full recording: its application may have
-        // received a decision in this event.
-        if let Some(Crash { frames: None, back }) = crash {
-            return self.crash(p, back);
-        }
-        if self.machines[p].disk.as_mut().is_some_and(|disk| disk.begin()) {
-            let at = self.now + self.latency(p) + self.network.lasting.sync_delay(p);
-            self.agenda.put(at, p, Event::Written(self.machines[p].crashes));
-        }
-        self.send(p, crash.and_then(|crash| crash.frames).unwrap_or(u64::MAX));
-        if let Some(Crash { back, .. }) = crash {
-            return self.crash(p, back);
-        }
-        let machine = &mut self.machines[p];
-        if let Some(at) = machine.wakes(self.now)
-            && at < machine.armed
-        {
-            machine.armed = self.agenda.put(at, p, Event::Timer);
-        }
     }
 
     /// Hands up to so many frames to the network.
