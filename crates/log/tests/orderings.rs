@@ -5,6 +5,7 @@ use crate::members::{folder, with_disks};
 use heardof_algorithms::StableLog;
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Batches, Builder, Config, Error, Log, OperationError, Ordering};
+use heardof_node::proposer::MAX_UNANNOUNCED_BYTES;
 use sequencer::{Sequencer, Variant};
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::time::Duration;
@@ -127,6 +128,20 @@ fn an_algorithm_orders_writes_and_reads_through_many_segments() {
     let admin = Admin::new(&Access::of("", None).unwrap(), configs[0].client_addresses[0].clone());
     for answer in [logs[0].transfer_leadership(&name).wait(), admin.transfer_leadership(&name)] {
         assert!(matches!(answer, Err(OperationError::NotOffered(name)) if name == "stable_log"));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_announced_command_is_committed_at_every_member() {
+    let configs = with_disks(3, &folder("announced"));
+    let ordering = Ordering::of::<StableLog<Batches>>();
+    let logs = open(&configs, |builder| builder.ordering(ordering.clone())).unwrap();
+
+    let bytes = MAX_UNANNOUNCED_BYTES + 1;
+    for (count, log) in (1..).zip(&logs) {
+        await_ordering(log, "stable_log");
+        assert_eq!(log.propose(Command::Text("x".repeat(bytes))).wait(), Ok(count * bytes as u64));
     }
 }
 

@@ -99,6 +99,8 @@ heardof_core::bugs! {
     BarrierIgnored "barrier-ignored",
     /// An entry of a log is reported although no process has it on its disk.
     ReceiptAssumed "receipt-assumed",
+    /// A request is acknowledged before the sync that makes its entry durable.
+    AckBeforeSync "ack-before-sync",
 }
 
 /// The sender under which a message of `from` enters the mailbox.

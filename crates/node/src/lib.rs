@@ -77,6 +77,8 @@ mod node;
 mod output;
 mod pacemaker;
 mod pacing;
+#[doc(hidden)]
+pub mod proposer;
 mod send_queues;
 mod shared;
 mod signal;

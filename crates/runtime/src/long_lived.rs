@@ -13,15 +13,14 @@ use heardof_core::value::{Value, decode_all, encoded};
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
 use heardof_log::shared::{panic_message, random_number};
+use heardof_node::proposer::{Progress, Proposal, Proposer, Retries, Shrunk};
 use heardof_node::{
-    Alarm, App, Attempt, InstanceId, Join, NoApp, Node, Notice, Offer, Status, agreed_stream,
+    Alarm, App, Attempt, InstanceId, Join, NoApp, Node, Notice, Status, agreed_stream,
 };
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 const INSTANCE: InstanceId = 0;
-/// A batch of more bytes is announced to the peers.
-const ANNOUNCED: usize = 256 << 10;
 
 pub enum Job<P: Process> {
     Request(P::Request, Ticket<()>),
@@ -81,13 +80,10 @@ impl<P, T: Send, F: FnMut(&P) -> Option<T> + Send> Watch<P> for Watcher<F, T> {
     }
 }
 
-/// What the node's slot for a request holds.
-enum Slot {
-    Free,
+/// The request that the node has.
+enum Open {
     Request(Ticket<()>),
     Batch(RawBatch),
-    /// A large batch, which the node gets once its announcement has left.
-    Announced(RawBatch, Attempt),
 }
 
 pub(crate) struct Driver<P: Process> {
@@ -97,16 +93,12 @@ pub(crate) struct Driver<P: Process> {
     requests: VecDeque<(P::Request, Ticket<()>)>,
     pub(crate) batcher: Batcher,
     wrap: Option<Wrap<P>>,
-    slot: Slot,
+    proposer: Proposer<P::Request, Open, RawBatch>,
     watches: Vec<Box<dyn Watch<P>>>,
     /// The round whose state all watches have seen.
     watched: Option<u64>,
-    /// How many elements of the stream were scanned.
-    scanned: usize,
-    /// The length of their batches.
+    /// The length of the scanned batches.
     scanned_bytes: usize,
-    /// Their batches, until they are durable.
-    unreported: Vec<RawBatch>,
     has_majority: bool,
 }
 
@@ -118,63 +110,66 @@ impl<P: Process> Driver<P> {
         input: P::Input,
         origin: u64,
     ) -> Driver<P> {
-        let (initial, batcher, slot) =
-            (Some((typed, parameters, input)), Batcher::new(origin), Slot::Free);
         Driver {
             me,
-            initial,
+            initial: Some((typed, parameters, input)),
             requests: VecDeque::new(),
-            batcher,
+            batcher: Batcher::new(origin),
             wrap: Wrap::by_encoding(),
-            slot,
+            proposer: Proposer::default(),
             watches: vec![],
             watched: None,
-            scanned: 0,
             scanned_bytes: 0,
-            unreported: vec![],
             has_majority: true,
         }
     }
 
-    /// Takes the new batches of the stream, and frees the slot if its batch is among them.
-    fn scan(&mut self, state: &P) -> Result<(), Error> {
+    /// Takes the new batches of the stream, and closes the open batch if it is among them.
+    fn scan(&mut self, node: &Node<P>, state: &P) -> Result<(), Error> {
         let Some(stream) = state.heardof_stream() else { return Ok(()) };
-        let length = stream.length();
-        let before = std::mem::replace(&mut self.scanned, length);
-        if length < before {
-            return Err(Error::Failed(format!(
-                "the output has shrunk from {before} to {length} elements, but a stream may only \
-                 grow"
-            )));
+        let own = match self.proposer.open() {
+            Some(Open::Batch(own)) => Some((own.origin, own.end)),
+            _ => None,
+        };
+
+        let mut has_own = false;
+        let scanned = self.proposer.scan(node, |from, batches| {
+            for index in from..stream.length() {
+                stream.visit_element(index, &mut |part| {
+                    let Some(batch) = part.downcast_ref::<RawBatch>() else { return };
+                    self.scanned_bytes += batch.bytes().len();
+                    self.batcher.note_streamed(batch);
+                    has_own |=
+                        own.is_some_and(|(origin, end)| origin == batch.origin && end <= batch.end);
+                    batches.push(batch.clone());
+                });
+            }
+            stream.length()
+        });
+        if has_own {
+            self.proposer.close();
         }
 
-        let known = self.unreported.len();
-        for index in before..length {
-            stream.visit_element(index, &mut |part| {
-                self.unreported.extend(part.downcast_ref::<RawBatch>().cloned())
-            });
-        }
-        for batch in &self.unreported[known..] {
-            self.scanned_bytes += batch.bytes().len();
-            self.batcher.note_streamed(batch);
-            if matches!(&self.slot, Slot::Batch(own) if own.origin == batch.origin && own.end <= batch.end)
-            {
-                self.slot = Slot::Free;
-            }
-        }
-        Ok(())
+        scanned.map_err(|Shrunk { from, to }| {
+            Error::Failed(format!(
+                "the output has shrunk from {from} to {to} elements, but a stream may only grow"
+            ))
+        })
     }
 
-    /// Reports a durable stream.
+    /// Reports a stream that was just scanned, and is durable.
     fn report_stream(&mut self, node: &mut Node<P>) -> Result<(), Error> {
+        let batches: Vec<RawBatch> = std::iter::from_fn(|| self.proposer.pop_durable()).collect();
+        assert_eq!(self.proposer.unreported().len(), 0, "the whole stream is durable");
+
         node.note_state_size(self.scanned_bytes);
         if self.wrap.is_some() {
-            self.unreported.iter().for_each(|batch| node.extend_history(batch.origin, batch.end));
+            batches.iter().for_each(|batch| node.extend_history(batch.origin, batch.end));
         } else {
             node.extend_history_from_stream();
         }
 
-        self.batcher.commit(std::mem::take(&mut self.unreported))
+        self.batcher.commit(batches)
     }
 
     /// Reports a durable state.
@@ -186,54 +181,43 @@ impl<P: Process> Driver<P> {
         Ok(())
     }
 
-    /// Whether a caller waits for the current state to be durable.
-    fn needs_sync(&self, node: &Node<P>) -> bool {
-        !self.unreported.is_empty()
-            || !self.watches.is_empty()
-            || matches!((&self.slot, node.offer()), (Slot::Request(_), Offer::Read { .. }))
-    }
-
-    /// Frees the slot if its request has had its chance.
-    fn settle_slot(&mut self, node: &Node<P>, now: u64) {
-        match (&mut self.slot, node.offer()) {
-            (Slot::Request(ticket), Offer::Read { .. }) if node.is_durable() => {
-                ticket.answer(Ok(()))
-            }
-            (Slot::Batch(batch), _) if node.is_retry_due(now) => self.batcher.was_read(batch),
-            (Slot::Batch(batch), Offer::Waiting) if self.batcher.outdates(batch) => {}
+    /// Closes the open request if it was delivered, has had its chance, or is outdated.
+    fn close_finished(&mut self, node: &Node<P>, now: u64) {
+        match (self.proposer.progress(node, now), self.proposer.open_mut()) {
+            (Progress::Delivered { .. }, Some(Open::Request(ticket))) => ticket.answer(Ok(())),
+            (Progress::RetryDue, Some(Open::Batch(batch))) => self.batcher.was_read(batch),
+            (Progress::Unread(_), Some(Open::Batch(batch))) if self.batcher.outdates(batch) => {}
             _ => return,
         }
-        self.slot = Slot::Free;
+        self.proposer.close();
     }
 
-    /// Fills the free slot. Returns whether the node has got a request.
-    fn offer(&mut self, node: &mut Node<P>, now: u64) -> bool {
-        let (request, attempt) = if let Some((request, ticket)) = self.requests.pop_front() {
-            self.slot = Slot::Request(ticket);
-            (request, Attempt::First)
+    /// Opens the next request. Returns whether there was one.
+    fn propose(&mut self, node: &mut Node<P>, now: u64) -> bool {
+        let proposal = if let Some((request, ticket)) = self.requests.pop_front() {
+            // Its size is unknown without encoding it, so it is not announced.
+            let tag = Open::Request(ticket);
+            Proposal { request, tag, bytes: 0, attempt: Attempt::First, retries: Retries::Never }
         } else if let Some(Wrap(wrap)) = self.wrap
             && let Some((batch, attempt)) = self.batcher.batch()
         {
-            if batch.bytes().len() > ANNOUNCED {
-                node.handle_offer(now, None, Attempt::Retry, &mut NoApp);
-                node.announce_request(now, batch.bytes().len());
-                self.slot = Slot::Announced(batch, attempt);
-                return true;
+            Proposal {
+                request: wrap(batch.clone()),
+                bytes: batch.bytes().len(),
+                tag: Open::Batch(batch),
+                attempt,
+                retries: Retries::Always,
             }
-            self.slot = Slot::Batch(batch.clone());
-            (wrap(batch), attempt)
         } else {
-            if node.offer() == Offer::Waiting {
-                node.handle_offer(now, None, Attempt::Retry, &mut NoApp);
-            }
+            self.proposer.withdraw(node, now);
             return false;
         };
-        node.handle_offer(now, Some(request), attempt, &mut NoApp);
+        self.proposer.propose(node, now, proposal);
         true
     }
 
     fn abort_requests(&mut self, error: &Error) {
-        if let Slot::Request(mut ticket) = std::mem::replace(&mut self.slot, Slot::Free) {
+        if let Some(Open::Request(mut ticket)) = self.proposer.close() {
             ticket.answer(Err(Error::Unknown));
         }
         self.requests.drain(..).for_each(|(_, mut ticket)| ticket.answer(Err(error.clone())));
@@ -270,7 +254,7 @@ impl<P: Process> Work<P> for Driver<P> {
         }
         if node.status(INSTANCE).is_some() {
             // The first heartbeat has to show the recovered history.
-            node.state(INSTANCE).map_or(Ok(()), |state| self.scan(state))?;
+            node.state(INSTANCE).map_or(Ok(()), |state| self.scan(node, state))?;
             return self.report(node);
         }
         node.handle_propose(0, INSTANCE, parameters, input, &mut NoApp)
@@ -309,31 +293,28 @@ impl<P: Process> Work<P> for Driver<P> {
         // The state of a stopped instance may be half updated. Its alarm ends the process.
         let is_whole = node.status(INSTANCE) != Some(Status::Stopped);
         let Some(state) = node.state(INSTANCE).filter(|_| is_whole) else { return Ok(false) };
-        self.scan(state)?;
+        self.scan(node, state)?;
         if node.is_durable()
             && std::mem::replace(&mut self.watched, node.round(INSTANCE)) != self.watched
         {
             self.report(node)?;
-        } else if !self.unreported.is_empty() && node.is_stream_durable() {
+        } else if self.proposer.has_durable() {
             self.report_stream(node)?;
         }
-        self.settle_slot(node, now);
+        self.close_finished(node, now);
         if node.is_durable() && node.status(INSTANCE) == Some(Status::Retired) {
             self.abort_requests(&Error::Refused("the algorithm has halted".into()));
         }
 
-        let has_offered = matches!(self.slot, Slot::Free) && self.offer(node, now);
-        let syncs = self.needs_sync(node) && node.request_sync();
+        let has_offered = self.proposer.open().is_none() && self.propose(node, now);
+        // A watch sees only durable states.
+        let syncs =
+            self.proposer.request_sync(node) || !self.watches.is_empty() && node.request_sync();
         Ok(has_offered || syncs)
     }
 
     fn sent(&mut self, node: &mut Node<P>, now: u64) -> bool {
-        let (Slot::Announced(batch, attempt), Some(Wrap(wrap))) = (&self.slot, &self.wrap) else {
-            return false;
-        };
-        node.handle_offer(now, Some(wrap(batch.clone())), *attempt, &mut NoApp);
-        self.slot = Slot::Batch(batch.clone());
-        true
+        self.proposer.handle_sent(node, now)
     }
 
     /// An unresponsive peer may have acknowledged a command that only it knows to be committed.
@@ -353,8 +334,8 @@ impl<P: Process> Work<P> for Driver<P> {
     }
 
     fn expire(&mut self, now: u64) {
-        // The request stays in the slot: the algorithm may have read it in the current round.
-        if let Slot::Request(ticket) = &mut self.slot
+        // The request stays open: the algorithm may have read it in the current round.
+        if let Some(Open::Request(ticket)) = self.proposer.open_mut()
             && ticket.is_overdue(now)
         {
             ticket.answer(Err(Error::Unknown));
@@ -371,7 +352,7 @@ impl<P: Process> Work<P> for Driver<P> {
     }
 
     fn is_busy(&self) -> bool {
-        matches!(self.slot, Slot::Request(_))
+        matches!(self.proposer.open(), Some(Open::Request(_)))
             || !self.requests.is_empty()
             || !self.batcher.is_empty()
     }

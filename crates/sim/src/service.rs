@@ -13,12 +13,12 @@ use crate::requests::Requests;
 use crate::rotation::Rotation;
 use crate::workload::Client;
 use heardof_core::value::digest;
-use heardof_core::{Pid, Process, Value};
+use heardof_core::{Datum, Pid, Process, Value};
 use heardof_node::disk::Truncation;
+use heardof_node::proposer::{Progress, Proposal, Proposer, Retries};
 use heardof_node::storage::Entry;
 use heardof_node::{
-    App, Attempt, Config, Hosted, InstanceId, Join, LongLived, NoApp, Node, Offer, RecoverError,
-    Status,
+    App, Attempt, Config, Hosted, InstanceId, Join, LongLived, Node, RecoverError, Status,
 };
 use std::ops::Range;
 
@@ -31,7 +31,11 @@ struct Service<'a, P: Process> {
     parameters: &'a P::Parameters,
     settings: LongLived,
     source: Source<'a, P::Request>,
+    proposer: Serials<P::Request>,
 }
+
+/// A proposer that knows a request by its serial number.
+type Serials<R> = Proposer<R, u64, Datum>;
 
 impl<P: Process> Service<'_, P> {
     /// The node of a log is guarded, so a peer that it refuses by mistake shows as a stall.
@@ -82,7 +86,7 @@ pub fn member<'a, P: Process>(
     settings: LongLived,
     source: Source<'a, P::Request>,
 ) -> Box<dyn Member + 'a> {
-    let app = Service::<P> { input, parameters, settings, source };
+    let app = Service::<P> { input, parameters, settings, source, proposer: Proposer::default() };
     Box::new(Hosted { node: app.node(config(plan, k, 0)), app })
 }
 
@@ -120,7 +124,14 @@ pub fn members<'a, P: Process>(
     inputs.iter().enumerate().map(member).collect()
 }
 
-fn offer_randomly<P: Process>(
+/// A simulated request is too small for an announcement.
+fn proposal<R>(request: R, serial: u64, attempt: Attempt) -> Proposal<R, u64> {
+    Proposal { request, tag: serial, bytes: 0, attempt, retries: Retries::Always }
+}
+
+/// Proposes and syncs at random, whatever becomes of the requests.
+fn propose_randomly<P: Process>(
+    proposer: &mut Serials<P::Request>,
     node: &mut Node<P>,
     now: u64,
     requests: &mut Requests<'_, P::Request>,
@@ -130,51 +141,58 @@ fn offer_randomly<P: Process>(
         node.request_sync();
     }
 
-    // An offer that waits is mostly left alone, and sometimes replaced or withdrawn, as after a
+    // An unread request is mostly left alone, and sometimes replaced or withdrawn, as after a
     // deadline.
-    let waits = node.offer() == Offer::Waiting;
-    if waits && !requests.rarely() {
+    if matches!(proposer.progress(node, now), Progress::Unread(_)) && !requests.rarely() {
         return;
     }
-
-    let request = requests.poll();
-    if waits || request.is_some() {
-        node.handle_offer(now, request, attempt, &mut NoApp);
+    match requests.poll() {
+        Some(request) => proposer.propose(node, now, proposal(request, 0, attempt)),
+        None => proposer.withdraw(node, now),
     }
 }
 
-/// Shows the client the durable log, and offers its request as a runtime does: again whenever
-/// a retry is due, until it is in the log.
+/// Shows the client the durable log, and proposes its request until it is in the log.
 fn serve_client<P: Process>(
+    proposer: &mut Serials<P::Request>,
     node: &mut Node<P>,
     now: u64,
     client: &Client<'_>,
-    offered: &mut Option<u64>,
+    last_serial: &mut Option<u64>,
 ) {
     let is_whole = node.status(INSTANCE) != Some(Status::Stopped);
     let Some(state) = node.state(INSTANCE).filter(|_| is_whole) else { return };
-    let mut unreported = client.unreported(&|field, skip| state.heardof_output(field, skip));
-    if node.is_stream_durable() {
-        client.report(&std::mem::take(&mut unreported));
+    let scanned = proposer.scan(node, |from, entries| {
+        let new = client.entries_from(from, &|field, skip| state.heardof_output(field, skip));
+        let length = from + new.len();
+        new.into_iter().for_each(|entry| entries.push(entry));
+        length
+    });
+    scanned.expect("a log that has shrunk counts as one without new entries");
+    if proposer.has_durable() {
+        client.report(&std::iter::from_fn(|| proposer.pop_durable()).collect::<Vec<_>>());
         node.extend_history_from_stream();
     }
 
-    let (serial, request) = client.request(&unreported).unzip();
-    let is_due = match node.offer() {
-        Offer::Waiting => serial != *offered,
-        Offer::Read { .. } => serial.is_some() && (serial != *offered || node.is_retry_due(now)),
-        _ => serial.is_some(),
-    };
-
-    if is_due {
-        let attempt = if serial > *offered { Attempt::First } else { Attempt::Retry };
-        *offered = serial;
-        let request = request.as_ref().and_then(P::Request::from_datum);
-        node.handle_offer(now, request, attempt, &mut NoApp);
+    let unreported: Vec<Datum> = proposer.unreported().cloned().collect();
+    match client.request(&unreported) {
+        Some((serial, request)) => {
+            let is_new = proposer.open() != Some(&serial);
+            if (is_new || proposer.progress(node, now) == Progress::RetryDue)
+                && let Some(request) = P::Request::from_datum(&request)
+            {
+                let is_first = last_serial.replace(serial) < Some(serial);
+                let attempt = if is_first { Attempt::First } else { Attempt::Retry };
+                proposer.propose(node, now, proposal(request, serial, attempt));
+            }
+        }
+        None if matches!(proposer.progress(node, now), Progress::Unread(_)) => {
+            proposer.withdraw(node, now);
+            *last_serial = None;
+        }
+        None => {}
     }
-    if !unreported.is_empty() {
-        node.request_sync();
-    }
+    proposer.request_sync(node);
 }
 
 impl<P: Process> Member for Hosted<P, Service<'_, P>> {
@@ -189,10 +207,12 @@ impl<P: Process> Member for Hosted<P, Service<'_, P>> {
         self.node.handle_start(now, &mut self.app);
     }
     fn request(&mut self, now: u64) {
-        let node = &mut self.node;
-        match &mut self.app.source {
-            Source::Random(requests, attempt) => offer_randomly(node, now, requests, *attempt),
-            Source::Client(client, offered) => serve_client(node, now, client, offered),
+        let Hosted { node, app: Service { source, proposer, .. } } = self;
+        match source {
+            Source::Random(requests, attempt) => {
+                propose_randomly(proposer, node, now, requests, *attempt)
+            }
+            Source::Client(client, serial) => serve_client(proposer, node, now, client, serial),
         }
     }
     fn propose(&mut self, _: u64, _: Range<InstanceId>) {}
@@ -207,6 +227,7 @@ impl<P: Process> Member for Hosted<P, Service<'_, P>> {
     }
     fn forget(&mut self, config: Config) {
         self.node = self.app.node(config);
+        self.app.proposer = Proposer::default();
         if let Source::Client(client, _) = self.app.source {
             client.rewind();
         }

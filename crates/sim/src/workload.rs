@@ -45,7 +45,16 @@ impl Client<'_> {
 
     /// The member's new entries; `output` returns a field without its first elements.
     pub(crate) fn unreported(&self, output: &dyn Fn(&str, usize) -> Option<Datum>) -> Vec<Datum> {
-        let suffix = output(self.log.field, self.length.get());
+        self.entries_from(self.length.get(), output)
+    }
+
+    /// The member's entries from this index on.
+    pub(crate) fn entries_from(
+        &self,
+        index: usize,
+        output: &dyn Fn(&str, usize) -> Option<Datum>,
+    ) -> Vec<Datum> {
+        let suffix = output(self.log.field, index);
         suffix.as_ref().and_then(Datum::as_sequence).unwrap_or_default().to_vec()
     }
 

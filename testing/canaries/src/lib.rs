@@ -184,7 +184,7 @@ fn shows(bug: Bug) -> Canary {
         Bug::RoundTripIgnored | Bug::NeverRelays | Bug::SyncSkipped | Bug::BarrierIgnored => {
             Canary::raft()
         }
-        Bug::ReceiptAssumed => Canary::lone_log(),
+        Bug::ReceiptAssumed | Bug::AckBeforeSync => Canary::lone_log(),
         _ => Canary::nothing::<LastVoting<u64>>(),
     }
 }

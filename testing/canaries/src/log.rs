@@ -12,6 +12,8 @@
 
 use heardof_log::injected_bug::{Bug, inject};
 use heardof_log::simulation::{Coverage, ORDERINGS, run_ordered};
+use heardof_node::injected_bug as node;
+use std::fmt;
 use std::ops::Range;
 use std::panic::{catch_unwind, set_hook};
 use std::process::ExitCode;
@@ -30,6 +32,39 @@ const OF_SEGMENTS: [Bug; 6] = [
     Bug::AnySealAdmits,
     Bug::ReadWithoutMarker,
 ];
+
+/// The bugs of the node that a log with `stable_log` has to show.
+const OF_NODE: [node::Bug; 1] = [node::Bug::AckBeforeSync];
+
+/// A bug of the log or of its node.
+#[derive(Clone, Copy)]
+enum Canary {
+    Log(Bug),
+    Node(node::Bug),
+}
+
+impl Canary {
+    fn all() -> impl Iterator<Item = Canary> {
+        Bug::ALL.iter().copied().map(Canary::Log).chain(OF_NODE.map(Canary::Node))
+    }
+
+    fn ordering(self) -> &'static str {
+        match self {
+            Canary::Log(bug) if OF_SEGMENTS.contains(&bug) => "mixed",
+            Canary::Log(_) => "slots",
+            Canary::Node(_) => "stable_log",
+        }
+    }
+}
+
+impl fmt::Display for Canary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Canary::Log(bug) => write!(f, "{bug:?}"),
+            Canary::Node(bug) => write!(f, "{bug:?}"),
+        }
+    }
+}
 
 /// The seeds that have failed, with the first line of the reason; and what the others have covered.
 fn simulate(
@@ -88,9 +123,10 @@ fn campaign(ordering: &str, first: u64, count: u64) -> bool {
     failures.is_empty()
 }
 
-fn is_found(bug: Option<Bug>, ordering: &str, seeds: u64) -> bool {
-    inject(bug);
-    let name = bug.map_or(format!("nothing ({ordering})"), |bug| format!("{bug:?}"));
+fn is_found(bug: Option<Canary>, ordering: &str, seeds: u64) -> bool {
+    inject(if let Some(Canary::Log(bug)) = bug { Some(bug) } else { None });
+    node::inject(if let Some(Canary::Node(bug)) = bug { Some(bug) } else { None });
+    let name = bug.map_or(format!("nothing ({ordering})"), |bug| bug.to_string());
     let failures = simulate(ordering, 0..seeds, true).0;
     match failures.first() {
         Some((seed, why)) => println!("{name:<20} found by seed {seed}: {why}"),
@@ -99,14 +135,16 @@ fn is_found(bug: Option<Bug>, ordering: &str, seeds: u64) -> bool {
     !failures.is_empty()
 }
 
-fn find_bug(bug: Bug, seeds: u64) -> bool {
-    is_found(Some(bug), if OF_SEGMENTS.contains(&bug) { "mixed" } else { "slots" }, seeds)
+fn find_bug(bug: Canary, seeds: u64) -> bool {
+    is_found(Some(bug), bug.ordering(), seeds)
 }
 
 fn find_bugs(seeds: u64) -> bool {
-    let missed = Bug::ALL.iter().filter(|bug| !find_bug(**bug, seeds)).count();
-    let false_alarms =
-        ["slots", "mixed"].iter().filter(|ordering| is_found(None, ordering, seeds)).count();
+    let missed = Canary::all().filter(|bug| !find_bug(*bug, seeds)).count();
+    let false_alarms = ["slots", "stable_log", "mixed"]
+        .iter()
+        .filter(|ordering| is_found(None, ordering, seeds))
+        .count();
     missed + false_alarms == 0
 }
 
@@ -129,8 +167,8 @@ fn execute(words: &[&str]) -> Option<bool> {
         [] => find_bugs(2000),
         [seeds] => find_bugs(seeds.parse().ok()?),
         ["bug", name, seeds] => {
-            let bug = Bug::ALL.iter().find(|bug| format!("{bug:?}") == *name)?;
-            find_bug(*bug, seeds.parse().ok()?)
+            let bug = Canary::all().find(|bug| bug.to_string() == *name)?;
+            find_bug(bug, seeds.parse().ok()?)
         }
         ["campaign", first, count] => campaign(ordering, first.parse().ok()?, count.parse().ok()?),
         _ => return None,

@@ -6,10 +6,9 @@ use heardof_algorithms::{Raft, StableLog};
 use heardof_core::ir::SpecKind;
 use heardof_core::spec::Spec;
 use heardof_core::{Described, Pid, Process};
+use heardof_node::proposer::Target;
 use heardof_node::storage::Entry;
-use heardof_node::{
-    Attempt, Config, Engine, Hosted, InstanceId, LongLived, NoApp, Node, Offer, Status,
-};
+use heardof_node::{Config, Engine, Hosted, InstanceId, LongLived, NoApp, Node, Status};
 use std::any::Any;
 
 const INSTANCE: InstanceId = 0;
@@ -36,12 +35,7 @@ pub(crate) trait Algorithm: Send + Sync {
 }
 
 /// A long-lived [`Node`], which documents the methods that have its names.
-pub(crate) trait SegmentNode: Engine {
-    fn handle_offer(&mut self, now: u64, request: Option<Batches>, attempt: Attempt);
-    fn offer(&self) -> Offer;
-    fn is_retry_due(&self, now: u64) -> bool;
-    fn is_stream_durable(&self) -> bool;
-    fn request_sync(&mut self);
+pub(crate) trait SegmentNode: Engine + Target<Batches> {
     fn note_state_size(&mut self, bytes: usize);
     fn suspect(&mut self, peer: Pid);
     fn hurry(&mut self);
@@ -116,26 +110,6 @@ fn requests(visit: &mut dyn FnMut(&Batches)) -> impl FnMut(&dyn Any) {
 }
 
 impl<P: Process<Request = Batches>> SegmentNode for Hosted<P, NoApp> {
-    fn handle_offer(&mut self, now: u64, request: Option<Batches>, attempt: Attempt) {
-        self.node.handle_offer(now, request, attempt, &mut NoApp);
-    }
-
-    fn offer(&self) -> Offer {
-        self.node.offer()
-    }
-
-    fn is_retry_due(&self, now: u64) -> bool {
-        self.node.is_retry_due(now)
-    }
-
-    fn is_stream_durable(&self) -> bool {
-        self.node.is_stream_durable()
-    }
-
-    fn request_sync(&mut self) {
-        self.node.request_sync();
-    }
-
     fn note_state_size(&mut self, bytes: usize) {
         self.node.note_state_size(bytes);
     }

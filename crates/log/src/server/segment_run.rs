@@ -15,8 +15,8 @@ use crate::ordering::{Batches, SegmentNode};
 use crate::replica::Replica;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
-use heardof_node::{Attempt, Offer, Output};
-use std::collections::VecDeque;
+use heardof_node::proposer::{Progress, Proposal, Proposer, Retries, Shrunk};
+use heardof_node::{Attempt, Output};
 
 /// An entry counts with so many bytes besides its batches: the algorithm and the journal keep it in
 /// memory, too.
@@ -46,11 +46,8 @@ pub(super) enum RunError {
     Shrunk { from: usize, to: usize },
 }
 
-/// The request that the node has, by the ids of its batches.
-struct Offered {
-    ids: Vec<(u64, u64)>,
-    attempt: Attempt,
-}
+/// The ids of the batches in a request.
+type BatchIds = Vec<(u64, u64)>;
 
 pub(super) struct SegmentRun {
     seat: Seat,
@@ -61,17 +58,14 @@ pub(super) struct SegmentRun {
     journal_bytes: u64,
     /// The node's time since which the run is behind the log without progress.
     lags_since: Option<u64>,
-    offered: Option<Offered>,
+    /// The open request, and the committed batches from `next_slot` on.
+    proposer: Proposer<Batches, BatchIds, Batch>,
+    next_slot: u64,
     scanned_round: Option<u64>,
-    /// How many committed entries were read, and their size.
-    entries: usize,
+    /// The size of the scanned entries.
     bytes: u64,
     /// They include the first seal.
     is_sealed: bool,
-    /// Their batches from `next_slot` on, of which the first `durable` survive every crash.
-    committed: VecDeque<Batch>,
-    next_slot: u64,
-    durable: usize,
     /// The keys and rounds of the entries that the disk has not confirmed.
     unconfirmed: Vec<(u64, u64)>,
     pub(super) records: Vec<Record>,
@@ -87,13 +81,10 @@ impl SegmentRun {
             max_bytes,
             journal_bytes: 0,
             lags_since: None,
-            offered: None,
+            proposer: Proposer::default(),
             scanned_round: None,
-            entries: 0,
             bytes: 0,
             is_sealed: false,
-            committed: VecDeque::new(),
-            durable: 0,
             unconfirmed: vec![],
             records: vec![],
         }
@@ -112,7 +103,10 @@ impl SegmentRun {
             let absent = Pid::all(n).filter(|q| *q != me && !replica.voters().contains(q));
             absent.for_each(|peer| self.node.suspect(peer));
         }
-        self.offer(replica, self.started_at);
+        if let Some(proposal) = self.next_proposal(replica, 0) {
+            // An announcement would keep a large request out of the first round.
+            self.proposer.propose(&mut *self.node, 0, Proposal { bytes: 0, ..proposal });
+        }
         self.node.handle_start(0);
     }
 
@@ -136,7 +130,7 @@ impl SegmentRun {
     /// When it needs its next turn.
     #[inline]
     pub(super) fn due_at(&self) -> u64 {
-        if self.durable > 0 { 0 } else { self.timer() }
+        if self.proposer.has_durable() { 0 } else { self.timer() }
     }
 
     /// Reads the new committed entries. All members see the same first seal, by prefix agreement.
@@ -148,46 +142,35 @@ impl SegmentRun {
         let Some(round) = self.node.round() else { return Ok(()) };
         // Only the end of a round changes the state, but a receipt may come at any time.
         if self.scanned_round.replace(round) == Some(round) {
-            self.note_durable();
+            self.proposer.update_durable(&*self.node);
             return Ok(());
         }
 
-        let from = self.entries;
-        self.entries = self.node.visit_committed(from, &mut |request| {
-            self.bytes += ENTRY_BYTES;
-            self.lags_since = None;
-            replica.note_request(&request.0);
-            for batch in request.0.iter() {
-                if self.is_sealed && !injected(Bug::AppliedAfterSeal) {
-                    return;
+        let scanned = self.proposer.scan(&*self.node, |from, committed| {
+            self.node.visit_committed(from, &mut |request| {
+                self.bytes += ENTRY_BYTES;
+                self.lags_since = None;
+                replica.note_request(&request.0);
+                for batch in request.0.iter() {
+                    if self.is_sealed && !injected(Bug::AppliedAfterSeal) {
+                        return;
+                    }
+                    self.is_sealed |= batch.ends_segment();
+                    self.bytes += batch.bytes().len() as u64;
+                    replica.note_committed(batch);
+                    committed.push(batch.clone());
                 }
-                self.is_sealed |= batch.ends_segment();
-                self.bytes += batch.bytes().len() as u64;
-                replica.note_committed(batch);
-                self.committed.push_back(batch.clone());
-            }
+            })
         });
-        if self.entries < from {
-            return Err(RunError::Shrunk { from, to: self.entries });
-        }
+        scanned.map_err(|Shrunk { from, to }| RunError::Shrunk { from, to })?;
 
         self.node.note_state_size(self.bytes as usize);
-        self.note_durable();
         Ok(())
-    }
-
-    /// The proof covers only states that a crash does not undo.
-    #[inline]
-    fn note_durable(&mut self) {
-        if self.durable < self.committed.len() && self.node.is_stream_durable() {
-            self.durable = self.committed.len();
-        }
     }
 
     /// Applies the durable batches. The error is the slot before which they differ from the log.
     pub(super) fn apply<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), u64> {
-        for _ in 0..std::mem::take(&mut self.durable) {
-            let batch = self.committed.pop_front().expect("a durable batch is committed");
+        while let Some(batch) = self.proposer.pop_durable() {
             let agrees = replica.commit(self.next_slot, batch);
             self.next_slot += 1;
             if !agrees {
@@ -200,23 +183,44 @@ impl SegmentRun {
     /// Gives the node the replica's request, if it is new or has had its chance.
     pub(super) fn offer<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) {
         let now = now - self.started_at;
-        let is_waiting = self.node.offer() == Offer::Waiting;
-        let open = self
-            .offered
-            .as_ref()
-            .filter(|offered| replica.uncommitted().any(|batch| offered.ids.contains(&batch.id())));
-        if open.is_some() && !is_waiting {
+        if let Some(proposal) = self.next_proposal(replica, now) {
+            self.proposer.propose(&mut *self.node, now, proposal);
+        }
+    }
+
+    /// The frames have left. Returns whether the node has got a request that they announced.
+    #[inline]
+    pub(super) fn handle_sent(&mut self, now: u64) -> bool {
+        self.proposer.handle_sent(&mut *self.node, now - self.started_at)
+    }
+
+    /// The request that is to replace the open one, if any. `now` is the node's time.
+    #[inline]
+    fn next_proposal<S: StateMachine>(
+        &mut self,
+        replica: &mut Replica<S>,
+        now: u64,
+    ) -> Option<Proposal<Batches, BatchIds>> {
+        let is_committed =
+            |ids: &BatchIds| !replica.uncommitted().any(|batch| ids.contains(&batch.id()));
+        if self.proposer.open().is_some_and(is_committed) {
+            self.proposer.close();
+        }
+
+        self.proposer.set_majority(!replica.voters().is_empty());
+        let progress = self.proposer.progress(&*self.node, now);
+        if matches!(progress, Progress::Read | Progress::RetryDue) {
             replica.note_read();
         }
+        let attempt = match progress {
+            _ if self.is_sealed => return None,
+            Progress::Idle => Attempt::First,
+            Progress::Unread(attempt) => attempt,
+            Progress::RetryDue => Attempt::Retry,
+            Progress::Announced | Progress::Read | Progress::Delivered { .. } => return None,
+        };
 
-        // An algorithm may queue every copy, and without a majority no seal would free them.
-        let is_retry =
-            open.is_some() && self.node.is_retry_due(now) && !replica.voters().is_empty();
-        if self.is_sealed || open.is_some() && !is_waiting && !is_retry {
-            return;
-        }
-
-        let lags = replica.applied() > self.next_slot + self.committed.len() as u64;
+        let lags = replica.applied() > self.next_slot + self.proposer.unreported().len() as u64;
         let is_stranded = lags && now > *self.lags_since.get_or_insert(now) + MAX_LAG;
         replica.extend_request(false);
         if is_stranded || self.is_full(replica) {
@@ -225,20 +229,23 @@ impl SegmentRun {
 
         let ids = || replica.uncommitted().map(Batch::id);
         if ids().next().is_none() {
-            if self.offered.take().is_some() && is_waiting {
-                self.node.handle_offer(now, None, Attempt::Retry);
-            }
-            return;
+            self.proposer.withdraw(&mut *self.node, now);
+            return None;
+        }
+        let is_unchanged = |open: &BatchIds| ids().eq(open.iter().copied());
+        if progress != Progress::RetryDue && self.proposer.open().is_some_and(is_unchanged) {
+            return None;
         }
 
-        let attempt = match open {
-            None => Attempt::First,
-            Some(_) if is_retry => Attempt::Retry,
-            Some(open) if ids().eq(open.ids.iter().copied()) => return,
-            Some(open) => open.attempt,
-        };
-        self.offered = Some(Offered { ids: ids().collect(), attempt });
-        self.node.handle_offer(now, Some(Batches(replica.whole_request().into())), attempt);
+        let batches = replica.whole_request();
+        Some(Proposal {
+            bytes: batches.iter().map(|batch| batch.bytes().len()).sum(),
+            request: Batches(batches.into()),
+            tag: ids().collect(),
+            attempt,
+            // Without a majority, no seal would free the copies that the algorithm has queued.
+            retries: Retries::WithMajority,
+        })
     }
 
     /// A member with a request seals, so that it has the first request of the next segment, too.
@@ -252,14 +259,12 @@ impl SegmentRun {
         }
         let bytes = self.bytes.max(self.journal_bytes / JOURNAL_FACTOR);
         rounds >= max_rounds
-            || bytes >= self.max_bytes && self.entries >= MIN_ENTRIES_PER_MEMBER * n
+            || bytes >= self.max_bytes && self.proposer.scanned() >= MIN_ENTRIES_PER_MEMBER * n
     }
 
     /// Passes the node's entries to the next write of the disk.
     pub(super) fn store(&mut self, mut disk: Option<&mut Disk>) -> Result<(), RunError> {
-        if self.durable < self.committed.len() {
-            self.node.request_sync();
-        }
+        self.proposer.request_sync(&mut *self.node);
         while let Some((key, output)) = self.node.poll_output() {
             match output {
                 Output::Persist { round, bytes } => {
@@ -285,7 +290,7 @@ impl SegmentRun {
         for (key, round) in self.unconfirmed.drain(..) {
             self.node.handle_durable(now - self.started_at, key, round);
         }
-        self.note_durable();
+        self.proposer.update_durable(&*self.node);
     }
 
     /// The next frame. [`store`](SegmentRun::store) must have been called since the last event.

@@ -308,7 +308,11 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
     }
 
     fn sync(&mut self, node: &mut Node<Slots>, now: u64) -> Result<bool, NetError> {
-        Ok(self.server.sync(node, now)? || self.has_synced() || self.may_start())
+        let has_offered = self.run.as_mut().is_some_and(|run| run.handle_sent(now));
+        if has_offered {
+            self.drive(|run, server| run.store(server.disk.as_mut()));
+        }
+        Ok(self.server.sync(node, now)? || has_offered || self.has_synced() || self.may_start())
     }
 
     fn synced(&mut self, now: u64) {
