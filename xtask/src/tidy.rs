@@ -32,7 +32,7 @@ const MODULE_LINES: usize = 760;
 const ALGORITHM_LINES: usize = 460;
 
 /// Words that only some folders may use: (word, folders where it is at home, why).
-const AT_HOME: [(&str, &[&str], &str); 7] = [
+const AT_HOME: [(&str, &[&str], &str); 10] = [
     (
         "TcpListener",
         &[
@@ -93,7 +93,13 @@ const AT_HOME: [(&str, &[&str], &str); 7] = [
         "wall clocks jump, so use them only for calendar time",
     ),
     ("todo!(", &[], "no placeholders"),
+    (".handle_offer(", PROPOSER, "only `Proposer` offers requests"),
+    (".is_retry_due(", PROPOSER, "only `Proposer` retries requests"),
+    (".is_stream_durable(", PROPOSER, "only `Proposer` decides which entries are reported"),
 ];
+
+/// `Proposer`, and the file that defines the node's methods for it.
+const PROPOSER: &[&str] = &["crates/node/src/proposer.rs", "crates/node/src/node/extended.rs"];
 
 /// The folders whose crates are not published.
 const NO_PACKAGES: [&str; 3] = ["testing/", "examples/", "xtask/"];
@@ -306,6 +312,7 @@ mod tests {
             ("crates/check/src/a.rs", "let t = Instant::now();", "time is an argument"),
             ("crates/net/src/a.rs", "std::process::Command::new(x)", "only the command line"),
             ("crates/net/src/a.rs", "let t = SystemTime::now();", "wall clocks jump"),
+            ("crates/log/src/a.rs", "node.is_stream_durable()", "only `Proposer`"),
             ("crates/core/src/a.rs", "use std::thread;", "without clock"),
             ("crates/log/tests/a.rs", "park_timeout(delay);", "waits for a condition"),
             ("crates/macros/src/a.rs", "quote!(::heardof::Value)", "__private"),

@@ -17,6 +17,7 @@ use heardof_core::spec::Specified;
 use heardof_core::trace::{Header, Record, RoundRecord};
 use heardof_core::{Datum, Pid};
 use heardof_node::storage::Entry;
+use heardof_node::turn::LONGEST_SLEEP;
 use heardof_node::{
     Alarm, App, Config, Counters, Engine, Hosted, InstanceId, Join, Monitor, Node, Output, Seen,
     Status, Timing,
@@ -27,9 +28,6 @@ use std::time::Duration;
 
 /// The one instance that runs.
 const INSTANCE: InstanceId = 0;
-
-/// The loop looks up at least this often, for its own limits.
-const LONGEST_WAIT: Duration = Duration::from_millis(100);
 
 /// A retired process answers stragglers at most so many times as long as [`Options::linger`].
 const LONGEST_LINGER: u32 = 10;
@@ -252,21 +250,10 @@ fn watch<P: Specified>(
     }
 }
 
-/// Reports refused peers, and a disk that has filled up or has room again. `waits_for_room` is what
-/// was reported last.
-fn report_host(
-    host: &mut Host,
-    outcome: &mut Outcome,
-    waits_for_room: &mut bool,
-    on_news: &mut dyn FnMut(&Event<'_>),
-) {
-    while let Some(refused) = host.refused() {
-        on_news(&Event::Refused(&refused));
-        outcome.refused.push(refused);
-    }
-    if host.is_disk_full() != *waits_for_room {
-        *waits_for_room = host.is_disk_full();
-        on_news(if *waits_for_room { &Event::DiskFull } else { &Event::DiskHasRoom });
+/// Reports a disk that has filled up or has room again. `waits_for_room` is what was reported last.
+fn report_disk(is_full: bool, waits_for_room: &mut bool, on_news: &mut dyn FnMut(&Event<'_>)) {
+    if std::mem::replace(waits_for_room, is_full) != is_full {
+        on_news(if is_full { &Event::DiskFull } else { &Event::DiskHasRoom });
     }
 }
 
@@ -383,7 +370,7 @@ impl<P: Specified> Driver<'_, P> {
             }
             let (straggler, heard) = (&mut self.straggler, &mut self.heard);
             self.host.wait(
-                self.host.idle(&self.hosted).min(LONGEST_WAIT),
+                self.host.idle(&self.hosted).min(LONGEST_SLEEP),
                 &mut self.hosted,
                 &mut |node, from, now| {
                     *heard = Duration::from_nanos(now);
@@ -425,7 +412,11 @@ impl<P: Specified> Driver<'_, P> {
             }
             on_news(&Event::Output(output));
         })?;
-        report_host(host, outcome, waits_for_room, on_news);
+        while let Some(refused) = host.refused() {
+            on_news(&Event::Refused(&refused));
+            outcome.refused.push(refused);
+        }
+        report_disk(host.is_disk_full(), waits_for_room, on_news);
         // A recovered decision causes no `Output::Changed`: that was emitted before the restart.
         if let Some(outputs) = hosted.app.0.take()
             && outcome.outputs.is_empty()

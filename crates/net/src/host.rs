@@ -275,7 +275,8 @@ pub(crate) struct Host {
     pub(crate) injected_loss: u64,
     /// Where frames are written before they are sent.
     frame: Vec<u8>,
-    start: Instant,
+    /// When the time of the node was 0.
+    pub(crate) start: Instant,
 }
 
 /// In nanoseconds, as a node counts.
@@ -412,10 +413,10 @@ impl Host {
         at_most: Duration,
         node: &mut dyn Engine,
         heard: &mut dyn FnMut(&dyn Engine, Pid, u64),
-    ) -> Result<u64, NetError> {
+    ) -> Result<(), NetError> {
         let now = self.receive(at_most, node, heard)?;
         turn::fire_timer(node, now);
-        Ok(now)
+        Ok(())
     }
 
     /// Waits at most so long for frames, passes them to the node, and tells `heard` of the valid

@@ -92,6 +92,32 @@ pub trait Service<P: Process>: App<P> {
     /// [`sync`](Service::sync) has returned true at this time. **No stable API.**
     #[doc(hidden)]
     fn synced(&mut self, _now: u64) {}
+
+    /// Sees each output of the node before it is recorded. **No stable API.**
+    #[doc(hidden)]
+    fn observe(&mut self, _output: &Output) {}
+
+    /// Whether the service confirms this durable round itself, later. **No stable API.**
+    #[doc(hidden)]
+    fn delays_durable(&mut self, _now: u64, _instance: InstanceId, _round: u64) -> bool {
+        false
+    }
+
+    /// Whether the node's file waits for room after this turn. **No stable API.**
+    #[doc(hidden)]
+    fn set_disk_full(&mut self, _is_full: bool) {}
+
+    /// Called last in each turn. False: the node ends at once. **No stable API.**
+    #[doc(hidden)]
+    fn end_turn(&mut self, _node: &mut Node<P>) -> bool {
+        true
+    }
+
+    /// See [`turn::Service::sleep`]. **No stable API.**
+    #[doc(hidden)]
+    fn sleep_for(&self, idle: Duration) -> Duration {
+        turn::bounded_sleep(idle.min(self.patience()))
+    }
 }
 
 /// A node and its service, as [`turn::serve`] runs them on any platform. **No stable API.**
@@ -128,12 +154,14 @@ impl<P: Process, S: Service<P>> turn::Service for Serving<'_, P, S> {
     }
     fn set_disk_full(&mut self, is_full: bool) {
         self.node.set_disk_full(is_full);
+        self.app.set_disk_full(is_full);
     }
-    fn end_turn(&mut self) {
+    fn end_turn(&mut self) -> bool {
         self.alarms.drain(..).for_each(|(instance, alarm)| self.app.alarm(instance, &alarm));
+        self.app.end_turn(&mut self.node)
     }
     fn sleep(&self, idle: Duration) -> Duration {
-        turn::bounded_sleep(idle.min(self.app.patience()))
+        self.app.sleep_for(idle)
     }
 }
 
@@ -156,14 +184,16 @@ impl<P: Process, S: Service<P>> Engine for Serving<'_, P, S> {
         self.node.handle_timer(now, self.app);
     }
     fn handle_durable(&mut self, now: u64, instance: InstanceId, round: u64) -> bool {
-        self.node.handle_durable(now, instance, round, self.app)
+        self.app.delays_durable(now, instance, round)
+            || self.node.handle_durable(now, instance, round, self.app)
     }
     fn poll_output(&mut self) -> Option<(InstanceId, Output)> {
-        let polled = self.node.poll_output();
-        if let Some((instance, Output::Alarm(alarm))) = &polled {
-            self.alarms.push((*instance, alarm.clone()));
+        let (instance, output) = self.node.poll_output()?;
+        self.app.observe(&output);
+        if let Output::Alarm(alarm) = &output {
+            self.alarms.push((instance, alarm.clone()));
         }
-        polled
+        Some((instance, output))
     }
     fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
         self.app.next_frame(&mut self.node, frame)

@@ -80,8 +80,8 @@ pub trait Service: Engine {
     /// Tells the node whether its file waits for room.
     fn set_disk_full(&mut self, is_full: bool);
 
-    /// Reports the alarms of this turn.
-    fn end_turn(&mut self);
+    /// Reports what has happened in this turn. False: the process ends now.
+    fn end_turn(&mut self) -> bool;
 
     /// How long to sleep, if neither node nor disk needs a turn for `idle`.
     fn sleep(&self, idle: Duration) -> Duration;
@@ -146,9 +146,8 @@ pub async fn serve<P: Platform>(platform: &mut P) -> Result<(), P::Error> {
         if let Some(is_full) = platform.is_disk_full() {
             platform.node().set_disk_full(is_full);
         }
-        platform.node().end_turn();
         platform.report_refusals();
-        if !goes_on {
+        if !platform.node().end_turn() || !goes_on {
             return Ok(());
         }
 
@@ -230,5 +229,59 @@ pub fn entry_of(output: Output) -> Option<(Entry, Option<u64>)> {
         Output::Persist { round, bytes } => Some((Entry::State { round, bytes }, Some(round))),
         Output::Over { bytes } => Some((Entry::Over { bytes }, None)),
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Config, Hosted, NoApp, Node};
+    use heardof_algorithms::OneThirdRule;
+    use heardof_core::Pid;
+
+    /// Notes its steps. After `syncs` syncs that resume an instance, the next has this `result`.
+    struct Steps {
+        node: Hosted<OneThirdRule<u64>, NoApp>,
+        steps: Vec<&'static str>,
+        syncs: usize,
+        result: Result<(), ()>,
+    }
+
+    impl Io for Steps {
+        type Node = dyn Engine;
+        type Error = ();
+
+        fn node(&mut self) -> &mut Self::Node {
+            self.steps.push("confirm");
+            &mut self.node
+        }
+        fn record(&mut self) -> Result<(), ()> {
+            self.steps.push("record");
+            Ok(())
+        }
+        fn send(&mut self) {
+            self.steps.push("send");
+        }
+        async fn sync(&mut self) -> Result<Option<Durable>, ()> {
+            self.steps.push("sync");
+            let Some(left) = self.syncs.checked_sub(1) else { return self.result.map(|()| None) };
+            self.syncs = left;
+            Ok(Some(Durable { now: 0, rounds: vec![] }))
+        }
+    }
+
+    fn steps(syncs: usize, result: Result<(), ()>) -> String {
+        let node = Node::new(Config::new("steps", 0, Pid::new(0), 1)).unwrap();
+        let mut io = Steps { node: Hosted { node, app: NoApp }, steps: vec![], syncs, result };
+        assert_eq!(settle_blocking(&mut io), result);
+        io.steps.join(" ")
+    }
+
+    #[test]
+    fn only_a_completed_sync_is_confirmed_and_its_outputs_are_always_recorded() {
+        let pass = "record send sync confirm ";
+        assert_eq!(steps(0, Err(())), "record send sync");
+        assert_eq!(steps(1, Ok(())), format!("{pass}record send sync"));
+        assert_eq!(steps(usize::MAX, Ok(())), pass.repeat(MAX_SYNCS) + "record");
     }
 }

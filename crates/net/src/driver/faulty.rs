@@ -3,12 +3,13 @@
 //! Example: with `Behaviour::new(&[Lie::Twins], seed)` and two different inputs, the member
 //! equivocates.
 
-use super::{INSTANCE, LONGEST_WAIT, Options, config, own_seed};
+use super::{INSTANCE, Options, config, own_seed};
 use crate::host::{Host, Identity};
 use crate::{Cluster, NetError, Recovery, TransportKind, signing_keys};
 use heardof_core::Pid;
 use heardof_core::process::{Faults, Process};
 use heardof_node::faulty::{Behaviour, FaultyMember, Lie};
+use heardof_node::turn::LONGEST_SLEEP;
 use heardof_node::{Config, Engine, InstanceId, LongLived, Node, statement_sort};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -81,7 +82,7 @@ pub fn run_faulty<P: Process>(
     member.handle_start(0);
     while !stop() {
         host.settle(&mut member, &mut |_, _| ())?;
-        host.wait(host.idle(&member).min(LONGEST_WAIT), &mut member, &mut |_, _, _| ())?;
+        host.wait(host.idle(&member).min(LONGEST_SLEEP), &mut member, &mut |_, _, _| ())?;
     }
     Ok(behaviour.lies.iter().map(|lie| (*lie, member.times(*lie))).collect())
 }

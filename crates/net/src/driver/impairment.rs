@@ -4,8 +4,7 @@
 //! p2 leave 50 ms late.
 
 use heardof_core::Pid;
-use heardof_core::trace::Received;
-use heardof_node::{Counters, Engine, InstanceId, Output};
+use heardof_node::InstanceId;
 use std::collections::VecDeque;
 use std::time::Duration;
 
@@ -41,68 +40,36 @@ impl Impairment {
         !self.syncs.is_empty()
     }
 
-    /// Confirms the syncs that are due, and returns the node as its host sees it.
-    pub(super) fn apply<'a>(&'a mut self, node: &'a mut dyn Engine, now: u64) -> Impaired<'a> {
-        while let Some((_, instance, round)) = self.syncs.pop_front_if(|sync| sync.0 <= now) {
-            node.handle_durable(now, instance, round);
+    /// Holds back the confirmation of a durable round. Returns false if syncs are not slowed.
+    pub(super) fn delay_sync(&mut self, now: u64, instance: InstanceId, round: u64) -> bool {
+        if self.sync_delay > 0 {
+            self.syncs.push_back((now + self.sync_delay, instance, round));
         }
-        Impaired { impairment: self, node, now }
+        self.sync_delay > 0
     }
-}
 
-pub(super) struct Impaired<'a> {
-    impairment: &'a mut Impairment,
-    node: &'a mut dyn Engine,
-    now: u64,
-}
+    /// The next instance and round whose confirmation is due.
+    pub(super) fn poll_sync(&mut self, now: u64) -> Option<(InstanceId, u64)> {
+        self.syncs.pop_front_if(|sync| sync.0 <= now).map(|(_, instance, round)| (instance, round))
+    }
 
-impl Engine for Impaired<'_> {
-    fn poll_transmit(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
-        let Impairment { link_delays, frames, .. } = self.impairment;
-        while let Some(to) = self.node.poll_transmit(frame) {
-            if let Some(due) = link_delays[to.index()].map(|delay| self.now + delay) {
-                let place = frames.partition_point(|held| held.0 <= due);
-                frames.insert(place, (due, to, frame.clone()));
+    /// Holds back all frames of `poll_transmit`, and returns the next one that is due.
+    pub(super) fn next_frame(
+        &mut self,
+        now: u64,
+        frame: &mut Vec<u8>,
+        poll_transmit: &mut dyn FnMut(&mut Vec<u8>) -> Option<Pid>,
+    ) -> Option<Pid> {
+        while let Some(to) = poll_transmit(frame) {
+            if let Some(due) = self.link_delays[to.index()].map(|delay| now + delay) {
+                let place = self.frames.partition_point(|held| held.0 <= due);
+                self.frames.insert(place, (due, to, frame.clone()));
             }
         }
 
-        let (_, to, bytes) = frames.pop_front_if(|held| held.0 <= self.now)?;
+        let (_, to, bytes) = self.frames.pop_front_if(|held| held.0 <= now)?;
         *frame = bytes;
         Some(to)
-    }
-
-    fn handle_durable(&mut self, now: u64, instance: InstanceId, round: u64) -> bool {
-        if self.impairment.sync_delay == 0 {
-            return self.node.handle_durable(now, instance, round);
-        }
-
-        self.impairment.syncs.push_back((now + self.impairment.sync_delay, instance, round));
-        true
-    }
-
-    fn handle_start(&mut self, now: u64) {
-        self.node.handle_start(now);
-    }
-    fn handle_frame(&mut self, now: u64, from: Pid, bytes: &[u8]) {
-        self.node.handle_frame(now, from, bytes);
-    }
-    fn handle_timer(&mut self, now: u64) {
-        self.node.handle_timer(now);
-    }
-    fn poll_output(&mut self) -> Option<(InstanceId, Output)> {
-        self.node.poll_output()
-    }
-    fn poll_timer(&self) -> Option<u64> {
-        self.node.poll_timer()
-    }
-    fn unfinished(&self, instance: InstanceId) -> Vec<Pid> {
-        self.node.unfinished(instance)
-    }
-    fn counters(&self) -> &Counters {
-        self.node.counters()
-    }
-    fn take_received(&mut self) -> Vec<Received> {
-        self.node.take_received()
     }
 }
 

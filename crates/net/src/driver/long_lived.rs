@@ -9,24 +9,27 @@
 use super::impairment::Impairment;
 use super::outputs::{Change, Outputs};
 use super::{
-    Ending, Event, INSTANCE, LONGEST_WAIT, Options, Outcome, Single, alone, config, own_seed,
-    report_host, stopped, watch,
+    Ending, Event, INSTANCE, Options, Outcome, alone, config, own_seed, report_disk, stopped, watch,
 };
 use crate::clock::cpu_time;
 use crate::disk::Truncation;
 use crate::host::{Host, Identity, TraceFile};
-use crate::{Cluster, NetError, Waker};
+use crate::serve::Sockets;
+use crate::{Cluster, NetError, Refused, Scheduler, Service, Serving, Waker};
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::typed::Typed;
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::trace::{Header, Record};
+use heardof_core::value::encoded;
 use heardof_core::{Datum, Pid, Value};
+use heardof_node::proposer::{Progress, Proposal, Proposer, Retries};
 use heardof_node::storage::NODE_KEY;
+use heardof_node::turn::{self, LONGEST_SLEEP};
 use heardof_node::{
-    Alarm, Attempt, Config, Engine, Hosted, LongLived, Monitor, Node, Notice, Offer, Output,
+    Alarm, App, Attempt, Config, InstanceId, Join, LongLived, Monitor, NoApp, Node, Notice, Output,
     Status, agreed_stream,
 };
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// How a long-lived process runs.
 #[derive(Clone, Debug)]
@@ -145,14 +148,11 @@ pub fn run_long_lived<P: Specified>(
         tell: false,
         ..config(cluster, me, options, &host)
     };
-    let mut hosted = Hosted {
-        node: Node::<P>::long_lived(config, session.settings).map_err(NetError::Start)?,
-        app: Single(None),
-    };
-    hosted.node.expect_liars(identity.liars);
-    hosted.node.guard(crate::random_seed());
-    hosted.node.guard_stream(typed.as_ref().and_then(agreed_stream));
-    crate::keys::equip(&mut hosted.node, cluster, me)?;
+    let mut node = Node::<P>::long_lived(config, session.settings).map_err(NetError::Start)?;
+    node.expect_liars(identity.liars);
+    node.guard(crate::random_seed());
+    node.guard_stream(typed.as_ref().and_then(agreed_stream));
+    crate::keys::equip(&mut node, cluster, me)?;
     let header =
         Header::of::<P>(options.fingerprint, &cluster.name, me, cluster.n(), &parameters, &input);
     let is_restart = entries.keys().any(|key| *key != NODE_KEY);
@@ -164,143 +164,209 @@ pub fn run_long_lived<P: Specified>(
         Some(path) => Some(TraceFile::append(path)?),
     };
     if !is_restart {
-        hosted
-            .node
-            .handle_propose(0, INSTANCE, parameters, input, &mut hosted.app)
+        node.handle_propose(0, INSTANCE, parameters, input, &mut NoApp)
             .map_err(NetError::Propose)?;
     }
     for (key, entry) in entries {
-        hosted.node.recover(key, &entry, &mut hosted.app).map_err(NetError::Recover)?;
+        node.recover(key, &entry, &mut NoApp).map_err(NetError::Recover)?;
     }
-    hosted.node.extend_history_from_stream();
-    let outputs = Outputs::new(hosted.node.state(INSTANCE).filter(|_| !is_restart));
-    let outcome = Outcome::new(hosted.node.round(INSTANCE).filter(|_| is_restart));
-    application.begin(host.clients(cluster, me, None)?.waker().map_err(NetError::Network)?);
-    let driver = Driver {
-        host,
-        hosted,
+    node.extend_history_from_stream();
+    let outputs = Outputs::new(node.state(INSTANCE).filter(|_| !is_restart));
+    let outcome = Outcome::new(node.round(INSTANCE).filter(|_| is_restart));
+    let clients = host.clients(cluster, me, None)?;
+    application.begin(clients.waker().map_err(NetError::Network)?);
+    let mut driver = Driver {
+        cluster,
+        me,
+        session,
         monitor,
         application,
+        proposer: Proposer::default(),
         outputs,
         outcome,
         compared: None,
-        now: 0,
+        start: host.start,
+        woke_at: 0,
+        has_offered: false,
         begun: None,
         waits_for_room: false,
         alarm: None,
         impairment: session.impairment.clone(),
+        failure: None,
     };
-    driver.run(cluster, me, session)
+
+    let node = Scheduler::block_on(async |scheduler| {
+        let serving = Serving::start(node, &mut driver);
+        let mut sockets = Sockets { scheduler: &scheduler, host: &mut host, clients, serving };
+        turn::serve(&mut sockets).await.map(|()| sockets.serving.node)
+    })?;
+    driver.finish(node, &host)
 }
 
+/// The service that connects the node to an [`Application`].
 struct Driver<'a, P: Specified> {
-    host: Host,
-    hosted: Hosted<P, Single<P>>,
+    cluster: &'a Cluster,
+    me: Pid,
+    session: &'a Session,
     monitor: Option<Monitor<P>>,
     application: &'a mut dyn Application,
+    /// It scans no stream: `outputs` follows all fields of the durable state.
+    proposer: Proposer<P::Request, (), ()>,
     outputs: Outputs,
     outcome: Outcome,
     /// After how many rounds the outputs were last compared.
     compared: Option<u64>,
+    /// When the time of the node was 0, and its time at the start of this turn.
+    start: Instant,
+    woke_at: u64,
+    /// Whether this turn has taken or completed a request, so that the next one must not wait.
+    has_offered: bool,
     /// The time and the CPU time of its first round.
     begun: Option<(Duration, Option<Duration>)>,
     waits_for_room: bool,
-    /// When the turn began.
-    now: u64,
     alarm: Option<Alarm>,
     impairment: Option<Impairment>,
+    failure: Option<NetError>,
 }
 
-impl<P: Specified> Driver<'_, P> {
-    fn run(mut self, cluster: &Cluster, me: Pid, session: &Session) -> Result<Summary, NetError> {
-        let options = &session.options;
+impl<P: Specified> App<P> for Driver<'_, P> {
+    fn join(&mut self, _: InstanceId) -> Join<P> {
+        Join::No
+    }
+    fn decided(&mut self, _: InstanceId, _: &P, _: Option<Pid>) {}
+}
+
+impl<P: Specified> Service<P> for Driver<'_, P> {
+    fn begin(&mut self, _: &mut Node<P>) {
         if let Some(round) = self.outcome.recovered {
             self.tell(&Output::Record(Record::Recovered(round as usize)));
         }
-        self.hosted.handle_start(0);
-        loop {
-            self.settle()?;
-            if let Some(exclusion) = self.hosted.node.exclusion() {
-                self.application.flush();
-                return Err(match &options.storage {
-                    Some(path) => NetError::File {
-                        path: path.clone(),
-                        error: std::io::Error::other(exclusion),
-                    },
-                    None => cluster.problem(exclusion.to_string()),
-                });
+    }
+
+    fn turn(&mut self, node: &mut Node<P>, now: u64) -> bool {
+        self.woke_at = now;
+        if self.begun.is_none() && !node.is_gathering() {
+            self.begun = Some((self.start.elapsed(), cpu_time()));
+            self.tell(&Output::Entered { round: self.outcome.recovered.unwrap_or(0) });
+        }
+
+        while let Some((key, round)) = self.impairment.as_mut().and_then(|held| held.poll_sync(now))
+        {
+            node.handle_durable(now, key, round, &mut NoApp);
+        }
+        true
+    }
+
+    fn observe(&mut self, output: &Output) {
+        match (output, &mut self.monitor) {
+            (Output::Record(Record::Round(record)), Some(monitor)) => {
+                watch(monitor, record, &mut |event| self.application.report(Report::Event(event)))
             }
-            let now = self.host.elapsed();
-            if cluster.n() > 1 && now >= options.wait && !self.hosted.node.heard_anybody() {
-                return Err(alone(cluster, me, options.wait));
+            (Output::Alarm(alarm), _) => {
+                self.alarm = Some(alarm.clone());
+                self.tell(output);
             }
-            if let Some(ending) = self.ending(now, session) {
-                // Like a real sync, a slowed one completes first, and its outputs are reported.
-                if self.impairment.as_mut().is_some_and(Impairment::release_syncs) {
-                    continue;
-                }
-                return Ok(self.finish(ending, now));
-            }
-            let has_offered = self.offer();
-            self.application.flush();
-            let remaining =
-                options.time_limit.map_or(Duration::MAX, |limit| limit.saturating_sub(now));
-            let idle = if has_offered {
-                Duration::ZERO
-            } else {
-                self.host.idle(&self.hosted).min(LONGEST_WAIT).min(remaining)
-            };
-            let held = self.impairment.as_ref().map_or(idle, |held| held.idle(self.now));
-            self.now = self.host.wait(idle.min(held), &mut self.hosted, &mut |_, _, _| ())?;
+            _ => {}
         }
     }
 
+    fn next_frame(&mut self, node: &mut Node<P>, frame: &mut Vec<u8>) -> Option<Pid> {
+        match &mut self.impairment {
+            Some(held) => {
+                held.next_frame(self.woke_at, frame, &mut |frame| node.poll_transmit(frame))
+            }
+            None => node.poll_transmit(frame),
+        }
+    }
+
+    fn delays_durable(&mut self, now: u64, key: InstanceId, round: u64) -> bool {
+        self.impairment.as_mut().is_some_and(|held| held.delay_sync(now, key, round))
+    }
+
+    fn sync(&mut self, node: &mut Node<P>, now: u64) -> Result<bool, NetError> {
+        Ok(self.proposer.handle_sent(node, now))
+    }
+
+    fn set_disk_full(&mut self, is_full: bool) {
+        let on_news = &mut |event: &Event<'_>| self.application.report(Report::Event(event));
+        report_disk(is_full, &mut self.waits_for_room, on_news);
+    }
+
+    fn refused(&mut self, refused: &Refused) {
+        self.application.report(Report::Event(&Event::Refused(refused)));
+        self.outcome.refused.push(refused.clone());
+    }
+
+    /// The state is durable only now, unless the disk is full or slowed.
+    fn end_turn(&mut self, node: &mut Node<P>) -> bool {
+        while let Some(notice) = node.poll_notice() {
+            // `set_disk_full` has reported the disk.
+            if !matches!(notice, Notice::DiskFull | Notice::DiskHasRoom) {
+                self.application.report(Report::Notice(&notice));
+            }
+        }
+        if self.compared != Some(self.rounds(node)) {
+            self.report_outputs(node);
+        }
+
+        let now = self.start.elapsed();
+        self.failure = self.check(node, now).err();
+        if self.failure.is_some() {
+            self.application.flush();
+            return false;
+        }
+        if let Some(ending) = self.ending(node, now) {
+            self.outcome.ending = ending;
+            self.outcome.decided_after = now;
+            // Like a real sync, a slowed one completes first, and its outputs are reported.
+            return self.impairment.as_mut().is_some_and(Impairment::release_syncs);
+        }
+
+        self.has_offered = self.offer(node);
+        self.application.flush();
+        true
+    }
+
+    /// It has no minimum, so that short time-outs and injected delays are exact.
+    fn sleep_for(&self, idle: Duration) -> Duration {
+        if self.has_offered {
+            return Duration::ZERO;
+        }
+        let time_limit = self.session.options.time_limit;
+        let remaining = time_limit.map_or(idle, |limit| limit.saturating_sub(self.start.elapsed()));
+        let held = self.impairment.as_ref().map_or(idle, |held| held.idle(self.woke_at));
+        idle.min(LONGEST_SLEEP).min(remaining).min(held)
+    }
+}
+
+impl<P: Specified> Driver<'_, P> {
     fn tell(&mut self, output: &Output) {
         self.application.report(Report::Event(&Event::Output(output)));
     }
 
-    fn rounds(&self) -> u64 {
-        self.hosted.node.round(INSTANCE).or(self.compared).unwrap_or(0)
+    fn rounds(&self, node: &Node<P>) -> u64 {
+        node.round(INSTANCE).or(self.compared).unwrap_or(0)
     }
 
-    fn settle(&mut self) -> Result<(), NetError> {
-        if self.begun.is_none() && !self.hosted.node.is_gathering() {
-            self.begun = Some((self.host.elapsed(), cpu_time()));
-            self.tell(&Output::Entered { round: self.outcome.recovered.unwrap_or(0) });
+    /// Fails if the process is excluded, or has heard no peer in time.
+    fn check(&self, node: &Node<P>, now: Duration) -> Result<(), NetError> {
+        let options = &self.session.options;
+        if let Some(exclusion) = node.exclusion() {
+            return Err(match &options.storage {
+                Some(path) => {
+                    NetError::File { path: path.clone(), error: std::io::Error::other(exclusion) }
+                }
+                None => self.cluster.problem(exclusion.to_string()),
+            });
         }
-        let Driver { host, hosted, monitor, application, outcome, alarm, waits_for_room, .. } =
-            self;
-        let on_news = &mut |event: &Event<'_>| application.report(Report::Event(event));
-        let node: &mut dyn Engine = match &mut self.impairment {
-            Some(impairment) => &mut impairment.apply(hosted, self.now),
-            None => hosted,
-        };
-        host.settle(node, &mut |_, output| match (output, &mut *monitor) {
-            (Output::Record(Record::Round(record)), Some(monitor)) => {
-                watch(monitor, record, on_news)
-            }
-            (Output::Alarm(what), _) => {
-                *alarm = Some(what.clone());
-                on_news(&Event::Output(output));
-            }
-            _ => {}
-        })?;
-        report_host(host, outcome, waits_for_room, on_news);
-        hosted.node.set_disk_full(host.is_disk_full());
-        while let Some(notice) = hosted.node.poll_notice() {
-            // `report_host` has reported the disk.
-            if !matches!(notice, Notice::DiskFull | Notice::DiskHasRoom) {
-                application.report(Report::Notice(&notice));
-            }
-        }
-        if self.compared != Some(self.rounds()) {
-            self.report_outputs();
+        if self.cluster.n() > 1 && now >= options.wait && !node.heard_anybody() {
+            return Err(alone(self.cluster, self.me, options.wait));
         }
         Ok(())
     }
 
-    fn report_outputs(&mut self) {
-        let (node, rounds) = (&self.hosted.node, self.rounds());
+    fn report_outputs(&mut self, node: &mut Node<P>) {
+        let rounds = self.rounds(node);
         // A panic may have left half an update in the state.
         let is_sound = node.is_durable() && node.status(INSTANCE) != Some(Status::Stopped);
         let Some(state) = node.state(INSTANCE).filter(|_| is_sound) else { return };
@@ -317,63 +383,134 @@ impl<P: Specified> Driver<'_, P> {
                 });
             },
         );
-        self.hosted.node.extend_history_from_stream();
+        node.extend_history_from_stream();
     }
 
-    /// Reports a request that was read. Returns whether there was one.
-    fn report_read(&mut self) -> bool {
-        let (Offer::Read { round }, true) =
-            (self.hosted.node.offer(), self.hosted.node.is_durable())
-        else {
+    /// Reports and closes a request that was delivered. Returns whether there was one.
+    fn report_read(&mut self, node: &Node<P>) -> bool {
+        let Progress::Delivered { round } = self.proposer.progress(node, self.woke_at) else {
             return false;
         };
+        self.proposer.close();
         self.application.report(Report::Read { round });
         true
     }
 
     /// Replaces a request that was read by the next one. Returns whether the loop must not wait.
-    fn offer(&mut self) -> bool {
-        let was_read = self.report_read();
-        if !was_read && self.hosted.node.offer() != Offer::Empty {
+    fn offer(&mut self, node: &mut Node<P>) -> bool {
+        let was_read = self.report_read(node);
+        if self.proposer.open().is_some() {
             return false;
         }
-        let datum = self.application.request();
-        let request = datum.as_ref().and_then(P::Request::from_datum);
-        if datum.is_some() && request.is_none() {
-            self.application.report(Report::Rejected);
+        let Some(datum) = self.application.request() else { return was_read };
+
+        match P::Request::from_datum(&datum) {
+            Some(request) => {
+                let proposal = Proposal {
+                    bytes: encoded(&request).len(),
+                    request,
+                    tag: (),
+                    attempt: Attempt::First,
+                    retries: Retries::Never,
+                };
+                self.proposer.propose(node, self.woke_at, proposal);
+            }
+            None => self.application.report(Report::Rejected),
         }
-        if was_read || request.is_some() {
-            self.hosted.node.handle_offer(self.now, request, Attempt::First, &mut self.hosted.app);
-        }
-        was_read || datum.is_some()
+        true
     }
 
-    fn ending(&self, now: Duration, session: &Session) -> Option<Ending> {
-        let is_durable = self.hosted.node.is_durable();
-        let has_all_rounds =
-            is_durable && session.rounds.is_some_and(|limit| self.rounds() >= limit);
-        match self.hosted.node.status(INSTANCE) {
-            Some(Status::Stopped) => Some(stopped(self.alarm.clone(), self.rounds())),
+    fn ending(&self, node: &Node<P>, now: Duration) -> Option<Ending> {
+        let Session { rounds, options, .. } = self.session;
+        let is_durable = node.is_durable();
+        let has_all_rounds = is_durable && rounds.is_some_and(|limit| self.rounds(node) >= limit);
+        match node.status(INSTANCE) {
+            Some(Status::Stopped) => Some(stopped(self.alarm.clone(), self.rounds(node))),
             Some(Status::Retired) if is_durable => Some(Ending::Retired),
-            _ => (has_all_rounds || session.options.time_limit.is_some_and(|limit| now >= limit))
+            _ => (has_all_rounds || options.time_limit.is_some_and(|limit| now >= limit))
                 .then_some(Ending::TimeLimit),
         }
     }
 
-    fn finish(mut self, ending: Ending, now: Duration) -> Summary {
-        self.outputs.distrust();
-        self.report_outputs();
-        self.report_read();
-        self.application.flush();
-        let rounds = self.rounds();
-        let seen = self.monitor.iter().flat_map(Monitor::seen).cloned().collect();
-        let mut outcome = Outcome { ending, rounds, seen, decided_after: now, ..self.outcome };
-        outcome.count(&self.host, self.hosted.node.counters());
-        let (begun, cpu) = self.begun.unwrap_or((now, None));
-        Summary {
-            outcome,
-            elapsed: now.saturating_sub(begun),
-            cpu: cpu_time().zip(cpu).map(|(now, begun)| now.saturating_sub(begun)),
+    fn finish(mut self, mut node: Node<P>, host: &Host) -> Result<Summary, NetError> {
+        if let Some(failure) = self.failure.take() {
+            return Err(failure);
         }
+        self.outputs.distrust();
+        self.report_outputs(&mut node);
+        self.report_read(&node);
+        self.application.flush();
+
+        let rounds = self.rounds(&node);
+        let seen = self.monitor.iter().flat_map(Monitor::seen).cloned().collect();
+        let mut outcome = Outcome { rounds, seen, ..self.outcome };
+        outcome.count(host, node.counters());
+        let ended = outcome.decided_after;
+        let (begun, cpu) = self.begun.unwrap_or((ended, None));
+        Ok(Summary {
+            outcome,
+            elapsed: ended.saturating_sub(begun),
+            cpu: cpu_time().zip(cpu).map(|(now, begun)| now.saturating_sub(begun)),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::TransportKind;
+    use heardof_algorithms::Raft;
+    use heardof_node::proposer::MAX_UNANNOUNCED_BYTES;
+
+    type Algorithm = Raft<String>;
+
+    /// Makes its requests from the last to the first, and notes what becomes of them.
+    #[derive(Default)]
+    struct Client {
+        requests: Vec<Datum>,
+        answers: Vec<&'static str>,
+        entries: usize,
+    }
+
+    impl Application for Client {
+        fn request(&mut self) -> Option<Datum> {
+            self.requests.pop()
+        }
+
+        fn report(&mut self, report: Report<'_>) {
+            match report {
+                Report::Read { .. } => self.answers.push("read"),
+                Report::Rejected => self.answers.push("rejected"),
+                Report::Output { index: Some(_), .. } => self.entries += 1,
+                _ => {}
+            }
+        }
+    }
+
+    #[test]
+    fn each_request_is_read_once_and_its_entry_survives_a_restart() {
+        let directory = crate::disk::tests::folder("long-lived-requests");
+        let addresses = crate::reserve_addresses(1).unwrap().leak();
+        let cluster = Cluster::local("requests", TransportKind::Udp, addresses);
+        let options = Options { storage: Some(directory.clone()), ..Options::new(0) };
+        let settings = LongLived::of_typed(&Typed::of::<Algorithm>().unwrap());
+        let mut session = Session::new(options, settings);
+        session.rounds = Some(40);
+        let run = |requests| {
+            let mut client = Client { requests, ..Client::default() };
+            let summary =
+                run_long_lived::<Algorithm>(&cluster, Pid::new(0), (), &session, &mut client);
+            (summary.unwrap().outcome, client)
+        };
+
+        let announced = "x".repeat(MAX_UNANNOUNCED_BYTES).to_datum();
+        let (outcome, client) = run(vec![announced, Datum::Nat(7), "small".to_string().to_datum()]);
+        assert_eq!((&client.answers[..], client.entries), (&["read", "rejected", "read"][..], 2));
+        assert!(outcome.ending == Ending::TimeLimit && outcome.rounds >= 40, "{outcome:?}");
+
+        let (outcome, client) = run(vec![]);
+        assert!(outcome.recovered >= Some(40), "{outcome:?}");
+        assert_eq!(client.entries, 2);
+        std::fs::remove_dir_all(directory).unwrap();
     }
 }
