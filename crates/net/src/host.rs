@@ -200,7 +200,7 @@ impl Identity {
         Identity { behaviour: typed.map(crate::behaviour), ..self }
     }
 
-    fn owner(&self) -> Owner {
+    pub(crate) fn owner(&self) -> Owner {
         let wire::Header { cluster, fingerprint, sender } = self.header;
         Owner { cluster, fingerprint, process: sender }
     }
@@ -474,12 +474,8 @@ impl Host {
         }
         let Some(disk) = &mut self.disk else { return Ok(None) };
 
-        let rounds = disk.commit(nanos(self.start.elapsed()))?;
-        if rounds.is_empty() {
-            disk.tidy()?;
-            return Ok(None);
-        }
-        Ok(Some(Durable { now: nanos(self.elapsed()), rounds }))
+        let rounds = disk.sync(nanos(self.start.elapsed()))?;
+        Ok((!rounds.is_empty()).then(|| Durable { now: nanos(self.elapsed()), rounds }))
     }
 
     /// See [`Io::record`]. Passes each output to `tell`.

@@ -17,7 +17,7 @@ use crate::{
 use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_core::trace::{Header, Received};
-use heardof_node::storage::Entry;
+use heardof_node::storage::{Entry, Owner};
 use heardof_node::turn::{self, Durable, Io, LONGEST_SLEEP, Platform};
 use heardof_node::{
     Alarm, App, Config, Counters, Engine, InstanceId, LongLived, Node, Output, Timing,
@@ -459,7 +459,13 @@ impl<'a> Setup<'a> {
         own_seed(self.options.seed, self.identity.header.sender)
     }
 
-    fn truncation(&self) -> Truncation {
+    /// The owner of the node's file.
+    pub fn owner(&self) -> Owner {
+        self.identity.owner()
+    }
+
+    /// Whether the node's file has a length mark.
+    pub fn truncation(&self) -> Truncation {
         if self.extensions.checks_amnesia { Truncation::Refused } else { Truncation::Unnoticed }
     }
 

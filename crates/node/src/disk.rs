@@ -330,6 +330,16 @@ impl Disk {
         self.waits.extend(waits.map(|round| (instance, round)));
     }
 
+    /// The work of a turn: a [`commit`](Disk::commit), and a [compaction](Disk::tidy) if that
+    /// delays no instance.
+    pub fn sync(&mut self, now: u64) -> Result<Vec<(InstanceId, u64)>, DiskError> {
+        let released = self.commit(now)?;
+        if released.is_empty() {
+            self.tidy()?;
+        }
+        Ok(released)
+    }
+
     /// Makes the pending entries durable. Returns the instances and rounds that may continue: none
     /// while the disk is full. `now` is in nanoseconds, as a node counts.
     pub fn commit(&mut self, now: u64) -> Result<Vec<(InstanceId, u64)>, DiskError> {

@@ -7,6 +7,7 @@ use crate::commands::{Feed, Run};
 use crate::inbox::{Ticket, timed_out};
 use crate::payload::Content;
 use crate::seal::Seal;
+use heardof_core::value::{digest_bytes, encoded};
 use heardof_log::Error;
 use heardof_node::Attempt;
 use std::collections::{BTreeMap, VecDeque};
@@ -22,6 +23,8 @@ const REPEATED_AT_ONCE: usize = 64 << 10;
 
 pub(crate) struct Batcher {
     origin: u64,
+    /// How many further origins were derived from it.
+    derived_origins: u64,
     /// The commands that are not in the durable stream yet, and the number of the first.
     queue: VecDeque<(Vec<u8>, Ticket<u64>)>,
     first: u64,
@@ -50,6 +53,7 @@ impl Batcher {
         let (queue, next, feed) = (VecDeque::new(), BTreeMap::new(), Arc::default());
         Batcher {
             origin,
+            derived_origins: 0,
             queue,
             first: 0,
             streamed: 0,
@@ -91,6 +95,12 @@ impl Batcher {
 
     fn unstreamed(&self) -> impl ExactSizeIterator<Item = &(Vec<u8>, Ticket<u64>)> + Clone {
         self.queue.iter().skip((self.streamed - self.first) as usize)
+    }
+
+    /// An origin that no batch has had. It is as random as that of this process.
+    pub(crate) fn new_origin(&mut self) -> u64 {
+        self.derived_origins += 1;
+        digest_bytes(&encoded(&(self.origin, self.derived_origins)))
     }
 
     /// Commits an empty batch, as a new Raft leader commits a no-op. Every command that any process

@@ -3,7 +3,7 @@
 
 use crate::commands::Feed;
 use crate::event::Event;
-use crate::handle::{Instances, Mode, Runtime};
+use crate::handle::{self, Instances, Mode, Runtime};
 use crate::inbox::Inbox;
 use crate::service::{Work, Worker};
 use crate::{instances, long_lived};
@@ -64,13 +64,14 @@ impl<P: Described> Runtime<P> {
     }
 }
 
-/// The settings after they were checked against the algorithm.
-struct Checked<P: Process> {
-    typed: Typed,
-    me: Pid,
-    parameters: P::Parameters,
+/// What follows from the algorithm and the cluster. It is slow to compute, and the same for every
+/// process and every start.
+#[derive(Clone)]
+pub(crate) struct Checked {
+    typed: Arc<Typed>,
     options: ServeOptions,
     extensions: Extensions,
+    allows_rotation: bool,
 }
 
 fn failed(why: impl Display) -> Error {
@@ -119,24 +120,8 @@ impl<P: Described> Builder<P> {
     /// [`Error::Failed`] with the cause, such as an address in use, the directory of another
     /// process, or a lost state.
     pub fn start(self, input: P::Input) -> Pending<Runtime<P>> {
-        let Checked { typed, me, parameters, options, mut extensions } =
-            match self.check("long-lived") {
-                Ok(checked) => checked,
-                Err(error) => return known(Err(error)),
-            };
-        let header = Header::of::<P>(
-            typed.source.fingerprint(),
-            &self.cluster.name,
-            me,
-            self.cluster.n(),
-            &parameters,
-            &input,
-        );
-        extensions.long_lived = Some(LongLived::of_typed(&typed).with_deferred_syncs());
-        extensions.recording = self.recording.clone().map(|file| (file, header));
-        let driver = long_lived::Driver::new(me, typed, parameters, input, random_number());
-        let feed = driver.batcher.feed.clone();
-        self.spawn(me, options, extensions, driver, feed)
+        let checked = self.check_long_lived();
+        spawn(checked.and_then(|checked| self.prepare(checked, input, &mut random_number)))
     }
 
     /// Starts an algorithm that decides once, for any number of instances. Completes like
@@ -151,27 +136,71 @@ impl<P: Described> Builder<P> {
         self,
         join: impl FnMut(u64) -> Option<P::Input> + Send + 'static,
     ) -> Pending<Runtime<P, Instances>> {
-        let Checked { typed, me, parameters, options, mut extensions } = match self
-            .check("instances")
-        {
-            Ok(_) if self.recording.is_some() => {
-                return known(Err(failed("`record` needs a long-lived algorithm: call `start`")));
-            }
-            Ok(checked) => checked,
-            Err(error) => return known(Err(error)),
-        };
-        extensions.withholds_outputs = !passes_on(&typed.source);
-        let rotates = self.rotates && Node::<P>::allows_rotation(&typed);
-        self.spawn(
-            me,
-            options,
-            extensions,
-            instances::Driver::new(parameters, Box::new(join), rotates),
-            Arc::default(),
+        let checked = self.check_instances();
+        spawn(
+            checked.and_then(|checked| {
+                self.prepare_instances(checked, Box::new(join), random_number())
+            }),
         )
     }
 
-    fn check(&self, mode: &str) -> Result<Checked<P>, Error> {
+    pub(crate) fn check_long_lived(&self) -> Result<Checked, Error> {
+        let mut checked = self.check("long-lived")?;
+        checked.extensions.long_lived =
+            Some(LongLived::of_typed(&checked.typed).with_deferred_syncs());
+        Ok(checked)
+    }
+
+    pub(crate) fn check_instances(&self) -> Result<Checked, Error> {
+        let mut checked = self.check("instances")?;
+        if self.recording.is_some() {
+            return Err(failed("`record` needs a long-lived algorithm: call `start`"));
+        }
+
+        checked.extensions.withholds_outputs = !passes_on(&checked.typed.source);
+        checked.allows_rotation = Node::<P>::allows_rotation(&checked.typed);
+        Ok(checked)
+    }
+
+    /// The process of [`start`](Builder::start). `random` draws its origin and its seed.
+    pub(crate) fn prepare(
+        self,
+        mut checked: Checked,
+        input: P::Input,
+        random: &mut dyn FnMut() -> u64,
+    ) -> Result<Prepared<P, long_lived::Driver<P>, handle::LongLived>, Error> {
+        let cluster = &self.cluster;
+        let me = cluster.process(self.id).map_err(failed)?;
+        let parameters = cluster.parameters().map_err(failed)?;
+        let typed = checked.typed.clone();
+        checked.extensions.recording = self.recording.clone().map(|file| {
+            let fingerprint = typed.source.fingerprint();
+            (
+                file,
+                Header::of::<P>(fingerprint, &cluster.name, me, cluster.n(), &parameters, &input),
+            )
+        });
+
+        let driver = long_lived::Driver::new(me, typed, parameters, input, random());
+        let feed = driver.batcher.feed.clone();
+        Ok(self.assemble(me, checked, random(), driver, feed))
+    }
+
+    /// The process of [`start_instances`](Builder::start_instances).
+    pub(crate) fn prepare_instances(
+        self,
+        checked: Checked,
+        join: instances::JoinWith<P>,
+        seed: u64,
+    ) -> Result<Prepared<P, instances::Driver<P>, Instances>, Error> {
+        let me = self.cluster.process(self.id).map_err(failed)?;
+        let parameters = self.cluster.parameters().map_err(failed)?;
+        let rotates = self.rotates && checked.allows_rotation;
+        let driver = instances::Driver::new(parameters, join, rotates);
+        Ok(self.assemble(me, checked, seed, driver, Arc::default()))
+    }
+
+    fn check(&self, mode: &str) -> Result<Checked, Error> {
         let (cluster, algorithm) = (&self.cluster, describe::<P>().map_err(failed)?);
         if cluster.transport == TransportKind::Udp {
             return Err(failed(
@@ -187,7 +216,6 @@ impl<P: Described> Builder<P> {
         let in_mode =
             |digest: u64| digest_bytes(format!("{digest:016x} runtime 1 {mode}").as_bytes());
         let mut options = ServeOptions::new(in_mode(algorithm.fingerprint()));
-        (options.storage, options.seed) = (self.storage.clone(), random_number());
         // If synchrony is assumed, no process runs ahead of the clock.
         options.grace = (!assumed.is_empty()).then_some(cluster.round_timeout);
 
@@ -196,44 +224,67 @@ impl<P: Described> Builder<P> {
         extensions.checks_amnesia = true;
         extensions.is_guarded = true;
         extensions.behaviour = self.storage.is_some().then(|| in_mode(behaviour(&typed)));
-        Ok(Checked {
-            me: cluster.process(self.id).map_err(failed)?,
-            parameters: cluster.parameters().map_err(failed)?,
-            typed,
-            options,
-            extensions,
-        })
+        Ok(Checked { typed: Arc::new(typed), options, extensions, allows_rotation: false })
     }
 
-    fn spawn<M, W>(
+    fn assemble<M, W>(
         self,
         me: Pid,
-        options: ServeOptions,
-        extensions: Extensions,
+        checked: Checked,
+        seed: u64,
         work: W,
         feed: Arc<Feed>,
-    ) -> Pending<Runtime<P, M>>
+    ) -> Prepared<P, W, M>
     where
         M: Mode + 'static,
-        W: Work<P, Job = M::Job<P>> + Send + 'static,
+        W: Work<P, Job = M::Job<P>>,
     {
-        let Builder { cluster, queue_limit, on_event, .. } = self;
+        let Builder { cluster, storage, queue_limit, on_event, .. } = self;
+        let Checked { options, extensions, .. } = checked;
+        let options = ServeOptions { storage, seed, ..options };
+
         let inbox = Arc::new(Inbox::new(queue_limit));
         let runtime = Runtime::new(inbox.clone(), feed, DEFAULT_TIMEOUT);
         let (sender, pending) = channel();
         let mut worker = Worker::new(work, inbox, extensions, on_event);
         worker.starter = Some(Box::new((sender, runtime)));
-        let process = move || {
-            let served =
-                catch_unwind(AssertUnwindSafe(|| serve(&cluster, me, &options, &mut worker)));
-            let error = match served {
-                Ok(Ok(_)) => worker.failure.take().unwrap_or(Error::Closed),
-                Ok(Err(error)) => failed(error),
-                Err(panic) => failed(format!("a callback panicked: {}", panic_message(&*panic))),
-            };
-            worker.inbox.end(&error, |unaccepted| worker.work.end(&error, unaccepted));
-            worker.starter.into_iter().for_each(|starter| starter.complete(Err(error.clone())));
-        };
-        thread("heardof").spawn(process).map_or_else(|error| known(Err(failed(error))), |_| pending)
+        Prepared { process: Unstarted { cluster, me, options, worker }, started: pending }
     }
+}
+
+/// A process that is ready to be served, and the handle that its start yields.
+pub(crate) struct Prepared<P: Process, W: Work<P>, M: Mode> {
+    pub(crate) process: Unstarted<W, W::Job>,
+    pub(crate) started: Pending<Runtime<P, M>>,
+}
+
+/// The arguments of [`serve`].
+pub(crate) struct Unstarted<W, J> {
+    pub(crate) cluster: Cluster,
+    pub(crate) me: Pid,
+    pub(crate) options: ServeOptions,
+    pub(crate) worker: Worker<W, J>,
+}
+
+/// Serves a process in a thread of its own.
+fn spawn<P, W, M>(prepared: Result<Prepared<P, W, M>, Error>) -> Pending<Runtime<P, M>>
+where
+    M: Mode,
+    P: Process,
+    W: Work<P, Job: Send + 'static> + Send + 'static,
+{
+    let Prepared { process, started } = match prepared {
+        Ok(prepared) => prepared,
+        Err(error) => return known(Err(error)),
+    };
+
+    let Unstarted { cluster, me, options, mut worker } = process;
+    let process = move || {
+        let served = catch_unwind(AssertUnwindSafe(|| serve(&cluster, me, &options, &mut worker)));
+        worker.finish::<P>(match served {
+            Ok(served) => served.map(drop).map_err(failed),
+            Err(panic) => Err(failed(format!("a callback panicked: {}", panic_message(&*panic)))),
+        });
+    };
+    thread("heardof").spawn(process).map_or_else(|error| known(Err(failed(error))), |_| started)
 }

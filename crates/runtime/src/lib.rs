@@ -38,6 +38,9 @@ mod outputs;
 mod payload;
 mod seal;
 mod service;
+#[cfg(any(test, feature = "canaries"))]
+#[doc(hidden)]
+pub mod simulation;
 
 pub use batch::Batch;
 pub use batcher::MAX_BATCH;

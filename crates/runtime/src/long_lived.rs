@@ -12,13 +12,14 @@ use heardof_core::ir::typed::Typed;
 use heardof_core::value::{Value, decode_all, encoded};
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
-use heardof_log::shared::{panic_message, random_number};
+use heardof_log::shared::panic_message;
 use heardof_node::proposer::{Progress, Proposal, Proposer, Retries, Shrunk};
 use heardof_node::{
     Alarm, App, Attempt, InstanceId, Join, NoApp, Node, Notice, Status, agreed_stream,
 };
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 
 const INSTANCE: InstanceId = 0;
 
@@ -89,7 +90,7 @@ enum Open {
 pub(crate) struct Driver<P: Process> {
     me: Pid,
     /// The program, the parameters and the input, until the instance starts.
-    initial: Option<(Typed, P::Parameters, P::Input)>,
+    initial: Option<(Arc<Typed>, P::Parameters, P::Input)>,
     requests: VecDeque<(P::Request, Ticket<()>)>,
     pub(crate) batcher: Batcher,
     wrap: Option<Wrap<P>>,
@@ -105,7 +106,7 @@ pub(crate) struct Driver<P: Process> {
 impl<P: Process> Driver<P> {
     pub(crate) fn new(
         me: Pid,
-        typed: Typed,
+        typed: Arc<Typed>,
         parameters: P::Parameters,
         input: P::Input,
         origin: u64,
@@ -327,7 +328,8 @@ impl<P: Process> Work<P> for Driver<P> {
         }
 
         if self.has_majority {
-            self.batcher.raise_barrier(random_number());
+            let origin = self.batcher.new_origin();
+            self.batcher.raise_barrier(origin);
         } else {
             self.batcher.drop_barrier();
         }

@@ -65,14 +65,14 @@ impl<H: Send> Starter for (Sender<H>, H) {
 }
 
 pub(crate) struct Worker<W, J> {
-    pub(crate) work: W,
-    pub(crate) inbox: Arc<Inbox<J>>,
+    work: W,
+    inbox: Arc<Inbox<J>>,
     extensions: Extensions,
     pub(crate) starter: Option<Box<dyn Starter>>,
     on_event: Box<dyn FnMut(&Event) + Send>,
-    pub(crate) failure: Option<Error>,
+    failure: Option<Error>,
     jobs: Vec<J>,
-    waker: Option<Waker>,
+    pub(crate) waker: Option<Waker>,
     closes_at: Option<u64>,
     expires_at: u64,
     reports_at: u64,
@@ -104,6 +104,16 @@ impl<W, J> Worker<W, J> {
             reports_at,
             lag: (None, 0),
         }
+    }
+
+    /// Answers everybody who still waits, after the node has ended with this result.
+    pub(crate) fn finish<P: Process>(mut self, served: Result<(), Error>)
+    where
+        W: Work<P, Job = J>,
+    {
+        let error = served.err().or(self.failure.take()).unwrap_or(Error::Closed);
+        self.inbox.end(&error, |unaccepted| self.work.end(&error, unaccepted));
+        self.starter.into_iter().for_each(|starter| starter.complete(Err(error.clone())));
     }
 
     /// Keeps the first error.

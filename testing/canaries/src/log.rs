@@ -10,15 +10,14 @@
 //! `campaign` and `trace` take an ordering as their last word: `slots` (the default), `raft`,
 //! `stable_log`, or `mixed` for changes among them.
 
+mod seeds;
+
 use heardof_log::injected_bug::{Bug, inject};
-use heardof_log::simulation::{Coverage, ORDERINGS, run_ordered};
+use heardof_log::simulation::{ORDERINGS, run_ordered};
 use heardof_node::injected_bug as node;
 use std::fmt;
-use std::ops::Range;
-use std::panic::{catch_unwind, set_hook};
+use std::panic::set_hook;
 use std::process::ExitCode;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 const USAGE: &str = "usage: log-canaries [SEEDS] | bug NAME SEEDS | campaign FIRST COUNT [ORDERING] \
                      | trace SEED [ORDERING], for example: log-canaries campaign 0 20000 raft";
@@ -66,73 +65,11 @@ impl fmt::Display for Canary {
     }
 }
 
-/// The seeds that have failed, with the first line of the reason; and what the others have covered.
-fn simulate(
-    ordering: &str,
-    seeds: Range<u64>,
-    stops_at_failure: bool,
-) -> (Vec<(u64, String)>, Coverage) {
-    let (seeds, results, has_failed) =
-        (Mutex::new(seeds), Mutex::new((vec![], Coverage::new())), AtomicBool::new(false));
-    let next = || {
-        seeds
-            .lock()
-            .expect("no worker panics")
-            .next()
-            .filter(|_| !(stops_at_failure && has_failed.load(Ordering::Relaxed)))
-    };
-    let work = || {
-        while let Some(seed) = next() {
-            let outcome = catch_unwind(|| run_ordered(ordering, seed, false));
-            let (failures, coverage) = &mut *results.lock().expect("no worker panics");
-            match outcome {
-                Ok(covered) => covered
-                    .into_iter()
-                    .for_each(|(event, count)| *coverage.entry(event).or_default() += count),
-                Err(panic) => {
-                    let text = panic
-                        .downcast_ref::<String>()
-                        .map(String::as_str)
-                        .or(panic.downcast_ref::<&str>().copied());
-                    failures.push((
-                        seed,
-                        text.and_then(|text| text.lines().next()).unwrap_or_default().to_string(),
-                    ));
-                    has_failed.store(true, Ordering::Relaxed);
-                }
-            }
-            if !stops_at_failure && seed % 2000 == 1999 {
-                eprintln!("seed {seed}: {} failures so far", failures.len());
-            }
-        }
-    };
-    std::thread::scope(|scope| {
-        (0..std::thread::available_parallelism().map_or(1, usize::from))
-            .for_each(|_| _ = scope.spawn(work))
-    });
-    let (mut failures, coverage) = results.into_inner().expect("no worker panics");
-    failures.sort();
-    (failures, coverage)
-}
-
-fn campaign(ordering: &str, first: u64, count: u64) -> bool {
-    let (failures, coverage) = simulate(ordering, first..first + count, false);
-    coverage.iter().for_each(|(event, count)| println!("{count:>10} {event}"));
-    failures.iter().for_each(|(seed, why)| println!("seed {seed}: {why}"));
-    println!("{} of {count} runs failed", failures.len());
-    failures.is_empty()
-}
-
 fn is_found(bug: Option<Canary>, ordering: &str, seeds: u64) -> bool {
     inject(if let Some(Canary::Log(bug)) = bug { Some(bug) } else { None });
     node::inject(if let Some(Canary::Node(bug)) = bug { Some(bug) } else { None });
     let name = bug.map_or(format!("nothing ({ordering})"), |bug| bug.to_string());
-    let failures = simulate(ordering, 0..seeds, true).0;
-    match failures.first() {
-        Some((seed, why)) => println!("{name:<20} found by seed {seed}: {why}"),
-        None => println!("{name:<20} not found in {seeds} seeds"),
-    }
-    !failures.is_empty()
+    seeds::is_found(&name, &|seed| run_ordered(ordering, seed, false), seeds)
 }
 
 fn find_bug(bug: Canary, seeds: u64) -> bool {
@@ -170,19 +107,14 @@ fn execute(words: &[&str]) -> Option<bool> {
             let bug = Canary::all().find(|bug| bug.to_string() == *name)?;
             find_bug(bug, seeds.parse().ok()?)
         }
-        ["campaign", first, count] => campaign(ordering, first.parse().ok()?, count.parse().ok()?),
+        ["campaign", first, count] => {
+            let run = |seed| run_ordered(ordering, seed, false);
+            seeds::campaign(&run, first.parse().ok()?, count.parse().ok()?)
+        }
         _ => return None,
     })
 }
 
 fn main() -> ExitCode {
-    let words: Vec<String> = std::env::args().skip(1).collect();
-    match execute(&words.iter().map(String::as_str).collect::<Vec<_>>()) {
-        Some(true) => ExitCode::SUCCESS,
-        Some(false) => ExitCode::FAILURE,
-        None => {
-            eprintln!("{USAGE}");
-            ExitCode::from(2)
-        }
-    }
+    seeds::main(USAGE, execute)
 }

@@ -19,12 +19,13 @@ const WORKSPACE: &str = ".";
 /// workspace.
 const TOOLS: (&str, &str) = (WORKSPACE, "-p heardof-campaign");
 const LOG: (&str, &str) = (CANARIES, "--bin log-canaries");
+const RUNTIME: (&str, &str) = (CANARIES, "--bin runtime-canaries");
 const FRAMES: (&str, &str) = (WORKSPACE, "-p heardof-node --example hostile");
 const CERTIFICATES: (&str, &str) = (WORKSPACE, "-p heardof-certify --example corruptions");
 
 /// Name, program, arguments, and the number of seeds in a batch. In the arguments, `FIRST` stands
 /// for the first seed of a batch, and `COUNT` for that number.
-const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 12] = [
+const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 13] = [
     ("verdicts", TOOLS, "--seed FIRST --cases COUNT", 100),
     ("verdicts, ordinary Rust", TOOLS, "--ordinary --seed FIRST --cases COUNT", 50),
     ("verdicts, loops and sums", TOOLS, "--loops --seed FIRST --cases COUNT", 16),
@@ -35,6 +36,7 @@ const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 12] = [
     ("compositions", TOOLS, "compose --seed FIRST --cases COUNT", 100),
     ("log simulation", LOG, "campaign FIRST COUNT", 200),
     ("log with algorithms", LOG, "campaign FIRST COUNT mixed", 200),
+    ("runtime simulation", RUNTIME, "campaign FIRST COUNT", 200),
     ("hostile frames", FRAMES, "--seed FIRST", 1),
     ("corrupt certificates", CERTIFICATES, "--count 200 --seed FIRST crates/certify/proofs", 1),
 ];
@@ -125,7 +127,7 @@ fn canaries(cargo: &Cargo) -> Result<Works, String> {
 
 fn campaigns(cargo: &Cargo) -> Works {
     let mut works = vec![solver(cargo)];
-    for (directory, target) in [TOOLS, LOG, FRAMES, CERTIFICATES] {
+    for (directory, target) in [TOOLS, LOG, RUNTIME, FRAMES, CERTIFICATES] {
         let name = format!("build {}", target.rsplit(' ').next().unwrap_or(target));
         works.push((name, Work::Setup(cargo.with_profile("build", directory, target))));
     }

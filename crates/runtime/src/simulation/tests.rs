@@ -1,0 +1,86 @@
+//! Samples of the simulation, and a crash at each file operation of one scenario.
+
+use super::program::Algorithm;
+use super::world::{Crash, SECOND, World};
+use super::{Coverage, Kind, faults, run};
+use heardof_log::shared::lock;
+use heardof_sim::platform::Random;
+use heardof_test_support::by_tier;
+use std::ops::Range;
+use std::panic::catch_unwind;
+
+/// Runs these seeds, and checks that they have covered these events.
+fn passes(kind: Kind, seeds: Range<u64>, events: &[&str]) {
+    let mut total = Coverage::new();
+    for seed in seeds {
+        let Ok(coverage) = catch_unwind(|| run(kind, seed, false)) else {
+            panic!(
+                "to repeat: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin \
+                 runtime-canaries -- trace {seed} {}",
+                kind.name()
+            )
+        };
+        coverage.into_iter().for_each(|(event, count)| *total.entry(event).or_default() += count);
+    }
+
+    for event in events {
+        assert!(total.get(event).is_some_and(|count| *count > 0), "no {event} in {total:?}");
+    }
+}
+
+#[test]
+fn a_run_depends_on_its_seed_alone() {
+    assert_eq!(run(Kind::Faults, 1, false), run(Kind::Faults, 1, false));
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_acknowledged_command_is_lost_under_faults() {
+    let events = [
+        "closed processes",
+        "compactions of a running process",
+        "cuts",
+        "deaths at a file operation",
+        "full disks",
+        "kills",
+        "losses of power",
+        "refusals",
+        "unknown outcomes",
+    ];
+    passes(Kind::Faults, 0..by_tier(40, 1000), &events);
+}
+
+#[test]
+#[ignore = "slow"]
+fn commands_need_no_more_than_limited_resources_allow() {
+    passes(Kind::Resources, 0..by_tier(20, 500), &["killed followers", "killed leaders"]);
+}
+
+/// The process of host 0 dies after so many file operations, from its first start to its eighth
+/// request. Returns whether it got that far.
+fn dies_after(algorithm: Algorithm, n: usize, crash: Crash, operations: u64) -> bool {
+    let mut world = World::new(Random::new(operations), algorithm, n, 1 << 16, false);
+    world.hosts[0].death = (crash, 0);
+    lock(&world.hosts[0].machine.volume).changes_left = Some(operations);
+
+    for instance in 0..8 {
+        world.run_until(10 * SECOND, World::are_all_started);
+        world.request(0, 100, instance, SECOND);
+        world.run_until(SECOND, |world| !world.has_open_requests());
+    }
+    faults::recover(&mut world);
+    world.coverage().contains_key("deaths at a file operation")
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_process_may_die_at_each_file_operation() {
+    for algorithm in [Algorithm::StableLog, Algorithm::Raft, Algorithm::LastVoting] {
+        for &n in by_tier(&[1][..], &[1, 3]) {
+            for &crash in by_tier(&[Crash::Power][..], &[Crash::Power, Crash::Kill]) {
+                let deaths = (0..).take_while(|k| dies_after(algorithm, n, crash, *k)).count();
+                assert!(deaths > 30, "{algorithm:?} makes only {deaths} file operations");
+            }
+        }
+    }
+}

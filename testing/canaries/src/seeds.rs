@@ -1,0 +1,97 @@
+//! Runs the seeds of a simulation on all cores, for `log-canaries` and `runtime-canaries`. For
+//! example, `campaign(run, 0, 5000)` lists the seeds for which `run` panics.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::process::ExitCode;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// How often each event has happened.
+type Coverage = BTreeMap<&'static str, u64>;
+
+/// The run of a seed. It panics if it fails.
+pub type Run<'a> = &'a (dyn Fn(u64) -> Coverage + Sync);
+
+/// The seeds that have failed, with the first line of the reason; and what the others have covered.
+fn simulate(
+    run: Run<'_>,
+    seeds: Range<u64>,
+    stops_at_failure: bool,
+) -> (Vec<(u64, String)>, Coverage) {
+    let (seeds, results, has_failed) =
+        (Mutex::new(seeds), Mutex::new((vec![], Coverage::new())), AtomicBool::new(false));
+    let next = || {
+        seeds
+            .lock()
+            .expect("no worker panics")
+            .next()
+            .filter(|_| !(stops_at_failure && has_failed.load(Ordering::Relaxed)))
+    };
+    let work = || {
+        while let Some(seed) = next() {
+            let outcome = catch_unwind(AssertUnwindSafe(|| run(seed)));
+            let (failures, coverage) = &mut *results.lock().expect("no worker panics");
+            match outcome {
+                Ok(covered) => covered
+                    .into_iter()
+                    .for_each(|(event, count)| *coverage.entry(event).or_default() += count),
+                Err(panic) => {
+                    let text = panic
+                        .downcast_ref::<String>()
+                        .map(String::as_str)
+                        .or(panic.downcast_ref::<&str>().copied());
+                    failures.push((
+                        seed,
+                        text.and_then(|text| text.lines().next()).unwrap_or_default().to_string(),
+                    ));
+                    has_failed.store(true, Ordering::Relaxed);
+                }
+            }
+            if !stops_at_failure && seed % 2000 == 1999 {
+                eprintln!("seed {seed}: {} failures so far", failures.len());
+            }
+        }
+    };
+    std::thread::scope(|scope| {
+        (0..std::thread::available_parallelism().map_or(1, usize::from))
+            .for_each(|_| _ = scope.spawn(work))
+    });
+    let (mut failures, coverage) = results.into_inner().expect("no worker panics");
+    failures.sort();
+    (failures, coverage)
+}
+
+/// Runs these seeds on all cores, and prints what they have covered. Returns whether all pass.
+pub fn campaign(run: Run<'_>, first: u64, count: u64) -> bool {
+    let (failures, coverage) = simulate(run, first..first + count, false);
+    coverage.iter().for_each(|(event, count)| println!("{count:>10} {event}"));
+    failures.iter().for_each(|(seed, why)| println!("seed {seed}: {why}"));
+    println!("{} of {count} runs failed", failures.len());
+    failures.is_empty()
+}
+
+/// Whether one of the first seeds fails. Prints the first that does, under this name.
+pub fn is_found(name: &str, run: Run<'_>, seeds: u64) -> bool {
+    let failures = simulate(run, 0..seeds, true).0;
+    match failures.first() {
+        Some((seed, why)) => println!("{name:<20} found by seed {seed}: {why}"),
+        None => println!("{name:<20} not found in {seeds} seeds"),
+    }
+    !failures.is_empty()
+}
+
+/// Passes the arguments to `execute`, which returns whether the result is as expected, or `None`
+/// for wrong arguments.
+pub fn main(usage: &str, execute: fn(&[&str]) -> Option<bool>) -> ExitCode {
+    let words: Vec<String> = std::env::args().skip(1).collect();
+    match execute(&words.iter().map(String::as_str).collect::<Vec<_>>()) {
+        Some(true) => ExitCode::SUCCESS,
+        Some(false) => ExitCode::FAILURE,
+        None => {
+            eprintln!("{usage}");
+            ExitCode::from(2)
+        }
+    }
+}
