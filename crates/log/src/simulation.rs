@@ -13,6 +13,7 @@
 //! | `world` | the machines and the virtual time |
 //! | `operator`, `storage_faults`, `storm` | what operators do, right and wrong; the same with stores; the faults of a run |
 //! | `operations`, `restore` | transfers, snapshots and backups during those faults; restores and recoveries, killed and repeated |
+//! | `resources` | a run with slow disks, narrow links and long commands |
 //! | `neighbour` | a second cluster at an address of the first |
 //! | `defects`, `state_faults` | errors and wrong results of a state; what may and may not follow from them |
 //! | `absence`, `upgrade` | pauses of hours and days; mixed releases and programs |
@@ -34,6 +35,8 @@ mod operator;
 mod oracle;
 #[cfg(any(test, feature = "canaries"))]
 mod orderings;
+#[cfg(any(test, feature = "canaries"))]
+mod resources;
 mod restore;
 mod rollout;
 mod segments;
@@ -52,7 +55,7 @@ mod world;
 
 pub use oracle::Coverage;
 #[cfg(any(test, feature = "canaries"))]
-pub use orderings::{ORDERINGS, run_ordered};
+pub use orderings::{Kind, ORDERINGS, run_ordered};
 pub use storm::run;
 
 use heardof_sim::platform::MS;

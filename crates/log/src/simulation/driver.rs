@@ -1,6 +1,7 @@
 //! The platform of a simulated replica. [`turn::serve`] runs the server on it, and yields to the
 //! world where a real replica waits for the network or the disk.
 
+use super::ledger::EXECUTED;
 use super::oracle::{Oracle, View};
 use super::volume::Volume;
 use super::{CLIENT_PORT, MS, PEER_PORT};
@@ -18,7 +19,7 @@ use heardof_net::{
 };
 use heardof_node::turn::{self, Durable, Io, Platform};
 use heardof_node::{Engine, Output};
-use heardof_sim::platform::{End, Input, Network};
+use heardof_sim::platform::{End, Input, Limits, Network};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -36,6 +37,8 @@ pub(super) struct Machine {
     /// The longest time that a sync takes, and that a turn takes.
     pub(super) sync_time: Cell<u64>,
     pub(super) turn_time: Cell<u64>,
+    /// What each sync and each command take besides.
+    pub(super) limits: Cell<Limits>,
     /// How many hundredths its monotonic clock is fast.
     pub(super) drift: Cell<u64>,
     pub(super) is_port_taken: Cell<bool>,
@@ -78,9 +81,9 @@ impl Driver {
         self.network.borrow().now
     }
 
-    /// Keeps the thread of the replica busy for up to so long.
-    async fn block(&self, at_most: u64) {
-        let until = self.now() + self.network.borrow_mut().random.below(at_most);
+    /// Keeps the thread of the replica busy for so long.
+    async fn block(&self, duration: u64) {
+        let until = self.now() + duration;
         self.machine.blocked_until.set(until);
         self.machine.wakes_at.set(until);
         yield_to_world().await;
@@ -261,8 +264,16 @@ impl<S: StateMachine, F: Protocol> Platform for Process<'_, '_, S, F> {
     }
 
     async fn await_service_sync(&mut self) {
-        if lock(&self.driver.volume).syncs > self.syncs {
-            self.driver.block(self.driver.machine.sync_time.get()).await;
+        let Driver { machine, network, volume, .. } = self.driver;
+        let syncs = lock(volume).syncs - self.syncs;
+        let limits = machine.limits.get();
+        let mut duration = syncs * limits.sync + EXECUTED.take() * limits.apply;
+        if syncs > 0 {
+            duration += network.borrow_mut().random.below(machine.sync_time.get());
+        }
+
+        if syncs > 0 || duration > 0 {
+            self.driver.block(duration).await;
         }
     }
 

@@ -35,10 +35,12 @@ pub(super) enum Program {
 thread_local! {
     /// The program of the process that the world is running.
     pub(super) static PROGRAM: Cell<Program> = Cell::default();
+    /// How many commands that process has executed without being charged the time for them.
+    pub(super) static EXECUTED: Cell<u64> = const { Cell::new(0) };
 }
 
 /// Adds to a counter.
-#[derive(Clone, Copy, Debug, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
 pub(super) struct Command {
     /// No other command has it, except those with 0, which change nothing.
     #[serde(deserialize_with = "read_id")]
@@ -49,6 +51,9 @@ pub(super) struct Command {
     pub(super) amount: u8,
     #[serde(default)]
     pub(super) is_poisoned: bool,
+    /// It is written with so many further bytes.
+    #[serde(default, deserialize_with = "read_padding")]
+    pub(super) padding: u32,
 }
 
 /// A counter, and the commands so far: their number and their hash.
@@ -78,6 +83,10 @@ fn read_id<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
     }
 }
 
+fn read_padding<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
+    serde_bytes::ByteBuf::deserialize(from).map(|padding| padding.len() as u32)
+}
+
 fn read_hash<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
     if PROGRAM.get() == Program::OtherState {
         Err(de::Error::custom("another type"))
@@ -90,7 +99,8 @@ impl Serialize for Command {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         // Only format 2 is written by that program, and it needs no length.
         let is_extended = matches!(PROGRAM.get(), Program::Extended { .. });
-        let mut fields = to.serialize_struct("Command", 3 + usize::from(self.is_poisoned))?;
+        let optional = usize::from(self.is_poisoned) + usize::from(self.padding > 0);
+        let mut fields = to.serialize_struct("Command", 3 + optional)?;
         fields.serialize_field("id", &self.id)?;
         for (name, value) in [("key", self.key), ("amount", self.amount)] {
             if is_extended && value == 0 {
@@ -101,6 +111,10 @@ impl Serialize for Command {
         }
         if self.is_poisoned {
             fields.serialize_field("is_poisoned", &true)?;
+        }
+        if self.padding > 0 {
+            let padding = serde_bytes::ByteBuf::from(vec![7; self.padding as usize]);
+            fields.serialize_field("padding", &padding)?;
         }
         if is_extended {
             fields.serialize_field("note", &None::<u8>)?;
@@ -145,6 +159,7 @@ impl Ledger {
 
     fn add(&mut self, Command { id, key, amount, .. }: Command) -> Answer {
         if id != 0 {
+            EXECUTED.set(EXECUTED.get() + 1);
             *self.sums.entry(key).or_default() += u32::from(amount);
             self.executed.push(id);
             self.hash = extend_hash(self.hash, id);
@@ -187,7 +202,7 @@ impl StateMachine for Ledger {
     fn apply(&mut self, request: &[u8], reply: &mut Vec<u8>) {
         let id = u32::from_le_bytes(*request.last_chunk().expect("a request has an id"));
         let Answer { sum, count, hash } =
-            self.add(Command { id, key: request[1], amount: request[2], is_poisoned: false });
+            self.add(Command { id, key: request[1], amount: request[2], ..Command::default() });
         reply.extend(
             (u128::from(sum) | u128::from(count) << 32 | u128::from(hash) << 64).to_le_bytes(),
         );

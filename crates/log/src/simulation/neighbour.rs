@@ -55,7 +55,7 @@ impl World {
             self.start_neighbour(&new, me, &names);
             // A bare replica takes commands before it has a cluster.
             if !self.shape.is_typed {
-                let command = Command { id: 100 + id, key: 0, amount: 1, is_poisoned: false };
+                let command = Command { id: 100 + id, amount: 1, ..Command::default() };
                 let end = self.network.borrow_mut().connect(None, new[me]);
                 self.network.borrow_mut().send(end, request(false, command));
                 of_new.push(command.id);

@@ -90,10 +90,12 @@ impl World {
     /// Ends all faults of the network and the machines.
     pub(super) fn calm(&mut self) {
         self.network.borrow_mut().weather = Weather::calm();
+        self.network.borrow_mut().lift_limits();
         self.task_delay = MS;
         for Host { machine, volume, .. } in &self.hosts {
             machine.sync_time.set(MS);
             machine.turn_time.set(0);
+            machine.limits.take();
             machine.blocked_until.set(machine.blocked_until.get().min(self.now()));
             let mut content = lock(volume);
             (content.is_full, content.changes_left) = (false, None);

@@ -273,7 +273,7 @@ batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [
             called: now,
             returned: None,
         });
-        (index, Command { id, key, amount, is_poisoned: false })
+        (index, Command { id, key, amount, ..Command::default() })
     }
 
     pub(super) fn answer(&mut self, now: u64, operation: usize, is_read: bool, answer: Answer) {

@@ -1,6 +1,8 @@
-//! The runs of the simulation with algorithms of the catalogue: `run_ordered("raft", 7, true)`.
+//! The runs of the simulation with algorithms of the catalogue: for example
+//! `run_ordered("raft", Kind::Faults, 7, true)`.
 
 use super::oracle::Coverage;
+use super::resources::run_limited;
 use super::storm::run_among;
 use crate::{Batches, Ordering};
 use heardof_algorithms::{Raft, StableLog};
@@ -12,8 +14,17 @@ pub const ORDERINGS: [&str; 4] = ["slots", "raft", "stable_log", "mixed"];
 static RAFT: LazyLock<Ordering> = LazyLock::new(Ordering::of::<Raft<Batches>>);
 static STABLE_LOG: LazyLock<Ordering> = LazyLock::new(Ordering::of::<StableLog<Batches>>);
 
-/// Like [`run`](super::run), with tiny segments of one of the [`ORDERINGS`].
-pub fn run_ordered(ordering: &str, seed: u64, is_traced: bool) -> Coverage {
+/// What a run puts the cluster through.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Kind {
+    /// Those of [`run`](super::run).
+    Faults,
+    /// Lasting limits of its resources.
+    Limits,
+}
+
+/// Like [`run`](super::run), with small segments of one of the [`ORDERINGS`].
+pub fn run_ordered(ordering: &str, kind: Kind, seed: u64, is_traced: bool) -> Coverage {
     let orderings = match ordering {
         "slots" => vec![],
         "raft" => vec![RAFT.clone()],
@@ -21,7 +32,10 @@ pub fn run_ordered(ordering: &str, seed: u64, is_traced: bool) -> Coverage {
         "mixed" => vec![Ordering::slots(), RAFT.clone(), STABLE_LOG.clone()],
         _ => panic!("expected one of {ORDERINGS:?}, found {ordering}"),
     };
-    run_among(seed, orderings, is_traced)
+    match kind {
+        Kind::Faults => run_among(seed, orderings, is_traced),
+        Kind::Limits => run_limited(seed, orderings, is_traced),
+    }
 }
 
 #[cfg(test)]
@@ -53,7 +67,7 @@ mod tests {
             }
             let again = format!("to repeat: log-canaries trace {seed} {ordering}");
             let covered =
-                std::panic::catch_unwind(|| run_ordered(ordering, seed, false)).expect(&again);
+                std::panic::catch_unwind(|| run_ordered(ordering, Kind::Faults, seed, false)).expect(&again);
             missing.retain(|event| covered.get(event).is_none_or(|count| *count == 0));
         }
         panic!("no run has {missing:?}");

@@ -61,7 +61,7 @@ impl World {
     fn import(&mut self, ids: &[u32]) -> Result<u64, RestoreError> {
         let env = self.tool(&self.hosts[0].volume.clone());
         let command =
-            |&id| Ok::<_, Infallible>(Command { id, key: 0, amount: 1, is_poisoned: false });
+            |&id| Ok::<_, Infallible>(Command { id, amount: 1, ..Command::default() });
         let builder = crate::Builder::new(alone(0));
         if self.shape.has_store {
             builder.import_in(&env, self.open_store(0), ids.iter().map(command))
@@ -99,7 +99,7 @@ impl World {
 
     /// Executes a command outside of the history that the oracle knows.
     pub(super) fn write_directly(&mut self, host: usize, id: u32) {
-        let command = Command { id, key: 0, amount: 1, is_poisoned: false };
+        let command = Command { id, amount: 1, ..Command::default() };
         let is_answered = if self.shape.is_typed {
             self.run_until(RECOVERY_TIME, |world| world.handle(host).is_some());
             let answer = self.handle(host).map(|log| log.propose(command));

@@ -260,7 +260,7 @@ impl World {
     fn probe(&mut self, host: usize, duration: u64) {
         let end = self.now() + duration;
         while self.now() < end && self.hosts[host].is_running() {
-            let command = Command { id: 0, key: 0, amount: 0, is_poisoned: false };
+            let command = Command::default();
             if let Some(answer) = self.handle(host).map(|log| log.propose(command)) {
                 self.wait_for(host, answer, PATIENCE);
             }

@@ -143,7 +143,7 @@ impl World {
     fn send(&self, end: End, count: usize) {
         self.network.borrow_mut().send(
             end,
-            request(false, Command { id: 0, key: 0, amount: 0, is_poisoned: false }).repeat(count),
+            request(false, Command::default()).repeat(count),
         );
     }
 
@@ -464,7 +464,7 @@ fn a_request_id_is_kept_for_its_lifetime_also_if_it_is_the_first_after_an_outage
         // How many commands there were when this one was executed.
         let submit = |world: &mut World, client: &str| {
             assert!(world.run_until(100 * TIMEOUT, |world| world.handle(0).is_some()));
-            let command = Command { id: 1, key: 0, amount: 1, is_poisoned: false };
+            let command = Command { id: 1, amount: 1, ..Command::default() };
             let request = world
                 .handle(0)
                 .expect("it is open")

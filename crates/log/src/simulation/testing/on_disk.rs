@@ -189,7 +189,7 @@ impl<D: DiskState<Answer: Value>> Stores<D> {
     fn try_replay(&self, entries: &[Entry], replay: Replay) -> Result<(), StorageError> {
         let mut copy = self.open(None)?;
         let apply = |copy: &mut Hosted<D>, entry| {
-            copy.apply(Command { id: 1, key: 0, amount: 0, is_poisoned: false }, entry)
+            copy.apply(Command { id: 1, ..Command::default() }, entry)
         };
         let commit = |copy: &mut Hosted<D>| {
             copy.commit(&Commit { index: copy.position() as u64, records: vec![] })

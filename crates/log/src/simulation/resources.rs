@@ -1,0 +1,216 @@
+//! A run under lasting limits: slow disks, narrow or distant links, a slow `apply`, long commands.
+//!
+//! The cluster has to stay within what the [`Conditions`] allow, also when its leader crashes. When
+//! the limits end, it has to replace a leader as quickly as if there had been none.
+
+use super::application::poll;
+use super::ledger::{Answer, Command};
+use super::oracle::Coverage;
+use super::world::{Crash, Shape, World};
+use super::{MS, TIMEOUT};
+use crate::environment::lock;
+use crate::{MAX_PROPOSAL, Ordering, Pending};
+use heardof_sim::platform::{Conditions, Limits, Random, Usage};
+use std::cell::RefCell;
+use std::task::Poll;
+
+/// The rest of a command takes less than this.
+const COMMAND_OVERHEAD: u64 = 100;
+/// How long the cluster may take to notice that its limits have ended, in steps under them.
+const RECOVERY_STEPS: u64 = 8;
+/// How long a failover takes at most without limits.
+const FAILOVER: u64 = 16 * TIMEOUT;
+
+/// A client that has one command open at a time.
+struct Writer {
+    host: usize,
+    /// The lengths of its remaining commands.
+    lengths: Vec<u64>,
+    open: Option<Open>,
+}
+
+struct Open {
+    operation: usize,
+    called_at: u64,
+    answer: RefCell<Pending<Answer>>,
+    outcome: RefCell<Option<Answer>>,
+}
+
+impl Open {
+    fn is_answered(&self) -> bool {
+        if self.outcome.borrow().is_none()
+            && let Poll::Ready(outcome) = poll(&mut *self.answer.borrow_mut())
+        {
+            self.outcome.replace(Some(outcome.expect("a command is answered")));
+        }
+        self.outcome.borrow().is_some()
+    }
+}
+
+impl World {
+    fn impose(&mut self, limits: &[Limits]) {
+        self.trace(format_args!("{limits:?}"));
+        self.network.borrow_mut().limits = limits.to_vec();
+        for (host, limits) in self.hosts.iter().zip(limits) {
+            host.machine.limits.set(*limits);
+        }
+    }
+
+    fn written_bytes(&self) -> u64 {
+        self.hosts.iter().map(|host| lock(&host.volume).written_bytes).sum()
+    }
+
+    fn propose_padded(&mut self, host: usize, length: u64) -> Open {
+        let called_at = self.now();
+        let (operation, command) = self.oracle.borrow_mut().call(called_at, 0, 1, false);
+        let handle = self.handle(host).expect("the replica is open");
+        let answer = handle.propose(Command { padding: length as u32, ..command });
+
+        self.trace(format_args!("host {host} gets a command of {length} bytes"));
+        self.wake(host);
+        Open { operation, called_at, answer: answer.into(), outcome: None.into() }
+    }
+
+    /// Runs until all commands are answered. None may take longer than `patience`.
+    fn write(&mut self, mut writers: Vec<Writer>, patience: u64) -> Usage {
+        let began = self.now();
+        let sent = self.network.borrow().sent_bytes;
+        let written = self.written_bytes();
+        let lengths = writers.iter().map(|writer| &writer.lengths);
+        let mut usage = Usage {
+            command_bytes: lengths.clone().flatten().sum(),
+            open_bytes: lengths.filter_map(|lengths| lengths.iter().max()).sum(),
+            ..Usage::default()
+        };
+
+        loop {
+            for writer in &mut writers {
+                if let Some(open) = writer.open.take_if(|open| open.is_answered()) {
+                    let answer = open.outcome.into_inner().expect("it is answered");
+                    let latency = self.now() - open.called_at;
+                    self.trace(format_args!("host {} answers after {latency} ns", writer.host));
+                    self.oracle.borrow_mut().answer(self.now(), open.operation, false, answer);
+                    usage.latencies.push(latency);
+                }
+                if writer.open.is_none() {
+                    let length = writer.lengths.pop();
+                    writer.open = length.map(|length| self.propose_padded(writer.host, length));
+                }
+            }
+
+            let open = || writers.iter().filter_map(|writer| writer.open.as_ref());
+            let Some(oldest) = open().map(|open| open.called_at).min() else { break };
+            let remaining = (oldest + patience).saturating_sub(self.now());
+            assert!(
+                self.run_until(remaining, |_| open().any(Open::is_answered)),
+                "no answer in {} ms under {:?}:\n{}",
+                patience / MS,
+                self.network.borrow().limits,
+                self.describe()
+            );
+        }
+
+        usage.duration = self.now() - began;
+        usage.sent_bytes = self.network.borrow().sent_bytes - sent;
+        usage.written_bytes = self.written_bytes() - written;
+        usage
+    }
+
+    /// Some of these hosts write a dozen commands together, or fewer if they are very long.
+    fn draw_writers(&mut self, mut hosts: Vec<usize>, longest: u64) -> Vec<Writer> {
+        let is_huge = longest > 2_000_000;
+        hosts.sort_by_cached_key(|_| self.random.number());
+        hosts.truncate(if is_huge { 1 } else { self.random.pick(&[1, 2, hosts.len()]) });
+
+        let count = if is_huge { 2 } else { 12 / hosts.len() };
+        let mut writer = |host| {
+            let mut length = |k| match self.random.below(3) {
+                _ if k == 0 => longest,
+                0 if !is_huge => self.random.below(longest),
+                _ => self.random.below(longest.min(2000)),
+            };
+            let mut lengths: Vec<u64> = (0..count).map(&mut length).collect();
+            lengths.sort_by_cached_key(|_| self.random.number());
+            Writer { host, lengths, open: None }
+        };
+        hosts.into_iter().map(&mut writer).collect()
+    }
+
+    /// Kills a member, mostly the leader of the slots, and lets another one write.
+    fn fail_over(&mut self, patience: u64) {
+        let members = self.members();
+        let leader = self.hosts[0].view().leader;
+        let other = self.random.pick(&members);
+        let victim = self.random.pick(&[leader, other]);
+        self.crash(victim, Crash::Power);
+
+        let host = (victim + 1 + self.random.below(members.len() as u64 - 1) as usize) % members.len();
+        self.write(vec![Writer { host, lengths: vec![10], open: None }], patience);
+        self.start(victim);
+    }
+
+    fn await_ordered_handles(&mut self) {
+        self.await_preferred_ordering();
+        self.recover("not all members are open", |world| {
+            world.is_whole() && world.members().into_iter().all(|host| world.handle(host).is_some())
+        });
+    }
+
+    fn write_at_all(&mut self, count: usize) {
+        let writer = |host| Writer { host, lengths: vec![10; count], open: None };
+        self.write(self.members().into_iter().map(writer).collect(), 30_000 * MS);
+    }
+
+    fn endure(&mut self, conditions: &Conditions) {
+        self.await_ordered_handles();
+        self.write_at_all(1);
+        let pause = self.random.pick(&[0, TIMEOUT, 3000 * MS]);
+        self.run_for(pause);
+
+        self.impose(&conditions.limits);
+        let writers = self.draw_writers(self.members(), conditions.command_bytes);
+        let open_bytes = conditions.command_bytes * writers.len() as u64;
+        let patience = conditions.longest_latency(open_bytes);
+        conditions.judge(&self.write(writers, patience));
+        self.count("runs with limited resources");
+
+        if self.random.one_in(3) {
+            self.count("failovers with limited resources");
+            self.fail_over(patience);
+        }
+
+        // Bytes that a narrow link has taken still arrive at its pace.
+        self.calm();
+        self.await_ordered_handles();
+        self.run_for(RECOVERY_STEPS * conditions.step());
+        self.write_at_all(8);
+        self.run_for(3000 * MS);
+        self.write_at_all(2);
+
+        self.fail_over(FAILOVER);
+        self.check();
+    }
+}
+
+/// The run of this seed, with one of these orderings if there are any.
+pub(super) fn run_limited(seed: u64, orderings: Vec<Ordering>, is_traced: bool) -> Coverage {
+    let mut random = Random::new(seed);
+    let replicas = random.pick(&[3, 3, 3, 5]);
+    let conditions = Conditions::draw(&mut random, replicas, MAX_PROPOSAL as u64 - COMMAND_OVERHEAD);
+
+    // A log that is retained for less than a command would be replaced by the state.
+    let size_divisor = (MAX_PROPOSAL as u64 / 16 / conditions.command_bytes).clamp(1, 64);
+    let shape = Shape { replicas, has_disks: true, is_typed: true, has_store: false, size_divisor };
+    let mut world = World::new(random.number(), shape);
+    world.is_traced = is_traced;
+    world.trace(format_args!("{shape:?}, {conditions:?}"));
+
+    world.use_orderings(orderings);
+    let segment_bytes = random.pick(&[20_000, 1 << 20, 8 << 20]);
+    for host in &world.hosts {
+        host.machine.orderings.borrow_mut().segment_bytes = segment_bytes;
+    }
+
+    world.endure(&conditions);
+    world.oracle.borrow().coverage.clone()
+}
