@@ -22,13 +22,17 @@ pub struct Sample {
 pub struct Metrics {
     samples: Vec<Sample>,
     replicas: Arc<[Progress]>,
+    /// The name and the fingerprint of the ordering.
+    ordering: (String, u64),
 }
 
 impl Metrics {
     /// The metrics that every replica has. A [`Log`](crate::Log::metrics) adds those of its
     /// requests.
     pub fn new(of: &Figures, health: &Health) -> Metrics {
-        Metrics { samples: vec![], replicas: health.replicas.clone() }.with([
+        let ordering = (health.ordering().to_string(), health.ordering_fingerprint().unwrap_or(0));
+        let load = &health.load;
+        Metrics { samples: vec![], replicas: health.replicas.clone(), ordering }.with([
             ("slots_applied_total", of.applied, "Slots of the log that are applied."),
             ("replicas", of.replicas as u64, "Members of the cluster, as known to this replica."),
             ("changes_total", of.epoch, "Membership changes."),
@@ -52,6 +56,31 @@ impl Metrics {
                 health.differing as u64,
                 "Replicas whose state differed from this one's at the last comparison.",
             ),
+            (
+                "sync_microseconds",
+                load.sync / 1000,
+                "The duration of a recent sync of the journal.",
+            ),
+            ("timeout_microseconds", load.timeout / 1000, "How long a round waits at present."),
+            (
+                "slow_turns_total",
+                load.slow_turns,
+                "How often syncs and commands have blocked this replica for an eighth of the \
+                 configured time-out.",
+            ),
+            (
+                "link_queued_bytes",
+                load.queued_bytes,
+                "Bytes of long messages that other replicas have not received yet.",
+            ),
+            ("segment_first_slot", health.segment(), "The first slot of the current segment."),
+            ("seals_total", load.seals, "How often this replica has entered another segment."),
+            (
+                "stalled",
+                load.has_stalled.into(),
+                "1 if the algorithm commits nothing although a majority answers.",
+            ),
+            ("stalls_total", load.stalls, "How often that has begun."),
         ])
     }
 
@@ -105,6 +134,14 @@ impl fmt::Display for Metrics {
                  {value}"
             )?;
         }
+        // A seal may have brought any name.
+        let (name, fingerprint) = &self.ordering;
+        let name = name.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
+        writeln!(
+            f,
+            "# HELP heardof_ordering What orders the current segment.\n# TYPE heardof_ordering \
+             gauge\nheardof_ordering{{name=\"{name}\",fingerprint=\"{fingerprint:016x}\"}} 1"
+        )?;
         self.by_replica(f, "replica_up", "1 if that replica answers.", |of| {
             Some((of.role != Role::Silent).into())
         })?;

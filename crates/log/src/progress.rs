@@ -13,6 +13,7 @@
 //!   history SLOT HASH                               of its log before that slot
 //!   conflict SLOT                                   the sender stops, because two logs differ before that slot
 //!   orderings SEGMENT PREFERRED,ACCEPTED,..         unless the sender knows only the slots
+//!   stall NANOSECONDS                               how long a turn of the sender may take, unless they are quick
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
 //!
@@ -114,6 +115,20 @@ pub struct Health {
     pub(crate) segment: Segment,
     /// All members prefer another ordering than the current one.
     pub(crate) is_switching: bool,
+    pub(crate) load: Load,
+}
+
+/// What slows a replica down, for its metrics. Times are nanoseconds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Load {
+    pub(crate) sync: u64,
+    pub(crate) timeout: u64,
+    pub(crate) slow_turns: u64,
+    pub(crate) queued_bytes: u64,
+    pub(crate) seals: u64,
+    /// How often the ordering has stalled, and whether it is stalled now.
+    pub(crate) stalls: u64,
+    pub(crate) has_stalled: bool,
 }
 
 impl Health {
@@ -187,6 +202,7 @@ pub(crate) struct Heartbeat {
     /// The slot before which the sender has found two logs.
     pub(crate) conflict: Option<u64>,
     pub(crate) orderings: OrderingReport,
+    pub(crate) stall: u64,
     pub(crate) time: Option<u64>,
 }
 
@@ -282,6 +298,7 @@ impl Heartbeat {
                         support: Support::parse(support)?,
                     }
                 }
+                ["stall", stall, ..] => beat.stall = stall.parse().ok()?,
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
             }
@@ -337,6 +354,9 @@ impl fmt::Display for Heartbeat {
         self.conflict.iter().try_for_each(|slot| writeln!(f, "conflict {slot}"))?;
         if self.orderings != OrderingReport::default() {
             writeln!(f, "orderings {} {}", self.orderings.segment, self.orderings.support)?;
+        }
+        if self.stall > 0 {
+            writeln!(f, "stall {}", self.stall)?;
         }
         self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
     }

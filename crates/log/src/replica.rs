@@ -284,13 +284,14 @@ impl<S: StateMachine> Replica<S> {
         } else if std::mem::take(&mut self.commands.has_first) || !self.waits() {
             self.leadership.timer.reset();
         }
-        self.catch_up.turn(now, patience, has_applied);
+        let with_transfers = patience.saturating_add(self.leadership.timer.allowance);
+        self.catch_up.turn(now, with_transfers, has_applied);
         self.clock.pass(now, self.membership.n == 1);
         self.catch_up.is_behind |= self.clock.asks(now);
         if self.recovery.is_needed() {
             self.resume(node, now);
         }
-        self.read(now, patience);
+        self.read(now, with_transfers);
         self.retry_lost(self.leadership.timer.awake, patience);
         self.propose(node, now);
         if std::mem::take(&mut self.forwarded.is_urgent) {

@@ -97,6 +97,7 @@ use heardof_net::{
     Address, ClientId, Clients, Cluster, Extensions, FromClient, NetError, Refused, SHORTEST_SLEEP,
     Scheduler, ServeOptions, Served, Service, serve_on,
 };
+use heardof_node::turn::TurnTimes;
 use heardof_node::{Alarm, App, InstanceId, Join, Node};
 use std::time::Duration;
 
@@ -499,6 +500,10 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             && self.hold_frame(from, frame)
     }
 
+    fn note_turn(&mut self, node: &mut Node<SlotVoting<Batch>>, times: TurnTimes) {
+        self.timing.end_turn(node.meter(), times);
+    }
+
     fn alarm(&mut self, slot: InstanceId, alarm: &Alarm) {
         self.events.emit(&Event::warn("alarm").with("slot", slot).with("why", alarm));
     }
@@ -524,6 +529,8 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                 if let Some(to) = self.peers.at(client) {
                     self.peers.replace_link(to, None, self.now);
                     self.heartbeats.link_is_gone(to);
+                    let peer = Pid::new(to);
+                    self.timing.note_disconnect(peer, peer == self.replica.forwards_to());
                     self.link_is_gone(to);
                 }
                 None
@@ -539,7 +546,10 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         if self.replica.has_failed() {
             return SHORTEST_SLEEP;
         }
-        if self.outgoing.streams.more || self.embedded.as_ref().is_some_and(Sessions::have_more) {
+        // While too many bytes wait, only a decision makes room for further requests.
+        let has_room = self.replica.waiting() <= WAITING && !self.connections.is_full;
+        let has_requests = has_room && self.embedded.as_ref().is_some_and(Sessions::have_more);
+        if self.outgoing.streams.more || has_requests {
             return Duration::ZERO;
         }
         if let Some(patience) = self.operations.patience() {

@@ -54,9 +54,12 @@ mod volume;
 mod world;
 
 pub use oracle::Coverage;
-#[cfg(any(test, feature = "canaries"))]
-pub use orderings::{Kind, ORDERINGS, run_ordered};
 pub use storm::run;
+#[cfg(any(test, feature = "canaries"))]
+pub use {
+    heardof_sim::platform::Kind,
+    orderings::{ORDERINGS, run_ordered},
+};
 
 use heardof_sim::platform::MS;
 

@@ -124,6 +124,12 @@ fn an_algorithm_orders_writes_and_reads_through_many_segments() {
         logs[0].status().health.segment() > first
     });
 
+    let metrics = logs[0].metrics();
+    assert!(metrics.to_string().contains("heardof_ordering{name=\"stable_log\","), "{metrics}");
+    for name in ["seals_total", "segment_first_slot", "timeout_microseconds"] {
+        assert!(metrics.get(name) > Some(0), "{name} in {metrics}");
+    }
+
     let name = configs[1].peer_addresses[1].to_string();
     let admin = Admin::new(&Access::of("", None).unwrap(), configs[0].client_addresses[0].clone());
     for answer in [logs[0].transfer_leadership(&name).wait(), admin.transfer_leadership(&name)] {
@@ -143,6 +149,10 @@ fn an_announced_command_is_committed_at_every_member() {
         await_ordering(log, "stable_log");
         assert_eq!(log.propose(Command::Text("x".repeat(bytes))).wait(), Ok(count * bytes as u64));
     }
+    heardof_test_support::wait_until("the metrics show a sync, and empty queues", || {
+        let metrics = logs[0].metrics();
+        metrics.get("sync_microseconds") > Some(0) && metrics.get("link_queued_bytes") == Some(0)
+    });
 }
 
 #[test]
@@ -195,6 +205,7 @@ fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
     heardof_test_support::wait_until("the stall is reported", || {
         HAS_STALLED.load(SeqCst) && !logs[0].status().health.is_ready
     });
+    assert!(logs[0].metrics().get("stalls_total") > Some(0));
     for closing in [0, 1].map(|who| logs[who].close()) {
         closing.wait().unwrap();
     }

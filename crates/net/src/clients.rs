@@ -18,7 +18,7 @@ use crate::error::would_block;
 use crate::listener::Listener;
 use crate::queue::Queue;
 use crate::read_buffer::ReadBuffer;
-use crate::stream::{Stream, ends_when_dead, ends_when_lost};
+use crate::stream::{LossTimeout, Stream, ends_when_dead};
 use crate::tls::Tls;
 use crate::{Address, NetError};
 use heardof_core::Pid;
@@ -91,6 +91,8 @@ pub enum FromClient<'a> {
 struct Client {
     id: ClientId,
     stream: Stream,
+    /// `None` unless this process has called.
+    loss_timeout: Option<LossTimeout>,
     /// This process has called that one at a shared port, and has not written the tag yet.
     untagged: Option<(Pid, Tag)>,
     /// Its certificate, if it has one, has been reported to the service.
@@ -228,7 +230,6 @@ impl Clients {
     pub fn call_at(&mut self, process: Pid, endpoint: &Endpoint) -> io::Result<ClientId> {
         let (address, tag) = endpoint.next().ok_or(ErrorKind::AddrNotAvailable)?;
         let stream = TcpStream::connect(address)?;
-        ends_when_lost(&stream, LOST);
         self.admit(stream, Some(process), tag)
     }
 
@@ -308,6 +309,7 @@ impl Clients {
             return Err(error);
         }
         ends_when_dead(&stream);
+        let loss_timeout = called.map(|_| LossTimeout::new(&stream, LOST));
         // Without it answers wait for each other; it is still a connection.
         let _ = stream.set_nodelay(true);
         let stream = match (self.tls.as_ref().filter(|_| tag.is_none()), called) {
@@ -320,6 +322,7 @@ impl Clients {
         self.places[place] = Some(Client {
             id,
             stream,
+            loss_timeout,
             untagged: called.zip(tag),
             introduced: false,
             kept: Queue::default(),
@@ -545,6 +548,9 @@ impl Clients {
             };
         }
         let was_full = client.out.rest().len() > ENOUGH_TO_READ;
+        if let Some(timeout) = client.loss_timeout.as_mut().filter(|_| !client.blocked) {
+            timeout.note_write(&client.stream, client.out.rest().len());
+        }
         while !client.blocked && !client.out.rest().is_empty() {
             match client.stream.write(client.out.rest()) {
                 Ok(0) => return self.close(place),

@@ -3,9 +3,9 @@
 
 pub use heardof_node::disk::{is_full, parent_directory};
 
-use crate::FileLock;
+use crate::lock::{FileLock, owner_only};
 use heardof_node::disk::{self, FileSystem, Lock, Mode};
-use std::fs::{DirBuilder, File, OpenOptions};
+use std::fs::{DirBuilder, File};
 use std::io::{self, IoSlice, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 
@@ -27,16 +27,6 @@ pub fn create_directory(path: &Path, sync: impl FnMut(&Path) -> io::Result<()>) 
 /// Makes the names in a directory durable.
 pub fn sync_directory(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
-}
-
-/// Options that create a file with mode 0600 on Unix. Another user who could open a lock file could
-/// also hold its lock.
-pub fn owner_only() -> OpenOptions {
-    #[cfg_attr(not(unix), expect(unused_mut, reason = "only Unix has modes"))]
-    let mut options = OpenOptions::new();
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    options
 }
 
 /// The files of the operating system. Only their owner can read those that it creates.

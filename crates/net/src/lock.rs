@@ -1,9 +1,18 @@
 //! The lock that keeps a second process out of stored data.
 
-use crate::files::owner_only;
-use std::fs::{File, TryLockError};
+use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
 use std::path::Path;
+
+/// Options that create a file with mode 0600 on Unix. Another user who could open a lock file could
+/// also hold its lock.
+pub(crate) fn owner_only() -> OpenOptions {
+    #[cfg_attr(not(unix), expect(unused_mut, reason = "only Unix has modes"))]
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options
+}
 
 /// An exclusive lock on a file, held until this is dropped.
 #[derive(Debug)]

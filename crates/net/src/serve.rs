@@ -18,7 +18,7 @@ use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_core::trace::{Header, Received};
 use heardof_node::storage::{Entry, Owner};
-use heardof_node::turn::{self, Durable, Io, LONGEST_SLEEP, Platform};
+use heardof_node::turn::{self, Durable, Io, LONGEST_SLEEP, Platform, TurnTimes};
 use heardof_node::{
     Alarm, App, Config, Counters, Engine, InstanceId, LongLived, Node, Output, Timing,
 };
@@ -118,6 +118,12 @@ pub trait Service<P: Process>: App<P> {
     fn sleep_for(&self, idle: Duration) -> Duration {
         turn::bounded_sleep(idle.min(self.patience()))
     }
+
+    /// Tells the node that orders how long a turn has taken. **No stable API.**
+    #[doc(hidden)]
+    fn note_turn(&mut self, node: &mut Node<P>, times: TurnTimes) {
+        node.meter().note_turn(times.began, times.ended);
+    }
 }
 
 /// A node and its service, as [`turn::serve`] runs them on any platform. **No stable API.**
@@ -155,6 +161,9 @@ impl<P: Process, S: Service<P>> turn::Service for Serving<'_, P, S> {
     fn set_disk_full(&mut self, is_full: bool) {
         self.node.set_disk_full(is_full);
         self.app.set_disk_full(is_full);
+    }
+    fn note_turn(&mut self, times: TurnTimes) {
+        self.app.note_turn(&mut self.node, times);
     }
     fn end_turn(&mut self) -> bool {
         self.alarms.drain(..).for_each(|(instance, alarm)| self.app.alarm(instance, &alarm));
@@ -509,6 +518,7 @@ impl<'a> Setup<'a> {
         let mut node = node.map_err(NetError::Start)?;
         crate::keys::equip(&mut node, cluster, me)?;
         node.expect_liars(identity.liars);
+        node.adapt_to_resources();
         if extensions.checks_amnesia {
             node.check_amnesia();
         }

@@ -26,7 +26,7 @@ use crate::error::would_block;
 use crate::listener::Listener;
 use crate::read_buffer::ReadBuffer;
 use crate::refused::{Losses, Origin, Why};
-use crate::stream::{Stream, ends_when_lost};
+use crate::stream::{LossTimeout, Stream};
 use crate::tls::Tls;
 use heardof_core::Pid;
 use heardof_node::limits::{MAX_FRAME, MAX_ROOM};
@@ -92,6 +92,8 @@ enum Line {
 /// A connection with a peer, or with a caller that has not identified itself yet.
 struct Connection {
     stream: Stream,
+    /// `None` unless this process has called.
+    loss_timeout: Option<LossTimeout>,
     /// Where the peer is. The system does not tell any more once both sides have ended the
     /// connection.
     address: SocketAddr,
@@ -474,7 +476,7 @@ impl Tcp {
         }
         // Four times as long as it took now, or what a moment of load may take.
         (peer.patience, peer.unanswered) = (((self.now - since) * 4).clamp(LOST, STALL), 0);
-        ends_when_lost(&stream, peer.patience);
+        let loss_timeout = Some(LossTimeout::new(&stream, peer.patience));
         let (place, with) = (self.free(), Pid::new(p));
         // As for accepted connections.
         let _ = stream.set_nodelay(true);
@@ -485,7 +487,8 @@ impl Tcp {
             None => Stream::Plain(stream),
             Some(tls) => Stream::Secured(tls.connect(stream, with).into()),
         };
-        self.connections[place] = Some(Connection::new(stream, address, Some(with), self.now));
+        let connection = Connection::new(stream, address, Some(with), self.now);
+        self.connections[place] = Some(Connection { loss_timeout, ..connection });
         if let Some(peer) = &mut self.peers[p] {
             (peer.line, peer.written) = (Line::Up(place), 0);
             let first = std::mem::take(&mut peer.out);
@@ -549,6 +552,11 @@ impl Peer {
 
     /// Writes as much as the system takes; false: the connection is of no use any more.
     fn write(&mut self, connection: &mut Connection, now: Instant) -> bool {
+        if let Some(timeout) =
+            connection.loss_timeout.as_mut().filter(|_| connection.blocked.is_none())
+        {
+            timeout.note_write(&connection.stream, self.out.len() - self.written);
+        }
         while connection.blocked.is_none() && self.written < self.out.len() {
             match connection.stream.write(&self.out[self.written..]) {
                 Ok(0) => return false,
@@ -582,6 +590,7 @@ impl Connection {
     fn new(stream: Stream, address: SocketAddr, with: Option<Pid>, now: Instant) -> Connection {
         Connection {
             stream,
+            loss_timeout: None,
             address,
             with,
             origin: Origin::Unknown,
@@ -613,7 +622,8 @@ impl Connection {
                 Err(error) => return Err(error),
             };
             let used = self.frames(had + got, reading, frame)?;
-            if used > 0 || had == 0 {
+            // On a narrow link, a frame of a peer may take longer than a stall.
+            if used > 0 || had == 0 || self.origin == Origin::Peer {
                 self.since = reading.now;
             }
             self.half.clear();

@@ -389,7 +389,7 @@ pub(crate) fn unreadable(path: &Path, error: pem::Error, expected: &str) -> NetE
 
 /// A connection with TLS.
 pub(crate) struct Secured {
-    socket: TcpStream,
+    pub(crate) socket: TcpStream,
     session: Connection,
     names: Names,
     /// The caller needs no certificate.

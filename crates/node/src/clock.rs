@@ -9,7 +9,9 @@
 //! rounds. Loss and crashes produce none, and longer rounds would not help against them. Most
 //! instances are too short to adapt, so each starts with the time-out that earlier ones needed
 //! ([`Pace`]). A long-lived instance also measures its [round trips](crate::links), and keeps a
-//! grown time-out until the round that needed it has recurred.
+//! grown time-out until the round that needed it has recurred, or the round trips have shrunk. On a
+//! node that [measures](crate::meter) its disk and links, a round also waits beyond its deadline
+//! for what they need.
 //!
 //! Late messages do not reveal every race, so the minimum time-out of an undecided instance also
 //! grows with its round number: [`patience`]. Dwork, Lynch and Stockmeyer (Consensus in the
@@ -119,6 +121,27 @@ impl RoundClock {
     /// Raises the time-out of later rounds to at least `timeout`.
     pub(crate) fn raise_to(&mut self, timeout: u64) {
         self.timeout = self.timeout.max(timeout);
+    }
+
+    /// Lowers the time-out of later rounds to at most `timeout`, whatever messages were late.
+    pub(crate) fn lower_to(&mut self, timeout: u64) {
+        self.timeout = self.timeout.min(timeout);
+        self.too_short = false;
+    }
+
+    /// Moves the deadline to `latest`, if it is later.
+    pub(crate) fn advance_deadline(&mut self, latest: u64) {
+        self.deadline = self.deadline.min(latest);
+        self.ask_at = self.ask_at.min(latest);
+    }
+
+    /// Lets the round wait so long beyond its deadline without requesting messages: they are under
+    /// way. An allowance can end early, so the clock looks again after `interval`.
+    pub(crate) fn allow(&mut self, allowance: u64, now: u64, interval: u64) {
+        let end = self.deadline.saturating_add(allowance);
+        if now >= self.ask_at && now < end {
+            self.ask_at = end.min(now.saturating_add(interval));
+        }
     }
 
     /// Lets the time-out grow in the next round.

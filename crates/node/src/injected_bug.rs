@@ -91,6 +91,10 @@ heardof_core::bugs! {
     ForgedValueStops "forged-value-stops",
     /// A long-lived instance ignores round trips, and its time-out shrinks in skipped rounds.
     RoundTripIgnored "round-trip-ignored",
+    /// Time-outs ignore how long syncs take.
+    StallsIgnored "stalls-ignored",
+    /// Long messages are sent again while a link still delivers them.
+    FlowUncontrolled "flow-uncontrolled",
     /// No frame is relayed around a link that is down.
     NeverRelays "never-relays",
     /// A reply leaves although the rounds before it are deferred.

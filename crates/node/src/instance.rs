@@ -289,6 +289,17 @@ impl<P: Process> Instance<P> {
         self.clock.timeout()
     }
 
+    /// Its current round waits at least `timeout` from now on.
+    pub(crate) fn extend_round(&mut self, now: u64, timeout: u64) {
+        self.clock.postpone(now, timeout);
+    }
+
+    /// From now on its rounds wait no longer than `timeout`, unless messages come late again.
+    pub(crate) fn shorten_round(&mut self, now: u64, timeout: u64) {
+        self.clock.lower_to(timeout);
+        self.clock.advance_deadline(now.saturating_add(timeout));
+    }
+
     /// Queues a request of the application. Returns false if the queue is full.
     pub(crate) fn request(&mut self, request: P::Request) -> bool {
         let requests = &mut self.extra.get_or_insert_default().requests;
@@ -375,7 +386,12 @@ impl<P: Process> Instance<P> {
                 }
                 if self.has_pacemaker() {
                     self.announce(turn);
-                } else if self.clock.asks(&turn.shared.config.timing, turn.now) && self.may_pull() {
+                    return;
+                }
+
+                let allowance = turn.shared.allowance(turn.now, self.clock.timeout());
+                self.clock.allow(allowance, turn.now, turn.shared.config.timing.round_timeout);
+                if self.clock.asks(&turn.shared.config.timing, turn.now) && self.may_pull() {
                     self.pull(turn);
                 }
             }

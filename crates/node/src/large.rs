@@ -1,8 +1,8 @@
 //! Messages that do not fit into a frame. For example, 100 000 bytes travel as two fragments.
 //!
 //! The sender sends the first [`WINDOW`] at once, and each further one when the receiver asks for
-//! it, so that no queue overflows. Nothing is retransmitted: a gap loses the message, as the model
-//! allows.
+//! it, so that no queue overflows. The [flow control](crate::flow) paces the fragments of a window.
+//! Nothing is retransmitted: a gap loses the message, as the model allows.
 
 use crate::InstanceId;
 use crate::limits::{MAX_LARGE_MESSAGE, MAX_MESSAGE, MAX_TRANSFERS_PER_PEER, TRANSFER_STALL};
@@ -134,9 +134,10 @@ impl Outgoing {
         (offset < message.len()).then_some((kind, message))
     }
 
-    pub(crate) fn expire(&mut self, now: u64) {
+    /// Drops the uploads that had stalled at the time `by`.
+    pub(crate) fn expire(&mut self, now: u64, by: u64) {
         self.uploads.retain(|_, upload| {
-            now < *upload.expires.get_or_insert(expiry(now, upload.message.len()))
+            by < *upload.expires.get_or_insert(expiry(now, upload.message.len()))
         });
     }
 
@@ -244,9 +245,14 @@ impl Incoming {
     }
 
     /// Whether a message of this round is arriving.
-    pub(crate) fn is_moving(&self, instance: InstanceId, round: u64, now: u64) -> bool {
+    pub(crate) fn is_moving(
+        &self,
+        instance: InstanceId,
+        round: u64,
+        now: impl Fn() -> u64,
+    ) -> bool {
         let is_due =
-            |download: &Download| download.kind == SectionKind::Message && now < download.expires;
+            |download: &Download| download.kind == SectionKind::Message && now() < download.expires;
         self.of.iter().any(|downloads| downloads.get(&(instance, round)).is_some_and(is_due))
     }
 

@@ -4,11 +4,13 @@
 //!
 //! A ping and its pong wait for the disks as messages do, so a round trip includes the syncs. Both
 //! carry the longest round trip of their sender. All processes thus use about the same time-out,
-//! and none gives up on a leader that waits for a distant follower.
+//! and none gives up on a leader that waits for a distant follower. A process with slow turns
+//! reports at least two of them, because a ping may have met none.
 
 use crate::injected_bug::{Bug, injected};
 use crate::limits::MAX_BACK_OFF;
 use crate::signal::LinkReport;
+use crate::stalls::MAX_STALL;
 use heardof_core::Pid;
 
 /// The shortest interval between two pings, in configured time-outs.
@@ -18,10 +20,21 @@ const OUTAGE: u64 = 20;
 /// if at least this many pings were sent meanwhile.
 const UNANSWERED_PINGS: u32 = 3;
 
+/// No measurement makes the time-out longer, in nanoseconds, unless the configured one does.
+const MAX_TIMEOUT: u64 = 4 * MAX_STALL;
+
+/// What is known of the round trips of a peer.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct RoundTrips {
+    /// The last two to it. `None` until the peer answers, which earlier releases never do.
+    own: Option<[u64; 2]>,
+    /// The longest one that it has reported.
+    reported: u64,
+}
+
 #[derive(Clone, Debug, Default)]
 struct Link {
-    /// The last two round trips. `None` until the peer answers, which earlier releases never do.
-    round_trips: Option<[u64; 2]>,
+    round_trips: RoundTrips,
     /// The pings since the last answer, and the time of the first of them.
     unanswered: u32,
     unanswered_since: u64,
@@ -32,15 +45,14 @@ struct Link {
     is_fetching: bool,
     /// When the last ping of the peer arrived, unless that is long ago.
     pinged_at: Option<u64>,
-    /// The last report of the peer.
-    longest_round_trip: u64,
+    /// From the last report of the peer.
     reaches: Vec<u8>,
 }
 
 impl Link {
     /// `None` unless the link works in both directions.
     fn round_trip(&self) -> Option<u64> {
-        self.round_trips.filter(|_| !self.is_down).map(|[last, before]| last.max(before))
+        self.round_trips.own.filter(|_| !self.is_down).map(|[last, before]| last.max(before))
     }
 
     fn leads_to(&self, q: Pid) -> bool {
@@ -65,6 +77,14 @@ pub(crate) struct Links {
     pub(crate) is_unwrapping: bool,
     /// The first round in which the time-out may shrink again.
     pub(crate) shrinks_from: u64,
+    /// The time-out with which the current round has begun.
+    pub(crate) round_began_with: u64,
+    /// The longest [time-out](Links::timeout) since it was last [lowered](Links::take_relief).
+    peak: u64,
+    /// How long a turn of this process may take.
+    stall: u64,
+    /// The longest round trip at its last large change.
+    told: u64,
 }
 
 impl Links {
@@ -75,6 +95,10 @@ impl Links {
             round_timeout,
             ping_at: 0,
             shrinks_from: 0,
+            round_began_with: round_timeout,
+            peak: round_timeout,
+            stall: 0,
+            told: round_timeout / 2,
             diameter: 0,
             last_late: None,
             is_unwrapping: false,
@@ -88,8 +112,39 @@ impl Links {
 
     /// The shortest time-out that suits the round trips.
     pub(crate) fn timeout(&self) -> u64 {
-        let longest = self.round_timeout.saturating_mul(MAX_BACK_OFF);
+        let longest = self.round_timeout.saturating_mul(MAX_BACK_OFF).max(MAX_TIMEOUT);
         self.diameter.saturating_mul(2).clamp(self.round_timeout, longest)
+    }
+
+    /// Whether the time-out has fallen to less than half since the last such call. What late
+    /// messages have taught under the worse conditions is void then.
+    pub(crate) fn take_relief(&mut self) -> bool {
+        let timeout = self.timeout();
+        let is_relieved = timeout < self.peak / 2;
+        self.peak = if is_relieved { timeout } else { self.peak.max(timeout) };
+        is_relieved
+    }
+
+    #[inline]
+    pub(crate) fn set_stall(&mut self, stall: u64) {
+        if std::mem::replace(&mut self.stall, stall) != stall {
+            self.measure();
+        }
+    }
+
+    pub(crate) fn round_trips(&self) -> Vec<RoundTrips> {
+        let known =
+            |link: &Link| if link.is_down { RoundTrips::default() } else { link.round_trips };
+        self.links.iter().map(known).collect()
+    }
+
+    /// Continues from the measurements of another node.
+    pub(crate) fn resume(&mut self, round_trips: &[RoundTrips], stall: u64) {
+        for (link, round_trips) in self.links.iter_mut().zip(round_trips) {
+            link.round_trips = *round_trips;
+        }
+        self.stall = stall;
+        self.measure();
     }
 
     fn outage(&self) -> u64 {
@@ -108,14 +163,16 @@ impl Links {
         *is_down && silent_since.take_if(|since| now.saturating_sub(*since) >= outage).is_some()
     }
 
-    /// Whether all peers are to be pinged now. If so, counts these pings.
-    pub(crate) fn begin_pings(&mut self, now: u64) -> bool {
-        if now < self.ping_at {
-            return false;
-        }
+    /// Whether all peers are to be pinged now.
+    pub(crate) fn are_pings_due(&self, now: u64) -> bool {
+        now >= self.ping_at
+    }
+
+    /// Counts a ping to each peer. Transfers may delay its answer by `allowance`.
+    pub(crate) fn begin_pings(&mut self, now: u64, allowance: u64) {
         self.ping_at = now.saturating_add(self.round_timeout.saturating_mul(PING_INTERVAL));
 
-        let outage = self.outage();
+        let outage = self.outage().saturating_add(allowance);
         for q in Pid::all(self.links.len()).filter(|q| *q != self.me) {
             let link = &mut self.links[q.index()];
             if link.unanswered == 0 {
@@ -128,7 +185,6 @@ impl Links {
             link.pinged_at.take_if(|at| now.saturating_sub(*at) / 2 > outage);
         }
         self.measure();
-        true
     }
 
     pub(crate) fn handle_ping(&mut self, now: u64, from: Pid, report: LinkReport<'_>) {
@@ -140,8 +196,11 @@ impl Links {
         // The clock of an earlier incarnation had another origin.
         let Some(round_trip) = now.checked_sub(report.pinged_at) else { return };
 
+        // One long round trip may be a pause of the peer, which would delay the next failover.
         let link = &mut self.links[from.index()];
-        link.round_trips = Some([round_trip, link.round_trips.map_or(0, |[last, _]| last)]);
+        let last = link.round_trips.own.map_or(0, |[last, _]| last);
+        let plausible = self.round_timeout.saturating_mul(MAX_BACK_OFF / 2).max(2 * last);
+        link.round_trips.own = Some([round_trip.min(plausible), last]);
         link.is_down = false;
         link.unanswered = 0;
         self.learn(from, report);
@@ -152,6 +211,11 @@ impl Links {
         let link = &mut self.links[q.index()];
         link.unanswered = 0;
         link.is_fetching = true;
+    }
+
+    /// Notes that `q` has confirmed bytes on the direct link, behind which the pings may be queued.
+    pub(crate) fn note_delivery(&mut self, q: Pid) {
+        self.links[q.index()].unanswered = 0;
     }
 
     /// Notes that a large message waits for `q`, even if `q` has advanced since its last request.
@@ -180,7 +244,7 @@ impl Links {
 
     fn learn(&mut self, from: Pid, report: LinkReport<'_>) {
         let link = &mut self.links[from.index()];
-        link.longest_round_trip = report.longest_round_trip;
+        link.round_trips.reported = report.longest_round_trip;
         report.reaches.clone_into(&mut link.reaches);
         self.measure();
     }
@@ -191,21 +255,29 @@ impl Links {
         }
         let connected = self.links.iter().filter(|link| link.round_trip().is_some());
         let own = Pid::all(self.links.len()).filter_map(|q| self.round_trip(q));
-        self.diameter = connected.map(|link| link.longest_round_trip).chain(own).max().unwrap_or(0);
+        let reported = connected.map(|link| link.round_trips.reported);
+        self.diameter = reported.chain(own).fold(2 * self.stall, u64::max);
+
+        // The peers learn of a large change in the next round.
+        let longest = self.longest_round_trip().max(self.round_timeout / 2);
+        if !(self.told / 2..=self.told.saturating_mul(2)).contains(&longest) {
+            self.told = longest;
+            self.ping_at = 0;
+        }
     }
 
     /// The round trip to `q`; through a relay, an upper bound.
     fn round_trip(&self, q: Pid) -> Option<u64> {
         self.links[q.index()].round_trip().or_else(|| {
             let relay = &self.links[self.relay_for(q)?.index()];
-            Some(relay.round_trip()?.saturating_add(relay.longest_round_trip))
+            Some(relay.round_trip()?.saturating_add(relay.round_trips.reported))
         })
     }
 
     /// The longest round trip over a direct link. It includes no report of a peer, so that reports
     /// cannot raise each other.
     pub(crate) fn longest_round_trip(&self) -> u64 {
-        self.links.iter().filter_map(Link::round_trip).max().unwrap_or(0)
+        self.links.iter().filter_map(Link::round_trip).fold(2 * self.stall, u64::max)
     }
 
     /// One bit for each process: whether the link to it works.

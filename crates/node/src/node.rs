@@ -2,6 +2,7 @@
 
 mod extended;
 mod guarded;
+mod metered;
 mod query;
 mod recover;
 mod routes;
@@ -240,12 +241,13 @@ impl<P: Process> Node<P> {
         if self.shared.is_extended() {
             return self.extended_frame(now, sender, sections, app);
         }
+        if sections.is_empty() {
+            self.handle_hello(now, sender);
+        } else if sections.begin_with(SectionKind::Here) {
+            self.flow_signals(now, sender, sections.clone());
+        }
         if self.gathering.lasts() {
             self.gather(now, (!sections.is_empty()).then_some(sender), app);
-        } else if sections.is_empty() {
-            // The sender is waiting for its peers. Answer, because this process may have nothing
-            // else to send.
-            self.shared.send(sender, SectionKind::Here, 0, 0, &[]);
         }
         // A section for several instances, and how many of them are done.
         let mut run: Option<(Section<'_>, u16)> = None;
@@ -380,7 +382,7 @@ impl<P: Process> Node<P> {
         let next = if self.shared.is_extended() {
             self.next_guarded_frame(frame)
         } else {
-            self.shared.send_queues.next_frame(frame)
+            self.next_paced_frame(frame)
         };
         let Some(to) = next else {
             if self.shared.send_queues.lingers()
@@ -402,6 +404,7 @@ impl<P: Process> Node<P> {
         let at =
             if self.gathering.lasts() { self.gathering.next(self.now) } else { self.wheel.next() };
         let at = at.min(self.linger_until);
+        let at = at.min(self.flow_due_at());
         let at = self.guard.as_ref().map_or(at, |guard| at.min(guard.tick_at));
         (at != u64::MAX).then_some(at)
     }

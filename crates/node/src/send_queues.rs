@@ -23,7 +23,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// How long the sections of a frame may be together, in bytes. The rest is for relaying it.
-const ROOM: usize = MAX_FRAME - HEADER - CHECKSUM - ENVELOPE;
+pub(crate) const ROOM: usize = MAX_FRAME - HEADER - CHECKSUM - ENVELOPE;
 /// How many messages a frame may have besides the stamp of a [guard](crate::guard).
 const MESSAGES: usize = MAX_MESSAGES_PER_FRAME - 1;
 
@@ -364,8 +364,8 @@ impl SendQueues {
         self.outgoing.as_ref().is_some_and(|outgoing| outgoing.is_moving(instance, now))
     }
 
-    pub(crate) fn expire_transfers(&mut self, now: u64) {
-        self.outgoing.iter_mut().for_each(|outgoing| outgoing.expire(now));
+    pub(crate) fn expire_transfers(&mut self, now: u64, by: u64) {
+        self.outgoing.iter_mut().for_each(|outgoing| outgoing.expire(now, by));
     }
 
     /// Frames get this header from now on.

@@ -10,6 +10,7 @@ use crate::large::Incoming;
 use crate::limits::ROUNDS_TO_SHARE;
 use crate::links::Links;
 use crate::pacing::Pacing;
+use crate::resources::Resources;
 use crate::send_queues::SendQueues;
 use crate::signal::{LinkReport, Signal};
 use crate::wire::{Header, SectionKind};
@@ -50,6 +51,15 @@ impl Doing {
     }
 }
 
+/// What is noted of a round before its `update`, if it is recorded or reported.
+#[derive(Debug, Default)]
+pub(crate) struct Ending {
+    /// The processes that it has heard, with digests of their messages.
+    pub(crate) heard: Vec<(Pid, u64)>,
+    /// The outputs before it.
+    pub(crate) before: Vec<(&'static str, Datum)>,
+}
+
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) config: Config,
@@ -66,15 +76,12 @@ pub(crate) struct Shared {
     pub(crate) scratch: Vec<u8>,
     /// The processes not heard in the round that just ended at its deadline.
     pub(crate) unheard: Vec<Pid>,
-    /// The processes heard in the round that is being recorded, with digests of their messages.
-    pub(crate) heard: Vec<(Pid, u64)>,
+    pub(crate) ending: Ending,
     /// The messages of completed rounds, once the driver has [asked for
     /// them](crate::Node::take_received).
     pub(crate) received: Option<Vec<Received>>,
     /// The result of [`validation::most_blobs`], once it was needed.
     most_blobs: Option<usize>,
-    /// The outputs before that round.
-    pub(crate) before: Vec<(&'static str, Datum)>,
     /// The part of coins that is the same for all instances.
     coins: u64,
     /// `None` unless large messages are allowed.
@@ -82,6 +89,8 @@ pub(crate) struct Shared {
     /// `None` unless the node is long-lived.
     pub(crate) pacing: Option<Box<Pacing>>,
     pub(crate) journal: Option<Box<Journal>>,
+    /// `None` unless the node [adapts](crate::Node::adapt_to_resources) to them.
+    pub(crate) resources: Option<Box<Resources>>,
     /// `None` unless the algorithm has signatures.
     pub(crate) signing: Option<Box<Signing>>,
     /// See [`Node::rotate_first_coordinator`](crate::Node::rotate_first_coordinator).
@@ -104,14 +113,14 @@ impl Shared {
             doing: Doing::Node,
             scratch: vec![],
             unheard: vec![],
-            heard: vec![],
+            ending: Ending::default(),
             received: None,
             most_blobs: None,
-            before: vec![],
             coins: Coin::scramble(config.seed),
             incoming: None,
             pacing: None,
             journal: None,
+            resources: None,
             signing: None,
             rotates: false,
             config,
@@ -244,6 +253,7 @@ impl Shared {
 
     /// The next frame that depends only on durable steps. It does not wait for later ones, so a
     /// process whose disk is always busy still sends.
+    #[inline]
     pub(crate) fn next_durable_frame(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
         let queues = &mut self.send_queues;
         let Some(journal) = &mut self.journal else { return queues.next_frame(frame) };

@@ -2,8 +2,8 @@
 //! [`Here`](SectionKind::Here) section, which nodes without signals ignore. For example, `[3]` in
 //! round 15 claims the phase that begins there.
 //!
-//! `signals 1` has the numbers 1 to 9, and `signals 2` adds 20 to 24. A node counts a signal with an
-//! unknown number as malformed, and handles the rest of the frame.
+//! `signals 1` has the numbers 1 to 9, `signals 2` adds 20 to 24, and `signals 3` 25 to 27. A node
+//! counts a signal with an unknown number as malformed, and handles the rest of the frame.
 //!
 //! ```text
 //! fragment  4 | kind u8 | total u32 | offset u32 | bytes
@@ -14,6 +14,9 @@
 //! relay    22 | receiver u16 | frame
 //! relayed  23 | sender u16 | frame
 //! receipt  24 | length u64
+//! mark     25 | number u64
+//! confirm  26 | number u64
+//! delay    27 | length u64 | lasts u64                 in nanoseconds
 //! others    their number alone
 //! ```
 
@@ -68,6 +71,25 @@ pub(crate) enum Signal<'a> {
     Receipt {
         length: u64,
     },
+    Flow(FlowSignal),
+}
+
+/// The signals of the [flow control](crate::flow). They travel in frames of their own.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum FlowSignal {
+    /// The sender asks for a `Confirm` as soon as this signal arrives.
+    Mark {
+        number: u64,
+    },
+    Confirm {
+        number: u64,
+    },
+    /// Bytes of the sender wait so long for a link. That holds for the time `lasts`, unless the
+    /// sender announces another delay.
+    Delay {
+        length: u64,
+        lasts: u64,
+    },
 }
 
 /// The content of a ping or pong. Times are nanoseconds.
@@ -115,6 +137,9 @@ impl<'a> Signal<'a> {
             Signal::HeardBefore => out.push(8),
             Signal::Busy { bytes } => (9_u8, bytes).encode(out),
             Signal::Receipt { length } => (24_u8, length).encode(out),
+            Signal::Flow(FlowSignal::Mark { number }) => (25_u8, number).encode(out),
+            Signal::Flow(FlowSignal::Confirm { number }) => (26_u8, number).encode(out),
+            Signal::Flow(FlowSignal::Delay { length, lasts }) => (27_u8, length, lasts).encode(out),
             Signal::Ping(report) | Signal::Pong(report) => {
                 out.push(if matches!(self, Signal::Ping(_)) { 20 } else { 21 });
                 (report.pinged_at, report.longest_round_trip).encode(out);
@@ -174,6 +199,14 @@ impl<'a> Signal<'a> {
                 }
             }
             [24, ..] => Signal::Receipt { length: decode_all(&payload[1..]).ok()? },
+            [25, ..] => Signal::Flow(FlowSignal::Mark { number: decode_all(&payload[1..]).ok()? }),
+            [26, ..] => {
+                Signal::Flow(FlowSignal::Confirm { number: decode_all(&payload[1..]).ok()? })
+            }
+            [27, ..] => {
+                let (length, lasts) = decode_all(&payload[1..]).ok()?;
+                Signal::Flow(FlowSignal::Delay { length, lasts })
+            }
             _ => return None,
         })
     }

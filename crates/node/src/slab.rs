@@ -62,6 +62,11 @@ impl<T> Slab<T> {
         &mut self.blocks[place as usize / BLOCK][place as usize % BLOCK]
     }
 
+    /// All places, the free ones too.
+    pub(crate) fn places(&mut self) -> impl Iterator<Item = (u32, &mut T)> {
+        (0..).zip(self.blocks.iter_mut().flatten())
+    }
+
     pub(crate) fn give_back(&mut self, place: u32) {
         self.free.push(place);
     }

@@ -31,6 +31,9 @@ pub const LONGEST_SLEEP: Duration = Duration::from_millis(100);
 /// After this many syncs, [`settle`] returns so that the process reads the network again.
 const MAX_SYNCS: usize = 16;
 
+/// One sync in so many nanoseconds is timed, so that a busy process reads the clock once a turn.
+const SYNC_SAMPLING: u64 = 20_000_000;
+
 /// The result of a sync for which instances have waited.
 #[derive(Debug)]
 pub struct Durable {
@@ -38,6 +41,18 @@ pub struct Durable {
     pub now: u64,
     /// The instances, or the keys of a journal, and the rounds that are durable.
     pub rounds: Vec<(InstanceId, u64)>,
+}
+
+/// The times of one turn, on the node's clock.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct TurnTimes {
+    /// When the process woke.
+    pub began: u64,
+    /// When its last sync ended.
+    pub ended: u64,
+    /// How long the application's [sync](Service::sync) took, if it had work and was timed.
+    pub sync: Option<u64>,
 }
 
 /// A node with its recording, its network and its file.
@@ -79,6 +94,9 @@ pub trait Service: Engine {
 
     /// Tells the node whether its file waits for room.
     fn set_disk_full(&mut self, is_full: bool);
+
+    /// Tells the node how long this turn has taken.
+    fn note_turn(&mut self, times: TurnTimes);
 
     /// Reports what has happened in this turn. False: the process ends now.
     fn end_turn(&mut self) -> bool;
@@ -129,15 +147,21 @@ pub trait Platform: Io<Node: Service<Error = <Self as Io>::Error>> {
 /// The first one of the platform or the application. Nothing is sent after it.
 pub async fn serve<P: Platform>(platform: &mut P) -> Result<(), P::Error> {
     let mut woke_at = 0;
+    let mut sample_at = 0;
     loop {
         let goes_on = platform.node().advance(woke_at);
         platform.answer();
         settle(platform).await?;
 
+        let sync_began = (woke_at >= sample_at).then(|| platform.clock());
         let has_resumed = platform.node().sync(woke_at)?;
         platform.await_service_sync().await;
+        let now = platform.clock();
+        let sync = sync_began.filter(|_| has_resumed).map(|began| now.saturating_sub(began));
+        if sync.is_some() {
+            sample_at = now + SYNC_SAMPLING;
+        }
         if has_resumed {
-            let now = platform.clock();
             platform.node().synced(now);
             // Peers wait for the messages that have waited for this sync.
             settle(platform).await?;
@@ -146,6 +170,7 @@ pub async fn serve<P: Platform>(platform: &mut P) -> Result<(), P::Error> {
         if let Some(is_full) = platform.is_disk_full() {
             platform.node().set_disk_full(is_full);
         }
+        platform.node().note_turn(TurnTimes { began: woke_at, ended: now, sync });
         platform.report_refusals();
         if !platform.node().end_turn() || !goes_on {
             return Ok(());
@@ -154,7 +179,6 @@ pub async fn serve<P: Platform>(platform: &mut P) -> Result<(), P::Error> {
         let sleep = if has_resumed || platform.has_input() {
             Duration::ZERO
         } else {
-            let now = platform.clock();
             let sync_due_at = platform.sync_due_at(now);
             let node = platform.node();
             node.sleep(idle(node, now, sync_due_at))

@@ -133,6 +133,12 @@ impl<'a> Sections<'a> {
         Some((Sections(&self.0[..self.0.len() - SECTION_HEADER - last.payload.len()]), last))
     }
 
+    /// Whether the first section is of this kind.
+    #[inline]
+    pub(crate) fn begin_with(&self, kind: SectionKind) -> bool {
+        self.0.first() == Some(&kind.number())
+    }
+
     /// Whether there are no sections, so that the frame is a hello.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -266,12 +272,16 @@ pub(crate) fn set_count(out: &mut [u8], at: usize, count: u16) {
 /// The encoded frame header.
 pub(crate) fn prefix(header: &Header) -> Vec<u8> {
     let mut out = Vec::with_capacity(HEADER);
+    put_header(&mut out, header);
+    out
+}
+
+fn put_header(out: &mut Vec<u8>, header: &Header) {
     out.extend(MAGIC);
     out.push(VERSION);
-    header.cluster.encode(&mut out);
-    header.fingerprint.encode(&mut out);
-    header.sender.encode(&mut out);
-    out
+    header.cluster.encode(out);
+    header.fingerprint.encode(out);
+    header.sender.encode(out);
 }
 
 /// Appends the checksum of `out`.
@@ -294,10 +304,17 @@ pub(crate) fn append_section(frame: &mut Vec<u8>, section: &Section<'_>) {
 
 /// The frame of these encoded sections.
 pub fn frame(header: &Header, sections: &[u8]) -> Vec<u8> {
-    let mut out = prefix(header);
-    out.extend_from_slice(sections);
-    seal(&mut out);
+    let mut out = Vec::with_capacity(HEADER + sections.len() + CHECKSUM);
+    write_frame(&mut out, header, sections);
     out
+}
+
+/// The same in the memory of an earlier frame.
+pub(crate) fn write_frame(out: &mut Vec<u8>, header: &Header, sections: &[u8]) {
+    out.clear();
+    put_header(out, header);
+    out.extend_from_slice(sections);
+    seal(out);
 }
 
 /// A hello frame with this greeting.

@@ -24,27 +24,7 @@ mod world;
 
 pub use world::Coverage;
 
-/// What a run does to its cluster.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Kind {
-    /// Crashes, losses of power, full disks, and a bad network.
-    Faults,
-    /// Lasting limits of disks, links and processors.
-    Resources,
-}
-
-impl Kind {
-    /// All kinds.
-    pub const ALL: [Kind; 2] = [Kind::Faults, Kind::Resources];
-
-    /// Its name on the command line.
-    pub fn name(self) -> &'static str {
-        match self {
-            Kind::Faults => "faults",
-            Kind::Resources => "resources",
-        }
-    }
-}
+pub use heardof_sim::platform::Kind;
 
 /// Executes one run, and prints its events if `traces`.
 ///

@@ -16,3 +16,25 @@ pub use volume::{Content, Mount, SECTOR, SyncFault, Volume};
 
 /// A millisecond, in the nanoseconds of the virtual time.
 pub const MS: u64 = 1_000_000;
+
+/// What a run does to its cluster.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Kind {
+    /// Crashes, losses of power, full disks, and a bad network.
+    Faults,
+    /// Lasting limits of disks, links and processors.
+    Resources,
+}
+
+impl Kind {
+    /// All kinds.
+    pub const ALL: [Kind; 2] = [Kind::Faults, Kind::Resources];
+
+    /// Its name on the command line.
+    pub fn name(self) -> &'static str {
+        match self {
+            Kind::Faults => "faults",
+            Kind::Resources => "resources",
+        }
+    }
+}

@@ -189,7 +189,11 @@ fn shows(bug: Bug) -> Canary {
     }
 }
 
-/// All mistakes.
+/// The bugs of the node that show only under lasting limits of disks and links. `simulate` draws no
+/// such limits, so `log-canaries` and `runtime-canaries` look for these bugs.
+pub const OF_RESOURCES: [Bug; 2] = [Bug::StallsIgnored, Bug::FlowUncontrolled];
+
+/// All mistakes that `simulate` has to find.
 pub fn canaries() -> Vec<Canary> {
     let texts = [
         Canary::text::<newcomer::OtrHalf<u64>>(
@@ -209,7 +213,8 @@ pub fn canaries() -> Vec<Canary> {
             "The vote of the last phase is not reset.",
         ),
     ];
-    Bug::ALL.iter().map(|bug| Canary::injected(*bug)).chain(texts).collect()
+    let bugs = Bug::ALL.iter().filter(|bug| !OF_RESOURCES.contains(bug));
+    bugs.map(|bug| Canary::injected(*bug)).chain(texts).collect()
 }
 
 /// The right algorithms that they are shown with.

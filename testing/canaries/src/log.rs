@@ -7,20 +7,23 @@
 //! log-canaries bug Twice 2000  only this bug
 //! ```
 //!
-//! `campaign` and `trace` take an ordering as their last word: `slots` (the default), `raft`,
-//! `stable_log`, or `mixed` for changes among them.
+//! `campaign` and `trace` take an ordering: `slots` (the default), `raft`, `stable_log`, or `mixed`
+//! for changes among them. A kind of run may follow: `faults` or `resources`. Without one they run
+//! both.
 
 mod seeds;
 
+use heardof_canaries::OF_RESOURCES;
 use heardof_log::injected_bug::{Bug, inject};
-use heardof_log::simulation::{ORDERINGS, run_ordered};
+use heardof_log::simulation::{Kind, ORDERINGS, run_ordered};
 use heardof_node::injected_bug as node;
 use std::fmt;
 use std::panic::set_hook;
 use std::process::ExitCode;
 
 const USAGE: &str = "usage: log-canaries [SEEDS] | bug NAME SEEDS | campaign FIRST COUNT [ORDERING] \
-                     | trace SEED [ORDERING], for example: log-canaries campaign 0 20000 raft";
+                     [KIND] | trace SEED [ORDERING] [KIND], for example: log-canaries campaign 0 \
+                     20000 raft faults";
 
 /// The bugs that only a log with segments can have.
 const OF_SEGMENTS: [Bug; 6] = [
@@ -32,9 +35,6 @@ const OF_SEGMENTS: [Bug; 6] = [
     Bug::ReadWithoutMarker,
 ];
 
-/// The bugs of the node that a log with `stable_log` has to show.
-const OF_NODE: [node::Bug; 1] = [node::Bug::AckBeforeSync];
-
 /// A bug of the log or of its node.
 #[derive(Clone, Copy)]
 enum Canary {
@@ -44,13 +44,14 @@ enum Canary {
 
 impl Canary {
     fn all() -> impl Iterator<Item = Canary> {
-        Bug::ALL.iter().copied().map(Canary::Log).chain(OF_NODE.map(Canary::Node))
+        let of_node = [node::Bug::AckBeforeSync].into_iter().chain(OF_RESOURCES);
+        Bug::ALL.iter().copied().map(Canary::Log).chain(of_node.map(Canary::Node))
     }
 
     fn ordering(self) -> &'static str {
         match self {
             Canary::Log(bug) if OF_SEGMENTS.contains(&bug) => "mixed",
-            Canary::Log(_) => "slots",
+            Canary::Log(_) | Canary::Node(node::Bug::StallsIgnored) => "slots",
             Canary::Node(_) => "stable_log",
         }
     }
@@ -69,7 +70,8 @@ fn is_found(bug: Option<Canary>, ordering: &str, seeds: u64) -> bool {
     inject(if let Some(Canary::Log(bug)) = bug { Some(bug) } else { None });
     node::inject(if let Some(Canary::Node(bug)) = bug { Some(bug) } else { None });
     let name = bug.map_or(format!("nothing ({ordering})"), |bug| bug.to_string());
-    seeds::is_found(&name, &|seed| run_ordered(ordering, seed, false), seeds)
+    let kind = if let Some(Canary::Node(bug)) = bug { seeds::kind_for(bug) } else { Kind::Faults };
+    seeds::is_found(&name, &|seed| run_ordered(ordering, kind, seed, false), seeds)
 }
 
 fn find_bug(bug: Canary, seeds: u64) -> bool {
@@ -87,6 +89,7 @@ fn find_bugs(seeds: u64) -> bool {
 
 /// Whether the result is as expected; `None` for wrong arguments.
 fn execute(words: &[&str]) -> Option<bool> {
+    let (kinds, words) = seeds::split_kinds(words);
     let (ordering, words) = match words {
         ["campaign" | "trace", .., last] if ORDERINGS.contains(last) => {
             (*last, &words[..words.len() - 1])
@@ -94,7 +97,8 @@ fn execute(words: &[&str]) -> Option<bool> {
         _ => ("slots", words),
     };
     if let ["trace", seed] = words {
-        run_ordered(ordering, seed.parse().ok()?, true);
+        let seed = seed.parse().ok()?;
+        kinds.into_iter().for_each(|kind| _ = run_ordered(ordering, kind, seed, true));
         return Some(true);
     }
 
@@ -108,8 +112,8 @@ fn execute(words: &[&str]) -> Option<bool> {
             find_bug(bug, seeds.parse().ok()?)
         }
         ["campaign", first, count] => {
-            let run = |seed| run_ordered(ordering, seed, false);
-            seeds::campaign(&run, first.parse().ok()?, count.parse().ok()?)
+            let run = |kind, seed| run_ordered(ordering, kind, seed, false);
+            seeds::campaign(&kinds, &run, first.parse().ok()?, count.parse().ok()?)
         }
         _ => return None,
     })

@@ -12,6 +12,7 @@
 
 mod seeds;
 
+use heardof_canaries::OF_RESOURCES;
 use heardof_node::injected_bug::{Bug, inject};
 use heardof_runtime::simulation::{Kind, run};
 use std::panic::set_hook;
@@ -26,29 +27,19 @@ const BUGS: [Bug; 2] = [Bug::AckBeforeSync, Bug::RenameUnsynced];
 fn is_found(bug: Option<Bug>, seeds: u64) -> bool {
     inject(bug);
     let name = bug.map_or("nothing", Bug::name);
-    seeds::is_found(name, &|seed| run(Kind::Faults, seed, false), seeds)
+    let kind = bug.map_or(Kind::Faults, seeds::kind_for);
+    seeds::is_found(name, &|seed| run(kind, seed, false), seeds)
 }
 
 fn find_bugs(seeds: u64) -> bool {
-    let missed = BUGS.into_iter().filter(|bug| !is_found(Some(*bug), seeds)).count();
+    let missed =
+        BUGS.into_iter().chain(OF_RESOURCES).filter(|bug| !is_found(Some(*bug), seeds)).count();
     !is_found(None, seeds) && missed == 0
-}
-
-fn campaign(kinds: &[Kind], first: u64, count: u64) -> bool {
-    let fails = |kind: &&Kind| {
-        println!("{}:", kind.name());
-        !seeds::campaign(&|seed| run(**kind, seed, false), first, count)
-    };
-    kinds.iter().filter(fails).count() == 0
 }
 
 /// Whether the result is as expected; `None` for wrong arguments.
 fn execute(words: &[&str]) -> Option<bool> {
-    let named = Kind::ALL.into_iter().find(|kind| words.last() == Some(&kind.name()));
-    let (kinds, words) = match (named, words) {
-        (Some(kind), ["campaign" | "trace", ..]) => (vec![kind], &words[..words.len() - 1]),
-        _ => (Kind::ALL.to_vec(), words),
-    };
+    let (kinds, words) = seeds::split_kinds(words);
     if let ["trace", seed] = words {
         let seed = seed.parse().ok()?;
         kinds.into_iter().for_each(|kind| _ = run(kind, seed, true));
@@ -64,7 +55,10 @@ fn execute(words: &[&str]) -> Option<bool> {
             let is_named = |bug: &&Bug| bug.name() == *name || format!("{bug:?}") == *name;
             is_found(Some(*Bug::ALL.iter().find(is_named)?), seeds.parse().ok()?)
         }
-        ["campaign", first, count] => campaign(&kinds, first.parse().ok()?, count.parse().ok()?),
+        ["campaign", first, count] => {
+            let run = |kind, seed| run(kind, seed, false);
+            seeds::campaign(&kinds, &run, first.parse().ok()?, count.parse().ok()?)
+        }
         _ => return None,
     })
 }

@@ -1,6 +1,9 @@
 //! Runs the seeds of a simulation on all cores, for `log-canaries` and `runtime-canaries`. For
-//! example, `campaign(run, 0, 5000)` lists the seeds for which `run` panics.
+//! example, `campaign(kinds, run, 0, 5000)` lists the seeds for which `run` panics.
 
+use heardof_canaries::OF_RESOURCES;
+use heardof_log::simulation::Kind;
+use heardof_node::injected_bug::Bug;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -63,13 +66,37 @@ fn simulate(
     (failures, coverage)
 }
 
-/// Runs these seeds on all cores, and prints what they have covered. Returns whether all pass.
-pub fn campaign(run: Run<'_>, first: u64, count: u64) -> bool {
-    let (failures, coverage) = simulate(run, first..first + count, false);
-    coverage.iter().for_each(|(event, count)| println!("{count:>10} {event}"));
-    failures.iter().for_each(|(seed, why)| println!("seed {seed}: {why}"));
-    println!("{} of {count} runs failed", failures.len());
-    failures.is_empty()
+/// Runs these seeds of each kind on all cores, and prints what they have covered. Returns whether
+/// all pass.
+pub fn campaign(
+    kinds: &[Kind],
+    run: &(dyn Fn(Kind, u64) -> Coverage + Sync),
+    first: u64,
+    count: u64,
+) -> bool {
+    let fails = |kind: &&Kind| {
+        println!("{}:", kind.name());
+        let (failures, coverage) = simulate(&|seed| run(**kind, seed), first..first + count, false);
+        coverage.iter().for_each(|(event, count)| println!("{count:>10} {event}"));
+        failures.iter().for_each(|(seed, why)| println!("seed {seed}: {why}"));
+        println!("{} of {count} runs failed", failures.len());
+        !failures.is_empty()
+    };
+    kinds.iter().filter(fails).count() == 0
+}
+
+/// The kind that the last word of `campaign` or `trace` names, or else all; and the other words.
+pub fn split_kinds<'a, 'w>(words: &'a [&'w str]) -> (Vec<Kind>, &'a [&'w str]) {
+    let named = Kind::ALL.into_iter().find(|kind| words.last() == Some(&kind.name()));
+    match (named, words) {
+        (Some(kind), ["campaign" | "trace", ..]) => (vec![kind], &words[..words.len() - 1]),
+        _ => (Kind::ALL.to_vec(), words),
+    }
+}
+
+/// The kind of run that has to find a bug of the node.
+pub fn kind_for(bug: Bug) -> Kind {
+    if OF_RESOURCES.contains(&bug) { Kind::Resources } else { Kind::Faults }
 }
 
 /// Whether one of the first seeds fails. Prints the first that does, under this name.

@@ -6,6 +6,7 @@ use heardof_algorithms::{Raft, StableLog};
 use heardof_core::ir::SpecKind;
 use heardof_core::spec::Spec;
 use heardof_core::{Described, Pid, Process};
+use heardof_node::meter::Meter;
 use heardof_node::proposer::Target;
 use heardof_node::storage::Entry;
 use heardof_node::{Config, Engine, Hosted, InstanceId, LongLived, NoApp, Node, Status};
@@ -39,6 +40,7 @@ pub(crate) trait SegmentNode: Engine + Target<Batches> {
     fn note_state_size(&mut self, bytes: usize);
     fn suspect(&mut self, peer: Pid);
     fn hurry(&mut self);
+    fn meter(&mut self) -> Meter<'_>;
     /// The current round; `None` if the algorithm has halted or panicked.
     fn round(&self) -> Option<u64>;
     /// Visits the requests in the committed entries from this index on. Returns how many entries
@@ -120,6 +122,10 @@ impl<P: Process<Request = Batches>> SegmentNode for Hosted<P, NoApp> {
 
     fn hurry(&mut self) {
         self.node.hurry();
+    }
+
+    fn meter(&mut self) -> Meter<'_> {
+        self.node.meter()
     }
 
     fn round(&self) -> Option<u64> {

@@ -25,11 +25,13 @@ pub(super) struct Chain {
     pub(super) offers: Offers,
     /// Slots after a seal whose instances may still run.
     void: Range<u64>,
+    /// How often this replica has entered another segment.
+    seals: u64,
 }
 
 impl Chain {
     pub(super) fn next_epoch(self) -> Chain {
-        Chain { segment: self.segment, ..Chain::default() }
+        Chain { segment: self.segment, seals: self.seals, ..Chain::default() }
     }
 
     /// An algorithm does not show its leader, if it has one. The first voter takes the requests of
@@ -44,6 +46,10 @@ impl<S: StateMachine> Replica<S> {
     #[inline]
     pub(crate) fn segment(&self) -> &Segment {
         &self.membership.chain.segment
+    }
+
+    pub(crate) fn seals(&self) -> u64 {
+        self.membership.chain.seals
     }
 
     /// Whether an algorithm orders the next slot, and not an instance of `SlotVoting`.
@@ -152,6 +158,7 @@ impl<S: StateMachine> Replica<S> {
             return;
         }
         let ended = std::mem::replace(&mut chain.segment, segment).ordering;
+        chain.seals += 1;
 
         if ended != chain.segment.ordering {
             chain.switch = None;

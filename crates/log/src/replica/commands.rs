@@ -33,6 +33,8 @@ pub(super) struct Commands {
     pub(super) open: u64,
     /// How many bytes of `records` they take.
     pub(super) open_bytes: usize,
+    /// How many were applied.
+    pub(super) applied: u64,
     /// The length of `records` when applied commands were last removed.
     compacted: usize,
     /// When commands were last sent again, the slots before this one had been proposed already: a
@@ -100,6 +102,7 @@ impl Commands {
     #[inline]
     pub(super) fn is_applied(&mut self, length: usize) {
         self.open -= 1;
+        self.applied += 1;
         self.open_bytes -= length;
     }
 

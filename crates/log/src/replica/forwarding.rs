@@ -135,6 +135,16 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// How many bytes of own commands wait for another replica.
+    pub(crate) fn forwarded_bytes(&self) -> usize {
+        if self.forwards_to() == self.me { 0 } else { self.commands.open_bytes }
+    }
+
+    /// How many own commands were applied.
+    pub(crate) fn own_applied(&self) -> u64 {
+        self.commands.applied
+    }
+
     /// The first other replica from this process id on.
     pub(super) fn next_other(&self, from: usize) -> Pid {
         let n = self.membership.n;

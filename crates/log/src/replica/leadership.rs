@@ -65,7 +65,8 @@ pub(super) struct Suspicion {
 }
 
 /// For how long nothing was applied while clients waited. Only the time counts for which this
-/// replica was awake: in a pause it hears no leader.
+/// replica was awake: in a pause it hears no leader. While transfers hold up the log, it passes
+/// more slowly.
 #[derive(Default)]
 pub(super) struct ElectionTimer {
     /// When the last turn was.
@@ -74,6 +75,8 @@ pub(super) struct ElectionTimer {
     applied: u64,
     /// How long this replica has been awake, in nanoseconds.
     pub(super) awake: u64,
+    /// How much longer than the time-out a transfer may take at present.
+    pub(super) allowance: u64,
     /// The value of `awake` when the timer was last reset.
     since: u64,
     /// How often the timer has expired since a slot was applied.
@@ -85,8 +88,10 @@ impl ElectionTimer {
     /// been heard yet. Whether slots were applied since the last turn.
     #[inline]
     pub(super) fn turn(&mut self, now: u64, patience: u64, applied: u64) -> bool {
-        self.awake +=
-            now.saturating_sub(std::mem::replace(&mut self.turned_at, now)).min(patience / 2);
+        let passed = now.saturating_sub(std::mem::replace(&mut self.turned_at, now));
+        let slowdown = if self.allowance == 0 { 1 } else { 2 + self.allowance / patience.max(1) };
+        self.awake += passed.min(patience / 2) / slowdown;
+
         let has_applied = applied > std::mem::replace(&mut self.applied, applied);
         if has_applied {
             (self.since, self.expired) = (self.awake, 0);
@@ -217,6 +222,11 @@ impl<S: StateMachine> Replica<S> {
     #[inline]
     pub(super) fn leader_of(&self, slot: u64) -> Pid {
         self.leadership.of(slot)
+    }
+
+    /// Transfers may delay the next decision by so many nanoseconds.
+    pub(crate) fn set_allowance(&mut self, allowance: u64) {
+        self.leadership.timer.allowance = allowance;
     }
 
     /// Hands leadership to `successor`, if this replica leads.

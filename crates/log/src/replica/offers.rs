@@ -85,9 +85,9 @@ impl<S: StateMachine> Replica<S> {
         batches
     }
 
-    /// The algorithm has read the request here.
-    pub(crate) fn note_read(&mut self) {
-        self.membership.chain.offers.relay.note_read();
+    /// Whether the algorithm runs phase after phase here without reading the request.
+    pub(crate) fn set_passed_over(&mut self, is_passed_over: bool) {
+        self.membership.chain.offers.relay.set_passed_over(is_passed_over);
     }
 
     /// The algorithm has committed this request.

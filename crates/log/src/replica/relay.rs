@@ -10,8 +10,9 @@ use std::collections::BTreeMap;
 /// Open batches are sent after so many time-outs. The pause then doubles, up to the maximum.
 const MIN_PAUSE_TIMEOUTS: u64 = 3;
 const MAX_PAUSE_TIMEOUTS: u64 = 32;
-/// The first pause if the algorithm has read them. It may only be slow, and copies would add to that.
-const READ_PAUSE_TIMEOUTS: u64 = 24;
+/// The first pause unless the algorithm has passed them over. It may only be slow, and copies would
+/// add to that.
+const SLOW_PAUSE_TIMEOUTS: u64 = 24;
 /// A batch is carried for so many time-outs. Its sender may have withdrawn it, or may be gone.
 const CARRY_TIMEOUTS: u64 = 2 * MAX_PAUSE_TIMEOUTS;
 /// The algorithm has stalled if a batch is open for so many time-outs although a majority answers.
@@ -30,7 +31,8 @@ struct Oldest {
     number: u64,
     since: u64,
     send_at: u64,
-    is_read: bool,
+    /// The algorithm has run for some phases without reading it, and has not read it since.
+    is_passed_over: bool,
 }
 
 struct Carried {
@@ -56,9 +58,14 @@ impl Relay {
 
         let min_pause = MIN_PAUSE_TIMEOUTS * timeout;
         let send_at = if self.is_needed { now } else { now + min_pause };
-        let oldest =
-            self.oldest.get_or_insert(Oldest { number, since: now, send_at, is_read: false });
-        let may_be_slow = oldest.is_read && now - oldest.since < READ_PAUSE_TIMEOUTS * timeout;
+        let oldest = self.oldest.get_or_insert(Oldest {
+            number,
+            since: now,
+            send_at,
+            is_passed_over: false,
+        });
+        let may_be_slow =
+            !oldest.is_passed_over && now - oldest.since < SLOW_PAUSE_TIMEOUTS * timeout;
         if now < oldest.send_at || may_be_slow && !self.is_needed {
             return false;
         }
@@ -68,8 +75,8 @@ impl Relay {
         true
     }
 
-    pub(super) fn note_read(&mut self) {
-        self.oldest.iter_mut().for_each(|oldest| oldest.is_read = true);
+    pub(super) fn set_passed_over(&mut self, is_passed_over: bool) {
+        self.oldest.iter_mut().for_each(|oldest| oldest.is_passed_over = is_passed_over);
     }
 
     pub(super) fn has_stalled(&self, now: u64, timeout: u64) -> bool {

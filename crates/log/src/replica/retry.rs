@@ -44,8 +44,12 @@ impl<S: StateMachine> Replica<S> {
             self.commands.are_misrouted = false;
             self.send_again();
         }
+
+        // An algorithm that passes a request over is helped by the relay. One that is only slow
+        // would get a copy of it.
+        let is_offered = self.has_algorithm() && self.is_member() && self.forwards_to() == self.me;
         let retry = &mut self.commands.retry;
-        let timeouts = retry.timeouts.clamp(LOST.0, LOST.1);
+        let timeouts = if is_offered { LOST.1 } else { retry.timeouts.clamp(LOST.0, LOST.1) };
         if let Route::Through { since, .. } = retry.route
             && now.saturating_sub(since) > DIRECT * patience
         {

@@ -116,6 +116,16 @@ impl CatchUp {
         self.fetch.is_some()
     }
 
+    /// A long message of this replica is half here. It is not asked for again before its rest has
+    /// been missing for a while, counted from `time`.
+    pub(super) fn note_arriving(&mut self, from: usize, time: u64) {
+        match &mut self.fetch {
+            Some(fetch) if fetch.source == from => fetch.silent_at = time + SILENT,
+            Some(_) => {}
+            None => self.ask_at = time + SILENT,
+        }
+    }
+
     /// Whether the source of the state is about to have something to send.
     pub(super) fn waits(&self) -> bool {
         self.fetch
@@ -156,7 +166,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// This replica is to be asked for the log in this turn.
     fn ask_for_log(&mut self, source: usize) {
         (self.catch_up.source, self.catch_up.ask_at, self.catch_up.is_due) =
-            (source, self.now + ASK_AGAIN + self.timing.round_trip, true);
+            (source, self.now + ASK_AGAIN + self.timing.answer_delay(), true);
         self.catch_up.needs_comparison = true;
     }
 
@@ -186,7 +196,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         self.replica.learn(slot, batch);
         (self.catch_up.learns, self.catch_up.ask_at) =
-            (true, self.now + ASK_AGAIN + self.timing.round_trip);
+            (true, self.now + ASK_AGAIN + self.timing.answer_delay());
     }
 
     /// A replica has sent all that it had to send. If that was something, there may be more. Before
@@ -302,7 +312,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let new =
             Fetch { source, coming: Coming::Nothing, ask_at: None, silent_at: 0, silences: 0 };
         let fetch = self.catch_up.fetch.get_or_insert(new);
-        (fetch.ask_at, fetch.silent_at) = (None, self.now + SILENT);
+        (fetch.ask_at, fetch.silent_at) = (None, self.now + SILENT + self.timing.answer_delay());
         Some((fetch, self.peers.directory.name(&self.members.list[source])))
     }
 
@@ -317,7 +327,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             Coming::Stream(receiver) => receiver.put(digest, place, part),
         };
         if is_next {
-            fetch.silent_at = self.now + SILENT;
+            fetch.silent_at = self.now + SILENT + self.timing.answer_delay();
         }
         if matches!(&fetch.coming, Coming::Parts(incoming) if incoming.is_complete())
             && let Some(Fetch { coming: Coming::Parts(incoming), source, .. }) =
@@ -390,7 +400,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             fetch.coming = Coming::Nothing;
             fetch.ask_at = Some(self.now);
-            fetch.silent_at = self.now + SILENT;
+            fetch.silent_at = self.now + SILENT + self.timing.answer_delay();
         }
         if self.now >= fetch.silent_at {
             fetch.silences += 1;
@@ -400,11 +410,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             if fetch.silences.is_multiple_of(2) {
                 fetch.source = self.after(fetch.source);
             }
-            (fetch.ask_at, fetch.silent_at) = (Some(self.now), self.now + SILENT);
+            (fetch.ask_at, fetch.silent_at) =
+                (Some(self.now), self.now + SILENT + self.timing.answer_delay());
         }
         let mut out = vec![];
         if fetch.ask_at.is_some_and(|at| self.now >= at) {
-            fetch.ask_at = Some(self.now + ASK_AGAIN);
+            fetch.ask_at = Some(self.now + ASK_AGAIN + self.timing.answer_delay());
             self.ask_for_history(fetch.source, clients);
             let resumed = match &fetch.coming {
                 Coming::Stream(receiver) => &receiver.id.to_le_bytes()[..],
@@ -451,7 +462,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if !is_over {
             if !receiver.waits() {
                 // The source has nothing to send: what has come is being read.
-                fetch.silent_at = self.now + SILENT;
+                fetch.silent_at = self.now + SILENT + self.timing.answer_delay();
             }
             return Some(fetch);
         }

@@ -16,6 +16,7 @@ pub(super) struct Events {
     failed_snapshots: u64,
     ordering: OrderingId,
     has_stalled: bool,
+    stalls: u64,
 }
 
 impl Events {
@@ -29,6 +30,7 @@ impl Events {
             failed_snapshots,
             ordering: OrderingId::Slots,
             has_stalled: false,
+            stalls: 0,
         }
     }
 
@@ -38,8 +40,14 @@ impl Events {
                        that is down or lacks it (see `Builder::accepting`), or else a recovery";
             let event = Event::warn("ordering_stalled").with("ordering", &segment.ordering);
             self.emit(&event.with("why", why));
+            self.stalls += 1;
         }
         self.has_stalled = has_stalled;
+    }
+
+    /// How many stalls were reported.
+    pub(super) fn stalls(&self) -> u64 {
+        self.stalls
     }
 
     pub(super) fn emit(&self, event: &Event) {

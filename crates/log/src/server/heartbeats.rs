@@ -8,12 +8,15 @@
 use super::connections::Connection;
 use super::identity::Route;
 use super::messages::{frame, kind};
-use super::timing::RoundTrips;
+use super::timing::{Latency, Timing};
 use super::{Protocol, Server};
 use crate::cluster::PROTOCOL;
 use crate::network::Network;
-use crate::progress::{Callee, Epoch, Health, Heartbeat, OrderingReport, Progress, Role, Sender};
+use crate::progress::{
+    Callee, Epoch, Health, Heartbeat, Load, OrderingReport, Progress, Role, Sender,
+};
 use crate::{Event, StateMachine};
+use heardof_core::Pid;
 use heardof_net::ClientId;
 use heardof_node::lineage::{SILENT, is_majority};
 use std::collections::BTreeMap;
@@ -50,7 +53,9 @@ struct Contact {
     ahead: u64,
     /// The epoch that it has reported on the connection that there is.
     epoch: Option<Epoch>,
-    round_trips: RoundTrips,
+    latency: Latency,
+    /// How much longer than usual it may be silent, because disks or links are slow.
+    delay: u64,
     /// The protocol that it has last reported, on any connection.
     protocol: u32,
     orderings: Option<OrderingReport>,
@@ -66,7 +71,8 @@ struct Question {
 
 impl Contact {
     fn role(&self, now: u64) -> Role {
-        self.answered.filter(|(at, _)| now < at + SILENT).map_or(Role::Silent, |(_, role)| role)
+        let is_recent = |(at, _): &(u64, Role)| now < (at + SILENT).saturating_add(self.delay);
+        self.answered.filter(is_recent).map_or(Role::Silent, |(_, role)| role)
     }
 }
 
@@ -113,6 +119,20 @@ impl Heartbeats {
         self.contacts[who].answered.is_some_and(|(_, role)| role != Role::Earlier)
     }
 
+    /// Exchanges what is known of the delays with `timing`, in a cluster of `n` members.
+    fn update_timing(&mut self, timing: &mut Timing, now: u64, n: usize, leader: Pid) {
+        for contact in &mut self.contacts {
+            contact.delay = timing.silence_of(&contact.latency);
+        }
+
+        let latency = |who: usize| {
+            let contact = self.contacts.get(who)?;
+            (contact.role(now) != Role::Silent).then_some(&contact.latency)
+        };
+        let others: Vec<&Latency> = (0..self.contacts.len()).filter_map(latency).collect();
+        timing.set_latencies(n, &others, latency(leader.index()));
+    }
+
     /// The role of this replica has changed, and probably that of others.
     pub(super) fn hurry(&mut self) {
         self.ask_at = 0;
@@ -130,7 +150,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[cold]
     fn beat(&mut self, clients: &mut impl Network) {
         self.heartbeats.ask_at = self.now + EVERY;
-        self.peers.identity.histories.set_timeout(self.timing.timeout());
+        self.peers.identity.histories.set_timeout(self.timing.timeout() + self.timing.allowance());
         self.compare_states();
         self.expire_request();
         self.propose_charter();
@@ -200,6 +220,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 segment: replica.segment().first,
                 support: replica.support().clone(),
             },
+            stall: self.timing.reading().stall,
             time: None,
         }
     }
@@ -279,7 +300,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let question = contact
             .asked
             .take_if(|question| beat.epoch.is_none() || beat.time == Some(question.sent_at));
-        question.inspect(|question| contact.round_trips.add(self.now - question.sent_at));
+        if let Some(question) = question
+            && contact.latency.add(self.now - question.sent_at, &self.timing)
+        {
+            self.heartbeats.ask_at = 0;
+        }
+        contact.latency.set_stall(beat.stall);
         let asked = question.map_or(applied, |question| question.applied);
         contact.answered =
             Some((self.now, beat.sender().map_or(Role::Earlier, |(_, progress)| progress.role)));
@@ -417,13 +443,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     pub(super) fn update_health(&mut self) {
         self.heartbeats.learners.retain(|_, learner| self.now < learner.called_at + SILENT);
-        let answering = self
-            .heartbeats
-            .contacts
-            .iter()
-            .filter(|contact| contact.role(self.now) != Role::Silent);
-        self.timing.round_trip =
-            answering.map(|contact| contact.round_trips.estimate()).max().unwrap_or(0);
+        let (_, n) = self.replica.place();
+        self.heartbeats.update_timing(&mut self.timing, self.now, n, self.replica.leader());
         let replicas = self.progress();
         let is_switching = self.choose_ordering(&replicas);
         let voters = replicas.iter().filter(|replica| replica.votes()).count();
@@ -455,6 +476,20 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             is_caught_up,
             segment: self.replica.segment().clone(),
             is_switching,
+            load: self.load(has_stalled),
         };
+    }
+
+    fn load(&self, has_stalled: bool) -> Load {
+        let reading = self.timing.reading();
+        Load {
+            sync: if self.disk.is_some() { self.timing.sync() } else { 0 },
+            timeout: reading.timeout.saturating_add(reading.allowance),
+            slow_turns: reading.slow_turns,
+            queued_bytes: reading.queued_bytes,
+            seals: self.replica.seals(),
+            stalls: self.events.stalls(),
+            has_stalled,
+        }
     }
 }

@@ -203,6 +203,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             rest = more;
         }
+        if answers
+            && !rest.is_empty()
+            && let Some(who) = self.peers.at(from)
+        {
+            self.catch_up.note_arriving(who, self.now + self.timing.answer_delay());
+        }
+
         let announced =
             rest.first_chunk::<4>().map_or(0, |length| u32::from_le_bytes(*length) as usize);
         (announced <= MAX_MESSAGE_BYTES).then_some(bytes.len() - rest.len())
@@ -367,7 +374,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         clients: &mut impl Network,
     ) -> Option<ClientId> {
         let peer = &mut self.peers.list[to];
-        if peer.owes_since.is_some_and(|since| self.now > since + SILENT)
+        let patience = SILENT + self.timing.answer_delay() + self.timing.allowance();
+        if peer.owes_since.is_some_and(|since| self.now.saturating_sub(since) > patience)
             && let Some(silent) = peer.link.take()
         {
             clients.cut(silent);

@@ -15,6 +15,7 @@ use crate::ordering::{Batches, SegmentNode};
 use crate::replica::Replica;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
+use heardof_node::meter::Meter;
 use heardof_node::proposer::{Progress, Proposal, Proposer, Retries, Shrunk};
 use heardof_node::{Attempt, Output};
 
@@ -35,6 +36,10 @@ const JOURNAL_FACTOR: u64 = 4;
 /// Not every algorithm lets a process catch up.
 const MAX_LAG: u64 = 5_000_000_000;
 
+/// An algorithm that takes requests at a process reads them within so many rounds: two of the
+/// longest phases.
+const ROUNDS_TO_READ: u64 = 16;
+
 /// Why a run cannot go on.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RunError {
@@ -52,12 +57,12 @@ type BatchIds = Vec<(u64, u64)>;
 pub(super) struct SegmentRun {
     seat: Seat,
     node: Box<dyn SegmentNode>,
-    /// The server's time at which that of the node is 0.
-    started_at: u64,
     max_bytes: u64,
     journal_bytes: u64,
-    /// The node's time since which the run is behind the log without progress.
+    /// The time since which the run is behind the log without progress.
     lags_since: Option<u64>,
+    /// The round since which the request is unread.
+    unread_since: Option<u64>,
     /// The open request, and the committed batches from `next_slot` on.
     proposer: Proposer<Batches, BatchIds, Batch>,
     next_slot: u64,
@@ -72,15 +77,15 @@ pub(super) struct SegmentRun {
 }
 
 impl SegmentRun {
-    pub(super) fn new(seat: Seat, node: Box<dyn SegmentNode>, now: u64, max_bytes: u64) -> Self {
+    pub(super) fn new(seat: Seat, node: Box<dyn SegmentNode>, max_bytes: u64) -> Self {
         SegmentRun {
             next_slot: seat.segment.first,
             seat,
             node,
-            started_at: now,
             max_bytes,
             journal_bytes: 0,
             lags_since: None,
+            unread_since: None,
             proposer: Proposer::default(),
             scanned_round: None,
             bytes: 0,
@@ -96,35 +101,40 @@ impl SegmentRun {
     }
 
     /// Enters the first round. That round has the request already.
-    pub(super) fn start<S: StateMachine>(&mut self, replica: &mut Replica<S>) {
+    pub(super) fn start<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) {
         let (me, n) = replica.place();
         if !replica.voters().is_empty() {
             // Otherwise each segment would wait for a silent member anew.
             let absent = Pid::all(n).filter(|q| *q != me && !replica.voters().contains(q));
             absent.for_each(|peer| self.node.suspect(peer));
         }
-        if let Some(proposal) = self.next_proposal(replica, 0) {
+        if let Some(proposal) = self.next_proposal(replica, now) {
             // An announcement would keep a large request out of the first round.
-            self.proposer.propose(&mut *self.node, 0, Proposal { bytes: 0, ..proposal });
+            self.proposer.propose(&mut *self.node, now, Proposal { bytes: 0, ..proposal });
         }
-        self.node.handle_start(0);
+        self.node.handle_start(now);
+    }
+
+    #[inline]
+    pub(super) fn meter(&mut self) -> Meter<'_> {
+        self.node.meter()
     }
 
     #[inline]
     pub(super) fn handle_frame(&mut self, now: u64, from: Pid, bytes: &[u8]) -> bool {
-        self.node.accept_frame(now - self.started_at, from, bytes)
+        self.node.accept_frame(now, from, bytes)
     }
 
     #[inline]
     pub(super) fn handle_timer(&mut self, now: u64) {
         if self.timer() <= now {
-            self.node.handle_timer(now - self.started_at);
+            self.node.handle_timer(now);
         }
     }
 
     #[inline]
     fn timer(&self) -> u64 {
-        self.node.poll_timer().map_or(u64::MAX, |at| at.saturating_add(self.started_at))
+        self.node.poll_timer().unwrap_or(u64::MAX)
     }
 
     /// When it needs its next turn.
@@ -182,7 +192,6 @@ impl SegmentRun {
 
     /// Gives the node the replica's request, if it is new or has had its chance.
     pub(super) fn offer<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) {
-        let now = now - self.started_at;
         if let Some(proposal) = self.next_proposal(replica, now) {
             self.proposer.propose(&mut *self.node, now, proposal);
         }
@@ -191,10 +200,10 @@ impl SegmentRun {
     /// The frames have left. Returns whether the node has got a request that they announced.
     #[inline]
     pub(super) fn handle_sent(&mut self, now: u64) -> bool {
-        self.proposer.handle_sent(&mut *self.node, now - self.started_at)
+        self.proposer.handle_sent(&mut *self.node, now)
     }
 
-    /// The request that is to replace the open one, if any. `now` is the node's time.
+    /// The request that is to replace the open one, if any.
     #[inline]
     fn next_proposal<S: StateMachine>(
         &mut self,
@@ -209,9 +218,14 @@ impl SegmentRun {
 
         self.proposer.set_majority(!replica.voters().is_empty());
         let progress = self.proposer.progress(&*self.node, now);
-        if matches!(progress, Progress::Read | Progress::RetryDue) {
-            replica.note_read();
+        if let Progress::Unread(_) = progress {
+            let round = self.node.round().unwrap_or(0);
+            let since = *self.unread_since.get_or_insert(round);
+            replica.set_passed_over(round >= since + ROUNDS_TO_READ);
+        } else if self.unread_since.take().is_some() {
+            replica.set_passed_over(false);
         }
+
         let attempt = match progress {
             _ if self.is_sealed => return None,
             Progress::Idle => Attempt::First,
@@ -288,7 +302,7 @@ impl SegmentRun {
     /// All entries that were [stored](SegmentRun::store) are durable.
     pub(super) fn confirm(&mut self, now: u64) {
         for (key, round) in self.unconfirmed.drain(..) {
-            self.node.handle_durable(now - self.started_at, key, round);
+            self.node.handle_durable(now, key, round);
         }
         self.proposer.update_durable(&*self.node);
     }

@@ -26,6 +26,8 @@ use heardof_core::Pid;
 use heardof_core::trace::Record;
 use heardof_core::value::digest_bytes;
 use heardof_net::{ClientId, Clients, Extensions, FromClient, NetError, Refused, Service};
+use heardof_node::meter::Measurements;
+use heardof_node::turn::TurnTimes;
 use heardof_node::{Alarm, App, Config, InstanceId, Join, Node, Timing, wire};
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -54,6 +56,8 @@ pub(crate) struct Segmented<'a, S, F: Protocol> {
     early: VecDeque<(u64, Pid, Vec<u8>)>,
     /// The last frames of a run that has ended.
     parting: VecDeque<(Pid, Vec<u8>)>,
+    /// What the last run has measured, until another node orders.
+    measurements: Option<Measurements>,
     thrift: Thrift,
     pub(crate) recorded: Option<Vec<Recorded>>,
 }
@@ -68,6 +72,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
             cluster: None,
             early: VecDeque::new(),
             parting: VecDeque::new(),
+            measurements: None,
             recorded: None,
         }
     }
@@ -126,6 +131,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
     fn end_run(&mut self) {
         self.drive(|run, server| run.store(server.disk.as_mut()));
         let Some(mut run) = self.run.take() else { return };
+        self.measurements = Some(run.meter().measurements());
         let mut frame = vec![];
         while let Some(to) = run.poll_transmit(&mut frame) {
             self.parting.push_back((to, frame.clone()));
@@ -147,13 +153,14 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
     }
 
     #[cold]
-    fn start(&mut self, now: u64) {
+    fn start(&mut self, slots: &mut Node<Slots>, now: u64) {
         let Server { replica, disk, .. } = &mut *self.server;
         let segment = replica.segment().clone();
         self.started = segment.first;
         if !segment.ordering.is_algorithm() {
             let (me, n) = replica.place();
             let seat = Seat { segment, me, n };
+            self.measurements.take().into_iter().for_each(|last| slots.meter().resume(now, last));
             // An empty checkpoint deletes the rounds of the last algorithm.
             disk.iter_mut().for_each(|disk| disk.store_round(&seat, RoundEntry::default()));
             return;
@@ -164,6 +171,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         );
 
         let is_durable = disk.is_some();
+        self.measurements.get_or_insert_with(|| slots.meter().measurements());
         self.start_run(segment, is_durable, now);
         let Some(run) = &mut self.run else { return };
         self.early.retain(|(first, from, frame)| {
@@ -179,11 +187,11 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         let (name, _) = self.cluster().expect("the charter precedes the first seal").clone();
         let Server { replica, disk, peers, timing, env, .. } = &mut *self.server;
         let config = Config {
-            // The node measures its links itself. It would keep the server's current time-out, which
-            // one slow answer can raise, as its minimum for the whole segment.
+            // The node would keep the server's current time-out as its minimum for the whole
+            // segment. It continues the measurements of the last node instead.
             timing: Timing {
-                round_timeout: timing.configured,
-                grace: timing.configured / 4,
+                round_timeout: timing.configured(),
+                grace: timing.configured() / 4,
                 gather: 0,
             },
             seed: env.system.random(),
@@ -206,8 +214,9 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         let node = algorithm.node(config, &mut stored.iter().flat_map(|rounds| rounds.for_node()));
         match node {
             Ok(node) => {
-                let run = SegmentRun::new(seat, node, now, orderings.segment_bytes);
-                self.run.insert(run).start(replica);
+                let run = self.run.insert(SegmentRun::new(seat, node, orderings.segment_bytes));
+                run.meter().resume(now, self.measurements.take().unwrap_or_default());
+                run.start(replica, now);
                 if let Some(recorded) = &mut self.recorded {
                     recorded.push(Recorded::Start { segment, is_resumed });
                 }
@@ -285,6 +294,9 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
         }
         self.end_stale_run();
         self.drive(|run, server| {
+            if server.timing.is_due(now) {
+                server.timing.read_segment(run.meter().reading(now));
+            }
             run.handle_timer(now);
             run.scan(&mut server.replica)?;
             if let Err(slot) = run.apply(&mut server.replica) {
@@ -297,7 +309,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
 
         self.end_stale_run();
         if self.may_start() {
-            self.start(now);
+            self.start(node, now);
         }
         self.drive(|run, server| {
             run.offer(&mut server.replica, now);
@@ -322,6 +334,11 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
                 run.store(server.disk.as_mut())
             });
         }
+    }
+
+    fn note_turn(&mut self, node: &mut Node<Slots>, times: TurnTimes) {
+        let meter = self.run.as_mut().map_or(node.meter(), SegmentRun::meter);
+        self.server.timing.end_turn(meter, times);
     }
 
     #[inline]

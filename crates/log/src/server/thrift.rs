@@ -73,7 +73,7 @@ impl Thrift {
     #[inline]
     pub(super) fn note_frame(&mut self, from: Pid, frame: &[u8]) {
         let Some(follower) = self.followers.get_mut(from.index()) else { return };
-        for section in wire::sections(frame) {
+        for section in wire::sections(frame).filter(|section| section.kind != SectionKind::Here) {
             if (section.kind, section.round) != (SectionKind::Message, ACKNOWLEDGE) {
                 return self.suspend();
             }

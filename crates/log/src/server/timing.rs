@@ -1,82 +1,214 @@
-//! The time-outs of a server, which grow with the round trip to the other replicas; and its wall
-//! clock.
+//! The time-outs of a server, which follow the round trips, the turns of the replicas and their
+//! transfers; and its wall clock. For example, syncs of 300 ms give a time-out of 2.4 s.
+
+mod upload;
 
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
 use heardof_algorithms::SlotVoting;
+use heardof_core::Pid;
 use heardof_node::Node;
+use heardof_node::meter::{Meter, Reading};
+use heardof_node::turn::TurnTimes;
 use std::time::Duration;
+use upload::Upload;
 
-/// The time-out is at least this many round trips. A command at a follower takes two, and the
-/// leader is suspected after half a time-out.
+/// The time-out has this many round trips. A command at a follower takes two, and the leader is
+/// suspected after half a time-out.
 const ROUND_TRIPS_PER_TIMEOUT: u64 = 6;
-/// Longer round trips are taken for pauses of the other replica, in nanoseconds.
+/// And this many stalls. That command may meet one at each of its four hops.
+const STALLS_PER_TIMEOUT: u64 = 8;
+/// Longer round trips are taken for pauses of the other replica, in nanoseconds. No longer stall
+/// that it reports is believed.
 const MAX_ROUND_TRIP: u64 = 1_000_000_000;
-/// How many measurements of each replica are kept.
-const SAMPLES: usize = 5;
+const MAX_STALL: u64 = 10_000_000_000;
 /// The wall clock has milliseconds, so reading it more often is of no use.
-const WALL_CLOCK_PERIOD: u64 = 1_000_000;
+const UPDATE_PERIOD: u64 = 1_000_000;
 
 /// All times are in nanoseconds.
 pub(super) struct Timing {
-    pub(super) configured: u64,
+    configured: u64,
     /// The round trip to the farthest replica that answers.
-    pub(super) round_trip: u64,
-    /// The time-out that the node has.
+    round_trip: u64,
+    /// The longest stall of the replicas that a command needs.
+    stall: u64,
+    /// The time-out that the node of the slots has.
     timeout: u64,
-    read_wall_clock_at: u64,
+    /// Of the node that orders; `is_of_segment`: that is not the node of the slots.
+    own: Reading,
+    is_of_segment: bool,
+    /// The last sync that was timed.
+    sync: u64,
+    upload: Upload,
+    /// The replicas whose connections have ended in this turn.
+    disconnected: Vec<Pid>,
+    update_at: u64,
 }
 
-/// The last round trips to one replica.
+/// How long one replica takes.
 #[derive(Clone, Default)]
-pub(super) struct RoundTrips {
-    samples: [Option<u64>; SAMPLES],
+pub(super) struct Latency {
+    /// The last two.
+    round_trips: [u64; 2],
+    stall: u64,
 }
 
-impl RoundTrips {
-    pub(super) fn add(&mut self, round_trip: u64) {
-        self.samples.rotate_right(1);
-        self.samples[0] = Some(round_trip.min(MAX_ROUND_TRIP));
+impl Latency {
+    /// Returns whether another round trip should show at once if the time-out is too short.
+    pub(super) fn add(&mut self, round_trip: u64, timing: &Timing) -> bool {
+        let is_long = |round_trip: u64| round_trip > timing.timeout / 4;
+        self.round_trips = [round_trip.min(MAX_ROUND_TRIP), self.round_trips[0]];
+        is_long(self.round_trips[0]) && !is_long(self.round_trips[1])
     }
 
-    /// The shortest one: the others include waiting for a busy replica.
-    pub(super) fn estimate(&self) -> u64 {
-        self.samples.iter().flatten().copied().min().unwrap_or(0)
+    pub(super) fn set_stall(&mut self, reported: u64) {
+        self.stall = reported.min(MAX_STALL);
+    }
+
+    /// A single long one may be a pause of the replica.
+    fn round_trip(&self) -> u64 {
+        self.round_trips[0].min(self.round_trips[1])
     }
 }
 
 impl Timing {
     pub(super) fn new(timeout: Duration) -> Timing {
         let configured = timeout.as_nanos().try_into().unwrap_or(u64::MAX);
-        Timing { configured, round_trip: 0, timeout: configured, read_wall_clock_at: 0 }
+        Timing {
+            configured,
+            round_trip: 0,
+            stall: 0,
+            timeout: configured,
+            own: Reading::default(),
+            is_of_segment: false,
+            sync: 0,
+            upload: Upload::default(),
+            disconnected: vec![],
+            update_at: 0,
+        }
     }
 
+    pub(super) fn configured(&self) -> u64 {
+        self.configured
+    }
+
+    /// How long a round may take, without transfers.
     pub(super) fn timeout(&self) -> u64 {
-        self.timeout
+        // The node of an algorithm may notice slower links first.
+        self.timeout.max(self.own.timeout)
+    }
+
+    /// How much longer transfers may delay a decision.
+    pub(super) fn allowance(&self) -> u64 {
+        self.own.allowance.max(self.upload.patience().saturating_sub(self.timeout))
     }
 
     /// How long a leader may be silent before it is suspected. Its phase then takes one more
     /// time-out.
+    #[inline]
     pub(super) fn election_timeout(&self) -> u64 {
         self.timeout / 2
+    }
+
+    /// How much later than on an idle local network the first bytes of an answer may come.
+    pub(super) fn answer_delay(&self) -> u64 {
+        self.round_trip + self.stalls_with(self.stall)
+    }
+
+    /// How much longer than usual this replica may be silent at present. Its heartbeats may wait
+    /// behind other bytes.
+    pub(super) fn silence_of(&self, latency: &Latency) -> u64 {
+        self.stalls_with(latency.stall).saturating_add(self.allowance())
+    }
+
+    fn stalls_with(&self, stall: u64) -> u64 {
+        STALLS_PER_TIMEOUT / 2 * stall.max(self.own.stall)
+    }
+
+    pub(super) fn reading(&self) -> Reading {
+        self.own
+    }
+
+    pub(super) fn sync(&self) -> u64 {
+        self.sync
+    }
+
+    /// Takes the latencies of the other replicas that answer, of a cluster of `n`. A slow replica
+    /// does not delay a failover, unless it leads or a majority needs it.
+    pub(super) fn set_latencies(
+        &mut self,
+        n: usize,
+        others: &[&Latency],
+        leader: Option<&Latency>,
+    ) {
+        self.round_trip = others.iter().map(|latency| latency.round_trip()).max().unwrap_or(0);
+
+        let mut stalls: Vec<u64> = others.iter().map(|latency| latency.stall).collect();
+        stalls.sort_unstable();
+        stalls.truncate(n / 2);
+        self.stall = stalls.into_iter().fold(leader.map_or(0, |leader| leader.stall), u64::max);
+    }
+
+    /// The connection to a replica has ended, so nothing is on its way there. `has_commands`: it
+    /// gets the commands of this one.
+    pub(super) fn note_disconnect(&mut self, peer: Pid, has_commands: bool) {
+        self.disconnected.push(peer);
+        if has_commands {
+            self.upload.lose();
+        }
+    }
+
+    /// Tells the node that orders about this turn.
+    #[inline]
+    pub(super) fn end_turn(&mut self, mut meter: Meter<'_>, times: TurnTimes) {
+        meter.note_turn(times.began, times.ended);
+        self.sync = times.sync.unwrap_or(self.sync);
+        while let Some(peer) = self.disconnected.pop() {
+            meter.note_disconnect(peer);
+        }
+    }
+
+    #[inline]
+    pub(super) fn is_due(&self, now: u64) -> bool {
+        now >= self.update_at
+    }
+
+    /// The next update takes this reading, and not that of the slots' node.
+    pub(super) fn read_segment(&mut self, reading: Reading) {
+        self.own = reading;
+        self.is_of_segment = true;
+    }
+
+    fn update(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
+        self.update_at = now + UPDATE_PERIOD;
+        if !std::mem::take(&mut self.is_of_segment) {
+            self.own = node.meter().reading(now);
+        }
+
+        let stalls = STALLS_PER_TIMEOUT * self.stall.max(self.own.stall);
+        let wanted = self.configured.max(ROUND_TRIPS_PER_TIMEOUT * self.round_trip + stalls);
+        // A change makes the node forget what its rounds have learned, so jitter causes none.
+        let is_relieved = wanted == self.configured && wanted < self.timeout;
+        if is_relieved || wanted.abs_diff(self.timeout) > self.timeout / 8 {
+            self.timeout = wanted;
+            node.set_round_timeout(wanted);
+        }
     }
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[inline]
     pub(super) fn update_timing(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
-        let timing = &mut self.timing;
-        if now < timing.read_wall_clock_at {
-            return;
-        }
-        timing.read_wall_clock_at = now + WALL_CLOCK_PERIOD;
-        self.replica.set_clock(self.env.system.unix_time());
-        let wanted = timing.configured.max(ROUND_TRIPS_PER_TIMEOUT * timing.round_trip);
-        // A change makes the node forget what its rounds have learned, so jitter causes none.
-        if wanted.abs_diff(timing.timeout) > timing.timeout / 8 {
-            timing.timeout = wanted;
-            node.set_round_timeout(wanted);
+        if self.timing.is_due(now) {
+            self.replica.set_clock(self.env.system.unix_time());
+            self.timing.update(node, now);
+            self.timing.upload.update(
+                now,
+                self.replica.forwarded_bytes(),
+                self.replica.own_applied(),
+            );
+            self.replica.set_allowance(self.timing.allowance());
         }
     }
 }

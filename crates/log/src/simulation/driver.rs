@@ -39,6 +39,8 @@ pub(super) struct Machine {
     pub(super) turn_time: Cell<u64>,
     /// What each sync and each command take besides.
     pub(super) limits: Cell<Limits>,
+    /// How often a replica has waited for its next turn.
+    pub(super) turns: Cell<u64>,
     /// How many hundredths its monotonic clock is fast.
     pub(super) drift: Cell<u64>,
     pub(super) is_port_taken: Cell<bool>,
@@ -283,6 +285,7 @@ impl<S: StateMachine, F: Protocol> Platform for Process<'_, '_, S, F> {
 
     async fn wait(&mut self, sleep: Duration) -> Result<u64, NetError> {
         let Driver { machine, network, .. } = self.driver;
+        machine.turns.update(|turns| turns + 1);
         let turn_time = 1000 + network.borrow_mut().random.below(machine.turn_time.get());
         machine.blocked_until.set(self.driver.now() + turn_time);
 

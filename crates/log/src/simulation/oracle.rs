@@ -97,6 +97,20 @@ pub(super) struct Fork {
     pub(super) from: u64,
 }
 
+/// The time between two answers.
+#[derive(Default)]
+pub(super) struct Silence {
+    since: u64,
+    pub(super) longest: u64,
+}
+
+impl Silence {
+    fn end(&mut self, now: u64) {
+        self.longest = self.longest.max(now - self.since);
+        self.since = now;
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Oracle {
     /// An operator has done what no log survives, so histories may differ.
@@ -129,9 +143,7 @@ pub(super) struct Oracle {
     /// The requests and the subscribers that wait for a client of any replica to take them up.
     pub(super) retries: VecDeque<Retry>,
     pub(super) cursors: VecDeque<Cursor>,
-    /// When the last answer was given, and the longest time between two.
-    answered_at: u64,
-    pub(super) silence: u64,
+    pub(super) silence: Silence,
     /// Set by a read that runs although its client has given up.
     pub(super) expired_reads_run: Arc<AtomicBool>,
     pub(super) coverage: Coverage,
@@ -278,7 +290,7 @@ batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [
 
     pub(super) fn answer(&mut self, now: u64, operation: usize, is_read: bool, answer: Answer) {
         self.history[operation].returned = Some((now, answer.sum));
-        self.silence = self.silence.max(now - std::mem::replace(&mut self.answered_at, now));
+        self.silence.end(now);
         self.count(if is_read { "reads" } else { "writes" });
         self.acknowledge(
             (!is_read).then_some(self.first_id + operation as u32),

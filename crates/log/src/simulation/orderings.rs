@@ -6,6 +6,7 @@ use super::resources::run_limited;
 use super::storm::run_among;
 use crate::{Batches, Ordering};
 use heardof_algorithms::{Raft, StableLog};
+use heardof_sim::platform::Kind;
 use std::sync::LazyLock;
 
 /// The names for [`run_ordered`]. With the last, the operator changes among the others.
@@ -14,36 +15,33 @@ pub const ORDERINGS: [&str; 4] = ["slots", "raft", "stable_log", "mixed"];
 static RAFT: LazyLock<Ordering> = LazyLock::new(Ordering::of::<Raft<Batches>>);
 static STABLE_LOG: LazyLock<Ordering> = LazyLock::new(Ordering::of::<StableLog<Batches>>);
 
-/// What a run puts the cluster through.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Kind {
-    /// Those of [`run`](super::run).
-    Faults,
-    /// Lasting limits of its resources.
-    Limits,
-}
-
-/// Like [`run`](super::run), with small segments of one of the [`ORDERINGS`].
-pub fn run_ordered(ordering: &str, kind: Kind, seed: u64, is_traced: bool) -> Coverage {
-    let orderings = match ordering {
+fn orderings_named(ordering: &str) -> Vec<Ordering> {
+    match ordering {
         "slots" => vec![],
         "raft" => vec![RAFT.clone()],
         "stable_log" => vec![STABLE_LOG.clone()],
         "mixed" => vec![Ordering::slots(), RAFT.clone(), STABLE_LOG.clone()],
         _ => panic!("expected one of {ORDERINGS:?}, found {ordering}"),
-    };
+    }
+}
+
+/// Like [`run`](super::run), with small segments of one of the [`ORDERINGS`].
+pub fn run_ordered(ordering: &str, kind: Kind, seed: u64, is_traced: bool) -> Coverage {
+    let orderings = orderings_named(ordering);
     match kind {
         Kind::Faults => run_among(seed, orderings, is_traced),
-        Kind::Limits => run_limited(seed, orderings, is_traced),
+        Kind::Resources => run_limited(seed, orderings, is_traced),
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::super::resources::run_under;
     use super::super::world::{Crash, Shape, World};
     use super::super::{MS, TIMEOUT};
     use super::*;
     use crate::environment::lock;
+    use heardof_sim::platform::{Conditions, Limits, Random};
     use heardof_test_support::by_tier;
     use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -65,9 +63,10 @@ mod tests {
             if seed >= 18 && missing.is_empty() {
                 return;
             }
-            let again = format!("to repeat: log-canaries trace {seed} {ordering}");
+            let again = format!("to repeat: log-canaries trace {seed} {ordering} faults");
             let covered =
-                std::panic::catch_unwind(|| run_ordered(ordering, Kind::Faults, seed, false)).expect(&again);
+                std::panic::catch_unwind(|| run_ordered(ordering, Kind::Faults, seed, false))
+                    .expect(&again);
             missing.retain(|event| covered.get(event).is_none_or(|count| *count == 0));
         }
         panic!("no run has {missing:?}");
@@ -100,6 +99,29 @@ mod tests {
         assert!(failed.is_empty(), "{failed:#?}");
     }
 
+    #[test]
+    #[ignore = "slow"]
+    fn random_runs_need_no_more_than_their_resources_allow() {
+        for (seed, ordering) in (0..by_tier(6, 60)).zip(["slots", "stable_log"].iter().cycle()) {
+            let again = format!("to repeat: log-canaries trace {seed} {ordering} resources");
+            std::panic::catch_unwind(|| run_ordered(ordering, Kind::Resources, seed, false))
+                .expect(&again);
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn slow_disks_and_narrow_links_are_endured() {
+        let slow = Limits { sync: 300 * MS, ..Limits::default() };
+        let narrow = Limits { byte_time: 1000, ..Limits::default() };
+        for ordering in ["slots", "stable_log"] {
+            for (limits, command_bytes) in [(slow, 2000), (narrow, 1_200_000)] {
+                let conditions = Conditions { limits: vec![limits; 3], command_bytes };
+                run_under(&conditions, Random::new(0), orderings_named(ordering), false);
+            }
+        }
+    }
+
     fn cluster(ordering: &Ordering) -> World {
         let shape = Shape {
             replicas: 3,
@@ -126,10 +148,10 @@ mod tests {
                 world.run_for(20 * TIMEOUT);
 
                 let before = world.oracle.borrow().coverage["seals"];
-                world.oracle.borrow_mut().silence = 0;
+                world.oracle.borrow_mut().silence.longest = 0;
                 world.run_for(10 * TIMEOUT);
                 let seals = world.oracle.borrow().coverage["seals"] - before;
-                let silence = world.oracle.borrow().silence;
+                let silence = world.oracle.borrow().silence.longest;
                 assert!(
                     seals > 5 && silence < TIMEOUT,
                     "{ordering:?} without {down:?}: {seals} seals, {silence} ns"

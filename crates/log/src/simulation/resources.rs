@@ -8,7 +8,7 @@ use super::ledger::{Answer, Command};
 use super::oracle::Coverage;
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT};
-use crate::environment::lock;
+use crate::ordering::Orderings;
 use crate::{MAX_PROPOSAL, Ordering, Pending};
 use heardof_sim::platform::{Conditions, Limits, Random, Usage};
 use std::cell::RefCell;
@@ -16,8 +16,8 @@ use std::task::Poll;
 
 /// The rest of a command takes less than this.
 const COMMAND_OVERHEAD: u64 = 100;
-/// How long the cluster may take to notice that its limits have ended, in steps under them.
-const RECOVERY_STEPS: u64 = 8;
+/// The cluster may need so many writes at each member to notice that its limits have ended.
+const RECOVERY_WRITES: usize = 10;
 /// How long a failover takes at most without limits.
 const FAILOVER: u64 = 16 * TIMEOUT;
 
@@ -57,7 +57,11 @@ impl World {
     }
 
     fn written_bytes(&self) -> u64 {
-        self.hosts.iter().map(|host| lock(&host.volume).written_bytes).sum()
+        self.hosts.iter().map(|host| host.written_bytes).sum()
+    }
+
+    fn turns(&self) -> u64 {
+        self.hosts.iter().map(|host| host.machine.turns.get()).sum()
     }
 
     fn propose_padded(&mut self, host: usize, length: u64) -> Open {
@@ -72,10 +76,11 @@ impl World {
     }
 
     /// Runs until all commands are answered. None may take longer than `patience`.
-    fn write(&mut self, mut writers: Vec<Writer>, patience: u64) -> Usage {
+    fn measure_writes(&mut self, mut writers: Vec<Writer>, patience: u64) -> Usage {
         let began = self.now();
         let sent = self.network.borrow().sent_bytes;
         let written = self.written_bytes();
+        let turns = self.turns();
         let lengths = writers.iter().map(|writer| &writer.lengths);
         let mut usage = Usage {
             command_bytes: lengths.clone().flatten().sum(),
@@ -113,6 +118,11 @@ impl World {
         usage.duration = self.now() - began;
         usage.sent_bytes = self.network.borrow().sent_bytes - sent;
         usage.written_bytes = self.written_bytes() - written;
+
+        // A replica that waits for a link or a disk sleeps.
+        let members = self.hosts.len() as u64;
+        let enough = members * (usage.duration / MS + 1000) + usage.sent_bytes / 100;
+        assert!(self.turns() - turns <= enough, "{} turns for {usage:?}", self.turns() - turns);
         usage
     }
 
@@ -144,34 +154,34 @@ impl World {
         let victim = self.random.pick(&[leader, other]);
         self.crash(victim, Crash::Power);
 
-        let host = (victim + 1 + self.random.below(members.len() as u64 - 1) as usize) % members.len();
-        self.write(vec![Writer { host, lengths: vec![10], open: None }], patience);
+        let host =
+            (victim + 1 + self.random.below(members.len() as u64 - 1) as usize) % members.len();
+        self.measure_writes(vec![Writer { host, lengths: vec![10], open: None }], patience);
         self.start(victim);
     }
 
     fn await_ordered_handles(&mut self) {
         self.await_preferred_ordering();
-        self.recover("not all members are open", |world| {
-            world.is_whole() && world.members().into_iter().all(|host| world.handle(host).is_some())
-        });
+        self.await_handles();
     }
 
     fn write_at_all(&mut self, count: usize) {
         let writer = |host| Writer { host, lengths: vec![10; count], open: None };
-        self.write(self.members().into_iter().map(writer).collect(), 30_000 * MS);
+        self.measure_writes(self.members().into_iter().map(writer).collect(), 30_000 * MS);
     }
 
     fn endure(&mut self, conditions: &Conditions) {
+        self.impose(&vec![Limits::default(); self.hosts.len()]);
         self.await_ordered_handles();
         self.write_at_all(1);
-        let pause = self.random.pick(&[0, TIMEOUT, 3000 * MS]);
+        let pause = self.random.pick(&[0, TIMEOUT, 1500 * MS]);
         self.run_for(pause);
 
         self.impose(&conditions.limits);
         let writers = self.draw_writers(self.members(), conditions.command_bytes);
         let open_bytes = conditions.command_bytes * writers.len() as u64;
         let patience = conditions.longest_latency(open_bytes);
-        conditions.judge(&self.write(writers, patience));
+        conditions.judge(&self.measure_writes(writers, patience));
         self.count("runs with limited resources");
 
         if self.random.one_in(3) {
@@ -182,10 +192,11 @@ impl World {
         // Bytes that a narrow link has taken still arrive at its pace.
         self.calm();
         self.await_ordered_handles();
-        self.run_for(RECOVERY_STEPS * conditions.step());
-        self.write_at_all(8);
-        self.run_for(3000 * MS);
-        self.write_at_all(2);
+        self.run_for(conditions.aftermath());
+        for _ in 0..RECOVERY_WRITES {
+            self.write_at_all(1);
+            self.run_for(2 * TIMEOUT);
+        }
 
         self.fail_over(FAILOVER);
         self.check();
@@ -196,21 +207,31 @@ impl World {
 pub(super) fn run_limited(seed: u64, orderings: Vec<Ordering>, is_traced: bool) -> Coverage {
     let mut random = Random::new(seed);
     let replicas = random.pick(&[3, 3, 3, 5]);
-    let conditions = Conditions::draw(&mut random, replicas, MAX_PROPOSAL as u64 - COMMAND_OVERHEAD);
+    let conditions =
+        Conditions::draw(&mut random, replicas, MAX_PROPOSAL as u64 - COMMAND_OVERHEAD);
+    run_under(&conditions, random, orderings, is_traced)
+}
 
-    // A log that is retained for less than a command would be replaced by the state.
-    let size_divisor = (MAX_PROPOSAL as u64 / 16 / conditions.command_bytes).clamp(1, 64);
+pub(super) fn run_under(
+    conditions: &Conditions,
+    mut random: Random,
+    orderings: Vec<Ordering>,
+    is_traced: bool,
+) -> Coverage {
+    let replicas = conditions.limits.len();
+    // Journals, segments and the retained log keep their proportions, and hold all commands.
+    let size_divisor = (MAX_PROPOSAL as u64 / 32 / conditions.command_bytes).clamp(1, 64);
     let shape = Shape { replicas, has_disks: true, is_typed: true, has_store: false, size_divisor };
     let mut world = World::new(random.number(), shape);
     world.is_traced = is_traced;
     world.trace(format_args!("{shape:?}, {conditions:?}"));
 
     world.use_orderings(orderings);
-    let segment_bytes = random.pick(&[20_000, 1 << 20, 8 << 20]);
+    let segment_bytes = random.pick(&[20_000, Orderings::default().segment_bytes / size_divisor]);
     for host in &world.hosts {
         host.machine.orderings.borrow_mut().segment_bytes = segment_bytes;
     }
 
-    world.endure(&conditions);
+    world.endure(conditions);
     world.oracle.borrow().coverage.clone()
 }

@@ -60,8 +60,7 @@ impl World {
     #[cfg(test)]
     fn import(&mut self, ids: &[u32]) -> Result<u64, RestoreError> {
         let env = self.tool(&self.hosts[0].volume.clone());
-        let command =
-            |&id| Ok::<_, Infallible>(Command { id, amount: 1, ..Command::default() });
+        let command = |&id| Ok::<_, Infallible>(Command { id, amount: 1, ..Command::default() });
         let builder = crate::Builder::new(alone(0));
         if self.shape.has_store {
             builder.import_in(&env, self.open_store(0), ids.iter().map(command))

@@ -74,7 +74,7 @@ fn random_runs_lose_no_acknowledged_write() {
         }
         let again = format!(
             "to repeat: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin \
-             log-canaries -- trace {seed}"
+             log-canaries -- trace {seed} faults"
         );
         let covered = std::panic::catch_unwind(|| run(seed, false)).expect(&again);
         covered
@@ -141,10 +141,7 @@ impl World {
 
     /// Sends commands that change nothing.
     fn send(&self, end: End, count: usize) {
-        self.network.borrow_mut().send(
-            end,
-            request(false, Command::default()).repeat(count),
-        );
+        self.network.borrow_mut().send(end, request(false, Command::default()).repeat(count));
     }
 
     /// How long one such command takes.
@@ -228,10 +225,10 @@ fn another_replica_leads_within_three_time_outs() {
             world.load = Some(5 * MS);
             world.run_for(5 * TIMEOUT);
             fault(&mut world);
-            world.oracle.borrow_mut().silence = 0;
+            world.oracle.borrow_mut().silence.longest = 0;
             world.run_for(10 * TIMEOUT);
             assert_ne!(world.leader_at(1), 0, "seed {seed}");
-            let silence = world.oracle.borrow().silence;
+            let silence = world.oracle.borrow().silence.longest;
             world.check();
             silence
         };

@@ -80,6 +80,8 @@ pub(super) struct Host {
     /// When its next background task runs.
     task_at: u64,
     pub(super) clients: Clients,
+    /// What its replicas have written, without the files that background tasks prepare.
+    pub(super) written_bytes: u64,
     /// The error with which its last process has ended.
     pub(super) error: Option<ReplicaError>,
 }
@@ -167,6 +169,7 @@ impl World {
             is_terminated: false,
             task_at: u64::MAX,
             clients: Clients::new(host, Access::Stopped),
+            written_bytes: 0,
             error: None,
         });
         host
@@ -351,8 +354,13 @@ impl World {
     /// Lets a replica run until it waits again.
     fn step(&mut self, host: usize) {
         self.enter(host);
-        let Some((replica, _)) = &mut self.hosts[host].running else { return };
+        let Host { running: Some((replica, _)), volume, written_bytes, .. } = &mut self.hosts[host]
+        else {
+            return;
+        };
+        let before = lock(volume).written_bytes;
         let ended = poll(replica);
+        *written_bytes += lock(volume).written_bytes - before;
         self.after_work(host, ended);
     }
 

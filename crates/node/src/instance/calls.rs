@@ -412,10 +412,10 @@ fn write_down<P: Process, M: Value>(
         miss(mailbox, shared);
     }
     if shared.config.tell {
-        shared.before = outputs(state);
+        shared.ending.before = outputs(state);
     }
     if shared.config.record {
-        shared.heard = mailbox
+        shared.ending.heard = mailbox
             .iter()
             .map(|(q, message)| (q, digest_in(&mut shared.scratch, message)))
             .collect();

@@ -5,6 +5,7 @@
 use super::calls::{Asks, Miss, Pools, Why};
 use super::life::Awaits;
 use super::{Instance, Turn};
+use crate::flow::Flow;
 use crate::long_lived::{Attempt, Offer, Shortcuts};
 use crate::pacing::{NextPhase, OpenRound, Pacing, Pass, Wait};
 use crate::shared::{Doing, Shared};
@@ -73,6 +74,8 @@ impl<P: Process> Instance<P> {
         if self.faulty > 0 {
             // A faulty process could claim every phase, or answer probes and nothing else.
             pacing(turn.shared).settings.shortcuts = Shortcuts::None;
+            // It could also announce any delay.
+            turn.shared.resources = None;
             // Synchronous rounds follow a fixed schedule, so a pause would use up their time.
             if turn.shared.assumes_synchrony() {
                 pacing(turn.shared).settings.rests = false;
@@ -150,10 +153,13 @@ impl<P: Process> Instance<P> {
         // A liar could claim any round trip, and assumed synchrony needs equal time-outs.
         let is_synchronous =
             turn.shared.assumes_synchrony() && !pacing(turn.shared).has_shortcuts();
-        if !self.is_benign() || is_synchronous || !pacing(turn.shared).links.begin_pings(turn.now) {
+        if !self.is_benign() || is_synchronous || !pacing(turn.shared).links.are_pings_due(turn.now)
+        {
             return;
         }
 
+        let allowance = turn.shared.transfer_allowance(turn.now);
+        pacing(turn.shared).links.begin_pings(turn.now, allowance);
         for q in turn.shared.others() {
             turn.shared.report_links(q, turn.now, Signal::ping);
             if pacing(turn.shared).begin_probe(turn.now, q) {
@@ -181,6 +187,10 @@ impl<P: Process> Instance<P> {
         is_skipped: bool,
     ) {
         let paced = pacing(turn.shared);
+        if paced.links.take_relief() {
+            self.clock.lower_to(paced.links.timeout());
+        }
+
         let grows = self.clock.is_too_short();
         if is_skipped || !grows && self.round < paced.links.shrinks_from {
             return self.clock.start(turn.now, by_deadline);
@@ -203,6 +213,7 @@ impl<P: Process> Instance<P> {
         self.extra.get_or_insert_default().wake_at = paced.rests_until(0);
 
         let timeout = self.clock.timeout().max(paced.links.timeout());
+        paced.links.round_began_with = timeout;
         let extra = if paced.is_led(self.ctx.coordinator()) { timeout / 2 } else { 0 };
         self.clock.postpone(turn.now, timeout.saturating_add(extra));
     }
@@ -232,19 +243,27 @@ impl<P: Process> Instance<P> {
         let Some(paced) = turn.shared.pacing.as_mut().filter(|paced| paced.has_shortcuts()) else {
             return Wait::Usual;
         };
-        turn.shared.send_queues.fetching_peers().for_each(|q| paced.links.note_upload(q));
+        let flow = turn.shared.resources.as_ref().map(|resources| &resources.flow);
+        let congested = flow.into_iter().flat_map(Flow::congested_peers);
+        let fetching = turn.shared.send_queues.fetching_peers().chain(congested);
+        fetching.for_each(|q| paced.links.note_upload(q));
 
-        let (paced, unheard) = self.unheard(turn.shared, turn.pools);
+        let (paced, _) = self.unheard(turn.shared, turn.pools);
         if paced.pass == Pass::Skip || paced.gives_up_on(self.ctx.coordinator()) {
             return Wait::Abandoned;
         }
+
+        let times = turn.shared.times(turn.now);
+        let Shared { pacing, resources, unheard, .. } = turn.shared;
+        let is_uploading = |q: &Pid| resources.iter().any(|all| all.flow.is_delayed(times, *q));
         let open = OpenRound {
             round: self.round,
             phase: self.ctx.phase().number(),
             unheard,
             behind: self.rounds_behind(),
+            awaits_upload: unheard.iter().any(is_uploading),
         };
-        paced.wait(turn.now, &open)
+        pacing.as_mut().map_or(Wait::Usual, |paced| paced.wait(turn.now, &open))
     }
 
     /// Before `update`, which empties the mailbox: notes who has spoken.
@@ -346,6 +365,11 @@ impl<P: Process> Instance<P> {
             return;
         }
         pacing(shared).peer_entered(from, section.round);
+        if let (Some(resources), Some(finished)) =
+            (&mut shared.resources, section.round.checked_sub(1))
+        {
+            resources.flow.discard_finished(from, self.id, finished);
+        }
         // A resting instance sends nothing else from which the peer could learn that it is behind.
         // Late messages of the last phase are normal, but a `Pull` shows that its sender still
         // waits.

@@ -14,7 +14,7 @@ impl<P: Process> Instance<P> {
     #[cold]
     #[inline(never)]
     pub(super) fn record(&mut self, shared: &mut Shared) {
-        let heard = std::mem::take(&mut shared.heard);
+        let heard = std::mem::take(&mut shared.ending.heard);
         let (coin, request, state) = (self.drawn(), self.asked(shared), self.digest(shared));
         let record = RoundRecord { round: self.round as usize, state, coin, heard, request };
         shared.emit(self.id, Output::Record(Record::Round(record)));
@@ -45,7 +45,7 @@ impl<P: Process> Instance<P> {
     #[cold]
     #[inline(never)]
     pub(super) fn changes(&mut self, shared: &mut Shared) {
-        let before = std::mem::take(&mut shared.before);
+        let before = std::mem::take(&mut shared.ending.before);
         for ((field, old), (_, value)) in before.into_iter().zip(outputs(&self.state)) {
             if old != value {
                 let changed = Output::Changed { round: self.round, field, value };

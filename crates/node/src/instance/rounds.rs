@@ -85,18 +85,26 @@ impl<P: Process> Instance<P> {
         if turn.shared.is_extended() {
             return self.why_leave_extended(turn);
         }
-        self.why_stop_waiting(turn, self.clock.expired(turn.now))
+        let expired = self.clock.expired(turn.now)
+            && self
+                .clock
+                .expired_for(turn.shared.allowance(turn.now, self.clock.timeout()), turn.now);
+        self.why_stop_waiting(turn, expired)
     }
 
     /// The same for a node with shortcuts or large messages.
     #[inline(never)]
     fn why_leave_extended(&mut self, turn: &mut Turn<'_, P>) -> Option<Why> {
         let (now, incoming) = (turn.now, turn.shared.incoming.as_ref()?);
-        if incoming.is_moving(self.id, self.round, now) {
+        if incoming.is_moving(self.id, self.round, || turn.shared.transfer_time(now)) {
             return None;
         }
-        let is_transferring = turn.shared.send_queues.is_transferring(self.id, now);
-        let expired = self.clock.expired_for(incoming.allowance(now), now) && !is_transferring;
+
+        let expired = self.clock.expired(now) && {
+            let allowance = turn.shared.allowance(now, self.clock.timeout());
+            self.clock.expired_for(allowance.max(incoming.allowance(now)), now)
+                && !turn.shared.send_queues.is_transferring(self.id, turn.shared.transfer_time(now))
+        };
         match self.wait(turn) {
             Wait::Over => Some(Why::Enough),
             Wait::Abandoned => Some(Why::CatchUp),

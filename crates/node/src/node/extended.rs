@@ -10,7 +10,7 @@ use crate::limits::MAX_LARGE_MESSAGE;
 use crate::long_lived::{Attempt, LongLived, Offer};
 use crate::output::Output;
 use crate::pacing::{Pacing, Stream};
-use crate::signal::{Fragment, Signal};
+use crate::signal::{FlowSignal, Fragment, Signal};
 use crate::storage::NODE_KEY;
 use crate::wire::{Section, SectionKind, Sections};
 use crate::{Config, InstanceId, StartError};
@@ -31,6 +31,7 @@ impl<P: Process> Node<P> {
     /// - It does not wait for processes that are silent, and skips their phases, where the
     ///   algorithm allows that. While requests wait, a slow process gets a small share of the time.
     /// - Its time-outs follow the round trips, and it relays frames around a link that is down.
+    /// - It sends no faster than a link delivers, and its rounds wait for long messages.
     /// - With [`Config::park`] it keeps a journal. [`Output::Persist`] then has a key in the place
     ///   of the instance, and no frame leaves until [`handle_durable`](Node::handle_durable) has
     ///   confirmed the keys before it.
@@ -52,6 +53,7 @@ impl<P: Process> Node<P> {
         node.shared.journal = is_durable.then(|| Box::new(Journal::new(settings.defers_syncs)));
         node.shared.early.allow_backlog();
         node.allow_large_messages();
+        node.adapt_to_resources();
         if settings.checks_amnesia {
             node.check_amnesia();
         }
@@ -100,6 +102,7 @@ impl<P: Process> Node<P> {
     /// [`handle_start`](Node::handle_start).
     pub fn expect_liars(&mut self, faulty: usize) {
         self.gathering.faulty = faulty;
+        self.shared.resources.take_if(|_| faulty > 0);
         self.admission.iter_mut().for_each(|admission| admission.faulty = faulty);
         self.guard.iter_mut().for_each(|guard| guard.faulty = faulty);
     }
@@ -243,8 +246,9 @@ impl<P: Process> Node<P> {
     /// Frees the transfers that have stalled.
     #[inline(never)]
     pub(super) fn expire_transfers(&mut self) {
-        self.shared.incoming.iter_mut().for_each(|incoming| incoming.expire(self.now));
-        self.shared.send_queues.expire_transfers(self.now);
+        let by = self.shared.transfer_time(self.now);
+        self.shared.incoming.iter_mut().for_each(|incoming| incoming.expire(by));
+        self.shared.send_queues.expire_transfers(self.now, by);
     }
 
     #[inline(never)]
@@ -257,8 +261,8 @@ impl<P: Process> Node<P> {
     ) {
         let Some(sections) = self.screen(from, sections) else { return };
         self.shared.pacing.iter_mut().for_each(|pacing| pacing.heard(from));
-        if sections.is_empty() && !self.gathering.lasts() {
-            self.shared.send(from, SectionKind::Here, 0, 0, &[]);
+        if sections.is_empty() {
+            self.handle_hello(now, from);
         }
         let singles = |all: Section<'_>| (0..u64::from(all.count)).map(move |k| all.instance + k);
         for section in sections {
@@ -271,6 +275,14 @@ impl<P: Process> Node<P> {
                 signal
             {
                 self.admission_signal(from, section.round, signal);
+            } else if let Some(Signal::Flow(signal)) = signal {
+                self.flow_signal(now, from, signal);
+                if matches!(signal, FlowSignal::Delay { length: 1.., .. })
+                    && self.shared.pacing.is_some()
+                {
+                    self.extend_round(now, LONG_LIVED, app);
+                    self.shared.pacing.iter_mut().for_each(|pacing| pacing.postpone_retry(now));
+                }
             } else if self.is_admitted() {
                 if self.gathering.lasts() {
                     self.gather(now, Some(from), app);
@@ -298,6 +310,15 @@ impl<P: Process> Node<P> {
             node.event(now, place, app, |instance, turn| instance.review(turn));
             false
         });
+    }
+
+    /// A transfer has made progress. However long it has taken so far, the round has a whole
+    /// time-out for what follows it.
+    fn extend_round(&mut self, now: u64, instance: InstanceId, app: &mut dyn App<P>) {
+        let timeout = self.shared.timeout();
+        if let Some(place) = self.place_of(instance).filter(|_| self.shared.resources.is_some()) {
+            self.event(now, place, app, |instance, _| instance.extend_round(now, timeout));
+        }
     }
 
     fn admission_signal(&mut self, from: Pid, nonce: u64, signal: Signal<'_>) {
@@ -354,6 +375,9 @@ impl<P: Process> Node<P> {
                 );
                 self.shared.counters.lane_full += u64::from(!is_sent);
                 self.shared.announce_huge_message(now);
+                if offset != u32::MAX {
+                    self.extend_round(now, instance, app);
+                }
             }
             Some(Signal::Busy { bytes }) => self
                 .shared
@@ -381,7 +405,9 @@ impl<P: Process> Node<P> {
                 | Signal::Relay { .. }
                 | Signal::Relayed { .. }),
             ) => self.link_signal(now, from, signal, app),
-            Some(Signal::Introduce | Signal::NeverHeard | Signal::HeardBefore) => {}
+            Some(
+                Signal::Introduce | Signal::NeverHeard | Signal::HeardBefore | Signal::Flow(_),
+            ) => {}
         }
     }
 

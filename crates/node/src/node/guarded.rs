@@ -135,6 +135,11 @@ impl<P: Process> Node<P> {
             for q in guard.tick(self.now, is_admitted) {
                 self.shared.send_queues.hello(q);
             }
+
+            // A peer that is in the middle of a slow sync must not count as unresponsive.
+            let stall =
+                self.shared.resources.as_ref().map_or(0, |all| all.stalls.estimate(self.now));
+            guard.tick_at = guard.tick_at.max(self.now.saturating_add(stall / 2));
         }
     }
 

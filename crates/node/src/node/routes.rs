@@ -20,8 +20,10 @@ impl<P: Process> Node<P> {
             return Some(to);
         }
 
-        let mut receivers = std::iter::from_fn(|| self.shared.next_durable_frame(frame));
-        let to = receivers.find(|q| !self.guard.iter().any(|guard| guard.withholds_from(*q)))?;
+        let mut to = self.next_paced_frame(frame)?;
+        while self.guard.as_ref().is_some_and(|guard| guard.withholds_from(to)) {
+            to = self.next_paced_frame(frame)?;
+        }
         self.stamp(frame);
         Some(self.route(to, frame))
     }

@@ -48,6 +48,8 @@ pub(crate) struct OpenRound<'a> {
     pub(crate) unheard: &'a [Pid],
     /// By how many rounds a peer is ahead.
     pub(crate) behind: u64,
+    /// An unheard peer has announced that its bytes wait for a link.
+    pub(crate) awaits_upload: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -120,7 +122,10 @@ impl Pacing {
             self.stragglers.wait_for(now, open.unheard);
         }
 
-        let is_hurried = has_majority && (self.has_request() || open.behind > 0);
+        // A long message that comes too late would be sent again in every phase.
+        let is_hurried = has_majority
+            && (self.has_request() || open.behind > 0)
+            && !(leads && open.awaits_upload);
         if is_hurried && open.unheard.iter().all(|q| self.suspects(*q) || self.excuses(*q, open)) {
             self.course.has_excused = true;
             return Wait::Over;
@@ -230,6 +235,11 @@ impl Pacing {
             None if earlier_leader.is_some() && self.pass != Pass::Skip => self.idle_phases = 1,
             None => {}
         }
+    }
+
+    /// Transfers hold up the rounds, so the request has not had its chance yet.
+    pub(crate) fn postpone_retry(&mut self, now: u64) {
+        self.entrusted.iter_mut().for_each(|(_, since)| *since = now);
     }
 
     pub(crate) fn is_retry_due(&self, now: u64) -> bool {

@@ -8,8 +8,10 @@ use heardof_sim::platform::{Conditions, Limits, MS, Random, Usage};
 
 /// How many commands are judged.
 const COMMANDS: usize = 12;
-/// How many commands follow the end of the limits, before a member is killed.
-const COMMANDS_TO_ADAPT: usize = 6;
+/// How many commands follow the end of the limits before a member is killed, and the pause after
+/// each.
+const COMMANDS_TO_ADAPT: usize = 12;
+const PAUSE: u64 = 100 * MS;
 /// The length of a command besides its padding, at most.
 const COMMAND_OVERHEAD: u64 = 32;
 /// The length of the commands that are not the longest, at most.
@@ -17,7 +19,7 @@ const SHORT_BYTES: u64 = 500;
 /// A command of more bytes is submitted only once, to bound the work of a run.
 const REPEATED_BYTES: u64 = 1_000_000;
 /// How long the survivors of a killed member may take for a command, without limits.
-const FAILOVER_TIME: u64 = 2 * SECOND;
+const FAILOVER_TIME: u64 = SECOND;
 /// Clients wait for so long that only the conditions decide what is too slow.
 const NO_TIMEOUT: u64 = 1_000_000 * SECOND;
 
@@ -48,11 +50,14 @@ pub(super) fn run(seed: u64, traces: bool) -> Coverage {
     set_limits(&world, &vec![Limits::default(); n]);
     world.trace(format_args!("the limits end"));
     let allowed = conditions.longest_latency(usage.open_bytes);
-    for host in (0..n).cycle().take(COMMANDS_TO_ADAPT) {
-        commit(&mut world, host, allowed, "after the limits");
-    }
+    commit(&mut world, 0, allowed, "after the limits");
     let has_converged = world.run_until(allowed, World::has_converged);
     assert!(has_converged, "a member of {algorithm:?} lacks commands after {conditions:?}");
+    world.run_for(conditions.aftermath());
+    for host in (0..n).cycle().take(COMMANDS_TO_ADAPT) {
+        commit(&mut world, host, allowed, "after the limits");
+        world.run_for(PAUSE);
+    }
 
     fail_over(&mut world);
     world.coverage()

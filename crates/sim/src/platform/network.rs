@@ -1,5 +1,5 @@
 //! The simulated network. Frames with votes may be lost, duplicated, damaged and reordered.
-//! Connections deliver their bytes in order, or break. Both share the queue of a limited link.
+//! Connections deliver their bytes in order, or break. Both share the bandwidth of a limited link.
 
 use super::{Limits, MS, Random};
 use heardof_core::Pid;
@@ -114,11 +114,13 @@ pub struct Ports {
     pub inbox: Vec<Input>,
 }
 
-/// A limited link, in one direction.
+/// A limited link, in one direction. Its frames and each of its connections have a queue, and
+/// share the bandwidth as TCP does.
 #[derive(Default)]
-struct Queue {
-    /// When its last byte has left, and when its last frame arrives.
-    idle_at: u64,
+struct Link {
+    /// When the last byte of each queue has left. That of the frames has no end.
+    idle_at: BTreeMap<Option<End>, u64>,
+    /// When the last frame arrives.
     frame_at: u64,
 }
 
@@ -136,7 +138,7 @@ pub struct Network {
     /// What hosts have sent each other.
     pub sent_bytes: u64,
     /// By sender and receiver.
-    queues: BTreeMap<(usize, usize), Queue>,
+    links: BTreeMap<(usize, usize), Link>,
     /// By time of arrival, and then in the order of sending.
     packets: BTreeMap<(u64, u64), Packet>,
     count: u64,
@@ -152,34 +154,46 @@ impl Network {
         self.weather.min_delay + self.random.below(self.weather.jitter)
     }
 
-    fn link(&self, from: usize, to: usize) -> Limits {
+    fn limits_of(&self, (from, to): (usize, usize)) -> Limits {
         let of = |host: usize| self.limits.get(host).copied().unwrap_or_default();
         of(from).combined(of(to))
     }
 
     /// Queues bytes that may leave at this time. Returns when the link has delivered them.
-    fn enqueue(&mut self, from: usize, to: usize, leaves: u64, bytes: usize) -> u64 {
-        let Limits { round_trip, byte_time, .. } = self.link(from, to);
+    fn enqueue(
+        &mut self,
+        link: (usize, usize),
+        queue: Option<End>,
+        leaves: u64,
+        bytes: usize,
+    ) -> u64 {
+        let Limits { round_trip, byte_time, .. } = self.limits_of(link);
         self.sent_bytes += bytes as u64;
         if byte_time == 0 {
             return leaves + round_trip / 2;
         }
 
-        let queue = self.queues.entry((from, to)).or_default();
-        queue.idle_at = queue.idle_at.max(leaves) + bytes as u64 * byte_time;
-        queue.idle_at + round_trip / 2
+        let queues = &mut self.links.entry(link).or_default().idle_at;
+        let begins = queues.remove(&queue).unwrap_or(0).max(leaves);
+        queues.retain(|_, idle_at| *idle_at > self.now);
+
+        // Other queues take their share for as long as they are busy.
+        let alone = bytes as u64 * byte_time;
+        let shared = queues.values().map(|idle_at| idle_at.saturating_sub(begins).min(alone));
+        let ends = begins + alone + shared.sum::<u64>();
+        queues.insert(queue, ends);
+        ends + round_trip / 2
     }
 
-    fn is_full(&self, from: usize, to: usize) -> bool {
-        let byte_time = self.link(from, to).byte_time;
-        let is_long = |queue: &Queue| queue.idle_at > self.now + MAX_QUEUED_BYTES * byte_time;
-        byte_time > 0 && self.queues.get(&(from, to)).is_some_and(is_long)
+    fn is_full(&self, link: (usize, usize)) -> bool {
+        let byte_time = self.limits_of(link).byte_time;
+        let idle_at = self.links.get(&link).and_then(|link| link.idle_at.get(&None));
+        byte_time > 0 && idle_at.is_some_and(|at| *at > self.now + MAX_QUEUED_BYTES * byte_time)
     }
 
     /// Ends all limits. Bytes that are queued keep their time of arrival.
     pub fn lift_limits(&mut self) {
-        self.limits.clear();
-        self.queues.clear();
+        self.limits.fill(Limits::default());
     }
 
     fn chance(&mut self, hundredths: u64) -> bool {
@@ -207,11 +221,11 @@ impl Network {
             (Some(until), Some((_, Cut::Clog(_)))) => until,
             _ => return,
         };
-        if self.is_full(host, to) {
+        if self.is_full((host, to)) {
             return;
         }
 
-        let delivered = self.enqueue(host, to, leaves, frame.len());
+        let delivered = self.enqueue((host, to), None, leaves, frame.len());
         let Weather { loss, twice, stale, flipped, .. } = self.weather;
         let copies = [
             (!self.chance(loss)).then_some(0),
@@ -226,9 +240,9 @@ impl Network {
             }
             let mut at = delivered + self.delay() + self.random.below(lateness);
             if !self.limits.is_empty() {
-                let queue = self.queues.entry((host, to)).or_default();
-                at = at.max(queue.frame_at);
-                queue.frame_at = at;
+                let link = self.links.entry((host, to)).or_default();
+                at = at.max(link.frame_at);
+                link.frame_at = at;
             }
             self.schedule(at, Packet::Frame { to, server, from, bytes });
         }
@@ -264,7 +278,7 @@ impl Network {
             let leaves = self.weather.blocked_until(self.now, sender, receiver).unwrap_or(self.now);
             let length = if let Packet::Bytes(_, bytes) = &packet { bytes.len() } else { 0 };
             // A lost packet is sent again.
-            at = self.enqueue(sender, receiver, leaves, length).max(self.stalled_until)
+            at = self.enqueue((sender, receiver), Some(to), leaves, length).max(self.stalled_until)
                 + self.delay()
                 + if self.chance(self.weather.loss / 4) { 20 * MS } else { 0 };
             if leaves > self.now + MAX_STALL {

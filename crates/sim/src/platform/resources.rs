@@ -14,11 +14,15 @@ const MEDIAN_STEPS: u64 = 10;
 const LONGEST_STEPS: u64 = 40;
 /// How often the bytes of a command may be transferred one after the other.
 const TRANSFERS: u64 = 10;
+/// A service may have only a megabyte in flight, and take five steps to commit it.
+const BYTES_PER_STEP: u64 = 200_000;
 /// How often each member may receive, and may write, the bytes of a command.
 const COPIES: u64 = 6;
 /// What each pair of members may send, and each member may write, besides the commands.
 const BYTES_PER_COMMAND: u64 = 16_000;
 const BYTES_PER_SECOND: u64 = 16_000;
+/// A member may be expected to be busy with a long command for so many nanoseconds a byte.
+const BUSY_TIME_PER_BYTE: u64 = 200;
 /// Timers make a step take this long even on a fast machine.
 const SHORTEST_STEP: u64 = 20 * MS;
 
@@ -116,6 +120,13 @@ impl Conditions {
         SHORTEST_STEP + round_trip + 2 * sync + self.limits.len() as u64 * apply
     }
 
+    /// How long a service may still expect these conditions after they have ended.
+    pub fn aftermath(&self) -> u64 {
+        2 * self.step()
+            + self.transfer_time(self.command_bytes).min(6 * SECOND)
+            + self.command_bytes * BUSY_TIME_PER_BYTE
+    }
+
     /// How long any command may take while so many bytes of commands are open.
     pub fn longest_latency(&self, open_bytes: u64) -> u64 {
         LONGEST_STEPS * self.step() + self.transfer_time(open_bytes)
@@ -123,6 +134,7 @@ impl Conditions {
 
     fn transfer_time(&self, bytes: u64) -> u64 {
         TRANSFERS * (bytes + BYTES_PER_COMMAND) * self.strictest().byte_time
+            + bytes / BYTES_PER_STEP * self.step()
     }
 
     /// Compares a usage with what these conditions allow.

@@ -26,6 +26,12 @@ struct Inode {
     dirty: Range<usize>,
 }
 
+/// Like `resize` with zeros, which an unoptimised build writes one by one.
+fn set_length(bytes: &mut Vec<u8>, length: usize) {
+    bytes.truncate(length);
+    bytes.extend_from_slice(&vec![0; length - bytes.len()]);
+}
+
 impl Inode {
     fn touch(&mut self, range: Range<usize>) {
         self.dirty = if self.dirty.is_empty() {
@@ -42,7 +48,7 @@ impl Inode {
 
     /// Makes the length durable, and the dirty sectors that `is_written` chooses.
     fn write_back(&mut self, length: usize, mut is_written: impl FnMut() -> bool) {
-        self.durable.resize(length, 0);
+        set_length(&mut self.durable, length);
         let end = self.dirty.end.min(length).min(self.data.len());
         for sector in (self.dirty.start / SECTOR..end.div_ceil(SECTOR)).filter(|_| is_written()) {
             let range = sector * SECTOR..((sector + 1) * SECTOR).min(length).min(self.data.len());
@@ -333,7 +339,7 @@ impl<C: BorrowMut<Content>> Write for OpenFile<C> {
                 content.room -= end - length;
             }
 
-            inode.data.resize(length.max(end), 0);
+            set_length(&mut inode.data, length.max(end));
             inode.data[start..end].copy_from_slice(&bytes[..end - start]);
             inode.touch(start..end);
             content.written_bytes += (end - start) as u64;
@@ -366,7 +372,7 @@ impl<C: BorrowMut<Content> + Send> File for OpenFile<C> {
 
     fn set_length(&mut self, length: u64) -> io::Result<()> {
         self.mount.changing(|content| {
-            content.inodes[self.inode].data.resize(length as usize, 0);
+            set_length(&mut content.inodes[self.inode].data, length as usize);
             Ok(())
         })
     }
