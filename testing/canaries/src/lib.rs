@@ -190,7 +190,7 @@ fn shows(bug: Bug) -> Canary {
 }
 
 /// The bugs of the node that show only under lasting limits of disks and links. `simulate` draws no
-/// such limits, so `log-canaries` and `runtime-canaries` look for these bugs.
+/// such limits, so `log-canaries` looks for these bugs.
 pub const OF_RESOURCES: [Bug; 2] = [Bug::StallsIgnored, Bug::FlowUncontrolled];
 
 /// All mistakes that `simulate` has to find.

@@ -12,7 +12,6 @@
 
 mod seeds;
 
-use heardof_canaries::OF_RESOURCES;
 use heardof_node::injected_bug::{Bug, inject};
 use heardof_runtime::simulation::{Kind, run};
 use std::panic::set_hook;
@@ -21,8 +20,9 @@ use std::process::ExitCode;
 const USAGE: &str = "usage: runtime-canaries [SEEDS] | bug NAME SEEDS | campaign FIRST COUNT [KIND] \
                      | trace SEED [KIND], for example: runtime-canaries campaign 0 5000 faults";
 
-/// The bugs of the node that lose a write of a runtime.
-const BUGS: [Bug; 2] = [Bug::AckBeforeSync, Bug::RenameUnsynced];
+/// The bugs of the node that lose a write of a runtime, or keep it from being committed.
+/// `StallsIgnored` is not among them: the pings of a runtime measure slow turns too.
+const BUGS: [Bug; 3] = [Bug::AckBeforeSync, Bug::RenameUnsynced, Bug::FlowUncontrolled];
 
 fn is_found(bug: Option<Bug>, seeds: u64) -> bool {
     inject(bug);
@@ -32,8 +32,7 @@ fn is_found(bug: Option<Bug>, seeds: u64) -> bool {
 }
 
 fn find_bugs(seeds: u64) -> bool {
-    let missed =
-        BUGS.into_iter().chain(OF_RESOURCES).filter(|bug| !is_found(Some(*bug), seeds)).count();
+    let missed = BUGS.into_iter().filter(|bug| !is_found(Some(*bug), seeds)).count();
     !is_found(None, seeds) && missed == 0
 }
 
