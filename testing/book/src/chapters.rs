@@ -54,6 +54,7 @@ chapters! {
     Service = "../../../docs/book/src/service.md";
     Signatures = "../../../docs/book/src/signatures.md";
     Simulate = "../../../docs/book/src/simulate.md";
+    SlowResources = "../../../docs/book/src/slow-resources.md";
     Speed = "../../../docs/book/src/speed.md";
     Sqlite = "../../../docs/book/src/sqlite.md";
     StableLog = "../../../docs/book/src/stable-log.md";
