@@ -61,7 +61,11 @@ impl Metrics {
                 load.sync / 1000,
                 "The duration of a recent sync of the journal.",
             ),
-            ("timeout_microseconds", load.timeout / 1000, "How long a round waits at present."),
+            (
+                "timeout_microseconds",
+                load.timeout / 1000,
+                "The current time-out, without transfers.",
+            ),
             (
                 "slow_turns_total",
                 load.slow_turns,

@@ -390,11 +390,13 @@ impl<S: StateMachine> Replica<S> {
             self.commands.retry.route = retry::Route::Direct;
             // What was on its way to the old leader is for the new one.
             is_lost = true;
+            if leader == self.me {
+                self.forwarded.take_back();
+            }
         }
         self.leadership.pass(slot, batch.lead());
         if batch.lead().is_none() && self.leader_of(slot) != self.me && self.proposer() != self.me {
-            // Another replica leads, and was sent them as well.
-            self.forwarded.to_propose.clear();
+            self.forwarded.set_aside(slot);
         }
         self.forwarded.is_urgent |= slot < self.forwarded.awaited;
         if self.commands.open == 0 {

@@ -527,10 +527,16 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                 self.waiting.remove(client);
                 self.replica.forget_reads(session_of(client));
                 if let Some(to) = self.peers.at(client) {
+                    let peer = Pid::new(to);
+                    let has_commands = peer == self.replica.forwards_to();
+                    // A dead replica refuses each new connection, which must not cause a copy each.
+                    if has_commands && self.heartbeats.is_reporting(to) {
+                        self.replica.note_lost_route();
+                    }
+
                     self.peers.replace_link(to, None, self.now);
                     self.heartbeats.link_is_gone(to);
-                    let peer = Pid::new(to);
-                    self.timing.note_disconnect(peer, peer == self.replica.forwards_to());
+                    self.timing.note_disconnect(peer, has_commands);
                     self.link_is_gone(to);
                 }
                 None

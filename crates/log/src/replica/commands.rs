@@ -46,7 +46,7 @@ pub(super) struct Commands {
     /// not contain the answers.
     pub(super) on_hold: bool,
     /// Commands were forwarded while this replica did not vote, and so to any replica instead of
-    /// the leader; or their route has ended with a segment.
+    /// the leader; or their route has ended with a segment or a connection.
     pub(super) are_misrouted: bool,
     pub(super) retry: Retry,
     /// Memory for records that are put together, used again and again.

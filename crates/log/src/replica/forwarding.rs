@@ -36,6 +36,9 @@ pub enum ForwardReason {
 pub(super) struct Forwarded {
     /// Commands to propose.
     pub(super) to_propose: Queue,
+    /// Early commands that were [set aside](Forwarded::set_aside), and the slot of the last ones.
+    aside: Queue,
+    aside_at: u64,
     /// Commands to hand to the leader.
     to_pass_on: Queue,
     /// The last commands that were handed to the leader.
@@ -46,6 +49,40 @@ pub(super) struct Forwarded {
     pub(super) has_hurried: bool,
     /// Reads of other replicas wait for the slots before this one.
     pub(super) awaited: u64,
+}
+
+impl Forwarded {
+    /// Another replica leads in this slot, so nothing is to be proposed. Most senders learn of that
+    /// leader, and send their commands there. But a sender that is ahead may know already that this
+    /// replica is elected, and sends nothing again. So early commands are kept for a window.
+    #[inline]
+    pub(super) fn set_aside(&mut self, slot: u64) {
+        if !self.aside.is_empty() && slot > self.aside_at + WINDOW {
+            self.aside.clear();
+        }
+
+        while let Some(part) = self.to_propose.pop() {
+            if part.arrival == Arrival::Early {
+                self.aside.push(part.incarnation, &part.records, Arrival::InTime);
+                self.aside_at = slot;
+            }
+        }
+    }
+
+    /// This replica is elected, so it proposes what was set aside before what came later.
+    pub(super) fn take_back(&mut self) {
+        std::mem::swap(&mut self.aside, &mut self.to_propose);
+        while let Some(part) = self.aside.pop() {
+            self.to_propose.push(part.incarnation, &part.records, Arrival::InTime);
+        }
+    }
+}
+
+/// Whether this replica knew that it leads when commands came.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Arrival {
+    InTime,
+    Early,
 }
 
 /// Commands of several replicas, up to [`FORWARDED`] bytes. What does not fit is sent again.
@@ -59,6 +96,7 @@ pub(super) struct Queue {
 struct Part {
     incarnation: u64,
     records: Vec<u8>,
+    arrival: Arrival,
 }
 
 impl Queue {
@@ -71,13 +109,13 @@ impl Queue {
         self.parts.len()
     }
 
-    fn push(&mut self, incarnation: u64, records: &[u8]) {
+    fn push(&mut self, incarnation: u64, records: &[u8], arrival: Arrival) {
         if self.bytes + records.len() <= FORWARDED
             && records.len() <= MOST - ORIGIN_LENGTH
             && are_commands(records)
         {
             self.bytes += records.len();
-            self.parts.push_back(Part { incarnation, records: records.to_vec() });
+            self.parts.push_back(Part { incarnation, records: records.to_vec(), arrival });
         }
     }
 
@@ -89,7 +127,7 @@ impl Queue {
         Some(part)
     }
 
-    pub(super) fn clear(&mut self) {
+    fn clear(&mut self) {
         self.parts.clear();
         self.bytes = 0;
     }
@@ -104,7 +142,7 @@ impl Queue {
     /// out.
     #[inline]
     pub(super) fn fill(&mut self, batch: &mut Vec<u8>, sessions: &mut Sessions) {
-        while let Some(Part { incarnation, records }) = self.parts.front()
+        while let Some(Part { incarnation, records, .. }) = self.parts.front()
             && batch.len() - HEADER + ORIGIN_LENGTH + records.len() <= MOST
         {
             put_origin(batch, *incarnation);
@@ -160,12 +198,15 @@ impl<S: StateMachine> Replica<S> {
                 // What waits here of the same replica comes again, and would come ever more often
                 // while everything is slow.
                 self.forwarded.to_propose.forget(incarnation);
+                self.forwarded.aside.forget(incarnation);
                 self.take_forwarded(incarnation, records);
             }
             ForwardReason::PassOn if self.proposer() == self.me => {
                 self.take_forwarded(incarnation, records)
             }
-            ForwardReason::PassOn => self.forwarded.to_pass_on.push(incarnation, records),
+            ForwardReason::PassOn => {
+                self.forwarded.to_pass_on.push(incarnation, records, Arrival::InTime)
+            }
             ForwardReason::Lead => self.asked_to_hand_over(incarnation),
         }
     }
@@ -182,14 +223,15 @@ impl<S: StateMachine> Replica<S> {
             }
             self.demand_progress();
         } else {
-            self.forwarded.to_propose.push(incarnation, records);
+            let arrival = if self.proposer() == self.me { Arrival::InTime } else { Arrival::Early };
+            self.forwarded.to_propose.push(incarnation, records, arrival);
         }
     }
 
     /// The next commands for another replica, as many as fit into a slot: for which replica, why,
     /// of which incarnation, and the records.
     pub fn forward(&mut self) -> Option<(Pid, ForwardReason, u64, &[u8])> {
-        while let Some(Part { incarnation, records }) = self.forwarded.to_pass_on.pop() {
+        while let Some(Part { incarnation, records, .. }) = self.forwarded.to_pass_on.pop() {
             if self.proposer() != self.me {
                 self.forwarded.passed_on = records;
                 return Some((
@@ -222,5 +264,36 @@ impl<S: StateMachine> Replica<S> {
     /// Own commands are not forwarded until this replica has the state of another one.
     pub(crate) fn hold(&mut self, on_hold: bool) {
         self.commands.on_hold = on_hold;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::batch::put_command;
+
+    fn push(forwarded: &mut Forwarded, incarnation: u64, arrival: Arrival) {
+        let mut records = vec![];
+        put_command(&mut records, 0, 1, b"command");
+        forwarded.to_propose.push(incarnation, &records, arrival);
+    }
+
+    fn senders(forwarded: &Forwarded) -> Vec<u64> {
+        forwarded.to_propose.parts.iter().map(|part| part.incarnation).collect()
+    }
+
+    #[test]
+    fn commands_that_overtake_the_election_are_proposed() {
+        for (elected_at, expected) in [(10 + WINDOW, &[2, 3][..]), (11 + WINDOW, &[3])] {
+            let mut forwarded = Forwarded::default();
+            push(&mut forwarded, 1, Arrival::InTime);
+            push(&mut forwarded, 2, Arrival::Early);
+            (10..=elected_at).for_each(|slot| forwarded.set_aside(slot));
+            assert!(forwarded.to_propose.is_empty());
+
+            push(&mut forwarded, 3, Arrival::Early);
+            forwarded.take_back();
+            assert_eq!(senders(&forwarded), expected);
+        }
     }
 }

@@ -213,6 +213,11 @@ impl<S: StateMachine> Replica<S> {
         self.membership.chain.leader().unwrap_or_else(|| self.leadership.last().leader)
     }
 
+    /// The first slot of that leader, unless an algorithm orders the log.
+    pub(crate) fn term_start(&self) -> u64 {
+        self.leadership.last().from
+    }
+
     /// The replica that puts the commands of this one into batches.
     #[inline]
     pub(super) fn proposer(&self) -> Pid {
@@ -280,8 +285,7 @@ impl<S: StateMachine> Replica<S> {
             self.send_again();
         }
         if self.leader() != self.me {
-            // The next leader is sent them again.
-            self.forwarded.to_propose.clear();
+            self.forwarded.set_aside(self.applied);
         }
     }
 

@@ -36,6 +36,11 @@ pub(super) struct Retry {
 }
 
 impl<S: StateMachine> Replica<S> {
+    /// The connection that carries own commands has ended, perhaps with some of them.
+    pub(crate) fn note_lost_route(&mut self) {
+        self.commands.are_misrouted |= self.commands.open > 0;
+    }
+
     /// Sends all own commands again, through another replica, if the oldest has not been applied
     /// for long. `now` is how long this replica has been awake.
     pub(super) fn retry_lost(&mut self, now: u64, patience: u64) {

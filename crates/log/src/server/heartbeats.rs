@@ -100,7 +100,13 @@ impl Heartbeats {
 
     pub(super) fn link_is_gone(&mut self, to: usize) {
         let contact = &mut self.contacts[to];
+        let had_answered = contact.answered.is_some();
         (contact.asked, contact.answered, contact.epoch) = (None, None, None);
+
+        // A majority may need a slow replica now, so the time-out has to follow at once.
+        if had_answered && self.contacts.iter().any(|contact| contact.latency.is_slow()) {
+            self.hurry();
+        }
     }
 
     /// The epoch of a replica, if its release reports that. It does not change while a connection
@@ -117,6 +123,12 @@ impl Heartbeats {
     /// Whether a replica answers heartbeats with heartbeats.
     pub(super) fn is_reporting(&self, who: usize) -> bool {
         self.contacts[who].answered.is_some_and(|(_, role)| role != Role::Earlier)
+    }
+
+    /// Whether every replica that answers has reported that it has applied so many slots.
+    pub(super) fn have_all_applied(&self, slots: u64, now: u64) -> bool {
+        let answering = self.contacts.iter().filter(|contact| contact.role(now) != Role::Silent);
+        answering.filter_map(|contact| contact.report).all(|report| report.applied >= slots)
     }
 
     /// Exchanges what is known of the delays with `timing`, in a cluster of `n` members.
@@ -484,7 +496,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let reading = self.timing.reading();
         Load {
             sync: if self.disk.is_some() { self.timing.sync() } else { 0 },
-            timeout: reading.timeout.saturating_add(reading.allowance),
+            timeout: self.timing.timeout(),
             slow_turns: reading.slow_turns,
             queued_bytes: reading.queued_bytes,
             seals: self.replica.seals(),

@@ -54,7 +54,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let timeout = self.timing.timeout();
         let mut draining = match self.shutdown.stage {
             Stage::Running => Draining {
-                deadline: self.now + u64::from(LAST) * timeout,
+                deadline: self.now + u64::from(LAST) * self.timing.timeout_for_all(),
                 ask_at: self.now,
                 asked: 0,
             },
@@ -77,7 +77,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         self.shutdown.stage = Stage::Draining(draining);
         let open = self.replica.open();
-        let has_ended = !leads && open == 0 || self.now >= draining.deadline;
+        // A slow replica that misses the last slots of this one would wait a long time-out for them.
+        let is_needed = draining.asked > 0
+            && self.timing.timeout_for_all() > self.timing.configured()
+            && !self.heartbeats.have_all_applied(self.replica.term_start(), self.now);
+        let has_ended = !leads && !is_needed && open == 0 || self.now >= draining.deadline;
         if has_ended {
             let clients = self.connections.count_clients();
             self.events.emit(

@@ -33,6 +33,8 @@ pub(super) struct Timing {
     round_trip: u64,
     /// The longest stall of the replicas that a command needs.
     stall: u64,
+    /// The longest stall of all other replicas that answer.
+    longest_stall: u64,
     /// The time-out that the node of the slots has.
     timeout: u64,
     /// Of the node that orders; `is_of_segment`: that is not the node of the slots.
@@ -66,6 +68,10 @@ impl Latency {
         self.stall = reported.min(MAX_STALL);
     }
 
+    pub(super) fn is_slow(&self) -> bool {
+        self.stall > 0
+    }
+
     /// A single long one may be a pause of the replica.
     fn round_trip(&self) -> u64 {
         self.round_trips[0].min(self.round_trips[1])
@@ -79,6 +85,7 @@ impl Timing {
             configured,
             round_trip: 0,
             stall: 0,
+            longest_stall: 0,
             timeout: configured,
             own: Reading::default(),
             is_of_segment: false,
@@ -97,6 +104,11 @@ impl Timing {
     pub(super) fn timeout(&self) -> u64 {
         // The node of an algorithm may notice slower links first.
         self.timeout.max(self.own.timeout)
+    }
+
+    /// The time-out that would apply if every replica that answers were needed.
+    pub(super) fn timeout_for_all(&self) -> u64 {
+        self.timeout().max(STALLS_PER_TIMEOUT * self.longest_stall)
     }
 
     /// How much longer transfers may delay a decision.
@@ -146,6 +158,7 @@ impl Timing {
 
         let mut stalls: Vec<u64> = others.iter().map(|latency| latency.stall).collect();
         stalls.sort_unstable();
+        self.longest_stall = stalls.last().copied().unwrap_or(0);
         stalls.truncate(n / 2);
         self.stall = stalls.into_iter().fold(leader.map_or(0, |leader| leader.stall), u64::max);
     }

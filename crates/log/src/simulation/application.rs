@@ -50,6 +50,8 @@ pub(super) trait Handle {
     fn read_ledger(&self) -> Pending<Ledger>;
     fn operate(&self, action: Action) -> Operation<Outcome>;
     fn subscribe(&self, after: u64) -> Feed;
+    #[cfg(test)]
+    fn close(&self) -> Pending<()>;
     /// What the read has seen, the position of the subscription, and the subscription.
     fn read_and_subscribe(&self) -> Later<(Answer, u64, Feed)>;
 }
@@ -110,6 +112,11 @@ impl HasLedger for Ledger {
 impl<S: HasLedger> Handle for Log<S> {
     fn propose(&self, command: Command) -> Pending<Answer> {
         Log::propose(self, command)
+    }
+
+    #[cfg(test)]
+    fn close(&self) -> Pending<()> {
+        Log::close(self)
     }
 
     fn submit(&self, id: Option<&RequestId>, command: Command) -> Request<Answer> {

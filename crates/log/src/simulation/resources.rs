@@ -192,7 +192,8 @@ impl World {
         // Bytes that a narrow link has taken still arrive at its pace.
         self.calm();
         self.await_ordered_handles();
-        self.run_for(conditions.aftermath());
+        let backlog_time = self.network.borrow().backlog_time();
+        self.run_for(conditions.aftermath().max(backlog_time));
         for _ in 0..RECOVERY_WRITES {
             self.write_at_all(1);
             self.run_for(2 * TIMEOUT);
@@ -234,4 +235,70 @@ pub(super) fn run_under(
 
     world.endure(conditions);
     world.oracle.borrow().coverage.clone()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Three replicas that have adapted to these limits, and their leader.
+    fn adapted(seed: u64, limits: impl Fn(usize) -> [Limits; 3]) -> (World, usize) {
+        let shape = Shape {
+            replicas: 3,
+            has_disks: true,
+            is_typed: true,
+            has_store: false,
+            size_divisor: 1,
+        };
+        let mut world = World::new(seed, shape);
+        world.use_orderings(vec![]);
+        world.await_ordered_handles();
+        world.write_at_all(1);
+
+        world.impose(&limits(world.hosts[0].view().leader));
+        world.run_for(2000 * MS);
+        world.write_at_all(4);
+        let leader = world.hosts[0].view().leader;
+        (world, leader)
+    }
+
+    #[test]
+    fn a_command_that_is_lost_with_its_connection_needs_no_election() {
+        let distant = Limits { round_trip: 200 * MS, ..Limits::default() };
+        let (mut world, leader) = adapted(0, |_| [distant; 3]);
+        let host = (leader + 1) % 3;
+
+        let open = Some(world.propose_padded(host, 10));
+        world.run_for(20 * MS);
+        world.network.borrow_mut().reset_connections(host, leader);
+        world.measure_writes(vec![Writer { host, lengths: vec![], open }], 800 * MS);
+
+        world.run_for(2000 * MS);
+        assert_eq!(world.hosts[host].view().leader, leader);
+    }
+
+    #[test]
+    fn a_leader_that_closes_waits_for_a_slow_follower() {
+        let slow = Limits { sync: 500 * MS, ..Limits::default() };
+        for distance in [1, 2] {
+            let limits = |leader: usize| {
+                let mut limits = [Limits::default(); 3];
+                limits[(leader + distance) % 3] = slow;
+                limits
+            };
+            let (mut world, leader) = adapted(0, limits);
+
+            let closing = RefCell::new(world.handle(leader).expect("the replica is open").close());
+            world.wake(leader);
+            let is_closed = std::cell::Cell::new(false);
+            let has_closed = world.run_until(10_000 * MS, |_| {
+                is_closed.set(is_closed.get() || poll(&mut *closing.borrow_mut()).is_ready());
+                is_closed.get()
+            });
+            assert!(has_closed, "{}", world.describe());
+
+            let host = (leader + 3 - distance) % 3;
+            world.measure_writes(vec![Writer { host, lengths: vec![10], open: None }], 2000 * MS);
+        }
+    }
 }

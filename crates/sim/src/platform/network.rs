@@ -196,6 +196,12 @@ impl Network {
         self.limits.fill(Limits::default());
     }
 
+    /// How long the links still need for the bytes that they have taken.
+    pub fn backlog_time(&self) -> u64 {
+        let queues = self.links.values().flat_map(|link| link.idle_at.values());
+        queues.max().map_or(0, |idle_at| idle_at.saturating_sub(self.now))
+    }
+
     fn chance(&mut self, hundredths: u64) -> bool {
         hundredths > 0 && self.random.below(100) < hundredths
     }
@@ -268,6 +274,19 @@ impl Network {
         if !std::mem::replace(&mut self.sockets[end].is_closed, true) {
             self.sockets[end].received = vec![];
             self.transmit(end ^ 1, Packet::Reset(end ^ 1));
+        }
+    }
+
+    /// Resets the connections that one host has opened to another. Their bytes are lost.
+    pub fn reset_connections(&mut self, from: usize, to: usize) {
+        for caller in (0..self.sockets.len()).step_by(2) {
+            if [caller, caller ^ 1].map(|end| self.sockets[end].host) == [Some(from), Some(to)] {
+                let is_lost = |end: &End| end / 2 == caller / 2;
+                self.packets
+                    .retain(|_, sent| !matches!(sent, Packet::Bytes(end, _) if is_lost(end)));
+                self.schedule(self.now, Packet::Reset(caller));
+                self.schedule(self.now, Packet::Reset(caller ^ 1));
+            }
         }
     }
 
