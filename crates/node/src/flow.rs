@@ -383,10 +383,10 @@ impl Flow {
         let link = &mut self.links[from.index()];
         link.gauge.reset();
         link.backlog.restart(oldest);
-        link.outgoing = Delay::default();
         if !link.backlog.is_empty() {
             self.due_at = 0;
         }
+        self.retract_delay(from);
     }
 
     /// Drops what waits for `q` of the long messages up to this round, which `q` has finished.
@@ -397,9 +397,13 @@ impl Flow {
 
     /// The driver has lost its connection to `q`, so no round waits for bytes from or to `q`.
     pub(crate) fn handle_disconnect(&mut self, q: Pid) {
-        let link = &mut self.links[q.index()];
-        link.announced = Delay::default();
-        if std::mem::take(&mut link.outgoing).length > 0 {
+        self.links[q.index()].announced = Delay::default();
+        self.retract_delay(q);
+    }
+
+    /// Tells the peers that no bytes for `q` wait any more.
+    fn retract_delay(&mut self, q: Pid) {
+        if std::mem::take(&mut self.links[q.index()].outgoing).length > 0 {
             self.announce();
         }
     }

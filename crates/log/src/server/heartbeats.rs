@@ -143,6 +143,10 @@ impl Heartbeats {
         };
         let others: Vec<&Latency> = (0..self.contacts.len()).filter_map(latency).collect();
         timing.set_latencies(n, &others, latency(leader.index()));
+
+        let connected = self.contacts.iter().filter(|contact| contact.answered.is_some());
+        let age = |contact: &Contact| contact.asked.map_or(0, |asked| now - asked.sent_at);
+        timing.set_unanswered(n, connected.map(age).collect());
     }
 
     /// The role of this replica has changed, and probably that of others.

@@ -35,8 +35,11 @@ pub(super) struct Timing {
     stall: u64,
     /// The longest stall of all other replicas that answer.
     longest_stall: u64,
-    /// The time-out that the node of the slots has.
     timeout: u64,
+    /// How long a majority has left heartbeats unanswered.
+    overdue: u64,
+    /// The time-out that the node of the slots has.
+    round_timeout: u64,
     /// Of the node that orders; `is_of_segment`: that is not the node of the slots.
     own: Reading,
     is_of_segment: bool,
@@ -87,6 +90,8 @@ impl Timing {
             stall: 0,
             longest_stall: 0,
             timeout: configured,
+            overdue: 0,
+            round_timeout: configured,
             own: Reading::default(),
             is_of_segment: false,
             sync: 0,
@@ -163,6 +168,13 @@ impl Timing {
         self.stall = stalls.into_iter().fold(leader.map_or(0, |leader| leader.stall), u64::max);
     }
 
+    /// Takes the age of the unanswered heartbeat, or 0, for each connection to another replica.
+    pub(super) fn set_unanswered(&mut self, n: usize, mut ages: Vec<u64>) {
+        ages.sort_unstable();
+        let of_majority = (n / 2).checked_sub(1).and_then(|last| ages.get(last));
+        self.overdue = of_majority.map_or(0, |age| MAX_ROUND_TRIP.min(*age));
+    }
+
     /// The connection to a replica has ended, so nothing is on its way there. `has_commands`: it
     /// gets the commands of this one.
     pub(super) fn note_disconnect(&mut self, peer: Pid, has_commands: bool) {
@@ -197,6 +209,7 @@ impl Timing {
         self.update_at = now + UPDATE_PERIOD;
         if !std::mem::take(&mut self.is_of_segment) {
             self.own = node.meter().reading(now);
+            self.own.timeout = self.timeout;
         }
 
         let stalls = STALLS_PER_TIMEOUT * self.stall.max(self.own.stall);
@@ -205,7 +218,13 @@ impl Timing {
         let is_relieved = wanted == self.configured && wanted < self.timeout;
         if is_relieved || wanted.abs_diff(self.timeout) > self.timeout / 8 {
             self.timeout = wanted;
-            node.set_round_timeout(wanted);
+        }
+
+        // A replica in its first slow sync has not reported it yet. It would need another sync for
+        // each phase that this one runs ahead meanwhile.
+        let round_timeout = self.timeout.max(self.overdue);
+        if std::mem::replace(&mut self.round_timeout, round_timeout) != round_timeout {
+            node.set_round_timeout(round_timeout);
         }
     }
 }

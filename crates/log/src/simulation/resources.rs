@@ -278,6 +278,19 @@ mod tests {
     }
 
     #[test]
+    fn a_failover_does_not_outrun_a_follower_whose_disk_has_just_become_slow() {
+        let (mut world, leader) = adapted(0, |_| [Limits::default(); 3]);
+        let mut limits = [Limits::default(); 3];
+        limits[(leader + 1) % 3].sync = 2000 * MS;
+        world.impose(&limits);
+
+        let write = || vec![Writer { host: (leader + 2) % 3, lengths: vec![10; 4], open: None }];
+        world.measure_writes(write(), 100 * MS);
+        world.crash(leader, Crash::Power);
+        world.measure_writes(write(), 100_000 * MS);
+    }
+
+    #[test]
     fn a_leader_that_closes_waits_for_a_slow_follower() {
         let slow = Limits { sync: 500 * MS, ..Limits::default() };
         for distance in [1, 2] {

@@ -189,3 +189,20 @@ fn a_lost_mark_does_not_block_a_link() {
     pair.run(2000);
     assert_eq!(pair.received.last(), Some(&(19, 0)));
 }
+
+#[test]
+fn the_restart_of_a_receiver_ends_the_announced_delay() {
+    let mut pair = Pair::new(100_000_000);
+    pair.send(0, 0);
+    pair.run(2);
+    assert!(pair.allowances()[1] > 0);
+
+    // The confirmations are lost with the earlier process.
+    pair.answers = false;
+    pair.run(100);
+    pair.answers = true;
+    let times = pair.times();
+    pair.flows[0].handle_hello(times, Pid::new(1));
+    pair.run(10);
+    assert_eq!(pair.allowances(), [0, 0]);
+}
