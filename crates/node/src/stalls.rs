@@ -8,8 +8,10 @@ use std::collections::VecDeque;
 const REMEMBERED_TURNS: u64 = 8;
 /// A turn is slow if it takes the configured time-out divided by this.
 const SLOW_DIVISOR: u64 = 8;
-/// A longer turn, in nanoseconds, was a suspension of the process.
+/// No turn counts for more nanoseconds.
 pub(crate) const MAX_STALL: u64 = 10_000_000_000;
+/// A longer turn was a suspension of the process, which says nothing about its next turn.
+const SUSPENSION: u64 = 6 * MAX_STALL;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Stalls {
@@ -41,10 +43,11 @@ impl Stalls {
     /// whether the turn was slow.
     #[inline]
     pub(crate) fn note(&mut self, began: u64, ended: u64, has_worked: bool) -> bool {
-        let duration = ended.saturating_sub(began).min(MAX_STALL);
-        let is_slow = duration >= self.threshold && !injected(Bug::StallsIgnored);
+        let duration = ended.saturating_sub(began);
+        let is_slow =
+            (self.threshold..SUSPENSION).contains(&duration) && !injected(Bug::StallsIgnored);
         if is_slow || has_worked && !self.slow.is_empty() {
-            self.count(is_slow.then_some(duration), ended);
+            self.count(is_slow.then_some(duration.min(MAX_STALL)), ended);
         }
         is_slow
     }
@@ -108,5 +111,12 @@ mod tests {
         assert_eq!(estimates(&[&[300, 300][..], &[-1; 100]].concat()), [300, 300]);
         assert_eq!(estimates(&[&[300, 300][..], &[1; 7]].concat()), [300, 0]);
         assert_eq!(estimates(&[&[300, 300][..], &[1; 8]].concat()), [0, 0]);
+    }
+
+    #[test]
+    fn a_suspension_is_no_stall() {
+        let mut stalls = Stalls::new(50_000_000);
+        assert!(!stalls.note(0, SUSPENSION, true));
+        assert_eq!(stalls.estimate(SUSPENSION), 0);
     }
 }
