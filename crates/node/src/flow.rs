@@ -107,7 +107,8 @@ impl Link {
         }
 
         // It also outlasts the transfer: the next announcement may be stuck with the next frame.
-        let next = if remaining > 0 { remaining } else { length };
+        let next =
+            if remaining > 0 { remaining } else { length.min(self.gauge.last_transfer_time()) };
         let gap = FRAMES_UNTIL_STALL * next.min(transfer_time(MAX_FRAME as u64, rate));
         let progress_at = self.gauge.silent_since().unwrap_or(times.now);
         Delay { length, until: progress_at.saturating_add(gap) }

@@ -64,8 +64,9 @@ pub(super) struct Gauge {
     numbers: u64,
     /// Those that are not confirmed.
     marks: VecDeque<Mark>,
-    /// How long the bytes before the last confirmed mark have waited.
+    /// How long the bytes before the last confirmed mark have waited, and how many they were.
     last_wait: u64,
+    last_bytes: u64,
 }
 
 /// The time for so many bytes.
@@ -104,6 +105,12 @@ impl Gauge {
     pub(super) fn wait(&self, now: u64) -> u64 {
         let oldest = self.marks.front().map(|oldest| now.saturating_sub(oldest.queued_at));
         oldest.unwrap_or(self.last_wait).saturating_sub(self.capacity.round_trip)
+    }
+
+    /// How long the link needs for as many bytes as it has last delivered at once. That is less
+    /// than their wait if the peer has paused.
+    pub(super) fn last_transfer_time(&self) -> u64 {
+        transfer_time(self.last_bytes, self.rate())
     }
 
     /// The time in which the bytes in flight should be confirmed. `slack` is what a peer may need
@@ -228,6 +235,7 @@ impl Gauge {
 
         let elapsed = now.saturating_sub(mark.sent_at).max(1);
         self.last_wait = now.saturating_sub(mark.queued_at);
+        self.last_bytes = mark.ahead;
         self.capacity.confirmed_at = Some(now);
         if mark.end > mark.start {
             // A link that confirms quickly was not full, so it may be faster than this sample.

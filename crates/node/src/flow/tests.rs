@@ -58,9 +58,12 @@ impl Pair {
 
     /// p0 sends a message of 50 KB.
     fn send(&mut self, instance: u64, round: u64) {
+        self.send_payload(instance, round, &[7; 50_000]);
+    }
+
+    fn send_payload(&mut self, instance: u64, round: u64, payload: &[u8]) {
         let kind = SectionKind::Message;
         let mut sections = vec![];
-        let payload = &[7; 50_000];
         wire::put_section(&mut sections, &Section { kind, instance, count: 1, round, payload });
 
         let frame = wire::frame(&HEADER, &sections);
@@ -155,6 +158,19 @@ fn both_sides_wait_while_a_transfer_makes_progress_and_not_much_longer() {
 
     pair.answers = false;
     pair.run(4000);
+    assert_eq!(pair.allowances(), [0, 0]);
+}
+
+#[test]
+fn a_pause_of_the_receiver_is_not_waited_for_again() {
+    let mut pair = Pair::new(100_000_000);
+    pair.send(0, 0);
+    pair.run(10);
+
+    pair.send_payload(1, 0, &[7; 10_000]);
+    pair.now += 5000 * MS;
+    pair.run(1000);
+    assert_eq!(pair.received.len(), 2);
     assert_eq!(pair.allowances(), [0, 0]);
 }
 
