@@ -53,8 +53,15 @@ impl<C: Command> Cluster<C> {
             opening.push(log);
         }
 
+        // If the first replica founds the log, the others miss its first slot and may elect another
+        // leader. The slots return to the replica that has the clients, but an algorithm does not.
+        let founder = if ordering == "slots" { 0 } else { MEMBERS - 1 };
+        replicas.swap(0, founder);
         let logs = opening.into_iter().map(|log| Ok(finish(&mut replicas, log)??));
-        Ok(Cluster { logs: logs.collect::<Result<_>>()?, replicas, sent: 0 })
+        let logs = logs.collect::<Result<_>>()?;
+        replicas.swap(0, founder);
+
+        Ok(Cluster { logs, replicas, sent: 0 })
     }
 
     fn is_ordered_by(&self, ordering: &str) -> bool {

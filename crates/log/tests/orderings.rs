@@ -30,7 +30,7 @@ mod sequencer {
     pub struct Sequencer<C> {
         #[output]
         pub log: Vec<C>,
-        pub held: Option<C>,
+        pub held: Vec<C>,
     }
 
     #[process]
@@ -39,7 +39,7 @@ mod sequencer {
         type Rounds = (Announce,);
         const TRANSFERABLE: bool = false;
         fn init(_input: (), _ctx: &Context<Variant, C>) -> Self {
-            Self { log: Vec::new(), held: None }
+            Self { log: Vec::new(), held: Vec::new() }
         }
         fn faults(p: &Variant) -> Faults {
             if p.liars > 0 { Faults::Byzantine { at_most: p.liars } } else { Faults::Benign }
@@ -57,9 +57,8 @@ mod sequencer {
         fn update(p: &mut Sequencer<C>, mailbox: &Mailbox<Vec<C>>, ctx: &Context<Variant, C>) {
             let last = Pid::new(ctx.n() - 1);
             if ctx.parameters().stalls {
-                if let Some(request) = ctx.request() {
-                    p.held = Some(request.clone());
-                }
+                let new = ctx.request().cloned().filter(|request| !p.held.contains(request));
+                p.held.extend(new);
             } else if ctx.id() == last || ctx.parameters().is_wrong {
                 p.log.extend(ctx.request().cloned());
             } else if let Some(log) = mailbox.from(last) {
@@ -202,10 +201,13 @@ fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
     logs.iter().for_each(|log| await_ordering(log, "sequencer"));
 
     let _open = [0, 1].map(|who| logs[who].propose(Command::Add("a".into(), 1)));
+    // By the time of its own report, each member has relayed its request to the other one.
+    let has_stalled = |log: &Log<Counters>| {
+        log.metrics().get("stalls_total") > Some(0) && !log.status().health.is_ready
+    };
     heardof_test_support::wait_until("the stall is reported", || {
-        HAS_STALLED.load(SeqCst) && !logs[0].status().health.is_ready
+        HAS_STALLED.load(SeqCst) && logs.iter().all(has_stalled)
     });
-    assert!(logs[0].metrics().get("stalls_total") > Some(0));
     for closing in [0, 1].map(|who| logs[who].close()) {
         closing.wait().unwrap();
     }
@@ -215,7 +217,7 @@ fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
     let message = recover(sequencer(STALLING)).unwrap_err().to_string();
     assert!(message.contains("Ordering::with_log"), "{message}");
 
-    let log = |state: &Sequencer<Batches>| state.held.iter().cloned().collect();
+    let log = |state: &Sequencer<Batches>| state.held.clone();
     recover(Ordering::with_log(STALLING, log)).unwrap();
     assert_eq!(count(&open(&configs[..1], |builder| builder).unwrap()[0]), Ok(2));
 }
