@@ -5,7 +5,7 @@ use super::plan::{Item, Plan};
 use super::run::{Run, Update};
 use super::sample::Sampler;
 use super::window::{Universe, Window};
-use super::witness::Goal;
+use super::witness::{Candidates, Goal};
 use super::{Disagreement, Mismatch, Obstacle};
 use crate::lower::record::{Carrier, Place, Source, Waiting, When};
 use crate::term::{Sort, Term, TermNode};
@@ -204,7 +204,8 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         update: &Update,
     ) -> Vec<Compared> {
         let taken = Window { result: Some(result), ..*window };
-        let mut compared = vec![match self.allows(item, &taken, p) {
+        let goals = self.step_goals(item, p);
+        let mut compared = vec![match self.evaluator.has_witness(&taken, &goals) {
             Ok(true) => Ok(true),
             Ok(false) => self
                 .axioms(item, &taken)
@@ -218,7 +219,10 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
             states[p.index()] = sampler.mutated(&self.plan.algorithm.state, &states[p.index()]);
             if !update.states.contains(&states[p.index()]) {
                 let other = Window { result: Some((result.0, &states)), ..*window };
-                compared.push(match self.allows(item, &other, p) {
+                // Most of these steps have no witness, and a second search would use up the budget.
+                let allowed =
+                    self.evaluator.has_witness_among(Candidates::Suggested, &other, &goals);
+                compared.push(match allowed {
                     Ok(true) => self.differs(item, &other, Mismatch::AllowsStep(p)),
                     allowed => allowed.map_err(Problem::from),
                 });
@@ -227,16 +231,15 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         compared
     }
 
-    /// All axioms are included, also those of symbols that the step of `p` does not read: a
-    /// condition assumes them anyway.
-    fn allows(&mut self, item: &Item<'_>, window: &Window<'_>, p: Pid) -> Result<bool, Obstacle> {
+    /// What holds if the formulas allow a step of `p`. All axioms are included, also those of
+    /// symbols that the step does not read: a condition assumes them anyway.
+    fn step_goals<'g>(&self, item: &'g Item<'_>, p: Pid) -> Vec<Goal<'g>> {
         let formulas = item
             .axioms
             .iter()
             .map(|axiom| &axiom.formula)
             .chain(item.conjunctions.iter().flatten());
-        let goals: Vec<Goal<'_>> = formulas.map(|formula| self.instance(formula, p)).collect();
-        self.evaluator.has_witness(window, &goals)
+        formulas.map(|formula| self.instance(formula, p)).collect()
     }
 
     /// Each axiom of a step is satisfiable by itself.

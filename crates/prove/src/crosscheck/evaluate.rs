@@ -111,8 +111,8 @@ pub(super) struct Evaluator<'a> {
     intervals: BTreeMap<(Var, Term, bool), Rc<Interval>>,
     /// With collections: the numbers of the window's result, which the universe lacks.
     pub(super) of_result: Vec<i64>,
-    /// With collections: the values that variables over numbers have taken. A chosen place or key
-    /// is one of them.
+    /// With collections: the values that variables over numbers have taken. They are the last
+    /// candidates for a chosen place or key, and the search may add others.
     pub(super) visited: Vec<i64>,
     /// The sets of numbers; the value of one is its index.
     sets: Vec<Vec<i64>>,

@@ -7,6 +7,9 @@
 //! another candidate. If a formula fails, the search returns to the latest choice on which the
 //! failure depends.
 //!
+//! Suggestions can miss a value: `table(p).contains_key(choice)` compares nothing. So before a
+//! formula counts as false, a second search also tries all numbers of the execution.
+//!
 //! Worked example: for the mailbox {p0: 4, p1: 2}, `min` is tried as 7919, which suggests 4 and 2;
 //! then as 4, which is not the smallest; then as 2.
 
@@ -18,6 +21,19 @@ use crate::term::{Term, Var};
 
 /// How many terms one search may evaluate.
 const MAX_WORK: u64 = 200_000;
+/// The same for a search with [`Candidates::All`].
+const MAX_WORK_WITH_ALL: u64 = 2_000_000;
+/// Such a search also tries the numbers up to this one, as places in sequences and as counts.
+const MAX_SMALL_CANDIDATE: i64 = 12;
+
+/// The numbers that a search tries for an auxiliary symbol.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Candidates {
+    /// Those that evaluations suggest.
+    Suggested,
+    /// Also small numbers, and those of the execution.
+    All,
+}
 
 /// A conjunction that must have a truth value.
 #[derive(Clone)]
@@ -52,7 +68,28 @@ impl<'a> Evaluator<'a> {
         window: &Window<'_>,
         goals: &[Goal<'_>],
     ) -> Result<bool, Obstacle> {
-        self.reset(MAX_WORK);
+        // An obstacle in the second search must not hide the disagreement that the first has found.
+        Ok(self.has_witness_among(Candidates::Suggested, window, goals)?
+            || self.has_witness_among(Candidates::All, window, goals) == Ok(true))
+    }
+
+    /// The same, in one search.
+    pub(super) fn has_witness_among(
+        &mut self,
+        candidates: Candidates,
+        window: &Window<'_>,
+        goals: &[Goal<'_>],
+    ) -> Result<bool, Obstacle> {
+        match candidates {
+            Candidates::Suggested => self.reset(MAX_WORK),
+            Candidates::All => {
+                self.reset(MAX_WORK_WITH_ALL);
+                self.visited.extend(&window.universe.numbers);
+                self.visited.extend(window.numbers_of_result());
+                self.visited.extend(-1..=MAX_SMALL_CANDIDATE);
+            }
+        }
+
         window.universe.codes.begin_formula();
         self.choices.clear();
         self.of_result =
