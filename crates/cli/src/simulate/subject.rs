@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use std::fmt;
 
 /// Runs are evidence only if at least one in so many process-rounds was within the assumptions.
-const MAX_ROUNDS_PER_JUDGED: u64 = 100;
+const MAX_ROUNDS_PER_JUDGED: u64 = 10;
 
 /// What runs may inject.
 #[derive(Default)]
@@ -99,6 +99,7 @@ pub enum Untested {
     MostlyDiscarded {
         judged: u64,
         all: u64,
+        violated: Vec<&'static str>,
     },
     NoRequest,
 }
@@ -118,12 +119,13 @@ impl fmt::Display for Untested {
                     names.join("`, `")
                 )
             }
-            Untested::MostlyDiscarded { judged, all } => write!(
+            Untested::MostlyDiscarded { judged, all, violated } => write!(
                 f,
-                "only {} of {} process-rounds were within the assumptions; allow fewer faults with \
-                 --faults",
+                "only {} of {} process-rounds were within the assumptions (`{}`); allow fewer \
+                 faults with --faults, or use `check` if the node does not provide an assumption",
                 grouped((*judged).into()),
-                grouped((*all).into())
+                grouped((*all).into()),
+                violated.join("`, `")
             ),
             Untested::NoRequest => f.write_str(
                 "the algorithm never read a request, so its handling of requests was not tested",
@@ -211,6 +213,7 @@ impl<'a> Subject<'a> {
                 Some(Untested::MostlyDiscarded {
                     judged: coverage.judged_rounds,
                     all: tally.process_rounds,
+                    violated: coverage.violated.keys().copied().collect(),
                 })
             }
             _ if !self.has_properties && !judged_termination => Some(Untested::NoClaim),
