@@ -1,8 +1,10 @@
 //! Modular proofs against the checker, which runs the flattened algorithm and knows no contract.
 //!
-//! Example: seeds 0 to 19 share one random component, which keeps the claims that the prover shows.
-//! Each seed puts another algorithm around it. If that is proved, no run may violate its claims.
+//! Example: the even seeds from 0 to 18 share one random component, which keeps the claims that the
+//! prover shows. Each puts another algorithm around it. An odd seed gives `nested` algorithms that
+//! calculate. If a source is proved, no run may panic or violate its claims.
 
+mod nested;
 mod source;
 
 use crate::dice::Dice;
@@ -63,6 +65,10 @@ impl Composer {
     /// # Errors
     /// If the solver fails.
     pub fn source(&mut self, seed: u64) -> Result<String, Failure> {
+        if seed % 2 == 1 {
+            return Ok(nested::file(seed / 2, &mut Dice::new(!seed)));
+        }
+
         let number = seed / SEEDS_PER_COMPONENT;
         let inner = match self.inner.take() {
             Some((known, inner)) if known == number => inner,
@@ -86,12 +92,18 @@ impl Composer {
         crosscheck::cross_check(&lowering, &Interpreted::new(modular), &options)
             .map_err(|disagreement| disagreement.to_string())?;
         if open.is_empty() {
-            for component in Component::all(&flat) {
-                open.extend(self.open_conditions(&component.standalone(&flat)?)?.1);
-            }
+            open = self.open_in_components(&flat)?;
         }
 
-        Ok(match violation(flat)? {
+        let violations = violations(flat)?;
+        // Checker and prover share the flattening, so both may agree on a wrong one.
+        if let Some(Violation { property, run, .. }) =
+            violations.iter().find(|violation| violation.property == nested::TRUE_BY_CONSTRUCTION)
+        {
+            return Err(format!("n = {} violates `{property}`, which is true", run.n).into());
+        }
+
+        Ok(match violations.first() {
             Some(Violation { kind, property, run, .. }) if open.is_empty() => {
                 return Err(
                     format!("proved, but n = {} violates {kind} `{property}`", run.n).into()
@@ -104,6 +116,21 @@ impl Composer {
             None if open.is_empty() => Agreement::Proved,
             None => Agreement::Open,
         })
+    }
+
+    /// What is open in the modular proofs of the components, at any depth.
+    fn open_in_components(&mut self, flat: &Algorithm) -> Result<Vec<String>, Failure> {
+        let mut open = vec![];
+        for component in Component::all(flat) {
+            let inner = component.standalone(flat)?;
+            if Component::all(&inner).is_empty() {
+                open.extend(self.open_conditions(&inner)?.1);
+            } else {
+                open.extend(self.open_conditions(&with_contracts(&inner)?)?.1);
+                open.extend(self.open_in_components(&inner)?);
+            }
+        }
+        Ok(open)
     }
 
     /// Draws a component, and drops claims until the others are proved.
@@ -154,8 +181,8 @@ impl Composer {
     }
 }
 
-/// A violation with up to three processes.
-fn violation(algorithm: Algorithm) -> Result<Option<Violation>, CheckError> {
+/// The violations with up to three processes.
+fn violations(algorithm: Algorithm) -> Result<Vec<Violation>, CheckError> {
     let options = Options {
         n: Some(1..=3),
         phases: Some(3),
@@ -164,5 +191,6 @@ fn violation(algorithm: Algorithm) -> Result<Option<Violation>, CheckError> {
         ..Options::default()
     };
     let assessment = assess(&Interpreted::new(algorithm), &options, Monitor::default())?;
-    Ok(assessment.report.violations.into_iter().find(|violation| violation.kind != "vacuous"))
+    let found = assessment.report.violations.into_iter();
+    Ok(found.filter(|violation| violation.kind != "vacuous").collect())
 }

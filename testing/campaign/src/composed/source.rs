@@ -142,7 +142,7 @@ fn mostly<'a>(dice: &mut Dice, usual: &'a str, others: &[&'a str]) -> &'a str {
     if dice.percent(80) { usual } else { dice.one_of::<&str>(others) }
 }
 
-fn of_state(mark: &str, name: &str, body: &str) -> String {
+pub fn of_state(mark: &str, name: &str, body: &str) -> String {
     format!("#[{mark}] pub fn {name}(s: &System<Self>) -> bool {{ {body} }}\n")
 }
 
