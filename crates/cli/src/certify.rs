@@ -6,23 +6,24 @@ use crate::check::threads;
 use crate::prove::certificates::{LIMIT, candidates, file_names, with_inferred, with_steps};
 use crate::prove::components::{self, Usage, Verdicts};
 use crate::prove::cross_check::{self, Objection};
-use crate::prove::judgement::withhold_unfounded;
+use crate::prove::judgement::{test_vacuity, withhold_unfounded};
 use crate::prove::output::{self, NO_CLAIM};
 use crate::prove::unbounded::Unbounded;
 use crate::prove::witness;
 use crate::registry::{Entry, Registry};
 use crate::rustc::{self, Confirmation};
 use crate::show::{json, now};
+use crate::stage::{stage, times};
 use crate::{Failure, Verdict, derived};
 use heardof_certify::{SolverProgram, check_condition};
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::crosscheck::Report;
-use heardof_prove::lower::{self, Lowering, lower_within};
+use heardof_prove::lower::{self, Lowering};
 use heardof_prove::prove::Settings;
 use heardof_prove::requirement::{Outcome, Requirement, Status};
 use heardof_prove::solver::{self, Choice};
-use heardof_prove::vacuity::{self, Consistency};
+use heardof_prove::vacuity::Consistency;
 use heardof_prove::witness::Witnesses;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -195,7 +196,7 @@ fn algorithms<'a>(
 
 impl Demanded<'_> {
     fn of(entry: &Entry) -> Demanded<'_> {
-        let lowering = lower_within(entry.machine.algorithm(), Duration::from_secs(LIMIT));
+        let lowering = cross_check::lower(entry, Duration::from_secs(LIMIT));
         let files = file_names(&entry.name, &lowering.problem);
         Demanded { entry, lowering, files, superseded: OnceLock::new() }
     }
@@ -222,8 +223,7 @@ impl Demanded<'_> {
     fn vacuous(&self, program: &Path) -> Result<Vec<&str>, Failure> {
         let settings = settings(Choice::At(program.into()));
         let problem = &self.lowering.problem;
-        let found =
-            vacuity::consistency(problem, &settings).map_err(|e| Failure::usage(e.to_string()))?;
+        let found = test_vacuity(self.entry, problem, &settings)?;
         let vacuous = problem
             .conditions
             .iter()
@@ -463,7 +463,10 @@ fn check_files<'a>(
     algorithms: &'a [Demanded<'_>],
     program: &Path,
 ) -> Checked<'a> {
+    let work = times(Duration::from_secs(LIMIT), files.len());
+    let stage = stage(&format!("{} certificates", files.len()), "checking", work);
     let check = |solver: &mut SolverProgram, (file, text): (&String, &String)| {
+        stage.detail(file);
         let name = file.split('.').next().unwrap_or_default();
         let finding = match algorithms.iter().find(|algorithm| algorithm.entry.name == name) {
             Some(algorithm) => algorithm.check(file, text, solver),

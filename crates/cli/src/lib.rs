@@ -38,6 +38,7 @@ mod show;
 mod simulate;
 mod solve;
 mod source;
+mod stage;
 pub mod text;
 pub mod typed;
 mod usage;
@@ -110,6 +111,7 @@ pub fn main(mut registry: Registry) -> ExitCode {
 /// Runs one command on the algorithms of `registry`, as a test does:
 /// `execute(&registry, &["prove", "paxos"])`. It prints the usual report. Files cannot stand for
 /// algorithms here, and `cluster` and `bench` need [`main`], because they start this program again.
+/// If a stage of `prove` or `certify` outlasts its outer time limit, the process exits with code 3.
 ///
 /// # Errors
 /// Where [`main`] ends with exit code 2, for example without a solver.
@@ -141,8 +143,10 @@ fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Fail
         args::Command::Explain(a) => list::explain(registry, &a),
         args::Command::Check(a) => check::check(registry, &a, check::Unbounded::Search),
         args::Command::Explore(a) => explore::explore(registry, &a),
-        args::Command::Prove(a) => prove::prove(registry, &a),
-        args::Command::Certify(a) => certify::certify(registry, &a),
+        args::Command::Prove(a) => stage::with_style(a.style(), || prove::prove(registry, &a)),
+        args::Command::Certify(a) => {
+            stage::with_style(a.style(), || certify::certify(registry, &a))
+        }
         args::Command::Solve(a) => solve::solve(&a),
         args::Command::Mutants(a) => mutants::mutants(registry, &a),
         args::Command::Simulate(a) => simulate::simulate(registry, &a),

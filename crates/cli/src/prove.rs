@@ -23,12 +23,13 @@ use crate::brief::{self, Detail};
 use crate::check::threads;
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now};
+use crate::stage::{stage, times};
 use crate::ways::Known;
 use crate::{Failure, Verdict, derived, rustc};
 use cross_check::Objection;
 use heardof_prove::condition::Problem;
 use heardof_prove::crosscheck::Report;
-use heardof_prove::lower::{Lowering, lower_machine};
+use heardof_prove::lower::Lowering;
 use heardof_prove::minimal::minimise;
 use heardof_prove::prove::{self, Proof, Settings, Shortcuts};
 use heardof_prove::requirement::Requirements;
@@ -40,9 +41,11 @@ use judgement::{Attempted, Judgement, judge};
 use progress::Progress;
 use reuse::Reuse;
 use serde_json::{Value, json};
-use std::convert::Infallible;
 use std::path::Path;
-use std::time::Instant;
+use std::time::{Duration, Instant};
+
+/// The most work for minimising one proof, or for putting it into words.
+const PROOF_EDITING: Duration = Duration::from_secs(10);
 
 pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
     let named = entries(registry, args)?;
@@ -81,11 +84,7 @@ fn prove_all(
         .iter()
         .map(|entry| lowering(entry, args))
         .collect::<Result<Vec<Lowering>, Failure>>()?;
-    let compare = |(): &mut (), (entry, lowering): (&&Entry, &Lowering)| {
-        Ok::<_, Infallible>(cross_check::of_entry(registry, entry, lowering, args.timeout))
-    };
-    let Ok(compared) =
-        heardof_parallel::map(settings.threads, entries.iter().zip(&lowerings), || Ok(()), compare);
+    let compared = cross_check::of_entries(registry, &entries, &lowerings, &settings);
     let solver = Some(settings.solver.clone());
     let rustc = rustc::Request { registry, flags: args.rustc, solver, timeout: args.timeout };
     let mut found = Found {
@@ -207,7 +206,7 @@ pub fn solver(args: &args::Prove) -> Result<Choice, Failure> {
 
 /// The conditions of an algorithm, as far as `--only` asks for them.
 fn lowering(entry: &Entry, args: &args::Prove) -> Result<Lowering, Failure> {
-    let mut lowering = lower_machine(&*entry.machine, args.timeout);
+    let mut lowering = cross_check::lower(entry, args.timeout);
     notation::set(&mut lowering, entry.machine.algorithm());
     let problem = &mut lowering.problem;
     if let Some(only) = &args.only {
@@ -313,14 +312,21 @@ fn report(
     let problem = reuse.problem;
     let mut proofs = reuse.complete(searched);
     let failed = |e: solver::SolverError| Failure::usage(e.to_string());
+    // A condition over several rounds has a proof for each.
+    let count: usize = problem.conditions.iter().map(|condition| 1 + condition.steps.len()).sum();
     if args.certificates.is_some() {
+        let work = times(settings.timeout, count);
+        let _stage = stage(&entry.name, "searching for proofs with certificates", work);
         prove::make_certifiable(problem, &mut proofs, settings).map_err(failed)?;
     }
     found.known.learn(&entry.name, &proofs);
     if args.asks_for_proofs() {
+        let _stage = stage(&entry.name, "minimising the proofs", times(PROOF_EDITING, count));
         minimise(&mut proofs, settings).map_err(failed)?;
     }
     if let Some(folder) = &args.certificates {
+        let work = times(PROOF_EDITING, count) + Duration::from_secs(certificates::LIMIT);
+        let _stage = stage(&entry.name, "writing the certificates", work);
         certificates::write(entry, folder, problem, &proofs)?;
         certificates::write_inferred(
             entry,
@@ -346,7 +352,7 @@ fn report(
         .iter()
         .fold(judgement.verdict, |verdict, inferred| verdict.and(inferred.verdict()));
 
-    diagnose::add_hints(problem, &mut judgement.conditions, args, settings);
+    diagnose::add_hints(&entry.name, problem, &mut judgement.conditions, args, settings);
     let confirmation = rustc.confirm(entry, judgement.verdict)?;
     confirmation.withhold(&mut judgement.requirements);
     judgement.verdict = judgement.verdict.and(confirmation.verdict());
@@ -357,7 +363,10 @@ fn report(
         print_report(checked, args, problem, &judgement, &confirmation, seconds);
     }
     if args.explain || args.html.is_some() {
-        let explanations = explain::explain(&proofs, settings).map_err(failed)?;
+        let explanations = {
+            let _stage = stage(&entry.name, "explaining the proofs", times(PROOF_EDITING, count));
+            explain::explain(&proofs, settings).map_err(failed)?
+        };
         found.page.algorithm(
             &format!("{}{}", entry.name, entry.restriction()),
             problem,

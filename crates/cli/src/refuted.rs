@@ -11,6 +11,7 @@ use crate::check::for_proof::Violations;
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::registry::Entry;
 use crate::show::{program, table};
+use crate::stage::{stage, times};
 use heardof_check::cuts::Cuts;
 use heardof_check::limits::Cause;
 use heardof_check::run::search::Origin;
@@ -97,6 +98,7 @@ pub fn refuted(
     let start = Runs { violated: known.to_vec(), command, ..Runs::default() };
     let runs = match largest {
         Some(largest) => {
+            let _stage = stage(&entry.name, "searching for a violating run", timeout);
             limits.enforce(|interrupt| runs(start, &*entry.machine, largest, live, interrupt))
         }
         None => start,
@@ -104,10 +106,15 @@ pub fn refuted(
 
     let undefined: Vec<&Condition> =
         later.iter().map(|(c, _)| *c).filter(|c| c.kind == ConditionKind::Defined).collect();
-    let explained = |(condition, model): (&Condition, _)| Refuted {
+    let explained = |(condition, model): (&Condition, _)| {
+        let activity = format!("explaining the counterexample to {}", condition.name);
+        // The explanation and the replay each have the timeout.
+        let _stage = stage(&entry.name, &activity, times(timeout, 2));
+
         // An initial state is a run.
-        has_run: condition.kind == ConditionKind::Initial || runs.violate(condition, &undefined),
-        ..one(entry, problem, condition, model, Some(&runs), timeout)
+        let has_run =
+            condition.kind == ConditionKind::Initial || runs.violate(condition, &undefined);
+        Refuted { has_run, ..one(entry, problem, condition, model, Some(&runs), timeout) }
     };
     (pairs().map(explained).collect(), Violations::new(entry, runs.real().cloned().collect()))
 }

@@ -16,7 +16,7 @@ pub use confirmation::Confirmation;
 use crate::deadline::{Deadline, POLL_INTERVAL, detach};
 use crate::procfs::resident_bytes_of;
 use crate::registry::{Entry, Registry};
-use crate::show::spinner;
+use crate::stage::{stage, times};
 use crate::{Failure, Verdict, args, source};
 use confirmation::{Agreement, Outcome};
 use error::Error;
@@ -69,9 +69,10 @@ impl Request<'_> {
             Some(_) if verdict != Verdict::Holds && !is_demanded => Outcome::NotNeeded,
             Some(_) if self.flags.no_rustc => Outcome::Skipped,
             Some(place) => {
-                let bar = spinner(false);
-                let result = self.compare(entry, source::parts(&place.word).0, &bar);
-                bar.finish_and_clear();
+                // The library and the file each have the timeout.
+                let work = times(self.timeout.max(MIN_TIMEOUT), 2);
+                let stage = stage(&entry.name, "preparing the comparison with rustc", work);
+                let result = self.compare(entry, source::parts(&place.word).0, stage.bar());
                 result.map_or_else(Outcome::Failed, Outcome::Agreed)
             }
         };

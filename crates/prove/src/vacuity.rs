@@ -23,6 +23,9 @@ use std::time::Duration;
 const MOST_PROCESSES: u32 = 3;
 /// The most that the search for a model, or for a contradiction, takes for each set of hypotheses.
 const LIMIT: Duration = Duration::from_secs(10);
+/// Each set that stays unknown halves the limit of the later searches for a model, down to this.
+/// The sets of one algorithm are much alike, and the search for a contradiction follows anyway.
+const MIN_MODEL_LIMIT: Duration = Duration::from_millis(100);
 
 /// What is known of the hypotheses of a condition.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -55,6 +58,29 @@ pub fn consistency(
     problem: &Problem,
     settings: &Settings,
 ) -> Result<Vec<Consistency>, SolverError> {
+    consistency_with(problem, settings, &|_, _| ())
+}
+
+/// The most work of [`consistency`]. **No stable API.**
+#[doc(hidden)]
+pub fn max_work(problem: &Problem, settings: &Settings) -> Duration {
+    let sets: usize = problem.conditions.iter().map(|c| c.steps.len().max(1)).sum();
+    // An attempt at either question may continue for a second before it is interrupted.
+    let each = 2 * (LIMIT.min(settings.timeout) + Duration::from_secs(1));
+    each.saturating_mul(u32::try_from(sets).unwrap_or(u32::MAX))
+}
+
+/// As [`consistency`]. `progress` gets the number of each set of hypotheses, from 1, and the number
+/// of all. **No stable API.**
+///
+/// # Errors
+/// When the solver cannot be started or dies.
+#[doc(hidden)]
+pub fn consistency_with(
+    problem: &Problem,
+    settings: &Settings,
+    progress: &dyn Fn(usize, usize),
+) -> Result<Vec<Consistency>, SolverError> {
     let parts = |condition: &Condition| -> Vec<BTreeSet<Term>> {
         let own = if condition.steps.is_empty() {
             std::slice::from_ref(condition)
@@ -67,15 +93,21 @@ pub fn consistency(
     sets.lean_sort_by(|a, b| b.len().cmp(&a.len()).then_with(|| a.cmp(b)));
     sets.dedup();
     let mut known: Vec<(BTreeSet<Term>, Consistency)> = vec![];
-    let mut solver = Solver::start(&settings.solver, &options(settings))?;
+    let mut model_limit = LIMIT.min(settings.timeout);
+    let mut solver = Solver::start(&settings.solver, &options(settings, model_limit))?;
+    let total = sets.len();
     for set in sets {
+        progress(known.len() + 1, total);
         let part_of = |(larger, answer): &&(BTreeSet<Term>, Consistency)| {
             matches!(answer, Consistency::Satisfied(_)) && set.is_subset(larger)
         };
         let answer = match known.iter().find(part_of) {
             Some((_, answer)) => answer.clone(),
-            None => ask(problem, &set, settings, &mut solver)?,
+            None => ask(problem, &set, settings, model_limit, &mut solver)?,
         };
+        if matches!(answer, Consistency::Unknown(_)) {
+            model_limit = (model_limit / 2).max(MIN_MODEL_LIMIT).min(model_limit);
+        }
         known.push((set, answer));
     }
     let of = |set: BTreeSet<Term>| {
@@ -87,36 +119,32 @@ pub fn consistency(
     Ok(problem.conditions.iter().map(|c| worst(c).unwrap_or(Consistency::Satisfied(1))).collect())
 }
 
-fn options(settings: &Settings) -> solver::Options {
-    solver::Options {
-        seed: settings.seed,
-        limit: LIMIT.min(settings.timeout),
-        ..solver::Options::default()
-    }
+fn options(settings: &Settings, limit: Duration) -> solver::Options {
+    solver::Options { seed: settings.seed, limit, ..solver::Options::default() }
 }
 
 fn ask(
     problem: &Problem,
     set: &BTreeSet<Term>,
     settings: &Settings,
+    model_limit: Duration,
     solver: &mut Solver,
 ) -> Result<Consistency, SolverError> {
     let formulas: Vec<Term> = set.iter().copied().collect();
-    solver.reset(&options(settings));
+    solver.reset(&options(settings, model_limit));
     let search = || {
         finite::search(solver, &problem.terms, &formulas, &Sizes { from: 1, to: MOST_PROCESSES })
     };
-    let searched =
-        match limit::within(prove::limits(LIMIT.min(settings.timeout), Duration::ZERO), search) {
-            Ok(Err(error)) if error.is_limit() => Err(error.to_string()),
-            Ok(outcome) => Ok(outcome?),
-            Err(exceeded) => Err(exceeded.to_string()),
-        };
+    let searched = match limit::within(prove::limits(model_limit, Duration::ZERO), search) {
+        Ok(Err(error)) if error.is_limit() => Err(error.to_string()),
+        Ok(outcome) => Ok(outcome?),
+        Err(exceeded) => Err(exceeded.to_string()),
+    };
     let failures = match searched {
         Ok(Outcome::Found(model)) => return Ok(Consistency::Satisfied(model.n)),
         Ok(Outcome::NotFound(failures)) => failures,
         Err(reason) => {
-            *solver = Solver::start(&settings.solver, &options(settings))?;
+            *solver = Solver::start(&settings.solver, &options(settings, model_limit))?;
             vec![reason]
         }
     };

@@ -151,7 +151,7 @@ fn an_unknown_has_a_size_a_case_and_a_lemma_that_proves_it() {
     let printed = project.output(options, 3);
     for part in [
         "open goal: (∀i. ¬settled′(i)) ∨ |{v | ∃i. x′(i) = v}| ≤ k",
-        "true for: n ≤ ",
+        "no counterexample found: n ≤ ",
         "#[lemma(rounds(Exchange))]",
         "proved except where: k < |{v | ∃i. v = x(i)}|",
         "- |{v | ∃i. v = x(i)}| ≤ k ∨ (∀i. ¬settled′(i))",
@@ -177,6 +177,35 @@ fn a_hint_tells_a_false_condition_from_a_slow_one_and_changes_no_verdict() {
         project.write(SOURCE, &[claim]);
         let printed = project.output("--only inductive --timeout 1ms", 3);
         assert!(printed.contains(step), "{claim}: {printed}");
+    }
+}
+
+/// The hypotheses say that a set can be inserted into for ever, so no finite universe satisfies
+/// them. One process with one wrong read violates the property.
+#[test]
+#[ignore = "slow"]
+fn a_hint_counts_no_size_whose_universe_lacks_a_model_of_the_hypotheses() {
+    let Some(project) = Project::new("hint_empty") else { return };
+    let source = include_str!("../../../../testdata/soundness/craq_weak_invariant.rs");
+    fs::write(project.0.join("p.rs"), source).unwrap();
+
+    let printed = project.output("--only property/Step/linearizable --timeout 1s --json", 3);
+    let report: Value = printed.parse().unwrap();
+    let hint = &report["algorithms"][0]["conditions"][0]["hint"];
+    assert_eq!(hint["true_up_to"], 0, "{hint}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_slow_stage_shows_in_a_pipe_unless_progress_is_off() {
+    let Some(project) = Project::new("stages") else { return };
+    let slow = "vec![vec![0u8; 1_000_000]; 1_000_000]";
+    project.write(&SOURCE.replace("mailbox.any(|a| *a)", &format!("{slow} != {slow}")), &[NO_A]);
+
+    let line = "p: cross-checking the formulas (2 s)";
+    for (options, is_shown) in [("", true), ("--no-progress", false), ("--json", false)] {
+        let printed = project.output(&format!("--timeout 1s {options}"), 3);
+        assert_eq!(printed.contains(line), is_shown, "{options}: {printed}");
     }
 }
 

@@ -1,7 +1,9 @@
 //! The options of `prove` for interactive work, such as `--no-reuse`.
 
 use super::help::Brief;
+use super::{Certify, Prove};
 use crate::brief::Detail;
+use crate::stage::Style;
 use clap::Args as Arguments;
 
 #[derive(Arguments, Debug)]
@@ -28,9 +30,31 @@ impl Aids {
     pub fn reuses(&self) -> bool {
         !self.no_reuse && !is_set("HEARDOF_NO_REUSE")
     }
+}
 
-    pub fn shows_progress(&self) -> bool {
-        !self.no_progress && !is_set("HEARDOF_NO_PROGRESS")
+impl Prove {
+    /// How the command shows its progress.
+    pub(crate) fn style(&self) -> Style {
+        match default_style(self.json) {
+            Style::Lines if self.aids.no_progress => Style::Spinner,
+            Style::Lines if self.aids.detail == Detail::Brief => Style::Brief,
+            style => style,
+        }
+    }
+}
+
+impl Certify {
+    /// How the command shows its progress.
+    pub(crate) fn style(&self) -> Style {
+        default_style(self.json)
+    }
+}
+
+fn default_style(json: bool) -> Style {
+    match json {
+        true => Style::Json,
+        false if is_set("HEARDOF_NO_PROGRESS") => Style::Spinner,
+        false => Style::Lines,
     }
 }
 

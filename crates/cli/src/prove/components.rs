@@ -9,7 +9,6 @@ use crate::{Failure, Verdict};
 use heardof_core::ir::components::{Contract, with_contracts};
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_prove::condition::Problem;
-use heardof_prove::lower::lower_machine;
 use heardof_prove::origin::Origin;
 use heardof_prove::requirement::{Requirement, Status};
 use serde_json::{Value, json};
@@ -38,7 +37,7 @@ pub fn contracted(
 
     // The result runs on the evaluator, so compiled code is compared with the flat formulas here.
     if entry.is_compiled {
-        let flat = lower_machine(&*entry.machine, timeout);
+        let flat = cross_check::lower(entry, timeout);
         cross_check::of_entry(registry, entry, &flat, timeout)
             .map_err(|objection| Failure::usage(format!("{}: {}", entry.name, objection.text())))?;
     }

@@ -2,14 +2,38 @@
 
 use crate::deadline::detach;
 use crate::registry::{Entry, Registry};
+use crate::stage::{Stage, stage, times};
 use heardof_core::{Interpreted, Machine};
 use heardof_prove::crosscheck::{Disagreement, Obstacle, Options, Report, cross_check};
-use heardof_prove::lower::Lowering;
+use heardof_prove::lower::{Lowering, lower_machine};
+use heardof_prove::prove::Settings;
 use serde_json::{Value, json};
+use std::convert::Infallible;
 use std::time::Duration;
 
 /// How long the last call of the evaluator may outlast the timeout.
 const GRACE: Duration = Duration::from_secs(3);
+/// The lowering runs two passes for each of two encodings, and each has the timeout.
+const LOWERING_PASSES: usize = 4;
+/// The lowering and the cross-check take a shorter timeout for one that is meant for the solver.
+const MIN_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The formulas of an algorithm, as a stage of the command.
+pub fn lower(entry: &Entry, timeout: Duration) -> Lowering {
+    let work = times(timeout.max(MIN_TIMEOUT), LOWERING_PASSES);
+    let _stage = stage(&entry.name, "translating to formulas", work);
+    lower_machine(&*entry.machine, timeout)
+}
+
+/// The stage for the cross-checks of these algorithms.
+fn begin(entries: &[&Entry], timeout: Duration) -> Stage {
+    let subject = match entries {
+        [entry] => entry.name.clone(),
+        _ => format!("{} algorithms", entries.len()),
+    };
+    let work = times(timeout.max(MIN_TIMEOUT).saturating_add(GRACE), entries.len());
+    stage(&subject, "cross-checking the formulas", work)
+}
 
 /// Compares the formulas of `lowering` with `machine`.
 pub fn run(
@@ -20,9 +44,37 @@ pub fn run(
     cross_check(lowering, machine, &Options::default().timeout(timeout))
 }
 
-/// The same with the code that runs in a node. Code that is compiled without overflow checks has no
-/// defined result to compare with.
+/// The same for an entry, as a stage of the command.
 pub fn of_entry(
+    registry: &Registry,
+    entry: &Entry,
+    lowering: &Lowering,
+    timeout: Duration,
+) -> Result<Report, Objection> {
+    let _stage = begin(&[entry], timeout);
+    compare(registry, entry, lowering, timeout)
+}
+
+/// The same for several entries, in parallel.
+pub fn of_entries(
+    registry: &Registry,
+    entries: &[&Entry],
+    lowerings: &[Lowering],
+    settings: &Settings,
+) -> Vec<Result<Report, Objection>> {
+    let _stage = begin(entries, settings.timeout);
+    let work = |(): &mut (), (entry, lowering): (&&Entry, &Lowering)| {
+        Ok::<_, Infallible>(compare(registry, entry, lowering, settings.timeout))
+    };
+
+    let jobs = entries.iter().zip(lowerings);
+    let Ok(compared) = heardof_parallel::map(settings.threads, jobs, || Ok(()), work);
+    compared
+}
+
+/// Compares with the code that runs in a node. Code that is compiled without overflow checks has no
+/// defined result to compare with.
+fn compare(
     registry: &Registry,
     entry: &Entry,
     lowering: &Lowering,

@@ -1,4 +1,4 @@
-//! The next step for an unknown condition: up to which size it is true, which case of its goal is
+//! The next step for an unknown condition: which sizes were searched, which case of its goal is
 //! open, and which lemmas complete its proof. A hint never changes a verdict.
 //!
 //! For example, a goal that a majority still has some property is proved from the lemma that no
@@ -11,14 +11,14 @@ mod oracle;
 use super::hint::{Hint, Lemma, Step, TESTED_PROCESSES};
 use super::judgement::Judged;
 use crate::args;
-use crate::show::spinner;
+use crate::stage::{stage, times};
 use clause::{Clause, implication};
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::origin::Origin;
 use heardof_prove::prove::{self, Proof, Settings, Verdict};
 use heardof_prove::term::Term;
 use heardof_prove::{keys, limit};
-use oracle::Oracle;
+use oracle::{Oracle, Search};
 use std::convert::Infallible;
 use std::time::Duration;
 
@@ -35,9 +35,13 @@ const MAX_QUESTION: Duration = Duration::from_secs(2);
 const QUESTIONS_FOR_SIZES: u32 = 3;
 const QUESTIONS_FOR_CASES: u32 = 4;
 const QUESTIONS_FOR_LEMMAS: u32 = 6;
+/// All searches for one hint. Each of the seven may end with one more question.
+const QUESTIONS_FOR_HINT: u32 =
+    QUESTIONS_FOR_SIZES + 2 * (1 + QUESTIONS_FOR_CASES + QUESTIONS_FOR_LEMMAS) + 7;
 
 /// Adds hints to the first conditions that have neither a proof nor a counterexample.
 pub fn add_hints(
+    algorithm: &str,
     problem: &Problem,
     judged: &mut [Judged<'_>],
     args: &args::Prove,
@@ -49,10 +53,11 @@ pub fn add_hints(
         return;
     }
 
-    let bar = spinner(args.json);
     let timeout = (settings.timeout / 4).clamp(MIN_QUESTION, MAX_QUESTION);
+    let stage =
+        stage(algorithm, "searching for hints", times(timeout * QUESTIONS_FOR_HINT, unknown.len()));
     let work = |(): &mut (), (condition, judged): (&Condition, &mut Judged<'_>)| {
-        bar.set_message(format!("searching for a hint on {}", condition.name));
+        stage.detail(&condition.name);
         let settings = Settings { timeout, threads: 1, ..settings.clone() };
         let mut oracle = Oracle::new(problem, condition, settings);
         // Each search has its own deadline. These limits guard against huge formulas.
@@ -61,7 +66,6 @@ pub fn add_hints(
         Ok::<_, Infallible>(())
     };
     let Ok(_) = heardof_parallel::map(settings.threads, unknown, || Ok(()), work);
-    bar.finish_and_clear();
 }
 
 /// Prints the hints, and says how to get the others.
@@ -91,7 +95,7 @@ fn hint(oracle: &mut Oracle<'_>, proof: &Proof) -> Hint {
     let mut hint = Hint {
         goal: oracle.terms.display(condition.goal),
         open_case: vec![],
-        true_up_to: 0,
+        searched_up_to: 0,
         has_collections: keys::occur(&oracle.terms, &formulas),
         needs: vec![],
         step: Step::Wait,
@@ -99,8 +103,8 @@ fn hint(oracle: &mut Oracle<'_>, proof: &Proof) -> Hint {
 
     oracle.allow(QUESTIONS_FOR_SIZES);
     for n in 1..=MAX_PROCESSES {
-        match oracle.core(condition.goal, n) {
-            Some(core) => {
+        match oracle.search(condition.goal, n) {
+            Search::Excluded(core) => {
                 let is_written = |origin: &Origin<'_>| {
                     !matches!(
                         origin,
@@ -109,14 +113,15 @@ fn hint(oracle: &mut Oracle<'_>, proof: &Proof) -> Hint {
                 };
                 let origins = core.into_iter().map(|h| h.origin()).filter(is_written);
                 hint.needs = origins.map(|origin| origin.to_string()).collect();
-                hint.true_up_to = n;
+                hint.searched_up_to = n;
             }
-            None if condition.missing.is_empty()
-                && oracle.has_counterexample(condition.goal, n) =>
+            Search::Empty => {}
+            Search::Open
+                if condition.missing.is_empty() && oracle.has_counterexample(condition.goal, n) =>
             {
                 return Hint { step: Step::Refute(n), ..hint };
             }
-            None => break,
+            Search::Open => break,
         }
     }
 
@@ -163,7 +168,7 @@ fn narrow(oracle: &mut Oracle<'_>, mut open: Clause) -> Cases {
         let premise = oracle.terms.not(easy);
         let is_implied = |side| {
             let claim = implication(&mut oracle.terms, &premises, side);
-            oracle.core(claim, TESTED_PROCESSES).is_some()
+            matches!(oracle.search(claim, TESTED_PROCESSES), Search::Excluded(_))
         };
         // Such a split would leave one of its cases empty.
         if [easy, premise].into_iter().any(is_implied) {
@@ -187,7 +192,7 @@ fn narrow(oracle: &mut Oracle<'_>, mut open: Clause) -> Cases {
     Cases { proved, open: Some(premises) }
 }
 
-/// Few lemmas that are true in small systems, and from which the goal is proved if possible.
+/// Few lemmas without a small counterexample, and from which the goal is proved if possible.
 fn suggest_lemmas(oracle: &mut Oracle<'_>, goal: &Clause, cases: Cases, round: String) -> Step {
     oracle.allow(QUESTIONS_FOR_LEMMAS);
     let mut kept = cases.proved;

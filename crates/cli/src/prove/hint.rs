@@ -1,9 +1,12 @@
-//! A hint as text and as JSON, for example `true for: n ≤ 4, with small numbers`.
+//! A hint as text and as JSON, for example `no counterexample found: n ≤ 4, with small numbers`.
+//!
+//! The search in small systems also bounds intermediate results, so it can miss a small state. No
+//! line calls a formula true because of it.
 
 use heardof_prove::condition::ConditionKind;
 use serde_json::{Value, json};
 
-/// A suggested lemma is true in systems of up to this many processes.
+/// A suggested lemma was tested in systems of up to this many processes.
 pub const TESTED_PROCESSES: u32 = 3;
 /// A longer formula is cut in the text. JSON has all of it.
 const MAX_FORMULA_CHARS: usize = 1200;
@@ -13,8 +16,9 @@ pub struct Hint {
     pub goal: String,
     /// The goal is proved wherever one of these is false.
     pub open_case: Vec<String>,
-    /// The solver has excluded small counterexamples with up to this many processes.
-    pub true_up_to: u32,
+    /// The search has found models of the hypotheses with this many processes, and no
+    /// counterexample with as many or fewer. 0 if there is no such size.
+    pub searched_up_to: u32,
     pub has_collections: bool,
     /// The hypotheses that it has used for the largest of these sizes.
     pub needs: Vec<String>,
@@ -53,19 +57,19 @@ impl Hint {
         }
 
         let collections = if self.has_collections { " and short collections" } else { "" };
-        lines.push(match self.true_up_to {
-            0 => "true for: no size is confirmed".into(),
-            n => format!("true for: n ≤ {n}, with small numbers{collections}"),
+        lines.push(match self.searched_up_to {
+            0 => "small systems: the search covered none, so the goal may be false".into(),
+            n => format!("no counterexample found: n ≤ {n}, with small numbers{collections}"),
         });
         if !self.needs.is_empty() {
-            lines.push(format!("there it follows from: {}", self.needs.join(", ")));
+            lines.push(format!("that search used: {}", self.needs.join(", ")));
         }
 
         lines.push(format!("what to do: {}", self.advice()));
         for Lemma { formula, is_proved } in self.lemmas() {
             let evidence = match is_proved {
                 true => "valid for every n".into(),
-                false => format!("true for n ≤ {TESTED_PROCESSES}; it may need a lemma itself"),
+                false => format!("not proved; no counterexample found for n ≤ {TESTED_PROCESSES}"),
             };
             lines.push(format!("  - {}\n      ({evidence})", shortened(formula)));
         }
@@ -78,7 +82,7 @@ impl Hint {
         json!({
             "goal": self.goal,
             "open_case": self.open_case,
-            "true_up_to": self.true_up_to,
+            "true_up_to": self.searched_up_to,
             "follows_from": self.needs,
             "what_to_do": self.advice(),
             "lemmas": self.lemmas().iter().map(lemma).collect::<Value>(),

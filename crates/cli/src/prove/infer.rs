@@ -7,13 +7,13 @@ use super::judgement::Judgement;
 use super::{cross_check, write};
 use crate::check::for_proof::Violations;
 use crate::registry::{Entry, Registry};
-use crate::show::{now, spinner};
+use crate::show::now;
+use crate::stage::stage;
 use crate::{Failure, Verdict, args};
 use heardof_check::scope::counted;
 use heardof_core::ir::SpecKind;
 use heardof_infer::source::joined;
 use heardof_infer::{End, Found, Settings};
-use heardof_prove::lower::lower_within;
 use heardof_prove::prove;
 use heardof_prove::requirement::{Requirement, Status};
 use heardof_prove::ways::Ways;
@@ -26,6 +26,8 @@ use std::time::Duration;
 const CONDITION: Duration = Duration::from_secs(3);
 /// The time for the checker beside a slow search, and after one that has failed.
 const CHECKS: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(15)];
+/// The search reads the clock between its steps. This is the most work of the last one.
+const LAST_STEP: Duration = Duration::from_secs(60);
 
 /// The outcome of the inference for one algorithm.
 pub struct Inferred {
@@ -64,7 +66,7 @@ pub fn of(
     }
     // The proof with inferred functions runs on the interpreter, so compiled code is compared with
     // the formulas here. A file may have a function that would keep the search from ending.
-    let lowering = lower_within(algorithm, args.timeout);
+    let lowering = cross_check::lower(entry, args.timeout);
     if !lowering.requirements.has_claim()
         || (entry.is_compiled || entry.file.is_some())
             && cross_check::of_entry(registry, entry, &lowering, args.timeout).is_err()
@@ -73,14 +75,16 @@ pub fn of(
     }
     let prove::Settings { solver, seed, timeout, threads } = prover.clone();
     let budget = args.inference.budget.unwrap_or(timeout.saturating_mul(2));
-    let (bar, violations) = (spinner(args.json), RefCell::new(None));
-    let progress = |news| bar.set_message(format!("{}: inferring invariants: {news}", entry.name));
+    let work = budget.saturating_add(CHECKS[0] + CHECKS[1] + LAST_STEP);
+    let stage = stage(&entry.name, "inferring invariants", work);
+    let violations = RefCell::new(None);
+    let progress = |news: String| stage.detail(&news);
     let interpreted = entry.extended(algorithm.clone());
     let check = |time: Duration| {
         let mut violations = violations.borrow_mut();
         *violations = violations
             .take()
-            .or_else(|| Violations::search(&interpreted, time.min(budget), threads, &bar));
+            .or_else(|| Violations::search(&interpreted, time.min(budget), threads, stage.bar()));
         violations.is_some()
     };
     let settings = Settings { solver, seed, threads, condition: timeout.min(CONDITION), budget };
@@ -88,7 +92,7 @@ pub fn of(
     if found.as_ref().is_ok_and(|found| matches!(found.end, End::Lacking(_) | End::OutOfTime(_))) {
         check(CHECKS[1]);
     }
-    bar.finish_and_clear();
+    drop(stage);
     let (mut found, violations) =
         (found.map_err(|e| Failure::usage(e.to_string()))?, violations.into_inner());
     // The invariants of a wrong algorithm only distract from its run.

@@ -10,7 +10,7 @@ use super::words::{means, word};
 use crate::check::for_proof::Violations;
 use crate::refuted::{self, Refuted};
 use crate::registry::Entry;
-use crate::show::spinner;
+use crate::stage::{stage, times};
 use crate::{Failure, Verdict, args};
 use heardof_check::Violation;
 use heardof_prove::condition::Problem;
@@ -21,6 +21,9 @@ use heardof_prove::vacuity::{self, Consistency};
 use heardof_prove::witness::Witnesses;
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+/// The timeout of the test for vacuity if the proof has failed anyway.
+const TIMEOUT_AFTER_FAILURE: Duration = Duration::from_millis(500);
 
 /// What the prover found for one algorithm.
 #[derive(Clone, Copy)]
@@ -76,7 +79,7 @@ pub fn judge<'a>(
         known_runs,
         earlier,
     } = attempted;
-    let consistency = consistency(problem, proofs, settings)?;
+    let consistency = consistency(attempted, args, settings)?;
     let mut conditions: Vec<Judged<'_>> = proofs
         .iter()
         .zip(consistency)
@@ -86,7 +89,7 @@ pub fn judge<'a>(
     if args.solver == args::SolverChoice::Both {
         conditions
             .iter_mut()
-            .zip(opinions(attempted, args, settings)?)
+            .zip(opinions(attempted, settings)?)
             .for_each(|(judged, opinion)| judged.add_opinion(opinion));
     }
     let (failed, runs) = refuted::refuted(entry, problem, proofs, known_runs, settings.timeout);
@@ -145,8 +148,8 @@ pub fn judge<'a>(
 /// What is known of the hypotheses of each condition. Those of a refuted or abandoned one are not
 /// searched: its verdict stays.
 fn consistency(
-    problem: &Problem,
-    proofs: &[Proof],
+    Attempted { entry, problem, proofs, .. }: Attempted<'_>,
+    args: &args::Prove,
     settings: &Settings,
 ) -> Result<Vec<Consistency>, Failure> {
     let matters = |proof: &Proof| {
@@ -159,8 +162,12 @@ fn consistency(
         .filter(|(_, proof)| matters(proof))
         .map(|(c, _)| c.clone())
         .collect();
-    let found = vacuity::consistency(&Problem { conditions, ..problem.clone() }, settings)
-        .map_err(|e| Failure::usage(e.to_string()))?;
+    let mut settings = settings.clone();
+    if !args.vacuity && !proofs.iter().all(|p| matches!(p.verdict, prove::Verdict::Proved(_))) {
+        settings.timeout = settings.timeout.min(TIMEOUT_AFTER_FAILURE);
+    }
+
+    let found = test_vacuity(entry, &Problem { conditions, ..problem.clone() }, &settings)?;
     let mut found = found.into_iter();
     let of = |proof| {
         matters(proof)
@@ -169,6 +176,19 @@ fn consistency(
             .unwrap_or_else(|| Consistency::Unknown("not searched".into()))
     };
     Ok(proofs.iter().map(of).collect())
+}
+
+/// What is known of the hypotheses of each condition, as a stage of the command.
+pub fn test_vacuity(
+    entry: &Entry,
+    problem: &Problem,
+    settings: &Settings,
+) -> Result<Vec<Consistency>, Failure> {
+    let work = vacuity::max_work(problem, settings);
+    let stage = stage(&entry.name, "testing the hypotheses for vacuity", work);
+    let progress = |k, total| stage.detail(&format!("{k} of {total}"));
+    vacuity::consistency_with(problem, settings, &progress)
+        .map_err(|e| Failure::usage(e.to_string()))
 }
 
 /// Turns "proved" into "unknown" if valid conditions are no evidence: no step was cross-checked, or
@@ -195,16 +215,14 @@ pub fn withhold_unfounded(
 
 fn opinions(
     Attempted { entry, problem, proofs, .. }: Attempted<'_>,
-    args: &args::Prove,
     settings: &Settings,
 ) -> Result<Vec<Opinion>, Failure> {
-    let bar = spinner(args.json);
+    let count: usize = problem.conditions.iter().map(|c| c.steps.len().max(1)).sum();
+    let work = times(settings.timeout.max(Duration::from_secs(1)), count);
+    let stage = stage(&entry.name, &format!("confirming the proofs with {}", second::NAME), work);
+
     let total = proofs.len();
-    let found = second::opinions(problem, proofs, settings, &|k| {
-        bar.set_message(format!("{}: {} checks {k} of {total} proofs", entry.name, second::NAME));
-    });
-    bar.finish_and_clear();
-    found
+    second::opinions(problem, proofs, settings, &|k| stage.detail(&format!("{k} of {total}")))
 }
 
 /// The verdict on one condition.

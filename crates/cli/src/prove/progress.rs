@@ -4,8 +4,8 @@
 //! as proved only in the report, after the tests for vacuity.
 
 use crate::args;
-use crate::brief::Detail;
 use crate::show::{now, spinner};
+use crate::stage::{MAX_SILENCE, Style};
 use heardof_prove::condition::Problem;
 use heardof_prove::prove::{Proof, Verdict};
 use indicatif::ProgressBar;
@@ -15,9 +15,7 @@ use std::time::{Duration, Instant};
 
 /// A search that ends sooner prints only its report.
 const DELAY: Duration = Duration::from_secs(1);
-/// After this long without a result, a line names the open conditions.
-const MAX_SILENCE: Duration = Duration::from_secs(10);
-/// How many conditions that line names.
+/// How many open conditions the line after a long silence names.
 const MAX_NAMED: usize = 3;
 /// How often new results are printed.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -28,8 +26,7 @@ pub struct Progress<'a> {
     /// Locked by whoever prints. The provers never wait for it.
     screen: Mutex<Screen>,
     bar: ProgressBar,
-    prints_lines: bool,
-    detail: Detail,
+    style: Style,
 }
 
 struct Search<'a> {
@@ -56,8 +53,7 @@ impl<'a> Progress<'a> {
             searches: names.iter().zip(problems).map(search).collect(),
             screen: Mutex::new(Screen { search: 0, since: now(), last_line: None }),
             bar: spinner(args.json),
-            prints_lines: !args.json && args.aids.shows_progress(),
-            detail: args.aids.detail,
+            style: args.style(),
         }
     }
 
@@ -111,14 +107,14 @@ impl<'a> Progress<'a> {
         let Some(mut search) = self.searches.get(screen.search).map(lock) else { return };
         let status = search.status();
         self.bar.set_message(status.clone());
-        if !self.prints_lines || screen.since.elapsed() < DELAY {
+        if matches!(self.style, Style::Spinner | Style::Json) || screen.since.elapsed() < DELAY {
             return;
         }
 
         let mut lines = std::mem::take(&mut search.unprinted);
         drop(search);
         // A brief report has only the line that ends a long silence.
-        if self.detail == Detail::Brief {
+        if self.style == Style::Brief {
             lines.clear();
         }
         if lines.is_empty() && screen.last_line.unwrap_or(screen.since).elapsed() >= MAX_SILENCE {

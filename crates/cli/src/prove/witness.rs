@@ -4,6 +4,7 @@
 
 use crate::deadline::detach;
 use crate::registry::Entry;
+use crate::stage::stage;
 use heardof_core::{Interpreted, Machine};
 use heardof_prove::witness::{Extent, Missing, Witness, Witnesses, find_with};
 use serde_json::{Value, json};
@@ -13,6 +14,9 @@ use std::time::Duration;
 const MIN_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub fn of_entry(entry: &Entry, timeout: Duration) -> Witnesses {
+    let timeout = timeout.max(MIN_TIMEOUT);
+    let _stage = stage(&entry.name, "searching for runs within the assumptions", timeout);
+
     let machine = Interpreted::of(&*entry.machine);
     let fixed = entry.fixed().to_vec();
     let has_native = machine.algorithm().all_functions().any(|function| function.body.is_err());
@@ -21,7 +25,7 @@ pub fn of_entry(entry: &Entry, timeout: Duration) -> Witnesses {
     }
 
     let worker = detach(move || find_with(&machine, &fixed));
-    worker.recv_timeout(timeout.max(MIN_TIMEOUT)).unwrap_or_else(|_| {
+    worker.recv_timeout(timeout).unwrap_or_else(|_| {
         Missing::Execution("the search gave no result in time; raise --timeout".into()).into()
     })
 }

@@ -26,8 +26,47 @@ pub fn core(
     formulas: &[Term],
     n: u32,
 ) -> Result<Option<Vec<usize>>, SolverError> {
+    in_scope(solver, |solver| match encode(solver, terms, formulas, n, formulas.len())? {
+        Encoding::False(k) => Ok(Some(vec![k])),
+        Encoding::Literals(names) => shrink(solver, &names),
+    })
+}
+
+/// Whether the formulas before the last one have a model in the universe that [`core`] searches;
+/// none if the search is inconclusive. Without such a model a core says nothing about the last
+/// formula: the universe may be too small for an axiom. **No stable API.**
+///
+/// # Errors
+/// When the solver is gone.
+#[doc(hidden)]
+pub fn premises_have_model(
+    solver: &mut Solver,
+    terms: &Terms,
+    formulas: &[Term],
+    n: u32,
+) -> Result<Option<bool>, SolverError> {
+    let premises = formulas.len().saturating_sub(1);
+    in_scope(solver, |solver| {
+        let Encoding::Literals(names) = encode(solver, terms, formulas, n, premises)? else {
+            return Ok(Some(false));
+        };
+
+        let literals = Vec::from_iter(names.iter().map(String::as_str));
+        Ok(match solver.check_assuming(&literals).map_err(Obstacle::Solver)? {
+            Answer::Sat => Some(true),
+            Answer::Unsat => Some(false),
+            _ => None,
+        })
+    })
+}
+
+/// Asks a question in a scope of its own. Only the loss of the solver is an error.
+fn in_scope<T>(
+    solver: &mut Solver,
+    question: impl FnOnce(&mut Solver) -> Result<Option<T>, Obstacle>,
+) -> Result<Option<T>, SolverError> {
     solver.push();
-    let found = ask(solver, terms, formulas, n);
+    let found = question(solver);
     solver.pop();
     match found {
         Ok(found) => Ok(found),
@@ -36,19 +75,29 @@ pub fn core(
     }
 }
 
-fn ask(
+/// Expanded formulas, as the solver has them.
+enum Encoding {
+    /// The formula with this number is false in the whole universe.
+    False(usize),
+    /// For each formula, a literal that implies it.
+    Literals(Vec<String>),
+}
+
+/// Sends the first `count` formulas, expanded in the first universe of all formulas.
+fn encode(
     solver: &mut Solver,
     terms: &Terms,
     formulas: &[Term],
     n: u32,
-) -> Result<Option<Vec<usize>>, Obstacle> {
-    let Some(scope) = scopes(terms, formulas, n).into_iter().next() else { return Ok(None) };
+    count: usize,
+) -> Result<Encoding, Obstacle> {
+    let scope = scopes(terms, formulas, n).into_iter().next().ok_or(Obstacle::TooLarge)?;
     let mut expander = Expander::new(terms, &scope);
     let mut expanded = Vec::new();
-    for (k, &formula) in formulas.iter().enumerate() {
+    for (k, &formula) in formulas[..count].iter().enumerate() {
         let ground = expander.formula(formula, k + 1 == formulas.len())?;
         if *expander.ground.node(ground) == TermNode::Bool(false) {
-            return Ok(Some(vec![k]));
+            return Ok(Encoding::False(k));
         }
         expanded.push(ground);
     }
@@ -76,7 +125,12 @@ fn ask(
         let text = define(solver, formula)?;
         solver.send(&format!("(assert {text})"));
     }
-    let mut wanted: Vec<usize> = (0..formulas.len()).collect();
+    Ok(Encoding::Literals(names))
+}
+
+/// The numbers of few literals that contradict each other.
+fn shrink(solver: &mut Solver, names: &[String]) -> Result<Option<Vec<usize>>, Obstacle> {
+    let mut wanted: Vec<usize> = (0..names.len()).collect();
     for question in 0..MOST_QUESTIONS {
         let literals: Vec<&str> = wanted.iter().map(|&k| names[k].as_str()).collect();
         match solver.check_assuming(&literals).map_err(Obstacle::Solver)? {

@@ -3,7 +3,7 @@
 //! For example, a goal that counts `{j | x′(j) = v}` suggests `∀j, v. x(j) = v ⇒ x′(j) = v`.
 
 use super::clause::{Clause, before_round, implication, is_new_field, subterms};
-use super::oracle::Oracle;
+use super::oracle::{Oracle, Search};
 use crate::prove::hint::TESTED_PROCESSES;
 use heardof_prove::origin::Origin;
 use heardof_prove::term::{Sort, Term, TermNode, Terms};
@@ -15,7 +15,7 @@ const LARGER_SIZES: [u32; 2] = [4, 5];
 /// Alternative claims about one part, the strongest first. Free variables are universal.
 type Family = Vec<Term>;
 
-/// The strongest claim of each family that is true in small systems.
+/// The strongest claim of each family that has no small counterexample.
 pub fn plausible(oracle: &mut Oracle<'_>, goal: &Clause, open_case: &[Term]) -> Vec<Term> {
     let mut families = families(&mut oracle.terms, goal);
     // In the open case, one alternative of the goal may always hold.
@@ -33,8 +33,8 @@ pub fn plausible(oracle: &mut Oracle<'_>, goal: &Clause, open_case: &[Term]) -> 
                 break;
             }
             if !failed.contains(&lemma)
-                && (1..TESTED_PROCESSES).all(|n| oracle.core(lemma, n).is_some())
-                && let Some(core) = oracle.core(lemma, TESTED_PROCESSES)
+                && (1..TESTED_PROCESSES).all(|n| !matches!(oracle.search(lemma, n), Search::Open))
+                && let Search::Excluded(core) = oracle.search(lemma, TESTED_PROCESSES)
                 && !LARGER_SIZES.iter().any(|n| oracle.has_counterexample(lemma, *n))
             {
                 // The frame of the round already says that a field is never written.

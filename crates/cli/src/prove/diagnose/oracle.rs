@@ -12,6 +12,18 @@ use heardof_prove::prove::{self, Settings, Shortcuts, Verdict};
 use heardof_prove::solver::{Options, Solver, SolverError};
 use heardof_prove::term::{Term, Terms};
 use heardof_prove::ways::Ways;
+use std::collections::BTreeMap;
+
+/// The result of a search for counterexamples with small numbers and short collections.
+pub enum Search<'a> {
+    /// The universe has models of the hypotheses, and these hypotheses exclude a counterexample.
+    Excluded(Vec<&'a Hypothesis>),
+    /// The universe has no model of the hypotheses. They may need more processes, or more values:
+    /// no finite set of collections is closed under insertion.
+    Empty,
+    /// There may be a counterexample.
+    Open,
+}
 
 pub struct Oracle<'a> {
     pub terms: Terms,
@@ -22,6 +34,8 @@ pub struct Oracle<'a> {
     timeouts_left: u32,
     deadline: Deadline,
     idle: Option<Solver>,
+    /// By the number of processes: whether the hypotheses have a model in the searched universe.
+    has_model: BTreeMap<u32, bool>,
 }
 
 impl<'a> Oracle<'a> {
@@ -34,6 +48,7 @@ impl<'a> Oracle<'a> {
             timeouts_left: 0,
             deadline,
             idle: None,
+            has_model: BTreeMap::new(),
         }
     }
 
@@ -78,11 +93,34 @@ impl<'a> Oracle<'a> {
         self.proves(lemmas, self.condition.goal)
     }
 
-    /// Hypotheses that imply `goal` for `n` processes, small numbers and short collections.
-    pub fn core(&mut self, goal: Term, n: u32) -> Option<Vec<&'a Hypothesis>> {
-        let core =
-            self.ask(goal, |solver, terms, all| finite::core::core(solver, terms, all, n))?;
-        Some(core.into_iter().filter_map(|k| self.condition.hypotheses.get(k)).collect())
+    /// Searches for a counterexample to `goal` with `n` processes.
+    pub fn search(&mut self, goal: Term, n: u32) -> Search<'a> {
+        if self.has_model.get(&n) == Some(&false) {
+            return Search::Empty;
+        }
+        let core = self.ask(goal, |solver, terms, all| finite::core::core(solver, terms, all, n));
+        let Some(core) = core else { return Search::Open };
+
+        let hypotheses = &self.condition.hypotheses;
+        match self.hypotheses_have_model(n) {
+            Some(true) => {
+                Search::Excluded(core.iter().filter_map(|k| hypotheses.get(*k)).collect())
+            }
+            Some(false) => Search::Empty,
+            None => Search::Open,
+        }
+    }
+
+    fn hypotheses_have_model(&mut self, n: u32) -> Option<bool> {
+        if let Some(known) = self.has_model.get(&n) {
+            return Some(*known);
+        }
+
+        let found = self.ask(self.condition.goal, |solver, terms, all| {
+            finite::core::premises_have_model(solver, terms, all, n)
+        })?;
+        self.has_model.insert(n, found);
+        Some(found)
     }
 
     /// Whether a validated model with `n` processes violates `goal`.
