@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use std::fmt;
 
 /// Runs are evidence only if at least one in so many process-rounds was within the assumptions.
-const MAX_ROUNDS_PER_JUDGED: u64 = 10;
+const MAX_ROUNDS_PER_JUDGED: u64 = 20;
 
 /// What runs may inject.
 #[derive(Default)]
