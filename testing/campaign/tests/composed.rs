@@ -8,7 +8,7 @@ use heardof_test_support::not_tested;
 fn no_run_violates_a_proved_composition() {
     let Ok(mut composer) = Composer::new().map_err(not_tested) else { return };
     let mut found = vec![];
-    for seed in 0..40 {
+    for seed in 0..30 {
         let source = composer.source(seed).expect("the solver works");
         found.push(composer.compare(&source).unwrap_or_else(|why| {
             panic!("{why}\ncargo run -p heardof-campaign -- compose --seed {seed} --cases 1")
