@@ -9,7 +9,8 @@
 
 use crate::Checker;
 use crate::sorts::Names;
-use crate::term::{Term, junction, not, quantify};
+use crate::term::{Term, junction, not, quantify, raw};
+use std::borrow::Cow;
 
 /// A condition.
 pub(crate) struct Expected {
@@ -24,7 +25,7 @@ impl Expected {
     pub(crate) fn new(condition: Checker) -> Expected {
         let all = |(label, formula): (&String, &Term)| {
             let parts = std::iter::once(formula.clone()).chain(pieces(formula));
-            parts.map(|part| (label.clone(), part)).collect::<Vec<_>>()
+            parts.map(|part| (label.clone(), nameless(&part, &[]))).collect::<Vec<_>>()
         };
         let may_assume =
             condition.labels.iter().zip(&condition.assumptions).flat_map(all).collect();
@@ -54,10 +55,11 @@ impl Expected {
             Err(format!("`{total}` is not the sum of `{summand}` in the condition"))
         }
     }
-    /// Whether the condition assumes it under this name.
+    /// Whether the condition assumes it under this name, whatever its variables are called.
     pub(crate) fn assumption(&self, label: &str, formula: &Term) -> Result<(), String> {
+        let formula = nameless(formula, &[]);
         let known =
-            self.may_assume.iter().any(|(called, known)| called == label && known == formula);
+            self.may_assume.iter().any(|(called, known)| called == label && *known == formula);
         if known {
             Ok(())
         } else {
@@ -73,6 +75,21 @@ fn without_position(name: &str) -> &str {
             operation
         }
         _ => name,
+    }
+}
+
+/// Names each variable by the number of binders around its own. The prover numbers variables
+/// throughout an algorithm, so a new condition would rename those of the others.
+fn nameless(term: &Term, outer: &[&str]) -> Term {
+    let mut scope = Cow::from(outer);
+    if let ("forall" | "exists" | "set", [binders @ .., _]) = (&*term.head, &term.list[..]) {
+        scope.to_mut().extend(binders.iter().map(|binder| &*binder.head));
+    }
+
+    let list = term.list.iter().map(|part| nameless(part, &scope)).collect();
+    match scope.iter().rposition(|variable| term.is(variable)) {
+        Some(depth) => raw(&format!("?{depth}"), list),
+        None => raw(&term.head, list),
     }
 }
 

@@ -130,6 +130,7 @@ fn a_certificate_assumes_what_its_condition_does_or_pieces_of_it() {
     for (text, why) in [
         (format!("{CONDITION} {steps}"), ""),
         (right.clone(), ""),
+        (right.replace("v0", "v7"), ""),
         (
             right.replace("(assume \"so\"", "(declare more () Bool) (assume \"so\""),
             "does not belong here",
