@@ -50,6 +50,15 @@ pub struct LeftOut {
     pub lines: Vec<u32>,
     /// Whether the file has a part of an algorithm.
     pub has_language: bool,
+    pervasive: Vec<u32>,
+}
+
+impl LeftOut {
+    /// The lines of the items without which an algorithm may mean something else. For example, an
+    /// imported trait can give `Vec` another `contains`.
+    pub fn pervasive(&self) -> &[u32] {
+        &self.pervasive
+    }
 }
 
 impl Snapshot {
@@ -76,12 +85,35 @@ impl Snapshot {
     /// # Errors
     /// If there is no such file.
     pub fn leave_out(&mut self, file: &Path, places: &[Pos]) -> io::Result<LeftOut> {
+        let is_imported = self.imports_ordinary_files();
         let text = self.files.get_mut(file).ok_or(io::ErrorKind::NotFound)?;
-        let Outline { mut ordinary, has_language, .. } = with_stack(|| Outline::of(text))?;
+        let Outline { mut ordinary, mut pervasive, has_language, .. } =
+            with_stack(|| Outline::of(text))?;
         ordinary.retain(|item| places.iter().any(|place| item.contains(place)));
-
         *text = items::blanked(text, &ordinary);
-        Ok(LeftOut { lines: ordinary.iter().map(|item| item.start.line).collect(), has_language })
+
+        let is_removed = |start: &Pos| ordinary.iter().any(|item| item.start == *start);
+        pervasive.retain(|start| (has_language || is_imported) && is_removed(start));
+        Ok(LeftOut {
+            lines: ordinary.iter().map(|item| item.start.line).collect(),
+            has_language,
+            pervasive: pervasive.iter().map(|start| start.line).collect(),
+        })
+    }
+
+    /// Whether an algorithm may get the imports of a file without one, as through `use super::*`.
+    fn imports_ordinary_files(&self) -> bool {
+        let mut modules = vec![];
+        let mut globs = vec![];
+        for (path, text) in &self.files {
+            if let Ok(outline) = with_stack(|| Outline::of(text))
+                && outline.has_language
+            {
+                modules.extend(path.file_stem());
+                globs.extend(outline.globs);
+            }
+        }
+        globs.iter().any(|glob| !modules.iter().any(|module| *module == glob.as_str()))
     }
 
     /// The path in the snapshot of a file on disk.

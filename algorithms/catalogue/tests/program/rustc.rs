@@ -220,6 +220,16 @@ fn a_file_is_compiled_in_its_place_among_the_modules() {
 
 #[test]
 #[ignore = "slow"]
+fn a_reading_is_not_confirmed_without_an_import() {
+    let Some(project) = Project::new("imports") else { return };
+    project.write("p.rs", &format!("use other::Extra; {SOURCE}"));
+
+    project.expect("prove p.rs", 0, &["did NOT confirm the reading: an import", "without p.rs:1,"]);
+    project.status("prove p.rs --rustc", 3, "incomplete");
+}
+
+#[test]
+#[ignore = "slow"]
 fn items_without_an_attribute_are_confirmed() {
     let Some(project) = Project::new("unmarked") else { return };
     let module = include_str!("../../../../crates/heardof/tests/guesses/module.rs");

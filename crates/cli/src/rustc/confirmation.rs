@@ -47,7 +47,11 @@ impl Confirmation {
             |(_, why): &(String, Obstacle)| *why == Obstacle::Native && !self.is_demanded;
         let stands = match &self.outcome {
             Outcome::NoFile | Outcome::Skipped | Outcome::NotNeeded => true,
-            Outcome::Agreed(agreement) => agreement.report.not_compared.iter().all(is_harmless),
+            // As if rustc were missing, only `--rustc` insists on the whole file.
+            Outcome::Agreed(Agreement { report, program, .. }) => {
+                report.not_compared.iter().all(is_harmless)
+                    && (program.pervasive.is_empty() || !self.is_demanded)
+            }
             Outcome::Failed(error) => error.is_unavailable(),
         };
         if stands { Verdict::Holds } else { Verdict::Undecided }
@@ -85,8 +89,8 @@ impl Confirmation {
             match &confirmation.outcome {
                 Outcome::NoFile => {}
                 Outcome::NotNeeded => return String::new(),
-                Outcome::Agreed(Agreement { report, .. }) if report.not_compared.is_empty() => {
-                    *never_ran.get_or_insert(0) += report.never_ran.len();
+                Outcome::Agreed(agreement) if agreement.is_complete() => {
+                    *never_ran.get_or_insert(0) += agreement.report.never_ran.len();
                 }
                 // An objection to a later file matters more than a comparison that was not made.
                 _ if confirmation.verdict() == Verdict::Holds => unconfirmed = Some(confirmation),
@@ -113,6 +117,9 @@ impl Confirmation {
             Outcome::Failed(_) if self.mismatch().is_some() => "the compiled code DIFFERS",
             Outcome::Failed(Error::Rejected(_)) => "it REJECTS the file",
             Outcome::Failed(error) if error.is_unavailable() => "no comparison is possible here",
+            Outcome::Agreed(agreement) if !agreement.program.pervasive.is_empty() => {
+                "an import or an `impl` was left out"
+            }
             _ => "the comparison is incomplete",
         };
         format!("; rustc did NOT confirm the reading: {reason}")
@@ -165,6 +172,10 @@ impl Confirmation {
 }
 
 impl Agreement {
+    fn is_complete(&self) -> bool {
+        self.report.not_compared.is_empty() && self.program.pervasive.is_empty()
+    }
+
     fn lines(&self) -> Vec<String> {
         let Report { functions, calls, branches, ran, never_ran, not_compared, .. } = &self.report;
         let mut lines = vec![format!(
@@ -191,6 +202,13 @@ impl Agreement {
                 "not compiled (beside the algorithm, and in need of other crates): {places}"
             ));
         }
+        if !self.program.pervasive.is_empty() {
+            lines.push(format!(
+                "help: without {}, a method may mean something else; give the algorithm a file \
+                 that needs no other crate",
+                self.program.pervasive.join(", ")
+            ));
+        }
         lines
     }
 
@@ -200,7 +218,7 @@ impl Agreement {
         let function =
             |(name, why): &(String, Obstacle)| json!({ "function": name, "why": why.to_string() });
         json!({
-            "status": if report.not_compared.is_empty() { "confirmed" } else { "incomplete" },
+            "status": if self.is_complete() { "confirmed" } else { "incomplete" },
             "version": version,
             "cached": program.was_cached,
             "functions": report.functions,

@@ -20,8 +20,8 @@ use std::{env, fs};
 const SHELF: Shelf = Shelf { name: "programs", max_slots: 128 };
 /// The directory that stands for the root of the file system.
 const SNAPSHOT: &str = "heardof-snapshot";
-/// The output that lists the items that were left out.
-const LEFT_OUT: &str = "left-out.txt";
+/// The outputs that list the items that were left out, and the pervasive ones among them.
+const LISTS: [&str; 2] = ["left-out.txt", "pervasive.txt"];
 /// How many errors of rustc are shown.
 const MAX_ERRORS: usize = 5;
 
@@ -41,6 +41,8 @@ pub struct Program {
     pub path: PathBuf,
     /// The places of the items that were left out of the algorithm's files.
     pub left_out: Vec<String>,
+    /// The places of the left-out items that may change what the algorithm means.
+    pub pervasive: Vec<String>,
     pub was_cached: bool,
 }
 
@@ -51,7 +53,7 @@ pub fn get(
     deadline: Deadline,
 ) -> Result<Program, Error> {
     let main = main(snapshot.algorithms.len());
-    let inputs = format!("{:?}", (library, FLAGS, &main, &snapshot.root, &snapshot.files));
+    let inputs = format!("{:?}", (library, FLAGS, LISTS, &main, &snapshot.root, &snapshot.files));
     let slot = SHELF.lock(inputs.into_bytes(), deadline, &|| ())?;
     let name = format!("harness{}", env::consts::EXE_SUFFIX);
 
@@ -59,8 +61,9 @@ pub fn get(
     if !was_cached {
         let directory = &slot.scratch();
         let build = Build { toolchain, library, directory, deadline };
-        let left_out = build.algorithm(snapshot)?;
-        cache::write(&directory.join(LEFT_OUT), left_out.join("\n").as_bytes())?;
+        for (name, places) in LISTS.into_iter().zip(build.algorithm(snapshot)?) {
+            cache::write(&directory.join(name), places.join("\n").as_bytes())?;
+        }
 
         cache::write(&directory.join("harness.rs"), main.as_bytes())?;
         let linked = build.rustc(
@@ -70,13 +73,16 @@ pub fn get(
         if !linked.status.success() {
             return Err(crashed(&linked));
         }
-        slot.commit(&[directory.join(&name), directory.join(LEFT_OUT)])?;
+        slot.commit(&[name.as_str(), LISTS[0], LISTS[1]].map(|name| directory.join(name)))?;
     }
 
-    let list = slot.output().join(LEFT_OUT);
-    let left_out = fs::read_to_string(&list).map_err(Error::at(&list))?;
-    let left_out = left_out.lines().map(String::from).collect();
-    Ok(Program { path: slot.output().join(name), left_out, was_cached })
+    let [left_out, pervasive] = LISTS.map(|name| {
+        let list = slot.output().join(name);
+        let text = fs::read_to_string(&list).map_err(Error::at(&list))?;
+        Ok(text.lines().map(String::from).collect())
+    });
+    let path = slot.output().join(name);
+    Ok(Program { path, left_out: left_out?, pervasive: pervasive?, was_cached })
 }
 
 fn main(algorithms: usize) -> String {
@@ -94,15 +100,16 @@ struct Build<'a> {
 }
 
 impl Build<'_> {
-    /// Compiles `libalgorithm.rlib`, and returns [`Program::left_out`].
-    fn algorithm(&self, mut snapshot: Snapshot) -> Result<Vec<String>, Error> {
+    /// Compiles `libalgorithm.rlib`, and returns the contents of the [`LISTS`].
+    fn algorithm(&self, mut snapshot: Snapshot) -> Result<[Vec<String>; 2], Error> {
         let mut left_out = vec![];
+        let mut pervasive = vec![];
         // The first error about another crate or file. Later errors may be its consequences.
         let mut missing = None;
         loop {
             let errors = self.attempt(&snapshot)?;
             if errors.is_empty() {
-                return Ok(left_out);
+                return Ok([left_out, pervasive]);
             }
             missing = missing.or(errors.iter().find(|error| error.is_about_outside()).cloned());
 
@@ -118,6 +125,7 @@ impl Build<'_> {
                 let name = file.file_name().unwrap_or_default().display();
                 let lines = removed.lines.iter().filter(|_| removed.has_language);
                 left_out.extend(lines.map(|line| format!("{name}:{line}")));
+                pervasive.extend(removed.pervasive().iter().map(|line| format!("{name}:{line}")));
             }
 
             match missing {

@@ -11,7 +11,7 @@ use quote::ToTokens;
 use std::io;
 use std::ops::Range;
 use syn::spanned::Spanned;
-use syn::{Attribute, Item, ItemMod};
+use syn::{Attribute, Item, ItemMod, UseTree};
 
 /// The type in the root module that has the entries of all algorithms.
 pub const HARNESS: &str = "HeardofHarness";
@@ -20,7 +20,12 @@ pub const HARNESS: &str = "HeardofHarness";
 pub(super) struct Outline {
     /// The items without an attribute of the language, and the documentation of the file.
     pub(super) ordinary: Vec<Range<Pos>>,
+    /// The starts of those that may change what other code means without being named there, such as
+    /// the import of a trait.
+    pub(super) pervasive: Vec<Pos>,
     pub(super) has_language: bool,
+    /// The modules outside of `heardof` from which it imports everything: `b` for `use a::b::*`.
+    pub(super) globs: Vec<String>,
     /// From the opening to the closing brace of each module, inner ones first.
     modules: Vec<Range<Pos>>,
 }
@@ -52,9 +57,38 @@ impl Outline {
                 }
                 _ if attrs.iter().any(is_ours) => self.has_language = true,
                 Item::Const(entry) if entry.to_token_stream().to_string().contains(HARNESS) => {}
-                other => self.ordinary.push(extent(&other)),
+                other => self.add_ordinary(&other),
             }
         }
+    }
+
+    fn add_ordinary(&mut self, item: &Item) {
+        let only_declares = matches!(
+            item,
+            Item::Const(_)
+                | Item::Enum(_)
+                | Item::Fn(_)
+                | Item::Static(_)
+                | Item::Struct(_)
+                | Item::Type(_)
+        );
+        self.pervasive.extend((!only_declares).then(|| extent(item).start));
+        self.ordinary.push(extent(item));
+
+        if let Item::Use(import) = item {
+            let is_ours = matches!(&import.tree, UseTree::Path(path) if path.ident == "heardof");
+            self.globs.extend(globs(&import.tree, "").into_iter().filter(|_| !is_ours));
+        }
+    }
+}
+
+/// The name before each `*` of an import that follows the name `before`.
+fn globs(tree: &UseTree, before: &str) -> Vec<String> {
+    match tree {
+        UseTree::Glob(_) => vec![before.into()],
+        UseTree::Path(path) => globs(&path.tree, &path.ident.to_string()),
+        UseTree::Group(group) => group.items.iter().flat_map(|item| globs(item, before)).collect(),
+        _ => vec![],
     }
 }
 
