@@ -7,7 +7,7 @@ use super::{Draw, Situation, Stepper, subsets};
 use crate::fault::Heard;
 use crate::hash::FastMap;
 use heardof_core::machine::Stuck;
-use heardof_core::mailbox::Mailbox;
+use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::{Datum, Pid, Progress};
 use std::rc::Rc;
 
@@ -25,7 +25,7 @@ pub(super) struct Cache {
 }
 
 impl Stepper<'_> {
-    /// The hearings on which `p` blocks for some request or some forged messages.
+    /// The hearings on which `p` blocks for some request, some tie or some forged messages.
     pub(crate) fn blocking(
         &mut self,
         p: Pid,
@@ -82,20 +82,29 @@ impl Stepper<'_> {
         if let Some(found) = self.waiting.by_mailbox.get(&key) {
             return Ok(*found);
         }
-        let mailbox: Mailbox<Datum> =
+        let mut mailbox: Mailbox<Datum> =
             heard.iter().map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
-        let moment = self.moment(p, s.round, draw)?;
-        let needed = match self.set.machine.ready(
-            s.round % self.rounds,
-            self.locals.value(local),
-            &mailbox,
-            &moment,
-        )? {
-            Progress::Block => usize::MAX,
-            // A process that has all n messages leaves the round at once.
-            Progress::Sync(processes) if heard.len() < self.set.n => processes,
-            Progress::Sync(_) | Progress::GoAhead | Progress::Deadline => 0,
-        };
+
+        // The key omits who has sent which message, so the result must cover every tie.
+        let mut needed = 0;
+        let mut script = Some(vec![]);
+        while let Some(next) = script {
+            self.signals.poll()?;
+            let tape = Tape::new(next);
+            mailbox = mailbox.with_ties(tape.clone());
+            let moment = self.moment(p, s.round, draw)?;
+            let state = self.locals.value(local);
+            let progress =
+                self.set.machine.ready(s.round % self.rounds, state, &mailbox, &moment)?;
+
+            needed = needed.max(match progress {
+                Progress::Block => usize::MAX,
+                // A process that has all n messages leaves the round at once.
+                Progress::Sync(processes) if heard.len() < self.set.n => processes,
+                Progress::Sync(_) | Progress::GoAhead | Progress::Deadline => 0,
+            });
+            script = tape.next_script();
+        }
         self.waiting.by_mailbox.insert(key, needed);
         Ok(needed)
     }
