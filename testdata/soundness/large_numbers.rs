@@ -54,7 +54,7 @@ impl LargeNumbers {
                     && s.forall(|i| s[i].d.is_none() || s[i].d == Some(*v))
             })
     }
-    /// Whatever k is.
+    /// Whatever k is, unless the product overflows.
     #[invariant]
     pub fn least(s: &System<Self>) -> bool {
         s.forall(|i| 562_949_953_421_299 * s[i].k + 1_544_532_240_474 >= 1_000_001)

@@ -136,7 +136,7 @@ impl Facts {
         facts.names_parameters = names_parameters(&typed);
         facts.extreme_sorts = (0..typed.rounds.len()).map(|k| forged.extreme_sorts(k)).collect();
         facts.forges_neighbours = (0..a.fields.len())
-            .map(|field| facts.uses_round || !forged.state().part(field).is_forged())
+            .map(|field| facts.uses_round || forged.state().part(field).is_empty())
             .collect();
         facts.reads_time = typed
             .round_functions()

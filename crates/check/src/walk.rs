@@ -16,7 +16,7 @@ mod shrink;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use adversary::inputs;
+pub(crate) use adversary::{Regime, inputs};
 pub(crate) use random::Random;
 
 use crate::explore::{Broken, Explored, Found, Halt, Reach, explore};
@@ -142,6 +142,43 @@ impl<'w, 'm> Walker<'w, 'm> {
         Ok(None)
     }
 
+    /// The same with a single run, which goes on as long as it can.
+    pub(crate) fn endure(
+        &mut self,
+        inputs: &[Datum],
+        regime: Regime,
+        random: &mut Random,
+        until: u64,
+    ) -> Result<Option<Explored>, Halt> {
+        let Some(explored) = self.start(inputs)? else { return Ok(None) };
+        if !explored.found.is_empty() {
+            return Ok(Some(explored));
+        }
+        self.adversary.regime = regime;
+        self.walks += 1;
+
+        let firsts = &explored.firsts;
+        let mut rows = vec![explored.states.row(0).to_vec()];
+        let mut moves = vec![];
+        while moves.len() < self.horizon && self.meter.spent() < until {
+            let (step, chosen) = self.advance(&rows[moves.len()], firsts, random)?;
+            let (what, of_step, next) = match step {
+                Step::Excluded => break,
+                Step::To(next) => (self.violated(&next, firsts)?, false, Some(next)),
+                Step::Violates(what, next) => (Some(what), next.is_some(), next),
+            };
+            rows.extend(next);
+            moves.push(chosen);
+            self.depth = self.depth.max(moves.len());
+
+            if let Some(what) = what {
+                let trail = self.shrink(Trail { what, of_step, rows, moves }, firsts)?;
+                return self.as_exploration(inputs, trail);
+            }
+        }
+        Ok(None)
+    }
+
     /// The first state alone; `None` if the inputs violate an `#[initial]`.
     fn start(&mut self, inputs: &[Datum]) -> Result<Option<Explored>, Halt> {
         let reach = Reach {
@@ -168,19 +205,7 @@ impl<'w, 'm> Walker<'w, 'm> {
         for depth in start..self.horizon.min(start + length) {
             let row = tree.explored.states.row(state).to_vec();
             let firsts = &tree.explored.firsts;
-            let rule = &self.rules[self.stepper.round(&row) % self.rules.len()];
-            let (mut step, mut chosen) = (Step::Excluded, Move::default());
-            for attempt in 0..adversary::ATTEMPTS {
-                let Some(proposed) =
-                    self.adversary.propose(self.stepper, &row, firsts, rule, attempt, random)
-                else {
-                    break;
-                };
-                (step, chosen) = (self.step(&row, firsts, &proposed)?, proposed);
-                if !matches!(step, Step::Excluded) {
-                    break;
-                }
-            }
+            let (step, chosen) = self.advance(&row, firsts, random)?;
             let next = match step {
                 Step::Excluded => break,
                 Step::To(next) => next,
@@ -207,6 +232,26 @@ impl<'w, 'm> Walker<'w, 'm> {
         self.meter.spend(WORK_PER_PROCESS);
         Halt::poll(self.stepper)?;
         Ok(None)
+    }
+
+    /// Takes the first proposal of the adversary that is admitted.
+    fn advance(
+        &mut self,
+        row: &[u32],
+        firsts: &[u32],
+        random: &mut Random,
+    ) -> Result<(Step, Move), Halt> {
+        let rule = &self.rules[self.stepper.round(row) % self.rules.len()];
+        for attempt in 0..adversary::ATTEMPTS {
+            let proposed = self.adversary.propose(self.stepper, row, firsts, rule, attempt, random);
+            let Some(proposed) = proposed else { break };
+
+            let step = self.step(row, firsts, &proposed)?;
+            if !matches!(step, Step::Excluded) {
+                return Ok((step, proposed));
+            }
+        }
+        Ok((Step::Excluded, Move::default()))
     }
 
     /// Takes one round, and evaluates the two-state properties on it.

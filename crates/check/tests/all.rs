@@ -1,5 +1,6 @@
 //! The integration tests of the checker.
 
+mod assumptions;
 mod brute_force;
 mod collections;
 mod corrupted;
@@ -19,4 +20,5 @@ mod soundness;
 mod threads;
 mod tlc;
 mod transfer;
+mod trial;
 mod twin;

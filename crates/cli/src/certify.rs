@@ -2,13 +2,15 @@
 //! algorithms.
 
 use crate::args;
+use crate::check::for_proof::Violations;
 use crate::check::threads;
+use crate::prove::assumptions::Assumptions;
 use crate::prove::certificates::{LIMIT, candidates, file_names, with_inferred, with_steps};
 use crate::prove::components::{self, Usage, Verdicts};
 use crate::prove::cross_check::{self, Objection};
+use crate::prove::execution::Execution;
 use crate::prove::judgement::{test_vacuity, withhold_unfounded};
 use crate::prove::output::{self, NO_CLAIM};
-use crate::prove::unbounded::Unbounded;
 use crate::prove::witness;
 use crate::registry::{Entry, Registry};
 use crate::rustc::{self, Confirmation};
@@ -116,7 +118,7 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
     }
     rejected.iter().for_each(|line| println!("REJECTED {line}"));
     for file in &superseded {
-        println!("superseded: {file} is valid, but of an earlier and partial translation");
+        println!("superseded: {file} is valid, but of an earlier translation");
     }
     missing.iter().for_each(|name| println!("no certificate: {name}"));
     if args.complete {
@@ -215,7 +217,12 @@ impl Demanded<'_> {
             let files = file_names(name, problem);
             Targets::of(name, problem, &files, file).check(text, solver).is_ok()
         });
-        if is_valid { Finding::Superseded } else { Finding::Rejected(why) }
+
+        // Earlier releases bounded the growth of some numbers by conditions that no longer exist.
+        let is_obsolete = current.own.is_none()
+            && file.contains("growth")
+            && heardof_certify::check(text, solver).is_ok();
+        if is_valid || is_obsolete { Finding::Superseded } else { Finding::Rejected(why) }
     }
 
     /// The conditions whose hypotheses contradict each other. Their certificates are valid and show
@@ -264,7 +271,7 @@ impl Demanded<'_> {
             problem.conditions.iter().map(|c| (c.name.as_str(), outcome(c))).collect();
         let judged = requirements.judge(&|condition| outcomes.get(condition).copied());
         Coverage {
-            name,
+            entry: self.entry,
             missing,
             vacuous,
             requirements: judged,
@@ -272,7 +279,9 @@ impl Demanded<'_> {
             cross_check: None,
             witnesses: None,
             components: vec![],
-            unbounded: Unbounded::default(),
+            execution: None,
+            runs: None,
+            assumptions: Assumptions::default(),
             confirmation: Confirmation::default(),
         }
     }
@@ -285,7 +294,7 @@ fn settings(solver: Choice) -> Settings {
 
 /// How far the certificates prove one algorithm.
 struct Coverage<'a> {
-    name: &'a str,
+    entry: &'a Entry,
     /// The conditions without a file, and what has no condition.
     missing: Vec<String>,
     vacuous: Vec<&'a str>,
@@ -295,7 +304,10 @@ struct Coverage<'a> {
     cross_check: Option<Result<Report, Objection>>,
     witnesses: Option<Witnesses>,
     confirmation: Confirmation,
-    unbounded: Unbounded,
+    execution: Option<Execution>,
+    /// The runs with which the execution vetoes the proof.
+    runs: Option<Violations>,
+    assumptions: Assumptions,
     components: Vec<Usage>,
 }
 
@@ -312,7 +324,14 @@ impl Coverage<'_> {
                 withhold_unfounded(&mut self.requirements, entry, report, rustc.timeout);
         }
 
-        self.unbounded = Unbounded::of(&entry.program());
+        if self.verdict() == Verdict::Holds {
+            let execution = Execution::of(entry, &lowering.problem, rustc.timeout);
+            execution.withhold(&mut self.requirements);
+            self.runs = Violations::new(entry, execution.runs(entry));
+            self.execution = Some(execution);
+        }
+
+        self.assumptions = Assumptions::of(entry);
         self.confirmation = rustc.confirm(entry, self.verdict())?;
         self.confirmation.withhold(&mut self.requirements);
         Ok(())
@@ -326,15 +345,14 @@ impl Coverage<'_> {
             && self.has_claim
             && self.missing.is_empty()
             && self.requirements.iter().all(|(_, status)| status.is_settled());
-        Verdict::of(self.vacuous.is_empty()).and(if complete {
-            Verdict::Holds
-        } else {
-            Verdict::Undecided
-        })
+        let verdict = if complete { Verdict::Holds } else { Verdict::Undecided };
+        let executed = self.execution.as_ref().map_or(Verdict::Holds, Execution::verdict);
+        Verdict::of(self.vacuous.is_empty()).and(verdict).and(executed)
     }
 
     fn print_objections(&self) {
-        let name = self.name;
+        let name = &self.entry.name;
+        self.runs.iter().for_each(|runs| runs.print(self.entry));
         self.vacuous.iter().for_each(|condition| {
             println!(
                 "VACUOUS {name} {condition}: its hypotheses contradict each other, for every n"
@@ -355,7 +373,10 @@ impl Coverage<'_> {
             println!("{name}: NOTHING TO PROVE: {NO_CLAIM}");
         }
         let witnesses = self.witnesses.iter().filter_map(witness::line);
-        witnesses.chain(self.unbounded.text()).for_each(|line| println!("{name}: {line}"));
+        let execution = self.execution.iter().map(Execution::text);
+        let assumed = (self.verdict() == Verdict::Holds).then(|| self.assumptions.lines());
+        let lines = witnesses.chain(execution).chain(assumed.into_iter().flatten());
+        lines.for_each(|line| println!("{name}: {line}"));
         match &self.cross_check {
             Some(Ok(report)) => {
                 cross_check::lines(report).iter().for_each(|line| println!("{name}: {line}"))
@@ -373,7 +394,11 @@ impl Coverage<'_> {
             Err(objection) => objection.json(),
         });
         json!({
-            "algorithm": self.name, "requirements": requirements, "vacuous": self.vacuous, "unbounded_numbers": self.unbounded.json(),
+            "algorithm": self.entry.name, "requirements": requirements, "vacuous": self.vacuous,
+            "unbounded_numbers": self.assumptions.numbers_json(),
+            "assumptions": self.assumptions.json(),
+            "execution": self.execution.as_ref().map(Execution::json),
+            "runs": self.runs.as_ref().map_or(json!([]), |runs| runs.json(self.entry)),
             "components": Vec::from_iter(self.components.iter().map(Usage::json)),
             "nothing_to_prove": !self.has_claim,
             "witnesses": self.witnesses.as_ref().map(witness::json),

@@ -28,6 +28,9 @@ pub fn or_original<'a>(derived: &'a [Entry], entries: Vec<&'a Entry>) -> Vec<&'a
     if derived.is_empty() { entries } else { derived.iter().collect() }
 }
 
+/// The start of the name of the `#[resilience]` function that states the values of `--param`.
+pub const FIXED_PARAMETERS: &str = "fixed_parameters";
+
 /// The field `fixed_parameters` of `--json`.
 pub fn fixed_json(entry: &Entry) -> Value {
     Value::Object(
@@ -77,7 +80,7 @@ fn assuming(algorithm: &Algorithm, fixed: &Fixed) -> Result<Algorithm, Failure> 
         ));
         body = operation(Op::And, body, operation(Op::Eq, read, literal));
     }
-    let mut name = "fixed_parameters".to_string();
+    let mut name = FIXED_PARAMETERS.to_string();
     while algorithm.spec(&name).is_some() || algorithm.function(&name).is_some() {
         name.push('_');
     }

@@ -8,6 +8,7 @@ use crate::registry::{Entry, Registry};
 use crate::show::{dash, json, now, table};
 use crate::{Failure, Verdict};
 use heardof_core::Sort;
+use heardof_core::assumptions::network_predicates;
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::explain::explain as in_papers_notation;
 use heardof_core::ir::text::print_function;
@@ -71,11 +72,9 @@ fn facts(typed: &Typed) -> Facts {
     let named = |kind: &dyn Fn(&SpecKind) -> bool| {
         a.specs.iter().filter(|s| kind(&s.kind)).collect::<Vec<_>>()
     };
-    let safety: Vec<String> =
-        named(&|k| *k == SpecKind::Safety).iter().map(|s| s.name.clone()).collect();
-    // An algorithm that blocks in every round enforces its safety predicates by waiting.
-    let (enforced, assumed) =
-        if typed.blocks_in_every_round() { (safety, vec![]) } else { (vec![], safety) };
+    let assumed = network_predicates(typed);
+    let safety = named(&|k| *k == SpecKind::Safety).into_iter().map(|s| s.name.clone());
+    let enforced = safety.filter(|name| !assumed.contains(name)).collect();
     let parameters = match &a.parameters {
         Sort::Struct(_, fields) => fields
             .iter()

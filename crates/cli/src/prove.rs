@@ -1,9 +1,11 @@
 //! `prove`: every verification condition, for all n.
 
+pub(crate) mod assumptions;
 pub mod certificates;
 pub(crate) mod components;
 pub mod cross_check;
 mod diagnose;
+pub(crate) mod execution;
 mod explain_proof;
 mod hint;
 mod html;
@@ -13,7 +15,6 @@ pub mod output;
 mod progress;
 mod reuse;
 mod second;
-pub(crate) mod unbounded;
 pub(crate) mod witness;
 mod words;
 mod write;
@@ -429,6 +430,7 @@ fn print_report(
         judgement.conditions.iter().filter(|judged| !is_brief || judged.verdict != Verdict::Holds),
     );
     diagnose::print_hints(&judgement.conditions);
+    output::print_growth_advice(entry, &judgement.conditions);
     if args.only.is_none() {
         output::print_requirements(judgement);
     }

@@ -21,6 +21,7 @@ use heardof_check::{
 };
 use heardof_core::Sort;
 use heardof_core::ir::components::is_composed;
+use heardof_core::ir::growth::{Growth, Place};
 use heardof_core::ir::{ExprNode, SpecKind};
 use heardof_core::machine::Machine;
 use heardof_prove::condition::{Condition, ConditionKind, Problem};
@@ -41,7 +42,7 @@ pub struct Refuted {
     doc: String,
     explanation: Explanation,
     replay: Replay,
-    /// A process overflows on a forged number.
+    /// A process overflows on a number that is forged or may grow fast.
     is_overflow: bool,
     /// What runs show; none where the counterexample is a first state already.
     runs: Option<Runs>,
@@ -152,6 +153,20 @@ fn one(
         explanation,
         runs,
     }
+}
+
+/// What to do about a calculation that may grow fast.
+pub const GROWTH_ADVICE: &str = "this number of 64 bits may grow fast enough to overflow: bound it \
+                                 with `min` where it is stored, or by a guard or an invariant here, \
+                                 or use saturating arithmetic (`saturating_add`, `saturating_mul`)";
+
+/// Whether a condition demands a bound on such a calculation.
+pub fn is_about_growth(entry: &Entry, condition: &str) -> bool {
+    let about = about(condition);
+    let Some((operation, line)) = about.rsplit_once('@') else { return false };
+    let is_in_line = |place: &Place| place.line.to_string() == line;
+    [":add", ":sub", ":mul", ":length"].iter().any(|name| operation.ends_with(name))
+        && Growth::of(&entry.program()).fast_places().iter().any(is_in_line)
 }
 
 /// `locked`, for `inductive/Exchange/locked.2`.
@@ -348,6 +363,9 @@ fn advice(
             "`{about}` does not hold at the start: weaken it so that initial states satisfy it, \
              or change `init`"
         );
+    }
+    if is_about_growth(entry, &condition.name) {
+        return GROWTH_ADVICE.into();
     }
     if condition.name.starts_with(COMPONENT) {
         return match about.rsplit('.').next() {

@@ -17,9 +17,11 @@
 //!   algorithm as data
 //! * [`program`]: the evaluator; [`machine`]: one interface to compiled code and to the evaluator
 //! * [`trace`]: recordings and their replay
+//! * [`assumptions`]: what a proof assumes of a running system
 //!
 //! CBS09: B. Charron-Bost, A. Schiper: The Heard-Of model. Distributed Computing 22(1), 2009.
 
+pub mod assumptions;
 pub mod ir;
 pub mod lockstep;
 pub mod machine;

@@ -12,8 +12,9 @@ mod generic;
 mod import;
 mod packing;
 pub(crate) mod rounds;
+mod substitution;
 
-pub use contract::{Clause, Contract, with_contracts};
+pub use contract::{Clause, Contract, with_claimed_contracts, with_contracts};
 
 use crate::sorts::SortError;
 use heardof_model::ir::local::COMPONENT;

@@ -8,6 +8,7 @@
 pub mod components;
 pub mod describe;
 pub mod explain;
+pub mod growth;
 #[cfg(not(feature = "canaries"))]
 mod injected_bug;
 #[cfg(feature = "canaries")]

@@ -11,10 +11,10 @@ use crate::error::ReplicaError;
 use crate::journal::{Seat, StoredRounds};
 use crate::segment::{OrderingId, Support};
 use erased::{Compiled, LogOf};
+use heardof_core::assumptions::{self, Assumption, Violation, network_predicates};
 use heardof_core::ir::typed::{Effects, Typed};
 use heardof_core::value::{digest_bytes, encoded};
 use heardof_core::{Described, Faults, describe, ir};
-use heardof_net::cluster::assumed_predicates;
 use heardof_node::{Config, LongLived, agreed_stream, claims_append_only};
 use std::fmt;
 use std::sync::Arc;
@@ -31,6 +31,9 @@ pub struct Ordering(Kind);
 enum Kind {
     Slots,
     Algorithm(OrderingId, Arc<dyn Algorithm>),
+    /// Its `ready` names `Block`, but does not enforce this predicate. Logs of earlier releases may
+    /// have it, so a replica [accepts](crate::Builder::accepting) it, and does not prefer it.
+    Unenforced(OrderingId, Arc<dyn Algorithm>, String),
     /// The start of a replica reports this.
     Unsuitable {
         name: String,
@@ -76,7 +79,7 @@ impl Ordering {
     }
 
     /// The same with parameters. Other parameters make another ordering. It runs only with a number
-    /// of members that its `#[resilience]` allows.
+    /// of members for which its `#[resilience]` and `#[initial]` functions hold.
     pub fn with_parameters<P: Described<Request = Batches, Input = ()>>(
         parameters: P::Parameters,
     ) -> Ordering {
@@ -102,38 +105,61 @@ impl Ordering {
             .and_then(|source| check(&source, P::faults(&parameters), &encoded(&parameters)));
 
         Ordering(match checked {
-            Ok((id, settings)) => {
-                Kind::Algorithm(id, Arc::new(Compiled::<P> { parameters, settings, log }))
+            Ok(Checked { id, settings, unenforced }) => {
+                let algorithm = Arc::new(Compiled::<P> { parameters, settings, log });
+                match unenforced {
+                    None => Kind::Algorithm(id, algorithm),
+                    Some(predicate) => Kind::Unenforced(id, algorithm, predicate),
+                }
             }
             Err(why) => Kind::Unsuitable { name: heardof_core::trace::algorithm_name::<P>(), why },
         })
     }
 
+    #[cfg(any(test, feature = "testing"))]
     pub(crate) fn is_algorithm(&self) -> bool {
         !matches!(self.0, Kind::Slots)
     }
 
-    /// Its name in the log, if it is an algorithm that allows so many members.
-    fn id_for(&self, n: usize) -> Option<OrderingId> {
+    /// What the proof of its algorithm assumes, and who guarantees each of it. The list is empty
+    /// for the slots, and for an algorithm that cannot order a log.
+    pub fn assumptions(&self) -> Vec<Assumption> {
+        self.algorithm().map_or(vec![], |(_, algorithm)| algorithm.assumptions())
+    }
+
+    fn algorithm(&self) -> Option<(&OrderingId, &Arc<dyn Algorithm>)> {
         match &self.0 {
-            Kind::Algorithm(id, algorithm) if algorithm.allows(n) => Some(id.clone()),
-            _ => None,
+            Kind::Algorithm(id, algorithm) | Kind::Unenforced(id, algorithm, _) => {
+                Some((id, algorithm))
+            }
+            Kind::Slots | Kind::Unsuitable { .. } => None,
         }
+    }
+
+    /// The assumption of its algorithm that so many members violate.
+    pub(crate) fn violation(&self, n: usize) -> Option<Violation> {
+        self.algorithm()?.1.check(n).err()
     }
 }
 
-fn check(
-    source: &ir::Algorithm,
-    faults: Faults,
-    parameters: &[u8],
-) -> Result<(OrderingId, LongLived), Unsuitable> {
+/// An algorithm that a replica can run.
+#[derive(Debug)]
+struct Checked {
+    id: OrderingId,
+    settings: LongLived,
+    /// See [`Kind::Unenforced`].
+    unenforced: Option<String>,
+}
+
+fn check(source: &ir::Algorithm, faults: Faults, parameters: &[u8]) -> Result<Checked, Unsuitable> {
     if faults != Faults::Benign {
         return Err(Unsuitable::Byzantine);
     }
-    if let Some(predicate) = assumed_predicates(source).pop() {
+    let typed = Typed::new(source).map_err(|error| Unsuitable::Unreadable(error.to_string()))?;
+    let unenforced = network_predicates(&typed).pop();
+    if let Some(predicate) = unenforced.clone().filter(|_| !typed.blocks_in_every_round()) {
         return Err(Unsuitable::Assumes(predicate));
     }
-    let typed = Typed::new(source).map_err(|error| Unsuitable::Unreadable(error.to_string()))?;
     let stream = agreed_stream(&typed).ok_or(Unsuitable::NoLog("prefix_agreement"))?;
     if !claims_append_only(&typed, stream) {
         return Err(Unsuitable::NoLog("append_only"));
@@ -148,14 +174,14 @@ fn check(
 
     let fingerprint = digest_bytes(&[&source.fingerprint().to_le_bytes(), parameters].concat());
     let id = OrderingId::Algorithm { name: source.name.as_str().into(), fingerprint };
-    Ok((id, LongLived::of_typed(&typed).with_deferred_syncs()))
+    Ok(Checked { id, settings: LongLived::of_typed(&typed).with_deferred_syncs(), unenforced })
 }
 
 impl fmt::Debug for Ordering {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
             Kind::Slots => write!(f, "{}", OrderingId::Slots),
-            Kind::Algorithm(id, _) => write!(f, "{id}"),
+            Kind::Algorithm(id, _) | Kind::Unenforced(id, ..) => write!(f, "{id}"),
             Kind::Unsuitable { name, .. } => write!(f, "{name} (unsuitable)"),
         }
     }
@@ -176,22 +202,29 @@ impl Default for Orderings {
 }
 
 impl Orderings {
-    fn all(&self) -> impl Iterator<Item = &Kind> {
-        std::iter::once(&self.preferred).chain(&self.accepted).map(|ordering| &ordering.0)
+    fn all(&self) -> impl Iterator<Item = &Ordering> {
+        std::iter::once(&self.preferred).chain(&self.accepted)
     }
 
     pub(crate) fn check(&self) -> Result<(), String> {
-        self.all().try_for_each(|kind| match kind {
+        if let Kind::Unenforced(id, _, predicate) = &self.preferred.0 {
+            let why = Unsuitable::Assumes(predicate.clone());
+            return Err(format!(
+                "{} cannot order a log: {why}, and its `ready` does not block; if a stored log has \
+                 it, link it with `Builder::accepting`",
+                id.name()
+            ));
+        }
+
+        self.all().try_for_each(|ordering| match &ordering.0 {
             Kind::Unsuitable { name, why } => Err(format!("{name} cannot order a log: {why}")),
-            Kind::Slots | Kind::Algorithm(..) => Ok(()),
+            Kind::Slots | Kind::Algorithm(..) | Kind::Unenforced(..) => Ok(()),
         })
     }
 
     pub(crate) fn find(&self, wanted: &OrderingId) -> Option<&Arc<dyn Algorithm>> {
-        self.all().find_map(|kind| match kind {
-            Kind::Algorithm(id, algorithm) if id == wanted => Some(algorithm),
-            _ => None,
-        })
+        let mut algorithms = self.all().filter_map(Ordering::algorithm);
+        algorithms.find(|(id, _)| *id == wanted).map(|(_, algorithm)| algorithm)
     }
 
     /// A node that only shows the state after these rounds; `None` if no algorithm has written them.
@@ -212,10 +245,18 @@ impl Orderings {
 
     /// What the program can run with so many members.
     pub(crate) fn support(&self, n: usize) -> Support {
-        Support {
-            preferred: self.preferred.id_for(n).unwrap_or_default(),
-            accepted: self.accepted.iter().filter_map(|ordering| ordering.id_for(n)).collect(),
+        let mut support = Support::default();
+        for (position, ordering) in self.all().enumerate() {
+            let Some((id, _)) = ordering.algorithm() else { continue };
+            match ordering.violation(n).map(|violation| violation.kind) {
+                None if position == 0 => support.preferred = id.clone(),
+                // No member prefers an ordering whose `#[initial]` is false, so no log enters it.
+                // One that an earlier release has started needs it for the seal that ends it.
+                None | Some(assumptions::Kind::Initial) => support.accepted.push(id.clone()),
+                Some(_) => {}
+            }
         }
+        support
     }
 }
 
@@ -225,7 +266,7 @@ mod tests {
     use heardof_algorithms::{FloodMin, LastVoting, Raft};
 
     fn checked<P: Described>(parameters: &[u8]) -> Result<OrderingId, Unsuitable> {
-        check(&describe::<P>().unwrap(), Faults::Benign, parameters).map(|(id, _)| id)
+        check(&describe::<P>().unwrap(), Faults::Benign, parameters).map(|checked| checked.id)
     }
 
     #[test]

@@ -188,9 +188,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         replica.checkpoint_every(config.compare_every);
         replica.limit_answers(TOO_MUCH_TO_READ);
         replica.set_support(config.orderings.support(replica.place().1));
-        if config.orderings.preferred.is_algorithm() && !replica.support().preferred.is_algorithm()
-        {
-            let why = "the `#[resilience]` of the algorithm excludes this number of members";
+        if let Some(why) = config.orderings.preferred.violation(replica.place().1) {
             config.events.emit(&Event::warn("ordering_unused").with("why", why));
         }
         Server {

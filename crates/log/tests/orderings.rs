@@ -2,6 +2,7 @@
 
 use crate::cluster::{Command, Counters, add, configs};
 use crate::members::{folder, with_disks};
+use heardof::core::assumptions::{Guarantee, Kind};
 use heardof_algorithms::StableLog;
 use heardof_log::admin::{Access, Admin};
 use heardof_log::{Batches, Builder, Config, Error, Log, OperationError, Ordering};
@@ -86,6 +87,11 @@ mod sequencer {
     }
 }
 
+#[path = "../../../testdata/verdicts/assumed_safety_accepted.rs"]
+mod assumed_safety;
+#[path = "../../../testdata/verdicts/initial_not_checked.rs"]
+mod one_writer;
+
 const CORRECT: Variant = Variant { liars: 0, min_processes: 1, is_wrong: false, stalls: false };
 
 fn sequencer(variant: Variant) -> Ordering {
@@ -167,6 +173,45 @@ fn a_byzantine_ordering_is_refused_before_a_directory_is_made() {
         );
     }
     assert!(!folder.exists());
+}
+
+#[test]
+fn a_block_that_is_never_returned_enforces_no_predicate() {
+    let ordering = Ordering::of::<assumed_safety::Shared<Batches>>();
+    let error = open(&configs(3), |builder| builder.ordering(ordering.clone())).err();
+    let message = error.expect("it is refused").to_string();
+    assert!(message.contains("primary_heard") && message.contains("does not block"), "{message}");
+
+    let assumptions = ordering.assumptions();
+    let predicate = assumptions.iter().find(|assumption| assumption.kind == Kind::Safety);
+    assert_eq!(predicate.map(|found| found.guarantee), Some(Guarantee::NotGuaranteed));
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_ordering_is_used_only_if_its_first_states_are_as_assumed() {
+    static IS_REPORTED: AtomicBool = AtomicBool::new(false);
+    let start = |writers| {
+        let roles = one_writer::Roles { writers };
+        let ordering = Ordering::with_parameters::<one_writer::Shared<Batches>>(roles);
+        let mut configs = configs(3);
+        configs[0].on_event = |event| {
+            let is_it =
+                event.event == "ordering_unused" && event.to_string().contains("one_writer");
+            IS_REPORTED.fetch_or(is_it, SeqCst);
+        };
+        open(&configs, |builder| builder.ordering(ordering.clone())).unwrap()
+    };
+
+    await_ordering(&start(1)[0], "shared");
+    assert!(!IS_REPORTED.load(SeqCst));
+
+    let logs = start(2);
+    for (total, log) in (1..).zip(logs.iter().cycle().take(30)) {
+        assert_eq!(add(log, "a", 1), Ok(total));
+        assert_eq!(log.status().health.ordering(), "slots");
+    }
+    assert!(IS_REPORTED.load(SeqCst));
 }
 
 #[test]

@@ -19,6 +19,7 @@
 //! ```
 
 use crate::{Address, Endpoint, NetError};
+use heardof_core::assumptions::network_predicates;
 use heardof_core::ir::typed::Typed;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::value::Value;
@@ -48,15 +49,11 @@ pub const AUTHENTIC_LINKS: &str = "authentic_links";
 /// The safety predicates that the algorithm does not enforce by waiting: the network must keep
 /// them.
 pub fn assumed_predicates(algorithm: &Algorithm) -> Vec<String> {
-    if Typed::new(algorithm).is_ok_and(|typed| typed.blocks_in_every_round()) {
-        return vec![];
+    let predicates = algorithm.specs.iter().filter(|spec| spec.kind == SpecKind::Safety);
+    match Typed::new(algorithm) {
+        Ok(typed) => network_predicates(&typed),
+        Err(_) => predicates.map(|spec| spec.name.clone()).collect(),
     }
-    algorithm
-        .specs
-        .iter()
-        .filter(|spec| spec.kind == SpecKind::Safety)
-        .map(|spec| spec.name.clone())
-        .collect()
 }
 
 /// Why an algorithm with an assumed predicate allows no restart: the heard-of set of the process is

@@ -61,15 +61,16 @@
 //!   see `system`.
 //! * Ties of `pick` and `max_by_key` are resolved by the adversary, and so is each call of
 //!   `choose_from`.
-//! * Numbers of 64 bits are unbounded: that no count passes 2^64 is an assumption. It does not
-//!   apply to numbers that can come from a forged message: see `ranges`.
+//! * Numbers of 64 bits are unbounded. Those that grow slowly fit for the sizes that the verdict
+//!   states. Those that may be forged or grow fast have conditions: see `ranges`.
 //!
 //! # Fail closed
 //!
 //! A construct that cannot be translated is an error with its position. An error in a goal or in a
 //! round puts the conditions that need it into [`Problem::uncovered`]. A hypothesis without formula
 //! is left out and is listed there as well: what is proved without it holds, and a counterexample
-//! shows nothing ([`Condition::missing`](crate::condition::Condition::missing)).
+//! shows nothing ([`Condition::missing`](crate::condition::Condition::missing)). Conditions that
+//! rest on each other cover nothing: see `dependencies`.
 //!
 //! # Limits
 //!
@@ -86,6 +87,7 @@ mod codes;
 mod components;
 mod conditions;
 mod coverage;
+mod dependencies;
 mod duties;
 mod eval;
 mod faults;
@@ -226,13 +228,13 @@ fn start(typed: &Typed, encoding: Encoding) -> Assembly<'_> {
 
 /// The conditions, in the extended encoding only if that closes a gap.
 fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String> {
-    let basic = run_passes(typed, limits, Encoding::Basic)?;
+    let basic = run_passes(typed, limits, Encoding::Basic, PASSES)?;
     let gaps = &basic.coverage.gaps;
     if gaps.last().is_none_or(|(_, gap)| gap.starts_with(INTERRUPTED)) {
         return Ok(basic);
     }
 
-    let extended = run_passes(typed, limits, Encoding::Extended)?;
+    let extended = run_passes(typed, limits, Encoding::Extended, PASSES)?;
     Ok(if extended.coverage.gaps == *gaps { basic } else { extended })
 }
 
@@ -241,11 +243,38 @@ fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String
 #[doc(hidden)]
 pub fn superseded(machine: &dyn Machine) -> Option<Problem> {
     let typed = machine.typed_program().ok()?;
-    let (problem, _) = run_passes(&typed, LIMITS, Encoding::Basic).ok()?.finish();
+    let (problem, _) = run_passes(&typed, LIMITS, Encoding::Basic, PASSES).ok()?.finish();
     (!problem.uncovered.is_empty()).then_some(problem)
 }
 
-fn run_passes(typed: &Typed, limits: Limits, encoding: Encoding) -> Result<Assembly<'_>, String> {
+/// Adds conditions, or gaps.
+type Pass = fn(&mut Assembly<'_>);
+
+const PASSES: &[Pass] = &[
+    |all| all.component_assumptions(),
+    |all| all.component_liveness(),
+    |all| all.initial(),
+    |all| all.inductive(),
+    |all| all.properties(),
+    |all| all.liveness(),
+    |all| all.halted(),
+    |all| all.component_inputs(),
+    |all| all.defined(),
+    |all| all.enforced(),
+    |all| all.coordinated(),
+    |all| all.good_rounds_end(),
+    |all| all.without_formula(),
+    |all| all.without_condition(),
+    |all| all.loop_steps(),
+    |all| all.check_dependencies(),
+];
+
+fn run_passes<'a>(
+    typed: &'a Typed,
+    limits: Limits,
+    encoding: Encoding,
+    passes: &[Pass],
+) -> Result<Assembly<'a>, String> {
     let mut assembly = limit::within(limits, || start(typed, encoding))
         .map_err(|exceeded| exceeded.to_string())?;
     let mut completed = 0;
@@ -256,22 +285,6 @@ fn run_passes(typed: &Typed, limits: Limits, encoding: Encoding) -> Result<Assem
                 return assembly.gap_at(Subject::Algorithm, "everything", "faults", &trouble);
             }
         }
-        let passes = [
-            Assembly::component_assumptions,
-            Assembly::component_liveness,
-            Assembly::initial,
-            Assembly::inductive,
-            Assembly::properties,
-            Assembly::liveness,
-            Assembly::halted,
-            Assembly::defined,
-            Assembly::enforced,
-            Assembly::coordinated,
-            Assembly::good_rounds_end,
-            Assembly::without_formula,
-            Assembly::without_condition,
-            Assembly::loop_steps,
-        ];
         for pass in passes {
             pass(&mut assembly);
             completed = assembly.conditions.len();
@@ -288,4 +301,34 @@ fn run_passes(typed: &Typed, limits: Limits, encoding: Encoding) -> Result<Assem
         );
     }
     Ok(assembly)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use heardof_core::ir::components::with_contracts;
+    use std::path::Path;
+
+    /// The position of `component_inputs` in [`PASSES`].
+    const INPUTS: usize = 7;
+
+    /// Without that pass, `input` and `update` of the component are defined if the other is.
+    #[test]
+    fn the_check_of_dependencies_alone_stops_a_circular_proof() {
+        let file = Path::new("../../testdata/verdicts/component_input_circle.rs");
+        let reading = heardof_reader::read(file, &|path| std::fs::read(path), "").unwrap();
+        let outer = reading.algorithms.iter().find(|read| read.algorithm.name == "outer").unwrap();
+        let typed = Typed::new(&with_contracts(&outer.algorithm).unwrap()).unwrap();
+        let gaps = |passes: &[Pass]| {
+            let (problem, _) =
+                run_passes(&typed, LIMITS, Encoding::Basic, passes).unwrap().finish();
+            problem.uncovered.join("\n")
+        };
+
+        assert_eq!(gaps(PASSES), "");
+        let gaps = gaps(&[&PASSES[..INPUTS], &PASSES[INPUTS + 1..]].concat());
+        for part in ["would be circular", "update:sub@", "input_stays"] {
+            assert!(gaps.contains(part), "{gaps}");
+        }
+    }
 }

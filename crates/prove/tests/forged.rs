@@ -156,7 +156,7 @@ fn forged_sizes_need_a_bound() {
         ["usize", "RECEIVE { if *m < mailbox.len() { for k in 0..*m { p.kept = k; } } }", "+"],
         ["usize", "RECEIVE { if *m < 16777216 { p.own = vec![true; *m].len(); } }", "+"],
         ["usize", "RECEIVE { if *m <= 16777216 { p.own = vec![true; *m].len(); } }", "!"],
-        ["bool", "RECEIVE { let v: Vec<u8> = Vec::with_capacity(p.own); if *m { p.own *= 2; } }", "!"],
+        ["bool", "RECEIVE { let v: Vec<u8> = Vec::with_capacity(p.own); if *m { p.own *= 2; } }", "!-"],
         ["Pid", "RECEIVE { let v: Vec<u8> = Vec::with_capacity(m.index() * 1000000000); }", "!"],
         ["u16", "RECEIVE { for _ in 0..*m { let v: Vec<u8> = Vec::with_capacity(10000000); } }", "!"],
         ["u32", "RECEIVE { p.own = vec![true; *m as usize].len(); }", "!"],

@@ -114,16 +114,18 @@ fn panics_of_over_approximations_are_obligations() {
 #[rustfmt::skip]
 fn fast_growth_is_not_assumed_to_fit_64_bits() {
     assert_obligations(&[
-        ("p.x *= p.x;", &[("growth", false)]),
-        ("for _ in mailbox.values() { p.x *= p.x; }", &[("growth", false)]),
-        ("for _ in mailbox.values() { p.x *= 2; }", &[("growth", false)]),
-        ("for _ in mailbox.values() { p.k *= ctx.n(); }", &[("growth", false)]),
-        ("for _ in mailbox.values() { (p.x, p.y) = (p.y, p.x + p.y); }", &[("growth", false)]),
+        ("p.x *= p.x;", &[("growth", false), ("mul", false)]),
+        ("for _ in mailbox.values() { p.x *= p.x; }", &[("growth", false), ("mul", false)]),
+        ("for _ in mailbox.values() { p.x *= 2; }", &[("mul", true)]),
+        ("for _ in mailbox.values() { p.k *= ctx.n(); }", &[("mul", false)]),
+        ("for _ in mailbox.values() { (p.x, p.y) = (p.y, p.x + p.y); }", &[("add", true)]),
         ("for _ in mailbox.values() { p.x = (2 * p.x).min(100); p.y += p.x; }", &[]),
-        ("if p.k < 64 { p.x = (1u64 << p.k) + (1u64 << p.k); }", &[("growth", false)]),
-        ("if p.flag { p.x = 2u64.pow(63 * p.byte.min(1) as u32) * 2; }", &[("pow", false)]),
-        ("p.x = p.x.saturating_mul(p.y) + 1;", &[("growth", false)]),
-        ("p.x = p.x.wrapping_mul(1_000_000_007) + 1;", &[("growth", false)]),
+        ("if p.k < 64 { p.x = (1u64 << p.k) + (1u64 << p.k); }", &[("growth", false), ("add", false)]),
+        ("if p.flag { p.x = 2u64.pow(63 * p.byte.min(1) as u32) * 2; }", &[("pow", false), ("mul", false)]),
+        ("p.x = p.x.saturating_mul(p.y) + 1;", &[("add", false)]),
+        ("p.x = p.x.wrapping_mul(1_000_000_007) + 1;", &[("add", false)]),
+        ("p.x *= 2;", &[("mul", true)]),
+        ("p.x = p.x.saturating_mul(2);", &[]),
         ("if p.y < 4_000_000_000 { p.x = p.y * p.y * 3; }", &[("growth", false)]),
         ("p.k = p.j * ctx.n() + ctx.id().index(); p.x = 1 << p.j.min(10);", &[]),
     ]);

@@ -192,7 +192,10 @@ fn every_text_has_its_verdicts() {
     let settings =
         Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(60), threads: 2 };
     for (name, right) in TEXTS {
-        let problem = lower(&read(name));
+        let algorithm = read(name);
+        let mut problem = lower(&algorithm);
+        super::steps::ignore_fast_numbers(&algorithm, &mut problem);
+
         let proofs =
             prove(&problem, &settings, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
         let found = verdicts(&problem, &proofs);

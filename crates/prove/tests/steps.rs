@@ -4,6 +4,9 @@
 use super::translation::read_source;
 use heardof_core::Interpreted;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::growth::Growth;
+use heardof_core::typed::Typed;
+use heardof_prove::condition::Problem;
 use heardof_prove::crosscheck::{Options, cross_check};
 use heardof_prove::lower::lower_within;
 use heardof_prove::prove::{Settings, Verdict, prove};
@@ -89,11 +92,23 @@ fn algorithm(update: &str, right: &str, wrong: &str) -> Algorithm {
     )
 }
 
+/// Removes the conditions about fast numbers, for a test of what else the formulas say.
+pub fn ignore_fast_numbers(algorithm: &Algorithm, problem: &mut Problem) {
+    let typed = Typed::new(algorithm).expect("it has sorts");
+    for place in Growth::of(&typed).fast_places() {
+        let names = ["add", "mul"].map(|what| format!(":{what}@{}", place.line));
+        problem.conditions.retain(|c| !names.iter().any(|name| c.name.contains(name)));
+    }
+}
+
+/// Selects the conditions that a test proves.
+type Selection = fn(&Algorithm, &mut Problem);
+
 /// The names of the conditions that are not proved, without their places, each with whether it is
 /// refuted. The formulas must cover the algorithm, allow the evaluator's steps, and allow no
 /// others.
-fn unproved(algorithm: &Algorithm) -> Result<Vec<(String, bool)>, String> {
-    let lowering = lower_within(algorithm, Duration::MAX);
+fn unproved(algorithm: &Algorithm, select: Selection) -> Result<Vec<(String, bool)>, String> {
+    let mut lowering = lower_within(algorithm, Duration::MAX);
     if let Some(gap) = lowering.problem.uncovered.first() {
         return Err(format!("not covered: {gap}"));
     }
@@ -106,6 +121,8 @@ fn unproved(algorithm: &Algorithm) -> Result<Vec<(String, bool)>, String> {
     if report.formulas.iter().all(|tally| tally.name != "round Step" || tally.held == 0) {
         return Err(format!("the round was not compared: {report:?}"));
     }
+
+    select(algorithm, &mut lowering.problem);
     let settings =
         Settings { solver: Choice::Z3, seed: 0, timeout: Duration::from_secs(20), threads: 1 };
     let proofs = prove(&lowering.problem, &settings, &|_| ()).map_err(|error| error.to_string())?;
@@ -126,22 +143,25 @@ fn unproved(algorithm: &Algorithm) -> Result<Vec<(String, bool)>, String> {
 }
 
 /// Runs all cases, so that one run shows every failure.
-fn assert_all<'c>(cases: impl Iterator<Item = ([&'c str; 3], Vec<(String, bool)>)>) {
+fn assert_all<'c>(
+    cases: impl Iterator<Item = ([&'c str; 3], Vec<(String, bool)>)>,
+    select: Selection,
+) {
     if let Err(error) = locate(&Choice::Z3) {
         return not_tested(error);
     }
     let failure = |([update, right, wrong], expected): ([&str; 3], _)| {
-        let found = unproved(&algorithm(update, right, wrong));
+        let found = unproved(&algorithm(update, right, wrong), select);
         (found != Ok(expected)).then(|| format!("{update}\n    {found:?}"))
     };
     let failures: Vec<String> = cases.filter_map(failure).collect();
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
-/// Each case is the body of `update`, which cannot panic, a claim that is proved, and a claim that
-/// is refuted.
+/// Each case is the body of `update`, which panics at most if a fast number overflows, a claim that
+/// is proved, and a claim that is refuted.
 pub fn assert_claims(cases: &[[&str; 3]]) {
-    assert_all(cases.iter().map(|case| (*case, vec![("wrong".into(), true)])));
+    assert_all(cases.iter().map(|case| (*case, vec![("wrong".into(), true)])), ignore_fast_numbers);
 }
 
 /// Each case is the body of `update`, and the kinds of its obligations that are not proved, each
@@ -150,7 +170,10 @@ pub fn assert_obligations(cases: &[(&str, &[(&str, bool)])]) {
     let expected = |open: &[(&str, bool)]| {
         open.iter().map(|(kind, is_refuted)| (kind.to_string(), *is_refuted)).collect()
     };
-    assert_all(cases.iter().map(|(update, open)| ([*update, "true", "true"], expected(open))));
+    assert_all(
+        cases.iter().map(|(update, open)| ([*update, "true", "true"], expected(open))),
+        |_, _| (),
+    );
 }
 
 /// Each case is the body of `update`, and a part of the reason why it is not covered at its line.

@@ -7,6 +7,7 @@ use crate::handle::{self, Instances, Mode, Runtime};
 use crate::inbox::Inbox;
 use crate::service::{Work, Worker};
 use crate::{instances, long_lived};
+use heardof_core::assumptions::{self, Assumption, Guarantee, Kind};
 use heardof_core::describe::{Described, describe};
 use heardof_core::ir::transfer::passes_on;
 use heardof_core::ir::typed::Typed;
@@ -72,6 +73,8 @@ pub(crate) struct Checked {
     options: ServeOptions,
     extensions: Extensions,
     allows_rotation: bool,
+    /// What the proof assumes of the first states, and no process can check.
+    unchecked: Vec<Assumption>,
 }
 
 fn failed(why: impl Display) -> Error {
@@ -118,7 +121,7 @@ impl<P: Described> Builder<P> {
     ///
     /// # Errors
     /// [`Error::Failed`] with the cause, such as an address in use, the directory of another
-    /// process, or a lost state.
+    /// process, a lost state, or parameters that the algorithm's assumptions exclude.
     pub fn start(self, input: P::Input) -> Pending<Runtime<P>> {
         let checked = self.check_long_lived();
         spawn(checked.and_then(|checked| self.prepare(checked, input, &mut random_number)))
@@ -212,6 +215,10 @@ impl<P: Described> Builder<P> {
             ));
         }
         let assumed = cluster.accepts(&algorithm, self.storage.is_some()).map_err(failed)?;
+        let parameters = cluster.parameters().map_err(failed)?;
+        assumptions::check::<P>(cluster.n(), &parameters)
+            .map_err(|why| failed(format!("{} cannot run: {why}", algorithm.name)))?;
+
         // Processes and directories of the two modes refuse each other.
         let in_mode =
             |digest: u64| digest_bytes(format!("{digest:016x} runtime 1 {mode}").as_bytes());
@@ -224,7 +231,16 @@ impl<P: Described> Builder<P> {
         extensions.checks_amnesia = true;
         extensions.is_guarded = true;
         extensions.behaviour = self.storage.is_some().then(|| in_mode(behaviour(&typed)));
-        Ok(Checked { typed: Arc::new(typed), options, extensions, allows_rotation: false })
+
+        let mut unchecked = assumptions::marked(&typed);
+        unchecked.retain(|a| a.kind == Kind::Initial && a.guarantee == Guarantee::NotGuaranteed);
+        Ok(Checked {
+            typed: Arc::new(typed),
+            options,
+            extensions,
+            allows_rotation: false,
+            unchecked,
+        })
     }
 
     fn assemble<M, W>(
@@ -240,13 +256,14 @@ impl<P: Described> Builder<P> {
         W: Work<P, Job = M::Job<P>>,
     {
         let Builder { cluster, storage, queue_limit, on_event, .. } = self;
-        let Checked { options, extensions, .. } = checked;
+        let Checked { options, extensions, unchecked, .. } = checked;
         let options = ServeOptions { storage, seed, ..options };
 
         let inbox = Arc::new(Inbox::new(queue_limit));
         let runtime = Runtime::new(inbox.clone(), feed, DEFAULT_TIMEOUT);
         let (sender, pending) = channel();
         let mut worker = Worker::new(work, inbox, extensions, on_event);
+        worker.unchecked = unchecked;
         worker.starter = Some(Box::new((sender, runtime)));
         Prepared { process: Unstarted { cluster, me, options, worker }, started: pending }
     }

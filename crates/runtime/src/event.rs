@@ -1,6 +1,7 @@
 //! What a process reports to its operator, for example "starting: waiting for p2".
 
 use heardof_core::Pid;
+use heardof_core::assumptions::Assumption;
 use heardof_net::Refused;
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
 use heardof_node::{Alarm, Notice};
@@ -29,6 +30,9 @@ pub enum Event {
     },
     /// Its [health](crate::Runtime::health) has changed, or a peer has the wrong data.
     Notice(Notice),
+    /// The proof assumes this of the first states of all processes, which no process can check. Reported
+    /// at each start.
+    Unchecked(Assumption),
 }
 
 impl fmt::Display for Event {
@@ -41,6 +45,9 @@ impl fmt::Display for Event {
                     "starting: waiting for {}; the first start needs all processes",
                     peers.join(", ")
                 )
+            }
+            Event::Unchecked(assumption) => {
+                write!(f, "not guaranteed: the proof assumes {assumption}, and nothing checks that")
             }
             Event::Notice(notice) => write!(f, "{notice}"),
             Event::Refused(refused) => write!(f, "{refused}"),

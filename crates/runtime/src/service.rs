@@ -4,6 +4,7 @@
 
 use crate::event::Event;
 use crate::inbox::Inbox;
+use heardof_core::assumptions::Assumption;
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
 use heardof_log::shared::Sender;
@@ -69,6 +70,8 @@ pub(crate) struct Worker<W, J> {
     inbox: Arc<Inbox<J>>,
     extensions: Extensions,
     pub(crate) starter: Option<Box<dyn Starter>>,
+    /// The assumptions that are reported with the start.
+    pub(crate) unchecked: Vec<Assumption>,
     on_event: Box<dyn FnMut(&Event) + Send>,
     failure: Option<Error>,
     jobs: Vec<J>,
@@ -95,6 +98,7 @@ impl<W, J> Worker<W, J> {
             inbox,
             extensions,
             starter,
+            unchecked: vec![],
             on_event,
             failure,
             jobs: vec![],
@@ -147,6 +151,7 @@ impl<W, J> Worker<W, J> {
     fn admit<P: Process>(&mut self, node: &Node<P>, now: u64) -> Result<(), Error> {
         if node.unconfirmed_peers().is_empty() {
             self.publish_health(node);
+            self.unchecked.drain(..).for_each(|each| (self.on_event)(&Event::Unchecked(each)));
             self.starter.take().into_iter().for_each(|starter| starter.complete(Ok(())));
         } else if self.starter.as_ref().is_some_and(|starter| starter.has_given_up()) {
             return Err(Error::Closed);

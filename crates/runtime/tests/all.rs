@@ -1,5 +1,6 @@
 //! Runtimes on loopback.
 
+mod assumptions;
 mod byzantine;
 mod carry_over;
 mod instances;

@@ -11,6 +11,7 @@ chapters! {
     Readme = "../../../README.md";
     ARound = "../../../docs/book/src/a-round.md";
     Addresses = "../../../docs/book/src/addresses.md";
+    Assumptions = "../../../docs/book/src/assumptions.md";
     Bench = "../../../docs/book/src/bench.md";
     Byzantine = "../../../docs/book/src/byzantine.md";
     CarryOver = "../../../docs/book/src/carry-over.md";

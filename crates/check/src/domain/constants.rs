@@ -15,9 +15,8 @@ use std::collections::BTreeSet;
 /// No limit can interrupt a single call of the algorithm.
 const MAX_ITERATIONS: i128 = 1 << 12;
 
-/// The largest constant in an input, a request or a parameter. Proofs assume the same bound for
-/// numbers that are not forged.
-const MAX_TRUSTED: i128 = 1 << 47;
+/// By default, the constants in inputs, requests and parameters have at most so many bits.
+const GIVEN_BITS: u32 = 47;
 
 /// The depth to which constant expressions and their calls are evaluated.
 const MAX_FOLDING_DEPTH: usize = 8;
@@ -34,6 +33,8 @@ pub(crate) struct Constants {
     numeric: BTreeSet<Sort>,
     /// Whether a number may decide how long a call runs.
     has_open_range: bool,
+    /// In the place of [`GIVEN_BITS`].
+    given_bits: Option<u32>,
 }
 
 impl Constants {
@@ -44,6 +45,27 @@ impl Constants {
             found.add(typed, body);
         }
         found
+    }
+
+    /// The same constants, of which inputs, requests and parameters take only those below 2^`bits`.
+    pub(crate) fn below(&self, bits: u32) -> Constants {
+        Constants { given_bits: Some(bits), ..self.clone() }
+    }
+
+    /// Instead of the constants, the largest and the smallest numbers that may be given.
+    pub(crate) fn extremes(&self) -> Constants {
+        let largest = match self.has_open_range {
+            true => MAX_ITERATIONS.min(self.max_given()),
+            false => self.max_given(),
+        };
+        let ranges = self.numeric.iter().filter_map(Sort::range);
+        let ends =
+            ranges.flat_map(|range| [(*range.start()).max(-largest), largest.min(*range.end())]);
+        Constants { numbers: ends.filter(|end| *end != 0).collect(), ..self.clone() }
+    }
+
+    fn max_given(&self) -> i128 {
+        (1 << self.given_bits.unwrap_or(GIVEN_BITS)) - 1
     }
 
     /// Whether the algorithm treats the values of `sort` as numbers.
@@ -77,7 +99,7 @@ impl Constants {
     pub(crate) fn pool(&self, sort: &Sort, bounds: &Bounds) -> Pool {
         let n = bounds.n as i128;
         let sorts = number_sorts(sort);
-        let trusted = self.with_neighbours().filter(|number| number.abs() < MAX_TRUSTED);
+        let trusted = self.with_neighbours().filter(|number| number.abs() <= self.max_given());
 
         let mut pool = Pool::default();
         for number in trusted.chain([n, n + 1, 2 * n + 1]) {
@@ -110,7 +132,9 @@ impl Constants {
 
     /// Whether the pool has every constant, and at most `limit` entries.
     pub(crate) fn fits(&self, sort: &Sort, bounds: &Bounds, limit: usize) -> bool {
-        self.numbers.iter().all(|number| self.is_executable(*number) && number.abs() < MAX_TRUSTED)
+        self.numbers
+            .iter()
+            .all(|number| self.is_executable(*number) && number.abs() <= self.max_given())
             && self.pool(sort, bounds).len() <= limit
     }
 

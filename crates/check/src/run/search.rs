@@ -11,6 +11,8 @@ mod ladder;
 mod level;
 pub(super) mod probes;
 mod schedule;
+#[doc(hidden)]
+pub mod trial;
 mod walks;
 
 use super::batch::Batch;
@@ -189,6 +191,14 @@ pub fn search(
     let options = &Options { hurry: false, ..options.clone() };
     let batch =
         Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });
+    search_batch(batch, search, monitor)
+}
+
+fn search_batch<'a>(
+    batch: Batch<'a>,
+    search: Search<'a>,
+    monitor: Monitor<'a>,
+) -> Result<Searched, CheckError> {
     let mut schedule = new_schedule(batch, monitor, probes::main_search(batch, search))?;
     let mut end = schedule.run(&|schedule| {
         !combined(schedule, &|track| track.is_default).report.violations.is_empty()

@@ -33,12 +33,26 @@ enum Network {
     Arbitrary,
 }
 
+/// A behaviour of the network that lasts for a whole run, as far as the predicates admit it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Regime {
+    /// No message is lost.
+    Reliable,
+    /// No process hears the last one.
+    OneMissing,
+    /// Every process hears only itself.
+    Isolation,
+    /// It changes every few rounds.
+    Changing,
+}
+
 pub(super) struct Adversary {
     n: usize,
     quorums: Vec<usize>,
     network: Network,
     /// The network changes within a phase once in so many rounds.
     stability: usize,
+    pub(super) regime: Regime,
 }
 
 /// One round that is being proposed.
@@ -52,7 +66,7 @@ struct Proposal<'a, 'm> {
 
 impl Adversary {
     pub(super) fn new(n: usize, quorums: Vec<usize>) -> Adversary {
-        Adversary { n, quorums, network: Network::Reliable, stability: 1 }
+        Adversary { n, quorums, network: Network::Reliable, stability: 1, regime: Regime::Changing }
     }
 
     /// Chooses another behaviour of the network.
@@ -89,6 +103,14 @@ impl Adversary {
         if attempt > 0 || random.one_in(if is_new_phase { 2 } else { self.stability }) {
             self.change(random);
         }
+        let is_steady = attempt == 0 && self.regime != Regime::Changing;
+        self.network = match self.regime {
+            _ if !is_steady => self.network,
+            Regime::OneMissing => Network::Senders((1 << (self.n - 1)) - 1),
+            Regime::Isolation => Network::Receivers(0),
+            Regime::Reliable | Regime::Changing => Network::Reliable,
+        };
+
         let mut chosen =
             Move { way: random.below(u32::MAX as usize), acts: vec![Act::default(); self.n] };
         // `take` reports a `send` that is stuck.
@@ -113,7 +135,7 @@ impl Adversary {
                     }
                 }
                 _ if is_delivered => Some(speaking),
-                _ if random.one_in(2 * self.n) => None,
+                _ if !is_steady && random.one_in(2 * self.n) => None,
                 Network::Reliable => Some(speaking),
                 // A Byzantine process talks to both sides.
                 Network::Partition(side) => {

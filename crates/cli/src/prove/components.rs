@@ -58,6 +58,10 @@ impl Verdicts {
         self.0.insert((entry.name.clone(), entry.digest()), verdict);
     }
 
+    pub fn are_components_proved(&self, entry: &Entry) -> bool {
+        entry.components().iter().all(|inner| self.is_proved(inner))
+    }
+
     /// Turns "proved" into "unknown" unless every component of `entry` is proved.
     pub fn withhold(&self, entry: &Entry, requirements: &mut [(&Requirement, Status)]) {
         let Some(open) = entry.components().iter().find(|inner| !self.is_proved(inner)) else {

@@ -51,7 +51,7 @@ impl ProofPage {
     /// Adds the verdicts on the requirements of the last algorithm.
     pub fn requirements(&mut self, judgement: &Judgement<'_>) {
         self.add(format_args!("<h3>Requirements</h3>\n<ul>\n"));
-        if let Some(assumption) = judgement.unbounded.text() {
+        for assumption in judgement.assumptions.lines() {
             self.add(format_args!("<li>{}</li>\n", escaped(&assumption)));
         }
         for (requirement, status) in &judgement.requirements {

@@ -1,10 +1,11 @@
 //! From the solver's answers to the verdict on an algorithm. Every "proved" of `prove` comes from
 //! [`judge`].
 
+use super::assumptions::Assumptions;
 use super::components::{Usage, Verdicts};
+use super::execution::Execution;
 use super::hint::Hint;
 use super::second::{self, Opinion};
-use super::unbounded::Unbounded;
 use super::witness;
 use super::words::{means, word};
 use crate::check::for_proof::Violations;
@@ -54,8 +55,9 @@ pub struct Judgement<'a> {
     pub runs: Option<Violations>,
     /// The runs within the assumptions.
     pub witnesses: Option<Witnesses>,
-    /// The calculations that are assumed not to overflow.
-    pub unbounded: Unbounded,
+    /// It is made if nothing else stands against the proof, or if a number may overflow.
+    pub execution: Option<Execution>,
+    pub assumptions: Assumptions,
     /// Whether the specification states anything about the algorithm's runs.
     pub has_claim: bool,
     pub cross_check: &'a Report,
@@ -92,7 +94,13 @@ pub fn judge<'a>(
             .zip(opinions(attempted, settings)?)
             .for_each(|(judged, opinion)| judged.add_opinion(opinion));
     }
-    let (failed, runs) = refuted::refuted(entry, problem, proofs, known_runs, settings.timeout);
+
+    let is_needed = args.only.is_none() && known_runs.is_empty();
+    let execution = is_needed.then(|| execute(attempted, &conditions, settings)).flatten();
+    let mut known_runs = known_runs.to_vec();
+    known_runs.extend(execution.iter().flat_map(|execution| execution.runs(entry)));
+
+    let (failed, runs) = refuted::refuted(entry, problem, proofs, &known_runs, settings.timeout);
     for refuted in failed {
         if let Some(judged) =
             conditions.iter_mut().find(|judged| judged.proof.name == refuted.name())
@@ -113,6 +121,7 @@ pub fn judge<'a>(
     let has_claim = requirements.has_claim();
     let mut requirements = requirements.judge(&|name| outcomes.get(name).copied());
     earlier.withhold(entry, &mut requirements);
+    execution.iter().for_each(|execution| execution.withhold(&mut requirements));
     let witnesses = withhold_unfounded(&mut requirements, entry, cross_check, settings.timeout);
     // With `--only` the verdict is about the selected conditions.
     let established =
@@ -131,18 +140,32 @@ pub fn judge<'a>(
     };
     let verdict =
         verdict.and(Verdict::of(args.only.is_some() || !requirements.iter().any(has_run)));
-    let unbounded = Unbounded::of(&entry.program());
+    let verdict = execution.iter().fold(verdict, |all, execution| all.and(execution.verdict()));
     Ok(Judgement {
         conditions,
         requirements,
         runs,
         witnesses,
-        unbounded,
+        execution,
+        assumptions: Assumptions::of(entry),
         has_claim,
         cross_check,
         components: earlier.usage(entry, problem),
         verdict,
     })
+}
+
+/// Executes the algorithm if its conditions are valid, or if a long run may show an overflow.
+fn execute(
+    Attempted { entry, problem, earlier, .. }: Attempted<'_>,
+    conditions: &[Judged<'_>],
+    settings: &Settings,
+) -> Option<Execution> {
+    let mut open = conditions.iter().filter(|judged| judged.verdict != Verdict::Holds).peekable();
+    let is_complete = open.peek().is_none() && problem.uncovered.is_empty();
+    let is_wanted = is_complete && earlier.are_components_proved(entry)
+        || open.any(|judged| refuted::is_about_growth(entry, &judged.proof.name));
+    is_wanted.then(|| Execution::of(entry, problem, settings.timeout))
 }
 
 /// What is known of the hypotheses of each condition. Those of a refuted or abandoned one are not

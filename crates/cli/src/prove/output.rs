@@ -2,11 +2,13 @@
 
 use super::components::Usage;
 use super::cross_check::{self, Objection};
+use super::execution::Execution;
 use super::judgement::{Judged, Judgement, NOT_PROVED};
 use super::second::{self, Opinion};
 use super::witness;
 use crate::Verdict;
 use crate::derived::fixed_json;
+use crate::refuted::{GROWTH_ADVICE, is_about_growth};
 use crate::registry::Entry;
 use crate::show::table;
 use heardof_core::ir::SpecKind;
@@ -46,6 +48,14 @@ pub fn print_conditions<'a>(
     conditions
         .filter_map(|j| j.refuted.as_ref())
         .for_each(|refuted| print!("\n{}", refuted.text()));
+}
+
+/// The advice for conditions about an overflow that have no counterexample with that advice.
+pub fn print_growth_advice(entry: &Entry, conditions: &[Judged<'_>]) {
+    let unknown = conditions.iter().filter(|j| j.verdict != Verdict::Holds && j.refuted.is_none());
+    for judged in unknown.filter(|judged| is_about_growth(entry, &judged.proof.name)) {
+        println!("\nhelp: {}: {GROWTH_ADVICE}", judged.proof.name);
+    }
 }
 
 /// One line for each predicate that is assumed, and for each function that is not covered.
@@ -172,9 +182,12 @@ pub fn evidence(judgement: &Judgement<'_>) -> String {
         String::new()
     } else {
         let witnesses = judgement.witnesses.as_ref().and_then(witness::line);
+        // Without a proof, waiting may not enforce a predicate.
+        let assumed = (judgement.verdict == Verdict::Holds).then(|| judgement.assumptions.lines());
         let lines = witnesses
             .into_iter()
-            .chain(judgement.unbounded.text())
+            .chain(judgement.execution.as_ref().map(Execution::text))
+            .chain(assumed.into_iter().flatten())
             .chain(cross_check::lines(judgement.cross_check));
         lines.map(|line| line + "\n").collect()
     };
@@ -197,7 +210,9 @@ pub fn result(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>, secon
         "assumed": problem.assumed, "uncovered": problem.uncovered,
         "requirements": requirements(&judgement.requirements), "nothing_to_prove": !judgement.has_claim,
         "components": Vec::from_iter(judgement.components.iter().map(Usage::json)),
-        "unbounded_numbers": judgement.unbounded.json(),
+        "unbounded_numbers": judgement.assumptions.numbers_json(),
+        "assumptions": judgement.assumptions.json(),
+        "execution": judgement.execution.as_ref().map(Execution::json),
         "runs": judgement.runs.as_ref().map_or(json!([]), |runs| runs.json(entry)),
         "witnesses": judgement.witnesses.as_ref().map(witness::json),
         "cross_check": cross_check::report_json(judgement.cross_check),

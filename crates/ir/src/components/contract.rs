@@ -4,6 +4,7 @@
 //! key. These functions have no mark, so only the prover gives them a role.
 
 use super::import::{Embedding, Importer, Mode};
+use super::substitution::template;
 use super::{Component, error_at, function, generic};
 use crate::sorts::{self, SortError, spec_parameters};
 use crate::typed::{Effects, Ty, Typed};
@@ -17,6 +18,8 @@ pub struct Contract {
     pub unstarted: usize,
     /// Every process has one, for exactly the keys.
     pub started: usize,
+    /// True in every state in which `keys`, `parameters` and `input` do not panic.
+    pub startable: usize,
     /// A round leaves the inputs unchanged.
     pub inputs: usize,
     /// The coordinator is the component's, if its proof needs that.
@@ -48,6 +51,7 @@ impl Contract {
             Some(Contract {
                 unstarted: find("unstarted")?,
                 started: find("started")?,
+                startable: find("startable")?,
                 inputs: find("inputs")?,
                 coordinator: find("coordinator"),
                 clauses: component.algorithm.specs.iter().enumerate().filter_map(clause).collect(),
@@ -87,6 +91,33 @@ pub fn with_contracts(outer: &Algorithm) -> Result<Algorithm, SortError> {
         Typed::new(&extended)?;
     }
     Ok(extended)
+}
+
+/// The result of [`with_contracts`], with a claim for everything that the prover assumes of a
+/// component. An execution of it tests these assumptions.
+pub fn with_claimed_contracts(contracted: &Algorithm) -> Algorithm {
+    let mut claimed = contracted.clone();
+    for Contract { component, started, inputs, clauses, .. } in Contract::all(contracted) {
+        let rounds = contracted.rounds[component.rounds].iter().map(|round| round.name.clone());
+        let of_steps = SpecKind::Lemma { rounds: rounds.collect() };
+
+        let properties = clauses.iter().filter(|c| c.original.kind == SpecKind::Property);
+        let kinds = properties.map(|Clause { spec, original }| match original.speaks {
+            Speaks::Step => (*spec, of_steps.clone()),
+            _ => (*spec, SpecKind::Property),
+        });
+        for (index, kind) in kinds.chain([(inputs, SpecKind::Property)]) {
+            let spec = &mut claimed.specs[index];
+            let system = if spec.speaks == Speaks::Step { "next" } else { "s" };
+            let has_started =
+                format!("(call {} {system})", contracted.specs[started].function.name);
+            if let Ok(body) = &mut spec.function.body {
+                *body = template(&format!("(op || (not {has_started}) #0)"), &[body]);
+            }
+            spec.kind = kind;
+        }
+    }
+    claimed
 }
 
 /// How the proof of a component covers the coordinators of the outer algorithm.
@@ -174,8 +205,12 @@ impl Writer<'_> {
         self.add("unstarted", "unstarted", doc, Speaks::State, &everywhere(&unstarted));
         self.add("started", "started", "", Speaks::State, &everywhere(&started));
 
-        // The definedness of this clause covers `keys`, `parameters` and `input`.
+        // The definedness of these clauses covers `keys`, `parameters` and `input`.
         let parameters = component.parameters(outer, "(method parameters s)");
+        let computed = everywhere(&format!("(block (let _ {}) true)", input("s")));
+        let body = self.for_all_keys(&format!("(block (let _ {parameters}) {computed})"));
+        self.add("startable", "startable", "", Speaks::State, &body);
+
         let same = everywhere(&format!("(op == {} {})", input("s"), input("next")));
         let body = self.for_all_keys(&format!("(block (let _ {parameters}) {same})"));
         let doc = "The result of `input` stays the same once the component has started.";

@@ -3,7 +3,8 @@
 //! The called functions become helpers. The caller may pass them any state and any mailbox, so
 //! its proof assumes none of that algorithm's properties.
 
-use super::import::{Importer, Mode, template};
+use super::import::{Importer, Mode};
+use super::substitution::template;
 use super::{function, rounds};
 use crate::sorts::SortError;
 use heardof_model::ir::ascription::Ascription;

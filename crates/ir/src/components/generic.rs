@@ -5,7 +5,7 @@
 //! them in order gives a run of the instance with numbers.
 
 use super::Component;
-use crate::typed::Typed;
+use crate::typed::{Bound, Expr, Node, Typed};
 use heardof_model::ir::{Algorithm, Sort};
 
 /// Replaces each structured type argument by `u64`, if the code treats that sort as opaque.
@@ -15,11 +15,10 @@ pub(super) fn with_numbers(mut algorithm: Algorithm) -> Algorithm {
         return algorithm;
     }
 
-    let opaque = Sort::Struct("$Opaque", vec![]);
     for (_, bounds, sort) in Vec::from_iter(algorithm.type_parameters().cloned()) {
         let is_structured = sort.any(&|part| *part != sort) || matches!(sort, Sort::Enum(..));
         let is_plain = bounds.split(" + ").all(|bound| ["Value", "Ord", "Copy"].contains(&bound));
-        if is_structured && is_plain && Typed::new(&replaced(&algorithm, &sort, &opaque)).is_ok() {
+        if is_structured && is_plain && is_opaque(&algorithm, &sort) {
             let mut numbered = replaced(&algorithm, &sort, &Sort::Word("u64"));
             if crate::sorts::infer(&mut numbered).is_ok() {
                 algorithm = numbered;
@@ -27,6 +26,21 @@ pub(super) fn with_numbers(mut algorithm: Algorithm) -> Algorithm {
         }
     }
     algorithm
+}
+
+/// Whether the code only copies and compares the values of this sort.
+fn is_opaque(algorithm: &Algorithm, sort: &Sort) -> bool {
+    let opaque = Sort::Struct("$Opaque", vec![]);
+    let Ok(typed) = Typed::new(&replaced(algorithm, sort, &opaque)) else { return false };
+
+    // The type check leaves it to rustc whether a type is a semilattice.
+    let has_it = |e: &Expr| typed.sort(&e.ty).is_some_and(|sort| sort.any(&|part| *part == opaque));
+    let joins_it = |e: &Expr| {
+        let Node::Builtin(op, operands) = &e.node else { return false };
+        op.signature().bounds.iter().any(|bound| matches!(bound, Bound::Lattice(_)))
+            && (has_it(e) || operands.iter().any(has_it))
+    };
+    !typed.all_functions().flat_map(|function| &function.body).any(|body| body.any(&joins_it))
 }
 
 fn replaced(algorithm: &Algorithm, old: &Sort, new: &Sort) -> Algorithm {

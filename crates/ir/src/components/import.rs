@@ -4,6 +4,7 @@
 //! `Agree.spec::decision(Agree.now(s, i))`. Each copy has its whole signature written out, so its
 //! types do not depend on which callers are copied.
 
+use super::substitution::{applied, rename, template};
 use super::{Component, error_at};
 use crate::sorts::{SortError, Ty, callable};
 use crate::typed::{
@@ -11,8 +12,10 @@ use crate::typed::{
     SystemOp,
 };
 use heardof_model::ir::ascription::Ascription;
-use heardof_model::ir::text::parse_expr;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Pat};
+
+/// The variable for the key of a copy.
+const KEY: &str = "$key";
 
 /// Where the copy of a component's function is evaluated.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -65,6 +68,9 @@ impl<'a> Importer<'a> {
 
         let mut copy = Function { name: name.into(), ..function.clone() };
         if let (Ok(original), Ok(body)) = (&function.body, &mut copy.body) {
+            if self.reads_key(mode) {
+                rename(&mut copy.params, body, KEY);
+            }
             self.rewrite(original, body, mode)?;
             if self.source.rounds.iter().any(|round| std::ptr::eq(&round.update, function)) {
                 let state = state_parameter(&mut copy.params);
@@ -90,13 +96,23 @@ impl<'a> Importer<'a> {
         self.embedding.is_some_and(|embedding| embedding.component.key.is_some())
     }
 
+    /// Whether the copies of functions depend on the key. If the component has copies itself, its
+    /// own key would hide it. Its `$receiver` is the same process as the outer one.
+    fn reads_key(&self, mode: Mode) -> bool {
+        let has_parameters =
+            |e: Embedding<'_>| e.outer.function(&e.component.member("parameters")).is_some();
+        self.has_copies()
+            && (matches!(mode, Mode::Spec | Mode::Initial)
+                || self.embedding.is_some_and(has_parameters))
+    }
+
     fn extra_parameters(&self, mode: Mode) -> Vec<String> {
         let own = match mode {
             Mode::Round | Mode::Spec => None,
             Mode::Receiver => Some("$receiver"),
             Mode::Initial => Some("$id"),
         };
-        own.into_iter().chain(self.has_copies().then_some("$key")).map(String::from).collect()
+        own.into_iter().chain(self.has_copies().then_some(KEY)).map(String::from).collect()
     }
 
     fn ascribe(&self, e: &mut Expr, variable: Option<&str>, ty: Option<&Ty>, mode: Mode) {
@@ -127,7 +143,7 @@ impl<'a> Importer<'a> {
             _ if let Some(embedding) = self.embedding
                 && let Some(text) = self.embedded(embedding, original, mode)? =>
             {
-                template(&text, &operands)
+                applied(&text, &operands)
             }
             _ => return Ok(()),
         };
@@ -302,19 +318,6 @@ fn for_receiver(op: FunctionOp) -> Option<String> {
         }
         _ => return None,
     })
-}
-
-/// Parses `text`, and replaces each `#k` by an operand.
-pub(super) fn template(text: &str, operands: &[&Expr]) -> Expr {
-    let mut e = parse_expr(text).expect("generated text parses");
-    e.walk_mut(&mut |part| {
-        if let ExprNode::Var(name) = &part.node
-            && let Some(Ok(k)) = name.strip_prefix('#').map(str::parse::<usize>)
-        {
-            *part = operands[k].clone();
-        }
-    });
-    e
 }
 
 /// The first parameter of an `update`, which gets a name if it has none.

@@ -10,7 +10,8 @@
 //!
 //! The fingerprints of composed algorithms depend on these texts.
 
-use super::import::{Embedding, Importer, Mode, state_parameter, template, written};
+use super::import::{Embedding, Importer, Mode, state_parameter, written};
+use super::substitution::template;
 use super::{Component, error_at, expand_marks, function, packing};
 use crate::sorts::{SortError, Ty};
 use crate::typed::{Effects, Typed};
@@ -108,7 +109,7 @@ impl Declaration {
         } else if typed.reads_requests() && inner.request != outer.request {
             "reads requests of another type; write the same `#[requests(..)]` on both states"
         } else if key.is_some()
-            && typed.visibly_has(typed.round_functions(), Effects::BLOCKS | Effects::CHOICE)
+            && typed.visibly_has(typed.all_functions(), Effects::BLOCKS | Effects::CHOICE)
         {
             "uses `Block`, `Sync` or `choose_from`, which copies cannot; take another algorithm"
         } else {

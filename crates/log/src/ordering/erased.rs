@@ -3,8 +3,7 @@
 
 use super::batches::Batches;
 use heardof_algorithms::{Raft, StableLog};
-use heardof_core::ir::SpecKind;
-use heardof_core::spec::Spec;
+use heardof_core::assumptions::{self, Assumption, Violation};
 use heardof_core::{Described, Pid, Process};
 use heardof_node::meter::Meter;
 use heardof_node::proposer::Target;
@@ -20,8 +19,10 @@ pub(crate) type Entries<'a> = &'a mut dyn Iterator<Item = (u64, Entry)>;
 pub(super) type LogOf<P> = fn(&P) -> Vec<Batches>;
 
 pub(crate) trait Algorithm: Send + Sync {
-    /// Whether its `#[resilience]` functions allow so many processes.
-    fn allows(&self, n: usize) -> bool;
+    /// Checks its `#[resilience]` and `#[initial]` functions for so many processes.
+    fn check(&self, n: usize) -> Result<(), Violation>;
+
+    fn assumptions(&self) -> Vec<Assumption>;
 
     /// A node that has not started. It continues from `stored`, or from `init` if that is empty.
     fn node(&self, config: Config, stored: Entries<'_>) -> Result<Box<dyn SegmentNode>, String>;
@@ -58,10 +59,12 @@ pub(super) struct Compiled<P: Process> {
 }
 
 impl<P: Described<Request = Batches, Input = ()>> Algorithm for Compiled<P> {
-    fn allows(&self, n: usize) -> bool {
-        Spec::<P>::of(&|kind| *kind == SpecKind::Resilience)
-            .iter()
-            .all(|spec| spec.run.of_size(n, &self.parameters) == Some(true))
+    fn check(&self, n: usize) -> Result<(), Violation> {
+        assumptions::check::<P>(n, &self.parameters)
+    }
+
+    fn assumptions(&self) -> Vec<Assumption> {
+        assumptions::of::<P>()
     }
 
     fn node(&self, config: Config, stored: Entries<'_>) -> Result<Box<dyn SegmentNode>, String> {

@@ -113,13 +113,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         match self.requested_members(request) {
             Err(refusal) => format!("error {refusal}"),
             Ok(None) => self.replica.members().to_string(),
-            Ok(Some(next)) if !self.ordering_allows(&next) => {
+            Ok(Some(next)) if let Some(why) = self.ordering_excludes(&next) => {
                 let name = self.replica.segment().ordering.name();
-                format!(
-                    "error the `#[resilience]` of {name} excludes {} members; to pass through \
-                     that size, switch to the slots first",
-                    next.list.len()
-                )
+                format!("error {name}: {why}; to pass through that size, switch to the slots first")
             }
             Ok(Some(next)) => {
                 // Without a majority of the present members the change could be decided long after
@@ -141,9 +137,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    fn ordering_allows(&self, members: &Members) -> bool {
-        let support = self.peers.changes.orderings.support(members.list.len());
-        support.includes(&self.replica.segment().ordering)
+    /// Why the current ordering cannot run with these members.
+    fn ordering_excludes(&self, members: &Members) -> Option<String> {
+        let ordering = &self.replica.segment().ordering;
+        match self.peers.changes.orderings.find(ordering) {
+            Some(algorithm) => algorithm.check(members.list.len()).err().map(|why| why.to_string()),
+            None => ordering.is_algorithm().then(|| "this program lacks it".into()),
+        }
     }
 
     /// The members after a request; `None` if they are as requested already.

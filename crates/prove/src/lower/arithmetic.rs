@@ -16,7 +16,7 @@ const FACTOR_BOUNDS: [i64; 3] = [15, 255, 65_535];
 /// The laws give the powers of two for these exponents, and bound those between them.
 const EXPONENTS: [u32; 9] = [2, 3, 4, 5, 6, 7, 10, 15, 31];
 /// A magnitude that every type of 64 bits holds. Formulas have no number of 64 bits.
-pub(super) const FITS: i64 = 1 << 40;
+const FITS: i64 = 1 << 40;
 
 /// A function of one or two integers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

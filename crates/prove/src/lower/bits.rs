@@ -26,9 +26,6 @@ impl<'a> Eval<'_, 'a> {
         let (a, b) = (operands[0], operands[operands.len() - 1]);
         // An operand may be a literal only under a premise.
         self.skipped += 1;
-        if matches!(op, WordOp::CheckedMul | WordOp::SaturatingMul | WordOp::WrappingMul) {
-            self.demand_small_factor(at, &word, [a, b]);
-        }
         Ok(Value::Scalar(match op {
             WordOp::And | WordOp::Or | WordOp::Xor => self.bitwise(at, op, a, b)?,
             WordOp::Not => {
@@ -129,7 +126,7 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// Demands that no negative number wraps around to the end of an unsigned type of 64 bits. The
-    /// assumption that such numbers do not overflow would be false at once.
+    /// bounds of `Growth` rely on that.
     fn demand_no_jump(&mut self, at: Pos, word: &Data, exact: Term) {
         if let ends @ [Some(0), None] = bounds(word) {
             let formula = within(self.terms(), exact, ends);

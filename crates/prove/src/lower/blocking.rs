@@ -17,6 +17,7 @@
 //! message that is altered, or that a faulty process withholds, does not arrive by waiting.
 
 use super::conditions::{Assembly, When};
+use super::dependencies::Basis;
 use super::eval::Eval;
 use super::halted::of_moment;
 use super::rounds::readiness;
@@ -27,6 +28,8 @@ use crate::origin::Origin;
 use crate::requirement::Subject;
 use crate::term::{Sort, Term};
 use heardof_core::ir::SpecKind;
+
+const DELIVERED: Origin<'_> = Origin::Other("correct processes hear each other");
 
 impl Assembly<'_> {
     /// The conditions `liveness/STAGE/ROUND/ready`.
@@ -56,7 +59,7 @@ impl Assembly<'_> {
             {
                 let mut draft = self.before(k);
                 let goal = self.all_delivered().and_then(|delivered| {
-                    draft.assume(Origin::Other("correct processes hear each other"), delivered);
+                    draft.assume(DELIVERED, Basis::Assumption, delivered);
                     goal.clone()
                 });
                 let name = format!("liveness/{}/any_phase", round.name);
@@ -78,7 +81,7 @@ impl Assembly<'_> {
                 if let Some(delivered) = delivered.clone() {
                     let mut draft = draft.clone();
                     let goal = delivered.and_then(|delivered| {
-                        draft.assume(Origin::Other("correct processes hear each other"), delivered);
+                        draft.assume(DELIVERED, Basis::Assumption, delivered);
                         goal.clone()
                     });
                     let name = format!("liveness/{stage}/{}/delivered", round.name);

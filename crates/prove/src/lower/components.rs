@@ -5,6 +5,7 @@
 //! the predicates of the outer algorithm imply that of the component.
 
 use super::conditions::{Assembly, Draft, When};
+use super::dependencies::{Basis, Conclusion};
 use super::eval::Eval;
 use super::value::{Faults, Value};
 use super::world::{Lowered, Place};
@@ -13,7 +14,9 @@ use crate::origin::Origin;
 use crate::requirement::{COMPONENT, Subject, claims};
 use crate::term::Term;
 use heardof_core::ir::components::{Clause, Contract};
+use heardof_core::ir::growth::Growth;
 use heardof_core::ir::{EVENTUALLY_ALWAYS, Speaks, SpecKind};
+use heardof_core::typed::{Expr, Node, Ty};
 
 impl Assembly<'_> {
     /// Assumes what the components guarantee before round `k`.
@@ -27,7 +30,9 @@ impl Assembly<'_> {
 
             for (premise, spec) in facts {
                 match self.spec_if(premise, spec, When::At(Place::HERE)) {
-                    Ok(formula) => draft.assume(Origin::Invariant(self.name(spec)), formula),
+                    Ok(formula) => {
+                        draft.assume(Origin::Invariant(self.name(spec)), Basis::Induction, formula)
+                    }
                     Err(_) => draft.misses(self.name(spec)),
                 }
             }
@@ -35,19 +40,80 @@ impl Assembly<'_> {
     }
 
     /// Assumes what a component guarantees of round `k`, if that is one of its rounds.
-    pub(super) fn assume_component_step(&mut self, draft: &mut Draft, k: usize, step: usize) {
+    pub(super) fn assume_component_round(&mut self, draft: &mut Draft, k: usize, step: usize) {
+        let basis = Basis::Step(vec![Conclusion::Component(k), Conclusion::Inputs(k)]);
+        self.assume_guarantees(draft, k, step, &basis);
+    }
+
+    /// The same for the state between the component's step and the user's `update`. The next copy
+    /// of the state stands for it, so the draft must not assume the relation of the round.
+    pub(super) fn assume_component_step(&mut self, draft: &mut Draft, k: usize) {
+        let Some(contract) = self.world.contract_of(k).cloned() else { return };
+        let basis = Basis::of(Conclusion::Component(k));
+
+        // The guarantees speak of the input. The step keeps it, unless `input` reads what the step
+        // changes.
+        if self.input_reads_state(&contract) {
+            let origin = Origin::Invariant(self.name(contract.started));
+            let after = When::At(self.world.after_round(k, 0));
+            self.assume_spec(draft, origin, basis, contract.started, after);
+        } else if k > contract.component.rounds.start || self.defined_inputs.contains(&k) {
+            self.assume_guarantees(draft, k, 0, &basis);
+        } else {
+            self.assume_component_round(draft, k, 0);
+        }
+    }
+
+    fn assume_guarantees(&mut self, draft: &mut Draft, k: usize, step: usize, basis: &Basis) {
         let Some(contract) = self.world.contract_of(k).cloned() else { return };
         let after = self.world.after_round(k, step);
-        let mut of_state = vec![contract.started];
-        of_state.extend(properties(&contract, Speaks::State));
-        self.assume_specs(draft, Origin::Invariant, &of_state, after);
+        for spec in [contract.started].into_iter().chain(properties(&contract, Speaks::State)) {
+            let origin = Origin::Invariant(self.name(spec));
+            self.assume_spec(draft, origin, basis.clone(), spec, When::At(after));
+        }
 
         let when = When::Step(self.world.before_round(k, step), after);
         for spec in properties(&contract, Speaks::Step).chain([contract.inputs]) {
-            match self.spec(spec, when) {
-                Ok(formula) => draft.assume(Origin::Lemma(self.name(spec)), formula),
-                Err(_) => draft.misses(self.name(spec)),
+            self.assume_spec(draft, Origin::Lemma(self.name(spec)), basis.clone(), spec, when);
+        }
+    }
+
+    /// Whether `input` may depend on the field of its own component.
+    fn input_reads_state(&self, contract: &Contract) -> bool {
+        let typed = self.algorithm;
+        let state = Ty::of(&typed.source.state);
+        let reads = |e: &Expr| match &e.node {
+            _ if e.children().iter().all(|part| part.ty != state) => false,
+            Node::Field(_, member) => member.name == contract.component.field,
+            // These only pass the state on.
+            Node::Call(..) | Node::Block(_) => false,
+            _ => true,
+        };
+
+        let input = contract.component.member("input");
+        let roots = typed.helpers.iter().filter(|helper| helper.name == input);
+        typed.reachable(roots).into_iter().any(|body| body.any(&reads))
+    }
+
+    /// `input`, `parameters` and `keys` are defined before the first round of their component.
+    pub(super) fn component_inputs(&mut self) {
+        let has_predicates = !self.of_kind(|kind| *kind == SpecKind::Safety).is_empty();
+        for contract in self.world.contracts.clone().iter() {
+            // The conditions of `inputs_stay` show this too, but only if `update` is defined and
+            // the predicates admit the round.
+            let k = contract.component.rounds.start;
+            if !has_predicates && self.relation(k, 0).is_ok_and(|made| made.obligations.is_empty())
+            {
+                continue;
             }
+
+            let function = contract.component.member("input");
+            let place = format!("{}/start/{function}", self.algorithm.rounds[k].name);
+            let draft = self.before(k).concluding(Conclusion::Component(k));
+            for obligation in self.obligations(contract.startable, When::At(Place::HERE)) {
+                self.owe(Subject::Algorithm, &place, &function, &draft, &obligation);
+            }
+            self.defined_inputs.insert(k);
         }
     }
 
@@ -57,20 +123,29 @@ impl Assembly<'_> {
         if !self.world.contracts.is_empty() {
             let phase = self.world.phase(Place::HERE);
             let zero = self.world.terms.int(0);
-            draft.assume(Origin::Sort("phase"), self.world.terms.le(zero, phase));
+            draft.assume(
+                Origin::Sort("phase"),
+                Basis::Definition,
+                self.world.terms.le(zero, phase),
+            );
         }
     }
 
     /// The conditions under which the field of each component goes through a run of it.
     pub(super) fn component_assumptions(&mut self) {
+        if !self.world.contracts.is_empty() {
+            self.small_inputs();
+        }
+
         for contract in self.world.contracts.clone().iter() {
             self.same_faults(contract);
 
-            let draft = self.starting();
+            let may_start = Conclusion::Component(contract.component.rounds.start);
+            let draft = self.starting().concluding(may_start);
             let goal = self.spec(contract.unstarted, When::At(Place::START));
             self.require(None, contract.unstarted, &draft, goal);
 
-            let draft = self.draft(0);
+            let draft = self.draft(0).concluding(may_start);
             for spec in marked(contract, SpecKind::Resilience).chain(contract.coordinator) {
                 let goal = self.spec(spec, When::At(Place::HERE));
                 self.require(None, spec, &draft, goal);
@@ -81,7 +156,7 @@ impl Assembly<'_> {
             for k in contract.component.rounds.clone() {
                 for spec in marked(contract, SpecKind::Safety) {
                     let goal = self.spec(spec, When::At(Place::HERE));
-                    let draft = self.hearing(k, &[]);
+                    let draft = self.hearing(k, &[]).concluding(Conclusion::Component(k));
                     self.require(Some(k), spec, &draft, goal);
                 }
             }
@@ -138,7 +213,7 @@ impl Assembly<'_> {
         if end == length {
             let has_run = self.is_later_phase();
             self.world.sources.guarded.insert(has_run);
-            draft.assume(Origin::Other("a phase has ended"), has_run);
+            draft.assume(Origin::Other("a phase has ended"), Basis::Assumption, has_run);
         }
 
         let there = When::At(self.world.before_round(0, length - end));
@@ -162,13 +237,12 @@ impl Assembly<'_> {
             let starts = self.world.terms.not(has_run);
             (self.before(first), self.spec_if(starts, spec, When::At(Place::HERE)))
         };
-        self.require(Some(first), spec, &draft, goal);
+        self.require(Some(first), spec, &draft.concluding(Conclusion::Component(first)), goal);
     }
 
     /// Round `k` changes no input of a component that has started or starts in it.
     fn inputs_stay(&mut self, contract: &Contract, k: usize) {
-        // The guarantees after the round rely on this condition, so it must not assume them.
-        let mut draft = self.before(k);
+        let mut draft = self.before(k).concluding(Conclusion::Inputs(k));
         let round = self.assume_relation(&mut draft, k, 0, &[]);
 
         let has_run = self.has_run(contract, k + 1);
@@ -181,6 +255,18 @@ impl Assembly<'_> {
         for mut obligation in self.obligations(contract.inputs, when) {
             obligation.formula = self.guarded(has_run, obligation.formula);
             self.owe(Subject::Algorithm, &place, &function, &draft, &obligation);
+        }
+    }
+
+    /// The proof of a component assumes a size of its inputs and parameters. The outer algorithm
+    /// may have forged or fast numbers, and numbers that have grown over many rounds.
+    fn small_inputs(&mut self) {
+        for function in Growth::of(self.algorithm).oversized_arguments() {
+            let why = format!(
+                "the component calculates with the result of `{function}`, which may be forged or \
+                 larger than its own proof assumes; bound it there with `min` or `%`"
+            );
+            self.gap(Subject::Algorithm, &format!("{COMPONENT}{function}"), &why);
         }
     }
 

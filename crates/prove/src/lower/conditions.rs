@@ -1,6 +1,7 @@
 //! From formulas to conditions: which hypotheses, which goal, under which name.
 
 use super::bounds::checked;
+use super::dependencies::{Basis, Conclusion, Dependencies};
 use super::eval::{Eval, Hearing, Obligation};
 use super::ranges::bounds_size;
 use super::rounds::{Relation, relation};
@@ -17,8 +18,9 @@ use crate::pieces::goals;
 use crate::requirement::{Coverage, Subject};
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use crate::ways::Ways;
-use heardof_core::ir::{self, Boundary, Pos, Speaks};
+use heardof_core::ir::{Boundary, Pos, Speaks, SpecKind};
 use heardof_core::typed::Typed;
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The conditions of an algorithm while they are put together.
@@ -36,12 +38,19 @@ pub(super) struct Assembly<'a> {
     /// The conditions that assume invariants of their first state, each with the round that follows
     /// this state.
     pub(super) boundaries: BTreeMap<String, usize>,
+    pub(super) dependencies: Dependencies,
+    /// The first rounds of the components whose input is shown to be defined before that round.
+    pub(super) defined_inputs: BTreeSet<usize>,
 }
 
 /// A condition's parts as far as they are known.
 #[derive(Clone, Default)]
 pub(super) struct Draft {
     pub(super) hypotheses: Vec<Hypothesis>,
+    /// Why each of them is true, by its formula.
+    bases: BTreeMap<Term, Basis>,
+    /// What its conditions establish, if they are about the algorithm and not about one claim.
+    conclusion: Option<Conclusion>,
     /// What is assumed in the text and has no formula.
     pub(super) missing: Vec<String>,
     /// The round at whose start copy 0 of the state stands.
@@ -52,10 +61,30 @@ pub(super) struct Draft {
 
 impl Draft {
     /// Adds a hypothesis, unless another label has the same formula.
-    pub(super) fn assume(&mut self, origin: Origin<'_>, formula: Term) {
-        if !self.hypotheses.iter().any(|h| h.formula == formula) {
+    pub(super) fn assume(&mut self, origin: Origin<'_>, basis: Basis, formula: Term) {
+        if let Entry::Vacant(unknown) = self.bases.entry(formula) {
+            unknown.insert(basis);
             self.hypotheses.push(Hypothesis { label: origin.to_string(), formula });
         }
+    }
+    /// The draft for conditions that establish `conclusion`.
+    pub(super) fn concluding(self, conclusion: Conclusion) -> Draft {
+        Draft { conclusion: Some(conclusion), ..self }
+    }
+    /// What other conditions of the same step may rely on. They rely on no other goal.
+    fn conclusion(&self, subject: Subject, kind: ConditionKind) -> Option<Conclusion> {
+        let round = self.boundary;
+        self.conclusion.or(match (subject, kind) {
+            (Subject::Spec(spec), ConditionKind::Enforced) => {
+                Some(Conclusion::Predicate { spec, round })
+            }
+            (Subject::Spec(spec), ConditionKind::Inductive | ConditionKind::Property) => {
+                Some(Conclusion::Claim { spec, round })
+            }
+            // Everything that is said of the round rests on it.
+            (Subject::Algorithm, _) => Some(Conclusion::Update(round)),
+            (Subject::Spec(_) | Subject::Liveness, _) => None,
+        })
     }
     /// Notes that something of this name should be assumed.
     pub(super) fn misses(&mut self, name: &str) {
@@ -87,6 +116,8 @@ impl<'a> Assembly<'a> {
             coverage,
             claimed,
             boundaries,
+            dependencies: Dependencies::default(),
+            defined_inputs: BTreeSet::new(),
         }
     }
 
@@ -102,6 +133,13 @@ impl<'a> Assembly<'a> {
             .collect();
         let (terms, conditions, assumed) = (self.world.terms, self.conditions, self.assumed);
         (Problem { terms, conditions, assumed, uncovered, ways: Ways::new() }, self.coverage)
+    }
+
+    /// Covers nothing if the conditions rest on each other. This must be the last pass.
+    pub(super) fn check_dependencies(&mut self) {
+        if let Err(flaw) = std::mem::take(&mut self.dependencies).check(&self.conditions) {
+            self.gap(Subject::Algorithm, "everything", &flaw.to_string());
+        }
     }
 
     /// Notes what no condition covers, and why.
@@ -193,7 +231,7 @@ impl<'a> Assembly<'a> {
     // Hypotheses.
 
     /// The specification functions of a kind.
-    pub(super) fn of_kind(&self, wanted: impl Fn(&ir::SpecKind) -> bool) -> Vec<usize> {
+    pub(super) fn of_kind(&self, wanted: impl Fn(&SpecKind) -> bool) -> Vec<usize> {
         let specs = self.algorithm.specs.iter().enumerate();
         specs.filter(|(_, s)| wanted(&s.kind)).map(|(k, _)| k).collect()
     }
@@ -201,9 +239,9 @@ impl<'a> Assembly<'a> {
     pub(super) fn invariants(&self, k: usize) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
         self.of_kind(|kind| match kind {
-            ir::SpecKind::Invariant(Boundary::Phase) => k == 0,
-            ir::SpecKind::Invariant(Boundary::Always) => true,
-            ir::SpecKind::Invariant(Boundary::Before(rounds)) => rounds.contains(name),
+            SpecKind::Invariant(Boundary::Phase) => k == 0,
+            SpecKind::Invariant(Boundary::Always) => true,
+            SpecKind::Invariant(Boundary::Before(rounds)) => rounds.contains(name),
             _ => false,
         })
     }
@@ -221,17 +259,40 @@ impl<'a> Assembly<'a> {
         specs: &[usize],
         place: Place,
     ) {
-        for spec in specs {
-            match self.spec(*spec, When::At(place)) {
-                Ok(formula) => draft.assume(origin(self.name(*spec)), formula),
-                Err(_) => draft.misses(self.name(*spec)),
-            }
+        let round = |copy: usize| (draft.boundary + copy) % self.algorithm.rounds.len();
+        let next = round(place.copy);
+        let last = place.copy.checked_sub(1).map(round);
+
+        for &spec in specs {
+            let basis = match (&self.algorithm.specs[spec].kind, last) {
+                (SpecKind::Resilience | SpecKind::Initial | SpecKind::Liveness { .. }, _) => {
+                    Basis::Assumption
+                }
+                (SpecKind::Safety, _) => Basis::of(Conclusion::Predicate { spec, round: next }),
+                (_, None) => Basis::Induction,
+                (_, Some(round)) => Basis::of(Conclusion::Claim { spec, round }),
+            };
+            self.assume_spec(draft, origin(self.name(spec)), basis, spec, When::At(place));
+        }
+    }
+    /// The same for one function.
+    pub(super) fn assume_spec(
+        &mut self,
+        draft: &mut Draft,
+        origin: Origin<'_>,
+        basis: Basis,
+        spec: usize,
+        when: When,
+    ) {
+        match self.spec(spec, when) {
+            Ok(formula) => draft.assume(origin, basis, formula),
+            Err(_) => draft.misses(self.name(spec)),
         }
     }
     /// A draft with what holds everywhere.
     pub(super) fn draft(&mut self, boundary: usize) -> Draft {
         let mut draft = Draft { boundary, ..Draft::default() };
-        let sizes = self.of_kind(|kind| *kind == ir::SpecKind::Resilience);
+        let sizes = self.of_kind(|kind| *kind == SpecKind::Resilience);
         self.assume_specs(&mut draft, Origin::Resilience, &sizes, Place::HERE);
         draft
     }
@@ -248,7 +309,9 @@ impl<'a> Assembly<'a> {
     pub(super) fn assume_signatures(&mut self, draft: &mut Draft, copy: usize) {
         for field in 0..self.algorithm.source.fields.len() {
             match self.world.valid_field(copy, field) {
-                Ok(formula) => draft.assume(Origin::Axiom(signatures::NAME), formula),
+                Ok(formula) => {
+                    draft.assume(Origin::Axiom(signatures::NAME), Basis::Definition, formula)
+                }
                 Err(_) => draft.misses(signatures::NAME),
             }
         }
@@ -262,7 +325,7 @@ impl<'a> Assembly<'a> {
         good: &[usize],
     ) -> Lowered<()> {
         self.assume_relation(draft, k, step, good)?;
-        self.assume_component_step(draft, k, step);
+        self.assume_component_round(draft, k, step);
         Ok(())
     }
     /// The same without the guarantees of a component.
@@ -274,13 +337,15 @@ impl<'a> Assembly<'a> {
         good: &[usize],
     ) -> Lowered<()> {
         let place = self.world.before_round(k, step);
-        let safety = self.of_kind(|kind| *kind == ir::SpecKind::Safety);
+        let safety = self.of_kind(|kind| *kind == SpecKind::Safety);
         self.assume_specs(draft, Origin::Safety, &safety, place);
         self.assume_specs(draft, Origin::Liveness, good, place);
         let relation = self.relation(k, step)?;
         let name = &self.algorithm.rounds[k].name;
-        draft.assume(Origin::Round(name), relation.round);
-        draft.assume(Origin::Frame(name), relation.frame);
+        // The next state has the ranges of its types, so a step that panics may have none.
+        let is_defined = Basis::Step(vec![Conclusion::Send(k), Conclusion::Update(k)]);
+        draft.assume(Origin::Round(name), is_defined.clone(), relation.round);
+        draft.assume(Origin::Frame(name), is_defined, relation.frame);
         Ok(())
     }
     /// A halted process neither hears nor is heard: a fact about the heard-of sets of a round.
@@ -325,6 +390,9 @@ impl<'a> Assembly<'a> {
         {
             self.claimed.insert(spec);
         }
+        let conclusion = draft.conclusion(subject, kind);
+        conclusion.into_iter().for_each(|conclusion| self.dependencies.attempt(conclusion));
+
         let goal = match goal.and_then(|goal| checked(&self.world.terms, goal)) {
             Ok(goal) => goal,
             Err(trouble) => return self.gap_at(subject, name, function, &trouble),
@@ -355,6 +423,9 @@ impl<'a> Assembly<'a> {
                 condition.hypotheses.iter().map(|h| size_of::<Hypothesis>() + h.label.len()).sum(),
             );
             self.coverage.subjects.insert(condition.name.clone(), subject);
+            if let Some(conclusion) = conclusion {
+                self.dependencies.add(&condition, conclusion, &draft.bases);
+            }
             self.boundaries
                 .extend(draft.has_invariants.then(|| (condition.name.clone(), draft.boundary)));
             self.conditions.push(condition);
@@ -434,10 +505,12 @@ impl<'a> Assembly<'a> {
     pub(super) fn initial(&mut self) {
         let mut draft = self.draft(0);
         match self.first_states() {
-            Ok(formula) => draft.assume(Origin::InitialStates, formula),
+            Ok(formula) => {
+                draft.assume(Origin::InitialStates, Basis::of(Conclusion::Init), formula)
+            }
             Err(trouble) => return self.gap_at(Subject::Algorithm, "initial", "init", &trouble),
         }
-        let initial = self.of_kind(|kind| *kind == ir::SpecKind::Initial);
+        let initial = self.of_kind(|kind| *kind == SpecKind::Initial);
         self.assume_specs(&mut draft, Origin::Initial, &initial, Place::START);
         for spec in self.invariants(0) {
             let goal = self.spec(spec, When::At(Place::START));
@@ -495,8 +568,9 @@ impl<'a> Assembly<'a> {
                     goal.clone(),
                     name,
                 );
+                let basis = Basis::of(Conclusion::Claim { spec, round: k });
                 match goal {
-                    Ok(formula) => draft.assume(Origin::Lemma(name), formula),
+                    Ok(formula) => draft.assume(Origin::Lemma(name), basis, formula),
                     Err(_) => draft.misses(name),
                 }
             }
@@ -513,7 +587,7 @@ impl<'a> Assembly<'a> {
                     function,
                 );
             }
-            let steps = self.of_kind(|kind| *kind == ir::SpecKind::Property);
+            let steps = self.of_kind(|kind| *kind == SpecKind::Property);
             for spec in
                 steps.into_iter().filter(|s| self.algorithm.specs[*s].speaks == Speaks::Step)
             {
@@ -535,7 +609,7 @@ impl<'a> Assembly<'a> {
     /// The lemmas about round `k`.
     fn lemmas(&self, k: usize) -> Vec<usize> {
         let name = &self.algorithm.rounds[k].name;
-        self.of_kind(|kind| matches!(kind, ir::SpecKind::Lemma { rounds } if rounds.is_empty() || rounds.contains(name)))
+        self.of_kind(|kind| matches!(kind, SpecKind::Lemma { rounds } if rounds.is_empty() || rounds.contains(name)))
     }
     /// Assumes the lemmas about round `k`, executed as step `step`. They are proved from what is
     /// assumed of the round already.
@@ -543,17 +617,15 @@ impl<'a> Assembly<'a> {
         let when = When::Step(self.world.before_round(k, step), self.world.after_round(k, step));
         for spec in self.lemmas(k) {
             // One that cannot be said is reported where it is to be proved.
-            match self.spec(spec, when) {
-                Ok(formula) => draft.assume(Origin::Lemma(self.name(spec)), formula),
-                Err(_) => draft.misses(self.name(spec)),
-            }
+            let basis = Basis::of(Conclusion::Claim { spec, round: k });
+            self.assume_spec(draft, Origin::Lemma(self.name(spec)), basis, spec, when);
         }
     }
     /// The invariants before every round imply the properties of one state.
     pub(super) fn properties(&mut self) {
         for (k, round) in self.algorithm.rounds.iter().enumerate() {
             let draft = self.before(k);
-            let states = self.of_kind(|kind| *kind == ir::SpecKind::Property);
+            let states = self.of_kind(|kind| *kind == SpecKind::Property);
             for spec in
                 states.into_iter().filter(|s| self.algorithm.specs[*s].speaks != Speaks::Step)
             {

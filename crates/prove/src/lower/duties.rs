@@ -6,8 +6,7 @@
 //! arm of a `match` fits, and a ring has from 1 to n processes. Nothing may be assumed that is not
 //! known where the function is evaluated: a constraint on parameters must be defined for all
 //! parameters, a property where the invariants hold. What is taken from a mailbox is an option and
-//! needs no condition; that no count passes 2^64 is an assumption, unless it can come from a forged
-//! message.
+//! needs no condition, and neither does a number of 64 bits that grows slowly.
 //!
 //! Enforcement: the node does not leave a round while `ready` says `Block`. So if no process blocks
 //! on what it heard, each `#[safety]` predicate must hold; in any state, reachable or not. Where no
@@ -15,6 +14,7 @@
 //! such.
 
 use super::conditions::{Assembly, Draft, When, after};
+use super::dependencies::{Basis, Conclusion};
 use super::eval::{Eval, Moment, Obligation};
 use super::rounds::nobody_blocks;
 use super::sources::Source;
@@ -44,8 +44,8 @@ impl<'a> Assembly<'a> {
             }
             // In `send` nothing has been received yet: the communication predicate is assumed for
             // `update` only.
-            let sending = self.before(k);
-            let mut hearing = sending.clone();
+            let sending = self.before(k).concluding(Conclusion::Send(k));
+            let mut hearing = sending.clone().concluding(Conclusion::Update(k));
             let obligations = match self.relation(k, 0) {
                 Ok(relation) => relation.obligations,
                 // That the round has no formula is said where its relation is needed.
@@ -61,7 +61,7 @@ impl<'a> Assembly<'a> {
             };
             let safety = self.of_kind(|kind| *kind == SpecKind::Safety);
             self.assume_specs(&mut hearing, Origin::Safety, &safety, Place::HERE);
-            self.assume_component_step(&mut hearing, k, 0);
+            self.assume_component_step(&mut hearing, k);
             for (function, obligation) in obligations {
                 let draft = if function == "send" { &sending } else { &hearing };
                 self.owe(
@@ -76,7 +76,7 @@ impl<'a> Assembly<'a> {
                 // The proof of the component covers its `ready`.
                 _ if self.world.contract_of(k).is_some() => {}
                 Ok((_, obligations)) => {
-                    let draft = self.before(k);
+                    let draft = self.before(k).concluding(Conclusion::Ready(k));
                     obligations.iter().for_each(|o| {
                         self.owe(
                             Subject::Algorithm,
@@ -157,7 +157,9 @@ impl<'a> Assembly<'a> {
     pub(super) fn starting(&mut self) -> Draft {
         let mut draft = self.draft(0);
         match self.first_states() {
-            Ok(formula) => draft.assume(Origin::InitialStates, formula),
+            Ok(formula) => {
+                draft.assume(Origin::InitialStates, Basis::of(Conclusion::Init), formula)
+            }
             Err(_) => draft.misses("init"),
         }
         draft
@@ -176,8 +178,8 @@ impl<'a> Assembly<'a> {
     /// `init` on any input, or `halted` on any state before round `k`.
     fn alone(&mut self, name: &'static str, function: &'a Function, of: &str, k: Option<usize>) {
         let draft = match k {
-            None => self.draft(0),
-            Some(k) => self.before(k),
+            None => self.draft(0).concluding(Conclusion::Init),
+            Some(k) => self.before(k).concluding(Conclusion::Send(k)),
         };
         match alone(&mut self.world, function, k.is_none()) {
             Ok(obligations) => {
@@ -196,7 +198,7 @@ impl<'a> Assembly<'a> {
         else {
             return;
         };
-        let draft = self.draft(0);
+        let draft = self.draft(0).concluding(Conclusion::Send(0));
         let phase = self.world.phase(Place::HERE);
         let codings = self.world.sources.codings.len();
         let before =
@@ -271,7 +273,8 @@ impl<'a> Assembly<'a> {
                 let mut draft = self.draft(k);
                 self.assume_position(&mut draft);
                 let goal = unblocked.clone().and_then(|formula| {
-                    draft.assume(Origin::Unblocked(&round.name), formula);
+                    let basis = Basis::Step(vec![Conclusion::Send(k), Conclusion::Ready(k)]);
+                    draft.assume(Origin::Unblocked(&round.name), basis, formula);
                     self.spec(spec, When::At(Place::HERE))
                 });
                 self.prove(

@@ -22,7 +22,6 @@ pub(super) use segment::{Segment, Span};
 
 use super::eval::{Eval, Obligation, closure, trouble};
 use super::nested::is_extended;
-use super::ranges::has_size;
 use super::substitute::{as_terms, for_all, fresh, minus, substitute, sum};
 use super::symbols::scalar;
 use super::value::{Sequence, Value};
@@ -59,7 +58,8 @@ impl<'a> Eval<'_, 'a> {
 
     /// Demands a bound on the items that `source` yields, if it is a range.
     fn demand_items(&mut self, source: &Expr, items: &Stream) {
-        if has_size(source) && self.has_forgeries() {
+        let is_unbounded = self.has_forgeries() || self.world.ranges.forged.decides_size(source);
+        if source.has_size() && is_unbounded {
             for span in items.iter().filter_map(|segment| segment.span) {
                 let size = minus(self.terms(), span.last, span.after);
                 self.demand_size(source, size);

@@ -16,7 +16,6 @@
 
 mod candidates;
 mod cells;
-mod growth;
 mod induction;
 mod orders;
 mod recurrence;

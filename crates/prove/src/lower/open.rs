@@ -11,6 +11,7 @@
 
 use super::bounds::check_value;
 use super::conditions::{Assembly, Draft, after};
+use super::dependencies::{Basis, Conclusion};
 use super::eval::{Eval, closure, trouble};
 use super::record::{Meaning, Reserved, Selector, Whole};
 use super::symbols::scalar;
@@ -264,7 +265,9 @@ impl<'a> Assembly<'a> {
     fn with_facts(&mut self, draft: &Draft, atoms: &[Term]) -> Lowered<Vec<Term>> {
         // A conjunction of the atoms could simplify to `false`, which mentions no symbol.
         let mut mentioning = draft.clone();
-        atoms.iter().for_each(|atom| mentioning.assume(Origin::Other("atom"), *atom));
+        atoms
+            .iter()
+            .for_each(|atom| mentioning.assume(Origin::Other("atom"), Basis::Assumption, *atom));
         let (mentions, goal) =
             (draft.hypotheses.len()..mentioning.hypotheses.len(), self.world.terms.bool(true));
         let (name, kind, hypotheses) =
@@ -280,17 +283,18 @@ impl<'a> Assembly<'a> {
     /// their symbols, as the atoms do.
     fn initial_hypotheses(&mut self, atoms: &[Term]) -> Lowered<Vec<Term>> {
         let mut draft = self.draft(0);
-        draft.assume(Origin::InitialStates, self.first_states()?);
+        draft.assume(Origin::InitialStates, Basis::of(Conclusion::Init), self.first_states()?);
         let initial = self.of_kind(|kind| *kind == SpecKind::Initial);
         self.assume_specs(&mut draft, Origin::Initial, &initial, Place::START);
         let terms = &mut self.world.terms;
         for number in self.world.numbers.values() {
             let (number, zero) = (terms.constant(*number), terms.int(0));
-            draft.assume(Origin::InitialStates, terms.eq(number, zero));
+            draft.assume(Origin::InitialStates, Basis::Definition, terms.eq(number, zero));
         }
         if self.world.kernel_symbol(0).is_some() {
             let (kernel, all) = (self.world.kernel(Place::HERE), self.world.kernel(Place::START));
-            draft.assume(Origin::InitialStates, self.world.terms.subset(all, kernel));
+            let is_whole = self.world.terms.subset(all, kernel);
+            draft.assume(Origin::InitialStates, Basis::Definition, is_whole);
         }
         self.with_facts(&draft, atoms)
     }

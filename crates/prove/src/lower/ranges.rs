@@ -1,4 +1,5 @@
-//! Range conditions for 64-bit arithmetic on numbers that can come from a forged message.
+//! Range conditions for 64-bit arithmetic on numbers that can come from a forged message. The
+//! numbers that may grow fast count as forged here: see [`Growth`].
 //!
 //! A formula has no number of 64 bits, so the ends of these types are multiples of a symbol,
 //! `large`, which stands for 2^47:
@@ -20,7 +21,6 @@
 mod growth;
 mod sizes;
 
-pub(super) use growth::has_size;
 pub(crate) use sizes::bounds_size;
 
 use super::eval::Eval;
@@ -30,7 +30,8 @@ use super::world::{Fact, Provenance, Ranges, World};
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, Terms};
 use heardof_core::Sort as Data;
-use heardof_core::typed::forged::{ForgedNumbers, Taint};
+use heardof_core::ir::growth::Growth;
+use heardof_core::typed::forged::Taint;
 use heardof_core::typed::{Expr, Typed};
 
 /// The name of the symbol.
@@ -44,7 +45,7 @@ const SIGNED_FACTOR: i64 = 1 << 16;
 
 impl Ranges {
     pub(super) fn new(algorithm: &Typed, words_matter: bool, terms: &mut Terms) -> Ranges {
-        let forged = ForgedNumbers::of(algorithm);
+        let forged = Growth::of(algorithm).into_unbounded();
         let has_large_numbers = sizes::has_large_numbers(algorithm);
         let large = (forged.has_calculations() || has_large_numbers)
             .then(|| terms.declare(LARGE, &[], Sort::Int, Role::Given));
@@ -152,7 +153,7 @@ fn fields<'s>(
         (Symbols::Struct(_, items), Data::Struct(_, sorts)) if data.as_btree().is_none() => {
             items.iter().zip(sorts).map(|(item, sort)| (&item.1, &sort.1)).collect()
         }
-        _ => return out.push((symbols, data, taint.is_forged())),
+        _ => return out.push((symbols, data, !taint.is_empty())),
     };
     parts
         .into_iter()

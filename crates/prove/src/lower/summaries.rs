@@ -4,6 +4,7 @@
 //! that one iteration does not, from any state. Every claim depends on these conditions.
 
 use super::conditions::{Assembly, Draft};
+use super::dependencies::Conclusion;
 use super::world::World;
 use crate::condition::{ConditionKind, Hypothesis};
 use crate::requirement::Subject;
@@ -25,15 +26,21 @@ impl Assembly<'_> {
         let numbers = std::mem::take(&mut self.world.numbers);
         let mut withdrawn = vec![];
         // A step may assume only earlier summaries, such as those of inner loops.
-        for induction in self.world.sources.inductions.clone().into_iter().rev() {
+        for (index, induction) in
+            self.world.sources.inductions.clone().into_iter().enumerate().rev()
+        {
             let facts: Vec<_> = self.world.facts.drain(induction.facts).collect();
+            let conclusion = Conclusion::Loop(index);
+            facts.iter().for_each(|fact| self.dependencies.add_axiom(fact.formula, conclusion));
+
             let conditions = self.conditions.iter().flat_map(|c| c.steps.iter().chain([c]));
             let is_own = |h: &Hypothesis| facts.iter().any(|fact| fact.formula == h.formula);
             if conditions.flat_map(|condition| &condition.hypotheses).any(is_own) {
                 let name = format!("loop/step@{}", induction.at.line);
+                let draft = Draft::default().concluding(conclusion);
                 for step in induction.steps {
                     let kind = ConditionKind::Helper;
-                    self.prove(Subject::Algorithm, &name, kind, &Draft::default(), Ok(step), "for");
+                    self.prove(Subject::Algorithm, &name, kind, &draft, Ok(step), "for");
                 }
             }
             withdrawn.push(facts);

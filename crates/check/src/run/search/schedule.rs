@@ -5,7 +5,7 @@
 
 use super::ladder::{Depth, GROWTH, Ladder, Plan};
 use super::level::{Level, foldable, level};
-use super::walks::episode;
+use super::walks::{Style, episode};
 use super::{End, Event, Origin, Search, Walked};
 use crate::limits::Cause;
 use crate::options::{CheckError, Options};
@@ -342,7 +342,8 @@ impl Schedule<'_> {
         let track = &mut self.tracks[k];
         (self.search.on_event)(Event::Walking { n: track.n, phases });
         let episode =
-            episode(self.batch, track.n, phases, quota, &mut self.random)?.unwrap_or_default();
+            episode(self.batch, track.n, phases, quota, Style::Branching, &mut self.random)?
+                .unwrap_or_default();
         // An episode without a system costs its quota too, so that the search ends.
         track.walk_work += episode.work.max(quota);
         track.walked.runs += episode.walks;

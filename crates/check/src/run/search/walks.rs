@@ -12,10 +12,13 @@ use crate::run::batch::{Batch, Worker};
 use crate::run::cases::{Size, admissible, input_values, systems};
 use crate::run::shown::show_found;
 use crate::run::{Violation, too_large};
-use crate::walk::{Random, Walker, inputs};
+use crate::walk::{Random, Regime, Walker, inputs};
 use crate::work::{Meter, Metered};
 use heardof_core::Pid;
 use heardof_core::ir::schedule;
+
+/// How many inputs are drawn for one long run.
+const MAX_DRAWS: usize = 32;
 
 /// What an episode did.
 #[derive(Default)]
@@ -27,6 +30,15 @@ pub(super) struct Episode {
     pub(super) violations: Vec<Violation>,
 }
 
+/// Which runs an episode takes.
+#[derive(Clone, Copy)]
+pub(super) enum Style {
+    /// Many short ones, which continue each other from rare states.
+    Branching,
+    /// One long one.
+    Enduring(Regime),
+}
+
 /// Walks with `n` processes for at most `phases`, and spends about `quota`. `None`: this size has
 /// no system that can be built.
 pub(super) fn episode(
@@ -34,6 +46,7 @@ pub(super) fn episode(
     n: usize,
     phases: usize,
     quota: u64,
+    style: Style,
     random: &mut Random,
 ) -> Result<Option<Episode>, CheckError> {
     // The limit only ends a single round that is too large. Shrinking may exceed the quota.
@@ -59,9 +72,16 @@ pub(super) fn episode(
     // Some bugs need rare inputs, and others many walks from the same inputs.
     let share = if values.len() == 1 { quota } else { quota >> random.below(9) };
     let mut found = Ok(None);
+    let mut draws = 0;
     while meter.spent() < quota && matches!(found, Ok(None)) {
+        draws += 1;
         let inputs = inputs(&values, n, size.fault.byzantine, &quorums, random);
-        found = walker.explore(&inputs, random, quota.min(meter.spent() + share));
+        found = match style {
+            Style::Branching => walker.explore(&inputs, random, quota.min(meter.spent() + share)),
+            // Inputs that violate an `#[initial]` have no run.
+            Style::Enduring(_) if walker.walks > 0 || draws > MAX_DRAWS => break,
+            Style::Enduring(regime) => walker.endure(&inputs, regime, random, quota),
+        };
     }
     let mut episode = Episode {
         walks: walker.walks,

@@ -152,7 +152,9 @@ impl Plan {
             _ if summary.segments == 0
                 && self.ordering.as_ref().is_some_and(Ordering::is_algorithm) =>
             {
-                Err(Failure::vacuous("the `#[resilience]` of the algorithm excludes three members"))
+                Err(Failure::vacuous(
+                    "the `#[resilience]` or `#[initial]` of the algorithm excludes three members",
+                ))
             }
             _ => Ok(summary),
         }

@@ -14,7 +14,7 @@ use super::candidates::{infer, local_invariants};
 use super::cells::{Cells, State};
 use super::recurrence::Recurrence;
 use super::trace::{Located, Trace};
-use super::{Body, Carried, Iteration, Shape, growth};
+use super::{Body, Carried, Iteration, Shape};
 use crate::lower::eval::{Eval, Obligation, trouble};
 use crate::lower::iterators::{Segment, Span};
 use crate::lower::sources::{Induction, Recursion};
@@ -72,7 +72,7 @@ impl<'w, 'a> Eval<'w, 'a> {
             );
         }
 
-        let Iteration { step: after, ends, mut duties } = iteration;
+        let Iteration { step: after, ends, duties } = iteration;
         let last = Located::last(terms, segment, &around, ends);
         let is_behind = segment.precedes(terms, &last.binding, &[]);
         let pulled =
@@ -121,7 +121,6 @@ impl<'w, 'a> Eval<'w, 'a> {
         // Unless an item ends the loop, Rust also evaluates the keys that a filter drops behind it.
         let evaluated = self.terms().implies(ended, pulled);
         self.settle(segment, evaluated);
-        duties.extend(growth::obligations(self.world, at, &summary.trace, &indexed));
         self.owe_by_induction(&mut summary, duties);
         self.assume_summary(at, summary, &wishes);
         self.assign_cells(at, carried, &mut cells, &touched, &result)?;

@@ -9,8 +9,8 @@
 
 use heardof_core::ir::Op;
 use heardof_core::typed::{
-    AdapterOp, Builtin, ConsumerOp, Effects, Expr, Function, IntegerOp, Member, NewOp, Node,
-    Pattern, SourceOp, Ty, Typed, WordOp,
+    AdapterOp, Builtin, ConsumerOp, Effects, Expr, Function, IntegerOp, Member, Node, Pattern,
+    SourceOp, Ty, Typed, WordOp,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,15 +28,6 @@ pub(super) fn reaches(algorithm: &Typed, limit: u64) -> bool {
     let mut kept =
         flow.cells.iter().filter(|(cell, _)| matches!(cell, Cell::Field(_) | Cell::Size));
     kept.any(|(_, point)| estimates[*point] >= limit)
-}
-
-/// Whether `e` turns a number into that many items.
-pub(in crate::lower) fn has_size(e: &Expr) -> bool {
-    let operands = e
-        .call_of(SourceOp::Range)
-        .or(e.call_of(SourceOp::RangeInclusive))
-        .or(e.call_of(NewOp::Repeat));
-    operands.is_some() || e.reserved_capacity().is_some()
 }
 
 /// Something that holds every number that is ever stored in it.
@@ -158,7 +149,7 @@ impl<'a> Flow<'a> {
         }
 
         let parts: Vec<usize> = e.children().into_iter().map(|part| self.of(part)).collect();
-        if has_size(e) {
+        if e.has_size() {
             self.store(Cell::Size, parts[parts.len() - 1]);
         }
 
@@ -329,8 +320,8 @@ fn rule(algorithm: &Typed, e: &Expr) -> Rule {
             },
             Builtin::Integer(IntegerOp::SaturatingSub) => difference,
             Builtin::Integer(_) | Builtin::Consumer(ConsumerOp::Fold) => Rule::Sum,
-            Builtin::Adapter(AdapterOp::Chain) if e.any(&has_size) => Rule::Sum,
-            Builtin::Adapter(AdapterOp::FlatMap) if e.any(&has_size) => Rule::Product,
+            Builtin::Adapter(AdapterOp::Chain) if e.any(&Expr::has_size) => Rule::Sum,
+            Builtin::Adapter(AdapterOp::FlatMap) if e.any(&Expr::has_size) => Rule::Product,
             Builtin::Consumer(ConsumerOp::Sum) => Rule::Product,
             _ => Rule::Largest,
         },

@@ -12,7 +12,7 @@
 //! every size needs a bound, and of the state only lengths are trusted.
 
 use super::LARGE;
-use super::growth::{self, has_size};
+use super::growth;
 use crate::condition::Condition;
 use crate::lower::eval::Eval;
 use crate::lower::value::Faults;
@@ -58,7 +58,7 @@ pub(super) fn has_large_numbers(algorithm: &Typed) -> bool {
         .any(|model| algorithm.constructs(&algorithm.faults, model));
     let bodies = || algorithm.all_functions().flat_map(|function| &function.body);
     forges
-        && bodies().any(|body| body.any(&has_size))
+        && bodies().any(|body| body.any(&Expr::has_size))
         && (bodies().any(is_in) || growth::reaches(algorithm, 1 << MAX_SIZE_BITS))
 }
 
@@ -194,7 +194,7 @@ impl<'a> Nesting<'a> {
         // A constant size that exceeds its half of the bits counts like a forged one.
         let is_long = |size: &Expr| constant(size).is_some_and(|k| k > 1 << (MAX_SIZE_BITS / 2));
         let own = u32::from(
-            self.forged.decides_size(e) || has_size(e) && e.children().pop().is_some_and(is_long),
+            self.forged.decides_size(e) || e.has_size() && e.children().pop().is_some_and(is_long),
         );
         if let Some([item, count]) = e.call_of(NewOp::Repeat) {
             return (self.of(item) + self.of(count).max(own)).min(MAX_SIZE_BITS);

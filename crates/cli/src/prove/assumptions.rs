@@ -1,0 +1,66 @@
+//! The assumptions of a proof, as text and as JSON.
+//!
+//! Example: `assumed, enforced by the node: late messages are discarded`.
+
+use crate::derived::FIXED_PARAMETERS;
+use crate::registry::Entry;
+use heardof_core::assumptions::{self, Assumption, Guarantee, Kind};
+use heardof_core::ir::growth::{Growth, Place};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+#[derive(Default)]
+pub struct Assumptions {
+    list: Vec<Assumption>,
+    /// The calculations that fit for the stated sizes.
+    slow: BTreeSet<Place>,
+}
+
+impl Assumptions {
+    pub fn of(entry: &Entry) -> Assumptions {
+        let typed = entry.program();
+        let mut list = assumptions::of_typed(&typed);
+
+        // A service does not know the `--param` of a proof.
+        for assumption in list.iter_mut().filter(|_| !entry.fixed().is_empty()) {
+            if assumption.function.as_ref().is_some_and(|name| name.starts_with(FIXED_PARAMETERS)) {
+                assumption.guarantee = Guarantee::NotGuaranteed;
+            }
+        }
+        Assumptions { list, slow: Growth::of(&typed).slow_places() }
+    }
+
+    /// A line for each guarantee, and one for the numbers.
+    pub fn lines(&self) -> Vec<String> {
+        let (numbers, others): (Vec<_>, Vec<_>) =
+            self.list.iter().partition(|assumption| assumption.kind == Kind::Numbers);
+        let line = |guarantee: Guarantee| {
+            let alike = others.iter().filter(|assumption| assumption.guarantee == guarantee);
+            let statements = Vec::from_iter(alike.map(ToString::to_string)).join("; ");
+            (!statements.is_empty()).then(|| format!("assumed, {guarantee}: {statements}"))
+        };
+
+        let guarantees = [Guarantee::Enforced, Guarantee::Checked, Guarantee::NotGuaranteed];
+        let numbers = numbers.iter().map(|assumption| format!("assumed: {assumption}"));
+        guarantees.into_iter().filter_map(line).chain(numbers).collect()
+    }
+
+    /// The field `assumptions` of `--json`.
+    pub fn json(&self) -> Value {
+        let one = |assumption: &Assumption| {
+            json!({
+                "kind": assumption.kind.to_string(),
+                "function": assumption.function,
+                "statement": assumption.to_string(),
+                "guarantee": assumption.guarantee.to_string(),
+            })
+        };
+        self.list.iter().map(one).collect()
+    }
+
+    /// The field `unbounded_numbers`.
+    pub fn numbers_json(&self) -> Value {
+        let one = |Place { line, function }: &Place| json!({ "function": function, "line": line });
+        self.slow.iter().map(one).collect()
+    }
+}
