@@ -136,7 +136,8 @@ fn certificates_of_partly_covered_algorithms_stay_valid() {
     let line = "certify . matchmaker.rs percolator.rs streamlet.rs swim.rs weighted.rs";
     let (code, printed) = run(&sample, line, "");
     assert!(code == Some(0) && printed.contains("21 accepted, 0 rejected"), "{printed}");
-    assert!(printed.contains("no certificate: weighted property/Propose/irrevocability.1"));
+    assert!(printed.contains("superseded: swim.defined_init_pid_35.cert"), "{printed}");
+    assert!(printed.contains("no certificate: weighted property/Propose/agreement"));
 
     let path = sample.join("weighted.property_Propose_irrevocability.1.cert");
     let text = fs::read_to_string(&path).expect("it is in the archive");
