@@ -23,6 +23,9 @@ fn each_executed_command_comes_once_at_any_replica() {
         .propose_all(commands[..100].to_vec())
         .into_iter()
         .for_each(|answer| _ = answer.wait().expect("it is executed"));
+
+    // After a panic, a replica that has applied nothing gets the state instead of the commands.
+    logs.iter().for_each(|log| log.read(|_| ()).wait().expect("it is up to date"));
     assert!(matches!(
         logs[0].propose(Command::Take("a".into(), 9999)).wait(),
         Err(Error::Panicked(_))
