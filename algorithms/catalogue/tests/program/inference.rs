@@ -115,7 +115,7 @@ fn a_folder_of_certificates_cannot_add_an_assumption() {
     let inferred = fs::read_to_string(&path).expect("the functions are stored");
     for (mark, code, text) in [
         ("initial", 2, "expected `#[invariant]`"),
-        ("invariant", 1, "no certificate: one_vote initial/never"),
+        ("invariant", 3, "no certificate: one_vote initial/never"),
     ] {
         fs::write(
             &path,
