@@ -16,9 +16,9 @@ use std::num::NonZeroU64;
 use std::str::FromStr;
 
 /// The version of the protocol between replicas that this release speaks. Charters exist since 2,
-/// commands with tag 2 since 3, and groups and stamped journals since 4. Earlier releases report
-/// nothing.
-pub(crate) const PROTOCOL: u32 = 4;
+/// commands with tag 2 since 3, groups and stamped journals since 4, and forced seals since 5.
+/// Earlier releases report nothing.
+pub(crate) const PROTOCOL: u32 = 5;
 
 /// The identity of a cluster: a random number that is drawn once, and that all its replicas store.
 /// It is shown as 32 hexadecimal digits.
