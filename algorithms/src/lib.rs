@@ -45,6 +45,8 @@ pub mod flood_set;
 #[cfg(not(minimal))]
 pub mod flooding_commit;
 #[cfg(not(minimal))]
+pub mod forced_seal;
+#[cfg(not(minimal))]
 pub mod game_of_life;
 #[cfg(not(minimal))]
 pub mod k_set_collect;
@@ -127,13 +129,13 @@ pub use {
     consensus_commit::ConsensusCommit, coordinated_uniform_voting::CoordinatedUniformVoting,
     eager_broadcast::EagerBroadcast, eig_byz::EigByz, failure_detector::FailureDetector,
     flood_min::FloodMin, flood_set::FloodSet, flooding_commit::FloodingCommit,
-    game_of_life::GameOfLife, k_set_collect::KSetCollect, k_set_early_stopping::KSetEarlyStopping,
-    k_set_flood_min::KSetFloodMin, k_set_smallest::KSetSmallest,
-    kafka_replication::KafkaReplication, lattice_agreement::LatticeAgreement,
-    leader_election::LeaderElection, midpoint::Midpoint, multi_paxos::MultiPaxos,
-    new_algorithm::NewAlgorithm, one_step_consensus::OneStepConsensus, or_set::OrSet,
-    pbft_normal::PbftNormal, pbft_view_change::PbftViewChange, phase_king::PhaseKing,
-    raft_membership::RaftMembership, recover_by_quorum::RecoverByQuorum,
+    forced_seal::ForcedSeal, game_of_life::GameOfLife, k_set_collect::KSetCollect,
+    k_set_early_stopping::KSetEarlyStopping, k_set_flood_min::KSetFloodMin,
+    k_set_smallest::KSetSmallest, kafka_replication::KafkaReplication,
+    lattice_agreement::LatticeAgreement, leader_election::LeaderElection, midpoint::Midpoint,
+    multi_paxos::MultiPaxos, new_algorithm::NewAlgorithm, one_step_consensus::OneStepConsensus,
+    or_set::OrSet, pbft_normal::PbftNormal, pbft_view_change::PbftViewChange,
+    phase_king::PhaseKing, raft_membership::RaftMembership, recover_by_quorum::RecoverByQuorum,
     segment_chain::SegmentChain, select_mean::SelectMean, short_last_voting::ShortLastVoting,
     simple_coordinated_voting::SimpleCoordinatedVoting, tendermint::Tendermint,
     terminating_broadcast::TerminatingBroadcast, theta_clock::ThetaClock,

@@ -22,6 +22,11 @@ fn each_has_a_text() {
         ("ben_or_silent_heard", 2),
         ("ben_or_two_votes", 2),
         ("byzantine_ben_or_lemma8", 2),
+        ("forced_seal_forgotten_freeze", 7),
+        ("forced_seal_majority", 7),
+        ("forced_seal_partial_read", 7),
+        ("forced_seal_stale_cancel", 7),
+        ("forced_seal_timeout", 7),
         ("hotstuff_unchecked_step", 8),
         ("ibft_deadlock", 3),
         ("ibft_small_quorum", 3),
@@ -106,8 +111,13 @@ const FOUND: [(&str, bool, usize, &str); 18] = [
 
 /// Errors that need bounds of their own: the name, n, the phases, the values, and the property that
 /// breaks.
-const BOUNDED: [(&str, usize, usize, usize, &str); 11] = [
+const BOUNDED: [(&str, usize, usize, usize, &str); 16] = [
     ("abd_reused_tag", 3, 2, 2, "unique_tags"),
+    ("forced_seal_forgotten_freeze", 1, 2, 1, "keeps_answers"),
+    ("forced_seal_majority", 3, 1, 1, "keeps_answers"),
+    ("forced_seal_partial_read", 3, 1, 1, "reads_miss_nothing"),
+    ("forced_seal_stale_cancel", 1, 3, 1, "keeps_answers"),
+    ("forced_seal_timeout", 2, 2, 1, "keeps_answers"),
     ("hotstuff_unchecked_step", 2, 2, 2, "agreement"),
     ("multi_paxos_any_vote", 3, 3, 2, "agreement"),
     ("or_set_common_element", 2, 2, 1, "convergence"),
