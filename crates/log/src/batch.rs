@@ -221,7 +221,8 @@ impl Batch {
     #[inline]
     pub(crate) fn ends_segment(&self) -> bool {
         !self.has_commands()
-            && (matches!(self.marker(), Some(Marker::Seal { .. })) || self.changes().is_some())
+            && (matches!(self.marker(), Some(Marker::Seal { .. } | Marker::Abandon { .. }))
+                || self.changes().is_some())
     }
 
     #[inline]

@@ -19,6 +19,7 @@ mod snapshots;
 pub(crate) use offline::Purpose;
 
 use crate::directory::Location;
+use crate::ending::StoredVote;
 use crate::environment::{Environment, Job};
 use crate::error::ReplicaError;
 use crate::fs::{Lock, Mode};
@@ -223,7 +224,13 @@ impl Disk {
         self.rounds.push(seat, entry);
     }
 
-    /// Whether all [stored rounds](Disk::store_round) are durable.
+    /// Adds a vote in a forced seal to the next write, which also has all applied slots.
+    pub(crate) fn store_vote(&mut self, vote: StoredVote) {
+        self.current.iter_mut().for_each(|(journal, _)| journal.put_vote(&vote));
+        self.rounds.set_vote(vote);
+    }
+
+    /// Whether all [stored rounds](Disk::store_round) and that vote are durable.
     pub(crate) fn has_written_rounds(&self) -> bool {
         self.current.as_ref().is_some_and(|(journal, _)| !journal.has_new_rounds())
             && self.stuck.is_none()

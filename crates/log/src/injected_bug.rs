@@ -120,6 +120,10 @@ heardof_core::bugs! {
     DeletedSegmentVotes "deleted-segment-votes",
     /// A segment starts before its seal is durable.
     StartedBeforeDurable "started-before-durable",
+    /// The reports of a majority end a segment without its algorithm.
+    SealFromMajority "seal-from-majority",
+    /// A member that has frozen its algorithm resumes it after a restart.
+    FreezeForgotten "freeze-forgotten",
     /// A replica that has lost its votes takes part after any seal, also an old one.
     AnySealAdmits "any-seal-admits",
     /// In the segment of an algorithm, a read relies on how far a majority has applied the log.

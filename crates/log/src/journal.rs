@@ -28,6 +28,7 @@ pub use snapshot::{read_snapshot, write_snapshot};
 pub(crate) use snapshot::{visit_snapshot, write_snapshot_file};
 
 use crate::batch::Batch;
+use crate::ending::StoredVote;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::replica::{Incarnations, Replica, Vote, WINDOW};
@@ -172,6 +173,11 @@ impl Journal {
 
     pub(crate) fn put_round(&mut self, seat: &Seat, entry: &RoundEntry) {
         entry.write(seat, &mut self.log);
+        self.has_new_rounds = true;
+    }
+
+    pub(crate) fn put_vote(&mut self, vote: &StoredVote) {
+        rounds::write_vote(vote, &mut self.log);
         self.has_new_rounds = true;
     }
 

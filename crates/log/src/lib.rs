@@ -90,6 +90,7 @@ mod config;
 mod directory;
 mod disk;
 mod encoding;
+mod ending;
 mod environment;
 mod erased;
 mod error;

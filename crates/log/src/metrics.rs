@@ -85,6 +85,11 @@ impl Metrics {
                 "1 if the algorithm commits nothing although a majority answers.",
             ),
             ("stalls_total", load.stalls, "How often that has begun."),
+            (
+                "ordering_abandoned",
+                health.abandoned.is_some().into(),
+                "1 if the log has left the algorithm that this replica prefers, because it failed.",
+            ),
         ])
     }
 

@@ -77,6 +77,12 @@ pub enum OperationError {
     /// The [ordering](crate::Ordering) of this name chooses its own leader, if it has one.
     #[error("the ordering `{0}` offers no transfer of the leadership")]
     NotOffered(String),
+    /// The replica of this name is silent, prefers another ordering, or is a learner that was asked.
+    #[error(
+        "the log switches only if a member asks and all members prefer the same ordering, but \
+         `{0}` is silent, runs another program, or is no member"
+    )]
+    NotUnanimous(String),
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -95,6 +101,7 @@ pub(crate) enum Action {
     /// Over the connection that has asked.
     StreamBackup,
     ReloadCertificates,
+    RetryOrdering,
 }
 
 #[derive(Debug)]
@@ -115,6 +122,7 @@ impl Action {
             Action::Snapshot => Some(format!("{PREFIX}snapshot")),
             Action::StreamBackup => Some(format!("{PREFIX}backup")),
             Action::ReloadCertificates => Some(format!("{PREFIX}reload-certificates")),
+            Action::RetryOrdering => Some(format!("{PREFIX}retry-ordering")),
             Action::ListMembers | Action::Remove { .. } | Action::BackupTo(_) => None,
         }
     }
@@ -124,7 +132,12 @@ impl Action {
             .strip_prefix(PREFIX)?
             .strip_prefix("transfer:")
             .map(|name| Action::Transfer(name.into()));
-        let others = [Action::Snapshot, Action::StreamBackup, Action::ReloadCertificates];
+        let others = [
+            Action::Snapshot,
+            Action::StreamBackup,
+            Action::ReloadCertificates,
+            Action::RetryOrdering,
+        ];
         transfer.or_else(|| {
             others.into_iter().find(|action| action.request().as_deref() == Some(request))
         })
@@ -146,6 +159,7 @@ pub(crate) fn format_answer(answer: &Answer) -> String {
         Err(OperationError::Certificates(why)) => format!("failed certificates {why}"),
         Err(OperationError::CopyFailed(why)) => format!("failed copy {why}"),
         Err(OperationError::NotOffered(name)) => format!("failed not-offered {name}"),
+        Err(OperationError::NotUnanimous(name)) => format!("failed not-unanimous {name}"),
         Err(other) => format!("failed other {other}"),
     }
 }
@@ -164,6 +178,7 @@ pub(crate) fn parse_answer(text: &str) -> Answer {
         ["failed", "certificates", why] => Err(OperationError::Certificates(why.into())),
         ["failed", "copy", why] => Err(OperationError::CopyFailed(why.into())),
         ["failed", "not-offered", name] => Err(OperationError::NotOffered(name.into())),
+        ["failed", "not-unanimous", name] => Err(OperationError::NotUnanimous(name.into())),
         ["failed", ..] => Err(OperationError::Connection(io::Error::other(text))),
         _ => Err(OperationError::Unsupported),
     }

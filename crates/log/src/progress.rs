@@ -12,7 +12,8 @@
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
 //!   conflict SLOT                                   the sender stops, because two logs differ before that slot
-//!   orderings SEGMENT PREFERRED,ACCEPTED,..         unless the sender knows only the slots
+//!   orderings SEGMENT PREFERRED,ACCEPTED,.. [retry] unless the sender knows only the slots
+//!   ending ..                                       its report for a forced seal
 //!   stall NANOSECONDS                               how long a turn of the sender may take, unless they are quick
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
@@ -22,8 +23,9 @@
 
 use crate::Location;
 use crate::cluster::{ClusterId, Credentials, Founders};
+use crate::ending::Report;
 use crate::machine::digests::{AnswerSums, Digest, Digests};
-use crate::segment::{OrderingId, Segment, Support};
+use crate::segment::{Cause, OrderingId, Segment, Support};
 use std::fmt;
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
@@ -115,6 +117,7 @@ pub struct Health {
     pub(crate) segment: Segment,
     /// All members prefer another ordering than the current one.
     pub(crate) is_switching: bool,
+    pub(crate) abandoned: Option<Cause>,
     pub(crate) load: Load,
 }
 
@@ -145,6 +148,13 @@ impl Health {
         }
     }
 
+    /// Why the log has abandoned the algorithm that this replica prefers: `stall`, `panic`, `halt`,
+    /// or `oversize` for a message that is too long. The log avoids that algorithm until
+    /// [`retry_ordering`](crate::Log::retry_ordering).
+    pub fn ordering_abandoned(&self) -> Option<&'static str> {
+        self.abandoned.map(Cause::name)
+    }
+
     /// The first slot of the current segment; 0 before the first seal.
     pub fn segment(&self) -> u64 {
         self.segment.first
@@ -156,6 +166,8 @@ impl Health {
 pub(crate) struct OrderingReport {
     pub(crate) segment: u64,
     pub(crate) support: Support,
+    /// An operator has asked it for the preferred ordering, although that is abandoned.
+    pub(crate) is_retrying: bool,
 }
 
 /// The sender of a heartbeat.
@@ -202,6 +214,7 @@ pub(crate) struct Heartbeat {
     /// The slot before which the sender has found two logs.
     pub(crate) conflict: Option<u64>,
     pub(crate) orderings: OrderingReport,
+    pub(crate) ending: Option<Report>,
     pub(crate) stall: u64,
     pub(crate) time: Option<u64>,
 }
@@ -292,12 +305,14 @@ impl Heartbeat {
                 ["history", slot, hash, ..] => {
                     beat.histories.push((slot.parse().ok()?, hash.parse().ok()?))
                 }
-                ["orderings", segment, support, ..] => {
+                ["orderings", segment, support, ref more @ ..] => {
                     beat.orderings = OrderingReport {
                         segment: segment.parse().ok()?,
                         support: Support::parse(support)?,
+                        is_retrying: more.first() == Some(&"retry"),
                     }
                 }
+                ["ending", ref words @ ..] => beat.ending = Report::parse(words),
                 ["stall", stall, ..] => beat.stall = stall.parse().ok()?,
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
@@ -353,8 +368,11 @@ impl fmt::Display for Heartbeat {
         self.histories.iter().try_for_each(|(slot, hash)| writeln!(f, "history {slot} {hash}"))?;
         self.conflict.iter().try_for_each(|slot| writeln!(f, "conflict {slot}"))?;
         if self.orderings != OrderingReport::default() {
-            writeln!(f, "orderings {} {}", self.orderings.segment, self.orderings.support)?;
+            let OrderingReport { segment, support, is_retrying } = &self.orderings;
+            let retry = if *is_retrying { " retry" } else { "" };
+            writeln!(f, "orderings {segment} {support}{retry}")?;
         }
+        self.ending.iter().try_for_each(|report| writeln!(f, "{report}"))?;
         if self.stall > 0 {
             writeln!(f, "stall {}", self.stall)?;
         }

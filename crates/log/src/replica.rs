@@ -69,6 +69,7 @@ pub(crate) use own_storage::CommitTimer;
 pub(crate) use reads::Barrier;
 pub use reads::CLOCK;
 pub use recovery::{Incarnations, Past, VOTES, Vote};
+pub(crate) use relay::STALL_TIMEOUTS;
 pub(crate) use snapshots::HeadSplitter;
 pub use voting::Begun;
 

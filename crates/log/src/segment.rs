@@ -54,6 +54,80 @@ impl fmt::Display for OrderingId {
     }
 }
 
+/// Why the members have left an algorithm.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Cause {
+    Stall,
+    Panic,
+    Halt,
+    /// It has produced a message that is too long to be sent.
+    Oversize,
+}
+
+impl Cause {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Cause::Stall => "stall",
+            Cause::Panic => "panic",
+            Cause::Halt => "halt",
+            Cause::Oversize => "oversize",
+        }
+    }
+
+    pub(crate) fn parse(word: &str) -> Option<Cause> {
+        let all = [Cause::Stall, Cause::Panic, Cause::Halt, Cause::Oversize];
+        all.into_iter().find(|cause| cause.name() == word)
+    }
+}
+
+impl fmt::Display for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+/// The algorithms that forced seals have left, and that no later seal has named:
+/// `abandoned ORDERING=CAUSE ..`.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Abandoned(Vec<(OrderingId, Cause)>);
+
+impl Abandoned {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &(OrderingId, Cause)> {
+        self.0.iter()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(crate) fn cause_of(&self, ordering: &OrderingId) -> Option<Cause> {
+        self.iter().find(|(known, _)| known == ordering).map(|(_, cause)| *cause)
+    }
+
+    pub(crate) fn insert(&mut self, ordering: OrderingId, cause: Cause) {
+        self.0.push((ordering, cause));
+    }
+
+    pub(crate) fn remove(&mut self, ordering: &OrderingId) {
+        self.0.retain(|(known, _)| known != ordering);
+    }
+
+    pub(crate) fn parse(line: &str) -> Option<Abandoned> {
+        let entries = line.strip_prefix("abandoned ")?.split(' ').map(|word| {
+            let (ordering, cause) = word.split_once('=')?;
+            Some((OrderingId::parse(ordering)?, Cause::parse(cause)?))
+        });
+        entries.collect::<Option<_>>().map(Abandoned)
+    }
+}
+
+impl fmt::Display for Abandoned {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("abandoned")?;
+        self.iter().try_for_each(|(ordering, cause)| write!(f, " {ordering}={cause}"))
+    }
+}
+
 /// `segment FIRST ORDERING`. Every log begins with the default.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Segment {
@@ -82,6 +156,8 @@ pub(crate) enum Marker {
     Seal { next: OrderingId, admits: Option<u64> },
     /// `barrier 1 QUESTION`: was created after the reads of that question began.
     Barrier { question: u64 },
+    /// `abandon 1 CAUSE`: a [forced seal](crate::ending). The slots follow.
+    Abandon { cause: Cause },
 }
 
 impl Marker {
@@ -94,6 +170,7 @@ impl Marker {
             ["barrier", "1", question] => {
                 Some(Marker::Barrier { question: question.parse().ok()? })
             }
+            ["abandon", "1", cause] => Some(Marker::Abandon { cause: Cause::parse(cause)? }),
             _ => None,
         }
     }
@@ -105,6 +182,7 @@ impl fmt::Display for Marker {
             Marker::Seal { next, admits: None } => write!(f, "seal 1 {next} -"),
             Marker::Seal { next, admits: Some(admits) } => write!(f, "seal 1 {next} {admits}"),
             Marker::Barrier { question } => write!(f, "barrier 1 {question}"),
+            Marker::Abandon { cause } => write!(f, "abandon 1 {cause}"),
         }
     }
 }

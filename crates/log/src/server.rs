@@ -23,6 +23,7 @@
 //! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
 //! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
 //! | `segments`, `segment_run`, `switching` | runs an algorithm in the place of the slots; chooses the ordering |
+//! | `fallback` | leaves an algorithm that stalls, halts or panics |
 //! | `thrift` | batches the frames for followers that a majority does not need |
 //! | `operations` | transfers of the leadership, snapshots on demand, backups, new certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
@@ -32,6 +33,7 @@ mod comparison;
 mod connections;
 mod embedded;
 mod events;
+mod fallback;
 mod handle;
 mod heartbeats;
 mod identity;

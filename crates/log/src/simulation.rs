@@ -18,6 +18,7 @@
 //! | `defects`, `state_faults` | errors and wrong results of a state; what may and may not follow from them |
 //! | `absence`, `upgrade` | pauses of hours and days; mixed releases and programs |
 //! | `orderings`, `rollout` | the same runs with an algorithm in the place of the slots; changes of it |
+//! | `failing_node`, `fallback` | algorithms that stall, halt or panic; the forced seals that follow |
 //! | `oracle`, `lockstep`, `segments` | what must hold |
 //! | [`testing`] | the same world for a user's state |
 
@@ -27,6 +28,8 @@ mod attempts;
 mod clients;
 mod defects;
 mod driver;
+mod failing_node;
+mod fallback;
 mod ledger;
 mod lockstep;
 mod neighbour;

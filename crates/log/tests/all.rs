@@ -4,6 +4,7 @@ mod backup;
 mod cluster;
 mod commands;
 mod divergence;
+mod fallback;
 mod idle;
 mod import;
 mod limits;

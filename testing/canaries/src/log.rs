@@ -7,9 +7,9 @@
 //! log-canaries bug Twice 2000  only this bug
 //! ```
 //!
-//! `campaign` and `trace` take an ordering: `slots` (the default), `raft`, `stable_log`, or `mixed`
-//! for changes among them. A kind of run may follow: `faults` or `resources`. Without one they run
-//! both.
+//! `campaign` and `trace` take an ordering: `slots` (the default), `raft`, `stable_log`, `mixed`
+//! for changes among them, or `failing` for algorithms that stall, halt or panic. A kind of run may
+//! follow: `faults` or `resources`. Without one they run both.
 
 mod seeds;
 
@@ -50,6 +50,7 @@ impl Canary {
 
     fn ordering(self) -> &'static str {
         match self {
+            Canary::Log(Bug::SealFromMajority | Bug::FreezeForgotten) => "failing",
             Canary::Log(bug) if OF_SEGMENTS.contains(&bug) => "mixed",
             Canary::Log(_) | Canary::Node(node::Bug::StallsIgnored) => "slots",
             Canary::Node(_) => "stable_log",
@@ -80,7 +81,7 @@ fn find_bug(bug: Canary, seeds: u64) -> bool {
 
 fn find_bugs(seeds: u64) -> bool {
     let missed = Canary::all().filter(|bug| !find_bug(*bug, seeds)).count();
-    let false_alarms = ["slots", "stable_log", "mixed"]
+    let false_alarms = ["slots", "stable_log", "mixed", "failing"]
         .iter()
         .filter(|ordering| is_found(None, ordering, seeds))
         .count();

@@ -25,6 +25,11 @@ impl Admin {
         self.operate(&Action::Transfer(name.into()), None, &mut |_| ()).map(drop)
     }
 
+    /// As [`Log::retry_ordering`](crate::Log::retry_ordering).
+    pub fn retry_ordering(&self) -> Result<(), OperationError> {
+        self.operate(&Action::RetryOrdering, None, &mut |_| ()).map(drop)
+    }
+
     /// As [`Log::snapshot`](crate::Log::snapshot), at the replica at this address.
     pub fn snapshot(&self) -> Result<u64, OperationError> {
         let Outcome::Slot(slot) = self.operate(&Action::Snapshot, None, &mut |_| ())? else {

@@ -40,6 +40,16 @@ impl<S: Replicated> Log<S> {
         self.operate(Action::Transfer(name.into()), |_| Some(()))
     }
 
+    /// Lets the log return to the ordering that this replica prefers, after the members have
+    /// [abandoned](crate::Health::ordering_abandoned) it. Completes when this replica has applied
+    /// the switch, and at once if that ordering is not abandoned.
+    ///
+    /// # Errors
+    /// If a member is silent, or prefers another ordering.
+    pub fn retry_ordering(&self) -> Operation<()> {
+        self.operate(Action::RetryOrdering, |_| Some(()))
+    }
+
     /// Writes a snapshot of all that this replica has applied, which replaces its journals.
     /// Completes when that is durable, with the first slot that is not in it.
     ///

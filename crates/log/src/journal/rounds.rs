@@ -5,12 +5,15 @@
 //!   1 │ key 8 │ the entry
 //!   1 │ 0   8 │ process 2 │ members 2 │ "segment FIRST ORDERING\n" │ a checkpoint
 //!   2 │ entry 8 │ start 8 │ end 8
+//!   3 │ the vote in a forced seal, as text
 //! ```
 //!
-//! The last form is a decided slot whose value is in an earlier entry, counted from the checkpoint.
+//! Form 2 is a decided slot whose value is in an earlier entry, counted from the checkpoint.
 //! A checkpoint replaces all earlier entries. So the start of a segment deletes the one before it.
 
 use crate::batch::Batch;
+use crate::ending::StoredVote;
+use crate::injected_bug::{Bug, injected};
 use crate::segment::Segment;
 use heardof_core::Pid;
 use heardof_core::value::{Value, decode_all, encoded};
@@ -18,6 +21,7 @@ use heardof_node::storage::{Entry, Log};
 
 const FORMAT: u8 = 1;
 const REFERENCE: u8 = 2;
+const VOTE: u8 = 3;
 /// The value of a slot is sought in so many of the last entries, and at so many places of each.
 const SEARCHED_ENTRIES: usize = 8;
 const SEARCHED_BYTES: usize = 512;
@@ -51,6 +55,8 @@ pub(crate) struct StoredRounds {
     earlier_size: u64,
     /// The entry and the byte at which the last referenced value ends. The next one usually follows.
     cursor: (usize, usize),
+    /// The last vote in a forced seal of this segment, or of a later one that it has not started.
+    vote: Option<StoredVote>,
 }
 
 impl StoredRounds {
@@ -59,7 +65,19 @@ impl StoredRounds {
         self.seat.as_ref().map_or(0, |seat| seat.segment.first)
     }
 
+    pub(crate) fn vote(&self) -> Option<StoredVote> {
+        self.vote
+    }
+
+    pub(crate) fn set_vote(&mut self, vote: StoredVote) {
+        self.vote = Some(vote);
+    }
+
     pub(crate) fn push(&mut self, seat: &Seat, entry: RoundEntry) {
+        self.vote.take_if(|stored| stored.vote.segment < seat.segment.first);
+        // This round may commit more.
+        self.vote.iter_mut().for_each(|stored| stored.committed = None);
+
         if entry.key == CHECKPOINT {
             self.seat = Some(seat.clone());
             self.entries.clear();
@@ -92,6 +110,7 @@ impl StoredRounds {
         if let Some(seat) = &self.seat {
             self.entries.iter().for_each(|entry| entry.write(seat, log));
         }
+        self.vote.iter().for_each(|vote| write_vote(vote, log));
     }
 
     /// Writes a decided slot as a reference. Returns false if its value was not found.
@@ -121,6 +140,13 @@ impl StoredRounds {
 
     /// Takes an entry of a file. `None` if it is malformed.
     pub(super) fn read(&mut self, round: u64, mut bytes: &[u8]) -> Option<()> {
+        if let Some(text) = bytes.strip_prefix(&[VOTE]) {
+            let mut stored = StoredVote::parse(std::str::from_utf8(text).ok()?)?;
+            stored.vote.is_frozen &= !injected(Bug::FreezeForgotten);
+            self.set_vote(stored);
+            return Some(());
+        }
+
         let (FORMAT, key) = <(u8, u64)>::decode(&mut bytes).ok()? else { return None };
         let seat = if key == CHECKPOINT {
             let (me, n) = <(Pid, u16)>::decode(&mut bytes).ok()?;
@@ -134,6 +160,10 @@ impl StoredRounds {
         self.push(&seat, RoundEntry { key, round, bytes: bytes.to_vec() });
         Some(())
     }
+}
+
+pub(super) fn write_vote(vote: &StoredVote, log: &mut Log) {
+    log.put_parts(super::ROUNDS, Some(0), &[&[VOTE], vote.to_string().as_bytes()]);
 }
 
 impl RoundEntry {

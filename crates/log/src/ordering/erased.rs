@@ -77,6 +77,8 @@ impl<P: Described<Request = Batches, Input = ()>> Algorithm for Compiled<P> {
             node.handle_propose(0, INSTANCE, self.parameters.clone(), (), &mut NoApp)
                 .map_err(|error| error.to_string())?;
         }
+        // Otherwise it would seem to have committed nothing.
+        node.state(INSTANCE).ok_or("its journal leads to no state")?;
         Ok(Box::new(Hosted { node, app: NoApp }))
     }
 

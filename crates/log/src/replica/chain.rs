@@ -7,7 +7,7 @@ use super::{Replica, WINDOW};
 use crate::batch::{Batch, Record};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::segment::{Marker, OrderingId, Segment, Support};
+use crate::segment::{Abandoned, Cause, Marker, OrderingId, Segment, Support};
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
@@ -17,6 +17,9 @@ use std::ops::Range;
 pub(super) struct Chain {
     /// The segment of the next slot.
     pub(super) segment: Segment,
+    pub(super) abandoned: Abandoned,
+    /// In this segment, an operator has asked for the preferred ordering although it is abandoned.
+    is_retrying: bool,
     support: Support,
     /// The ordering to which this replica proposes to switch.
     pub(super) switch: Option<OrderingId>,
@@ -31,7 +34,20 @@ pub(super) struct Chain {
 
 impl Chain {
     pub(super) fn next_epoch(self) -> Chain {
-        Chain { segment: self.segment, seals: self.seals, ..Chain::default() }
+        let Chain { segment, abandoned, seals, .. } = self;
+        Chain { segment, abandoned, seals, ..Chain::default() }
+    }
+
+    /// A restored or recovered log begins with the slots, and avoids the same algorithms.
+    pub(super) fn restart(&mut self) {
+        *self = Chain { abandoned: std::mem::take(&mut self.abandoned), ..Chain::default() };
+    }
+
+    /// The slots from this one on that precede a return to the slots. Replicas may have voted in a
+    /// window after the seal that ended the slots. These votes are void, so the slots resume beyond
+    /// them.
+    pub(super) fn padding(&self, from: u64) -> Range<u64> {
+        from..self.segment.first + WINDOW
     }
 
     /// An algorithm does not show its leader, if it has one. The first voter takes the requests of
@@ -71,6 +87,34 @@ impl<S: StateMachine> Replica<S> {
         self.support().includes(&self.segment().ordering)
     }
 
+    /// Whether it is a member that has forgotten no vote in its segment.
+    pub(crate) fn remembers_segment(&self) -> bool {
+        self.recovery.participation.includes(self.segment().first)
+            && self.knows_epoch()
+            && !self.is_learner()
+            && !self.has_left_epoch()
+            && !self.has_failed()
+    }
+
+    pub(crate) fn abandoned(&self) -> &Abandoned {
+        &self.membership.chain.abandoned
+    }
+
+    pub(crate) fn is_retrying(&self) -> bool {
+        self.membership.chain.is_retrying
+    }
+
+    /// Asks the members to switch to the preferred ordering although they have abandoned it.
+    pub(crate) fn retry_ordering(&mut self) {
+        self.membership.chain.is_retrying = true;
+    }
+
+    /// The batches that end the segment from this slot on. They are the same at every member.
+    pub(crate) fn forced_seal(&self, slot: u64, cause: Cause) -> Vec<Batch> {
+        let padding = self.membership.chain.padding(slot).map(|_| Batch::new(0, 0, None, 0, &[]));
+        padding.chain([Batch::with_marker(0, 0, 0, &Marker::Abandon { cause })]).collect()
+    }
+
     /// Proposes a seal that names this ordering, or withdraws one that has no slot yet.
     pub(crate) fn propose_switch(&mut self, ordering: Option<OrderingId>) {
         self.membership.chain.switch = ordering;
@@ -97,6 +141,12 @@ impl<S: StateMachine> Replica<S> {
         };
         self.put_decision(k as usize, batch);
         true
+    }
+
+    /// The same for consecutive slots. The error is the slot before which they differ from the log.
+    pub(crate) fn commit_all(&mut self, first: u64, batches: Vec<Batch>) -> Result<(), u64> {
+        let mut slots = (first..).zip(batches);
+        slots.try_for_each(|(slot, batch)| self.commit(slot, batch).then_some(()).ok_or(slot + 1))
     }
 
     /// Whether the retained log has another batch in this slot.
@@ -133,7 +183,14 @@ impl<S: StateMachine> Replica<S> {
                 return self.reads.note_marker(question);
             }
             Marker::Seal { next, admits } => (next, admits),
+            Marker::Abandon { cause } => {
+                let chain = &mut self.membership.chain;
+                chain.abandoned.insert(chain.segment.ordering.clone(), cause);
+                (OrderingId::Slots, None)
+            }
         };
+        // Only an operator's request leads to a seal that names an abandoned algorithm.
+        self.membership.chain.abandoned.remove(&next);
         assert!(self.segment().first < self.applied, "a seal begins a later segment");
         self.enter_segment(Segment { first: self.applied, ordering: next }, self.applied - 1);
 
@@ -159,6 +216,7 @@ impl<S: StateMachine> Replica<S> {
         }
         let ended = std::mem::replace(&mut chain.segment, segment).ordering;
         chain.seals += 1;
+        chain.is_retrying = false;
 
         if ended != chain.segment.ordering {
             chain.switch = None;

@@ -10,7 +10,7 @@
 
 use super::relay::Relay;
 use super::retry::Route;
-use super::{MOST, Replica, WINDOW};
+use super::{MOST, Replica};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
 use crate::segment::Marker;
@@ -101,6 +101,11 @@ impl<S: StateMachine> Replica<S> {
     pub(crate) fn note_committed(&mut self, batch: &Batch) {
         let last = self.membership.chain.offers.committed.entry(batch.origin()).or_default();
         *last = batch.number().max(*last);
+    }
+
+    /// The run restarts from its journal, which may revoke commits that were not durable.
+    pub(crate) fn forget_commits(&mut self) {
+        self.membership.chain.offers.committed.clear();
     }
 
     /// Whether it has open batches, or has had some since the last turn of the relay.
@@ -235,9 +240,7 @@ impl<S: StateMachine> Replica<S> {
         } else if is_full || admits.is_some() || chain.switch.is_some() {
             let next = chain.switch.as_ref().unwrap_or(&chain.segment.ordering).clone();
             if !next.is_algorithm() {
-                // Replicas may have voted in a window of slots after the seal that ended the slots.
-                // These votes are void, so the slots resume beyond them.
-                for _ in self.applied..chain.segment.first + WINDOW {
+                for _ in chain.padding(self.applied) {
                     self.push_offer(|origin, number| Batch::new(origin, number, None, time, &[]));
                 }
             }

@@ -248,7 +248,7 @@ impl<S: StateMachine> Replica<S> {
 
         self.membership.members = Members { epoch: fork.epoch, list: vec![own] };
         self.membership.removed.clear();
-        self.membership.chain = Default::default();
+        self.membership.chain.restart();
         self.membership.standing = Standing::default();
         self.integrity.history = None;
         self.apply_charter(fork.charter.clone());

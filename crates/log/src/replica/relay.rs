@@ -16,7 +16,7 @@ const SLOW_PAUSE_TIMEOUTS: u64 = 24;
 /// A batch is carried for so many time-outs. Its sender may have withdrawn it, or may be gone.
 const CARRY_TIMEOUTS: u64 = 2 * MAX_PAUSE_TIMEOUTS;
 /// The algorithm has stalled if a batch is open for so many time-outs although a majority answers.
-const STALL_TIMEOUTS: u64 = 200;
+pub(crate) const STALL_TIMEOUTS: u64 = 200;
 
 #[derive(Default)]
 pub(super) struct Relay {

@@ -13,7 +13,8 @@
 //!   removed LIFE..
 //! ```
 //!
-//! After the first seal the format is `head 3`, and its second line is `segment FIRST ORDERING`.
+//! After the first seal the format is `head 3`, and its second line is `segment FIRST ORDERING`. While
+//! an algorithm is abandoned it is `head 4`, which has `abandoned ORDERING=CAUSE ..` before that line.
 
 use super::Replica;
 use super::integrity::History;
@@ -24,7 +25,7 @@ use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{FaultCell, Frozen, SnapshotReader, SnapshotWriter, StateMachine};
 use crate::members::Members;
-use crate::segment::Segment;
+use crate::segment::{Abandoned, Segment};
 use crate::sessions::{LastCommands, Sessions};
 use heardof_core::Pid;
 use std::collections::BTreeMap;
@@ -33,6 +34,7 @@ use std::sync::Arc;
 
 const FORMAT: &str = "head 2\n";
 const FORMAT_WITH_SEGMENT: &str = "head 3\n";
+const FORMAT_WITH_ABANDONED: &str = "head 4\n";
 /// No log has more slots, so that sums of slots do not overflow.
 const MAX_APPLIED: u64 = i64::MAX as u64;
 
@@ -48,6 +50,7 @@ struct Head {
     history: History,
     removed: Vec<u64>,
     segment: Segment,
+    abandoned: Abandoned,
 }
 
 impl Head {
@@ -75,7 +78,14 @@ impl Head {
         let (text, state) = rest.split_at_checked(length as usize)?;
         let (mut text, mut charter, mut history, mut removed) =
             (std::str::from_utf8(text).ok()?, None, None, vec![]);
-        let (segment, extended) = match text.strip_prefix(FORMAT_WITH_SEGMENT) {
+        let (abandoned, with_segment) = match text.strip_prefix(FORMAT_WITH_ABANDONED) {
+            Some(rest) => {
+                let (abandoned, rest) = rest.split_once('\n')?;
+                (Abandoned::parse(abandoned)?, Some(rest))
+            }
+            None => (Abandoned::default(), text.strip_prefix(FORMAT_WITH_SEGMENT)),
+        };
+        let (segment, extended) = match with_segment {
             Some(rest) => {
                 let (segment, extended) = rest.split_once('\n')?;
                 (Segment::parse(segment)?, Some(extended))
@@ -109,6 +119,7 @@ impl Head {
                 history,
                 removed,
                 segment,
+                abandoned,
             },
             state,
         ))
@@ -214,6 +225,9 @@ impl<S: StateMachine> Replica<S> {
             let removed: String =
                 self.membership.removed.iter().map(|life| format!(" {life}")).collect();
             let format = match self.segment() {
+                segment if !self.abandoned().is_empty() => {
+                    format!("{FORMAT_WITH_ABANDONED}{}\n{segment}\n", self.abandoned())
+                }
                 Segment { first: 0, .. } => FORMAT.into(),
                 segment => format!("{FORMAT_WITH_SEGMENT}{segment}\n"),
             };
@@ -252,7 +266,18 @@ impl<S: StateMachine> Replica<S> {
         restore: impl FnOnce(&mut S, &[u8]) -> bool,
     ) -> Option<Vec<u32>> {
         let Some((
-            Head { applied, time, terms, sessions, members, charter, history, removed, segment },
+            Head {
+                applied,
+                time,
+                terms,
+                sessions,
+                members,
+                charter,
+                history,
+                removed,
+                segment,
+                abandoned,
+            },
             state,
         )) = Head::read(snapshot)
         else {
@@ -286,6 +311,7 @@ impl<S: StateMachine> Replica<S> {
         self.leadership.set_terms(terms);
         self.set_members(members, before);
         self.enter_segment(segment, before);
+        self.membership.chain.abandoned = abandoned;
         self.proposals.skip_to(applied);
         let mut unanswered: BTreeMap<u32, usize> = BTreeMap::new();
         self.commands

@@ -163,6 +163,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
+    /// This replica has more slots. It is asked unless an earlier request is open.
+    pub(super) fn ask_soon(&mut self, source: usize) {
+        if self.now >= self.catch_up.ask_at && self.catch_up.fetch.is_none() {
+            self.ask_for_log(source);
+        }
+    }
+
     /// This replica is to be asked for the log in this turn.
     fn ask_for_log(&mut self, source: usize) {
         (self.catch_up.source, self.catch_up.ask_at, self.catch_up.is_due) =

@@ -4,7 +4,7 @@ use super::{Protocol, Server};
 use crate::disk::Disk;
 use crate::events::{Event, EventSink};
 use crate::machine::StateMachine;
-use crate::segment::{OrderingId, Segment};
+use crate::segment::{Abandoned, OrderingId, Segment, Support};
 use heardof_core::Pid;
 
 /// Where events go, and what was reported last.
@@ -15,6 +15,7 @@ pub(super) struct Events {
     full_disk: u64,
     failed_snapshots: u64,
     ordering: OrderingId,
+    abandoned: Abandoned,
     has_stalled: bool,
     stalls: u64,
 }
@@ -29,6 +30,7 @@ impl Events {
             full_disk: 0,
             failed_snapshots,
             ordering: OrderingId::Slots,
+            abandoned: Abandoned::default(),
             has_stalled: false,
             stalls: 0,
         }
@@ -36,13 +38,30 @@ impl Events {
 
     pub(super) fn report_stall(&mut self, has_stalled: bool, segment: &Segment) {
         if has_stalled && !self.has_stalled {
-            let why = "a majority answers, but the algorithm commits nothing; it may need a member \
-                       that is down or lacks it (see `Builder::accepting`), or else a recovery";
+            let why = "a majority answers, but the algorithm commits nothing; the log leaves it \
+                       when all members are up and have it (see `Builder::accepting`), and the \
+                       formats are final; if a member is gone, recover";
             let event = Event::warn("ordering_stalled").with("ordering", &segment.ordering);
             self.emit(&event.with("why", why));
             self.stalls += 1;
         }
         self.has_stalled = has_stalled;
+    }
+
+    /// Warns of each newly abandoned algorithm that the program has.
+    pub(super) fn report_abandoned(&mut self, abandoned: &Abandoned, support: &Support) {
+        if self.abandoned == *abandoned {
+            return;
+        }
+
+        let known = std::mem::replace(&mut self.abandoned, abandoned.clone());
+        for (ordering, cause) in abandoned.iter() {
+            if known.cause_of(ordering).is_none() && support.includes(ordering) {
+                let event = Event::warn("ordering_abandoned").with("ordering", ordering);
+                let next = "roll out another algorithm, or call `retry_ordering`";
+                self.emit(&event.with("cause", cause).with("next", next));
+            }
+        }
     }
 
     /// How many stalls were reported.

@@ -11,6 +11,7 @@ use super::messages::{frame, kind};
 use super::timing::{Latency, Timing};
 use super::{Protocol, Server};
 use crate::cluster::PROTOCOL;
+use crate::ending::Report;
 use crate::network::Network;
 use crate::progress::{
     Callee, Epoch, Health, Heartbeat, Load, OrderingReport, Progress, Role, Sender,
@@ -28,6 +29,9 @@ const LEARNERS: usize = 64;
 
 pub(super) struct Heartbeats {
     pub(super) health: Health,
+    /// The algorithm of the segment is frozen here, or has failed.
+    pub(super) is_suspended: bool,
+    ending: Option<Report>,
     /// By process id.
     contacts: Vec<Contact>,
     learners: BTreeMap<ClientId, Learner>,
@@ -59,6 +63,7 @@ struct Contact {
     /// The protocol that it has last reported, on any connection.
     protocol: u32,
     orderings: Option<OrderingReport>,
+    ending: Option<Report>,
 }
 
 /// A heartbeat that is not answered yet.
@@ -92,6 +97,8 @@ impl Heartbeats {
     pub(super) fn new(n: usize) -> Heartbeats {
         Heartbeats {
             health: Health::default(),
+            is_suspended: false,
+            ending: None,
             contacts: vec![Contact::default(); n],
             learners: BTreeMap::new(),
             ask_at: 0,
@@ -118,6 +125,25 @@ impl Heartbeats {
     /// What a replica has last reported, on any connection.
     pub(super) fn orderings_of(&self, who: usize) -> Option<&OrderingReport> {
         self.contacts[who].orderings.as_ref()
+    }
+
+    /// Takes the own report for a forced seal. Returns those of all replicas that answer and are in
+    /// the same segment, by process id.
+    pub(super) fn exchange_endings(
+        &mut self,
+        own: Report,
+        me: Pid,
+        now: u64,
+    ) -> Vec<Option<Report>> {
+        self.ending = Some(own);
+
+        let report = |contact: &Contact| {
+            let current = contact.ending.filter(|theirs| theirs.vote.segment == own.vote.segment);
+            current.filter(|_| contact.role(now) != Role::Silent)
+        };
+        let mut reports: Vec<_> = self.contacts.iter().map(report).collect();
+        reports[me.index()] = Some(own);
+        reports
     }
 
     /// Whether a replica answers heartbeats with heartbeats.
@@ -235,7 +261,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             orderings: OrderingReport {
                 segment: replica.segment().first,
                 support: replica.support().clone(),
+                is_retrying: replica.is_retrying(),
             },
+            ending: self
+                .heartbeats
+                .ending
+                .filter(|own| own.vote.segment == replica.segment().first),
             stall: self.timing.reading().stall,
             time: None,
         }
@@ -284,6 +315,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             && who != self.me.index()
         {
             self.compare_call(who, beat);
+            let ballot =
+                |report: Option<Report>| report.map(|of| (of.vote.segment, of.vote.promised));
+            if ballot(beat.ending) > ballot(self.heartbeats.contacts[who].ending)
+                && beat.ending.is_some_and(|theirs| theirs.vote.is_frozen)
+            {
+                // Only answers count, and that member waits.
+                self.heartbeats.hurry();
+            }
             // After a change of the members, no frame tells this replica of the next segment.
             if beat.orderings.segment > self.replica.segment().first {
                 self.note_segment_of(who, beat.orderings.segment);
@@ -328,6 +367,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         contact.epoch = beat.epoch;
         contact.protocol = beat.protocol();
         contact.orderings = Some(beat.orderings.clone());
+        contact.ending = beat.ending;
         let before = std::mem::replace(&mut contact.report, beat.from);
         if let Some(sender) = beat.from {
             (contact.behind, contact.ahead) =
@@ -469,9 +509,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let is_in_transit = self.replica.is_learner() && self.disk.is_some();
         let has_stalled = self.replica.has_stalled(self.timing.timeout());
         self.events.report_stall(has_stalled, self.replica.segment());
+        self.events.report_abandoned(self.replica.abandoned(), self.replica.support());
         let awaits_disk = self.replica.has_algorithm() && !self.has_durable_state();
         let is_ready = self.replica.knows_log()
             && !has_stalled
+            && !(self.heartbeats.is_suspended && self.replica.has_algorithm())
             && !awaits_disk
             && !self.catch_up.is_fetching()
             && has_majority
@@ -492,6 +534,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             is_caught_up,
             segment: self.replica.segment().clone(),
             is_switching,
+            abandoned: self.replica.abandoned().cause_of(&self.replica.support().preferred),
             load: self.load(has_stalled),
         };
     }

@@ -3,6 +3,7 @@
 //! | operation | after a read barrier | is complete when |
 //! |---|---|---|
 //! | remove, transfer | the leader is asked, again and again | this replica has applied the change |
+//! | retry the ordering | the heartbeats carry the request | this replica has applied the seal |
 //! | backup | the state is frozen once it has all that is applied | the file is durable, or the last part is sent |
 //! | snapshot | needs none | the data directory has one with all that was applied at the request |
 
@@ -239,6 +240,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             {
                 return Step::Answer(Ok(Outcome::Done));
             }
+            (Action::RetryOrdering, Stage::Current { .. })
+                if self
+                    .replica
+                    .abandoned()
+                    .cause_of(&self.replica.support().preferred)
+                    .is_none() =>
+            {
+                return Step::Answer(Ok(Outcome::Done));
+            }
             (_, Stage::Refused(why)) => return fail(OperationError::Refused(why)),
             _ if is_late => return fail(OperationError::TimedOut),
             _ if !is_in_epoch => return Step::Wait,
@@ -256,6 +266,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 fail(OperationError::NotOffered(self.replica.segment().ordering.name().into()))
             }
             Action::Transfer(name) => self.step_transfer(task, name, since, clients),
+            Action::RetryOrdering => self.step_retry(since),
             // A snapshot before the first slot could not be told from no state.
             _ if self.replica.snapshot_slot() >= applied.max(1) => Step::Freeze,
             _ if applied == 0 => {
@@ -325,6 +336,18 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 );
             }
             false => {}
+        }
+        Step::Wait
+    }
+
+    fn step_retry(&mut self, since: u64) -> Step {
+        let learner = self.replica.is_learner().then_some(self.me.index());
+        match learner.or_else(|| self.dissenter()) {
+            None => self.replica.retry_ordering(),
+            Some(who) if self.now > since + SUCCESSOR_TIMEOUT => {
+                return fail(OperationError::NotUnanimous(self.name(who)));
+            }
+            Some(_) => {}
         }
         Step::Wait
     }

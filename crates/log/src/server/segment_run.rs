@@ -13,11 +13,12 @@ use crate::journal::{RoundEntry, Seat};
 use crate::machine::StateMachine;
 use crate::ordering::{Batches, SegmentNode};
 use crate::replica::Replica;
+use crate::segment::Cause;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
 use heardof_node::meter::Meter;
 use heardof_node::proposer::{Progress, Proposal, Proposer, Retries, Shrunk};
-use heardof_node::{Attempt, Output};
+use heardof_node::{Alarm, Attempt, Output};
 
 /// An entry counts with so many bytes besides its batches: the algorithm and the journal keep it in
 /// memory, too.
@@ -44,11 +45,23 @@ const ROUNDS_TO_READ: u64 = 16;
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RunError {
     #[error("{0}")]
-    Alarm(heardof_node::Alarm),
+    Alarm(Alarm),
     #[error("the algorithm has halted")]
     Halted,
     #[error("its committed entries have shrunk from {from} to {to}")]
     Shrunk { from: usize, to: usize },
+}
+
+impl RunError {
+    /// `None` if the committed entries cannot be trusted, so that the replica has to stop.
+    pub(super) fn cause(&self) -> Option<Cause> {
+        match self {
+            RunError::Alarm(Alarm::Panic { .. }) => Some(Cause::Panic),
+            RunError::Alarm(Alarm::MessageTooLarge { .. }) => Some(Cause::Oversize),
+            RunError::Halted => Some(Cause::Halt),
+            RunError::Alarm(Alarm::LeftBelowReady { .. }) | RunError::Shrunk { .. } => None,
+        }
+    }
 }
 
 /// The ids of the batches in a request.
@@ -98,6 +111,17 @@ impl SegmentRun {
     /// The first slot of its segment.
     pub(super) fn first(&self) -> u64 {
         self.seat.segment.first
+    }
+
+    /// The replica has got its committed batches before this slot.
+    pub(super) fn next_slot(&self) -> u64 {
+        self.next_slot
+    }
+
+    /// The slot from which on it has committed nothing. `None` unless the last round was scanned.
+    pub(super) fn committed_end(&self) -> Option<u64> {
+        let is_scanned = self.node.round().is_some_and(|round| self.scanned_round == Some(round));
+        is_scanned.then(|| self.next_slot + self.proposer.unreported().len() as u64)
     }
 
     /// Enters the first round. That round has the request already.

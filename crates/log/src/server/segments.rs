@@ -9,7 +9,9 @@
 //! | a segment starts when all slots before it are durable | the entries of the last one, whose votes the start deletes |
 //! | no segment starts twice from `init`, or after a later one | the proof, in which no process forgets |
 //! | the replica that hears a later segment asks the sender for the log | progress: the others have left its rounds |
+//! | a frozen run takes no step, also after a restart | the reports for a [forced seal](crate::ending) |
 
+use super::fallback::Fallback;
 use super::segment_run::{RunError, SegmentRun};
 use super::thrift::{MAX_WAIT, Thrift};
 use super::{Protocol, Server};
@@ -20,7 +22,8 @@ use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{RoundEntry, Seat};
 use crate::machine::StateMachine;
-use crate::segment::Segment;
+use crate::ordering::SegmentNode;
+use crate::segment::{Cause, Segment};
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
@@ -36,6 +39,7 @@ use std::time::Duration;
 const MAX_EARLY_FRAMES: usize = 64;
 
 type Slots = SlotVoting<Batch>;
+type WrapNode = Box<dyn Fn(Box<dyn SegmentNode>) -> Box<dyn SegmentNode>>;
 
 /// What the simulation needs to replay the segments.
 #[cfg_attr(not(any(test, feature = "testing")), expect(dead_code, reason = "only it reads this"))]
@@ -48,7 +52,13 @@ pub(crate) enum Recorded {
 pub(crate) struct Segmented<'a, S, F: Protocol> {
     pub(crate) server: &'a mut Server<S, F>,
     run: Option<SegmentRun>,
-    /// The first slot of the last segment that was started, or left without a start.
+    /// A frozen run without a journal. One with a journal is dropped, and restarts from that.
+    paused: Option<SegmentRun>,
+    fallback: Fallback,
+    /// The last turn has begun.
+    is_closing: bool,
+    /// The first slot of the last segment that was started, or left without a start. It is less
+    /// while a dropped run waits for its restart.
     started: u64,
     /// The cluster name in the frames, and its digest, once the cluster has an identity.
     cluster: Option<(String, u64)>,
@@ -60,6 +70,8 @@ pub(crate) struct Segmented<'a, S, F: Protocol> {
     measurements: Option<Measurements>,
     thrift: Thrift,
     pub(crate) recorded: Option<Vec<Recorded>>,
+    /// Lets the simulation make an algorithm fail.
+    pub(crate) wrap_node: Option<WrapNode>,
 }
 
 impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
@@ -68,12 +80,16 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
             thrift: Thrift::new(server.members.list.len()),
             server,
             run: None,
+            paused: None,
+            fallback: Fallback::default(),
+            is_closing: false,
             started: 0,
             cluster: None,
             early: VecDeque::new(),
             parting: VecDeque::new(),
             measurements: None,
             recorded: None,
+            wrap_node: None,
         }
     }
 
@@ -93,7 +109,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         self.cluster = Some((name, digest));
     }
 
-    /// Lets the run take a step, if there is one. An error stops the replica.
+    /// Lets the run take a step, if there is one.
     #[inline]
     fn drive(
         &mut self,
@@ -106,7 +122,78 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
             recorded.push(Recorded::Rounds { first: run.first(), records });
         }
         if let Err(error) = result {
-            self.fail(error.to_string());
+            match error.cause() {
+                Some(cause) => self.complain(cause, error.to_string()),
+                None => self.fail(error.to_string()),
+            }
+        }
+    }
+
+    /// The algorithm has failed here. For the others that is a crash.
+    #[cold]
+    fn complain(&mut self, cause: Cause, why: String) {
+        let first = self.run.as_ref().map(SegmentRun::first);
+        self.stop_run();
+        self.paused = None;
+
+        let Server { replica, events, now, .. } = &*self.server;
+        let current = replica.segment();
+        if first.is_none_or(|first| first == current.first) {
+            events.emit(&self.fallback.note_failure(current.clone(), cause, why, *now));
+        }
+    }
+
+    /// Why the algorithm has last failed here.
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) fn failure(&self) -> Option<&str> {
+        self.fallback.failure()
+    }
+
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) fn is_frozen(&self) -> bool {
+        self.fallback.is_frozen(self.server.replica.segment().first, self.server.disk.as_ref())
+    }
+
+    /// Keeps the run from taking steps within its segment.
+    fn stop_run(&mut self) {
+        let Some(mut run) = self.run.take() else { return };
+        if self.server.disk.is_none() {
+            // A member without a disk answers only what its own run or a peer has applied.
+            self.fallback.note_stop(run.first(), Some(run.next_slot()));
+            self.paused = Some(run);
+            return;
+        }
+
+        self.fallback.note_stop(run.first(), run.committed_end());
+        self.measurements = Some(run.meter().measurements());
+        self.started = run.first() - 1;
+    }
+
+    /// Takes a step of the forced seal, and stops or resumes the run accordingly.
+    #[cold]
+    fn supervise(&mut self, now: u64) {
+        self.fallback.step(self.server, now);
+
+        let first = self.server.replica.segment().first;
+        self.paused.take_if(|run| run.first() != first);
+        if self.fallback.is_frozen(first, self.server.disk.as_ref()) {
+            self.end_stale_run();
+            self.drive(|run, server| run.store(server.disk.as_mut()));
+            self.stop_run();
+        } else if let Some(run) = self.paused.take() {
+            self.fallback.note_start(first);
+            self.run = Some(run);
+        }
+        self.fallback.store(self.server);
+    }
+
+    /// After the last rounds, stores how much they have committed.
+    #[cold]
+    fn note_close(&mut self) {
+        let first = self.server.replica.segment().first;
+        let run = self.run.as_ref().filter(|run| run.first() == first);
+        if let Some(end) = run.and_then(SegmentRun::committed_end) {
+            self.fallback.note_close(self.server, end);
         }
     }
 
@@ -140,16 +227,19 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
 
     #[inline]
     fn may_start(&self) -> bool {
-        let Server { replica, disk, .. } = &*self.server;
+        let Server { replica, disk, now, .. } = &*self.server;
         let first = replica.segment().first;
         let is_stored = |disk: &Disk| {
+            // A node takes the rounds from which it restarts for durable.
+            let rounds = disk.rounds().first();
             (disk.has_slots_before(first) || injected(Bug::StartedBeforeDurable))
-                && disk.rounds().first() <= first
+                && (rounds < first || rounds == first && disk.has_written_rounds())
         };
         self.started < first
             && replica.is_member()
             && !replica.has_left_epoch()
             && disk.as_ref().is_none_or(is_stored)
+            && !self.fallback.is_suspended(first, disk.as_ref(), *now)
     }
 
     #[cold]
@@ -157,6 +247,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         let Server { replica, disk, .. } = &mut *self.server;
         let segment = replica.segment().clone();
         self.started = segment.first;
+        self.fallback.note_segment(&segment);
         if !segment.ordering.is_algorithm() {
             let (me, n) = replica.place();
             let seat = Seat { segment, me, n };
@@ -171,6 +262,8 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         );
 
         let is_durable = disk.is_some();
+        replica.forget_commits();
+        self.fallback.note_start(segment.first);
         self.measurements.get_or_insert_with(|| slots.meter().measurements());
         self.start_run(segment, is_durable, now);
         let Some(run) = &mut self.run else { return };
@@ -214,6 +307,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         let node = algorithm.node(config, &mut stored.iter().flat_map(|rounds| rounds.for_node()));
         match node {
             Ok(node) => {
+                let node = self.wrap_node.iter().fold(node, |node, wrap| wrap(node));
                 let run = self.run.insert(SegmentRun::new(seat, node, orderings.segment_bytes));
                 run.meter().resume(now, self.measurements.take().unwrap_or_default());
                 run.start(replica, now);
@@ -221,7 +315,13 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
                     recorded.push(Recorded::Start { segment, is_resumed });
                 }
             }
-            Err(why) => self.fail(why),
+            Err(why) if is_resumed => self.fail(why),
+            // `init` has panicked, before any message.
+            Err(why) => {
+                self.started = segment.first - 1;
+                self.fallback.note_stop(segment.first, Some(segment.first));
+                self.complain(Cause::Panic, why);
+            }
         }
     }
 
@@ -234,6 +334,9 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
             }
             self.early.push_back((first, from, frame.to_vec()));
             self.server.note_segment_of(from.index(), first);
+        } else if first == self.server.replica.segment().first {
+            // Its own run has stopped, and the others go on.
+            self.server.replica.note_behind();
         } else if injected(Bug::DeletedSegmentVotes)
             && self.server.replica.has_algorithm()
             // Each answer is a late frame for others, so answering all of them would never end.
@@ -304,6 +407,9 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             }
             Ok(())
         });
+        if self.server.replica.has_algorithm() && now >= self.fallback.due_at() {
+            self.supervise(now);
+        }
         let goes_on = self.server.turn(node, now);
         self.update_thrift(now, goes_on);
 
@@ -316,6 +422,11 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             run.scan(&mut server.replica)?;
             run.store(server.disk.as_mut())
         });
+
+        if !goes_on && self.server.shutdown.is_draining() {
+            self.is_closing = true;
+            self.note_close();
+        }
         goes_on
     }
 
@@ -333,6 +444,9 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
                 run.confirm(now);
                 run.store(server.disk.as_mut())
             });
+            if self.is_closing {
+                self.note_close();
+            }
         }
     }
 
@@ -381,8 +495,12 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
         if self.thrift.holds_frames() {
             return self.server.patience().min(Duration::from_nanos(MAX_WAIT));
         }
-        let Some(run) = &self.run else { return self.server.patience() };
-        let mut pause = run.due_at().saturating_sub(self.server.now);
+        if self.run.is_none() && !self.server.replica.has_algorithm() {
+            return self.server.patience();
+        }
+
+        let due_at = self.run.as_ref().map_or(u64::MAX, SegmentRun::due_at);
+        let mut pause = due_at.min(self.fallback.wakes_at()).saturating_sub(self.server.now);
         if self.server.replica.request().next().is_some() {
             // The replica's timers count longer pauses as a suspension of the process.
             pause = pause.min(self.server.timing.election_timeout() / 2);

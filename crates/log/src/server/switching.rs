@@ -2,7 +2,7 @@
 //!
 //! | if | the next seal names |
 //! |---|---|
-//! | all members vote, and prefer one ordering | that one |
+//! | all members vote, and prefer one ordering | that one; if it is abandoned, only when an operator asks |
 //! | a member lacks the current algorithm | the slots, which every program has |
 //! | neither | the current ordering |
 //!
@@ -28,10 +28,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
         let current = &self.replica.segment().ordering;
         let preferred = &self.replica.support().preferred;
-        let is_wanted = preferred != current
-            && self
-                .supports()
-                .all(|theirs| theirs.is_some_and(|theirs| theirs.preferred == *preferred));
+        let is_allowed =
+            self.replica.abandoned().cause_of(preferred).is_none() || self.is_retry_requested();
+        let is_wanted = preferred != current && is_allowed && self.dissenter().is_none();
         let switch = if is_wanted && voters.len() == n && self.replica.charter().is_some() {
             Some(preferred.clone())
         } else {
@@ -46,6 +45,21 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 .fail(ReplicaError::UnknownOrdering(self.replica.segment().ordering.clone()));
         }
         is_wanted
+    }
+
+    /// A member that is silent, or prefers another ordering than this one.
+    pub(super) fn dissenter(&self) -> Option<usize> {
+        let preferred = &self.replica.support().preferred;
+        let agrees = |theirs: Option<&Support>| theirs.is_some_and(|of| of.preferred == *preferred);
+        self.others().zip(self.supports()).find(|(_, theirs)| !agrees(*theirs)).map(|(who, _)| who)
+    }
+
+    /// A request counts only in its segment, because the algorithm may have failed again since.
+    fn is_retry_requested(&self) -> bool {
+        let first = self.replica.segment().first;
+        let mut reports = self.others().filter_map(|who| self.heartbeats.orderings_of(who));
+        self.replica.is_retrying()
+            || reports.any(|theirs| theirs.is_retrying && theirs.segment == first)
     }
 
     /// What each other member supports, if it answers.

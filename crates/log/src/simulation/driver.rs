@@ -1,6 +1,7 @@
 //! The platform of a simulated replica. [`turn::serve`] runs the server on it, and yields to the
 //! world where a real replica waits for the network or the disk.
 
+use super::failing_node::{FailingNode, SharedFlaw};
 use super::ledger::EXECUTED;
 use super::oracle::{Oracle, View};
 use super::volume::Volume;
@@ -54,6 +55,9 @@ pub(super) struct Machine {
     pub(super) view: RefCell<View>,
     /// What its program links.
     pub(super) orderings: RefCell<Orderings>,
+    pub(super) flaw: SharedFlaw,
+    /// Its replica has frozen its algorithm for a forced seal.
+    pub(super) is_frozen: Cell<bool>,
     /// Set to get a snapshot of the state machine after the next turn.
     pub(super) snapshot: RefCell<Option<Vec<u8>>>,
 }
@@ -144,6 +148,8 @@ impl crate::run::Driver for Driver {
         let connections = Connections::open(self, server.client_address().is_some());
         let mut service = Segmented::new(server);
         service.recorded = record.then(Vec::new);
+        let flaw = self.machine.flaw.clone();
+        service.wrap_node = Some(Box::new(move |node| FailingNode::wrap(node, flaw.clone())));
         let setup = Setup::new(cluster, me, &options, &mut service)?;
         let incarnation = || self.network.borrow_mut().random.below(u64::MAX);
         let node = setup.node(None, record, incarnation, &mut service)?;
@@ -188,6 +194,11 @@ impl<S: StateMachine, F: Protocol> Process<'_, '_, S, F> {
         let Driver { host, machine, oracle, .. } = self.driver;
         let service = &mut *self.serving.app;
         let recorded = service.recorded.as_mut().map(std::mem::take).unwrap_or_default();
+        machine.is_frozen.set(service.is_frozen());
+        if let Some(why) = service.failure().filter(|_| !oracle.borrow().allows_failures) {
+            panic!("the algorithm has failed at host {host}: {why}");
+        }
+
         let replica = service.server.replica();
         if !machine.is_foreign.get() {
             let mut oracle = oracle.borrow_mut();

@@ -104,8 +104,18 @@ impl World {
 
     /// Ends all faults, and waits until the condition holds.
     pub(super) fn recover(&mut self, what: &str, is_done: impl Fn(&World) -> bool) {
+        self.await_fallback();
+        self.recover_within(RECOVERY_TIME, what, is_done);
+    }
+
+    pub(super) fn recover_within(
+        &mut self,
+        time: u64,
+        what: &str,
+        is_done: impl Fn(&World) -> bool,
+    ) {
         self.calm();
-        let deadline = self.now() + RECOVERY_TIME;
+        let deadline = self.now() + time;
         self.supervise();
         while !self.run_until(10 * TIMEOUT, &is_done) {
             assert!(self.now() < deadline, "{what}:\n{}", self.describe());

@@ -5,7 +5,7 @@ use super::PEER_PORT;
 use super::ledger::{Answer, Command, ID_LIFETIME, extend_hash};
 use super::lockstep::Recordings;
 use crate::batch::Record;
-use crate::segment::{Marker, Segment};
+use crate::segment::{Cause, Marker, OrderingId, Segment};
 use crate::{Applied, Batch, Entry, Member, Members, Replica, RequestId, StateMachine};
 use heardof_linear::{Object, Operation, broken};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -31,6 +31,10 @@ pub(super) struct View {
     pub(super) live_instances: usize,
     pub(super) has_identity: bool,
     pub(super) segment: Segment,
+    /// It cannot report for a forced seal, because it has lost its votes.
+    pub(super) has_forgotten: bool,
+    /// The members have abandoned the ordering that it prefers.
+    pub(super) has_abandoned: bool,
 }
 
 impl View {
@@ -51,6 +55,8 @@ impl View {
             live_instances,
             has_identity: replica.charter().is_some(),
             segment: replica.segment().clone(),
+            has_forgotten: replica.votes_from().is_none_or(|from| from > replica.segment().first),
+            has_abandoned: replica.abandoned().cause_of(&replica.support().preferred).is_some(),
         }
     }
 }
@@ -123,8 +129,12 @@ pub(super) struct Oracle {
     /// epoch has ended.
     pub(super) members: Members,
     epoch_ends: BTreeMap<u64, u64>,
-    /// The slots of the seals, and whether an algorithm orders the log after each.
-    seals: BTreeMap<u64, bool>,
+    /// The slots of the seals, and what orders the log after each.
+    seals: BTreeMap<u64, OrderingId>,
+    /// The simulation has made an algorithm fail.
+    pub(super) allows_failures: bool,
+    /// The algorithms that forced seals have left since the operator has last asked for a return.
+    pub(super) abandoned: Vec<OrderingId>,
     /// The hosts that were removed, and have not been given a new data directory since.
     pub(super) removed: BTreeSet<usize>,
     /// For each joiner, the slots that it has to apply before it is added; `None` once it has.
@@ -210,20 +220,39 @@ impl Oracle {
             if has_group(&batch) {
                 self.count("slots with groups of commands");
             }
-            if let Some(Marker::Seal { next, admits }) = batch.marker()
-                && self.seals.insert(slot, next.is_algorithm()).is_none()
-            {
-                self.count(match admits {
-                    Some(_) => "seals for a member without votes",
-                    None if next.is_algorithm() => "seals",
-                    None => "returns to the slots",
-                });
+            if let Some(marker) = batch.marker().filter(|_| !self.seals.contains_key(&slot)) {
+                self.note_marker(slot, marker);
             }
             batch
                 .changes()
                 .filter(|next| next.epoch == self.members.epoch + 1)
                 .into_iter()
                 .for_each(|next| self.change_members(slot, next));
+        }
+    }
+
+    fn note_marker(&mut self, slot: u64, marker: Marker) {
+        match marker {
+            Marker::Barrier { .. } => {}
+            Marker::Seal { next, admits } => {
+                assert!(!self.abandoned.contains(&next), "the log returns to {next} by itself");
+                self.count(match admits {
+                    Some(_) => "seals for a member without votes",
+                    None if next.is_algorithm() => "seals",
+                    None => "returns to the slots",
+                });
+                self.seals.insert(slot, next);
+            }
+            Marker::Abandon { cause } => {
+                assert!(self.allows_failures, "the members abandon their algorithm: {cause}");
+                self.count(match cause {
+                    Cause::Stall => "forced seals after a stall",
+                    _ => "forced seals after a panic or a halt",
+                });
+                let ordering = self.seals.range(..slot).next_back().map(|(_, left)| left.clone());
+                self.abandoned.extend(ordering);
+                self.seals.insert(slot, OrderingId::Slots);
+            }
         }
     }
 
@@ -386,8 +415,9 @@ batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [
             .map(|(_, operation)| operation)
             .collect();
         assert_eq!(broken(&history), None, "a key whose history is not linearizable");
-        let is_after_seal =
-            |slot| self.seals.range(..slot).next_back().is_some_and(|(_, is_void)| *is_void);
+        let is_after_seal = |slot| {
+            self.seals.range(..slot).next_back().is_some_and(|(_, next)| next.is_algorithm())
+        };
         let is_in_log = |epoch: u64, slot: u64, batch: &Batch| match self.slots.get(&slot) {
             Some(found)
                 if self.epoch_ends.get(&epoch).is_none_or(|end| slot < *end)

@@ -1,6 +1,7 @@
 //! The runs of the simulation with algorithms of the catalogue: for example
 //! `run_ordered("raft", Kind::Faults, 7, true)`.
 
+use super::fallback::Algorithms;
 use super::oracle::Coverage;
 use super::resources::run_limited;
 use super::storm::run_among;
@@ -9,8 +10,9 @@ use heardof_algorithms::{Raft, StableLog};
 use heardof_sim::platform::Kind;
 use std::sync::LazyLock;
 
-/// The names for [`run_ordered`]. With the last, the operator changes among the others.
-pub const ORDERINGS: [&str; 4] = ["slots", "raft", "stable_log", "mixed"];
+/// The names for [`run_ordered`]. With `mixed`, the operator changes among the first three. With
+/// `failing`, both algorithms stall, halt or panic at random points.
+pub const ORDERINGS: [&str; 5] = ["slots", "raft", "stable_log", "mixed", "failing"];
 
 static RAFT: LazyLock<Ordering> = LazyLock::new(Ordering::of::<Raft<Batches>>);
 static STABLE_LOG: LazyLock<Ordering> = LazyLock::new(Ordering::of::<StableLog<Batches>>);
@@ -21,6 +23,7 @@ fn orderings_named(ordering: &str) -> Vec<Ordering> {
         "raft" => vec![RAFT.clone()],
         "stable_log" => vec![STABLE_LOG.clone()],
         "mixed" => vec![Ordering::slots(), RAFT.clone(), STABLE_LOG.clone()],
+        "failing" => vec![RAFT.clone(), STABLE_LOG.clone()],
         _ => panic!("expected one of {ORDERINGS:?}, found {ordering}"),
     }
 }
@@ -28,8 +31,10 @@ fn orderings_named(ordering: &str) -> Vec<Ordering> {
 /// Like [`run`](super::run), with small segments of one of the [`ORDERINGS`].
 pub fn run_ordered(ordering: &str, kind: Kind, seed: u64, is_traced: bool) -> Coverage {
     let orderings = orderings_named(ordering);
+    let algorithms =
+        if ordering == "failing" { Algorithms::Unreliable } else { Algorithms::Correct };
     match kind {
-        Kind::Faults => run_among(seed, orderings, is_traced),
+        Kind::Faults => run_among(seed, orderings, algorithms, is_traced),
         Kind::Resources => run_limited(seed, orderings, is_traced),
     }
 }
@@ -58,6 +63,10 @@ mod tests {
             "crashes at the start of a segment",
             "joins",
             "removals",
+            "forced seals after a stall",
+            "forced seals after a panic or a halt",
+            "faults during a forced seal",
+            "returns to an abandoned algorithm",
         ];
         for (seed, ordering) in (0..300).zip(ORDERINGS[1..].iter().cycle()) {
             if seed >= 18 && missing.is_empty() {

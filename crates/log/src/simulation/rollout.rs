@@ -7,6 +7,8 @@ use crate::ordering::{Ordering, Orderings};
 
 /// A few entries, or some dozens.
 const SEGMENT_BYTES: [u64; 3] = [1, 4000, 16_000];
+/// How often the operator asks for an abandoned ordering.
+const MAX_RETRIES: usize = 8;
 
 impl World {
     /// Gives all hosts a program with one of these orderings, before they start.
@@ -76,9 +78,23 @@ impl World {
         }
         let preferred =
             self.hosts[0].machine.orderings.borrow().support(self.members().len()).preferred;
-        self.recover("the members do not switch to their ordering", |world| {
+        let have_switched = |world: &World| {
             let has_switched = |host: usize| world.hosts[host].view().segment.ordering == preferred;
-            world.is_whole() && world.members().into_iter().all(has_switched)
-        });
+            world.members().into_iter().all(has_switched)
+        };
+        let have_abandoned = |world: &World| {
+            world.members().into_iter().all(|host| world.hosts[host].view().has_abandoned)
+        };
+
+        for _ in 0..MAX_RETRIES {
+            self.recover("the members do not switch to their ordering", |world| {
+                world.is_whole() && (have_switched(world) || have_abandoned(world))
+            });
+            if have_switched(self) {
+                return;
+            }
+            self.retry_ordering();
+        }
+        panic!("the members do not return to their ordering:\n{}", self.describe());
     }
 }

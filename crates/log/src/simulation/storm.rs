@@ -3,6 +3,7 @@
 //! A run contains everything that the log has to survive. It never loses the data of so many
 //! replicas that no majority remembers.
 
+use super::fallback::Algorithms;
 use super::lockstep::Recordings;
 use super::oracle::Coverage;
 use super::world::{Crash, Shape, World};
@@ -12,7 +13,7 @@ use crate::environment::lock;
 use heardof_sim::platform::{Cut, Random, Weather};
 
 const MAX_MEMBERS: usize = 6;
-const FAULTS_PER_RUN: usize = 5;
+const FAULTS_PER_RUN: u64 = 5;
 
 #[derive(Clone, Copy, Debug)]
 enum Fault {
@@ -104,7 +105,7 @@ const OF_STORES: &[Fault] = &[
 impl World {
     /// Draws the behaviour of the network and the machines. Each kind of fault is on a third of the
     /// time.
-    fn change_weather(&mut self) {
+    pub(super) fn change_weather(&mut self) {
         let (now, hosts, random) = (self.now(), self.hosts.len() as u64, &mut self.random);
         let mut draw = |most: u64| if random.one_in(3) { random.below(most) } else { 0 };
         let (loss, twice, stale, flipped, jitter) =
@@ -198,6 +199,10 @@ impl World {
             Fault::Restart => self.terminate(host),
             Fault::FullDisk => lock(&self.hosts[host].volume).is_full = true,
             Fault::LoseData if members.len() >= 3 + *pending_removals => {
+                if !self.shape.has_disks {
+                    // A failed run cannot restart without a journal.
+                    self.await_fallback();
+                }
                 if !self.is_whole() || self.shape.replicas == 1 {
                     self.make_whole();
                 }
@@ -300,7 +305,11 @@ impl World {
             self.run_for(pause);
         }
         let mut pending_removals = 0;
-        for _ in 0..FAULTS_PER_RUN {
+        let failures = match self.algorithms {
+            Algorithms::Correct => vec![],
+            _ => vec![self.random.below(FAULTS_PER_RUN), self.random.below(3 * FAULTS_PER_RUN)],
+        };
+        for turn in 0..FAULTS_PER_RUN {
             self.load = self.random.pick(&[
                 None,
                 Some(5 * MS),
@@ -319,6 +328,9 @@ impl World {
             if !self.orderings.is_empty() && self.shape.has_disks && self.random.one_in(10) {
                 self.crash_at_seal(pending_removals);
             }
+            if failures.contains(&turn) {
+                self.break_algorithm();
+            }
             self.strike(fault, &mut pending_removals);
             self.run_for(pause);
             self.supervise();
@@ -331,16 +343,24 @@ impl World {
 /// Runs the simulation of this seed, and panics if something is wrong. With `is_traced` it prints
 /// what happens.
 pub fn run(seed: u64, is_traced: bool) -> Coverage {
-    run_among(seed, vec![], is_traced)
+    run_among(seed, vec![], Algorithms::Correct, is_traced)
 }
 
 /// The same with one of these orderings at a time, if there are any.
-pub(super) fn run_among(seed: u64, orderings: Vec<Ordering>, is_traced: bool) -> Coverage {
+pub(super) fn run_among(
+    seed: u64,
+    orderings: Vec<Ordering>,
+    algorithms: Algorithms,
+    is_traced: bool,
+) -> Coverage {
     let mut random = Random::new(seed);
-    let rolls_back = random.one_in(40);
-    let recovers = !rolls_back && random.one_in(30);
-    let has_two_clusters = !rolls_back && !recovers && random.one_in(9);
+    // Algorithms fail only in a storm.
+    let has_scripts = algorithms == Algorithms::Correct;
+    let rolls_back = has_scripts && random.one_in(40);
+    let recovers = has_scripts && !rolls_back && random.one_in(30);
+    let has_two_clusters = has_scripts && !rolls_back && !recovers && random.one_in(9);
     let typed_script = match random.below(30) {
+        _ if !has_scripts => None,
         0 => Some(World::stay_away as fn(&mut World)),
         1 => Some(World::upgrade as _),
         _ => None,
@@ -363,6 +383,7 @@ pub(super) fn run_among(seed: u64, orderings: Vec<Ordering>, is_traced: bool) ->
     world.trace(format_args!("{shape:?}"));
     world.oracle.borrow_mut().recordings = random.one_in(3).then(Recordings::default);
     world.use_orderings(orderings);
+    world.algorithms = algorithms;
     if rolls_back {
         world.roll_back()
     } else if recovers {
@@ -373,7 +394,7 @@ pub(super) fn run_among(seed: u64, orderings: Vec<Ordering>, is_traced: bool) ->
         random.pick(&scenarios)(&mut world)
     } else if let Some(script) = typed_script {
         script(&mut world)
-    } else if shape.replicas == 1 && shape.has_disks && random.one_in(30) {
+    } else if has_scripts && shape.replicas == 1 && shape.has_disks && random.one_in(30) {
         world.lose_founder()
     } else {
         world.storm()

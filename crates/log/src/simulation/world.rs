@@ -3,6 +3,7 @@
 use super::application::{Access, Handle, Later, Launch, Started, poll};
 use super::clients::Clients;
 use super::driver::{Driver, Machine};
+use super::fallback::Algorithms;
 use super::ledger::{Ledger, PROGRAM, Program};
 use super::oracle::{Oracle, View, host_of};
 use super::store::Store;
@@ -112,6 +113,7 @@ pub(super) struct World {
     pub(super) guest: Option<Rc<dyn Guest>>,
     /// The orderings among which the operator changes.
     pub(super) orderings: Vec<Ordering>,
+    pub(super) algorithms: Algorithms,
 }
 
 pub(super) fn address(first_port: u16, host: usize) -> SocketAddr {
@@ -146,6 +148,7 @@ impl World {
             is_traced: false,
             guest: None,
             orderings: vec![],
+            algorithms: Algorithms::Correct,
         };
         (0..shape.replicas).for_each(|_| _ = world.add_host(false));
         world
@@ -340,6 +343,7 @@ impl World {
             .abandon(self.network.borrow().now, &mut self.oracle.borrow_mut());
         *task_at = u64::MAX;
         machine.view.take();
+        machine.is_frozen.take();
     }
 
     /// Makes the thread-local state that of a host.
