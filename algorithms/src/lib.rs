@@ -146,6 +146,9 @@ pub use {
 
 include!(concat!(env!("OUT_DIR"), "/texts.rs"));
 
+/// The proof records of the proved algorithms. The log and the runtime know them without a setting.
+pub const PROOFS: &str = include_str!("catalogue.proof");
+
 /// The text of a file: `last_voting`, or `published/last_voting_no_majority` for a wrong variant.
 ///
 /// # Panics

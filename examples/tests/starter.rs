@@ -27,6 +27,13 @@ impl Server {
         )
     }
 
+    /// Sends a signal, on which the process must close its log and succeed.
+    fn stop(mut self, signal: &str) {
+        let sent = Command::new("kill").args([signal, &self.0.id().to_string()]).status();
+        assert!(sent.expect("it runs").success());
+        assert!(self.0.wait().expect("it ends").success(), "{signal}");
+    }
+
     fn wait_until_ready(&mut self) {
         let mut line = String::new();
         BufReader::new(self.0.stdout.as_mut().expect("it is piped"))
@@ -85,6 +92,11 @@ fn three_processes_answer_and_survive_kills() {
     assert_eq!(send(clients[1], "set greeting goodbye"), "ok");
     servers.extend(start(&[0]));
     assert_eq!(send(clients[0], "get greeting"), "value: goodbye");
+
+    for signal in ["-INT", "-TERM"] {
+        servers.pop().expect("p0 runs").stop(signal);
+        servers.extend(start(&[0]));
+    }
 
     drop(servers.pop());
     fs::remove_dir_all(directory.join("data/0")).expect("p0 has data");

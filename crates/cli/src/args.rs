@@ -274,7 +274,8 @@ pub struct Check {
 #[derive(Arguments, Debug)]
 #[command(epilogue = "Examples:\n  heardof prove one_third_rule\n  heardof prove paxos.rs\n  \
                       heardof prove last_voting --only anchored --certificates proofs\n  \
-                      heardof prove paxos.rs --write\n  heardof prove last_voting --param \
+                      heardof prove paxos.rs --write\n  heardof prove paxos.rs --record\n  \
+                      heardof prove last_voting --param \
                       shortcut=false\n  heardof prove one_third_rule --only agreement \
                       --explain --html proofs.html\n\nA condition is proved for every n, \
                       refuted by a run, not proved (it has only a counterexample to \
@@ -349,6 +350,12 @@ pub struct Prove {
     #[arg(long, value_name = "FOLDER")]
     #[arg(brief = "Writes the certificate of every proof")]
     pub certificates: Option<PathBuf>,
+    /// Writes the proof record that a service compares with its algorithm, by default to
+    /// `paxos.proof` beside `paxos.rs`. If that file exists, it is updated without this option, too
+    #[arg(long, value_name = "FILE", require_equals = true)]
+    #[arg(conflicts_with_all = ["only", "list", "show"])]
+    #[arg(brief = "Writes the proof record for a service")]
+    pub record: Option<Option<PathBuf>>,
     /// Prints every proof in words: the facts that it needs, their sources, and its counting
     /// arguments
     #[arg(long, conflicts_with = "json", brief = "Prints every proof in words")]

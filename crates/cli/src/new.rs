@@ -24,9 +24,10 @@ const PLACEHOLDER: &str = "starter";
 /// contains one.
 const MANIFEST: &str = include_str!("../template/Cargo.toml.in");
 
-const TEMPLATE: [(&str, &str); 5] = [
+const TEMPLATE: [(&str, &str); 6] = [
     (".gitignore", "/target\n/data\n"),
     ("cluster.toml", include_str!("../template/cluster.toml")),
+    ("src/algorithm.proof", include_str!("../template/src/algorithm.proof")),
     ("src/algorithm.rs", include_str!("../template/src/algorithm.rs")),
     ("src/main.rs", include_str!("../template/src/main.rs")),
     ("tests/verify.rs", include_str!("../template/tests/verify.rs")),
@@ -71,12 +72,13 @@ pub fn new(args: &New) -> Result<Verdict, Failure> {
     }
 
     println!("created the crate `{name}` in {}", directory.display());
-    println!("  src/algorithm.rs  a replicated log, with its specification");
-    println!("  src/main.rs       a key-value service on it");
-    println!("  cluster.toml      three processes on this machine");
-    println!("  tests/verify.rs   checks and proves the algorithm");
+    println!("  src/algorithm.rs     a replicated log, with its specification");
+    println!("  src/algorithm.proof  the record of its proof, which `heardof prove` renews");
+    println!("  src/main.rs          a key-value service on it");
+    println!("  cluster.toml         three processes on this machine");
+    println!("  tests/verify.rs      checks and proves the algorithm");
     if matches!(libraries, Libraries::Vendored(_)) {
-        println!("  {VENDOR}    Heardof's libraries; give them a commit of their own");
+        println!("  {VENDOR}       Heardof's libraries; give them a commit of their own");
     }
     println!("next, in that directory: `cargo test`, then `cargo run` for the service's usage");
     Ok(Verdict::Holds)

@@ -13,6 +13,7 @@ mod infer;
 pub(crate) mod judgement;
 pub mod output;
 mod progress;
+mod record;
 mod reuse;
 mod second;
 pub(crate) mod witness;
@@ -40,6 +41,7 @@ use html::ProofPage;
 use infer::Inferred;
 use judgement::{Attempted, Judgement, judge};
 use progress::Progress;
+use record::Recorder;
 use reuse::Reuse;
 use serde_json::{Value, json};
 use std::path::Path;
@@ -50,6 +52,7 @@ const PROOF_EDITING: Duration = Duration::from_secs(10);
 
 pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
     let named = entries(registry, args)?;
+    let recorder = Recorder::new(&named, args)?;
     let fixed = derived::for_proof(&named, &args.parameters)?;
     let mut entries = derived::or_original(&fixed, named);
     if !(args.list || args.show || args.only.is_some()) {
@@ -61,13 +64,17 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     let contracted = contracted.collect::<Result<Vec<_>, _>>()?;
     let entries = entries.into_iter().zip(&contracted);
     let entries = Vec::from_iter(entries.map(|(own, with)| with.as_ref().unwrap_or(own)));
-    if args.list || args.show { list(entries, args) } else { prove_all(registry, entries, args) }
+    if args.list || args.show {
+        return list(entries, args);
+    }
+    prove_all(registry, entries, &recorder, args)
 }
 
 /// Proves the entries, each of which follows its components.
 fn prove_all(
     registry: &Registry,
     entries: Vec<&Entry>,
+    recorder: &Recorder<'_>,
     args: &args::Prove,
 ) -> Result<Verdict, Failure> {
     let (start, known) = (now(), Known::read(registry, args.ways.as_deref())?);
@@ -108,6 +115,7 @@ fn prove_all(
                 problems.push(Problem { ways, ..problem });
                 algorithms.push(Checked {
                     rustc: &rustc,
+                    recorder,
                     entry,
                     requirements,
                     cross_check,
@@ -119,6 +127,7 @@ fn prove_all(
                 found.verdict = found.verdict.and(Verdict::Undecided);
                 found.page.defect(&entry.name, &objection);
                 found.results.push(report_defect(entry, &problem, &objection, args));
+                recorder.withdraw(entry)?;
             }
         }
     }
@@ -137,6 +146,18 @@ fn prove_all(
     if let Some(path) = &args.ways {
         write(path, known.to_string())?;
     }
+    print_summary(registry, verdict, results, start, args);
+    Ok(verdict)
+}
+
+/// Prints the object of `--json`, or else the algorithms that `--all` has left out.
+fn print_summary(
+    registry: &Registry,
+    verdict: Verdict,
+    results: Vec<Value>,
+    start: Instant,
+    args: &args::Prove,
+) {
     let gaps = registry
         .right()
         .filter(|_| args.all)
@@ -155,7 +176,6 @@ fn prove_all(
     } else {
         gaps.for_each(|(name, why)| println!("{name}: NOT PROVED FOR EVERY n: {why}"));
     }
-    Ok(verdict)
 }
 
 /// Shows the conditions, which takes no solver.
@@ -225,6 +245,7 @@ fn lowering(entry: &Entry, args: &args::Prove) -> Result<Lowering, Failure> {
 /// An algorithm whose formulas have passed the cross-check.
 struct Checked<'a> {
     rustc: &'a rustc::Request<'a>,
+    recorder: &'a Recorder<'a>,
     entry: &'a Entry,
     requirements: Requirements,
     cross_check: Report,
@@ -309,7 +330,7 @@ fn report(
     since: Instant,
     found: &mut Found,
 ) -> Result<(), Failure> {
-    let Checked { rustc, entry, requirements, cross_check, inferred } = checked;
+    let Checked { rustc, recorder, entry, requirements, cross_check, inferred } = checked;
     let problem = reuse.problem;
     let mut proofs = reuse.complete(searched);
     let failed = |e: solver::SolverError| Failure::usage(e.to_string());
@@ -363,6 +384,7 @@ fn report(
     if !args.json {
         print_report(checked, args, problem, &judgement, &confirmation, seconds);
     }
+    recorder.judged(entry, inferred.and_then(Inferred::rewritten), &judgement)?;
     if args.explain || args.html.is_some() {
         let explanations = {
             let _stage = stage(&entry.name, "explaining the proofs", times(PROOF_EDITING, count));

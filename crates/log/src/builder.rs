@@ -65,7 +65,24 @@ impl Builder {
     /// If a member lacks the current algorithm, the others switch to the [slots](Ordering::slots).
     /// So three or more members get another algorithm by restarting one at a time.
     pub fn ordering(mut self, ordering: Ordering) -> Builder {
-        self.settings.orderings.preferred = ordering;
+        self.settings.orderings.prefer(ordering);
+        self
+    }
+
+    /// Compares the preferred ordering with the file that `heardof prove FILE --record` has written:
+    /// `proof(include_bytes!("algorithm.proof"))`. The replica does not start if the algorithm has
+    /// changed since, or is not proved. Without a record it starts, warns with the event `unproved`,
+    /// and sets [`Health::is_unproved`](crate::Health::is_unproved). The algorithms of the catalogue
+    /// need none.
+    pub fn proof(mut self, record: impl AsRef<[u8]>) -> Builder {
+        self.settings.orderings.set_record(record.as_ref());
+        self
+    }
+
+    /// With `true`, a [proof record](Builder::proof) that does not cover the algorithm is only a
+    /// warning. This is for experiments: a wrong algorithm can lose writes.
+    pub fn allow_unproved(mut self, is_allowed: bool) -> Builder {
+        self.settings.orderings.allows_unproved = is_allowed;
         self
     }
 

@@ -145,6 +145,7 @@ pub use handle::{
     Entry, Error, LocalReplica, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch,
 };
 pub use heardof_net::{Address, SharedThread};
+pub use heardof_node::{Unproved, UnprovedCause};
 pub use machine::{
     Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece,
 };

@@ -77,6 +77,11 @@ impl Metrics {
                 load.queued_bytes,
                 "Bytes of long messages that other replicas have not received yet.",
             ),
+            (
+                "unproved",
+                health.is_unproved().into(),
+                "1 if no proof record covers the current or the preferred ordering.",
+            ),
             ("segment_first_slot", health.segment(), "The first slot of the current segment."),
             ("seals_total", load.seals, "How often this replica has entered another segment."),
             (

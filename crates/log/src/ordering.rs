@@ -3,6 +3,7 @@
 
 mod batches;
 mod erased;
+mod proof;
 
 pub use batches::Batches;
 pub(crate) use erased::{Algorithm, SegmentNode};
@@ -14,8 +15,9 @@ use erased::{Compiled, LogOf};
 use heardof_core::assumptions::{self, Assumption, Violation, network_predicates};
 use heardof_core::ir::typed::{Effects, Typed};
 use heardof_core::value::{digest_bytes, encoded};
-use heardof_core::{Described, Faults, describe, ir};
-use heardof_node::{Config, LongLived, agreed_stream, claims_append_only};
+use heardof_core::{Described, Faults, Value, describe, ir};
+use heardof_node::{Config, LongLived, Unproved, agreed_stream, claims_append_only};
+use proof::Proof;
 use std::fmt;
 use std::sync::Arc;
 
@@ -25,7 +27,7 @@ const SEGMENT_BYTES: u64 = 8 << 20;
 /// What decides the order of the commands: see [`Builder::ordering`](crate::Builder::ordering).
 #[derive(Clone)]
 #[non_exhaustive]
-pub struct Ordering(Kind);
+pub struct Ordering(Kind, Proof);
 
 #[derive(Clone)]
 enum Kind {
@@ -69,11 +71,12 @@ enum Unsuitable {
 impl Ordering {
     /// The default: one instance of `SlotVoting` for each slot, under a stable leader.
     pub fn slots() -> Ordering {
-        Ordering(Kind::Slots)
+        Ordering(Kind::Slots, Proof::default())
     }
 
     /// An algorithm that solves `ReplicatedLog` under benign faults. A replica refuses to start with
-    /// one that does not claim that. It does not check the proof.
+    /// one that does not claim that. One that is not from the catalogue should have a
+    /// [proof record](Ordering::with_proof).
     pub fn of<P: Described<Request = Batches, Input = (), Parameters = ()>>() -> Ordering {
         Ordering::with_parameters::<P>(())
     }
@@ -100,11 +103,12 @@ impl Ordering {
         parameters: P::Parameters,
         log: Option<LogOf<P>>,
     ) -> Ordering {
-        let checked = describe::<P>()
-            .map_err(|error| Unsuitable::Unreadable(error.to_string()))
-            .and_then(|source| check(&source, P::faults(&parameters), &encoded(&parameters)));
+        let source = describe::<P>().map_err(|error| Unsuitable::Unreadable(error.to_string()));
+        let proof = source.clone().map(|source| Proof::of(source, parameters.to_datum()));
+        let checked =
+            source.and_then(|source| check(&source, P::faults(&parameters), &encoded(&parameters)));
 
-        Ordering(match checked {
+        let kind = match checked {
             Ok(Checked { id, settings, unenforced }) => {
                 let algorithm = Arc::new(Compiled::<P> { parameters, settings, log });
                 match unenforced {
@@ -113,7 +117,23 @@ impl Ordering {
                 }
             }
             Err(why) => Kind::Unsuitable { name: heardof_core::trace::algorithm_name::<P>(), why },
-        })
+        };
+        Ordering(kind, proof.unwrap_or_default())
+    }
+
+    /// The same ordering, compared with the file that `heardof prove FILE --record` has written:
+    /// `with_proof(include_bytes!("algorithm.proof"))`. A replica refuses to prefer it unless that
+    /// record covers it, or [experiments are allowed](crate::Builder::allow_unproved). An
+    /// [accepted](crate::Builder::accepting) ordering is never refused for its record.
+    #[must_use]
+    pub fn with_proof(self, record: impl AsRef<[u8]>) -> Ordering {
+        Ordering(self.0, self.1.compared(Some(record.as_ref())))
+    }
+
+    /// Why its algorithm is not known to be proved. `None` if its record or the catalogue covers
+    /// it, and for the slots.
+    pub fn unproved(&self) -> Option<&Unproved> {
+        self.1.unproved()
     }
 
     #[cfg(any(test, feature = "testing"))]
@@ -193,17 +213,42 @@ pub(crate) struct Orderings {
     pub(crate) preferred: Ordering,
     pub(crate) accepted: Vec<Ordering>,
     pub(crate) segment_bytes: u64,
+    /// The proof record for the preferred ordering, whenever that is set.
+    pub(crate) record: Option<Arc<[u8]>>,
+    pub(crate) allows_unproved: bool,
 }
 
 impl Default for Orderings {
     fn default() -> Orderings {
-        Orderings { preferred: Ordering::slots(), accepted: vec![], segment_bytes: SEGMENT_BYTES }
+        Orderings {
+            preferred: Ordering::slots(),
+            accepted: vec![],
+            segment_bytes: SEGMENT_BYTES,
+            record: None,
+            allows_unproved: false,
+        }
     }
 }
 
 impl Orderings {
     fn all(&self) -> impl Iterator<Item = &Ordering> {
         std::iter::once(&self.preferred).chain(&self.accepted)
+    }
+
+    pub(crate) fn prefer(&mut self, ordering: Ordering) {
+        self.preferred = self.record.iter().fold(ordering, Ordering::with_proof);
+    }
+
+    pub(crate) fn set_record(&mut self, record: &[u8]) {
+        self.record = Some(record.into());
+        self.prefer(self.preferred.clone());
+    }
+
+    /// Whether the preferred ordering or the `current` one is not known to be proved.
+    pub(crate) fn has_unproved(&self, current: &OrderingId) -> bool {
+        let is_current = |each: &&Ordering| each.algorithm().is_some_and(|(id, _)| id == current);
+        let mut relevant = self.all().find(is_current).into_iter().chain([&self.preferred]);
+        relevant.any(|ordering| ordering.unproved().is_some())
     }
 
     pub(crate) fn check(&self) -> Result<(), String> {
@@ -219,7 +264,11 @@ impl Orderings {
         self.all().try_for_each(|ordering| match &ordering.0 {
             Kind::Unsuitable { name, why } => Err(format!("{name} cannot order a log: {why}")),
             Kind::Slots | Kind::Algorithm(..) | Kind::Unenforced(..) => Ok(()),
-        })
+        })?;
+
+        // An accepted ordering may be the one that the log has to leave, so it needs no proof.
+        let refusal = self.preferred.unproved().and_then(Unproved::refusal);
+        refusal.filter(|_| !self.allows_unproved).map_or(Ok(()), Err)
     }
 
     pub(crate) fn find(&self, wanted: &OrderingId) -> Option<&Arc<dyn Algorithm>> {

@@ -115,6 +115,7 @@ pub struct Health {
     /// It is ready, and no replica has reported more slots than it has applied.
     pub(crate) is_caught_up: bool,
     pub(crate) segment: Segment,
+    pub(crate) is_unproved: bool,
     /// All members prefer another ordering than the current one.
     pub(crate) is_switching: bool,
     pub(crate) abandoned: Option<Cause>,
@@ -153,6 +154,12 @@ impl Health {
     /// [`retry_ordering`](crate::Log::retry_ordering).
     pub fn ordering_abandoned(&self) -> Option<&'static str> {
         self.abandoned.map(Cause::name)
+    }
+
+    /// Whether the current ordering, or the one that this replica prefers, has no
+    /// [proof record](crate::Builder::proof) that covers it.
+    pub fn is_unproved(&self) -> bool {
+        self.is_unproved
     }
 
     /// The first slot of the current segment; 0 before the first seal.

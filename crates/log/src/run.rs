@@ -219,6 +219,9 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     let _operations = CloseOnDrop(&config.control);
     config.listen.check(own).map_err(ReplicaError::Config)?;
     config.orderings.check().map_err(ReplicaError::Config)?;
+    if let Some(why) = config.orderings.preferred.unproved() {
+        config.events.emit(&Event::warn("unproved").with("why", why));
+    }
     let (replica, disk, mut members) = admission.open(config, machine)?;
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);

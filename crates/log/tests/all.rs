@@ -16,6 +16,7 @@ mod on_disk;
 mod operations;
 mod orderings;
 mod processes;
+mod proofs;
 mod requests;
 mod service;
 mod sharing;

@@ -386,6 +386,7 @@ impl Guard {
             is_disk_full: self.is_disk_full,
             unresponsive,
             cluster: self.roster.identity(),
+            is_unproved: false,
         }
     }
 

@@ -81,6 +81,8 @@ mod output;
 mod pacemaker;
 mod pacing;
 #[doc(hidden)]
+pub mod proof;
+#[doc(hidden)]
 pub mod proposer;
 mod resources;
 mod send_queues;
@@ -110,6 +112,7 @@ pub use long_lived::{Attempt, LongLived, Offer};
 pub use monitor::{Monitor, Seen};
 pub use node::Node;
 pub use output::{Alarm, Output};
+pub use proof::{Cause as UnprovedCause, Unproved};
 pub use steady::Steady;
 pub use together::Together;
 

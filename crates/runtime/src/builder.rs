@@ -13,11 +13,11 @@ use heardof_core::ir::transfer::passes_on;
 use heardof_core::ir::typed::Typed;
 use heardof_core::trace::Header;
 use heardof_core::value::digest_bytes;
-use heardof_core::{Pid, Process};
-use heardof_log::shared::{channel, known, panic_message, random_number, thread};
+use heardof_core::{Pid, Process, Value};
+use heardof_log::shared::{PROOFS, channel, known, panic_message, random_number, thread};
 use heardof_log::{Error, MAX_QUEUED, Pending};
 use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, behaviour, serve};
-use heardof_node::{LongLived, Node};
+use heardof_node::{LongLived, Node, Unproved, proof};
 use std::fmt::Display;
 use std::marker::PhantomData;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -37,6 +37,8 @@ pub struct Builder<P> {
     recording: Option<PathBuf>,
     queue_limit: usize,
     rotates: bool,
+    proof: Option<Vec<u8>>,
+    allows_unproved: bool,
     on_event: Box<dyn FnMut(&Event) + Send>,
     algorithm: PhantomData<fn() -> P>,
 }
@@ -59,6 +61,8 @@ impl<P: Described> Runtime<P> {
             recording: None,
             queue_limit: MAX_QUEUED,
             rotates: true,
+            proof: None,
+            allows_unproved: false,
             on_event,
             algorithm: PhantomData,
         }
@@ -75,6 +79,7 @@ pub(crate) struct Checked {
     allows_rotation: bool,
     /// What the proof assumes of the first states, and no process can check.
     unchecked: Vec<Assumption>,
+    unproved: Option<Unproved>,
 }
 
 fn failed(why: impl Display) -> Error {
@@ -92,6 +97,21 @@ impl<P: Described> Builder<P> {
     /// the first start on.
     pub fn record(self, file: impl Into<PathBuf>) -> Self {
         Builder { recording: Some(file.into()), ..self }
+    }
+
+    /// Compares the algorithm with the file that `heardof prove FILE --record` has written:
+    /// `proof(include_bytes!("algorithm.proof"))`. The process does not start if the algorithm has
+    /// changed since, or is not proved. Without a record it starts, reports [`Event::Unproved`], and
+    /// sets `is_unproved` in its [health](Runtime::health). The proved algorithms of the catalogue
+    /// need none.
+    pub fn proof(self, record: impl AsRef<[u8]>) -> Self {
+        Builder { proof: Some(record.as_ref().into()), ..self }
+    }
+
+    /// With `true`, a [proof record](Builder::proof) that does not cover the algorithm is only a
+    /// warning. This is for experiments.
+    pub fn allow_unproved(self, is_allowed: bool) -> Self {
+        Builder { allows_unproved: is_allowed, ..self }
     }
 
     /// Refuses requests while this many bytes of them have no answer. The default is
@@ -219,6 +239,13 @@ impl<P: Described> Builder<P> {
         assumptions::check::<P>(cluster.n(), &parameters)
             .map_err(|why| failed(format!("{} cannot run: {why}", algorithm.name)))?;
 
+        let unproved =
+            proof::check(&algorithm, &parameters.to_datum(), self.proof.as_deref(), PROOFS).err();
+        let refusal = unproved.as_ref().and_then(Unproved::refusal);
+        if let Some(why) = refusal.filter(|_| !self.allows_unproved) {
+            return Err(failed(why));
+        }
+
         // Processes and directories of the two modes refuse each other.
         let in_mode =
             |digest: u64| digest_bytes(format!("{digest:016x} runtime 1 {mode}").as_bytes());
@@ -240,6 +267,7 @@ impl<P: Described> Builder<P> {
             extensions,
             allows_rotation: false,
             unchecked,
+            unproved,
         })
     }
 
@@ -256,7 +284,7 @@ impl<P: Described> Builder<P> {
         W: Work<P, Job = M::Job<P>>,
     {
         let Builder { cluster, storage, queue_limit, on_event, .. } = self;
-        let Checked { options, extensions, unchecked, .. } = checked;
+        let Checked { options, extensions, unchecked, unproved, .. } = checked;
         let options = ServeOptions { storage, seed, ..options };
 
         let inbox = Arc::new(Inbox::new(queue_limit));
@@ -264,6 +292,7 @@ impl<P: Described> Builder<P> {
         let (sender, pending) = channel();
         let mut worker = Worker::new(work, inbox, extensions, on_event);
         worker.unchecked = unchecked;
+        worker.unproved = unproved;
         worker.starter = Some(Box::new((sender, runtime)));
         Prepared { process: Unstarted { cluster, me, options, worker }, started: pending }
     }

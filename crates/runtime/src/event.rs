@@ -4,7 +4,7 @@ use heardof_core::Pid;
 use heardof_core::assumptions::Assumption;
 use heardof_net::Refused;
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
-use heardof_node::{Alarm, Notice};
+use heardof_node::{Alarm, Notice, Unproved};
 use std::fmt;
 
 /// An event for the operator.
@@ -33,6 +33,8 @@ pub enum Event {
     /// The proof assumes this of the first states of all processes, which no process can check. Reported
     /// at each start.
     Unchecked(Assumption),
+    /// No [proof record](crate::Builder::proof) covers the algorithm. Reported at each start.
+    Unproved(Unproved),
 }
 
 impl fmt::Display for Event {
@@ -49,6 +51,7 @@ impl fmt::Display for Event {
             Event::Unchecked(assumption) => {
                 write!(f, "not guaranteed: the proof assumes {assumption}, and nothing checks that")
             }
+            Event::Unproved(why) => write!(f, "warning: {why}"),
             Event::Notice(notice) => write!(f, "{notice}"),
             Event::Refused(refused) => write!(f, "{refused}"),
             Event::MessageDropped(bytes) => {

@@ -51,6 +51,6 @@ pub use handle::{Instances, LongLived, Mode, Runtime};
 pub use heardof_core::describe::Described;
 pub use heardof_log::{Error, MAX_PROPOSAL, MAX_QUEUED, Pending};
 pub use heardof_net::{Cluster, TransportKind};
-pub use heardof_node::{Health, Notice};
+pub use heardof_node::{Health, Notice, Unproved, UnprovedCause};
 pub use outputs::Outputs;
 pub use payload::Payload;

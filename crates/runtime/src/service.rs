@@ -10,7 +10,7 @@ use heardof_log::Error;
 use heardof_log::shared::Sender;
 use heardof_net::{Clients, Extensions, NetError, Refused, Service, Waker};
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
-use heardof_node::{Alarm, App, InstanceId, Join, Node, Notice};
+use heardof_node::{Alarm, App, InstanceId, Join, Node, Notice, Unproved};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -72,6 +72,8 @@ pub(crate) struct Worker<W, J> {
     pub(crate) starter: Option<Box<dyn Starter>>,
     /// The assumptions that are reported with the start.
     pub(crate) unchecked: Vec<Assumption>,
+    /// Reported when the node begins, and in its health.
+    pub(crate) unproved: Option<Unproved>,
     on_event: Box<dyn FnMut(&Event) + Send>,
     failure: Option<Error>,
     jobs: Vec<J>,
@@ -99,6 +101,7 @@ impl<W, J> Worker<W, J> {
             extensions,
             starter,
             unchecked: vec![],
+            unproved: None,
             on_event,
             failure,
             jobs: vec![],
@@ -129,7 +132,9 @@ impl<W, J> Worker<W, J> {
     }
 
     fn publish_health<P: Process>(&self, node: &Node<P>) {
-        self.inbox.publish(node.health().unwrap_or_default());
+        let mut health = node.health().unwrap_or_default();
+        health.is_unproved = self.unproved.is_some();
+        self.inbox.publish(health);
     }
 
     /// Reports what keeps the process from making progress.
@@ -181,6 +186,10 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
     }
 
     fn begin(&mut self, node: &mut Node<P>) {
+        if let Some(why) = self.unproved.clone() {
+            (self.on_event)(&Event::Unproved(why));
+        }
+
         node.drop_messages_above(MAX_LARGE_MESSAGE);
         let begun = self.work.begin(node);
         self.check(begun);

@@ -5,6 +5,7 @@ mod byzantine;
 mod carry_over;
 mod instances;
 mod log;
+mod proofs;
 mod requests;
 mod safeguards;
 mod stable_log;

@@ -43,6 +43,7 @@ chapters! {
     Orderings = "../../../docs/book/src/orderings.md";
     Pictures = "../../../docs/book/src/pictures.md";
     Playground = "../../../docs/book/src/playground.md";
+    ProofRecords = "../../../docs/book/src/proof-records.md";
     Prove = "../../../docs/book/src/prove.md";
     Raft = "../../../docs/book/src/raft.md";
     Recovery = "../../../docs/book/src/recovery.md";

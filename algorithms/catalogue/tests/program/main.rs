@@ -22,6 +22,7 @@ mod modelling;
 mod mutants_proved;
 mod new;
 mod prover_verdicts;
+mod records;
 mod releases;
 mod restarts;
 mod rustc;

@@ -53,6 +53,7 @@ fn the_copy_has_only_what_the_crate_compiles() {
     let all = moved_crate("new_all", "--all-libraries");
     for (path, is_needed, is_library) in [
         ("algorithms/src/stable_log.rs", true, true),
+        ("algorithms/src/catalogue.proof", true, true),
         ("algorithms/src/zab.rs", false, true),
         ("crates/runtime/src/lib.rs", false, true),
         ("crates/log/src/simulation/driver.rs", false, true),

@@ -11,6 +11,7 @@
 //! BLESS=1 cargo test -p heardof-catalogue table -- --include-ignored
 //! ```
 
+use crate::files::folder;
 use heardof_catalogue::registry;
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::components::is_composed;
@@ -24,9 +25,10 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-fn heardof(words: &str) -> Output {
+fn heardof(folder: &Path, words: &str) -> Output {
     Command::new(env!("CARGO_BIN_EXE_heardof"))
         .envs(REPEATABLE)
+        .current_dir(folder)
         .args(words.split_whitespace())
         .output()
         .expect("it runs")
@@ -109,7 +111,7 @@ fn campaigns(names: &BTreeMap<String, String>) -> Campaigns {
 
 /// The table, with links as the catalogue's page needs them.
 fn table() -> String {
-    let (registry, listed) = (registry(), heardof("list --json"));
+    let (registry, listed) = (registry(), heardof(&root(), "list --json"));
     let listed: Value = serde_json::from_slice(&listed.stdout).expect("it prints JSON");
     let mut page = String::from(
         "| algorithm | problem | faults | constraint | predicate of every round | proved | \
@@ -192,11 +194,34 @@ fn the_readme_counts_the_algorithms() {
     assert!(readme.contains(&totals), "README.md does not say `{totals}`");
 }
 
+/// The models of the log's own protocols. No service runs them, so they have no proof record.
+const MODELS: [&str; 2] = ["segment_chain", "forced_seal"];
+
+/// The catalogue ships the records that this proof has written.
+fn assert_records_are_shipped(written: &str) {
+    let is_model = |record: &str| {
+        MODELS.iter().any(|model| record.starts_with(&format!("algorithm {model}\n")))
+    };
+    let records = written.trim_end().split("\n\n").filter(|record| !is_model(record));
+    let expected = Vec::from_iter(records).join("\n\n") + "\n";
+
+    if std::env::var_os("BLESS").is_some() {
+        let path = root().join("algorithms/src/catalogue.proof");
+        return std::fs::write(path, expected).expect("it can be written");
+    }
+    assert_eq!(
+        heardof_algorithms::PROOFS,
+        expected,
+        "BLESS=1 cargo test -p heardof-catalogue table -- --include-ignored"
+    );
+}
+
 /// Safety and liveness of every algorithm, for every n.
 #[test]
 #[ignore = "slow"]
 fn what_is_called_proved_is() {
-    let output = heardof("prove --all --timeout 600s");
+    let here = folder("catalogue_records");
+    let output = heardof(&here, "prove --all --timeout 600s --record=catalogue.proof");
     let (printed, said) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     if said.contains("there is no z3 here (4.8.12 or newer), and") {
@@ -211,4 +236,7 @@ fn what_is_called_proved_is() {
         registry.right().filter(|entry| registry.gap(&entry.name).is_none()).count(),
         "{printed}"
     );
+
+    let written = std::fs::read_to_string(here.join("catalogue.proof")).expect("it was written");
+    assert_records_are_shipped(&written);
 }

@@ -28,6 +28,9 @@ const UNUSED_FEATURES: [(&str, &str); 2] =
 const LOG_ALGORITHMS: [(&str, &str); 3] =
     [("raft", "Raft"), ("slot_voting", "SlotVoting"), ("stable_log", "StableLog")];
 
+/// The proof records of the catalogue, which the log links.
+const PROOFS: &str = "algorithms/src/catalogue.proof";
+
 const HINT: &str = "`heardof new --all-libraries` writes a complete vendor/heardof";
 
 /// How much of the libraries a new crate gets.
@@ -66,7 +69,7 @@ fn is_needed(path: &str) -> bool {
     let is_unused = UNUSED.iter().any(|unused| Path::new(path).starts_with(unused))
         || UNUSED_FEATURES.iter().any(|(_, module)| stem.starts_with(module));
 
-    is_log_algorithm || !is_unused
+    is_log_algorithm || path == PROOFS || !is_unused
 }
 
 /// The files that stand for what was left out, and that say how to get it.
@@ -81,6 +84,7 @@ fn replacements() -> Vec<File> {
     for (module, name) in LOG_ALGORITHMS {
         algorithms += &format!("pub mod {module};\npub use {module}::{name};\n");
     }
+    algorithms += "pub const PROOFS: &str = include_str!(\"catalogue.proof\");\n";
     files.push(("algorithms/src/lib.rs".into(), algorithms.into()));
     files
 }

@@ -45,6 +45,16 @@ impl Assumptions {
         guarantees.into_iter().filter_map(line).chain(numbers).collect()
     }
 
+    /// Each assumption for a proof record. It omits the lines of numbers, which a comment moves.
+    pub fn statements(&self) -> Vec<String> {
+        let one = |assumption: &Assumption| {
+            let text = assumption.to_string();
+            let statement = text.split("; in ").next().unwrap_or_default();
+            format!("{statement} ({})", assumption.guarantee)
+        };
+        self.list.iter().map(one).collect()
+    }
+
     /// The field `assumptions` of `--json`.
     pub fn json(&self) -> Value {
         let one = |assumption: &Assumption| {

@@ -3,6 +3,7 @@
 //! The verdict comes from the ordinary proof of the algorithm with the inferred functions added. A
 //! run of the checker can only lower it.
 
+use super::components::contracts;
 use super::judgement::Judgement;
 use super::{cross_check, write};
 use crate::check::for_proof::Violations;
@@ -11,7 +12,7 @@ use crate::show::now;
 use crate::stage::stage;
 use crate::{Failure, Verdict, args};
 use heardof_check::scope::counted;
-use heardof_core::ir::SpecKind;
+use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_infer::source::joined;
 use heardof_infer::{End, Found, Settings};
 use heardof_prove::prove;
@@ -41,8 +42,8 @@ pub struct Inferred {
 
 /// Where the inferred functions are, or can be put.
 enum Storage {
-    /// In this file.
-    Written(String),
+    /// In this file, which now has this algorithm.
+    Written(String, Box<Algorithm>),
     Writable,
     PrintedOnly,
 }
@@ -105,8 +106,9 @@ pub fn of(
         Storage::PrintedOnly
     };
     if let Some(file) = file.filter(|_| !found.functions.is_empty()) {
-        found.algorithm = write::add(registry, entry, &joined(&found.functions))?;
-        storage = Storage::Written(file.into());
+        let rewritten = write::add(registry, entry, &joined(&found.functions))?;
+        found.algorithm = contracts(&rewritten)?;
+        storage = Storage::Written(file.into(), Box::new(rewritten));
     }
     let extended = (!found.functions.is_empty()).then(|| entry.extended(found.algorithm.clone()));
     Ok(Some(Inferred { found, extended, violations, storage, time: start.elapsed() }))
@@ -123,9 +125,13 @@ impl Inferred {
     pub fn has_functions(&self) -> bool {
         self.extended.is_some()
     }
+    /// The algorithm in the file, if the inferred functions were added to it.
+    pub fn rewritten(&self) -> Option<&Algorithm> {
+        if let Storage::Written(_, algorithm) = &self.storage { Some(algorithm) } else { None }
+    }
     /// The source of the inferred functions, unless they are in the file.
     pub fn unwritten(&self) -> String {
-        if let Storage::Written(_) = self.storage {
+        if let Storage::Written(..) = self.storage {
             String::new()
         } else {
             joined(&self.found.functions)
@@ -164,7 +170,7 @@ impl Inferred {
 
     pub fn print_functions(&self) {
         let place = match &self.storage {
-            Storage::Written(file) => format!(", written to {file}"),
+            Storage::Written(file, _) => format!(", written to {file}"),
             Storage::Writable => ", which --write adds to the file".into(),
             Storage::PrintedOnly => ", for the `#[spec]` block".into(),
         };

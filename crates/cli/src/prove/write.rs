@@ -55,11 +55,11 @@ pub fn add(registry: &Registry, entry: &Entry, functions: &str) -> Result<Algori
     };
     let written = own(heardof_reader::read(Path::new(root), &load, registry.problems()))?;
     replace(path, &text).map_err(|error| failed(error.to_string()))?;
-    contracts(&written.algorithm)
+    Ok(written.algorithm)
 }
 
 /// A link stays a link, and the permissions stay.
-fn replace(path: &Path, text: &str) -> io::Result<()> {
+pub fn replace(path: &Path, text: &str) -> io::Result<()> {
     let target = fs::canonicalize(path)?;
     let (temporary, permissions) = (
         target.with_extension(format!("{}.tmp", std::process::id())),

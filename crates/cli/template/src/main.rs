@@ -3,8 +3,10 @@
 
 mod algorithm;
 
-use heardof_log::{Batches, Builder, Config, Entry, Log, Start, State};
+use heardof_log::{Batches, Builder, Config, Entry, Error, Log, Start, State};
 use serde::{Deserialize, Serialize};
+use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::iterator::Signals;
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
@@ -16,9 +18,13 @@ const USAGE: &str = "expected one of these commands:
   starter serve ID ADDRESS            runs process ID of cluster.toml, with its state in data/ID, \
                      for clients on ADDRESS
   starter serve ID ADDRESS --join ID  the same for a new process, which the second one lets in
+  starter serve .. --allow-unproved   the same with an algorithm that is not proved, as an experiment
   starter recover ID                  makes a stopped process the only member of a new cluster
   starter send ADDRESS set KEY VALUE
   starter send ADDRESS get KEY";
+
+/// What `heardof prove src/algorithm.rs` has proved. The service refuses any other algorithm.
+const PROOF: &[u8] = include_bytes!("algorithm.proof");
 
 /// The longest request, in bytes.
 const MAX_REQUEST: u64 = 64 * 1024;
@@ -75,21 +81,27 @@ fn configure(id: &str) -> Result<Config> {
     Ok(Config::from_cluster_file("cluster.toml", id, format!("data/{id}"))?)
 }
 
-fn serve(id: &str, address: &str, contact: Option<&str>) -> Result<()> {
+fn serve(id: &str, address: &str, options: &[&str]) -> Result<()> {
     let config = configure(id)?;
-    let start = match contact {
-        Some(contact) => Start::Join(config.client_addresses[configure(contact)?.me].clone()),
-        None => Start::Member,
+    let (experiment, options): (Vec<&str>, Vec<&str>) =
+        options.iter().partition(|option| **option == "--allow-unproved");
+    let start = match options[..] {
+        [] => Start::Member,
+        ["--join", contact] => Start::Join(config.client_addresses[configure(contact)?.me].clone()),
+        _ => return Err(USAGE.into()),
     };
 
     let listener = TcpListener::bind(address)
         .map_err(|error| format!("cannot listen on {address}: {error}"))?;
     let log = Builder::new(config)
         .ordered_by::<Algorithm>()
+        .proof(PROOF)
+        .allow_unproved(!experiment.is_empty())
         .start(start)
         .on_event(|event| eprintln!("{event}"))
         .open(Store::default())
         .wait()?;
+    close_on_signal(log.clone())?;
     println!("p{id} serves clients on {}", listener.local_addr()?);
 
     let mut status = log.watch();
@@ -104,10 +116,20 @@ fn serve(id: &str, address: &str, contact: Option<&str>) -> Result<()> {
         }
     });
 
-    // This ends with the error that stops the replica.
     loop {
-        status.wait()?;
+        match status.wait() {
+            Ok(_) => {}
+            Err(Error::Closed) => return Ok(()),
+            Err(error) => return Err(error.into()),
+        }
     }
+}
+
+/// Closes the log on Ctrl-C or SIGTERM, so that the other processes go on without a time-out.
+fn close_on_signal(log: Log<Store>) -> Result<()> {
+    let mut signals = Signals::new([SIGINT, SIGTERM])?;
+    thread::spawn(move || signals.forever().next().map(|_| log.close().wait()));
+    Ok(())
 }
 
 /// The last resort if a majority is lost, or the algorithm commits nothing. Writes that only other
@@ -134,8 +156,7 @@ fn send(address: &str, request: &[&str]) -> Result<()> {
 fn main() -> ExitCode {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let result = match words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        ["serve", id, address] => serve(id, address, None),
-        ["serve", id, address, "--join", contact] => serve(id, address, Some(contact)),
+        ["serve", id, address, ref options @ ..] => serve(id, address, options),
         ["recover", id] => recover(id),
         ["send", address, ref request @ ..] => send(address, request),
         _ => Err(USAGE.into()),

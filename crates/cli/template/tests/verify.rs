@@ -5,6 +5,7 @@
 mod algorithm;
 
 use heardof::cli::{Registry, Verdict};
+use heardof_log::{Batches, Ordering};
 
 /// Runs a command of `heardof` on the compiled algorithm.
 fn assert_holds(command: &[&str]) {
@@ -26,4 +27,14 @@ fn holds_for_three_processes() {
 #[test]
 fn is_proved_for_every_number_of_processes() {
     assert_holds(&["prove", "replicated_log"]);
+}
+
+/// The service makes the same comparison when it starts.
+#[test]
+fn the_proof_record_is_current() {
+    let ordering = Ordering::of::<algorithm::ReplicatedLog<Batches>>()
+        .with_proof(include_bytes!("../src/algorithm.proof"));
+    if let Some(why) = ordering.unproved() {
+        panic!("{why}");
+    }
 }

@@ -533,6 +533,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             protocol,
             is_caught_up,
             segment: self.replica.segment().clone(),
+            is_unproved: self
+                .peers
+                .changes
+                .orderings
+                .has_unproved(&self.replica.segment().ordering),
             is_switching,
             abandoned: self.replica.abandoned().cause_of(&self.replica.support().preferred),
             load: self.load(has_stalled),

@@ -20,6 +20,8 @@ pub struct Health {
     /// The identity of the cluster. `None` until all processes have taken part with a release that
     /// knows identities.
     pub cluster: Option<u64>,
+    /// A runtime has no proof record that covers its algorithm.
+    pub is_unproved: bool,
 }
 
 /// A change of a process's [`Health`], or a peer that it refuses.

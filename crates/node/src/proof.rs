@@ -1,0 +1,179 @@
+//! Proof records: `prove` writes one, and a service compares it with the algorithm that it links.
+//! They guard against mistakes, not against forgery. **No stable API.**
+//!
+//! For example, a record of `Raft<u64>` covers `Raft<Batches>`, but not after an edit of a round or
+//! of the specification.
+
+mod source;
+mod text;
+
+pub use text::{FormatError, Records};
+
+use heardof_core::Datum;
+use heardof_core::ir::{Algorithm, SpecKind};
+use source::Generic;
+use std::fmt;
+
+/// The result of `prove` for one algorithm.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Record {
+    /// The name of the algorithm.
+    pub algorithm: String,
+    /// The command that renews the record.
+    pub command: String,
+    /// The parameters that the proof has fixed, with their values as text.
+    pub parameters: Vec<(String, String)>,
+    /// The proved functions of the specification. There are none after a failed proof.
+    pub proved: Vec<String>,
+    /// What the proof assumes, for readers. The digest covers the functions that state it.
+    pub assumptions: Vec<String>,
+    /// For readers, too: it depends on the type arguments, and omits the specification.
+    fingerprint: u64,
+    digest: u64,
+    generics: Vec<Generic>,
+}
+
+/// Why an algorithm does not count as proved.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Unproved {
+    /// The name of the algorithm.
+    pub algorithm: String,
+    /// What is missing.
+    pub cause: Cause,
+    /// The command that renews its record, if it has one.
+    pub command: Option<String>,
+}
+
+/// What an [`Unproved`] algorithm lacks.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Cause {
+    /// The program passes no record. That is only a warning.
+    NoRecord,
+    /// The record cannot be parsed.
+    Unreadable(FormatError),
+    /// The record is about other algorithms.
+    NotListed,
+    /// The source has changed since the proof.
+    Edited,
+    /// The source has changed, or this type parameter has another argument than in the proof.
+    TypeArgument(String),
+    /// The proof covers only this value of a parameter, such as `f=1`.
+    Parameter(String),
+    /// The last proof of this source has failed.
+    Failed,
+    /// The record does not list this property as proved.
+    Property(String),
+}
+
+impl Record {
+    /// The record of `algorithm`, with nothing proved yet.
+    pub fn new(algorithm: &Algorithm, command: String) -> Record {
+        let (digest, generics) = source::identify(algorithm);
+        Record {
+            algorithm: algorithm.name.clone(),
+            command,
+            fingerprint: algorithm.fingerprint(),
+            digest,
+            generics,
+            ..Record::default()
+        }
+    }
+
+    /// Whether it was made for this source, with type arguments that cover those of `algorithm`.
+    pub fn is_about(&self, algorithm: &Algorithm) -> bool {
+        source::matches(algorithm, self.digest, &self.generics)
+    }
+
+    fn check(&self, algorithm: &Algorithm, parameters: &Datum) -> Result<(), Cause> {
+        if !self.is_about(algorithm) {
+            let fixed = source::fixed_type_parameter(algorithm, &self.generics);
+            return Err(fixed.map_or(Cause::Edited, Cause::TypeArgument));
+        }
+        if self.proved.is_empty() {
+            return Err(Cause::Failed);
+        }
+
+        for (name, value) in &self.parameters {
+            if parameters.field(name).map(Datum::to_string).as_ref() != Some(value) {
+                return Err(Cause::Parameter(format!("{name}={value}")));
+            }
+        }
+
+        // A service recognises its claims by their form, under any name. So it demands all.
+        let mut properties = algorithm.specs.iter().filter(|spec| spec.kind == SpecKind::Property);
+        let open = properties.find(|property| !self.proved.contains(&property.name));
+        open.map_or(Ok(()), |property| Err(Cause::Property(property.name.clone())))
+    }
+}
+
+/// Succeeds if the `given` records, or those of the `catalogue`, prove all properties of `algorithm`
+/// with these parameters.
+///
+/// # Errors
+/// What the given records lack.
+pub fn check(
+    algorithm: &Algorithm,
+    parameters: &Datum,
+    given: Option<&[u8]>,
+    catalogue: &str,
+) -> Result<(), Unproved> {
+    let unproved = |cause, command| Unproved { algorithm: algorithm.name.clone(), cause, command };
+    let check_in = |bytes| {
+        let records =
+            Records::parse(bytes).map_err(|error| unproved(Cause::Unreadable(error), None))?;
+        let record = records.get(&algorithm.name).ok_or(unproved(Cause::NotListed, None))?;
+        let checked = record.check(algorithm, parameters);
+        checked.map_err(|cause| unproved(cause, Some(record.command.clone())))
+    };
+
+    // An edited copy of a catalogue's algorithm has its name, and is as unknown as any other.
+    check_in(catalogue.as_bytes())
+        .or_else(|_| given.map_or(Err(unproved(Cause::NoRecord, None)), check_in))
+}
+
+impl Unproved {
+    /// Why a service does not start, unless it allows experiments. `None` without a record, so that
+    /// programs from before the records keep working.
+    #[doc(hidden)]
+    pub fn refusal(&self) -> Option<String> {
+        (self.cause != Cause::NoRecord)
+            .then(|| format!("{self}; for an experiment, set `Builder::allow_unproved`"))
+    }
+}
+
+impl fmt::Display for Unproved {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Unproved { algorithm, cause, command } = self;
+        write!(f, "{algorithm} is not known to be proved: {cause}; ")?;
+
+        let command = command.as_deref().unwrap_or("heardof prove FILE --record");
+        match cause {
+            Cause::NoRecord => write!(f, "run `{command}`, and pass the file to `Builder::proof`"),
+            _ => write!(f, "run `{command}` in its crate until it succeeds, and build again"),
+        }
+    }
+}
+
+impl std::error::Error for Unproved {}
+
+impl fmt::Display for Cause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Cause::NoRecord => f.write_str("the program has no proof record for it"),
+            Cause::Unreadable(error) => write!(f, "its proof record is unreadable ({error})"),
+            Cause::NotListed => f.write_str("the proof record does not list it"),
+            Cause::Edited => f.write_str("its source has changed since the proof"),
+            Cause::TypeArgument(name) => write!(
+                f,
+                "its source has changed since the proof, or the proof does not cover this type as \
+                 `{name}`"
+            ),
+            Cause::Parameter(value) => write!(f, "its proof covers only `{value}`"),
+            Cause::Failed => f.write_str("its last proof has failed"),
+            Cause::Property(name) => write!(f, "its proof record lacks the claim `{name}`"),
+        }
+    }
+}

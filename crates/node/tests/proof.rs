@@ -1,0 +1,210 @@
+//! A proof record covers its source with other type arguments, and nothing else.
+
+use heardof::core::ir::components::Component;
+use heardof::core::ir::text::parse_functions;
+use heardof::core::ir::{Algorithm, Expr, ExprNode, Speaks, SpecKind, SpecText};
+use heardof::core::{Datum, Described, Phase, Set, Sort, describe};
+use heardof_algorithms::*;
+use heardof_node::proof::{Cause, FormatError, Record, Records, check};
+
+fn source<P: Described>() -> Algorithm {
+    describe::<P>().unwrap()
+}
+
+/// The file after a successful proof, and after this change of the record.
+fn recorded(algorithm: &Algorithm, change: impl FnOnce(&mut Record)) -> String {
+    let mut record = Record::new(algorithm, "heardof prove a.rs --record".into());
+    record.proved = algorithm.specs.iter().map(|spec| spec.name.clone()).collect();
+    change(&mut record);
+
+    let mut records = Records::default();
+    records.insert(record);
+    assert_eq!(Records::parse(records.to_string().as_bytes()).as_ref(), Ok(&records));
+    records.to_string()
+}
+
+fn cause(algorithm: &Algorithm, file: impl AsRef<[u8]>) -> Option<Cause> {
+    check(algorithm, &Datum::Unit, Some(file.as_ref()), "").err().map(|why| why.cause)
+}
+
+/// The records of the catalogue are from the reader, with numbers as values.
+#[test]
+#[ignore = "slow"]
+fn the_catalogue_is_proved_with_any_type_arguments() {
+    for algorithm in [
+        source::<Raft<String>>(),
+        source::<Raft<usize>>(),
+        source::<StableLog<Option<u64>>>(),
+        source::<LastVoting<bool>>(),
+        source::<LastVoting<Phase>>(),
+        source::<LastVoting<u8>>(),
+        source::<Hotstuff<u32>>(),
+        source::<Hotstuff<(String, u64)>>(),
+        source::<LatticeAgreement<Set<String>>>(),
+        source::<LatticeAgreement<Set<u8>>>(),
+        source::<OrSet<u32>>(),
+        source::<VectorVoting<String>>(),
+        source::<VectorVoting<usize>>(),
+        source::<OneStepConsensus<(u8, bool)>>(),
+        source::<ConsensusCommit>(),
+    ] {
+        let arguments = Vec::from_iter(algorithm.type_parameters());
+        assert_eq!(check(&algorithm, &Datum::Unit, None, PROOFS), Ok(()), "{arguments:?}");
+    }
+}
+
+#[test]
+fn every_edit_but_a_comment_outdates_a_record() {
+    fn truth() -> Result<Expr, String> {
+        Ok(Expr::new(ExprNode::Bool(true)))
+    }
+    fn assumption() -> SpecText {
+        SpecText {
+            name: "few".into(),
+            kind: SpecKind::Resilience,
+            speaks: Speaks::Size,
+            problem: None,
+            doc: String::new(),
+            function: parse_functions("(fn few (n q) (op < n 2))").unwrap().remove(0),
+        }
+    }
+
+    let file = recorded(&source::<LastVoting<u64>>(), |_| ());
+    let linked = source::<LastVoting<String>>();
+    assert_eq!(cause(&Algorithm { doc: "Another.".into(), ..linked.clone() }, &file), None);
+
+    let edits: [fn(&mut Algorithm); 7] = [
+        |a| a.rounds[0].update.body = truth(),
+        |a| a.rounds[0].ready = None,
+        |a| a.specs[0].function.body = truth(),
+        |a| a.specs.push(assumption()),
+        |a| a.specs.last_mut().unwrap().kind = SpecKind::Initial,
+        |a| a.fields[0].sort = Sort::Bool,
+        |a| a.transferable ^= true,
+    ];
+    for (k, edit) in edits.into_iter().enumerate() {
+        let mut edited = linked.clone();
+        edit(&mut edited);
+        assert_eq!(cause(&edited, &file), Some(Cause::Edited), "edit {k}");
+    }
+}
+
+#[test]
+fn the_specification_of_a_component_counts() {
+    let mut algorithm = source::<ConsensusCommit>();
+    let file = recorded(&algorithm, |_| ());
+    let specs = Component::all(&algorithm).remove(0).algorithm.specs;
+    let name = &specs.last().unwrap().name;
+
+    let (_, stored, _) = algorithm.generics.last_mut().unwrap();
+    *stored = stored.replace(&format!("(fn {name}"), &format!("(fn {}", name.to_uppercase()));
+    assert_ne!(Component::all(&algorithm)[0].algorithm.specs, specs);
+    assert_eq!(cause(&algorithm, &file), Some(Cause::Edited));
+}
+
+/// An algorithm `Counter<V>` whose field `count` has this type.
+macro_rules! counter {
+    ($module:ident, $count:ty) => {
+        mod $module {
+            use heardof::prelude::*;
+
+            type Count = $count;
+
+            #[derive(State)]
+            pub struct Counter<V> {
+                pub value: V,
+                pub count: Count,
+            }
+
+            #[process]
+            impl<V: Value> Process for Counter<V> {
+                type Input = V;
+                type Rounds = (Tick,);
+                fn init(value: V, _ctx: &Context) -> Self {
+                    Self { value, count: 0 }
+                }
+            }
+
+            pub struct Tick;
+
+            #[round]
+            impl<V: Value> Round<Counter<V>> for Tick {
+                type Message = ();
+                fn send(_p: &Counter<V>, _ctx: &Context) -> Outbox<()> {
+                    silent()
+                }
+                fn update(p: &mut Counter<V>, _mailbox: &Mailbox<()>, _ctx: &Context) {
+                    p.count += 1;
+                }
+            }
+
+            #[spec]
+            impl<V: Value> Counter<V> {
+                #[property]
+                pub fn keeps(old: &System<Self>, new: &System<Self>) -> bool {
+                    new.forall(|i| new[i].value == old[i].value)
+                }
+            }
+        }
+    };
+}
+
+counter!(wide, u64);
+counter!(narrow, u8);
+
+#[test]
+fn a_narrowed_number_does_not_pass_for_the_type_argument() {
+    let file = recorded(&source::<wide::Counter<u64>>(), |_| ());
+    assert_eq!(cause(&source::<wide::Counter<u8>>(), &file), None);
+    assert_eq!(cause(&source::<narrow::Counter<u8>>(), &file), Some(Cause::Edited));
+    assert_eq!(cause(&source::<narrow::Counter<u64>>(), &file), Some(Cause::Edited));
+}
+
+#[test]
+fn a_proof_with_few_values_covers_no_other_type() {
+    let proved = source::<wide::Counter<bool>>();
+    let file = recorded(&proved, |_| ());
+    assert_eq!(cause(&proved, &file), None);
+    assert_eq!(cause(&source::<wide::Counter<u8>>(), &file), Some(Cause::TypeArgument("V".into())));
+}
+
+#[test]
+fn a_record_needs_every_property_and_the_linked_parameters() {
+    let algorithm = source::<wide::Counter<u64>>();
+    let failed = recorded(&algorithm, |record| record.proved.clear());
+    assert_eq!(cause(&algorithm, failed), Some(Cause::Failed));
+    let partial = recorded(&algorithm, |record| record.proved = vec!["other".into()]);
+    assert_eq!(cause(&algorithm, partial), Some(Cause::Property("keeps".into())));
+
+    let fixed = recorded(&algorithm, |record| record.parameters.push(("f".into(), "1".into())));
+    for (f, expected) in [(1, None), (2, Some(Cause::Parameter("f=1".into())))] {
+        let parameters = Datum::Struct("Faulty", &["f"], vec![Datum::Nat(f)].into());
+        let checked = check(&algorithm, &parameters, Some(fixed.as_bytes()), "");
+        assert_eq!(checked.err().map(|why| why.cause), expected);
+    }
+}
+
+#[test]
+fn a_file_is_read_as_editors_save_it_and_damage_is_refused() {
+    let algorithm = source::<wide::Counter<u64>>();
+    let file = recorded(&algorithm, |_| ());
+    let windows = format!("\u{feff}{}", file.replace('\n', "\r\n"));
+    assert_eq!(cause(&algorithm, &windows), None);
+    for unit in [u16::to_le_bytes, u16::to_be_bytes] {
+        assert_eq!(cause(&algorithm, Vec::from_iter(windows.encode_utf16().flat_map(unit))), None);
+    }
+
+    let next_line = FormatError::Line(file.lines().count() + 1);
+    for (text, expected) in [
+        (String::new(), Cause::NotListed),
+        (file.replace("proof 1", "proof 2"), Cause::Unreadable(FormatError::Header)),
+        (format!("<<<<<<< HEAD\n{file}"), Cause::Unreadable(FormatError::Line(1))),
+        (format!("{file}unless n > 3\n"), Cause::Unreadable(next_line.clone())),
+        (format!("{file}algorithm counter\n"), Cause::Unreadable(next_line)),
+    ] {
+        assert_eq!(cause(&algorithm, &text), Some(expected), "{text}");
+    }
+    for length in 0..file.trim_end().len() {
+        assert_ne!(cause(&algorithm, &file[..length]), None, "{}", &file[..length]);
+    }
+}
