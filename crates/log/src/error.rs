@@ -85,8 +85,7 @@ pub(crate) enum ReplicaError {
     #[error(
         "the log is ordered by {0}, which this program lacks; start the program that has it, or \
          link it with `Builder::accepting`. Three or more members can also change their algorithm \
-         by restarting one at a time, unless it commits nothing: that takes a recovery. \
-         The stored data is intact"
+         by restarting one at a time. The stored data is intact"
     )]
     UnknownOrdering(OrderingId),
     #[error(

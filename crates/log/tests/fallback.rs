@@ -1,6 +1,6 @@
 //! Real replicas whose algorithm stalls, halts or panics after a few entries.
 
-use crate::cluster::{Command, Counters, add, configs};
+use crate::cluster::{Counters, add, configs};
 use crate::members::{folder, with_disks};
 use brittle::{Brittle, Flaw};
 use heardof_algorithms::StableLog;
@@ -128,7 +128,7 @@ fn count_to(logs: &[Log<Counters>], totals: std::ops::RangeInclusive<u64>) {
 #[ignore = "slow"]
 fn the_log_goes_on_with_the_slots_after_each_kind_of_failure() {
     let cases = [
-        (3, true, STALLS, "stall"),
+        (2, false, STALLS, "stall"),
         (3, true, HALTS, "halt"),
         (3, false, PANICS, "panic"),
         (1, true, PANICS, "panic"),
@@ -185,46 +185,13 @@ fn an_abandoned_algorithm_returns_only_when_an_operator_asks() {
 
 #[test]
 #[ignore = "slow"]
-fn a_member_that_was_closed_reports_without_the_algorithm() {
-    let configs = impatient(with_disks(3, &folder("closed-and-stalled")));
-    let mut logs = open(&configs, &brittle(STALLS));
-    await_ordering(&logs, "brittle", None);
-    count_to(&logs, 1..=2);
-
-    // Without that member, the others must not end the segment.
-    close(logs.split_off(2));
-    let mut total = 2;
-    let open_command = loop {
-        total += 1;
-        let mut command = Box::pin(logs[0].propose(Command::Add("a".into(), 1)));
-        let mut context = std::task::Context::from_waker(std::task::Waker::noop());
-        let mut is_answered = false;
-        wait_until("an answer or a stall", || {
-            is_answered = command.as_mut().poll(&mut context).is_ready();
-            is_answered || logs[0].metrics().get("stalled") == Some(1)
-        });
-        if !is_answered {
-            break command;
-        }
-    };
-    assert_eq!(logs[0].status().health.ordering(), "brittle");
-
-    logs.extend(open(&configs[2..], &Ordering::slots()));
-    await_ordering(&logs[..2], "slots", Some("stall"));
-    wait_until("the open command is applied", || {
-        logs[2].read(|state| state.counts["a"]).wait() == Ok(total)
-    });
-    drop(open_command);
-}
-
-#[test]
-#[ignore = "slow"]
 #[cfg(feature = "testing")]
 fn the_kit_reports_an_algorithm_that_the_log_has_to_leave() {
     for (flaw, expected) in [(PANICS, "overflow"), (HALTS, "halted")] {
         let ordering = brittle(Flaw { limit: 2, ..flaw });
         let kit = heardof_log::testing::Kit::state(Counters::default).ordering(ordering);
-        let result = kit.seeds(0..1).generate(|_| Command::Add("a".into(), 1)).run();
+        let result =
+            kit.seeds(0..1).generate(|_| crate::cluster::Command::Add("a".into(), 1)).run();
         let failure = result.expect_err(expected);
         assert!(failure.detail.contains(expected), "{failure}");
     }

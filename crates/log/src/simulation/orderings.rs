@@ -41,6 +41,7 @@ pub fn run_ordered(ordering: &str, kind: Kind, seed: u64, is_traced: bool) -> Co
 
 #[cfg(test)]
 mod tests {
+    use super::super::failing_node::{Failure, Flaw};
     use super::super::resources::run_under;
     use super::super::world::{Crash, Shape, World};
     use super::super::{MS, TIMEOUT};
@@ -166,6 +167,37 @@ mod tests {
                     "{ordering:?} without {down:?}: {seals} seals, {silence} ns"
                 );
             }
+        }
+    }
+
+    /// After a kill, only the algorithm can tell what the rounds of that member have committed.
+    #[test]
+    #[ignore = "slow"]
+    fn a_member_reports_without_the_algorithm_only_after_a_close() {
+        for is_closed in [true, false] {
+            let mut world = cluster(&STABLE_LOG);
+            world.load = Some(2 * TIMEOUT);
+            world.run_for(10 * TIMEOUT);
+
+            let flaw = Flaw { failure: Failure::Stall, events_left: 0 };
+            world.hosts.iter().for_each(|host| host.machine.flaw.set(Some(flaw)));
+            world.oracle.borrow_mut().allows_failures = true;
+            world.run_for(2 * TIMEOUT);
+            if is_closed {
+                world.terminate(2)
+            } else {
+                world.crash(2, Crash::Process)
+            }
+            let program = world.hosts[2].machine.orderings.take();
+            world.start(2);
+
+            let has_left = |world: &World| world.hosts[0].view().has_abandoned;
+            assert_eq!(world.run_until(500 * TIMEOUT, has_left), is_closed);
+            world.crash(2, Crash::Power);
+            world.hosts[2].machine.orderings.replace(program);
+            world.start(2);
+            assert!(world.run_until(500 * TIMEOUT, has_left));
+            world.check();
         }
     }
 
