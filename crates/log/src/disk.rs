@@ -1,9 +1,10 @@
 //! The storage of a replica: journals, and a snapshot of the state before them. `files` lists what
 //! a data directory contains.
 //!
-//! The next journal is prepared while the current one is in use. When the journals have grown long,
-//! a snapshot for the start of the next journal is written in the background; it makes the older
-//! files obsolete. Replicas that started together stagger their snapshots.
+//! The next journal is prepared while the current one is in use, with a size that follows the use
+//! (`sizes`). When the journals have grown long, a snapshot for the start of the next journal is
+//! written in the background; it makes the older files obsolete. Replicas that started together
+//! stagger their snapshots.
 //!
 //! Once the disk has filled up, the log saves space: it prepares and reuses no files, and writes
 //! snapshots often enough that journals take a quarter of the space that the log had. If the
@@ -14,6 +15,7 @@ mod files;
 mod journal_file;
 mod load;
 mod offline;
+mod sizes;
 mod snapshots;
 
 pub(crate) use offline::Purpose;
@@ -27,23 +29,19 @@ use crate::journal::{Journal, RoundEntry, Seat, StoredRounds, Write};
 use crate::machine::StateMachine;
 use crate::ordering::Orderings;
 use crate::replica::{CommitTimer, Past, Replica, Vote};
-use files::{Files, JOURNAL_BYTES, RESERVE, is_full};
+use files::{Files, RESERVE, is_full};
 use heardof_net::NetError;
 use heardof_node::InstanceId;
 use heardof_node::storage::Owner;
 use journal_file::{GROWTH_BYTES, JournalFile, Layout, NextJournal};
 use load::{Loaded, Loader, Restoring, load};
+use sizes::JOURNAL_BYTES;
 use snapshots::{Snapshots, journal_limit};
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// The size of the journal after a restart. It is needed at once, and so is smaller than the
-/// others.
-const RESTART_JOURNAL_BYTES: u64 = 8 << 20;
-/// The next journal begins when the current one has this much space left.
-const SWITCH_BYTES: u64 = 2 << 20;
 /// The first [protocol](crate::cluster::PROTOCOL) whose release reads stamped journals.
 const STAMPS_PROTOCOL: u32 = 4;
 /// The pause before a write to a full disk is tried again, and before the next attempt to free
@@ -288,17 +286,18 @@ impl Disk {
 
     fn begin_journal<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> io::Result<()> {
         let is_new = self.is_new();
+        let mut last_bytes = 0;
         if !is_new {
             // A killed process may have left its last write in the cache. This journal builds on it.
             let last = self.files.path("journal", self.filled.end - 1);
-            self.files.open(&last, Mode::Write)?.sync_data()?;
+            let mut last = self.files.open(&last, Mode::Write)?;
+            last.sync_data()?;
+            last_bytes = last.length()?;
         }
         self.files.create_reserve()?;
-        // No client waits yet for a replica on its first start.
-        let sizes = [JOURNAL_BYTES, RESTART_JOURNAL_BYTES].map(|size| self.files.env.scaled(size));
         let path = self.temporary_path();
-        let file =
-            JournalFile::create(&self.files, path, if is_new { &sizes } else { &sizes[1..] })?;
+        let size = sizes::first(&self.files.env, last_bytes);
+        let file = JournalFile::create(&self.files, path, Some(size))?;
         let has_no_space = file.capacity == 0;
         let votes = std::mem::take(&mut self.votes);
         let (journal, first) = Journal::with_rounds(&self.owner, replica, votes, &self.rounds);
@@ -534,16 +533,17 @@ impl Disk {
         if used <= quarter && !needs_snapshot && self.next.is_none() {
             return Ok(vec![]);
         }
-        let [size, margin] =
-            [JOURNAL_BYTES, SWITCH_BYTES].map(|bytes| self.files.env.scaled(bytes));
+        let next = self.next.take().unwrap_or_else(|| {
+            let path = self.temporary_path();
+            let size = sizes::next(&self.files.env, used, capacity);
+            NextJournal::start(&self.files, path, self.layout, size)
+        });
+        let size = next.size;
+        let margin = sizes::margin(&self.files.env, capacity);
         // Preparing starts after a quarter of the current journal, and ends shortly before that is
         // used up.
         let due = size * (used + self.segment_bytes()).saturating_sub(quarter)
             / (capacity - quarter).saturating_sub(2 * margin).max(1);
-        let next = self.next.take().unwrap_or_else(|| {
-            let path = self.temporary_path();
-            NextJournal::start(&self.files, path, self.layout)
-        });
         let next = next.request(if needs_snapshot { size } else { due });
         // A large segment must not be copied from journal to journal without progress in between.
         let is_used_up = has_written
@@ -598,7 +598,7 @@ impl Disk {
         let uses_reserve = self.stuck.is_some()
             && self.files.env.files.remove(&self.files.directory.join(RESERVE)).is_ok();
         let path = self.temporary_path();
-        match JournalFile::create(&self.files, path, &[])
+        match JournalFile::create(&self.files, path, None)
             .and_then(|file| self.switch(replica, file))
         {
             Ok(resumed) => {

@@ -20,6 +20,7 @@ mod proofs;
 mod requests;
 mod service;
 mod sharing;
+mod space;
 mod subscriptions;
 mod versions;
 mod volatile;

@@ -6,7 +6,7 @@
 //! | `journal.7`, `journal.8` .. | votes and decisions. A journal gets its name after its first write is durable |
 //! | `journals.2-9` | empty. Says that the journals before 9 were begun, and that those from 2 on end in filler |
 //! | `new.7`, `next.3` | a snapshot and a journal that are not ready |
-//! | `spare.2` | an obsolete journal, kept for reuse: deleting a large file stalls the file system |
+//! | `spare.2` | a large obsolete journal, kept for reuse: deleting a large file stalls the file system |
 //! | `reserve` | space that is given up when the disk is full |
 //! | `diverged` | the reason why no replica may start from this directory |
 //! | `restoring` | empty. Says that a restore has not finished |
@@ -15,6 +15,7 @@
 
 pub(super) use heardof_net::files::is_full;
 
+use super::sizes::JOURNAL_BYTES;
 use crate::environment::Environment;
 use crate::fs::{File, Lock, Mode};
 use crate::journal::FILLER;
@@ -27,8 +28,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-/// The size of a journal.
-pub(super) const JOURNAL_BYTES: u64 = 32 << 20;
 /// The pause after each part of a background write. Votes wait for the same disk.
 const PAUSE: Duration = Duration::from_millis(5);
 pub(super) const RESERVE: &str = "reserve";
@@ -213,13 +212,13 @@ impl Files {
         Ok(())
     }
 
-    /// Removes what the snapshot with this number replaces. Up to `max_spares` journals are kept
-    /// for reuse.
+    /// Removes what the snapshot with this number replaces. Up to `max_spares` journals of the
+    /// full size are kept for reuse.
     pub(super) fn remove_obsolete(&self, snapshot: u64, max_spares: u64) -> io::Result<()> {
         let mut spares = self.numbers("spare")?.len() as u64;
         for name in ["journal", "snapshot"] {
             for old in self.numbers(name)?.into_iter().filter(|old| *old < snapshot) {
-                if name == "journal" && spares < max_spares {
+                if name == "journal" && spares < max_spares && self.has_full_size(old)? {
                     spares += 1;
                     self.env.files.rename(&self.path(name, old), &self.path("spare", old))?;
                 } else {
@@ -228,6 +227,11 @@ impl Files {
             }
         }
         Ok(())
+    }
+
+    fn has_full_size(&self, journal: u64) -> io::Result<bool> {
+        let length = self.open(&self.path("journal", journal), Mode::Read)?.length()?;
+        Ok(length >= self.env.scaled(JOURNAL_BYTES))
     }
 
     /// Frees a file in parts: gigabytes at once would hold up the syncs of votes.

@@ -1,7 +1,8 @@
 //! The file of a journal. It has its full length before it is used, so that a sync has to write no
 //! metadata. A new file is filled for that; an obsolete stamped journal is only checked.
 
-use super::files::{Files, JOURNAL_BYTES, fill, is_full};
+use super::files::{Files, fill, is_full};
+use super::sizes::JOURNAL_BYTES;
 use crate::environment::{Job, Worker, lock};
 use crate::fs::{File, Mode};
 use crate::journal::{FILLER, Generation, SECTOR, Stamper, TRAILER};
@@ -39,8 +40,12 @@ pub(super) struct JournalFile {
 }
 
 impl JournalFile {
-    /// Creates a plain file with the first of these sizes that fits, or an empty one.
-    pub(super) fn create(files: &Files, path: PathBuf, sizes: &[u64]) -> io::Result<JournalFile> {
+    /// Creates a plain file of this size if that fits, or else an empty one.
+    pub(super) fn create(
+        files: &Files,
+        path: PathBuf,
+        size: Option<u64>,
+    ) -> io::Result<JournalFile> {
         let mut file = JournalFile {
             file: files.open(&path, Mode::Create)?,
             stamper: None,
@@ -48,13 +53,10 @@ impl JournalFile {
             used: 0,
             capacity: 0,
         };
-        for size in sizes {
-            match file.grow(*size) {
-                Err(error) if is_full(&error) => {}
-                result => return result.map(|()| file),
-            }
+        match size.map(|size| file.grow(size)) {
+            Some(Err(error)) if !is_full(&error) => Err(error),
+            _ => Ok(file),
         }
-        Ok(file)
     }
 
     fn grow(&mut self, bytes: u64) -> io::Result<()> {
@@ -101,6 +103,8 @@ pub(super) struct NextJournal {
     files: Files,
     path: PathBuf,
     file: Arc<Mutex<io::Result<Draft>>>,
+    /// The length that the file gets.
+    pub(super) size: u64,
     /// How many bytes the job has been told to prepare.
     requested: u64,
     /// How many requested parts the job has not begun.
@@ -114,18 +118,22 @@ enum Stage {
 }
 
 impl NextJournal {
-    /// Begins with a spare file, if there is one.
-    pub(super) fn start(files: &Files, path: PathBuf, layout: Layout) -> NextJournal {
+    /// Begins a file of this size. A spare file takes its space anyway, so that is used whole.
+    pub(super) fn start(files: &Files, path: PathBuf, layout: Layout, size: u64) -> NextJournal {
+        let has_spare = files.numbers("spare").is_ok_and(|spares| !spares.is_empty());
+        let size = if has_spare { files.env.scaled(JOURNAL_BYTES) } else { size };
+
         let file = Arc::new(Mutex::new(Err(io::Error::other("the next journal is not open yet"))));
         let worker = files.env.system.worker();
         let (job_files, job_path, job_file) = (files.clone(), path.clone(), file.clone());
         worker.submit(Box::new(move || {
-            *lock(&job_file) = Draft::open(&job_files, &job_path, layout)
+            *lock(&job_file) = Draft::open(&job_files, &job_path, layout, size)
         }));
         NextJournal {
             files: files.clone(),
             path,
             file,
+            size,
             requested: 0,
             backlog: Arc::default(),
             stage: Stage::Filling(worker),
@@ -135,7 +143,7 @@ impl NextJournal {
     /// Lets the job prepare the first `bytes` of the file.
     pub(super) fn request(mut self, bytes: u64) -> NextJournal {
         let Stage::Filling(worker) = self.stage else { return self };
-        let size = self.files.env.scaled(JOURNAL_BYTES);
+        let size = self.size;
         let part = PART_BYTES.min(size / 4);
         while self.requested + part <= bytes.min(size) {
             self.requested += part;
@@ -197,13 +205,13 @@ struct Draft {
 }
 
 impl Draft {
-    fn open(files: &Files, path: &Path, layout: Layout) -> io::Result<Draft> {
+    fn open(files: &Files, path: &Path, layout: Layout, size: u64) -> io::Result<Draft> {
         if let Some(spare) = files.numbers("spare")?.first() {
             // Durably, for its old name must not come back with new content.
             files.rename(&files.path("spare", *spare), path)?;
         }
         let mut file = files.open(path, Mode::Write)?;
-        let old_bytes = file.length()?.min(files.env.scaled(JOURNAL_BYTES));
+        let old_bytes = file.length()?.min(size);
         file.set_length(old_bytes)?;
 
         let mut draft = Draft { file, generation: None, old_bytes, prepared: 0 };

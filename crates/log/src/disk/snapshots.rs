@@ -1,7 +1,8 @@
 //! When a snapshot replaces the journals, and the background job that writes it.
 
-use super::files::{JOURNAL_BYTES, is_full};
-use super::{Disk, SWITCH_BYTES};
+use super::Disk;
+use super::files::is_full;
+use super::sizes::{JOURNAL_BYTES, SWITCH_BYTES};
 use crate::environment::{Environment, Job};
 use crate::error::{MachineStep, ReplicaError};
 use crate::fs::Mode;

@@ -143,7 +143,7 @@ fn journals_that_reach_the_last_byte_are_replaced_by_a_snapshot() {
     let mut host = Host::start(&small.0);
     host.goes_on(0..100);
     small.fill("other");
-    // Twice the room of the first journal.
+    // More than the whole disk.
     host.goes_on(100..2300);
     let Host { disk, replica: before, .. } = host;
     drop(disk);

@@ -1,0 +1,48 @@
+//! The space that a data directory takes.
+
+use crate::cluster::{Command, add, open};
+use crate::members::{folder, with_disks};
+use heardof_test_support::wait_until;
+use std::path::Path;
+
+const MB: u64 = 1 << 20;
+
+/// The lengths of the files whose names begin with this.
+fn lengths(directory: &Path, prefix: &str) -> impl Iterator<Item = u64> {
+    let files = std::fs::read_dir(directory).expect("it exists").flatten();
+    let named = files.filter(move |file| file.file_name().to_string_lossy().starts_with(prefix));
+    // The replica may have removed a file meanwhile.
+    named.flat_map(|file| file.metadata()).map(|file| file.len())
+}
+
+#[test]
+fn an_idle_log_stays_small_through_restarts_and_snapshots() {
+    let folder = folder("space-idle");
+    let configs = with_disks(1, &folder);
+    for count in 1..=3 {
+        let log = open(&configs).remove(0);
+        assert_eq!(add(&log, "a", 1), Ok(count));
+        log.snapshot().wait().expect("there is room");
+        log.close().wait().expect("it ends");
+
+        let bytes: u64 = lengths(&folder.join("0"), "").sum();
+        assert!(bytes < 7 * MB, "{bytes} bytes after start {count}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_busy_log_soon_has_large_journals() {
+    let folder = folder("space-busy");
+    let log = open(&with_disks(1, &folder)).remove(0);
+    let write = || log.propose(Command::Text("x".repeat(20_000))).wait().expect("it is executed");
+    while write() < 7 * MB {}
+
+    // It is prepared in the background, and begins with a write.
+    wait_until("a journal has the full size", || {
+        write();
+        lengths(&folder.join("0"), "journal.").any(|length| length >= 32 * MB)
+    });
+    assert!(lengths(&folder.join("0"), "journal.").count() <= 3);
+    log.close().wait().expect("it ends");
+}
