@@ -18,6 +18,9 @@ const BUILD: [&str; 5] = ["build", "--quiet", "--locked", "--no-default-features
 const TYPED: Replica = Replica { name: "typed-replica", path: "testing/upgrade/src/main.rs" };
 const ON_DISK: Replica = Replica { name: "disk-replica", path: "testing/upgrade/src/on_disk.rs" };
 
+/// Ends a line of a replica that uses the API of the current release.
+const CURRENT_ONLY: &str = "// Not in earlier releases.";
+
 /// What to build of each of the [`RELEASES`].
 const PLANS: [Plan; RELEASES.len()] = [
     Plan { store: "smr", replicas: &[], has_orderings: false },
@@ -62,7 +65,10 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
         for replica in plan.replicas {
             let path = root.join(replica.path);
             names.push(replica.name);
-            replicas.push((replica.name, fs::read_to_string(&path).map_err(at(&path))?));
+            let source = fs::read_to_string(&path).map_err(at(&path))?;
+            let lines = source.split_inclusive('\n');
+            let shared = lines.filter(|line| !line.trim_end().ends_with(CURRENT_ONLY));
+            replicas.push((replica.name, shared.collect::<String>()));
         }
 
         let inputs = (release.commit, BUILD, SLOTS, ORDERINGS, &plan, &replicas);

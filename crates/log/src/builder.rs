@@ -6,7 +6,7 @@ use crate::handle::{Launcher, Machine};
 use crate::settings::Settings;
 use crate::{
     Address, Batches, Config, Error, Event, LocalReplica, Log, Ordering, Pending, Protocol,
-    Replicated, RestoreError, Restored, Start, StateMachine,
+    Release, Replicated, RestoreError, Restored, Start, StateMachine,
 };
 use heardof_core::Described;
 use heardof_net::{NetError, Served};
@@ -98,6 +98,19 @@ impl Builder {
     /// the maximum 256 MB. It has no effect on the slots.
     pub fn segment_bytes(mut self, bytes: usize) -> Builder {
         self.settings.orderings.segment_bytes = bytes.min(256 << 20) as u64;
+        self
+    }
+
+    /// Makes the cluster write only what this earlier release can read, also after its last member
+    /// is upgraded, so that all replicas can return to that release. Features that need newer
+    /// formats are off meanwhile.
+    ///
+    /// Set it before the last member is upgraded, on one replica or more. Every member stores the
+    /// hold, and keeps it through a restart without this setting. Only [`Log::finalize_formats`]
+    /// ends it. If the formats are final already, the replica starts and warns with the event
+    /// `hold_ignored`. [`Health::formats`](crate::Health::formats) shows what applies.
+    pub fn hold_formats(mut self, release: Release) -> Builder {
+        self.settings.hold = Some(release);
         self
     }
 

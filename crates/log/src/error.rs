@@ -25,6 +25,11 @@ pub(crate) enum ReplicaError {
     /// A slot has decided something that this release cannot read.
     #[error("slot {slot} of the log was written by a later release: upgrade this replica")]
     UnknownEntry { slot: u64 },
+    #[error(
+        "the cluster has finalised the formats of a later release: upgrade this replica; the \
+         stored data is intact"
+    )]
+    LaterFormats,
     /// The data of this replica belongs to another cluster than the other members.
     #[error(
         "the data of this replica belongs to another cluster ({0}); start it with its own data \

@@ -110,6 +110,8 @@ heardof_core::bugs! {
     TagTooNew "tag-too-new",
     /// Commands are grouped although a member of an earlier release cannot read that.
     GroupTooNew "group-too-new",
+    /// A hold of the formats binds only the replica that was started with it.
+    HoldNotShared "hold-not-shared",
     /// A subscriber is not told that a snapshot has replaced entries.
     GapUnreported "gap-unreported",
     /// Entries that an algorithm commits after a seal are applied.

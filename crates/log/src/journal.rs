@@ -3,7 +3,7 @@
 //! ```text
 //!   slot s, round r      a vote: what it adopted, and when
 //!   slot s, over         what the slot has decided, where that is not the last vote in it
-//!   mark                 from where to where this journal knows what is decided; before which slot it may have led; from where on it may vote
+//!   mark                 from where to where this journal knows what is decided; before which slot it may have led; from where on it may vote; which formats are held
 //!   lives                the incarnations with which the log began
 //!   standing             the identity of the cluster, and how this replica has joined it
 //!   rounds               what the node of a segment has heard, if an algorithm orders the log
@@ -280,10 +280,13 @@ impl Journal {
             self.log.put_parts(STANDING, None, &[self.standing.to_string().as_bytes()]);
         }
         (self.sealed, self.sealed_epoch) = (self.noted, replica.members().epoch);
+        // Earlier releases ignore this word, and their next journal ends the hold.
+        let hold = self.standing.formats.hold().map(|protocol| u64::from(protocol).to_le_bytes());
+        let hold = hold.as_slice().as_flattened();
         self.log.put_parts(
             MARK,
             Some(self.noted),
-            &[&self.reserved.to_le_bytes(), &from.to_le_bytes(), &self.begun.to_le_bytes()],
+            &[&self.reserved.to_le_bytes(), &from.to_le_bytes(), &self.begun.to_le_bytes(), hold],
         );
         self.size = 0;
         self.has_new_rounds = false;

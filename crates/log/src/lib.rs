@@ -95,6 +95,7 @@ mod environment;
 mod erased;
 mod error;
 pub mod events;
+mod formats;
 mod frozen;
 mod fs;
 mod handle;
@@ -136,6 +137,7 @@ pub use config::{Config, Setup, certificate_names};
 pub use directory::{Location, identity};
 pub use disk::Disk;
 pub use events::Event;
+pub use formats::{Formats, Release, UnknownRelease};
 pub use handle::Operation;
 pub use handle::{
     Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError,

@@ -1,6 +1,6 @@
 //! The metrics of a replica, and their text for Prometheus.
 
-use crate::{Figures, Health, Progress, Role};
+use crate::{Figures, Formats, Health, Progress, Role};
 use std::fmt;
 use std::sync::Arc;
 
@@ -81,6 +81,16 @@ impl Metrics {
                 "unproved",
                 health.is_unproved().into(),
                 "1 if no proof record covers the current or the preferred ordering.",
+            ),
+            (
+                "formats_held",
+                matches!(health.formats(), Formats::Held(_)).into(),
+                "1 if the cluster holds the formats of an earlier release.",
+            ),
+            (
+                "formats_final",
+                (health.formats() == Formats::Final).into(),
+                "1 if no replica can return to an earlier release.",
             ),
             ("segment_first_slot", health.segment(), "The first slot of the current segment."),
             ("seals_total", load.seals, "How often this replica has entered another segment."),

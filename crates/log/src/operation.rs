@@ -83,6 +83,9 @@ pub enum OperationError {
          `{0}` is silent, runs another program, or is no member"
     )]
     NotUnanimous(String),
+    /// The formats stay as they are, because of the member of this name, or of `a learner`.
+    #[error("the formats cannot be finalised: {0} does not answer, or runs an earlier release")]
+    NotUpgraded(String),
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -102,6 +105,7 @@ pub(crate) enum Action {
     StreamBackup,
     ReloadCertificates,
     RetryOrdering,
+    FinalizeFormats,
 }
 
 #[derive(Debug)]
@@ -123,6 +127,7 @@ impl Action {
             Action::StreamBackup => Some(format!("{PREFIX}backup")),
             Action::ReloadCertificates => Some(format!("{PREFIX}reload-certificates")),
             Action::RetryOrdering => Some(format!("{PREFIX}retry-ordering")),
+            Action::FinalizeFormats => Some(format!("{PREFIX}finalize-formats")),
             Action::ListMembers | Action::Remove { .. } | Action::BackupTo(_) => None,
         }
     }
@@ -137,6 +142,7 @@ impl Action {
             Action::StreamBackup,
             Action::ReloadCertificates,
             Action::RetryOrdering,
+            Action::FinalizeFormats,
         ];
         transfer.or_else(|| {
             others.into_iter().find(|action| action.request().as_deref() == Some(request))
@@ -160,6 +166,7 @@ pub(crate) fn format_answer(answer: &Answer) -> String {
         Err(OperationError::CopyFailed(why)) => format!("failed copy {why}"),
         Err(OperationError::NotOffered(name)) => format!("failed not-offered {name}"),
         Err(OperationError::NotUnanimous(name)) => format!("failed not-unanimous {name}"),
+        Err(OperationError::NotUpgraded(name)) => format!("failed not-upgraded {name}"),
         Err(other) => format!("failed other {other}"),
     }
 }
@@ -179,6 +186,7 @@ pub(crate) fn parse_answer(text: &str) -> Answer {
         ["failed", "copy", why] => Err(OperationError::CopyFailed(why.into())),
         ["failed", "not-offered", name] => Err(OperationError::NotOffered(name.into())),
         ["failed", "not-unanimous", name] => Err(OperationError::NotUnanimous(name.into())),
+        ["failed", "not-upgraded", name] => Err(OperationError::NotUpgraded(name.into())),
         ["failed", ..] => Err(OperationError::Connection(io::Error::other(text))),
         _ => Err(OperationError::Unsupported),
     }

@@ -8,7 +8,8 @@
 //!   digest SLOT DIGEST                              of the last states of a bare state machine
 //!   state SLOT LAYOUT FIELDS DIGEST                 the same for a typed state
 //!   answers LAYOUT FIELDS SERIES SLOT:SUM,..        the running digest of a state on disk
-//!   protocol 4 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
+//!   protocol 5 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
+//!   formats FINALIZED HOLD LEARNERS                 protocols: the final one, the held one, the least one of its learners
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
 //!   conflict SLOT                                   the sender stops, because two logs differ before that slot
@@ -24,6 +25,7 @@
 use crate::Location;
 use crate::cluster::{ClusterId, Credentials, Founders};
 use crate::ending::Report;
+use crate::formats::{FormatReport, Formats};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
 use crate::segment::{Cause, OrderingId, Segment, Support};
 use std::fmt;
@@ -110,8 +112,10 @@ pub struct Health {
     /// The identity of the cluster. `None` until all members run a release that knows identities,
     /// and for a moment at the first start.
     pub cluster: Option<ClusterId>,
-    /// The least protocol of the members and learners; 0 until all members have reported theirs.
+    /// The latest protocol whose formats may be written. That is the final one, or else the least
+    /// one of the members and learners, up to 4; 0 until all members have reported theirs.
     pub(crate) protocol: u32,
+    pub(crate) formats: Formats,
     /// It is ready, and no replica has reported more slots than it has applied.
     pub(crate) is_caught_up: bool,
     pub(crate) segment: Segment,
@@ -136,6 +140,12 @@ pub(crate) struct Load {
 }
 
 impl Health {
+    /// Whether the replicas can return to an earlier release: see
+    /// [`Builder::hold_formats`](crate::Builder::hold_formats).
+    pub fn formats(&self) -> Formats {
+        self.formats
+    }
+
     /// The name of the current [ordering](crate::Ordering): `slots`, or that of an algorithm.
     pub fn ordering(&self) -> &str {
         self.segment.ordering.name()
@@ -215,6 +225,7 @@ pub(crate) struct Heartbeat {
     pub(crate) digests: Digests,
     /// Earlier releases send none of the following.
     pub(crate) epoch: Option<Epoch>,
+    pub(crate) formats: Option<FormatReport>,
     pub(crate) credentials: Credentials,
     /// Slots, and the hash of the log before each.
     pub(crate) histories: Vec<(u64, NonZeroU64)>,
@@ -304,6 +315,9 @@ impl Heartbeat {
                         protocol: protocol.parse().ok()?,
                     })
                 }
+                ["formats", finalized, hold, learners, ..] => {
+                    beat.formats = Some(FormatReport::parse(finalized, hold, learners)?)
+                }
                 ["cluster", ..] => beat.credentials = Credentials::Chartered(line.parse().ok()?),
                 ["founders", ref founders @ ..] => {
                     beat.credentials = Credentials::Founded(Founders::parse(founders)?)
@@ -367,6 +381,7 @@ impl fmt::Display for Heartbeat {
         self.epoch.iter().try_for_each(|epoch| {
             writeln!(f, "protocol {} {} {}", epoch.protocol, epoch.number, epoch.members)
         })?;
+        self.formats.iter().try_for_each(|formats| writeln!(f, "{formats}"))?;
         match &self.credentials {
             Credentials::EarlierRelease => {}
             Credentials::Founded(founders) => writeln!(f, "founders{founders}")?,
@@ -395,7 +410,7 @@ mod tests {
     fn a_heartbeat_of_a_later_version_is_understood() {
         let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
                     leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
-                    state 5 1 - 98\nanswers 1 - 2 5:97,7:96\n";
+                    state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         for read in [text, &later] {
             assert_eq!(Heartbeat::parse(read).map(|beat| beat.to_string()).as_deref(), Some(text));

@@ -21,6 +21,7 @@
 //! | `startup` | asks whether an earlier incarnation of a replica without stored votes may have voted |
 //! | `identity` | gives the cluster its identity, and checks the identity and the history of every other replica |
 //! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
+//! | `formats` | holds the formats of an earlier release, and finalises those of this one |
 //! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
 //! | `segments`, `segment_run`, `switching` | runs an algorithm in the place of the slots; chooses the ordering |
 //! | `fallback` | leaves an algorithm that stalls, halts or panics |
@@ -34,6 +35,7 @@ mod connections;
 mod embedded;
 mod events;
 mod fallback;
+mod formats;
 mod handle;
 mod heartbeats;
 mod identity;

@@ -5,7 +5,7 @@ use crate::events::EventSink;
 use crate::operation::Control;
 use crate::ordering::Orderings;
 use crate::replica::RETAINED;
-use crate::{Address, Config, Location};
+use crate::{Address, Config, Location, Release};
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -24,6 +24,8 @@ pub(crate) struct Settings {
     pub(crate) retained_log: usize,
     pub(crate) listen: Listen,
     pub(crate) orderings: Orderings,
+    /// The release whose formats are to be held.
+    pub(crate) hold: Option<Release>,
     /// Returns true to reload the certificates.
     pub(crate) reloads: Option<StopCondition>,
     /// Belongs to one run of one replica, so a [`Builder`](crate::Builder), which may be a clone,
@@ -74,6 +76,7 @@ impl From<Config> for Settings {
             retained_log: RETAINED,
             listen: Listen::default(),
             orderings: Orderings::default(),
+            hold: None,
             reloads: None,
             control: Arc::default(),
         }

@@ -6,12 +6,14 @@
 //!   cluster ID FOUNDER..                      the charter, once it is known
 //!   life NUMBER                               drawn when the directory was created
 //!   joiner IDENTITY CLIENTS EPOCH ADMITTED    if the replica was started to join; `-` until it is a member
+//!   protocol NUMBER                           once the formats of that protocol are final
 //! ```
 //!
-//! Releases that know no charters refuse a journal with this entry, and so cannot misread the newer
-//! formats beside it.
+//! A release refuses a journal with a line or a protocol that it does not know, and so cannot
+//! misread the newer formats beside it. A hold must not have that effect, so it is in the marks.
 
-use crate::cluster::Charter;
+use crate::cluster::{Charter, PROTOCOL};
+use crate::formats::FormatState;
 use crate::members::Member;
 use std::fmt;
 
@@ -24,6 +26,7 @@ pub(crate) struct Standing {
     /// vote of its replica.
     pub(crate) life: Option<u64>,
     pub(crate) ticket: Option<Ticket>,
+    pub(crate) formats: FormatState,
 }
 
 /// A request to join. It is durable before it is sent, so a replica that crashes at any point
@@ -47,6 +50,10 @@ impl Standing {
         for line in lines {
             match line.split(' ').collect::<Vec<_>>()[..] {
                 ["life", life] => standing.life = Some(life.parse().ok()?),
+                ["protocol", protocol] => {
+                    let protocol = protocol.parse().ok().filter(|number| *number <= PROTOCOL)?;
+                    standing.formats.finalize(protocol);
+                }
                 ["joiner", peer, door, epoch, admitted] => {
                     let member = Member {
                         peer: peer.parse().ok()?,
@@ -77,6 +84,20 @@ impl fmt::Display for Standing {
                 member.door,
                 admitted.map_or("-".into(), |epoch| epoch.to_string())
             )
-        })
+        })?;
+        self.formats.finalized().iter().try_for_each(|number| writeln!(f, "protocol {number}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_final_formats_of_a_later_release_are_refused() {
+        let text = |protocol| format!("standing 1\ncluster {:032x} 1\nprotocol {protocol}\n", 10);
+        let read = |text: String| Standing::parse(text.as_bytes()).map(|read| read.to_string());
+        assert_eq!(read(text(PROTOCOL)), Some(text(PROTOCOL)));
+        assert_eq!(read(text(PROTOCOL + 1)), None);
     }
 }

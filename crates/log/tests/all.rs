@@ -5,6 +5,7 @@ mod cluster;
 mod commands;
 mod divergence;
 mod fallback;
+mod formats;
 mod idle;
 mod import;
 mod limits;

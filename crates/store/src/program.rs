@@ -53,7 +53,7 @@ pub fn main_with_version(version: &'static str) -> ExitCode {
 
 fn run(task: Task) -> Result<(), Error> {
     match task {
-        Task::Serve { config, start, listen } => serve::serve(config, start, listen),
+        Task::Serve { config, start, listen, hold } => serve::serve(config, start, listen, hold),
         Task::Request { address, access, request } => {
             requests::send(&Admin::new(&access, address.clone()), &request)
                 .map_err(|source| Error::Request { address, source })

@@ -17,6 +17,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+mod hold; // Not in earlier releases.
 
 /// The pause between commands keeps the state small.
 const PAUSE: Duration = Duration::from_millis(2);
@@ -142,6 +143,7 @@ fn main() -> Fallible {
     };
 
     let state = History::open(Path::new(directory).join("history"))?;
+    let builder = hold::from_environment(builder)?; // Not in earlier releases.
     let log = builder.open(OnDisk::new(state)).wait()?;
     log.read(|_| ()).wait()?;
     println!("ready");

@@ -65,6 +65,11 @@ impl Admin {
         self.operate(&Action::ReloadCertificates, None, &mut |_| ()).map(drop)
     }
 
+    /// As [`Log::finalize_formats`](crate::Log::finalize_formats).
+    pub fn finalize_formats(&self) -> Result<(), OperationError> {
+        self.operate(&Action::FinalizeFormats, None, &mut |_| ()).map(drop)
+    }
+
     /// Begins again if the connection ends, as it does when the members change.
     fn operate(
         &self,

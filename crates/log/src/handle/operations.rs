@@ -83,6 +83,15 @@ impl<S: Replicated> Log<S> {
         self.operate(Action::ReloadCertificates, |_| Some(()))
     }
 
+    /// Ends the [hold](crate::Builder::hold_formats) of the cluster for good: no replica can return
+    /// to an earlier release afterwards. It succeeds if the formats are final already.
+    ///
+    /// # Errors
+    /// If a member does not answer, or a member or learner runs an earlier release.
+    pub fn finalize_formats(&self) -> Operation<()> {
+        self.operate(Action::FinalizeFormats, |_| Some(()))
+    }
+
     pub(crate) fn operate<T>(
         &self,
         action: Action,

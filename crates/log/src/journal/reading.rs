@@ -70,8 +70,12 @@ impl Reading {
     ) -> Option<()> {
         match (slot, round) {
             (MARK, Some(noted)) => {
-                let [reserved, votes_from, begun] =
-                    bytes.as_chunks::<8>().0.first_chunk()?.map(u64::from_le_bytes);
+                let (words, later) = bytes.as_chunks::<8>().0.split_first_chunk()?;
+                let [reserved, votes_from, begun] = words.map(u64::from_le_bytes);
+                // A hold begins and ends with a new standing, which is read without it.
+                if let Some(hold) = later.first() {
+                    self.standing.formats.hold_at(u64::from_le_bytes(*hold).try_into().ok()?);
+                }
                 self.past.reserved = reserved;
                 self.past.votes_from = Some(votes_from).filter(|from| *from != u64::MAX);
                 *known = begun..noted;

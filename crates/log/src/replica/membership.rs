@@ -10,6 +10,7 @@ use super::chain::Chain;
 use super::recovery::Incarnations;
 use crate::cluster::{Charter, Credentials, Founders};
 use crate::error::ReplicaError;
+use crate::formats::FormatState;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::{Member, Members};
@@ -180,6 +181,15 @@ impl<S: StateMachine> Replica<S> {
 
     pub(crate) fn standing(&self) -> &Standing {
         &self.membership.standing
+    }
+
+    pub(crate) fn formats(&self) -> FormatState {
+        self.membership.standing.formats
+    }
+
+    pub(crate) fn set_formats(&mut self, formats: FormatState) {
+        assert!(formats.finalized() >= self.formats().finalized(), "final formats stay final");
+        self.membership.standing.formats = formats;
     }
 
     pub(super) fn restore_standing(&mut self, standing: Standing) {

@@ -14,6 +14,7 @@ use super::log::Log;
 use super::{Replica, WINDOW};
 use crate::batch::Batch;
 use crate::cluster::Fork;
+use crate::formats::ENDING_PROTOCOL;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::{Member, Members};
@@ -249,7 +250,11 @@ impl<S: StateMachine> Replica<S> {
         self.membership.members = Members { epoch: fork.epoch, list: vec![own] };
         self.membership.removed.clear();
         self.membership.chain.restart();
-        self.membership.standing = Standing::default();
+        self.membership.standing = Standing { formats: self.formats(), ..Standing::default() };
+        // A backup has no standing. If its head needs final formats, a hold would promise too much.
+        if !self.abandoned().is_empty() {
+            self.membership.standing.formats.finalize(ENDING_PROTOCOL);
+        }
         self.integrity.history = None;
         self.apply_charter(fork.charter.clone());
         self.begin_life();
@@ -353,5 +358,27 @@ impl<S: StateMachine> Replica<S> {
             .collect();
         slots.append(called);
         slots.into_iter().for_each(|slot| self.open_slot(slot, node, now));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::environment::Environment;
+    use crate::machine::Plain;
+    use crate::segment::{Cause, OrderingId};
+
+    #[test]
+    fn a_new_history_cannot_hold_formats_that_its_state_has_left() {
+        let address = ([127, 0, 0, 1], 1).into();
+        let fork = Fork::draw(&*Environment::os().system, 1, 0, None).expect("slots are left");
+        for has_abandoned in [false, true] {
+            let mut replica = Replica::new(Pid::new(0), 1, 7, Plain::default());
+            if has_abandoned {
+                replica.membership.chain.abandoned.insert(OrderingId::Slots, Cause::Stall);
+            }
+            replica.begin_history(Member { peer: address, door: address, life: 0 }, &fork);
+            assert_eq!(replica.formats().excludes(ENDING_PROTOCOL - 1), has_abandoned);
+        }
     }
 }

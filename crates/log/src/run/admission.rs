@@ -172,6 +172,11 @@ impl Admission {
         if disk.as_ref().is_some_and(Disk::is_new) {
             replica.begin_life();
         }
+        if let Some(release) = config.hold {
+            let mut formats = replica.formats();
+            formats.hold_at(release.protocol());
+            replica.set_formats(formats);
+        }
         if let Some(Ok(contact)) = &self.contact {
             match replica.credentials().admit(&contact.heartbeat.credentials) {
                 // The contact may be the last replica of a rolling upgrade.

@@ -11,13 +11,12 @@ use crate::disk::Disk;
 use crate::ending::{End, Ending, Report, Situation, StoredVote, Vote};
 use crate::error::ReplicaError;
 use crate::events::Event;
+use crate::formats::ENDING_PROTOCOL;
 use crate::machine::StateMachine;
 use crate::replica::STALL_TIMEOUTS;
 use crate::segment::{Cause, Segment};
 use heardof_node::lineage::is_majority;
 
-/// The first [protocol](crate::cluster::PROTOCOL) whose release reads what a forced seal stores.
-const ENDING_PROTOCOL: u32 = 5;
 /// How often a member looks at the reports, without and with an attempt; in nanoseconds.
 const IDLE_PERIOD: u64 = 100_000_000;
 const ATTEMPT_PERIOD: u64 = 10_000_000;

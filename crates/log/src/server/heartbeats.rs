@@ -82,7 +82,7 @@ impl Contact {
 }
 
 impl Heartbeat {
-    fn protocol(&self) -> u32 {
+    pub(super) fn protocol(&self) -> u32 {
         self.epoch.map_or(0, |epoch| epoch.protocol)
     }
 
@@ -120,6 +120,16 @@ impl Heartbeats {
     /// lasts.
     pub(super) fn epoch_of(&self, who: usize) -> Option<u64> {
         self.contacts[who].epoch.map(|epoch| epoch.number)
+    }
+
+    /// The protocol that a replica has last reported, on any connection; 0 if it has not.
+    pub(super) fn protocol_of(&self, who: usize) -> u32 {
+        self.contacts[who].protocol
+    }
+
+    /// The least protocol of this replica and of the learners that call it.
+    pub(super) fn learner_protocol(&self) -> u32 {
+        self.learners.values().map(|learner| learner.protocol).fold(PROTOCOL, u32::min)
     }
 
     /// What a replica has last reported, on any connection.
@@ -253,6 +263,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 members: replica.place().1,
                 protocol: PROTOCOL,
             }),
+            formats: Some(self.format_report()),
             credentials: replica.credentials(),
             histories: slots
                 .filter_map(|slot| Some((slot, replica.history_before(slot)?)))
@@ -274,7 +285,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Answers a replica or an operator. `None`: it has called the earlier address of another
     /// replica.
-    pub(super) fn answer_heartbeat(&mut self, from: ClientId, beat: &Heartbeat) -> Option<()> {
+    pub(super) fn answer_heartbeat(&mut self, from: ClientId, beat: Heartbeat) -> Option<()> {
+        let beat = &self.screen_release(beat);
         let own = self.callee(self.me.index());
         if beat.to.is_some_and(|to| !to.is(&own)) {
             return None;
@@ -297,6 +309,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     fn note_caller(&mut self, from: ClientId, beat: &Heartbeat) {
+        self.hear_formats(beat, None);
         let learners = &mut self.heartbeats.learners;
         if let Some((sender, progress)) =
             beat.sender().filter(|(_, progress)| progress.role == Role::Learner)
@@ -337,7 +350,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn heard_heartbeat(&mut self, from: ClientId, beat: Option<Heartbeat>) {
         let Some(who) = self.peers.at(from) else { return };
         let (beat, applied, version) = (
-            beat.unwrap_or_default(),
+            self.screen_release(beat.unwrap_or_default()),
             self.replica.applied(),
             self.replica.machine().program_version(),
         );
@@ -348,6 +361,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return self.check_own_cluster();
         }
         self.compare_answer(who, &beat);
+        self.hear_formats(&beat, Some(who));
 
         let contact = &mut self.heartbeats.contacts[who];
         // A replica that reports an epoch also sends heartbeats that answer no question; those have
@@ -520,9 +534,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             && !is_in_transit;
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
         let cluster = self.replica.charter().map(|charter| charter.id);
-        let of_members = self.others().map(|who| self.heartbeats.contacts[who].protocol);
-        let of_learners = self.heartbeats.learners.values().map(|learner| learner.protocol);
-        let protocol = of_members.chain(of_learners).fold(PROTOCOL, u32::min);
+        let formats = self.negotiate_formats();
+        let of_members = self.others().map(|who| self.heartbeats.protocol_of(who));
+        let reported = of_members.fold(self.heartbeats.learner_protocol(), u32::min);
+        let protocol = self.replica.formats().writable(reported);
         let is_caught_up = is_ready && self.furthest_reported() <= Some(self.replica.applied());
         self.heartbeats.health = Health {
             is_ready,
@@ -531,6 +546,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             differing,
             cluster,
             protocol,
+            formats,
             is_caught_up,
             segment: self.replica.segment().clone(),
             is_unproved: self

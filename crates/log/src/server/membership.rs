@@ -50,6 +50,11 @@ impl Changes {
     }
 }
 
+/// The protocol in the last words of a request to add a member; 0 if they have none.
+fn protocol_in(words: &[&str]) -> u32 {
+    words.iter().find_map(|word| word.strip_prefix("protocol=")?.parse().ok()).unwrap_or(0)
+}
+
 /// Why a change is refused.
 enum Refusal {
     NoDisks,
@@ -162,6 +167,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 match parse().ok_or_else(malformed)? {
                     member if members.place(member.peer).is_some() => Ok(None),
                     _ if protocol.is_empty() && self.replica.charter().is_some() => {
+                        Err(Refusal::EarlierRelease)
+                    }
+                    _ if self.replica.formats().excludes(protocol_in(protocol)) => {
                         Err(Refusal::EarlierRelease)
                     }
                     member if self.replica.was_removed(member.life) => Err(Refusal::WasRemoved),

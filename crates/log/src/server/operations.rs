@@ -5,6 +5,7 @@
 //! | remove, transfer | the leader is asked, again and again | this replica has applied the change |
 //! | retry the ordering | the heartbeats carry the request | this replica has applied the seal |
 //! | backup | the state is frozen once it has all that is applied | the file is durable, or the last part is sent |
+//! | finalize | needs none | every member that answers knows of it |
 //! | snapshot | needs none | the data directory has one with all that was applied at the request |
 
 use super::messages::{frame, kind};
@@ -252,6 +253,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             (_, Stage::Refused(why)) => return fail(OperationError::Refused(why)),
             _ if is_late => return fail(OperationError::TimedOut),
             _ if !is_in_epoch => return Step::Wait,
+            (Action::FinalizeFormats, _) => {
+                return self.step_finalization(task.started_at).map_or(Step::Wait, Step::Answer);
+            }
             (_, Stage::New) => task.stage = Stage::Barrier(self.replica.request_barrier()),
             _ => {}
         }

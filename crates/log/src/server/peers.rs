@@ -4,6 +4,7 @@
 //! trusts answers only on connections that it has opened.
 
 use super::connections::{Connection, Flow};
+use super::formats::Negotiation;
 use super::identity::Identity;
 use super::membership::Changes;
 use super::messages::{FOLLOW, HELLO, frame, hello, is_equal, kind};
@@ -43,6 +44,7 @@ pub(super) struct Peers {
     /// When they are asked again how far they are, or which replicas there are.
     pub(super) ask_at: u64,
     pub(super) identity: Identity,
+    pub(super) formats: Negotiation,
     pub(super) changes: Changes,
     /// What they have answered to a replica without stored votes.
     pub(super) startup: Startup,
@@ -83,6 +85,7 @@ impl Peers {
             are_certified: config.certificates.is_some(),
             ask_at: 0,
             identity: Identity::new(replica.credentials(), members.list.len()),
+            formats: Negotiation::new(members.list.len(), replica.formats(), config.hold),
             changes: Changes::new(replica, has_disk, config.orderings.clone()),
             startup: Startup::new(me.index() as u16, replica.life(), members.list.len()),
             listen: config.listen.clone(),
@@ -239,7 +242,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             kind::MEMBERS => {
                 let text = std::str::from_utf8(body).ok()?;
                 match (Heartbeat::parse(text), Action::parse(text)) {
-                    (Some(beat), _) => self.answer_heartbeat(from, &beat)?,
+                    (Some(beat), _) => self.answer_heartbeat(from, beat)?,
                     (None, Some(action)) => self.operations.request(from, action, self.now)?,
                     (None, None) => self.answer_members(from, text),
                 }

@@ -9,7 +9,7 @@ use super::{CLIENT_PORT, MS, PEER_PORT};
 use crate::environment::lock;
 use crate::ordering::Orderings;
 use crate::server::Segmented;
-use crate::{Batch, Protocol, Server, StateMachine};
+use crate::{Batch, Protocol, Release, Server, StateMachine};
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
@@ -50,6 +50,8 @@ pub(super) struct Machine {
     pub(super) is_local: Cell<bool>,
     /// It reports protocol 2, and takes every other replica for one that does.
     pub(super) is_earlier_release: Cell<bool>,
+    /// The release whose formats its next process is started to hold.
+    pub(super) hold: Cell<Option<Release>>,
     /// It runs with the data of another cluster, so the oracle does not compare its slots.
     pub(super) is_foreign: Cell<bool>,
     pub(super) view: RefCell<View>,

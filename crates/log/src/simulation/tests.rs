@@ -42,6 +42,7 @@ fn random_runs_lose_no_acknowledged_write() {
         "expired reads",
         "refused late attempts",
         "rolling upgrades",
+        "held formats",
         "local replicas",
         "entries for subscribers",
         "resumed subscriptions",

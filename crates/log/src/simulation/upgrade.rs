@@ -3,23 +3,31 @@
 
 use super::absence::Order;
 use super::ledger::{Command, Program};
-use super::world::World;
+use super::world::{Crash, World};
 use super::{MS, TIMEOUT};
-use crate::RequestError;
 use crate::environment::lock;
 use crate::journal::Generation;
+use crate::operation::Action;
+use crate::progress::Heartbeat;
+use crate::{Formats, OperationError, Release, RequestError};
 
 impl World {
     /// For a new cluster of three with a typed state.
     pub(super) fn upgrade(&mut self) {
         self.count("rolling upgrades");
         self.load = Some(50 * MS);
-        self.upgrade_release();
+        let holder = self.random.pick(&[None, Some(0), Some(1), Some(2)]);
+        self.upgrade_release(holder);
         self.upgrade_program();
+        if holder.is_some() {
+            self.finalize_formats();
+        }
+        self.expect_formats(Formats::Final);
         self.check();
     }
 
-    fn upgrade_release(&mut self) {
+    /// Only the first start of `holder` in the new release asks for a hold.
+    fn upgrade_release(&mut self, holder: Option<usize>) {
         self.hosts.iter().for_each(|host| host.machine.is_earlier_release.set(true));
         self.await_handles();
         self.roll(|world, host| {
@@ -33,8 +41,11 @@ impl World {
                 files.all(|(_, bytes)| Generation::of(&bytes).is_none()),
                 "a member cannot return to the earlier release"
             );
-            world.hosts[host].machine.is_earlier_release.set(false);
+            let machine = &world.hosts[host].machine;
+            machine.is_earlier_release.set(false);
+            machine.hold.set((holder == Some(host)).then_some(Release::V0_1_3));
         });
+        self.hosts.iter().for_each(|host| host.machine.hold.set(None));
         self.recover("the log keeps the old tag", |world| world.oracle.borrow().has_tag_2());
         for host in self.members() {
             // A member may write tag 1 until it has applied that slot.
@@ -60,6 +71,45 @@ impl World {
         self.execute(0, &order);
         let other = Order { command: Command { key: 1, amount: 0, ..order.command }, ..order };
         assert_eq!(self.outcome(1, &other), Err(RequestError::IdReused));
+    }
+
+    /// A hold survives every fault, and so does its end.
+    fn finalize_formats(&mut self) {
+        self.count("held formats");
+        let lost = self.random.below(3) as usize;
+        self.lose_data(lost);
+        self.make_whole();
+        self.lose_all_power();
+        self.expect_formats(Formats::Held(Release::V0_1_3));
+
+        let asked = self.random.below(3) as usize;
+        let finalize = |world: &mut World| {
+            let call = world.call(asked, Action::FinalizeFormats);
+            world.finish(call, 100 * TIMEOUT).0.expect("the operation ends")
+        };
+        self.crash((asked + 1) % 3, Crash::Process);
+        self.run_for(TIMEOUT);
+        let refused = finalize(self);
+        assert!(matches!(refused, Err(OperationError::NotUpgraded(_))), "{refused:?}");
+        self.expect_formats(Formats::Held(Release::V0_1_3));
+
+        finalize(self).expect("all members answer");
+        self.hosts.iter().for_each(|host| host.machine.hold.set(Some(Release::V0_1_3)));
+        self.lose_all_power();
+    }
+
+    fn lose_all_power(&mut self) {
+        (0..3).for_each(|host| self.crash(host, Crash::Power));
+    }
+
+    fn expect_formats(&mut self, expected: Formats) {
+        self.await_handles();
+        self.run_for(20 * TIMEOUT);
+        for host in 0..3 {
+            let answer = self.ask(host, &Heartbeat::default().to_string());
+            let report = answer.and_then(|text| Heartbeat::parse(&text)?.formats);
+            assert_eq!(report.map(|report| report.state.formats()), Some(expected), "host {host}");
+        }
     }
 
     /// Restarts the members in turn. Each then gets a retry of a request from before.

@@ -270,13 +270,14 @@ impl World {
         let driver =
             Driver { host, machine: machine.clone(), volume: volume.clone(), network, oracle };
         let orderings = machine.orderings.borrow().clone();
+        let hold = machine.hold.get();
         let kept_entries = if self.shape.is_typed { self.random.pick(&KEPT_ENTRIES) } else { 0 };
         (
             process,
             Launch {
                 driver,
                 admission,
-                settings: Settings { kept_entries, orderings, ..config.into() },
+                settings: Settings { kept_entries, orderings, hold, ..config.into() },
             },
         )
     }

@@ -38,6 +38,7 @@ pub fn read(path: &Path) -> Result<Settings, Error> {
         certificates: file.certificates.map(resolve),
         timeout: file.timeout,
         compare: file.compare,
+        hold_formats: file.hold_formats,
     })
 }
 
@@ -56,6 +57,7 @@ struct File {
     storage: Option<PathBuf>,
     password: Option<PathBuf>,
     certificates: Option<PathBuf>,
+    hold_formats: Option<String>,
     replica: Vec<Replica>,
 }
 

@@ -1,6 +1,6 @@
 //! Why the program exits with code 2.
 
-use heardof_log::{Address, BackupError, OperationError, RestoreError};
+use heardof_log::{Address, BackupError, OperationError, RestoreError, UnknownRelease};
 use heardof_net::NetError;
 use std::io;
 use std::path::PathBuf;
@@ -14,6 +14,8 @@ pub enum Error {
     /// `problem` begins with the value.
     #[error("{option} {problem}")]
     Address { option: &'static str, problem: String },
+    #[error("--hold-formats {value}: {source}")]
+    Release { value: String, source: UnknownRelease },
     #[error("--peers, --clients: {0}")]
     Replicas(String),
     #[error("{option}: expected {expected}")]

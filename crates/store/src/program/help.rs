@@ -17,6 +17,7 @@ heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
        heardof-store --follow ADDRESS --peers ADDRESS --clients ADDRESS
        heardof-store --members ADDRESS [--remove NAME | --transfer-leader NAME]
        heardof-store --snapshot ADDRESS | --reload-certificates ADDRESS
+       heardof-store --finalize-formats ADDRESS
        heardof-store --backup ADDRESS --to FILE
        heardof-store --verify-backup FILE
        heardof-store --restore FILE --peers ADDRESS --clients ADDRESS

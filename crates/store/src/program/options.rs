@@ -7,14 +7,14 @@ use super::{config, help};
 use clap::error::{ContextKind, ErrorKind};
 use clap::{CommandFactory, FromArgMatches, Parser};
 use heardof_log::admin::Access;
-use heardof_log::{Address, Config, Start};
+use heardof_log::{Address, Config, Release, Start};
 use std::ffi::OsString;
 use std::path::Path;
 
 /// What the program does.
 #[derive(Debug)]
 pub enum Task {
-    Serve { config: Config, start: Start, listen: Listen },
+    Serve { config: Config, start: Start, listen: Listen, hold: Option<Release> },
     Request { address: Address, access: Access, request: Request },
     Recover { folder: String, config: Config },
     Certify { folder: String, replicas: Config },
@@ -31,6 +31,7 @@ pub enum Request {
     Snapshot,
     Backup { file: String },
     ReloadCertificates,
+    FinalizeFormats,
 }
 
 /// One replica of a key-value store: any Redis client can use any replica.
@@ -85,6 +86,9 @@ struct Requests {
     /// Make that replica read its certificates again, as SIGHUP does, and report the result
     #[arg(long, value_name = "ADDRESS")]
     reload_certificates: Option<String>,
+    /// End the cluster's --hold-formats for good: no replica can return to an earlier release
+    #[arg(long, value_name = "ADDRESS")]
+    finalize_formats: Option<String>,
 }
 
 #[derive(clap::Args, Debug)]
@@ -162,7 +166,9 @@ impl Options {
                 config: Config { storage: Some((&folder).into()), ..config },
                 folder,
             },
-            None => Task::Serve { config, start, listen: settings.listen()? },
+            None => {
+                Task::Serve { config, start, listen: settings.listen()?, hold: settings.hold()? }
+            }
         })
     }
 
@@ -184,6 +190,7 @@ impl Options {
             ("--snapshot", requests.snapshot.is_some()),
             ("--backup", requests.backup.is_some()),
             ("--reload-certificates", requests.reload_certificates.is_some()),
+            ("--finalize-formats", requests.finalize_formats.is_some()),
             ("--restore", offline.restore.is_some()),
             ("--verify-backup", offline.verify_backup.is_some()),
         ]);
@@ -217,6 +224,9 @@ impl Requests {
         }
         if let Some(address) = address("--reload-certificates", &self.reload_certificates)? {
             return Ok(Some((address, Request::ReloadCertificates)));
+        }
+        if let Some(address) = address("--finalize-formats", &self.finalize_formats)? {
+            return Ok(Some((address, Request::FinalizeFormats)));
         }
         let request = match (self.remove, self.transfer_leader) {
             (Some(name), _) => Request::Remove { name },

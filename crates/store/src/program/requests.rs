@@ -32,6 +32,10 @@ pub fn send(admin: &Admin, request: &Request) -> Result<(), RequestError> {
             admin.reload_certificates()?;
             println!("reloaded the certificates");
         }
+        Request::FinalizeFormats => {
+            admin.finalize_formats()?;
+            println!("the formats are final: no replica can return to an earlier release");
+        }
     }
     Ok(())
 }

@@ -4,14 +4,19 @@ use super::error::Error;
 use super::lines::Lines;
 use super::settings::Listen;
 use crate::{Resp, Store};
-use heardof_log::{Builder, Config, Event, Start, events};
+use heardof_log::{Builder, Config, Event, Release, Start, events};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use std::ffi::c_int;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Returns when the replica is stopped by a signal, is removed, or fails.
-pub fn serve(config: Config, start: Start, listen: Listen) -> Result<(), Error> {
+pub fn serve(
+    config: Config,
+    start: Start,
+    listen: Listen,
+    hold: Option<Release>,
+) -> Result<(), Error> {
     let stop = flag_of(&[SIGTERM, SIGINT])?;
     // Without certificates there is nothing to reload, and closing the terminal ends the replica.
     let reload = flag_of(if config.certificates.is_some() { &[SIGHUP] } else { &[] })?;
@@ -34,6 +39,9 @@ pub fn serve(config: Config, start: Start, listen: Listen) -> Result<(), Error> 
     }
     if let Some(address) = listen.clients {
         builder = builder.listen_for_clients(address);
+    }
+    if let Some(release) = hold {
+        builder = builder.hold_formats(release);
     }
     let served = builder.run(Store::default(), protocol);
     if served.is_ok() {

@@ -4,7 +4,7 @@
 
 use super::error::Error;
 use super::text_file::read_text;
-use heardof_log::{Address, Config, Start};
+use heardof_log::{Address, Config, Release, Start, UnknownRelease};
 use std::path::Path;
 use std::time::Duration;
 
@@ -42,6 +42,10 @@ pub struct Settings {
     /// How often the replicas compare their states: seconds, or a time such as 5m; 0: never [default: 300]
     #[arg(long, value_name = "SECONDS")]
     pub compare: Option<String>,
+    /// Write only what this earlier release (0.1.3) can read, so that all replicas can return to it.
+    /// The cluster keeps the hold until --finalize-formats
+    #[arg(long, value_name = "RELEASE")]
+    pub hold_formats: Option<String>,
 }
 
 /// The addresses that a replica binds in place of those that it advertises.
@@ -65,6 +69,7 @@ impl Settings {
             certificates: self.certificates.or(defaults.certificates),
             timeout: self.timeout.or(defaults.timeout),
             compare: self.compare.or(defaults.compare),
+            hold_formats: self.hold_formats.or(defaults.hold_formats),
         }
     }
 
@@ -102,6 +107,15 @@ impl Settings {
             peers: address("--listen-peers", &self.listen_peers)?,
             clients: address("--listen-clients", &self.listen_clients)?,
         })
+    }
+
+    pub fn hold(&self) -> Result<Option<Release>, Error> {
+        let parse = |value: &String| {
+            value
+                .parse()
+                .map_err(|source: UnknownRelease| Error::Release { value: value.clone(), source })
+        };
+        self.hold_formats.as_ref().map(parse).transpose()
     }
 
     /// The content of the password file; empty without one.

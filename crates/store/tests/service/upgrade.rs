@@ -1,11 +1,13 @@
 //! Rolling upgrades under load, from the releases that `cargo run -p xtask -- earlier` builds.
 
 use crate::cluster::{
-    Cluster, answer, folder, members, metric, now, spawned, takes_part, under_load,
+    Cluster, STORE, answer, fails, folder, members, metric, now, spawned, succeeds, takes_part,
+    under_load,
 };
 use heardof_linear::broken;
 use heardof_test_support::earlier_program;
 use heardof_test_support::wait_until;
+use std::process::Command;
 
 #[test]
 #[ignore = "slow"]
@@ -29,6 +31,39 @@ fn replicas_of_0_1_2_are_replaced_one_by_one() {
 #[ignore = "slow"]
 fn replicas_of_0_1_3_are_replaced_one_by_one() {
     upgrade_from("0.1.3", true);
+}
+
+/// `testing/upgrade` rolls a cluster back under load.
+#[test]
+#[ignore = "slow"]
+fn release_0_1_3_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
+    let Some(earlier) = earlier_program("heardof-store-0.1.3") else { return };
+    let earlier = earlier.to_str().expect("the path is UTF-8");
+    let storage = folder("held");
+    let mut cluster = Cluster::new(1);
+    cluster.storage = Some(storage.clone());
+    cluster.options = ["--hold-formats", "0.1.3"].map(String::from).into();
+    let cluster = cluster.started();
+    let address = cluster.client_addresses[0];
+    let contact = address.to_string();
+    assert_eq!(answer(address, "SADD before a b c"), ":3");
+    wait_until("the formats are held", || metric(address, "formats_held") == Some(1));
+
+    let backup = storage.join("backup");
+    succeeds(Command::new(STORE).args(["--backup", &contact, "--to"]).arg(&backup));
+    let mut restored = Cluster::new(1);
+    restored.storage = Some(storage.join("restored"));
+    succeeds(restored.command(0, earlier).arg("--restore").arg(&backup));
+    restored.replicas = vec![spawned(&mut restored.command(0, earlier))];
+    assert_eq!(answer(restored.client_addresses[0], "SCARD before"), ":3");
+
+    succeeds(Command::new(STORE).args(["--finalize-formats", &contact]));
+    wait_until("the formats are final", || metric(address, "formats_final") == Some(1));
+    let mut joiner = Cluster::new(1);
+    joiner.storage = Some(storage.join("joiner"));
+    let error = fails(joiner.command(0, earlier).args(["--join", &contact]));
+    assert!(error.contains("runs an earlier release than this cluster"), "{error}");
+    assert_eq!(metric(address, "replicas"), Some(1));
 }
 
 /// `reports_role` says whether the heartbeats of that release contain a role. If not, `--members`

@@ -1,8 +1,10 @@
-//! A rolling upgrade of a typed log under load. `src/main.rs` and `src/on_disk.rs` are the
+//! A rolling upgrade of a typed log under load, and the way back. `src/main.rs` and `src/on_disk.rs` are the
 //! replicas, and describe the lines that they read and print.
 //!
 //! `HEARDOF_EARLIER=$(cargo run -p xtask -- earlier) cargo test -p heardof-upgrade -- --ignored`
 
+use heardof_log::OperationError;
+use heardof_log::admin::{Access, Admin};
 use heardof_net::reserve_addresses;
 use heardof_test_support::{by_tier, deliberate_delay, earlier_program, wait_until};
 use std::collections::{BTreeMap, BTreeSet};
@@ -61,6 +63,69 @@ fn a_rolling_upgrade_from_0_1_3_stays_ordered_by_stable_log() {
     upgrade_on_disk_from("0.1.3", Some("stable_log"));
 }
 
+#[test]
+#[ignore = "slow"]
+fn held_formats_let_all_members_return_to_0_1_3() {
+    return_to("0.1.3", None);
+}
+
+#[test]
+#[ignore = "slow"]
+fn held_formats_let_all_members_return_to_0_1_3_under_stable_log() {
+    return_to("0.1.3", Some("stable_log"));
+}
+
+fn return_to(release: &'static str, ordering: Option<&'static str>) {
+    let Some(earlier) = earlier_program(&format!("disk-replica-{release}")) else { return };
+    let current = Path::new(env!("CARGO_BIN_EXE_disk-replica"));
+    let name = format!("{release}-return-{}", ordering.unwrap_or("slots"));
+    let mut cluster = Cluster { ordering, ..Cluster::new(&name) };
+    cluster.start_all(&earlier);
+    wait_until("the new log has switched to its ordering", || cluster.has_its_ordering());
+    (0..REPLICAS).for_each(|id| cluster.load(id));
+    cluster.retry_everywhere();
+
+    // Only one start has the setting, and that member even loses its directory afterwards.
+    cluster.hold = Some(release);
+    cluster.replace(0, current);
+    cluster.hold = None;
+    let refused = cluster.admin(0).finalize_formats();
+    assert!(matches!(refused, Err(OperationError::NotUpgraded(_))), "{refused:?}");
+    for id in 1..REPLICAS {
+        // Without the beginning of the log, they have to send their state.
+        cluster.ask(id, "snapshot", "written");
+        cluster.replace(id, current);
+    }
+    cluster.replace_with_empty(0, current);
+    cluster.retry_everywhere();
+
+    (0..REPLICAS).for_each(|id| _ = cluster.ask(id, "snapshot", "written"));
+    cluster.wait_for_progress();
+    (0..REPLICAS).for_each(|id| cluster.replace(id, &earlier));
+    cluster.retry_everywhere();
+    crash_and_check(&mut cluster, &earlier);
+
+    // All members can also return at once, after a crash.
+    cluster.hold = Some(release);
+    crash_and_check(&mut cluster, current);
+    (0..REPLICAS).for_each(|id| cluster.load(id));
+    cluster.wait_for_progress();
+    crash_and_check(&mut cluster, &earlier);
+
+    crash_and_check(&mut cluster, current);
+    cluster.admin(1).finalize_formats().expect("all members are upgraded");
+    cluster.expect_refusal(2, &earlier);
+    crash_and_check(&mut cluster, current);
+    cluster.retry_everywhere();
+}
+
+/// The names and contents of the files in a directory.
+fn files_in(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    let entries = std::fs::read_dir(directory).expect("the replica has run");
+    let paths = entries.map(|entry| entry.expect("it can be listed").path());
+    paths.map(|path| (path.clone(), std::fs::read(path).expect("it is a file"))).collect()
+}
+
 fn upgrade_on_disk_from(release: &str, ordering: Option<&'static str>) {
     let Some(earlier) = earlier_program(&format!("disk-replica-{release}")) else { return };
     let current = Path::new(env!("CARGO_BIN_EXE_disk-replica"));
@@ -109,7 +174,7 @@ fn upgrade_from(release: &str) {
 }
 
 /// All replicas crash under load, and restart from their data directories.
-fn crash_and_check(cluster: &mut Cluster, current: &Path) {
+fn crash_and_check(cluster: &mut Cluster, program: &Path) {
     cluster
         .replicas
         .iter_mut()
@@ -117,7 +182,7 @@ fn crash_and_check(cluster: &mut Cluster, current: &Path) {
     for id in 0..REPLICAS {
         cluster.wait_for_exit(id);
     }
-    cluster.start_all(current);
+    cluster.start_all(program);
 
     let states: Vec<Vec<String>> = (0..REPLICAS).map(|id| cluster.state(id)).collect();
     for (id, state) in states.iter().enumerate() {
@@ -160,6 +225,8 @@ struct Cluster {
     addresses: Vec<SocketAddr>,
     /// The algorithm that orders the commands instead of the slots.
     ordering: Option<&'static str>,
+    /// The release whose formats the next replicas are started to hold.
+    hold: Option<&'static str>,
     replicas: Vec<Replica>,
     clients: u32,
     proposed: BTreeSet<String>,
@@ -179,6 +246,7 @@ impl Cluster {
             directory,
             addresses,
             ordering: None,
+            hold: None,
             replicas: vec![],
             clients: 0,
             proposed: BTreeSet::new(),
@@ -196,7 +264,8 @@ impl Cluster {
         command
             .args([id.to_string(), list(peers), list(clients)])
             .arg(self.directory.join(id.to_string()))
-            .args(self.ordering);
+            .args(self.ordering)
+            .envs(self.hold.map(|release| ("HOLD_FORMATS", release)));
         let mut process = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -235,6 +304,37 @@ impl Cluster {
         self.wait_for(id, "installed");
         self.load(id);
         self.wait_for_progress();
+    }
+
+    fn admin(&self, id: usize) -> Admin {
+        let access = Access::of("", None).expect("it needs no file");
+        Admin::new(&access, self.addresses[REPLICAS + id].into())
+    }
+
+    /// Replaces a member of a finalised cluster by a program of an earlier release, first with its
+    /// data directory and then with an empty one. The data directory stays as it is.
+    fn expect_refusal(&mut self, id: usize, earlier: &Path) {
+        self.send(id, "close");
+        assert!(self.wait_for_exit(id), "replica {id} closes without an error");
+        let directory = self.directory.join(id.to_string());
+        let before = files_in(&directory);
+        self.replicas[id] = self.spawn(id, earlier);
+        assert!(!self.wait_for_exit(id), "the earlier release refuses the data directory");
+        assert!(files_in(&directory) == before, "the earlier release changes no file");
+
+        let aside = directory.with_extension("aside");
+        std::fs::rename(&directory, &aside).expect("it exists");
+        self.replicas[id] = self.spawn(id, earlier);
+        let other = (id + 1) % REPLICAS;
+        self.load(other);
+        (0..commands_per_step()).for_each(|_| self.wait_for(other, "acknowledged"));
+        deliberate_delay(4 * MIN_STEP_TIME);
+        assert_eq!(self.replicas[id].lines.try_recv().ok(), None, "it gets no state, and no vote");
+
+        self.replicas[id].process.kill().expect("the replica runs");
+        self.wait_for_exit(id);
+        std::fs::remove_dir_all(&directory).expect("it has run");
+        std::fs::rename(&aside, &directory).expect("it exists");
     }
 
     /// Submits a new request at each replica, and then retries all requests at all replicas.

@@ -17,6 +17,7 @@ fn outcome(line: &str) -> String {
         format!("{me} of {} in {storage:?}, {timeout:?}, {compare_every:?}", peer_addresses.len())
     };
     match Options::read(&arguments, "1.2.3 (a1b2c3d4)").map(Options::task) {
+        Ok(Ok(Task::Serve { hold: Some(release), .. })) => format!("hold {release}"),
         Ok(Ok(Task::Serve { config, start: Start::Member, .. })) => {
             format!("serve {}", replica(&config))
         }
@@ -140,6 +141,10 @@ fn an_operation_is_never_ignored() {
         ("--storage /data --config FILE --snapshot db1:2", "Snapshot at db1:2"),
         ("--backup db1:2 --to copy", "Backup { file: \"copy\" } at db1:2"),
         ("--reload-certificates db1:2", "ReloadCertificates at db1:2"),
+        ("--finalize-formats db1:2", "FinalizeFormats at db1:2"),
+        ("--finalize-formats db1:2 --snapshot db1:2", "error: --snapshot and --finalize-formats"),
+        ("--config FILE --hold-formats 0.1.3", "hold 0.1.3"),
+        ("--config FILE --hold-formats 0.1.2", "error: --hold-formats 0.1.2: expected a release"),
         ("--verify-backup copy", "verify copy"),
         (
             "--config FILE --id 2 --restore copy ONE",
