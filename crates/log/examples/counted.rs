@@ -24,8 +24,6 @@ const MEMBERS: usize = 3;
 const COMMAND_BYTES: usize = 128;
 /// After so many commands, the replica that proposes them leads.
 const SETTLE_COMMANDS: u64 = 20 * heardof_log::WINDOW;
-/// The size to which journals grow.
-const FULL_JOURNAL_BYTES: u64 = 32 << 20;
 /// A cluster that needs more turns for one step is stuck.
 const MAX_TURNS: u32 = 1_000_000;
 
@@ -50,7 +48,8 @@ impl<C: Command> Cluster<C> {
                 "stable_log" => Builder::new(config).ordered_by::<StableLog<Batches>>(),
                 _ => return Err(USAGE.into()),
             };
-            let (replica, log) = builder.open_local(Folded::new())?;
+            // Small journals would need successors, whose background jobs vary in their timing.
+            let (replica, log) = builder.large_journals().open_local(Folded::new())?;
             replicas.push(replica);
             opening.push(log);
         }
@@ -114,21 +113,6 @@ fn finish<F: Future>(replicas: &mut [LocalReplica], future: F) -> Result<F::Outp
     Err("the replicas do not answer".into())
 }
 
-/// Whether each replica writes to a journal of the full size. For the first quarter of that, no
-/// background job prepares the next one.
-fn have_full_journals(directory: &Path) -> Result<bool> {
-    for me in 0..MEMBERS {
-        let files = std::fs::read_dir(directory.join(me.to_string()))?.flatten();
-        let has_one = files
-            .filter(|file| file.file_name().to_string_lossy().starts_with("journal."))
-            .any(|file| file.metadata().is_ok_and(|file| file.len() >= FULL_JOURNAL_BYTES));
-        if !has_one {
-            return Ok(false);
-        }
-    }
-    Ok(true)
-}
-
 /// Makes callgrind dump its counts, and returns the bytes that this process has written. Linux does
 /// not count `send` on sockets there.
 fn mark() -> Result<u64> {
@@ -146,12 +130,8 @@ fn run<C: Command>(
     [in_flight, warm_up, windows]: [u64; 3],
 ) -> Result<()> {
     let mut cluster = Cluster::<C>::open(directory, ordering)?;
-    // Every log begins with small journals, and with slots.
-    while !have_full_journals(directory)? {
-        cluster.send(512, 1)?;
-    }
-    let settled = cluster.sent + SETTLE_COMMANDS;
-    while cluster.sent < settled || !cluster.is_ordered_by(ordering) {
+    // Every log begins with slots.
+    while cluster.sent < SETTLE_COMMANDS || !cluster.is_ordered_by(ordering) {
         assert!(cluster.sent < MAX_TURNS.into(), "the log switches to {ordering}");
         cluster.send(1, 1)?;
     }

@@ -143,6 +143,13 @@ impl Builder {
         self
     }
 
+    /// Begins a new data directory with a journal of the full size, 32 MB. By default the first one
+    /// has 2 MB, and a busy log prepares larger ones during its first 8 MB of writes.
+    pub fn large_journals(mut self) -> Builder {
+        self.settings.has_large_journals = true;
+        self
+    }
+
     /// Listens for peers at this address, such as `0.0.0.0:7100`. The one in the [`Config`] is then
     /// only advertised to other replicas.
     pub fn listen_for_peers(mut self, address: Address) -> Builder {

@@ -78,6 +78,8 @@ pub struct Disk {
     commit_timer: CommitTimer,
     /// Set once the disk has been full.
     scarcity: Option<Scarcity>,
+    /// A new directory begins with a journal of the full size.
+    pub(crate) starts_large: bool,
     /// The replica is about to exit.
     pub(crate) is_closing: bool,
     /// How often the disk was full.
@@ -177,6 +179,7 @@ impl Disk {
             snapshots: Snapshots { bytes: loaded.snapshot_bytes, ..Snapshots::default() },
             commit_timer: CommitTimer::default(),
             scarcity: None,
+            starts_large: false,
             is_closing: false,
             full: 0,
             _lock: lock,
@@ -296,7 +299,11 @@ impl Disk {
         }
         self.files.create_reserve()?;
         let path = self.temporary_path();
-        let size = sizes::first(&self.files.env, last_bytes);
+        let size = if is_new && self.starts_large {
+            self.files.env.scaled(JOURNAL_BYTES)
+        } else {
+            sizes::first(&self.files.env, last_bytes)
+        };
         let file = JournalFile::create(&self.files, path, Some(size))?;
         let has_no_space = file.capacity == 0;
         let votes = std::mem::take(&mut self.votes);

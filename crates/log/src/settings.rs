@@ -22,6 +22,7 @@ pub(crate) struct Settings {
     pub(crate) kept_entries: usize,
     /// How many bytes of slots are kept at least for replicas that are behind.
     pub(crate) retained_log: usize,
+    pub(crate) has_large_journals: bool,
     pub(crate) listen: Listen,
     pub(crate) orderings: Orderings,
     /// The release whose formats are to be held.
@@ -74,6 +75,7 @@ impl From<Config> for Settings {
             stops,
             kept_entries: 0,
             retained_log: RETAINED,
+            has_large_journals: false,
             listen: Listen::default(),
             orderings: Orderings::default(),
             hold: None,

@@ -210,6 +210,7 @@ impl Admission {
         replica.seat(me, &members);
         replica.hold(is_learner || members.list.len() > 1 || replica.is_learner());
         if let Some(disk) = &mut disk {
+            disk.starts_large = config.has_large_journals;
             disk.begin(&mut replica)?;
         }
         Ok((replica, disk, members))
