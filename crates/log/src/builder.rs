@@ -5,8 +5,8 @@ use crate::erased::BoxedMachine;
 use crate::handle::{Launcher, Machine};
 use crate::settings::Settings;
 use crate::{
-    Address, Batches, Config, Error, Event, LocalReplica, Log, Ordering, Pending, Protocol,
-    Release, Replicated, RestoreError, Restored, Start, StateMachine,
+    Address, Batches, Config, Copies, Error, Event, Inspection, LocalReplica, Log, Ordering,
+    Pending, Protocol, Release, Replicated, RestoreError, Restored, Start, StateMachine,
 };
 use heardof_core::Described;
 use heardof_net::{NetError, Served};
@@ -256,8 +256,22 @@ impl Builder {
     /// Those of that function. Also if the builder lacks the current algorithm, or needs
     /// [`Ordering::with_log`] to order the uncommitted requests.
     pub fn recover<S: Replicated>(self, state: S) -> Result<u64, Error> {
+        self.recover_with(Copies::default(), state)
+    }
+
+    /// Like [`recover`](Builder::recover), and keeps all that any of the `copies` has committed, too.
+    /// Only the own directory is changed. Returns how many slots were kept.
+    ///
+    /// No acknowledged write is lost if the directories of all members are given. For the slots,
+    /// `raft` and `stable_log`, those of a majority suffice.
+    ///
+    /// # Errors
+    /// Those of that function. Also if a directory is in use, is damaged, belongs to another cluster
+    /// or has another history, or if only the state on disk of another member has some slots. Nothing
+    /// is changed then.
+    pub fn recover_with<S: Replicated>(self, copies: Copies, state: S) -> Result<u64, Error> {
         crate::handle::with_machine(&self.settings, state, |machine| {
-            self.clone().recover_machine(machine)
+            self.clone().recover_machine_with(copies, machine)
         })
     }
 
@@ -266,7 +280,28 @@ impl Builder {
     /// # Errors
     /// Those of [`recover`](crate::recover).
     pub fn recover_machine<S: StateMachine>(self, machine: S) -> Result<u64, NetError> {
-        crate::run::recover_boxed(&self.settings, BoxedMachine::new(machine))
+        self.recover_machine_with(Copies::default(), machine)
+    }
+
+    /// Like [`recover_with`](Builder::recover_with), for a machine that is to be [run](Builder::run).
+    ///
+    /// # Errors
+    /// Those of that function.
+    pub fn recover_machine_with<S: StateMachine>(
+        self,
+        copies: Copies,
+        machine: S,
+    ) -> Result<u64, NetError> {
+        crate::run::recover_boxed(&self.settings, &copies, BoxedMachine::new(machine))
+    }
+
+    /// Describes the data directory of any stopped replica, without changing it. The builder
+    /// supplies the algorithms, and the names of replicas that the directory does not list.
+    ///
+    /// # Errors
+    /// If the directory has no log, is in use or damaged, or has an unfinished restore or recovery.
+    pub fn inspect(&self, directory: impl AsRef<Path>) -> Result<Inspection, NetError> {
+        crate::run::inspect(&self.settings, directory.as_ref())
     }
 
     /// Replicates `machine` for clients that speak `protocol`, as [`run_as`](crate::run_as) does.

@@ -229,6 +229,10 @@ impl Directory {
         )
     }
 
+    pub(crate) fn locations(&self) -> impl Iterator<Item = &Location> {
+        self.known.values()
+    }
+
     pub(crate) fn locate(&self, member: &Member) -> Option<Location> {
         self.known.get(&member.peer).cloned().or_else(|| Location::of(member))
     }

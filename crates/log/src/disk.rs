@@ -11,6 +11,7 @@
 //! journals have taken the last byte, deleting the file `reserve` makes space for the snapshot that
 //! replaces them.
 
+mod contents;
 mod files;
 mod journal_file;
 mod load;
@@ -18,7 +19,8 @@ mod offline;
 mod sizes;
 mod snapshots;
 
-pub(crate) use offline::Purpose;
+pub(crate) use contents::{Contents, ReadLock, StoredSnapshot};
+pub(crate) use offline::{Purpose, Unfinished};
 
 use crate::directory::Location;
 use crate::ending::StoredVote;
@@ -322,7 +324,7 @@ impl Disk {
     }
 
     /// The name of a file that keeps a directory from being new. With `is_shared`, only the files
-    /// of a log count.
+    /// of a log count. The mark of a restore that has written nothing else does not.
     pub(crate) fn first_file(
         env: &Environment,
         directory: &Path,

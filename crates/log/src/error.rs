@@ -63,6 +63,8 @@ pub(crate) enum ReplicaError {
     JoinTimedOut,
     #[error("expected a storage folder with a log to recover, found none")]
     NothingToRecover,
+    #[error("expected a data directory with a log, found no journal")]
+    NoLog,
     /// The own storage of the state machine has applied slots, but the data directory is new.
     #[error(
         "the state on disk belongs to a log, but this data directory has none; start the replica \
@@ -82,8 +84,9 @@ pub(crate) enum ReplicaError {
     Diverged { slot: u64 },
     /// Another replica has applied a different log before this slot.
     #[error(
-        "another replica has decided a different log before slot {slot}; was a data directory \
-         restored from a copy? Both histories are kept: see \"Two histories\" in the manual"
+        "another replica has decided a different log before slot {slot}. Is the algorithm that \
+         orders the log wrong, or was a data directory restored from a copy? \
+         Both histories are kept: see \"Two histories\" in the manual"
     )]
     Conflict { slot: u64 },
     /// This replica is needed in a segment whose algorithm it does not have.
@@ -95,9 +98,10 @@ pub(crate) enum ReplicaError {
     UnknownOrdering(OrderingId),
     #[error(
         "the state of {0} holds uncommitted requests of several members. A lost member may have \
-         acknowledged them, in an order that only the algorithm knows. Recover with \
-         `Ordering::with_log`, and return the algorithm's log from its first entry on, or nothing \
-         to give up these requests. The stored data is intact"
+         acknowledged them, in an order that only the algorithm knows. Recover with the \
+         directories of all members. If one is lost, use `Ordering::with_log`: return the \
+         algorithm's log from its first entry on, or nothing to give up these requests. If the \
+         logs of the directories differ, add `Copies::with_term`. The stored data is intact"
     )]
     UnorderedRequests(OrderingId),
     #[error("the algorithm of {segment} has failed: {why}; the stored data is intact")]

@@ -3,7 +3,7 @@
 
 use crate::environment::Environment;
 use crate::erased::BoxedMachine;
-use crate::run::{found_cluster, vacant_place};
+use crate::run::Founding;
 use crate::{Builder, Config, Disk, Replicated, RestoreError};
 use std::fmt::Display;
 
@@ -34,18 +34,20 @@ impl Builder {
     ) -> Result<u64, RestoreError> {
         let time = env.system.unix_time();
         self.offline(state, |mut machine| {
-            let place = vacant_place(env, &self.settings, &machine)?;
+            let founding = Founding::begin(env, &self.settings, &machine)?;
             machine.begin_import();
 
             let mut index = 0;
             for command in commands {
-                command
+                let imported = command
                     .map_err(|error| error.to_string())
-                    .and_then(|command| machine.import(&command, index, time))
-                    .map_err(|why| RestoreError::Command { index, why })?;
+                    .and_then(|command| machine.import(&command, index, time));
+                if let Err(why) = imported {
+                    return Err(founding.refuse(RestoreError::Command { index, why }));
+                }
                 index += 1;
             }
-            found_cluster(env, place, BoxedMachine::new(machine), time).map(|()| index)
+            founding.finish(BoxedMachine::new(machine), time).map(|()| index)
         })
     }
 }

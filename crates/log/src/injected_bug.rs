@@ -72,8 +72,12 @@ heardof_core::bugs! {
     PositionUnchecked "position-unchecked",
     /// A start does not notice that a recovery was interrupted.
     RecoveryUnmarked "recovery-unmarked",
-    /// A restore changes the state on disk before it marks the data directory.
+    /// A restore reads the backup and changes the state on disk before it marks the data directory.
     RestoreMarkedLate "restore-marked-late",
+    /// A recovery takes a vote of one directory, although another one has the decision.
+    VoteBeatsDecision "vote-beats-decision",
+    /// A recovery takes only the applied slots of the other directories, and not their rounds.
+    CopiedRoundsIgnored "copied-rounds-ignored",
     /// A new replica adopts the identity of any cluster that calls its address.
     NeighbourAdopted "neighbour-adopted",
     /// A new replica forwards commands before it knows the cluster of the receiver.

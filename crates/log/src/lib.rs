@@ -67,7 +67,7 @@
 //! |---|---|
 //! | `handle` | [`Log`]: typed commands and answers, from any thread |
 //! | `encoding` | the bytes of typed commands and snapshots |
-//! | `run` | the life of a replica: its start, its epochs, its end |
+//! | `run` | the life of a replica: its start, its epochs, its end; restores and recoveries |
 //! | [`server`] | its connections. A follower that is behind is served in `server/serving.rs` |
 //! | [`replica`] | its part in the log, without I/O |
 //! | `ordering`, `segment` | an algorithm in the place of the built-in slots, and the segments that it runs in |
@@ -159,7 +159,7 @@ pub use progress::{Health, Progress, Role};
 pub use replica::{
     Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW,
 };
-pub use run::{RestoreError, Restored};
+pub use run::{Copies, Inspection, RestoreError, Restored};
 pub use run::{Start, join, recover, run, run_as};
 pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Server, Wait, Wake};
 #[cfg(any(test, feature = "testing"))]

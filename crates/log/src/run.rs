@@ -1,28 +1,32 @@
 //! The life cycle of a replica: start-up, one server for each epoch, shutdown.
 
 mod admission;
+mod inspection;
+mod recovery;
 mod restore;
 mod salvage;
+mod survey;
 
 pub(crate) use admission::Admission;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use admission::Contact;
+pub use inspection::Inspection;
+pub(crate) use inspection::inspect;
+pub(crate) use recovery::recover_boxed;
+pub use recovery::{Copies, recover};
+#[cfg(any(test, feature = "testing"))]
+pub(crate) use recovery::{Sources, recover_directory};
+pub(crate) use restore::{Founding, restore};
 pub use restore::{RestoreError, Restored};
-pub(crate) use restore::{found_cluster, restore, vacant_place};
 
-use crate::cluster::Fork;
-use crate::disk::Purpose;
 use crate::environment::Environment;
-use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
-use crate::injected_bug::{Bug, injected};
 use crate::operation::CloseOnDrop;
 use crate::server::{Ending, Parts, Segmented};
 use crate::settings::Settings;
-use crate::{Config, Disk, Event, Location, Members, Protocol, Server, Setup, StateMachine};
+use crate::{Config, Event, Location, Members, Protocol, Server, Setup, StateMachine};
 use heardof_core::Pid;
 use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind, serve_on};
-use std::io;
 use std::net::SocketAddr;
 
 /// How a replica enters the cluster.
@@ -132,58 +136,6 @@ pub(crate) fn run_with<S: StateMachine, F: Protocol>(
         replicate(&scheduler, &admission, config, machine, protocol).await
     });
     served.map_err(|error| error.into_public(admission.own.name()))
-}
-
-/// Makes the replica in a folder the only member, after most others are lost for good. Commands
-/// that only those had stored are lost with them. No replica may run meanwhile. Returns how many
-/// slots the folder had.
-///
-/// The cluster gets a new identity. No replica starts from a folder whose recovery was interrupted,
-/// until this function is called again.
-///
-/// # Errors
-/// If the folder has no log of this replica, is in use, or cannot be written.
-pub fn recover<S: StateMachine>(config: &Config, machine: S) -> Result<u64, NetError> {
-    recover_boxed(&config.clone().into(), BoxedMachine::new(machine))
-}
-
-pub(crate) fn recover_boxed(config: &Settings, machine: BoxedMachine<'_>) -> Result<u64, NetError> {
-    let admission = Admission::ask(&Environment::os(), config, &Start::Member)
-        .map_err(|error| error.into_public("configuration"))?;
-    recover_directory(&admission, config, machine)
-        .map_err(|error| error.into_public(admission.own.name()))
-}
-
-pub(crate) fn recover_directory(
-    admission: &Admission,
-    config: &Settings,
-    machine: BoxedMachine<'_>,
-) -> Result<u64, ReplicaError> {
-    let Admission { env, own, .. } = admission;
-    let directory = config.storage.as_deref().filter(|directory| Disk::exists(env, directory));
-    let directory = directory.ok_or(ReplicaError::NothingToRecover)?;
-    let (disk, mut replica) = admission.restore(directory, Purpose::Recover, config, machine)?;
-    replica.apply_last_votes();
-    salvage::apply_last_rounds(&mut replica, disk.rounds(), &config.orderings)?;
-    replica.take_failure().map_or(Ok(()), Err)?;
-
-    let mut fork = match Disk::stored_fork(env, directory, &replica)? {
-        Some(fork) => fork,
-        None if replica.applied() == 0 => return Err(ReplicaError::NothingToRecover),
-        None => {
-            Fork::draw(&*env.system, replica.applied(), replica.members().epoch, replica.charter())
-                .map_err(|why| NetError::File {
-                    path: directory.into(),
-                    error: io::Error::other(why),
-                })?
-        }
-    };
-    if let Some(old) = replica.charter().filter(|_| injected(Bug::RecoveryKeepsIdentity)) {
-        fork.charter = old.clone();
-    }
-
-    replica.begin_history(own.member(0), &fork);
-    disk.recover(&mut replica, &fork).map(|()| fork.kept)
 }
 
 /// Connects a server to the network and the clock for one epoch: [`serve_on`] with sockets, or the

@@ -18,6 +18,7 @@ mod operations;
 mod orderings;
 mod processes;
 mod proofs;
+mod recovery;
 mod requests;
 mod service;
 mod sharing;

@@ -257,6 +257,14 @@ fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
         closing.wait().unwrap();
     }
 
+    // With the directories of all members it is known that neither request was acknowledged.
+    let builder = Builder::new(configs[1].clone()).ordering(sequencer(STALLING));
+    let own = configs[1].storage.as_ref().unwrap();
+    let inspection = builder.inspect(own).unwrap();
+    assert!(inspection.has_ordering && inspection.open_requests > Some(1), "{inspection}");
+    let copies = heardof_log::Copies::new(configs[0].storage.clone());
+    assert_eq!(builder.recover_with(copies, Counters::default()).ok(), inspection.committed);
+
     let recover =
         |ordering| Builder::new(configs[0].clone()).ordering(ordering).recover(Counters::default());
     let message = recover(sequencer(STALLING)).unwrap_err().to_string();

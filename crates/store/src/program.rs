@@ -14,7 +14,7 @@ mod text_file;
 use crate::Store;
 use error::Error;
 use heardof_log::admin::Admin;
-use heardof_log::{Config, Location};
+use heardof_log::{Builder, Config, Copies, Location};
 use options::{Options, Task};
 use std::path::Path;
 use std::process::ExitCode;
@@ -60,13 +60,19 @@ fn run(task: Task) -> Result<(), Error> {
         }
         Task::Restore { file, config } => backup::restore(&file, config),
         Task::VerifyBackup { file } => backup::verify(&file),
-        Task::Recover { folder, config } => recover(&folder, &config),
+        Task::Recover { folder, copies, config } => recover(&folder, copies, config),
+        Task::Inspect { folder, replicas } => inspect(&folder, replicas),
         Task::Certify { folder, replicas } => certify(&folder, &replicas),
     }
 }
 
-fn recover(folder: &str, config: &Config) -> Result<(), Error> {
-    let slots = heardof_log::recover(config, Store::default())?;
+fn inspect(folder: &str, replicas: Config) -> Result<(), Error> {
+    println!("{}", Builder::new(replicas).inspect(folder)?);
+    Ok(())
+}
+
+fn recover(folder: &str, copies: Vec<String>, config: Config) -> Result<(), Error> {
+    let slots = Builder::new(config).recover_machine_with(Copies::new(copies), Store::default())?;
     println!(
         "{folder}: recovered up to slot {slots}. This replica is the only member now: start it, \
          then add others with --join"

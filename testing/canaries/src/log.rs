@@ -26,7 +26,8 @@ const USAGE: &str = "usage: log-canaries [SEEDS] | bug NAME SEEDS | campaign FIR
                      20000 raft faults";
 
 /// The bugs that only a log with segments can have.
-const OF_SEGMENTS: [Bug; 6] = [
+const OF_SEGMENTS: [Bug; 7] = [
+    Bug::CopiedRoundsIgnored,
     Bug::AppliedAfterSeal,
     Bug::SlotsAfterSeal,
     Bug::DeletedSegmentVotes,

@@ -33,7 +33,7 @@ const PAUSE: Duration = Duration::from_millis(5);
 pub(super) const RESERVE: &str = "reserve";
 /// Enough for a new journal and a small snapshot.
 const RESERVE_BYTES: u64 = 4 << 20;
-const DIVERGED: &str = "diverged";
+pub(super) const DIVERGED: &str = "diverged";
 pub(super) const RESTORING: &str = "restoring";
 pub(super) const RECOVERING: &str = "recovering";
 const MARKER: &str = "journals.";
@@ -98,7 +98,7 @@ impl Files {
             Some(("snapshot" | "journal" | "journals" | "new" | "next" | "spare", number)) => {
                 number.starts_with(char::is_numeric)
             }
-            _ => [RESERVE, DIVERGED, RESTORING, RECOVERING, "addresses"].contains(&name),
+            _ => [RESERVE, DIVERGED, RECOVERING, "addresses"].contains(&name),
         };
         Ok(names
             .into_iter()
@@ -106,7 +106,7 @@ impl Files {
                 if is_shared {
                     is_of_log(name)
                 } else {
-                    !["lock", "lost+found"].contains(&name.as_str())
+                    !["lock", "lost+found", RESTORING].contains(&name.as_str())
                 }
             })
             .min())

@@ -4,7 +4,7 @@
 //! starts while it exists.
 //!
 //! ```text
-//!   restore    `restoring`  ─► install the state ─► journal ─► commit the state ─► snapshot
+//!   restore    `restoring`  ─► read and install ──► journal ─► commit the state ─► snapshot
 //!   recovery   `recovering` ──────────────────────► journal ─► commit the state ─► snapshot
 //! ```
 //!
@@ -16,20 +16,21 @@ use super::files::{Files, RECOVERING, RESTORING};
 use crate::cluster::Fork;
 use crate::environment::Environment;
 use crate::error::ReplicaError;
-use crate::fs::Mode;
+use crate::fs::{Lock, Mode};
 use crate::injected_bug::{Bug, injected};
 use crate::journal::Reading;
 use crate::machine::StateMachine;
 use crate::replica::Replica;
 use heardof_net::NetError;
 use heardof_node::storage::Owner;
-use std::io;
-use std::path::Path;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
 
 /// Why a data directory is opened.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Purpose {
     Run,
+    Restore,
     Recover,
 }
 
@@ -67,19 +68,41 @@ impl Files {
     /// Refuses a directory of a runtime or with an unfinished operation, or prepares the repetition
     /// of a recovery. The directory must be locked.
     pub(super) fn check_unfinished(&self, owner: &Owner, purpose: Purpose) -> io::Result<()> {
-        if self.env.files.read(&self.directory.join(RESTORING))?.is_some() {
-            return Err(io::Error::other(Obstacle::Restore));
+        match purpose {
+            Purpose::Run => self.refuse_unfinished(),
+            Purpose::Restore => self.refuse_runtime(),
+            Purpose::Recover => {
+                self.refuse_restore()?;
+                self.unfinished_fork()?.map_or(Ok(()), |fork| self.remove_journal_of(&fork, owner))
+            }
         }
-        if let Some(file) = self.file_of_runtime()?
-            && self.numbers("journal")?.is_empty()
-        {
-            return Err(io::Error::other(Obstacle::Runtime(file)));
+    }
+
+    pub(super) fn refuse_unfinished(&self) -> io::Result<()> {
+        self.refuse_restore()?;
+        self.refuse_runtime()?;
+        match self.unfinished_fork()? {
+            Some(_) if !injected(Bug::RecoveryUnmarked) => {
+                Err(io::Error::other(Obstacle::Recovery))
+            }
+            _ => Ok(()),
         }
-        match (self.unfinished_fork()?, purpose) {
-            (None, _) => Ok(()),
-            (Some(_), Purpose::Run) if injected(Bug::RecoveryUnmarked) => Ok(()),
-            (Some(_), Purpose::Run) => Err(io::Error::other(Obstacle::Recovery)),
-            (Some(fork), Purpose::Recover) => self.remove_journal_of(&fork, owner),
+    }
+
+    fn is_restoring(&self) -> io::Result<bool> {
+        Ok(self.env.files.read(&self.directory.join(RESTORING))?.is_some())
+    }
+
+    fn refuse_restore(&self) -> io::Result<()> {
+        if self.is_restoring()? { Err(io::Error::other(Obstacle::Restore)) } else { Ok(()) }
+    }
+
+    fn refuse_runtime(&self) -> io::Result<()> {
+        match self.file_of_runtime()? {
+            Some(file) if self.numbers("journal")?.is_empty() => {
+                Err(io::Error::other(Obstacle::Runtime(file)))
+            }
+            _ => Ok(()),
         }
     }
 
@@ -133,30 +156,88 @@ impl Files {
     }
 }
 
-impl Disk {
-    /// Creates a directory, and marks it until [`end_restore`](Disk::end_restore).
-    pub(crate) fn begin_restore(
+/// A new data directory during a restore. If this is dropped, its mark stays.
+pub(crate) struct Unfinished {
+    disk: Disk,
+    /// An interrupted restore has left the mark.
+    was_marked: bool,
+    /// The directories that were created for it, from the inside out.
+    created: Vec<PathBuf>,
+}
+
+impl Unfinished {
+    /// Creates a directory, and locks it.
+    pub(crate) fn open(
         env: &Environment,
         directory: &Path,
         owner: Owner,
-    ) -> Result<Disk, ReplicaError> {
-        let (disk, _) = Disk::load(env, directory, owner, Purpose::Run, &mut None)?;
-        let files = &disk.files;
-        if !disk.is_new() {
-            return Err(files.error(io::Error::other(Obstacle::Used)).into());
-        }
+    ) -> Result<Unfinished, ReplicaError> {
+        let is_missing = |path: &&Path| {
+            !path.as_os_str().is_empty()
+                && env.files.list(path).is_err_and(|error| error.kind() == ErrorKind::NotFound)
+        };
+        let created = directory.ancestors().take_while(is_missing).map(PathBuf::from).collect();
 
-        files
-            .open(&directory.join(RESTORING), Mode::Create)
-            .and_then(|mut marker| marker.sync_all())
-            .and_then(|()| env.files.sync_directory(directory))
-            .map_err(|error| files.error(error))?;
-        Ok(disk)
+        let (disk, _) = Disk::load(env, directory, owner, Purpose::Restore, &mut None)?;
+        if !disk.is_new() {
+            return Err(disk.files.error(io::Error::other(Obstacle::Used)).into());
+        }
+        let was_marked = disk.files.is_restoring().map_err(|error| disk.files.error(error))?;
+        Ok(Unfinished { disk, was_marked, created })
     }
 
-    pub(crate) fn end_restore(self) -> Result<(), NetError> {
-        let marker = self.files.directory.join(RESTORING);
-        self.files.remove_durably(&marker).map_err(|error| self.files.error(error))
+    /// Keeps every replica from starting in the directory.
+    pub(crate) fn mark(&self) -> Result<(), NetError> {
+        let files = &self.disk.files;
+        files
+            .open(&files.directory.join(RESTORING), Mode::Create)
+            .and_then(|mut marker| marker.sync_all())
+            .and_then(|()| files.env.files.sync_directory(&files.directory))
+            .map_err(|error| files.error(error))
+    }
+
+    /// Stores the state of `replica`, and then removes the mark.
+    pub(crate) fn finish<S: StateMachine>(
+        mut self,
+        replica: &mut Replica<S>,
+    ) -> Result<(), ReplicaError> {
+        self.disk.replace(replica)?;
+        Ok(self.unmark()?)
+    }
+
+    /// Leaves everything as it was before [`open`](Unfinished::open).
+    pub(crate) fn withdraw(self) -> Result<(), NetError> {
+        if !self.was_marked {
+            self.unmark()?;
+        }
+        if !self.created.is_empty() {
+            // The lock is still held, so no replica has started here. A directory stays if it has
+            // got other files.
+            self.disk.files.discard(&self.disk.files.directory.join("lock"));
+            let _ = self.created.iter().try_for_each(std::fs::remove_dir);
+        }
+        Ok(())
+    }
+
+    fn unmark(&self) -> Result<(), NetError> {
+        let files = &self.disk.files;
+        files.remove_durably(&files.directory.join(RESTORING)).map_err(|error| files.error(error))
+    }
+}
+
+impl Disk {
+    /// Locks a directory, and makes its journals readable after an interrupted recovery. Returns the
+    /// fork of that one.
+    pub(crate) fn prepare_recovery(
+        env: &Environment,
+        directory: &Path,
+        owner: &Owner,
+    ) -> Result<(Lock, Option<Fork>), NetError> {
+        let files = Files::new(env, directory);
+        let lock = files.lock(owner.process)?;
+        let fork =
+            files.check_unfinished(owner, Purpose::Recover).and_then(|()| files.unfinished_fork());
+        Ok((lock, fork.map_err(|error| files.error(error))?))
     }
 
     /// The fork of an interrupted recovery, if that has stored the state that `replica` has.

@@ -226,19 +226,6 @@ impl<S: StateMachine> Replica<S> {
         self.advance();
     }
 
-    /// Takes the last votes as decided, before a recovery: clients may have been answered because of
-    /// them.
-    pub(crate) fn apply_last_votes(&mut self) {
-        while let Some(vote) = self
-            .recovery
-            .votes
-            .remove(&self.applied)
-            .filter(|vote| vote.epoch == self.membership.epoch && !self.has_algorithm())
-        {
-            self.replay([(self.applied, vote.x)].into());
-        }
-    }
-
     /// Makes a replica that does not run the only member of a new history.
     pub(crate) fn begin_history(&mut self, own: Member, fork: &Fork) {
         self.decisions = Default::default();

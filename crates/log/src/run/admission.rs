@@ -241,11 +241,11 @@ impl Admission {
         {
             return Err(ReplicaError::NotJoined);
         }
-        let configured = || Members {
-            epoch: 0,
-            list: self.given.iter().map(|location| location.member(0)).collect(),
-        };
-        Ok(if known.list.is_empty() { configured() } else { known.clone() })
+        Ok(if known.list.is_empty() { self.configured_members() } else { known.clone() })
+    }
+
+    pub(super) fn configured_members(&self) -> Members {
+        Members { epoch: 0, list: self.given.iter().map(|location| location.member(0)).collect() }
     }
 
     fn members_of_joiner<S: StateMachine>(

@@ -4,6 +4,7 @@
 
 use crate::backup::{self, Backup, BackupError};
 use crate::cluster::{ClusterId, Fork};
+use crate::disk::Unfinished;
 use crate::environment::Environment;
 use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
@@ -81,7 +82,7 @@ fn failed(error: impl ToString) -> RestoreError {
 
 /// The only member of a new cluster, and its data directory. Neither that nor the machine's own
 /// storage may have any data.
-pub(crate) fn vacant_place<'a>(
+fn vacant_place<'a>(
     env: &Environment,
     config: &'a Config,
     machine: &dyn StateMachine,
@@ -107,19 +108,55 @@ pub(crate) fn vacant_place<'a>(
     machine.fault().map_or(Ok((own, directory)), |fault| Err(failed(fault)))
 }
 
-/// Stores the state of `machine` as the first one of a new cluster, whose clock starts at `time`.
-pub(crate) fn found_cluster(
-    env: &Environment,
-    (own, directory): (Location, &Path),
-    machine: BoxedMachine<'_>,
-    time: u64,
-) -> Result<(), RestoreError> {
-    let mut replica = Replica::new(Pid::new(0), 1, env.system.random(), machine);
-    replica.replay([(0, Batch::new(0, 0, None, time, &[]))].into());
-    let fork = fork_of(env, &mut replica).map_err(failed)?;
+/// The data directory of a new cluster while its first state is read. It is marked from the start,
+/// so a kill at any later time leaves nothing that a replica would take for a new directory.
+pub(crate) struct Founding {
+    env: Environment,
+    own: Location,
+    directory: Unfinished,
+}
 
-    let disk = Disk::begin_restore(env, directory, own.owner()).map_err(failed)?;
-    store(disk, &mut replica, &own, &fork)
+impl Founding {
+    pub(crate) fn begin(
+        env: &Environment,
+        config: &Config,
+        machine: &dyn StateMachine,
+    ) -> Result<Founding, RestoreError> {
+        let (own, directory) = vacant_place(env, config, machine)?;
+        let directory = Unfinished::open(env, directory, own.owner()).map_err(failed)?;
+        if !injected(Bug::RestoreMarkedLate) {
+            directory.mark().map_err(failed)?;
+        }
+        Ok(Founding { env: env.clone(), own, directory })
+    }
+
+    /// Leaves the directory as it was, and returns the reason.
+    pub(crate) fn refuse(self, why: RestoreError) -> RestoreError {
+        match self.directory.withdraw() {
+            Ok(()) => why,
+            Err(error) => failed(format_args!("{why}; then {error}")),
+        }
+    }
+
+    /// Stores the state of `machine` as the first one of the cluster, whose clock starts at `time`.
+    pub(crate) fn finish(self, machine: BoxedMachine<'_>, time: u64) -> Result<(), RestoreError> {
+        let mut replica = Replica::new(Pid::new(0), 1, self.env.system.random(), machine);
+        replica.replay([(0, Batch::new(0, 0, None, time, &[]))].into());
+        let fork = fork_of(&self.env, &mut replica).map_err(failed)?;
+        self.store(&mut replica, &fork)
+    }
+
+    fn store(
+        self,
+        replica: &mut Replica<BoxedMachine<'_>>,
+        fork: &Fork,
+    ) -> Result<(), RestoreError> {
+        if injected(Bug::RestoreMarkedLate) {
+            self.directory.mark().map_err(failed)?;
+        }
+        replica.begin_history(self.own.member(0), fork);
+        self.directory.finish(replica).map_err(failed)
+    }
 }
 
 /// Restores the backup in `file`, whose name is `path`.
@@ -129,41 +166,32 @@ pub(crate) fn restore(
     (file, path): (impl Read, &Path),
     machine: BoxedMachine<'_>,
 ) -> Result<Restored, RestoreError> {
-    let (own, directory) = vacant_place(env, config, &machine)?;
+    let founding = Founding::begin(env, config, &machine)?;
     let mut replica = Replica::new(Pid::new(0), 1, env.system.random(), machine);
 
-    let (mut reader, mut is_readable) = (replica.machine().snapshot_reader(), true);
+    match install(env, (file, path), &mut replica) {
+        Ok((backup, fork)) => {
+            founding.store(&mut replica, &fork)?;
+            Ok(Restored { cluster: fork.charter.id, backup })
+        }
+        Err(why) => Err(founding.refuse(why)),
+    }
+}
+
+/// Checks the whole backup, and then gives its state to a new replica.
+fn install(
+    env: &Environment,
+    (file, path): (impl Read, &Path),
+    replica: &mut Replica<BoxedMachine<'_>>,
+) -> Result<(Backup, Fork), RestoreError> {
+    let mut reader = replica.machine().snapshot_reader();
+    let mut is_readable = true;
     let (backup, head) =
         backup::read(file, path, |bytes| is_readable = is_readable && reader.put(bytes))?;
 
-    // A state on disk changes when it installs the backup. One in memory changes no file, so its
-    // rejection leaves no directory behind.
-    let begin = || Disk::begin_restore(env, directory, own.owner()).map_err(failed);
-    let is_marked_first = replica.has_own_storage() && !injected(Bug::RestoreMarkedLate);
-    let marked = is_marked_first.then(begin).transpose()?;
     replica.adopt(head.bytes(), reader, is_readable);
-    let fork = match fork_of(env, &mut replica) {
-        Ok(fork) => fork,
-        Err(why) => {
-            marked.map(Disk::end_restore).transpose().map_err(failed)?;
-            return Err(RestoreError::Rejected { path: path.into(), why });
-        }
-    };
-
-    store(marked.map_or_else(begin, Ok)?, &mut replica, &own, &fork)?;
-    Ok(Restored { cluster: fork.charter.id, backup })
-}
-
-/// Writes the beginning of the new history to a marked directory, and then removes the mark.
-fn store(
-    mut disk: Disk,
-    replica: &mut Replica<BoxedMachine<'_>>,
-    own: &Location,
-    fork: &Fork,
-) -> Result<(), RestoreError> {
-    replica.begin_history(own.member(0), fork);
-    disk.replace(replica).map_err(failed)?;
-    disk.end_restore().map_err(failed)
+    let fork = fork_of(env, replica);
+    Ok((backup, fork.map_err(|why| RestoreError::Rejected { path: path.into(), why })?))
 }
 
 /// The fork of a replica that was given a backup, or why it rejects that.

@@ -4,6 +4,7 @@
 mod forks;
 #[cfg(test)]
 mod kills;
+mod merges;
 
 use super::ledger::{Command, Ledger, PROGRAM, Program, REPLY, extend_hash, request};
 use super::operations::BACKUP;

@@ -5,7 +5,6 @@ use super::ledger::Program;
 use super::volume::{Commits, Volume};
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT};
-use crate::Members;
 use crate::environment::lock;
 use crate::error::ReplicaError;
 use crate::handle::StateFault;
@@ -258,17 +257,6 @@ impl World {
         self.write_more(writes);
         (0..2).for_each(|host| self.crash(host, Crash::Power));
         self.recover_with_kills();
-        assert!(
-            self.run_until(20 * TIMEOUT, |world| world.hosts[0].view().votes),
-            "{}",
-            self.describe()
-        );
-        let mut oracle = self.oracle.borrow_mut();
-        oracle.members =
-            Members { epoch: self.hosts[0].view().epoch, list: oracle.members.list[..1].to_vec() };
-        drop(oracle);
-        (1..3).for_each(|host| self.retire(host));
-        self.join();
-        self.check();
+        self.continue_alone();
     }
 }

@@ -357,7 +357,7 @@ pub(super) fn run_among(
     // Algorithms fail only in a storm.
     let has_scripts = algorithms == Algorithms::Correct;
     let rolls_back = has_scripts && random.one_in(40);
-    let recovers = has_scripts && !rolls_back && random.one_in(30);
+    let recovers = has_scripts && !rolls_back && random.one_in(12);
     let has_two_clusters = has_scripts && !rolls_back && !recovers && random.one_in(9);
     let typed_script = match random.below(30) {
         _ if !has_scripts => None,
@@ -387,7 +387,9 @@ pub(super) fn run_among(
     if rolls_back {
         world.roll_back()
     } else if recovers {
-        world.recover_alone()
+        let scenarios: [fn(&mut World); 3] =
+            [World::recover_alone, World::recover_together, World::recover_together];
+        random.pick(&scenarios)(&mut world)
     } else if has_two_clusters {
         let scenarios: [fn(&mut World); 3] =
             [World::restore_among_old_members, World::fork_repeatedly, World::found_neighbour];

@@ -55,6 +55,7 @@ fn random_runs_lose_no_acknowledged_write() {
         "stores that are completed from the log",
         "stores without their data directory",
         "recoveries from one data directory",
+        "recoveries from several data directories",
         "transfers of the leadership",
         "snapshots on demand",
         "backups through a handle",

@@ -22,8 +22,9 @@ heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
        heardof-store --verify-backup FILE
        heardof-store --restore FILE --peers ADDRESS --clients ADDRESS
                      --storage FOLDER
-       heardof-store --recover FOLDER --id NUMBER --peers ADDRESS,..
-                     --clients ADDRESS,..
+       heardof-store --inspect FOLDER
+       heardof-store --recover FOLDER [--with FOLDER].. --id NUMBER
+                     --peers ADDRESS,.. --clients ADDRESS,..
        heardof-store --certify FOLDER --peers ADDRESS,.. --clients ADDRESS,..";
 
 pub const EPILOGUE: &str = "\

@@ -16,7 +16,8 @@ use std::path::Path;
 pub enum Task {
     Serve { config: Config, start: Start, listen: Listen, hold: Option<Release> },
     Request { address: Address, access: Access, request: Request },
-    Recover { folder: String, config: Config },
+    Recover { folder: String, copies: Vec<String>, config: Config },
+    Inspect { folder: String, replicas: Config },
     Certify { folder: String, replicas: Config },
     Restore { file: String, config: Config },
     VerifyBackup { file: String },
@@ -102,9 +103,16 @@ struct Offline {
     #[arg(long, value_name = "FILE")]
     verify_backup: Option<String>,
     /// After most disks are lost: make the stopped replica in this folder the only member. Writes
-    /// it lacks are lost
+    /// that neither it nor a folder of --with has are lost
     #[arg(long, value_name = "FOLDER")]
     recover: Option<String>,
+    /// With --recover: also keep the writes in this folder of another stopped replica, which is only
+    /// read. Repeat the option for each folder
+    #[arg(long, value_name = "FOLDER")]
+    with: Vec<String>,
+    /// Show the cluster, the replica and the slots in the folder of a stopped replica
+    #[arg(long, value_name = "FOLDER")]
+    inspect: Option<String>,
     /// Create certificates for these replicas, and a certificate authority if the folder has none
     #[arg(long, value_name = "FOLDER")]
     certify: Option<String>,
@@ -114,7 +122,8 @@ impl Options {
     /// Parses the arguments after the program's name. The error may be the help or the version,
     /// which is no failure.
     ///
-    /// A repeated option replaces the earlier one, a value may begin with a hyphen, and `--help`
+    /// A repeated option other than `--with` replaces the earlier one,
+    /// a value may begin with a hyphen, and `--help`
     /// and `-h` win at any position.
     pub fn read(arguments: &[OsString], version: &'static str) -> Result<Options, clap::Error> {
         let command = Options::command().version(version).no_binary_name(true);
@@ -150,6 +159,14 @@ impl Options {
         if let Some(file) = self.offline.verify_backup {
             return Ok(Task::VerifyBackup { file });
         }
+        if let Some(folder) = self.offline.inspect {
+            // The lists only supply names.
+            let replicas = match settings.peers {
+                Some(_) => settings.replicas()?,
+                None => Config::new(0, vec![], vec![]),
+            };
+            return Ok(Task::Inspect { folder, replicas });
+        }
         if let Some(file) = self.offline.restore {
             let storage = Some(required("--storage", &settings.storage)?.into());
             return Ok(Task::Restore { file, config: Config { storage, ..settings.replicas()? } });
@@ -164,6 +181,7 @@ impl Options {
         Ok(match self.offline.recover {
             Some(folder) => Task::Recover {
                 config: Config { storage: Some((&folder).into()), ..config },
+                copies: self.offline.with,
                 folder,
             },
             None => {
@@ -185,6 +203,9 @@ impl Options {
                 expected: "--members with it, for the address of any replica",
             });
         }
+        if !offline.with.is_empty() && offline.recover.is_none() {
+            return Err(Error::Combination { option: "--with", expected: "--recover with it" });
+        }
         let exclusive = given([
             ("--transfer-leader", requests.transfer_leader.is_some()),
             ("--snapshot", requests.snapshot.is_some()),
@@ -193,6 +214,7 @@ impl Options {
             ("--finalize-formats", requests.finalize_formats.is_some()),
             ("--restore", offline.restore.is_some()),
             ("--verify-backup", offline.verify_backup.is_some()),
+            ("--inspect", offline.inspect.is_some()),
         ]);
         let ranked = given([
             ("--certify", offline.certify.is_some()),

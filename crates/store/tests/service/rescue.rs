@@ -89,3 +89,28 @@ fn one_disk_of_three_is_enough_to_go_on() {
     cluster.replicas[2] = cluster.replica(2);
     assert!(takes_part(client_addresses[2]), "the recovered folder opens again");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_replica_that_is_behind_is_recovered_with_the_folder_of_another() {
+    let folder = folder("rescue-with");
+    let mut cluster = Cluster::with(3, Some(folder.clone()));
+    let client_addresses = cluster.client_addresses.clone();
+    assert!(client_addresses.iter().all(|address| takes_part(*address)));
+    cluster.kill(2);
+    (1..=20).for_each(|count| {
+        assert_eq!(answer(client_addresses[0], "INCR count"), format!(":{count}"))
+    });
+    (0..2).for_each(|id| cluster.kill(id));
+
+    let mut inspect = cluster.command(2, STORE);
+    let output = inspect.arg("--inspect").arg(folder.join("1")).output().expect("it starts");
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(text.contains(&format!("member: {}\n", cluster.peers[1])), "{output:?}");
+
+    let mut recover = cluster.command(2, STORE);
+    recover.arg("--recover").arg(folder.join("2")).arg("--with").arg(folder.join("1"));
+    assert!(recover.output().expect("it starts").status.success());
+    cluster.replicas[2] = cluster.replica(2);
+    assert_eq!(answer(client_addresses[2], "INCR count"), ":21");
+}

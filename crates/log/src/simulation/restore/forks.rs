@@ -5,7 +5,7 @@ use crate::environment::lock;
 use crate::erased::BoxedMachine;
 use crate::handle::machine_at_rest;
 use crate::operation::{Action, Outcome};
-use crate::run::recover_directory;
+use crate::run::{Sources, recover_directory};
 use crate::simulation::TIMEOUT;
 use crate::simulation::ledger::Ledger;
 use crate::simulation::operations::BACKUP;
@@ -13,12 +13,14 @@ use crate::simulation::operator::RECOVERY_TIME;
 use crate::simulation::volume::{Content, Volume};
 use crate::simulation::world::{Crash, World};
 use crate::{Backup, SubscriptionError};
+use std::path::PathBuf;
 
 /// What a new history begins with.
 #[derive(Clone)]
 pub(super) enum Source {
     Backup(Vec<u8>),
-    Directory(Box<Content>),
+    /// The directory of host 0, and copies from other members.
+    Directories(Vec<Content>),
     /// The ids of commands to import.
     #[cfg(test)]
     Commands(&'static [u32]),
@@ -49,13 +51,27 @@ impl World {
     }
 
     /// Runs the restore or the recovery once.
-    fn attempt_fork(&mut self, source: &Source) -> Result<(), String> {
-        #[cfg(test)]
-        if let Source::Commands(ids) = source {
-            return self.import(ids).map(drop).map_err(|error| error.to_string());
+    pub(super) fn attempt_fork(&mut self, source: &Source) -> Result<(), String> {
+        match source {
+            #[cfg(test)]
+            Source::Commands(ids) => self.import(ids).map(drop).map_err(|error| error.to_string()),
+            Source::Backup(file) => {
+                self.restore(0, file).map(drop).map_err(|error| error.to_string())
+            }
+            Source::Directories(contents) => self.attempt_recovery(&contents[1..]),
         }
-        if let Source::Backup(file) = source {
-            return self.restore(0, file).map(drop).map_err(|error| error.to_string());
+    }
+
+    fn attempt_recovery(&mut self, copies: &[Content]) -> Result<(), String> {
+        let volumes: Vec<(Volume, PathBuf)> = (1..)
+            .zip(copies)
+            .map(|(k, content)| (Volume::new(content.clone().into()), format!("copy-{k}").into()))
+            .collect();
+        let mut sources = Sources::default();
+        for (volume, path) in &volumes {
+            // The first change of a copy would end the recovery.
+            lock(volume).changes_left = Some(0);
+            sources.directories.push((self.tool(volume), path.as_path()));
         }
 
         let (process, launch) = self.prepare(0);
@@ -67,8 +83,9 @@ impl World {
         } else {
             BoxedMachine::new(Ledger::default())
         };
-        let result = recover_directory(&launch.admission, &launch.settings, machine);
+        let result = recover_directory(&launch.admission, &launch.settings, &sources, machine);
         process.kill();
+        assert!(volumes.iter().all(|(volume, _)| !lock(volume).has_died), "a copy is changed");
         result.map(drop).map_err(|error| error.to_string())
     }
 
@@ -80,7 +97,7 @@ impl World {
             Source::Backup(_) => (&Content::default(), "and restore again"),
             #[cfg(test)]
             Source::Commands(_) => (&Content::default(), "and restore again"),
-            Source::Directory(content) => (&**content, "and recover again"),
+            Source::Directories(contents) => (&contents[0], "and recover again"),
         };
         self.crash(0, Crash::Process);
         self.mount(0, original);
@@ -103,7 +120,7 @@ impl World {
                 Err(error) => {
                     assert!(error.ends_with(advice), "no advice after {kills:?}: {error}");
                     self.count("starts refused after an interrupted restore or recovery");
-                    if !matches!(source, Source::Directory(_)) {
+                    if !matches!(source, Source::Directories(_)) {
                         self.mount(0, original);
                     }
                 }
@@ -123,7 +140,7 @@ impl World {
 
     /// Recovers the data directory of host 0, which is stopped, and starts its replica.
     pub(in crate::simulation) fn recover_with_kills(&mut self) {
-        self.fork_with_kills(&Source::Directory(self.content(0).into()));
+        self.fork_with_kills(&Source::Directories(vec![self.content(0)]));
     }
 
     /// A backup of host 0.
@@ -185,7 +202,7 @@ impl World {
 
             (0..2).for_each(|host| self.crash(host, Crash::Power));
             sources.push((Source::Backup(file), expected.clone()));
-            sources.push((Source::Directory(self.content(0).into()), expected));
+            sources.push((Source::Directories(vec![self.content(0)]), expected));
             let (source, commands) = self.random.pick(&sources);
             self.fork_with_kills(&source);
             expected = commands;

@@ -2,18 +2,22 @@
 //! without a loss of power: restore, recovery, backup, the installation of a snapshot, and the
 //! upgrade of a data directory.
 
+use super::alone;
 use super::forks::{Kill, Source};
 use crate::environment::lock;
+use crate::erased::BoxedMachine;
 use crate::fs::FileSystem;
 use crate::journal::Journal;
 use crate::machine::Plain;
 use crate::operation::Action;
+use crate::run::restore;
+use crate::simulation::ledger::Ledger;
 use crate::simulation::operations::BACKUP;
 use crate::simulation::operator::RECOVERY_TIME;
 use crate::simulation::volume::{Content, Mount, Volume};
 use crate::simulation::world::{Crash, Shape, World, address};
 use crate::simulation::{CLIENT_PORT, PEER_PORT, TIMEOUT};
-use crate::{Batch, Location, Past, Replica};
+use crate::{Batch, Location, Past, Replica, RestoreError};
 use heardof_core::Pid;
 
 const COMMANDS: [u32; 4] = [1, 2, 3, 4];
@@ -124,13 +128,96 @@ fn an_import_is_killed_at_every_step() {
 #[ignore = "slow"]
 fn a_recovery_and_its_repetition_are_killed_at_every_step() {
     for shape in shapes(3) {
-        let source = Source::Directory(cluster(shape).stop_all(Crash::Power).remove(0).into());
+        let source = Source::Directories(cluster(shape).stop_all(Crash::Power)[..1].into());
         for_each_kill(shape, |world, kill| {
             // Each repetition gets one step further, until one completes.
             let kills: Vec<Kill> =
                 [kill.0].into_iter().chain(0..64).map(|steps| (steps, kill.1)).collect();
             fork_survives(world, &source, &kills[..1]) && fork_survives(world, &source, &kills)
         });
+    }
+}
+
+/// The directories of a cluster whose host 0 has missed [`COMMANDS`]. A state in memory is only in
+/// the snapshot of host 1.
+fn with_host_0_behind(shape: Shape) -> Vec<Content> {
+    let mut world = World::new(0, shape);
+    world.suspend_oracle();
+    world.make_whole();
+    world.terminate(0);
+    for id in COMMANDS {
+        world.write_directly(1, id);
+        if id == 2 && !shape.has_store {
+            let call = world.call(1, Action::Snapshot);
+            assert!(matches!(world.finish(call, RECOVERY_TIME).0, Some(Ok(_))));
+        }
+    }
+    world.stop_all(Crash::Power)[..2].into()
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_recovery_from_several_directories_is_killed_at_every_step() {
+    for shape in shapes(3) {
+        let contents = with_host_0_behind(Shape { size_divisor: 1 << 10, ..shape });
+        let own = Source::Directories(contents[..1].into());
+        let source = Source::Directories(contents.clone());
+        for_each_kill(shape, |world, kill| {
+            // A repetition without the copy must not end with fewer commands.
+            world.mount(0, &contents[0]);
+            lock(&world.hosts[0].volume).changes_left = Some(kill.0);
+            let _ = world.attempt_fork(&source);
+            world.crash(0, kill.1);
+            if world.content(0).file("recovering").is_some() {
+                match world.attempt_fork(&own) {
+                    Ok(()) => world.expect_commands(0),
+                    Err(error) => assert!(error.contains("with the same directories"), "{error}"),
+                }
+            }
+            fork_survives(world, &source, &[kill])
+        });
+    }
+}
+
+/// Reads a backup, and keeps the content that a kill during each read would leave.
+struct Watched<'a> {
+    file: &'a [u8],
+    volume: Volume,
+    contents: Vec<Content>,
+}
+
+impl std::io::Read for Watched<'_> {
+    fn read(&mut self, out: &mut [u8]) -> std::io::Result<usize> {
+        self.contents.push(lock(&self.volume).clone());
+        self.file.read(out)
+    }
+}
+
+#[test]
+fn no_replica_starts_from_a_restore_that_was_killed_while_it_read_the_backup() {
+    let shape = shapes(1)[0];
+    let file = cluster(shape).back_up().1;
+    let mut world = World::new(1, shape);
+    world.suspend_oracle();
+
+    let volume = world.hosts[0].volume.clone();
+    let env = world.tool(&volume);
+    let mut watched = Watched { file: &file, volume, contents: vec![] };
+    let machine = BoxedMachine::new(Ledger::default());
+    restore(&env, &alone(0), (&mut watched, BACKUP.as_ref()), machine).expect("it is a backup");
+    assert!(!watched.contents.is_empty());
+
+    for content in watched.contents {
+        world.mount(0, &content);
+        world.crash(0, Crash::Power);
+        // A rejected backup does not remove the mark of the interrupted restore.
+        assert!(matches!(world.restore(0, &file[..40]), Err(RestoreError::Backup(_))));
+        world.start(0);
+        let error = world.hosts[0].error.take().expect("the start is refused").to_string();
+        assert!(error.ends_with("and restore again"), "{error}");
+
+        world.restore(0, &file).expect("the directory has only the mark");
+        world.expect_commands(0);
     }
 }
 
@@ -226,7 +313,7 @@ fn the_upgrade_of_a_directory_is_killed_at_every_step() {
             });
         }
 
-        let source = Source::Directory(earlier.into());
+        let source = Source::Directories(vec![earlier]);
         for_each_kill(shape, |world, kill| fork_survives(world, &source, &[kill]));
     }
 }

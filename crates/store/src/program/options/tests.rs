@@ -28,7 +28,12 @@ fn outcome(line: &str) -> String {
             format!("follow {at} as {}", replica(&config))
         }
         Ok(Ok(Task::Request { address, request, .. })) => format!("{request:?} at {address}"),
-        Ok(Ok(Task::Recover { config, .. })) => format!("recover {}", replica(&config)),
+        Ok(Ok(Task::Recover { config, copies, .. })) => {
+            format!("recover {} with {copies:?}", replica(&config))
+        }
+        Ok(Ok(Task::Inspect { folder, replicas })) => {
+            format!("inspect {folder} among {}", replicas.peer_addresses.len())
+        }
         Ok(Ok(Task::Certify { folder, replicas })) => {
             format!("certify {} in {folder}", replicas.peer_addresses.len())
         }
@@ -137,6 +142,14 @@ fn conventional_forms_are_accepted() {
 #[test]
 fn an_operation_is_never_ignored() {
     begin_with(&[
+        (
+            "--id 0 TWO --with b --recover a --with c",
+            "recover 0 of 2 in Some(\"a\"), 50ms, 300s with [\"b\", \"c\"]",
+        ),
+        ("--id 0 TWO --with b", "error: --with: expected --recover with it"),
+        ("--inspect a", "inspect a among 0"),
+        ("--inspect a --config FILE", "inspect a among 3"),
+        ("--inspect a --recover a", "error: --inspect and --recover are different commands"),
         ("--members db1:2 --transfer-leader a", "TransferLeader { name: \"a\" } at db1:2"),
         ("--storage /data --config FILE --snapshot db1:2", "Snapshot at db1:2"),
         ("--backup db1:2 --to copy", "Backup { file: \"copy\" } at db1:2"),

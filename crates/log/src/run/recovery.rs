@@ -1,0 +1,201 @@
+//! Makes a stopped replica the only member of a new cluster, with all that its own data directory
+//! and the copies from other members hold: `builder.recover_with(Copies::new(["copy/1"]), state)`.
+//!
+//! The directories are [merged](super::salvage) first, so a refusal changes nothing.
+
+use super::Start;
+use super::admission::Admission;
+use super::salvage::{Salvage, Salvaged};
+use super::survey::{Survey, TermOf};
+use crate::batch::Record;
+use crate::cluster::Fork;
+use crate::disk::{Contents, Purpose, ReadLock};
+use crate::environment::Environment;
+use crate::erased::BoxedMachine;
+use crate::error::{MachineStep, ReplicaError};
+use crate::injected_bug::{Bug, injected};
+use crate::settings::Settings;
+use crate::{Batch, Config, Disk, StateMachine};
+use heardof_net::NetError;
+use std::any::Any;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::{fmt, io};
+
+/// The data directories of other members, or copies of them, for a
+/// [recovery](crate::Builder::recover_with). They are only read.
+#[derive(Clone, Default)]
+#[non_exhaustive]
+pub struct Copies {
+    directories: Vec<PathBuf>,
+    term_of: Option<Arc<TermOf>>,
+}
+
+impl Copies {
+    /// These directories, in any order. The list may include the own one.
+    pub fn new(directories: impl IntoIterator<Item = impl Into<PathBuf>>) -> Copies {
+        Copies { directories: directories.into_iter().map(Into::into).collect(), term_of: None }
+    }
+
+    /// Says which log counts if those of [`Ordering::with_log`](crate::Ordering::with_log) differ.
+    /// `term` returns the term, ballot or phase in which a process has accepted its last request.
+    /// The highest one counts, and within it the longest log.
+    #[must_use]
+    pub fn with_term<P: Any>(self, term: fn(&P) -> u64) -> Copies {
+        let term_of = move |state: &dyn Any| state.downcast_ref().map(term);
+        Copies { term_of: Some(Arc::new(term_of)), ..self }
+    }
+}
+
+impl fmt::Debug for Copies {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Copies").field("directories", &self.directories).finish_non_exhaustive()
+    }
+}
+
+/// The other directories, each with its file system.
+#[derive(Default)]
+pub(crate) struct Sources<'a> {
+    pub(crate) directories: Vec<(Environment, &'a Path)>,
+    pub(crate) term_of: Option<&'a TermOf>,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "the interrupted recovery has found {earlier} slots, and this one finds only {now}. Recover \
+     with the same directories, or delete the file `recovering` to give up the other slots"
+)]
+struct FewerSlots {
+    earlier: u64,
+    now: u64,
+}
+
+/// Makes the replica in a folder the only member, after most others are lost for good. Commands
+/// that only those had stored are lost with them; [`Builder::recover_with`](crate::Builder::recover_with)
+/// also reads the folders that are left of the others. No replica may run meanwhile. Returns how many
+/// slots the folder had.
+///
+/// The cluster gets a new identity. No replica starts from a folder whose recovery was interrupted,
+/// until this function is called again.
+///
+/// # Errors
+/// If the folder has no log of this replica, is in use, or cannot be written.
+pub fn recover<S: StateMachine>(config: &Config, machine: S) -> Result<u64, NetError> {
+    recover_boxed(&config.clone().into(), &Copies::default(), BoxedMachine::new(machine))
+}
+
+pub(crate) fn recover_boxed(
+    config: &Settings,
+    copies: &Copies,
+    machine: BoxedMachine<'_>,
+) -> Result<u64, NetError> {
+    let env = Environment::os();
+    let admission = Admission::ask(&env, config, &Start::Member)
+        .map_err(|error| error.into_public("configuration"))?;
+
+    let own = config.storage.as_ref().and_then(|own| own.canonicalize().ok());
+    let is_other = |path: &&PathBuf| own.is_none() || path.canonicalize().ok() != own;
+    let others = || copies.directories.iter().filter(is_other);
+    let _locks = others().map(|path| ReadLock::acquire(path)).collect::<Result<Vec<_>, _>>()?;
+
+    let sources = Sources {
+        directories: others().map(|path| (env.clone(), path.as_path())).collect(),
+        term_of: copies.term_of.as_deref(),
+    };
+    recover_directory(&admission, config, &sources, machine)
+        .map_err(|error| error.into_public(admission.own.name()))
+}
+
+pub(crate) fn recover_directory(
+    admission: &Admission,
+    config: &Settings,
+    sources: &Sources<'_>,
+    mut machine: BoxedMachine<'_>,
+) -> Result<u64, ReplicaError> {
+    let Admission { env, own, .. } = admission;
+    let directory = config.storage.as_deref().filter(|directory| Disk::exists(env, directory));
+    let directory = directory.ok_or(ReplicaError::NothingToRecover)?;
+
+    let salvaged = salvage(admission, directory, config, sources, &machine)?;
+    if machine.needs_preview() {
+        // The verdict on a command in the own journals may be in another directory.
+        let batches = salvaged.iter().flat_map(|salvaged| salvaged.slots.values());
+        for record in batches.flat_map(Batch::records) {
+            if let Record::Command { bytes, .. } = record {
+                machine.preview(bytes);
+            }
+        }
+    }
+
+    let (disk, mut replica) = admission.restore(directory, Purpose::Recover, config, machine)?;
+    let mut fork = match salvaged {
+        Some(Salvaged { snapshot, slots, end }) => {
+            snapshot.map_or(Ok(()), |snapshot| snapshot.install(&mut replica))?;
+            replica.replay(slots);
+            replica.take_failure().map_or(Ok(()), Err)?;
+            assert_eq!(replica.applied(), end, "the replica has applied the merged log");
+
+            Fork::draw(&*env.system, end, replica.members().epoch, replica.charter())
+                .map_err(|why| error_at(directory, why))?
+        }
+        None => {
+            Disk::stored_fork(env, directory, &replica)?.ok_or(ReplicaError::NothingToRecover)?
+        }
+    };
+    if let Some(old) = replica.charter().filter(|_| injected(Bug::RecoveryKeepsIdentity)) {
+        fork.charter = old.clone();
+    }
+
+    replica.begin_history(own.member(0), &fork);
+    disk.recover(&mut replica, &fork).map(|()| fork.kept)
+}
+
+/// The log in all directories. `None` if an interrupted recovery has stored its result already.
+fn salvage(
+    admission: &Admission,
+    directory: &Path,
+    config: &Settings,
+    sources: &Sources<'_>,
+    machine: &BoxedMachine<'_>,
+) -> Result<Option<Salvaged>, ReplicaError> {
+    let Admission { env, own, .. } = admission;
+    let stored = machine.own_storage();
+    let (_lock, unfinished) = Disk::prepare_recovery(env, directory, &own.owner())?;
+    if let Some(fault) = machine.fault() {
+        return Err(ReplicaError::Machine(MachineStep::ReadSnapshot, Some(fault.clone())));
+    }
+    if unfinished.as_ref().zip(stored).is_some_and(|(fork, stored)| fork.slot == stored.slot) {
+        return Ok(None);
+    }
+
+    let survey = |path: &Path, contents| {
+        Survey::new(path, contents, &config.orderings, sources.term_of).map(|(survey, _)| survey)
+    };
+    let first = survey(directory, Contents::read_unchecked(env, directory)?)?;
+    if unfinished
+        .as_ref()
+        .is_some_and(|fork| fork.begins_at(first.applied, first.credentials.charter()))
+    {
+        return Ok(None);
+    }
+
+    let mut salvage = Salvage::default();
+    salvage.add(first)?;
+    for (env, path) in &sources.directories {
+        salvage.add(survey(path, Contents::read(env, path)?)?)?;
+    }
+    let head = stored.map(|stored| &stored.head[..]);
+    let salvaged = salvage.finish(head, &admission.configured_members().list)?;
+
+    match unfinished {
+        Some(fork) if fork.kept > salvaged.end => {
+            Err(error_at(directory, FewerSlots { earlier: fork.kept, now: salvaged.end }))
+        }
+        _ if salvaged.end == 0 => Err(ReplicaError::NothingToRecover),
+        _ => Ok(Some(salvaged)),
+    }
+}
+
+fn error_at(directory: &Path, why: impl std::error::Error + Send + Sync + 'static) -> ReplicaError {
+    NetError::File { path: directory.into(), error: io::Error::other(why) }.into()
+}
