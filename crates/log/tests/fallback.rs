@@ -185,6 +185,32 @@ fn an_abandoned_algorithm_returns_only_when_an_operator_asks() {
 
 #[test]
 #[ignore = "slow"]
+fn a_recovery_keeps_what_a_failed_algorithm_has_committed_at_any_member() {
+    for flaw in [STALLS, HALTS, PANICS] {
+        let configs = impatient(with_disks(3, &folder("failed-and-recovered")));
+        let ordering = brittle(flaw);
+        let mut logs = open(&configs, &ordering);
+        await_ordering(&logs, "brittle", None);
+
+        // Without that member, the others cannot leave the algorithm.
+        close(logs.split_off(2));
+        let write = || logs[0].submit(Command::Add("a".into(), 1)).timeout(Duration::from_secs(1));
+        let answered = std::iter::from_fn(|| write().wait().ok()).last().expect("it commits some");
+        close(logs);
+
+        let copies = heardof_log::Copies::new(configs.iter().filter_map(|of| of.storage.clone()));
+        let builder = Builder::new(configs[2].clone()).ordering(ordering);
+        builder.recover_with(copies, Counters::default()).unwrap();
+        let logs = open(&configs[2..], &Ordering::slots());
+        // The command without an answer may have been committed.
+        let found = add(&logs[0], "a", 0).unwrap();
+        assert!((answered..=answered + 1).contains(&found), "{found} of {answered}");
+        close(logs);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 #[cfg(feature = "testing")]
 fn the_kit_reports_an_algorithm_that_the_log_has_to_leave() {
     for (flaw, expected) in [(PANICS, "overflow"), (HALTS, "halted")] {
