@@ -106,13 +106,19 @@ fn three_processes_answer_and_survive_kills() {
     drop(servers);
     let majority = start(&[0, 2]);
     assert_eq!(send(clients[2], "get greeting"), "value: goodbye");
+    assert_eq!(send(clients[2], "set farewell see you"), "ok");
 
+    // Only the directories of the others have the last write.
     drop(majority);
-    let recovery = Command::new(PROGRAM).args(["recover", "2"]).current_dir(&directory).status();
+    let inspection = Command::new(PROGRAM).args(["inspect", "1"]).current_dir(&directory).output();
+    let inspection = String::from_utf8(inspection.expect("it runs").stdout).expect("it is text");
+    assert!(inspection.contains("member: p1@"), "{inspection}");
+    let recovery = Command::new(PROGRAM).args(["recover", "1"]).current_dir(&directory).status();
     assert!(recovery.expect("it runs").success());
-    let _survivor = start(&[2]);
-    fs::remove_dir_all(directory.join("data/1")).expect("p1 has data");
-    let mut joiner = Server::start(&directory, 1, clients[1], &["--join", "2"]);
+    let _survivor = start(&[1]);
+    fs::remove_dir_all(directory.join("data/2")).expect("p2 has data");
+    let mut joiner = Server::start(&directory, 2, clients[2], &["--join", "1"]);
     joiner.wait_until_ready();
-    assert_eq!(send(clients[1], "get greeting"), "value: goodbye");
+    assert_eq!(send(clients[2], "get greeting"), "value: goodbye");
+    assert_eq!(send(clients[2], "get farewell"), "value: see you");
 }

@@ -5,7 +5,7 @@ use crate::members::{folder, with_disks};
 use heardof::core::assumptions::{Guarantee, Kind};
 use heardof_algorithms::StableLog;
 use heardof_log::admin::{Access, Admin};
-use heardof_log::{Batches, Builder, Config, Error, Log, OperationError, Ordering};
+use heardof_log::{Batches, Builder, Config, Copies, Error, Log, OperationError, Ordering};
 use heardof_node::proposer::MAX_UNANNOUNCED_BYTES;
 use sequencer::{Sequencer, Variant};
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
@@ -238,12 +238,14 @@ fn members_whose_requests_the_algorithm_ignores_are_served_and_its_resilience_is
 fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
     static HAS_STALLED: AtomicBool = AtomicBool::new(false);
     const STALLING: Variant = Variant { stalls: true, ..CORRECT };
-    let mut configs = with_disks(2, &folder("stalled"));
+    let mut configs = with_disks(3, &folder("stalled"));
     configs.iter_mut().for_each(|config| config.timeout = Duration::from_millis(20));
     configs[0].on_event =
         |event| _ = HAS_STALLED.fetch_or(event.event == "ordering_stalled", SeqCst);
-    let logs = open(&configs, |builder| builder.ordering(sequencer(STALLING))).unwrap();
+    let mut logs = open(&configs, |builder| builder.ordering(sequencer(STALLING))).unwrap();
     logs.iter().for_each(|log| await_ordering(log, "sequencer"));
+    // With all members up, the log would leave the algorithm.
+    logs.remove(2).close().wait().unwrap();
 
     let _open = [0, 1].map(|who| logs[who].propose(Command::Add("a".into(), 1)));
     // By the time of its own report, each member has relayed its request to the other one.
@@ -262,8 +264,9 @@ fn a_stall_is_reported_and_a_recovery_does_not_guess_the_order_of_requests() {
     let own = configs[1].storage.as_ref().unwrap();
     let inspection = builder.inspect(own).unwrap();
     assert!(inspection.has_ordering && inspection.open_requests > Some(1), "{inspection}");
-    let copies = heardof_log::Copies::new(configs[0].storage.clone());
-    assert_eq!(builder.recover_with(copies, Counters::default()).ok(), inspection.committed);
+    let copies = Copies::new(configs.iter().filter_map(|of| of.storage.clone()));
+    let kept = builder.recover_with(copies, Counters::default()).unwrap();
+    assert_eq!(Some(kept), inspection.committed);
 
     let recover =
         |ordering| Builder::new(configs[0].clone()).ordering(ordering).recover(Counters::default());

@@ -3,13 +3,14 @@
 
 mod algorithm;
 
-use heardof_log::{Batches, Builder, Config, Entry, Error, Log, Start, State};
+use heardof_log::{Batches, Builder, Config, Copies, Entry, Error, Log, Start, State};
 use serde::{Deserialize, Serialize};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
+use std::path::Path;
 use std::process::ExitCode;
 use std::thread;
 use std::time::Duration;
@@ -19,7 +20,9 @@ const USAGE: &str = "expected one of these commands:
                      for clients on ADDRESS
   starter serve ID ADDRESS --join ID  the same for a new process, which the second one lets in
   starter serve .. --allow-unproved   the same with an algorithm that is not proved, as an experiment
-  starter recover ID                  makes a stopped process the only member of a new cluster
+  starter inspect ID                  describes the data of a stopped process
+  starter recover ID [DIRECTORY..]    makes a stopped process the only member of a new cluster, \
+                     with the writes in these directories; by default in all of data/
   starter send ADDRESS set KEY VALUE
   starter send ADDRESS get KEY";
 
@@ -132,10 +135,25 @@ fn close_on_signal(log: Log<Store>) -> Result<()> {
     Ok(())
 }
 
-/// The last resort if a majority is lost, or the algorithm commits nothing. Writes that only other
-/// processes have stored are lost.
-fn recover(id: &str) -> Result<()> {
-    let slots = Builder::new(configure(id)?).ordered_by::<Algorithm>().recover(Store::default())?;
+fn inspect(id: &str) -> Result<()> {
+    let builder = Builder::new(configure(id)?).ordered_by::<Algorithm>();
+    println!("{}", builder.inspect(format!("data/{id}"))?);
+    Ok(())
+}
+
+/// The last resort if a majority is lost, or if the algorithm commits nothing and a process is gone.
+/// Writes that none of the directories has are lost.
+fn recover(id: &str, directories: &[&str]) -> Result<()> {
+    let config = configure(id)?;
+    let copies = if directories.is_empty() {
+        let all = (0..config.peer_addresses.len()).map(|id| format!("data/{id}"));
+        Copies::new(all.filter(|directory| Path::new(directory).exists()))
+    } else {
+        Copies::new(directories.iter().copied())
+    };
+
+    let builder = Builder::new(config).ordered_by::<Algorithm>();
+    let slots = builder.recover_with(copies, Store::default())?;
     println!("recovered {slots} slots; start p{id}, and let the others join it without their data");
     Ok(())
 }
@@ -157,7 +175,8 @@ fn main() -> ExitCode {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let result = match words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["serve", id, address, ref options @ ..] => serve(id, address, options),
-        ["recover", id] => recover(id),
+        ["inspect", id] => inspect(id),
+        ["recover", id, ref directories @ ..] => recover(id, directories),
         ["send", address, ref request @ ..] => send(address, request),
         _ => Err(USAGE.into()),
     };
