@@ -259,16 +259,16 @@ impl Builder {
         self.recover_with(Copies::default(), state)
     }
 
-    /// Like [`recover`](Builder::recover), and keeps all that any of the `copies` has committed, too.
-    /// Only the own directory is changed. Returns how many slots were kept.
+    /// Like [`recover`](Builder::recover), and keeps all that any of the `copies` has committed,
+    /// too. Only the own directory is changed. Returns how many slots were kept.
     ///
     /// No acknowledged write is lost if the directories of all members are given. For the slots,
     /// `raft` and `stable_log`, those of a majority suffice.
     ///
     /// # Errors
-    /// Those of that function. Also if a directory is in use, is damaged, belongs to another cluster
-    /// or has another history, or if only the state on disk of another member has some slots. Nothing
-    /// is changed then.
+    /// Those of that function. Also if a directory is in use, is damaged, belongs to another
+    /// cluster or has another history, or if only the state on disk of another member has some
+    /// slots. Nothing is changed then.
     pub fn recover_with<S: Replicated>(self, copies: Copies, state: S) -> Result<u64, Error> {
         crate::handle::with_machine(&self.settings, state, |machine| {
             self.clone().recover_machine_with(copies, machine)
@@ -283,7 +283,8 @@ impl Builder {
         self.recover_machine_with(Copies::default(), machine)
     }
 
-    /// Like [`recover_with`](Builder::recover_with), for a machine that is to be [run](Builder::run).
+    /// Like [`recover_with`](Builder::recover_with), for a machine that is to be
+    /// [run](Builder::run).
     ///
     /// # Errors
     /// Those of that function.

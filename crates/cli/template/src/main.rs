@@ -141,8 +141,8 @@ fn inspect(id: &str) -> Result<()> {
     Ok(())
 }
 
-/// The last resort if a majority is lost, or if the algorithm commits nothing and a process is gone.
-/// Writes that none of the directories has are lost.
+/// The last resort if a majority is lost, or if the algorithm commits nothing and a process is
+/// gone. Writes that none of the directories has are lost.
 fn recover(id: &str, directories: &[&str]) -> Result<()> {
     let config = configure(id)?;
     let copies = if directories.is_empty() {

@@ -226,8 +226,8 @@ impl Unfinished {
 }
 
 impl Disk {
-    /// Locks a directory, and makes its journals readable after an interrupted recovery. Returns the
-    /// fork of that one.
+    /// Locks a directory, and makes its journals readable after an interrupted recovery. Returns
+    /// the fork of that one.
     pub(crate) fn prepare_recovery(
         env: &Environment,
         directory: &Path,

@@ -24,7 +24,8 @@ pub struct Inspection {
     pub member: Option<String>,
     /// The number of changes of the members in the applied slots.
     pub epoch: u64,
-    /// The names of the members in that epoch. It is empty until a snapshot or a change stores them.
+    /// The names of the members in that epoch. It is empty until a snapshot or a change stores
+    /// them.
     pub members: Vec<String>,
     /// How many slots the directory records as applied.
     pub applied: u64,
@@ -42,8 +43,8 @@ pub struct Inspection {
     pub ordering_fingerprint: Option<u64>,
     /// Whether the program links that ordering.
     pub has_ordering: bool,
-    /// Whether it has recorded every vote of its member since the applied slots. A directory that has
-    /// just replaced a lost one has not.
+    /// Whether it has recorded every vote of its member since the applied slots. A directory that
+    /// has just replaced a lost one has not.
     pub remembers_votes: bool,
     /// Why the stored rounds cannot be replayed.
     pub replay_error: Option<String>,

@@ -71,9 +71,9 @@ struct FewerSlots {
 }
 
 /// Makes the replica in a folder the only member, after most others are lost for good. Commands
-/// that only those had stored are lost with them; [`Builder::recover_with`](crate::Builder::recover_with)
-/// also reads the folders that are left of the others. No replica may run meanwhile. Returns how many
-/// slots the folder had.
+/// that only those had stored are lost with them;
+/// [`Builder::recover_with`](crate::Builder::recover_with) also reads the folders that are left of
+/// the others. No replica may run meanwhile. Returns how many slots the folder had.
 ///
 /// The cluster gets a new identity. No replica starts from a folder whose recovery was interrupted,
 /// until this function is called again.

@@ -7,8 +7,8 @@
 //! | undecided slots | the vote of the highest phase |
 //! | the end of an algorithm's segment | the accepted log of the highest term, or the open requests if only one order is possible |
 //!
-//! A lost member may have acknowledged the last two kinds. For example, a follower of Raft has stored
-//! an entry that the lost leader has answered, and has not heard of its commit.
+//! A lost member may have acknowledged the last two kinds. For example, a follower of Raft has
+//! stored an entry that the lost leader has answered, and has not heard of its commit.
 
 use super::survey::{AcceptedLog, Run, Stateless, Survey, agrees, stateless_replica};
 use crate::cluster::Mismatch;
@@ -238,8 +238,8 @@ impl Salvage {
         !replica.has_failed()
     }
 
-    /// Applies all further decisions, and the highest vote in each slot without one. If a majority of
-    /// the directories is here, that vote is the value of every slot that was decided.
+    /// Applies all further decisions, and the highest vote in each slot without one. If a majority
+    /// of the directories is here, that vote is the value of every slot that was decided.
     fn apply_slots(&mut self, replica: &mut Replica<Stateless>) {
         loop {
             let slot = replica.applied();
@@ -267,8 +267,8 @@ impl Salvage {
         let members = Some(&replica.members().list[..]).filter(|list| !list.is_empty());
         let members = members.unwrap_or(configured);
 
-        // Each acknowledged entry is committed in the stored rounds of some member. A directory that
-        // has replaced a lost one does not count until it has a place in this segment.
+        // Each acknowledged entry is committed in the stored rounds of some member. A directory
+        // that has replaced a lost one does not count until it has a place in this segment.
         let mut is_complete = members.iter().all(|member| {
             self.surveys.iter().any(|survey| {
                 survey.belongs_to(member)
@@ -317,8 +317,8 @@ fn latest<'a>(logs: &[&'a AcceptedLog]) -> Option<&'a [Batch]> {
 }
 
 /// The only order in which an algorithm can commit these requests. A request has no gaps, so every
-/// algorithm commits the batches of one incarnation by number. `None` if there are several requests,
-/// with batches of several incarnations.
+/// algorithm commits the batches of one incarnation by number. `None` if there are several
+/// requests, with batches of several incarnations.
 fn in_only_order(requests: Vec<Vec<Batch>>) -> Option<Vec<Batch>> {
     let mut batches = requests.concat();
     if requests.len() == 1 {

@@ -1,8 +1,8 @@
 //! What one stopped data directory knows of the log, found without the state machine.
 //!
 //! ```text
-//!   snapshot │ applied slots in the journals │ committed in the stored rounds │ votes, accepted requests
-//!            └────────────────────────── decided ─────────────────────────────┘
+//!   snapshot │ applied slots │ committed in the stored rounds │ votes, accepted requests
+//!            └─────────────────── decided ────────────────────┘
 //! ```
 
 use crate::cluster::Credentials;

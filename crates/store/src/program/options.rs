@@ -106,8 +106,8 @@ struct Offline {
     /// that neither it nor a folder of --with has are lost
     #[arg(long, value_name = "FOLDER")]
     recover: Option<String>,
-    /// With --recover: also keep the writes in this folder of another stopped replica, which is only
-    /// read. Repeat the option for each folder
+    /// With --recover: also keep the writes in this folder of another stopped replica, which is
+    /// only read. Repeat the option for each folder
     #[arg(long, value_name = "FOLDER")]
     with: Vec<String>,
     /// Show the cluster, the replica and the slots in the folder of a stopped replica

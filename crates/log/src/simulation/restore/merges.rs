@@ -10,8 +10,8 @@ use crate::simulation::{MS, TIMEOUT};
 use heardof_sim::platform::Cut;
 
 impl World {
-    /// Stops a cluster of three under load, recovers host 0 with the directories of a majority or of
-    /// all, and adds a new member.
+    /// Stops a cluster of three under load, recovers host 0 with the directories of a majority or
+    /// of all, and adds a new member.
     pub(in crate::simulation) fn recover_together(&mut self) {
         self.count("recoveries from several data directories");
         self.oracle.borrow_mut().recordings = None;
