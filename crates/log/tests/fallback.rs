@@ -1,6 +1,6 @@
 //! Real replicas whose algorithm stalls, halts or panics after a few entries.
 
-use crate::cluster::{Counters, add, configs};
+use crate::cluster::{Command, Counters, add, configs};
 use crate::members::{folder, with_disks};
 use brittle::{Brittle, Flaw};
 use heardof_algorithms::StableLog;
