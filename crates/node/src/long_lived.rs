@@ -12,6 +12,8 @@ use heardof_core::ir::{Algorithm, SpecKind};
 pub struct LongLived {
     pub(crate) shortcuts: Shortcuts,
     pub(crate) rests: bool,
+    /// See [`Node::allow_sleep`](crate::Node::allow_sleep).
+    pub(crate) may_sleep: bool,
     pub(crate) checks_amnesia: bool,
     pub(crate) defers_syncs: bool,
     /// The streams of all processes only grow, and are prefixes of each other.
@@ -58,6 +60,7 @@ impl LongLived {
         LongLived {
             shortcuts,
             rests: true,
+            may_sleep: false,
             checks_amnesia: false,
             defers_syncs: false,
             is_replicated_log: false,

@@ -22,6 +22,10 @@ use opener::Opener;
 use stragglers::Stragglers;
 use waiting::Course;
 
+/// An instance that may sleep begins this many idle phases after that of a request. They announce
+/// the commit, and hear the followers that the request has not waited for.
+const IDLE_PHASES_BEFORE_SLEEP: u32 = 2;
+
 /// How the instance spends a phase.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Pass {
@@ -156,6 +160,11 @@ impl Pacing {
             Pass::Join
         } else if self.settings.rests && !hurries && now < self.rests_until(next.allowance) {
             Pass::Rest
+        } else if !hurries && self.is_asleep() {
+            // The timer keeps running: it sends the pings, and the application may change its mind.
+            self.idle_phases = self.idle_phases.saturating_add(1);
+            self.wake_at = now.saturating_add(self.pause());
+            Pass::Rest
         } else if self.skipped < self.trust.len() && self.is_useless(next) {
             self.skipped += 1;
             Pass::Skip
@@ -167,6 +176,14 @@ impl Pacing {
             (self.skipped, self.turns) = (0, self.turns.saturating_sub(1));
             self.begin_course(now);
         }
+    }
+
+    /// Whether the instance begins no idle phase.
+    pub(crate) fn is_asleep(&self) -> bool {
+        self.settings.rests
+            && self.settings.may_sleep
+            && self.offer != Offer::Waiting
+            && self.idle_phases > IDLE_PHASES_BEFORE_SLEEP
     }
 
     /// Begins the pause again, because the application has only now seen the last phase.

@@ -109,6 +109,10 @@ impl<P: Process> Instance<P> {
             usize::from(self.k) + 1 == P::Rounds::len() && pacing(turn.shared).has_opened_term();
         let asks = match pacing(turn.shared).pass {
             Pass::Rest => {
+                if pacing(turn.shared).is_asleep() {
+                    // The time-outs of the next request depend on the round trips.
+                    self.ping(turn);
+                }
                 self.life.wait_for(Awaits::Work);
                 self.extra.get_or_insert_default().wake_at =
                     pacing(turn.shared).rests_until(allowance);

@@ -43,6 +43,15 @@ impl<P: Process> Node<P> {
         self.shared.pacing.iter_mut().for_each(|pacing| pacing.suspect(peer));
     }
 
+    /// Tells a long-lived node whether its application needs idle phases, each of which costs a
+    /// sync. If it may sleep, it begins two of them after a request, and then only pings its peers
+    /// until a request or a peer wakes it. **No stable API.**
+    #[doc(hidden)]
+    #[inline]
+    pub fn allow_sleep(&mut self, may_sleep: bool) {
+        self.shared.pacing.iter_mut().for_each(|pacing| pacing.settings.may_sleep = may_sleep);
+    }
+
     /// Whether the source of `P` lets an instance begin in any phase. **No stable API.**
     #[doc(hidden)]
     pub fn allows_rotation(typed: &Typed) -> bool {
