@@ -69,6 +69,11 @@ impl StateMachine for BoxedMachine<'_> {
     }
 
     #[inline]
+    fn reads_need_time(&self) -> bool {
+        self.0.reads_need_time()
+    }
+
+    #[inline]
     fn version(&self) -> u32 {
         self.0.version()
     }

@@ -134,4 +134,6 @@ heardof_core::bugs! {
     AnySealAdmits "any-seal-admits",
     /// In the segment of an algorithm, a read relies on how far a majority has applied the log.
     ReadWithoutMarker "read-without-marker",
+    /// In the segment of an algorithm, a read relies on the reports of all members but one.
+    ReadOmitsMember "read-omits-member",
 }

@@ -116,6 +116,11 @@ pub trait StateMachine {
     /// Receives the log's clock at the time the leader proposed the following commands, in
     /// milliseconds since 1970. It never decreases, and is the same on all replicas.
     fn time(&mut self, _now: u64) {}
+    /// Whether a [`read`](StateMachine::read) depends on that clock, as one of an expiring key does.
+    /// If so, a read goes through an idle log to advance the clock, which costs a write.
+    fn reads_need_time(&self) -> bool {
+        true
+    }
     /// The command version that the log uses: older replicas, which know no later commands, may
     /// take part. 0 if the log records none yet.
     fn version(&self) -> u32 {

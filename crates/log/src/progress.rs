@@ -52,11 +52,20 @@ pub enum Role {
     Earlier,
     /// It does not answer.
     Silent,
+    /// It shuts down, and leaves the rounds of an algorithm to the others.
+    Closing,
 }
 
 impl Role {
-    const ALL: [Role; 6] =
-        [Role::Leader, Role::Follower, Role::Starting, Role::Learner, Role::Earlier, Role::Silent];
+    const ALL: [Role; 7] = [
+        Role::Leader,
+        Role::Follower,
+        Role::Starting,
+        Role::Learner,
+        Role::Earlier,
+        Role::Silent,
+        Role::Closing,
+    ];
 
     /// The name of the role.
     pub fn name(self) -> &'static str {
@@ -67,6 +76,7 @@ impl Role {
             Role::Learner => "learner",
             Role::Earlier => "earlier-release",
             Role::Silent => "silent",
+            Role::Closing => "closing",
         }
     }
 }

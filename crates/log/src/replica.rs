@@ -27,7 +27,7 @@
 //! | module | what it owns |
 //! |---|---|
 //! | `commands`, `retry`, `answers` | own clients' commands until they are applied, when they count as lost, and the answers |
-//! | `reads` | reads of own clients, which need no slot |
+//! | `reads`, `poll` | reads of own clients, which need no slot; the same under an algorithm |
 //! | `forwarding` | commands on their way to the leader, and those of other replicas' clients |
 //! | `proposals` | what this replica proposes while it leads |
 //! | `leadership` | which replica leads which slot; silent leaders, candidates and successors |
@@ -55,6 +55,7 @@ mod log;
 mod membership;
 mod offers;
 mod own_storage;
+mod poll;
 mod proposals;
 mod reads;
 mod recovery;
@@ -66,6 +67,7 @@ mod voting;
 pub use answers::Answered;
 pub use forwarding::ForwardReason;
 pub(crate) use own_storage::CommitTimer;
+pub(crate) use poll::RunEnd;
 pub(crate) use reads::Barrier;
 pub use reads::CLOCK;
 pub use recovery::{Incarnations, Past, VOTES, Vote};

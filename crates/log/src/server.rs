@@ -25,6 +25,7 @@
 //! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
 //! | `segments`, `segment_run`, `switching` | runs an algorithm in the place of the slots; chooses the ordering |
 //! | `fallback` | leaves an algorithm that stalls, halts or panics |
+//! | `polls`, `handover` | reads under an algorithm; how a member that shuts down leaves its rounds |
 //! | `thrift` | batches the frames for followers that a majority does not need |
 //! | `operations` | transfers of the leadership, snapshots on demand, backups, new certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
@@ -37,6 +38,7 @@ mod events;
 mod fallback;
 mod formats;
 mod handle;
+mod handover;
 mod heartbeats;
 mod identity;
 mod joining;
@@ -44,6 +46,7 @@ mod membership;
 mod messages;
 mod operations;
 mod peers;
+mod polls;
 mod protocol;
 mod segment_run;
 mod segments;

@@ -19,6 +19,7 @@
 //! | `absence`, `upgrade` | pauses of hours and days; mixed releases and programs |
 //! | `orderings`, `rollout` | the same runs with an algorithm in the place of the slots; changes of it |
 //! | `failing_node`, `fallback` | algorithms that stall, halt or panic; the forced seals that follow |
+//! | `costs` | the syncs of reads and of an idle cluster; the pause when a member shuts down |
 //! | `oracle`, `lockstep`, `segments` | what must hold |
 //! | [`testing`] | the same world for a user's state |
 
@@ -26,6 +27,8 @@ mod absence;
 mod application;
 mod attempts;
 mod clients;
+#[cfg(test)]
+mod costs;
 mod defects;
 mod driver;
 mod failing_node;

@@ -52,6 +52,7 @@ impl Canary {
     fn ordering(self) -> &'static str {
         match self {
             Canary::Log(Bug::SealFromMajority | Bug::FreezeForgotten) => "failing",
+            Canary::Log(Bug::ReadOmitsMember) => "stable_log",
             Canary::Log(bug) if OF_SEGMENTS.contains(&bug) => "mixed",
             Canary::Log(_) | Canary::Node(node::Bug::StallsIgnored) => "slots",
             Canary::Node(_) => "stable_log",

@@ -13,7 +13,7 @@ use super::head::{DROPPED_PARTS, Head};
 use super::panics::{CommandId, Previewed, Verdict};
 use super::questions::View;
 use super::request_id::Tag;
-use super::requests::Requests;
+use super::requests::{CatchUp, Requests};
 use super::state::Entry;
 use super::warnings::Warnings;
 use crate::cluster::SKIPPED_SLOTS;
@@ -387,6 +387,12 @@ impl<S: Replicated> StateMachine for Machine<S> {
             requests.clock.set_log_time(now);
             requests.counters.ids = self.head.completed.len() as u64;
         }
+    }
+
+    /// A state sees the time only in its commands. But a replica that has been away needs it to date
+    /// its attempts, and takes any read as the sign that it has it.
+    fn reads_need_time(&self) -> bool {
+        !matches!(self.requests.borrow().catch_up, CatchUp::Passed | CatchUp::Done)
     }
 
     fn program_version(&self) -> u32 {

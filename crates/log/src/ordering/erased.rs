@@ -40,6 +40,7 @@ pub(crate) trait Algorithm: Send + Sync {
 pub(crate) trait SegmentNode: Engine + Target<Batches> {
     fn note_state_size(&mut self, bytes: usize);
     fn suspect(&mut self, peer: Pid);
+    fn allow_sleep(&mut self, may_sleep: bool);
     fn hurry(&mut self);
     fn meter(&mut self) -> Meter<'_>;
     /// The current round; `None` if the algorithm has halted or panicked.
@@ -123,6 +124,10 @@ impl<P: Process<Request = Batches>> SegmentNode for Hosted<P, NoApp> {
 
     fn suspect(&mut self, peer: Pid) {
         self.node.suspect(peer);
+    }
+
+    fn allow_sleep(&mut self, may_sleep: bool) {
+        self.node.allow_sleep(may_sleep);
     }
 
     fn hurry(&mut self) {

@@ -200,10 +200,14 @@ impl<S: StateMachine> Replica<S> {
             self.recovery.participation = Participation::From(self.applied);
         }
 
-        let offers = &mut self.membership.chain.offers;
+        // The origin may have sealed in order to leave. It does not vote then.
+        let chain = &mut self.membership.chain;
+        let stands_in = chain.voters.len() < self.membership.n && chain.leader() == Some(self.me);
+
+        let offers = &mut chain.offers;
         offers.applicant.take_if(|applicant| admits == Some(*applicant));
         // An algorithm may wait for a request before it elects a leader.
-        offers.needs_entry |= origin == self.incarnation;
+        offers.needs_entry |= origin == self.incarnation || stands_in;
     }
 
     /// Takes the segment of a seal or a snapshot. Until then the slots before `applied` were applied.

@@ -37,6 +37,8 @@ pub(super) struct Offers {
     pub(super) applicant: Option<u64>,
     /// Something is to be committed, even without commands.
     pub(super) needs_entry: bool,
+    /// This segment is to end, even if it is not full.
+    needs_seal: bool,
 }
 
 impl Offers {
@@ -45,6 +47,7 @@ impl Offers {
         self.open.retain(|batch| !batch.ends_segment());
         self.committed.clear();
         self.is_sealing = false;
+        self.needs_seal = false;
         self.relay.next_segment();
     }
 
@@ -173,6 +176,11 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// Has the current segment of an algorithm sealed.
+    pub(crate) fn demand_seal(&mut self) {
+        self.membership.chain.offers.needs_seal = true;
+    }
+
     /// Adds what waits to the [request](Replica::request). `is_full`: the segment is due for a seal.
     pub(crate) fn extend_request(&mut self, is_full: bool) {
         self.withdraw_seal();
@@ -237,7 +245,7 @@ impl<S: StateMachine> Replica<S> {
         let admits = chain.offers.applicant;
         if let Some(members) = self.membership.proposed.clone() {
             self.push_offer(|origin, number| Batch::change(origin, number, &members));
-        } else if is_full || admits.is_some() || chain.switch.is_some() {
+        } else if is_full || chain.offers.needs_seal || admits.is_some() || chain.switch.is_some() {
             let next = chain.switch.as_ref().unwrap_or(&chain.segment.ordering).clone();
             if !next.is_algorithm() {
                 for _ in chain.padding(self.applied) {

@@ -8,20 +8,22 @@
 //! That majority intersects the one that the read asks. So a replica misses nothing once it has
 //! applied all slots in which the asked replicas may have voted. This needs no leader and no clock.
 //!
-//! An algorithm does not say who has voted. In its segments a read waits for a marker that was
-//! created after the read began, and therefore follows every entry that was committed before.
+//! An algorithm does not say who has voted. In its segments a read [polls](super::poll) all
+//! members. If that fails, it waits for a marker that was created after the read began, and therefore
+//! follows every entry that was committed before.
 //!
 //! In each session commands are answered in order. A read that follows a command in the log goes
 //! through the log, too, and a command that follows a read is held back until that is answered.
 
 use super::Replica;
+use super::poll::{Polls, RunEnd, Subject};
 use crate::batch::{Record, Records, put_command};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use heardof_core::Pid;
 
-/// The maximum lag of the log's clock for reads, in nanoseconds. If the log is idle for longer, one
-/// read goes through it.
+/// The maximum lag of the log's clock for reads that [need it](StateMachine::reads_need_time), in
+/// nanoseconds. If the log is idle for longer, one read goes through it.
 pub const CLOCK: u64 = 10_000_000;
 
 /// A member waits so many time-outs for its own marker before it asks the others for one.
@@ -40,6 +42,10 @@ pub(super) struct Reads {
     sessions: Vec<Waits>,
     question: Question,
     barriers: Barriers,
+    polls: Polls,
+    /// What this member reports to its own poll in this turn.
+    own_end: Option<RunEnd>,
+    poll_timeout: u64,
 }
 
 /// A read without a command. When it has passed, this replica has applied every command that was
@@ -81,6 +87,10 @@ struct Question {
     ask: Vec<Pid>,
     /// A marker with its number was applied.
     is_marked: bool,
+    /// Such a marker was asked for.
+    awaits_marker: bool,
+    /// The log was idle when its reads began, so they cannot rely on its clock.
+    is_clock_stale: bool,
 }
 
 impl Reads {
@@ -175,6 +185,24 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// Is called before each turn, with the end of this member's run.
+    #[inline]
+    pub(crate) fn prepare_polls(&mut self, own_end: Option<RunEnd>, timeout: u64) {
+        self.reads.own_end = own_end;
+        self.reads.poll_timeout = timeout;
+    }
+
+    /// The question, if all members are to be polled now.
+    #[inline]
+    pub(crate) fn take_poll(&mut self) -> Option<u64> {
+        self.reads.polls.take_unsent()
+    }
+
+    /// A member has answered a poll.
+    pub(crate) fn hear_report(&mut self, who: Pid, question: u64, report: Option<RunEnd>) {
+        self.reads.polls.hear(who, question, report);
+    }
+
     /// The client of this session has gone.
     pub fn forget_reads(&mut self, session: u32) {
         let Some(waits) =
@@ -204,52 +232,118 @@ impl<S: StateMachine> Replica<S> {
     /// Asks the others, asks again, and answers reads.
     #[inline]
     pub(super) fn read(&mut self, now: u64, patience: u64) {
+        self.reads.polls.turn(now);
         if self.reads.wait() {
             self.answer_or_ask(now, patience);
         }
     }
 
     fn answer_or_ask(&mut self, now: u64, patience: u64) {
-        let (n, me, is_member) = (self.membership.n, self.me, self.is_member());
         let has_algorithm = self.has_algorithm() && !injected(Bug::ReadWithoutMarker);
-        let patience =
-            if has_algorithm && is_member { OWN_MARKER_TIMEOUTS * patience } else { patience };
-
         if !self.reads.is_asking() {
-            std::mem::swap(&mut self.reads.fresh, &mut self.reads.asked);
-            if now > self.clock.applied_at + CLOCK {
-                self.go_through_log();
-            }
-            // A barrier does not depend on the clock of the log.
-            self.reads.barriers.asked = self.reads.barriers.requested;
+            self.take_fresh_reads(now);
             if !self.reads.is_asking() {
                 return;
             }
-            // As many as it takes, the leader among them: it knows first what is decided.
-            let first = if self.leader() == me { me.index() + 1 } else { self.leader().index() };
-            let others = (0..n).map(|k| Pid::new((first + k) % n)).filter(|p| *p != me);
-            let question = &mut self.reads.question;
-            question.number = question.number.wrapping_add(1);
-            question.answered.clear();
-            (question.reach, question.asked_at) = (self.voting.end.max(self.applied), now);
-            question.is_marked = false;
-            let peers = if has_algorithm { 0 } else { n / 2 };
-            question.ask = others.take(peers + usize::from(!is_member)).collect();
-            self.offer_barrier(self.reads.question.number);
-        } else if now.saturating_sub(self.reads.question.asked_at) > patience {
-            let question = &mut self.reads.question;
-            question.asked_at = now;
-            // A marker may be lost in a snapshot, so an answer does not suffice.
-            let is_needed = |p: &Pid| has_algorithm || !question.answered.contains(p);
-            question.ask = Pid::all(n).filter(|p| *p != me).filter(is_needed).collect();
-            self.offer_barrier(self.reads.question.number);
+            self.begin_question(now, has_algorithm);
         }
-        let has_majority = self.reads.question.answered.len() + usize::from(is_member) > n / 2
-            || injected(Bug::ReadAtOnce);
-        let is_reached = has_majority && self.applied >= self.reads.question.reach;
-        if self.reads.question.is_marked || is_reached && !has_algorithm {
-            self.answer_reads();
+
+        let Reads { question, polls, .. } = &self.reads;
+        let is_member = self.is_member();
+        let is_reached = if has_algorithm {
+            polls.allows(self.subject(), self.applied)
+        } else {
+            let has_majority = question.answered.len() + usize::from(is_member)
+                > self.membership.n / 2
+                || injected(Bug::ReadAtOnce);
+            has_majority && self.applied >= question.reach
+        };
+        if question.is_marked || is_reached {
+            return self.answer_reads();
         }
+
+        let patience =
+            if has_algorithm && is_member { OWN_MARKER_TIMEOUTS * patience } else { patience };
+        if has_algorithm && !question.awaits_marker {
+            if !polls.is_awaited(self.subject(), now) {
+                self.ask_for_marker(now);
+            }
+        } else if now.saturating_sub(question.asked_at) > patience {
+            self.ask_again(now, has_algorithm);
+        }
+    }
+
+    /// Whether all members answer and vote.
+    fn is_healthy(&self) -> bool {
+        self.voters().len() + usize::from(injected(Bug::ReadOmitsMember)) >= self.membership.n
+    }
+
+    fn subject(&self) -> Subject {
+        Subject { question: self.reads.question.number, segment: self.segment().first }
+    }
+
+    fn take_fresh_reads(&mut self, now: u64) {
+        std::mem::swap(&mut self.reads.fresh, &mut self.reads.asked);
+        let is_clock_stale = now > self.clock.applied_at + CLOCK;
+        self.reads.question.is_clock_stale = is_clock_stale;
+
+        // In an idle log only a command replaces a dead leader, for which each read would wait.
+        if is_clock_stale && (self.machine.reads_need_time() || !self.is_healthy()) {
+            self.go_through_log();
+        }
+        // A barrier does not depend on the clock of the log.
+        self.reads.barriers.asked = self.reads.barriers.requested;
+    }
+
+    fn begin_question(&mut self, now: u64, has_algorithm: bool) {
+        let peers = self.membership.n / 2 + usize::from(!self.is_member());
+        self.reads.question.ask = if has_algorithm { vec![] } else { self.first_peers(peers) };
+
+        let question = &mut self.reads.question;
+        question.number = question.number.wrapping_add(1);
+        question.answered.clear();
+        question.reach = self.voting.end.max(self.applied);
+        question.asked_at = now;
+        question.is_marked = false;
+        question.awaits_marker = false;
+
+        // A replica that has skipped an epoch knows other members than those of its segment.
+        if has_algorithm && self.is_healthy() && self.knows_epoch() {
+            let subject = self.subject();
+            let is_learner = self.is_learner();
+            let Reads { polls, own_end, poll_timeout, .. } = &mut self.reads;
+            polls.begin(subject, self.membership.n, now + *poll_timeout);
+            if !is_learner {
+                polls.hear(self.me, subject.question, *own_end);
+            }
+            polls.turn(now);
+        }
+    }
+
+    /// So many other members, the leader among them: it knows first what is decided.
+    fn first_peers(&self, count: usize) -> Vec<Pid> {
+        let (me, n) = self.place();
+        let first = if self.leader() == me { me.index() + 1 } else { self.leader().index() };
+        (0..n).map(|k| Pid::new((first + k) % n)).filter(|p| *p != me).take(count).collect()
+    }
+
+    /// A member offers its marker itself. Any other replica asks a member for one.
+    fn ask_for_marker(&mut self, now: u64) {
+        self.reads.question.ask = self.first_peers(usize::from(!self.is_member()));
+        self.reads.question.asked_at = now;
+        self.reads.question.awaits_marker = true;
+        self.offer_barrier(self.reads.question.number);
+    }
+
+    fn ask_again(&mut self, now: u64, has_algorithm: bool) {
+        let (me, n) = self.place();
+        let question = &mut self.reads.question;
+        question.asked_at = now;
+
+        // A marker may be lost in a snapshot, so an answer does not suffice.
+        let is_needed = |p: &Pid| has_algorithm || !question.answered.contains(p);
+        question.ask = Pid::all(n).filter(|p| *p != me).filter(is_needed).collect();
+        self.offer_barrier(self.reads.question.number);
     }
 
     fn answer_reads(&mut self) {
@@ -259,6 +353,17 @@ impl<S: StateMachine> Replica<S> {
         assert!(asked <= requested, "a question covers only barriers that precede it");
 
         self.reads.barriers.passed = asked;
+        let Question { is_clock_stale, is_marked, .. } = self.reads.question;
+        if is_clock_stale
+            && !is_marked
+            && !self.reads.asked.is_empty()
+            && self.machine.reads_need_time()
+        {
+            // The need has arisen during the question. Later reads follow, to keep their order.
+            self.reads.asked.append(&mut self.reads.fresh);
+            return self.go_through_log();
+        }
+
         let asked = std::mem::take(&mut self.reads.asked);
         for record in Records(&asked) {
             let Record::Command { session, bytes, .. } = record else { continue };

@@ -35,6 +35,13 @@ pub(super) enum Connection<C> {
     Called,
 }
 
+impl<C> Connection<C> {
+    /// Whether a replica has opened it, and not an operator or a client.
+    pub(super) fn is_from_replica(&self) -> bool {
+        matches!(self, Connection::Caller { credentials: Some(_), .. })
+    }
+}
+
 /// What a client has under way.
 #[derive(Clone, Copy)]
 pub(super) struct Flow {

@@ -75,6 +75,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Takes the program's requests of this turn.
     pub(super) fn submit_embedded(&mut self) {
+        if self.is_handing_over() {
+            // Nothing would commit them. They stay in the queue, and fail as not executed.
+            return;
+        }
         let Server {
             replica,
             protocol,

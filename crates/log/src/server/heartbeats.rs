@@ -5,7 +5,7 @@
 //! [credentials](super::identity) of its sender. It is sent as a question about the members, which
 //! earlier releases answer with some text instead of closing the connection.
 
-use super::connections::Connection;
+use super::connections::{Connection, Connections};
 use super::identity::Route;
 use super::messages::{frame, kind};
 use super::timing::{Latency, Timing};
@@ -64,6 +64,8 @@ struct Contact {
     protocol: u32,
     orderings: Option<OrderingReport>,
     ending: Option<Report>,
+    /// Its last answer lists this replica as a voter.
+    counts_own_vote: bool,
 }
 
 /// A heartbeat that is not answered yet.
@@ -156,6 +158,11 @@ impl Heartbeats {
         reports
     }
 
+    /// Whether a replica has last reported that this one votes.
+    pub(super) fn counts_own_vote(&self, who: usize) -> bool {
+        self.contacts[who].counts_own_vote
+    }
+
     /// Whether a replica answers heartbeats with heartbeats.
     pub(super) fn is_reporting(&self, who: usize) -> bool {
         self.contacts[who].answered.is_some_and(|(_, role)| role != Role::Earlier)
@@ -241,6 +248,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             .to_frame(),
         );
+    }
+
+    /// Tells the replicas that have called of a change, before their next question.
+    pub(super) fn push_heartbeat(&mut self) {
+        let answer = self.heartbeat(None).to_frame();
+        let Connections { all, out, .. } = &mut self.connections;
+        let callers = all.iter().filter(|(_, connection)| connection.is_from_replica());
+        out.extend(callers.map(|(caller, _)| (*caller, answer.clone())));
     }
 
     fn callee(&self, process: usize) -> Callee {
@@ -382,6 +397,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         contact.protocol = beat.protocol();
         contact.orderings = Some(beat.orderings.clone());
         contact.ending = beat.ending;
+        contact.counts_own_vote = beat.replicas.get(self.me.index()).is_some_and(Progress::votes);
         let before = std::mem::replace(&mut contact.report, beat.from);
         if let Some(sender) = beat.from {
             (contact.behind, contact.ahead) =
@@ -469,6 +485,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     fn role(&self) -> Role {
         match self.replica.is_member() {
+            true if self.is_handing_over() => Role::Closing,
             true if self.replica.leader() == self.me => Role::Leader,
             true => Role::Follower,
             false if self.replica.is_learner() => Role::Learner,

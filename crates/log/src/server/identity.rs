@@ -143,14 +143,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         for to in self.others() {
             self.peers.list[to].link.inspect(|link| self.send_heartbeat(to, *link, clients));
         }
-        let is_replica = |connection: &Connection<_>| {
-            matches!(connection, Connection::Caller { credentials: Some(_), .. })
-        };
         let answer = self.heartbeat(None).to_frame();
         self.connections
             .all
             .iter()
-            .filter(|(_, connection)| is_replica(connection))
+            .filter(|(_, connection)| connection.is_from_replica())
             .for_each(|(caller, _)| clients.send(*caller, &answer));
     }
 

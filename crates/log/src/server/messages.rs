@@ -9,6 +9,9 @@ pub(super) const HELLO: u8 = 0;
 /// The last byte of a learner's [`ASK`](kind::ASK): the answer waits until there is a new slot.
 pub(super) const FOLLOW: u8 = 2;
 
+/// The last byte of a [`REACH`](kind::REACH) that is a [poll](super::polls).
+pub(super) const POLL: u8 = 1;
+
 /// The kinds of messages, with the rest of the body.
 pub(crate) mod kind {
     /// `incarnation 8 │ records`: to be proposed.
@@ -32,9 +35,9 @@ pub(crate) mod kind {
     /// `0 8 │ secret`: the first message, if the replicas have a secret.
     pub const SECRET: u8 = 8;
     /// `question 8`: before which slot may you have voted? For reads. In the segment of an
-    /// algorithm, the receiver also offers a barrier.
+    /// algorithm, the receiver also offers a barrier, unless [`POLL`](super::POLL) follows.
     pub const REACH: u8 = 9;
-    /// `question 8 │ slot 8`
+    /// `question 8 │ slot 8`. The answer to a poll adds `segment 8`, which is 0 without a live run.
     pub const REACHED: u8 = 10;
     /// `slot 8 │ time 8`: that was all, or nothing is known from there on; and the time of the log,
     /// if it is known.

@@ -7,7 +7,8 @@ use super::connections::{Connection, Flow};
 use super::formats::Negotiation;
 use super::identity::Identity;
 use super::membership::Changes;
-use super::messages::{FOLLOW, HELLO, frame, hello, is_equal, kind};
+use super::messages::{FOLLOW, HELLO, POLL, frame, hello, is_equal, kind};
+use super::polls::Unanswered;
 use super::startup::{PeerState, Startup};
 use super::versions::VERSION;
 use super::{Protocol, Server};
@@ -48,6 +49,7 @@ pub(super) struct Peers {
     pub(super) changes: Changes,
     /// What they have answered to a replica without stored votes.
     pub(super) startup: Startup,
+    pub(super) polls: Unanswered,
     listen: Listen,
 }
 
@@ -88,6 +90,7 @@ impl Peers {
             formats: Negotiation::new(members.list.len(), replica.formats(), config.hold),
             changes: Changes::new(replica, has_disk, config.orderings.clone()),
             startup: Startup::new(me.index() as u16, replica.life(), members.list.len()),
+            polls: Unanswered::default(),
             listen: config.listen.clone(),
         }
     }
@@ -231,6 +234,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             kind::ASK => self.serve_log(from, word, body),
             kind::PARTS => self.asked_for_parts(from, word, body)?,
+            kind::REACH if body == [POLL] => self.peers.polls.push(from, word),
             kind::REACH => {
                 self.replica.offer_barrier(word);
                 if let Some(reach) = self.replica.reach() {
@@ -270,12 +274,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             kind::STREAM => self.offered_stream(from, word, body)?,
             kind::NO_COPY => self.source_has_failed(from, &String::from_utf8_lossy(body)),
             kind::END => self.stream_ends(word, body)?,
-            kind::REACHED => {
-                let reach = u64::from_le_bytes(*body.first_chunk()?);
-                if let Some(who) = self.peers.at(from) {
-                    self.replica.reached(Pid::new(who), word, reach);
-                }
-            }
+            kind::REACHED => self.heard_reach(from, word, body)?,
             kind::MEMBERS if body == VERSION.as_bytes() => self.is_newer(from),
             kind::MEMBERS => {
                 let text = std::str::from_utf8(body).ok()?;
@@ -361,6 +360,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Asks the other replicas what reads have to wait for.
     pub(super) fn ask_for_reads(&mut self, clients: &mut impl Network) {
+        self.send_poll(clients);
         let (question, peers) = self.replica.questions();
         self.ask(
             peers.into_iter().map(Pid::index),

@@ -12,7 +12,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::journal::{RoundEntry, Seat};
 use crate::machine::StateMachine;
 use crate::ordering::{Batches, SegmentNode};
-use crate::replica::Replica;
+use crate::replica::{Replica, RunEnd};
 use crate::segment::Cause;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
@@ -121,7 +121,17 @@ impl SegmentRun {
     /// The slot from which on it has committed nothing. `None` unless the last round was scanned.
     pub(super) fn committed_end(&self) -> Option<u64> {
         let is_scanned = self.node.round().is_some_and(|round| self.scanned_round == Some(round));
-        is_scanned.then(|| self.next_slot + self.proposer.unreported().len() as u64)
+        is_scanned.then(|| self.scanned_end())
+    }
+
+    fn scanned_end(&self) -> u64 {
+        self.next_slot + self.proposer.unreported().len() as u64
+    }
+
+    /// What it reports to the polls of reads.
+    #[inline]
+    pub(super) fn end(&self) -> Option<RunEnd> {
+        self.committed_end().map(|slot| RunEnd { segment: self.first(), slot })
     }
 
     /// Enters the first round. That round has the request already.
@@ -219,6 +229,9 @@ impl SegmentRun {
         if let Some(proposal) = self.next_proposal(replica, now) {
             self.proposer.propose(&mut *self.node, now, proposal);
         }
+
+        let is_level = replica.applied() <= self.scanned_end();
+        self.node.allow_sleep(is_level && replica.uncommitted().next().is_none());
     }
 
     /// The frames have left. Returns whether the node has got a request that they announced.
@@ -258,7 +271,7 @@ impl SegmentRun {
             Progress::Announced | Progress::Read | Progress::Delivered { .. } => return None,
         };
 
-        let lags = replica.applied() > self.next_slot + self.proposer.unreported().len() as u64;
+        let lags = replica.applied() > self.scanned_end();
         let is_stranded = lags && now > *self.lags_since.get_or_insert(now) + MAX_LAG;
         replica.extend_request(false);
         if is_stranded || self.is_full(replica) {

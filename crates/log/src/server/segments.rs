@@ -238,6 +238,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         self.started < first
             && replica.is_member()
             && !replica.has_left_epoch()
+            && !self.server.has_left_rounds()
             && disk.as_ref().is_none_or(is_stored)
             && !self.fallback.is_suspended(first, disk.as_ref(), *now)
     }
@@ -410,6 +411,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
         if self.server.replica.has_algorithm() && now >= self.fallback.due_at() {
             self.supervise(now);
         }
+        self.server.report_run(self.run.as_ref().and_then(SegmentRun::end));
         let goes_on = self.server.turn(node, now);
         self.update_thrift(now, goes_on);
 

@@ -1,5 +1,7 @@
 //! Graceful shutdown: the replica answers its clients' open requests, and hands over if it leads.
+//! Under an algorithm every member [hands over](super::handover).
 
+use super::handover::Handover;
 use super::{Protocol, Server};
 use crate::events::Event;
 use crate::machine::StateMachine;
@@ -13,6 +15,7 @@ const LAST: u32 = 10;
 pub(super) struct Shutdown {
     is_requested: StopCondition,
     stage: Stage,
+    pub(super) handover: Handover,
 }
 
 enum Stage {
@@ -33,7 +36,7 @@ struct Draining {
 
 impl Shutdown {
     pub(super) fn new(is_requested: StopCondition) -> Shutdown {
-        Shutdown { is_requested, stage: Stage::Running }
+        Shutdown { is_requested, stage: Stage::Running, handover: Handover::default() }
     }
 
     #[inline]
@@ -81,7 +84,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let is_needed = draining.asked > 0
             && self.timing.timeout_for_all() > self.timing.configured()
             && !self.heartbeats.have_all_applied(self.replica.term_start(), self.now);
-        let has_ended = !leads && !is_needed && open == 0 || self.now >= draining.deadline;
+        let hands_over = self.hand_over_segment();
+        let has_ended =
+            !leads && !hands_over && !is_needed && open == 0 || self.now >= draining.deadline;
         if has_ended {
             let clients = self.connections.count_clients();
             self.events.emit(

@@ -23,6 +23,9 @@ const STALLS_PER_TIMEOUT: u64 = 8;
 /// that it reports is believed.
 const MAX_ROUND_TRIP: u64 = 1_000_000_000;
 const MAX_STALL: u64 = 10_000_000_000;
+/// A read waits for a poll so much longer than a majority would need, in nanoseconds, unless the
+/// configured time-out is shorter.
+const MAX_POLL_DELAY: u64 = 50_000_000;
 /// The wall clock has milliseconds, so reading it more often is of no use.
 const UPDATE_PERIOD: u64 = 1_000_000;
 
@@ -31,6 +34,8 @@ pub(super) struct Timing {
     configured: u64,
     /// The round trip to the farthest replica that answers.
     round_trip: u64,
+    /// The same within the nearest majority.
+    majority_round_trip: u64,
     /// The longest stall of the replicas that a command needs.
     stall: u64,
     /// The longest stall of all other replicas that answer.
@@ -87,6 +92,7 @@ impl Timing {
         Timing {
             configured,
             round_trip: 0,
+            majority_round_trip: 0,
             stall: 0,
             longest_stall: 0,
             timeout: configured,
@@ -128,6 +134,14 @@ impl Timing {
         self.timeout / 2
     }
 
+    /// How long a read waits for the reports of all members. A marker needs only a majority, so a
+    /// slow or distant member does not lengthen this.
+    #[inline]
+    pub(super) fn poll_timeout(&self) -> u64 {
+        let of_majority = self.majority_round_trip + self.stall.max(self.own.stall);
+        self.configured.min(MAX_POLL_DELAY) + 2 * of_majority
+    }
+
     /// How much later than on an idle local network the first bytes of an answer may come.
     pub(super) fn answer_delay(&self) -> u64 {
         self.round_trip + self.stalls_with(self.stall)
@@ -159,7 +173,11 @@ impl Timing {
         others: &[&Latency],
         leader: Option<&Latency>,
     ) {
-        self.round_trip = others.iter().map(|latency| latency.round_trip()).max().unwrap_or(0);
+        let mut round_trips: Vec<u64> = others.iter().map(|latency| latency.round_trip()).collect();
+        round_trips.sort_unstable();
+        self.round_trip = round_trips.last().copied().unwrap_or(0);
+        round_trips.truncate(n / 2);
+        self.majority_round_trip = round_trips.last().copied().unwrap_or(0);
 
         let mut stalls: Vec<u64> = others.iter().map(|latency| latency.stall).collect();
         stalls.sort_unstable();

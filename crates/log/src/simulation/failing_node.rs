@@ -124,6 +124,9 @@ impl SegmentNode for FailingNode {
     fn suspect(&mut self, peer: Pid) {
         self.node.suspect(peer);
     }
+    fn allow_sleep(&mut self, may_sleep: bool) {
+        self.node.allow_sleep(may_sleep);
+    }
     fn hurry(&mut self) {
         self.node.hurry();
     }

@@ -17,7 +17,7 @@ pub const ORDERINGS: [&str; 5] = ["slots", "raft", "stable_log", "mixed", "faili
 static RAFT: LazyLock<Ordering> = LazyLock::new(Ordering::of::<Raft<Batches>>);
 static STABLE_LOG: LazyLock<Ordering> = LazyLock::new(Ordering::of::<StableLog<Batches>>);
 
-fn orderings_named(ordering: &str) -> Vec<Ordering> {
+pub(super) fn orderings_named(ordering: &str) -> Vec<Ordering> {
     match ordering {
         "slots" => vec![],
         "raft" => vec![RAFT.clone()],
@@ -244,13 +244,5 @@ mod tests {
             let before = applied(&world);
             assert!(world.run_until(60 * TIMEOUT, |world| applied(world) > before), "{down}");
         }
-    }
-
-    #[test]
-    #[ignore = "slow"]
-    fn an_idle_segment_ends_after_its_rounds() {
-        let mut world = cluster(&STABLE_LOG);
-        let first = world.hosts[1].view().segment.first;
-        assert!(world.run_until(300_000 * MS, |world| world.hosts[1].view().segment.first > first));
     }
 }
