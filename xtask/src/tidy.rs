@@ -98,8 +98,13 @@ const AT_HOME: [(&str, &[&str], &str); 10] = [
     (".is_stream_durable(", PROPOSER, "only `Proposer` decides which entries are reported"),
 ];
 
-/// `Proposer`, and the file that defines the node's methods for it.
-const PROPOSER: &[&str] = &["crates/node/src/proposer.rs", "crates/node/src/node/extended.rs"];
+/// `Proposer`, the file that defines the node's methods for it, and a simulated node that forwards
+/// them.
+const PROPOSER: &[&str] = &[
+    "crates/node/src/proposer.rs",
+    "crates/node/src/node/extended.rs",
+    "crates/log/src/simulation/failing_node.rs",
+];
 
 /// The folders whose crates are not published.
 const NO_PACKAGES: [&str; 3] = ["testing/", "examples/", "xtask/"];

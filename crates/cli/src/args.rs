@@ -346,16 +346,9 @@ pub struct Prove {
     /// then updates the file
     #[arg(long, value_name = "FILE", conflicts_with_all = ["list", "show"])]
     pub ways: Option<PathBuf>,
-    /// Writes the certificate of every proof into this folder
-    #[arg(long, value_name = "FOLDER")]
-    #[arg(brief = "Writes the certificate of every proof")]
-    pub certificates: Option<PathBuf>,
-    /// Writes the proof record that a service compares with its algorithm, by default to
-    /// `paxos.proof` beside `paxos.rs`. If that file exists, it is updated without this option, too
-    #[arg(long, value_name = "FILE", require_equals = true)]
-    #[arg(conflicts_with_all = ["only", "list", "show"])]
-    #[arg(brief = "Writes the proof record for a service")]
-    pub record: Option<Option<PathBuf>>,
+    /// What is written for other programs
+    #[command(flatten)]
+    pub evidence: Evidence,
     /// Prints every proof in words: the facts that it needs, their sources, and its counting
     /// arguments
     #[arg(long, conflicts_with = "json", brief = "Prints every proof in words")]
@@ -373,6 +366,21 @@ pub struct Prove {
     /// Prints one JSON object
     #[arg(long, brief = "Prints one JSON object")]
     pub json: bool,
+}
+
+/// The files of `prove` that `certify` and services read.
+#[derive(Arguments, Debug)]
+pub struct Evidence {
+    /// Writes the certificate of every proof into this folder
+    #[arg(long, value_name = "FOLDER")]
+    #[arg(brief = "Writes the certificate of every proof")]
+    pub certificates: Option<PathBuf>,
+    /// Writes the proof record that a service compares with its algorithm, by default to
+    /// `paxos.proof` beside `paxos.rs`. If that file exists, it is updated without this option, too
+    #[arg(long, value_name = "FILE", require_equals = true)]
+    #[arg(conflicts_with_all = ["only", "list", "show"])]
+    #[arg(brief = "Writes the proof record for a service")]
+    pub record: Option<Option<PathBuf>>,
 }
 
 /// The options of `prove` for inference.
@@ -397,7 +405,7 @@ pub struct Inference {
 impl Prove {
     /// Whether an option needs the full proofs.
     pub fn asks_for_proofs(&self) -> bool {
-        self.certificates.is_some()
+        self.evidence.certificates.is_some()
             || self.explain
             || self.html.is_some()
             || self.solver == SolverChoice::Both

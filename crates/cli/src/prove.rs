@@ -303,7 +303,7 @@ fn prove_these(
     };
 
     let mut shortcuts = Shortcuts::default();
-    shortcuts.stop_at_refutation = !args.keep_going && args.certificates.is_none();
+    shortcuts.stop_at_refutation = !args.keep_going && args.evidence.certificates.is_none();
     shortcuts.early_quantifiers = !args.asks_for_proofs();
     let proved = std::thread::scope(|scope| {
         // With reused proofs, rustc takes longer than the search, which leaves cores idle.
@@ -336,7 +336,7 @@ fn report(
     let failed = |e: solver::SolverError| Failure::usage(e.to_string());
     // A condition over several rounds has a proof for each.
     let count: usize = problem.conditions.iter().map(|condition| 1 + condition.steps.len()).sum();
-    if args.certificates.is_some() {
+    if args.evidence.certificates.is_some() {
         let work = times(settings.timeout, count);
         let _stage = stage(&entry.name, "searching for proofs with certificates", work);
         prove::make_certifiable(problem, &mut proofs, settings).map_err(failed)?;
@@ -346,7 +346,7 @@ fn report(
         let _stage = stage(&entry.name, "minimising the proofs", times(PROOF_EDITING, count));
         minimise(&mut proofs, settings).map_err(failed)?;
     }
-    if let Some(folder) = &args.certificates {
+    if let Some(folder) = &args.evidence.certificates {
         let work = times(PROOF_EDITING, count) + Duration::from_secs(certificates::LIMIT);
         let _stage = stage(&entry.name, "writing the certificates", work);
         certificates::write(entry, folder, problem, &proofs)?;

@@ -56,7 +56,7 @@ fn a_record_that_does_not_cover_the_preferred_ordering_prevents_the_start() {
             open(config, |builder| builder.ordering(ordering()).proof(&record)),
             open(config, |builder| builder.proof(&record).ordering(ordering())),
         ] {
-            let message = opened.err().expect("it is refused").to_string();
+            let message = opened.expect_err("it is refused").to_string();
             assert!(message.contains(words) && message.contains("allow_unproved"), "{message}");
         }
     }

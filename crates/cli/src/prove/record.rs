@@ -35,7 +35,7 @@ impl<'a> Recorder<'a> {
         let mut targets = vec![];
         for entry in named {
             let target = Target::of(entry, args);
-            if args.record.is_none() {
+            if args.evidence.record.is_none() {
                 let has_records =
                     |target: &Target<'_>| target.path.is_file() && target.read().is_ok();
                 targets.extend(target.ok().filter(has_records));
@@ -55,7 +55,7 @@ impl<'a> Recorder<'a> {
         rewritten: Option<&Algorithm>,
         judgement: &Judgement<'_>,
     ) -> Result<(), Failure> {
-        let is_asked = self.args.record.is_some();
+        let is_asked = self.args.evidence.record.is_some();
         let is_narrowed = self.args.only.is_some() || !judged.fixed().is_empty() && !is_asked;
         // The execution and rustc confirm only a complete proof, so a part of one is not recorded.
         match judgement.verdict {
@@ -135,9 +135,9 @@ impl<'a> Target<'a> {
             return Err(format!("{} is a component; name the algorithm around it", entry.name));
         }
 
-        let fixed = args.parameters.iter().filter(|_| args.record.is_some());
+        let fixed = args.parameters.iter().filter(|_| args.evidence.record.is_some());
         let options = String::from_iter(fixed.map(|each| format!(" --param {}", quoted(each))));
-        if let Some(Some(path)) = &args.record {
+        if let Some(Some(path)) = &args.evidence.record {
             let (program, argument) = (program(), shell_word(entry.argument()));
             let file = shell_word(&path.to_string_lossy());
             let command = format!("{program} prove {argument}{options} --record={file}");

@@ -542,9 +542,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.events.report_stall(has_stalled, self.replica.segment());
         self.events.report_abandoned(self.replica.abandoned(), self.replica.support());
         let awaits_disk = self.replica.has_algorithm() && !self.has_durable_state();
+        let is_suspended = self.heartbeats.is_suspended && self.replica.has_algorithm();
         let is_ready = self.replica.knows_log()
             && !has_stalled
-            && !(self.heartbeats.is_suspended && self.replica.has_algorithm())
+            && !is_suspended
             && !awaits_disk
             && !self.catch_up.is_fetching()
             && has_majority

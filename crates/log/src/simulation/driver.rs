@@ -197,7 +197,7 @@ impl<S: StateMachine, F: Protocol> Process<'_, '_, S, F> {
         let service = &mut *self.serving.app;
         let recorded = service.recorded.as_mut().map(std::mem::take).unwrap_or_default();
         machine.is_frozen.set(service.is_frozen());
-        if let Some(why) = service.failure().filter(|_| !oracle.borrow().allows_failures) {
+        if let Some(why) = service.failure().filter(|_| !oracle.borrow().seals.allows_failures) {
             panic!("the algorithm has failed at host {host}: {why}");
         }
 

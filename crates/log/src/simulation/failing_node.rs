@@ -10,6 +10,17 @@ use std::any::Any;
 use std::cell::Cell;
 use std::rc::Rc;
 
+/// Whether the algorithms of a run fail.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(super) enum Algorithms {
+    #[default]
+    Correct,
+    /// They fail at some time.
+    Unreliable,
+    /// They are failing, since the cluster has had these members.
+    Failing(Vec<usize>),
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Failure {
     /// It hears no peer.

@@ -1,7 +1,7 @@
 //! Algorithms that stall, halt or panic during a storm. The members have to leave them without an
 //! operator, unless one of them has lost its votes.
 
-use super::failing_node::{Failure, Flaw};
+use super::failing_node::{Algorithms, Failure, Flaw};
 use super::operator::RECOVERY_TIME;
 use super::world::{Crash, World};
 use super::{MS, TIMEOUT};
@@ -11,17 +11,6 @@ use crate::replica::STALL_TIMEOUTS;
 
 /// A stall has to be noticed first, and attempts that the storm has cancelled delay the next one.
 const FALLBACK_TIME: u64 = 3 * RECOVERY_TIME;
-
-/// Whether the algorithms of a run fail.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(super) enum Algorithms {
-    #[default]
-    Correct,
-    /// They fail at some time.
-    Unreliable,
-    /// They are failing, since the cluster has had these members.
-    Failing(Vec<usize>),
-}
 
 impl World {
     fn has_fallen_back(&self) -> bool {
@@ -53,7 +42,7 @@ impl World {
             let events_left = 1 + self.random.below(most);
             self.hosts[host].machine.flaw.set(Some(Flaw { failure, events_left }));
         }
-        self.oracle.borrow_mut().allows_failures = true;
+        self.oracle.borrow_mut().seals.allows_failures = true;
         self.algorithms = Algorithms::Failing(members.clone());
 
         if self.random.one_in(2) {
@@ -129,7 +118,7 @@ impl World {
             return;
         }
 
-        self.oracle.borrow_mut().abandoned.clear();
+        self.oracle.borrow_mut().seals.abandoned.clear();
         let host = self.random.pick(&members);
         let call = self.call(host, Action::RetryOrdering);
         match self.finish(call, 3000 * MS).0 {

@@ -117,6 +117,17 @@ impl Silence {
     }
 }
 
+/// The seals in the log, and which ones may follow.
+#[derive(Default)]
+pub(super) struct Seals {
+    /// Their slots, and what orders the log after each.
+    next: BTreeMap<u64, OrderingId>,
+    /// The simulation has made an algorithm fail.
+    pub(super) allows_failures: bool,
+    /// The algorithms that forced seals have left since the operator has last asked for a return.
+    pub(super) abandoned: Vec<OrderingId>,
+}
+
 #[derive(Default)]
 pub(super) struct Oracle {
     /// An operator has done what no log survives, so histories may differ.
@@ -129,12 +140,7 @@ pub(super) struct Oracle {
     /// epoch has ended.
     pub(super) members: Members,
     epoch_ends: BTreeMap<u64, u64>,
-    /// The slots of the seals, and what orders the log after each.
-    seals: BTreeMap<u64, OrderingId>,
-    /// The simulation has made an algorithm fail.
-    pub(super) allows_failures: bool,
-    /// The algorithms that forced seals have left since the operator has last asked for a return.
-    pub(super) abandoned: Vec<OrderingId>,
+    pub(super) seals: Seals,
     /// The hosts that were removed, and have not been given a new data directory since.
     pub(super) removed: BTreeSet<usize>,
     /// For each joiner, the slots that it has to apply before it is added; `None` once it has.
@@ -220,7 +226,7 @@ impl Oracle {
             if has_group(&batch) {
                 self.count("slots with groups of commands");
             }
-            if let Some(marker) = batch.marker().filter(|_| !self.seals.contains_key(&slot)) {
+            if let Some(marker) = batch.marker().filter(|_| !self.seals.next.contains_key(&slot)) {
                 self.note_marker(slot, marker);
             }
             batch
@@ -235,23 +241,27 @@ impl Oracle {
         match marker {
             Marker::Barrier { .. } => {}
             Marker::Seal { next, admits } => {
-                assert!(!self.abandoned.contains(&next), "the log returns to {next} by itself");
+                assert!(
+                    !self.seals.abandoned.contains(&next),
+                    "the log returns to {next} by itself"
+                );
                 self.count(match admits {
                     Some(_) => "seals for a member without votes",
                     None if next.is_algorithm() => "seals",
                     None => "returns to the slots",
                 });
-                self.seals.insert(slot, next);
+                self.seals.next.insert(slot, next);
             }
             Marker::Abandon { cause } => {
-                assert!(self.allows_failures, "the members abandon their algorithm: {cause}");
+                assert!(self.seals.allows_failures, "the members abandon their algorithm: {cause}");
                 self.count(match cause {
                     Cause::Stall => "forced seals after a stall",
                     _ => "forced seals after a panic or a halt",
                 });
-                let ordering = self.seals.range(..slot).next_back().map(|(_, left)| left.clone());
-                self.abandoned.extend(ordering);
-                self.seals.insert(slot, OrderingId::Slots);
+                let ordering =
+                    self.seals.next.range(..slot).next_back().map(|(_, left)| left.clone());
+                self.seals.abandoned.extend(ordering);
+                self.seals.next.insert(slot, OrderingId::Slots);
             }
         }
     }
@@ -416,7 +426,7 @@ batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [
             .collect();
         assert_eq!(broken(&history), None, "a key whose history is not linearizable");
         let is_after_seal = |slot| {
-            self.seals.range(..slot).next_back().is_some_and(|(_, next)| next.is_algorithm())
+            self.seals.next.range(..slot).next_back().is_some_and(|(_, next)| next.is_algorithm())
         };
         let is_in_log = |epoch: u64, slot: u64, batch: &Batch| match self.slots.get(&slot) {
             Some(found)

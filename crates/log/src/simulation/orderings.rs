@@ -1,7 +1,7 @@
 //! The runs of the simulation with algorithms of the catalogue: for example
 //! `run_ordered("raft", Kind::Faults, 7, true)`.
 
-use super::fallback::Algorithms;
+use super::failing_node::Algorithms;
 use super::oracle::Coverage;
 use super::resources::run_limited;
 use super::storm::run_among;
@@ -181,7 +181,7 @@ mod tests {
 
             let flaw = Flaw { failure: Failure::Stall, events_left: 0 };
             world.hosts.iter().for_each(|host| host.machine.flaw.set(Some(flaw)));
-            world.oracle.borrow_mut().allows_failures = true;
+            world.oracle.borrow_mut().seals.allows_failures = true;
             world.run_for(2 * TIMEOUT);
             if is_closed {
                 world.terminate(2)

@@ -3,7 +3,7 @@
 //! A run contains everything that the log has to survive. It never loses the data of so many
 //! replicas that no majority remembers.
 
-use super::fallback::Algorithms;
+use super::failing_node::Algorithms;
 use super::lockstep::Recordings;
 use super::oracle::Coverage;
 use super::world::{Crash, Shape, World};

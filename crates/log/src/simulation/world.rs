@@ -3,7 +3,7 @@
 use super::application::{Access, Handle, Later, Launch, Started, poll};
 use super::clients::Clients;
 use super::driver::{Driver, Machine};
-use super::fallback::Algorithms;
+use super::failing_node::Algorithms;
 use super::ledger::{Ledger, PROGRAM, Program};
 use super::oracle::{Oracle, View, host_of};
 use super::store::Store;
