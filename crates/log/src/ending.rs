@@ -17,7 +17,7 @@
 mod tests;
 mod vote;
 
-pub(crate) use vote::{Ballot, End, Outcome, Report, StoredVote, Vote};
+pub(crate) use vote::{Ability, Ballot, End, Outcome, Report, StoredVote, Vote};
 
 use crate::injected_bug::{Bug, injected};
 use heardof_core::Pid;
@@ -67,7 +67,7 @@ impl Situation<'_> {
 
     /// Whether an attempt can succeed now.
     fn is_promising(&self) -> bool {
-        self.are_all(self.heard().filter(|report| report.is_able).count())
+        self.are_all(self.heard().filter(|report| report.ability == Ability::Able).count())
     }
 
     /// What a majority has accepted in one ballot.
@@ -88,6 +88,11 @@ impl Ending {
     /// It has to be durable before it is reported. While it is frozen, the algorithm takes no step.
     pub(crate) fn vote(&self) -> Vote {
         self.vote
+    }
+
+    /// What it reports if nothing but a cancellation keeps it from freezing.
+    pub(crate) fn ability(&self, now: u64) -> Ability {
+        if now < self.paused_until { Ability::Paused } else { Ability::Able }
     }
 
     /// Whether an attempt is under way.
@@ -215,7 +220,7 @@ impl Ending {
     }
 
     fn may_freeze(&self, situation: &Situation<'_>) -> bool {
-        situation.now >= self.paused_until && situation.is_promising()
+        self.ability(situation.now) == Ability::Able && situation.is_promising()
     }
 
     fn freeze(&mut self, situation: &Situation<'_>) {

@@ -36,12 +36,15 @@ impl Members {
         let member = &mut self.all[who];
         let vote = member.ending.vote();
         let end = vote.is_frozen.then_some(member.slots);
-        let report = Report { vote, is_able: true, end, complaint: Some(Cause::Stall) };
+        let ability = member.ending.ability(self.now);
+        let report = Report { vote, ability, end, complaint: Some(Cause::Stall) };
         member.heard[who] = Some(report);
         self.sent[who].push(report);
 
+        // Members measure different time-outs, and so pause for different times.
+        let timeout = TIMEOUT << (who % 3);
         let situation =
-            Situation { reports: &member.heard, may_begin: true, now: self.now, timeout: TIMEOUT };
+            Situation { reports: &member.heard, may_begin: true, now: self.now, timeout };
         member.end = member.end.or_else(|| member.ending.step(&situation));
     }
 
@@ -106,7 +109,7 @@ fn an_end_keeps_every_answer_and_all_members_reach_it() {
     for seed in 0..300 {
         let mut members = disturbed(seed);
         let n = members.all.len();
-        let has_ended = (0..2000).any(|_| {
+        let has_ended = (0..5000).any(|_| {
             members.exchange(n);
             members.check(seed);
             members.all.iter().all(|member| member.end.is_some())
@@ -125,7 +128,7 @@ fn a_majority_does_not_stay_frozen() {
         let mut members = disturbed(seed);
         let majority = members.all.len() / 2 + 1;
         let goes_on = |member: &Member| member.end.is_some() || !member.ending.vote().is_frozen;
-        let is_released = (0..2000).any(|_| {
+        let is_released = (0..5000).any(|_| {
             members.exchange(majority);
             members.check(seed);
             members.all[..majority].iter().all(goes_on)
@@ -140,7 +143,11 @@ fn votes_and_reports_keep_their_text() {
         for text in [format!("ending 1 {vote} -"), format!("ending 1 {vote} 90")] {
             assert_eq!(StoredVote::parse(&text).unwrap().to_string(), text);
         }
-        for text in [format!("{vote} able 90 stall"), format!("{vote} unable - -")] {
+        for text in [
+            format!("{vote} able 90 stall"),
+            format!("{vote} unable - -"),
+            format!("{vote} paused - halt"),
+        ] {
             let words: Vec<&str> = text.split(' ').collect();
             assert_eq!(Report::parse(&words).unwrap().to_string(), format!("ending {text}"));
         }

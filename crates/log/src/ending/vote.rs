@@ -3,7 +3,7 @@
 //! ```text
 //!   a vote           SEGMENT PROMISED ACCEPTED frozen|free
 //!   in the journal   ending 1 VOTE COMMITTED
-//!   in a heartbeat   ending VOTE able|unable END COMPLAINT
+//!   in a heartbeat   ending VOTE able|paused|unable END COMPLAINT
 //! ```
 //!
 //! A ballot is `NUMBER.PROCESS`, and an accepted outcome `BALLOT:cancel` or `BALLOT:CAUSE:SLOT`. A
@@ -52,12 +52,22 @@ pub(crate) struct StoredVote {
     pub(crate) committed: Option<u64>,
 }
 
+/// Whether a member would freeze and report.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Ability {
+    /// It hears all members, its disk works, and it can find out what it has committed.
+    Able,
+    /// The same, but it gives the algorithm time after a cancellation. The others wait for it:
+    /// otherwise members with different pauses could take turns in cancelling.
+    Paused,
+    Unable,
+}
+
 /// What a member that remembers its votes in the segment tells the others.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Report {
     pub(crate) vote: Vote,
-    /// It hears all members, its disk works, and it can find out what it has committed.
-    pub(crate) is_able: bool,
+    pub(crate) ability: Ability,
     /// It is frozen, has stored the slots before this one, and has committed no others.
     pub(crate) end: Option<u64>,
     pub(crate) complaint: Option<Cause>,
@@ -154,7 +164,11 @@ impl Report {
         let (vote, [ability, end, complaint, ..]) = words.split_first_chunk()? else { return None };
         Some(Report {
             vote: Vote::parse(*vote)?,
-            is_able: *ability == "able",
+            ability: match *ability {
+                "able" => Ability::Able,
+                "paused" => Ability::Paused,
+                _ => Ability::Unable,
+            },
             end: parse_optional(end, |word| word.parse().ok())?,
             complaint: parse_optional(complaint, Cause::parse)?,
         })
@@ -163,7 +177,11 @@ impl Report {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ability = if self.is_able { "able" } else { "unable" };
+        let ability = match self.ability {
+            Ability::Able => "able",
+            Ability::Paused => "paused",
+            Ability::Unable => "unable",
+        };
         let end = optional(self.end);
         write!(f, "ending {} {ability} {end} {}", self.vote, optional(self.complaint))
     }

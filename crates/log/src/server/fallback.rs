@@ -8,7 +8,7 @@
 
 use super::{Protocol, Server};
 use crate::disk::Disk;
-use crate::ending::{End, Ending, Report, Situation, StoredVote, Vote};
+use crate::ending::{Ability, End, Ending, Report, Situation, StoredVote, Vote};
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::formats::ENDING_PROTOCOL;
@@ -165,7 +165,7 @@ impl Fallback {
         };
         let reports = server.heartbeats.exchange_endings(own, server.me, now);
         let reports = &reports[..server.replica.place().1];
-        let are_able = reports.iter().all(|report| report.is_some_and(|report| report.is_able));
+        let are_able = reports.iter().all(|of| of.is_some_and(|of| of.ability != Ability::Unable));
         self.able_since = are_able.then(|| self.able_since.unwrap_or(now));
 
         let Some(Participant { ending, .. }) = &mut self.participant else { return };
@@ -213,7 +213,8 @@ impl Fallback {
         let stored = stored_vote(disk.as_ref(), first).unwrap_or(unvoted);
         self.participant = Some(Participant {
             ending: Ending::new(server.me, stored.vote, now),
-            stored: (stored, replica.applied()),
+            // The journal may lack slots that were applied since the start.
+            stored: (stored, first),
             is_writing: false,
             has_replayed: false,
         });
@@ -243,6 +244,7 @@ impl Fallback {
         }
 
         let vote = participant.ending.vote();
+        let ability = participant.ending.ability(now);
         if vote.is_frozen {
             self.apply_committed(server, vote.segment);
         }
@@ -264,7 +266,7 @@ impl Fallback {
 
         let report = Report {
             vote,
-            is_able,
+            ability: if is_able { ability } else { Ability::Unable },
             end: (vote.is_frozen && has_all && is_stored).then_some(applied),
             complaint: failure.or(has_stalled.then_some(Cause::Stall)),
         };
