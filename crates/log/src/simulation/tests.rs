@@ -32,7 +32,6 @@ fn random_runs_lose_no_acknowledged_write() {
         "damaged journals in reused files",
         "slots with groups of commands",
         "damaged spare files",
-        "starts refused for undecodable data",
         "repaired panics",
         "slots skipped",
         "cancelled requests",
@@ -49,11 +48,9 @@ fn random_runs_lose_no_acknowledged_write() {
         "subscriptions that begin with a read",
         "subscribers that lag",
         "lost commits of a store",
-        "crashes after the installation of a snapshot",
         "old copies of data directories beside a store",
         "learners with a store",
         "stores that are completed from the log",
-        "stores without their data directory",
         "recoveries from one data directory",
         "recoveries from several data directories",
         "transfers of the leadership",
@@ -115,6 +112,37 @@ fn a_wrong_store_is_refused() {
         world.oracle.borrow().coverage.contains_key("refused stores")
     };
     assert!((0..40).any(is_refused));
+}
+
+/// About one random run in a hundred has each of these events, which is too rare for the sample.
+#[test]
+#[ignore = "slow"]
+fn rare_faults_lose_no_acknowledged_write() {
+    type Strike = fn(&mut World, usize);
+    let cases: [(Strike, bool, &str); 3] = [
+        (World::crash_after_install, true, "crashes after the installation of a snapshot"),
+        (World::lose_log, true, "stores without their data directory"),
+        (World::use_wrong_program, false, "starts refused for undecodable data"),
+    ];
+    let shape = Shape {
+        replicas: 3,
+        has_disks: true,
+        is_typed: true,
+        has_store: true,
+        size_divisor: 1 << 14,
+    };
+
+    for (strike, has_store, event) in cases {
+        let has_event = |seed| {
+            let mut world = World::new(seed, Shape { has_store, ..shape });
+            world.make_whole();
+            world.write_more(20);
+            strike(&mut world, 1);
+            world.check();
+            world.oracle.borrow().coverage.contains_key(event)
+        };
+        assert!((0..40).any(has_event), "no run has {event}");
+    }
 }
 
 /// A cluster in which all members vote.
