@@ -92,8 +92,8 @@ pub(crate) enum ReplicaError {
     /// This replica is needed in a segment whose algorithm it does not have.
     #[error(
         "the log is ordered by {0}, which this program lacks; start the program that has it, or \
-         link it with `Builder::accepting`. Three or more members can also change their algorithm \
-         by restarting one at a time. The stored data is intact"
+         link it with `Builder::accepting`. A recovery needs it, too. In a rolling restart, wait \
+         until each member is ready before you stop the next. The stored data is intact"
     )]
     UnknownOrdering(OrderingId),
     #[error(

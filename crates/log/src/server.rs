@@ -24,7 +24,7 @@
 //! | `formats` | holds the formats of an earlier release, and finalises those of this one |
 //! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
 //! | `segments`, `segment_run`, `switching` | runs an algorithm in the place of the slots; chooses the ordering |
-//! | `fallback` | leaves an algorithm that stalls, halts or panics |
+//! | `fallback`, `stall_clock` | leaves an algorithm that stalls, halts or panics |
 //! | `polls`, `handover` | reads under an algorithm; how a member that shuts down leaves its rounds |
 //! | `thrift` | batches the frames for followers that a majority does not need |
 //! | `operations` | transfers of the leadership, snapshots on demand, backups, new certificates |
@@ -52,6 +52,7 @@ mod segment_run;
 mod segments;
 mod serving;
 mod shutdown;
+mod stall_clock;
 mod startup;
 mod streams;
 mod switching;

@@ -37,7 +37,7 @@ impl Members {
         let vote = member.ending.vote();
         let end = vote.is_frozen.then_some(member.slots);
         let ability = member.ending.ability(self.now);
-        let report = Report { vote, ability, end, complaint: Some(Cause::Stall) };
+        let report = Report { vote, ability, is_busy: false, end, complaint: Some(Cause::Stall) };
         member.heard[who] = Some(report);
         self.sent[who].push(report);
 
@@ -144,9 +144,9 @@ fn votes_and_reports_keep_their_text() {
             assert_eq!(StoredVote::parse(&text).unwrap().to_string(), text);
         }
         for text in [
-            format!("{vote} able 90 stall"),
-            format!("{vote} unable - -"),
-            format!("{vote} paused - halt"),
+            format!("{vote} able busy 90 stall"),
+            format!("{vote} unable idle - -"),
+            format!("{vote} paused idle - halt"),
         ] {
             let words: Vec<&str> = text.split(' ').collect();
             assert_eq!(Report::parse(&words).unwrap().to_string(), format!("ending {text}"));

@@ -3,7 +3,7 @@
 //! ```text
 //!   a vote           SEGMENT PROMISED ACCEPTED frozen|free
 //!   in the journal   ending 1 VOTE COMMITTED
-//!   in a heartbeat   ending VOTE able|paused|unable END COMPLAINT
+//!   in a heartbeat   ending VOTE able|paused|unable busy|idle END COMPLAINT
 //! ```
 //!
 //! A ballot is `NUMBER.PROCESS`, and an accepted outcome `BALLOT:cancel` or `BALLOT:CAUSE:SLOT`. A
@@ -68,6 +68,8 @@ pub(crate) enum Ability {
 pub(crate) struct Report {
     pub(crate) vote: Vote,
     pub(crate) ability: Ability,
+    /// It has long messages on their way, or lacks slots. That may delay the algorithm.
+    pub(crate) is_busy: bool,
     /// It is frozen, has stored the slots before this one, and has committed no others.
     pub(crate) end: Option<u64>,
     pub(crate) complaint: Option<Cause>,
@@ -161,7 +163,9 @@ impl fmt::Display for StoredVote {
 impl Report {
     /// Takes the words after `ending`.
     pub(crate) fn parse(words: &[&str]) -> Option<Report> {
-        let (vote, [ability, end, complaint, ..]) = words.split_first_chunk()? else { return None };
+        let (vote, [ability, load, end, complaint, ..]) = words.split_first_chunk()? else {
+            return None;
+        };
         Some(Report {
             vote: Vote::parse(*vote)?,
             ability: match *ability {
@@ -169,6 +173,7 @@ impl Report {
                 "paused" => Ability::Paused,
                 _ => Ability::Unable,
             },
+            is_busy: *load == "busy",
             end: parse_optional(end, |word| word.parse().ok())?,
             complaint: parse_optional(complaint, Cause::parse)?,
         })
@@ -182,7 +187,8 @@ impl fmt::Display for Report {
             Ability::Paused => "paused",
             Ability::Unable => "unable",
         };
+        let load = if self.is_busy { "busy" } else { "idle" };
         let end = optional(self.end);
-        write!(f, "ending {} {ability} {end} {}", self.vote, optional(self.complaint))
+        write!(f, "ending {} {ability} {load} {end} {}", self.vote, optional(self.complaint))
     }
 }

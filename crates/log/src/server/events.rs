@@ -16,7 +16,8 @@ pub(super) struct Events {
     failed_snapshots: u64,
     ordering: OrderingId,
     abandoned: Abandoned,
-    has_stalled: bool,
+    /// How many slots were applied when the last stall was reported.
+    stalled_at: Option<u64>,
     stalls: u64,
 }
 
@@ -31,13 +32,14 @@ impl Events {
             failed_snapshots,
             ordering: OrderingId::Slots,
             abandoned: Abandoned::default(),
-            has_stalled: false,
+            stalled_at: None,
             stalls: 0,
         }
     }
 
-    pub(super) fn report_stall(&mut self, has_stalled: bool, segment: &Segment) {
-        if has_stalled && !self.has_stalled {
+    /// Reports each stall once, although a changing time-out may make it seem to end.
+    pub(super) fn report_stall(&mut self, applied: u64, segment: &Segment) {
+        if self.stalled_at.replace(applied) != Some(applied) {
             let why = "a majority answers, but the algorithm commits nothing; the log leaves it \
                        when all members are up and have it (see `Builder::accepting`), and the \
                        formats are final; if a member is gone, recover";
@@ -45,7 +47,6 @@ impl Events {
             self.emit(&event.with("why", why));
             self.stalls += 1;
         }
-        self.has_stalled = has_stalled;
     }
 
     /// Warns of each newly abandoned algorithm that the program has.
@@ -58,7 +59,7 @@ impl Events {
         for (ordering, cause) in abandoned.iter() {
             if known.cause_of(ordering).is_none() && support.includes(ordering) {
                 let event = Event::warn("ordering_abandoned").with("ordering", ordering);
-                let next = "roll out another algorithm, or call `retry_ordering`";
+                let next = "roll out another algorithm, or call `Log::retry_ordering`";
                 self.emit(&event.with("cause", cause).with("next", next));
             }
         }

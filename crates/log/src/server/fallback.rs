@@ -6,14 +6,15 @@
 //!          └─► while a member is missing, the run restarts from its journal, as after a crash
 //! ```
 
+use super::stall_clock::{Conditions, StallClock};
 use super::{Protocol, Server};
+use crate::batch::Batch;
 use crate::disk::Disk;
 use crate::ending::{Ability, End, Ending, Report, Situation, StoredVote, Vote};
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::formats::ENDING_PROTOCOL;
 use crate::machine::StateMachine;
-use crate::replica::STALL_TIMEOUTS;
 use crate::segment::{Cause, Segment};
 use heardof_node::lineage::is_majority;
 
@@ -37,8 +38,9 @@ pub(super) struct Fallback {
     /// The first slot of the segment whose run has stopped, and the slot from which on it has
     /// committed nothing.
     stopped: Option<(u64, u64)>,
-    /// Since when all members are able to end their segment.
-    able_since: Option<u64>,
+    /// The stored rounds were executed again since then.
+    has_replayed: bool,
+    stall: StallClock,
     due_at: u64,
 }
 
@@ -48,8 +50,6 @@ struct Participant {
     stored: (StoredVote, u64),
     /// The journal has not confirmed that.
     is_writing: bool,
-    /// The stored rounds were executed again since the run has stopped.
-    has_replayed: bool,
 }
 
 /// The last failure of a run.
@@ -112,7 +112,7 @@ impl Fallback {
     pub(super) fn note_start(&mut self, first: u64) {
         self.started = first;
         self.stopped = None;
-        self.participant.iter_mut().for_each(|participant| participant.has_replayed = false);
+        self.has_replayed = false;
     }
 
     /// A run takes no more steps, and has committed nothing from the slot `end` on.
@@ -165,8 +165,8 @@ impl Fallback {
         };
         let reports = server.heartbeats.exchange_endings(own, server.me, now);
         let reports = &reports[..server.replica.place().1];
-        let are_able = reports.iter().all(|of| of.is_some_and(|of| of.ability != Ability::Unable));
-        self.able_since = are_able.then(|| self.able_since.unwrap_or(now));
+        let request = server.replica.request().next().map(Batch::number);
+        self.stall.advance(now, request, conditions(reports), server.timing.timeout_for_all());
 
         let Some(Participant { ending, .. }) = &mut self.participant else { return };
         let timeouts = ATTEMPT_TIMEOUTS * server.timing.timeout_for_all();
@@ -196,7 +196,7 @@ impl Fallback {
         let Server { replica, disk, .. } = server;
         let first = replica.segment().first;
         if !replica.has_algorithm() || !replica.remembers_segment() {
-            self.able_since = None;
+            self.stall = StallClock::default();
             return false;
         }
         if self.participant.is_some() {
@@ -216,7 +216,6 @@ impl Fallback {
             // The journal may lack slots that were applied since the start.
             stored: (stored, first),
             is_writing: false,
-            has_replayed: false,
         });
         true
     }
@@ -258,17 +257,16 @@ impl Fallback {
             && !server.catch_up.is_fetching()
             && server.others().all(|who| server.is_answering(who));
 
-        // A missing member or a full disk may explain a stall, so only the time without them counts.
-        let stall = STALL_TIMEOUTS * timing.timeout_for_all();
-        let has_stalled = replica.has_stalled(timing.timeout())
-            && self.able_since.is_some_and(|since| now - since > stall);
+        let is_busy =
+            timing.reading().queued_bytes > 0 || server.furthest_reported() > Some(applied);
         let failure = self.failure.as_ref().map(|failure| failure.cause);
 
         let report = Report {
             vote,
             ability: if is_able { ability } else { Ability::Unable },
+            is_busy,
             end: (vote.is_frozen && has_all && is_stored).then_some(applied),
-            complaint: failure.or(has_stalled.then_some(Cause::Stall)),
+            complaint: failure.or(self.stall.has_stalled().then_some(Cause::Stall)),
         };
         // The committed entries may include a seal of the algorithm.
         (replica.segment().first == vote.segment && !replica.has_failed()).then_some(report)
@@ -282,10 +280,10 @@ impl Fallback {
         first: u64,
     ) {
         let committed = self.committed(first, server.disk.as_ref());
-        let (Some(participant), Some(disk)) = (&mut self.participant, &server.disk) else { return };
+        let Some(disk) = &server.disk else { return };
         if committed.is_some_and(|end| end <= server.replica.applied())
             || !server.replica.supports_segment()
-            || std::mem::replace(&mut participant.has_replayed, true)
+            || std::mem::replace(&mut self.has_replayed, true)
         {
             return;
         }
@@ -299,7 +297,7 @@ impl Fallback {
             Err(error) => return server.replica.fail(error),
         }
 
-        let seal = batches.iter().position(crate::Batch::ends_segment);
+        let seal = batches.iter().position(Batch::ends_segment);
         batches.truncate(seal.map_or(usize::MAX, |seal| seal + 1));
         self.stopped = Some((first, first + batches.len() as u64));
         if let Err(slot) = server.replica.commit_all(first, batches) {
@@ -316,7 +314,6 @@ impl Fallback {
         };
 
         let vote = participant.ending.vote();
-        let committed = committed.filter(|_| vote.is_frozen);
         let current = (StoredVote { vote, committed }, server.replica.applied());
         let is_due = if vote.is_frozen {
             current != participant.stored
@@ -330,22 +327,36 @@ impl Fallback {
         }
     }
 
-    /// The replica is about to exit, and its run has committed nothing from the slot `end` on. The
-    /// next program may lack the algorithm.
-    pub(super) fn note_close<S: StateMachine, F: Protocol>(
-        &self,
-        server: &mut Server<S, F>,
-        end: u64,
-    ) {
+    /// The replica is about to exit, and its run has stopped. Stores how much that has committed,
+    /// because the next program may lack the algorithm.
+    pub(super) fn note_close<S: StateMachine, F: Protocol>(&mut self, server: &mut Server<S, F>) {
         let first = server.replica.segment().first;
-        let Some(disk) = &mut server.disk else { return };
-        let stored = stored_vote(Some(disk), first);
-        let vote = stored.map_or(Vote::first(first), |stored| stored.vote);
-
-        let current = StoredVote { vote, committed: Some(end) };
-        if server.heartbeats.health.protocol >= ENDING_PROTOCOL && stored != Some(current) {
-            disk.store_vote(current);
+        let has_rounds = |disk: &Disk| disk.rounds().first() == first;
+        if server.heartbeats.health.protocol < ENDING_PROTOCOL
+            || !server.replica.has_algorithm()
+            || server.replica.has_failed()
+            || !server.disk.as_ref().is_some_and(has_rounds)
+        {
+            return;
         }
+        if server.disk.as_ref().is_some_and(Disk::has_written_rounds) {
+            self.apply_committed(server, first);
+        }
+
+        let committed = self.committed(first, server.disk.as_ref());
+        let vote =
+            stored_vote(server.disk.as_ref(), first).map_or(Vote::first(first), |of| of.vote);
+        server.disk.iter_mut().for_each(|disk| disk.store_vote(StoredVote { vote, committed }));
+    }
+}
+
+fn conditions(reports: &[Option<Report>]) -> Conditions {
+    if reports.iter().any(|report| report.is_none_or(|of| of.ability == Ability::Unable)) {
+        Conditions::Degraded
+    } else if reports.iter().flatten().any(|report| report.is_busy) {
+        Conditions::Transferring
+    } else {
+        Conditions::Healthy
     }
 }
 

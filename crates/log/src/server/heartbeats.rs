@@ -539,7 +539,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         // A learner with a disk is about to be added, or was removed.
         let is_in_transit = self.replica.is_learner() && self.disk.is_some();
         let has_stalled = self.replica.has_stalled(self.timing.timeout());
-        self.events.report_stall(has_stalled, self.replica.segment());
+        if has_stalled {
+            self.events.report_stall(self.replica.applied(), self.replica.segment());
+        }
         self.events.report_abandoned(self.replica.abandoned(), self.replica.support());
         let awaits_disk = self.replica.has_algorithm() && !self.has_durable_state();
         let is_suspended = self.heartbeats.is_suspended && self.replica.has_algorithm();

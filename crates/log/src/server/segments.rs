@@ -55,8 +55,7 @@ pub(crate) struct Segmented<'a, S, F: Protocol> {
     /// A frozen run without a journal. One with a journal is dropped, and restarts from that.
     paused: Option<SegmentRun>,
     fallback: Fallback,
-    /// The last turn has begun.
-    is_closing: bool,
+    is_closed: bool,
     /// The first slot of the last segment that was started, or left without a start. It is less
     /// while a dropped run waits for its restart.
     started: u64,
@@ -82,7 +81,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
             run: None,
             paused: None,
             fallback: Fallback::default(),
-            is_closing: false,
+            is_closed: false,
             started: 0,
             cluster: None,
             early: VecDeque::new(),
@@ -187,14 +186,12 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         self.fallback.store(self.server);
     }
 
-    /// After the last rounds, stores how much they have committed.
+    /// Ends the rounds before the last sync. For the others that is a crash.
     #[cold]
-    fn note_close(&mut self) {
-        let first = self.server.replica.segment().first;
-        let run = self.run.as_ref().filter(|run| run.first() == first);
-        if let Some(end) = run.and_then(SegmentRun::committed_end) {
-            self.fallback.note_close(self.server, end);
-        }
+    fn close(&mut self) {
+        self.is_closed = true;
+        self.stop_run();
+        self.fallback.note_close(self.server);
     }
 
     #[cold]
@@ -236,6 +233,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
                 && (rounds < first || rounds == first && disk.has_written_rounds())
         };
         self.started < first
+            && !self.is_closed
             && replica.is_member()
             && !replica.has_left_epoch()
             && !self.server.has_left_rounds()
@@ -425,9 +423,8 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             run.store(server.disk.as_mut())
         });
 
-        if !goes_on && self.server.shutdown.is_draining() {
-            self.is_closing = true;
-            self.note_close();
+        if !goes_on && self.server.shutdown.is_draining() && self.server.disk.is_some() {
+            self.close();
         }
         goes_on
     }
@@ -446,9 +443,6 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
                 run.confirm(now);
                 run.store(server.disk.as_mut())
             });
-            if self.is_closing {
-                self.note_close();
-            }
         }
     }
 

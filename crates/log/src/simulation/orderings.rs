@@ -132,6 +132,13 @@ mod tests {
         }
     }
 
+    /// The member on that link waits longer than a stall takes.
+    #[test]
+    #[ignore = "slow"]
+    fn one_narrow_link_is_no_reason_to_leave_an_algorithm() {
+        run_ordered("stable_log", Kind::Resources, 63, false);
+    }
+
     fn cluster(ordering: &Ordering) -> World {
         let shape = Shape {
             replicas: 3,
@@ -191,8 +198,13 @@ mod tests {
             let program = world.hosts[2].machine.orderings.take();
             world.start(2);
 
+            // The first attempt is cancelled, which must not erase what the close has stored.
+            if world.run_until(300 * TIMEOUT, |world| world.hosts[2].machine.is_frozen.get()) {
+                world.hosts[1].machine.blocked_until.set(world.now() + 100 * TIMEOUT);
+            }
+
             let has_left = |world: &World| world.hosts[0].view().has_abandoned;
-            assert_eq!(world.run_until(500 * TIMEOUT, has_left), is_closed);
+            assert_eq!(world.run_until(600 * TIMEOUT, has_left), is_closed);
             world.crash(2, Crash::Power);
             world.hosts[2].machine.orderings.replace(program);
             world.start(2);

@@ -1,0 +1,88 @@
+//! Decides when an algorithm has stalled: it leaves a request open although nothing else explains
+//! that. For example, the time in which a member is down does not count.
+
+use crate::replica::STALL_TIMEOUTS;
+
+/// The clock runs so many times slower while a member transfers much. It does not stop, because a
+/// stalled algorithm may repeat a long request for ever.
+const TRANSFER_SLOWDOWN: u64 = 16;
+/// A longer gap between two readings is a suspension of the process; in nanoseconds.
+const MAX_GAP: u64 = 250_000_000;
+/// The clock counts such fractions of a time-out.
+const TICKS_PER_TIMEOUT: u64 = 1 << 16;
+
+/// What the algorithm has to work with.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Conditions {
+    /// A member is missing, or its disk is full.
+    Degraded,
+    /// A member has long messages on their way, or is catching up.
+    Transferring,
+    Healthy,
+}
+
+#[derive(Default)]
+pub(super) struct StallClock {
+    /// The number of the oldest own batch that is not committed.
+    request: Option<u64>,
+    ticks: u64,
+    read_at: u64,
+}
+
+impl StallClock {
+    /// The time-out changes with the load, so each interval is measured in its own.
+    pub(super) fn advance(
+        &mut self,
+        now: u64,
+        request: Option<u64>,
+        conditions: Conditions,
+        timeout: u64,
+    ) {
+        let gap = (now - std::mem::replace(&mut self.read_at, now)).min(MAX_GAP);
+        let is_same = std::mem::replace(&mut self.request, request) == request;
+        let ticks = gap * TICKS_PER_TIMEOUT / timeout.max(1);
+
+        self.ticks = match conditions {
+            _ if !is_same || request.is_none() => 0,
+            Conditions::Degraded => 0,
+            Conditions::Transferring => self.ticks.saturating_add(ticks / TRANSFER_SLOWDOWN),
+            Conditions::Healthy => self.ticks.saturating_add(ticks),
+        };
+    }
+
+    pub(super) fn has_stalled(&self) -> bool {
+        self.ticks > STALL_TIMEOUTS * TICKS_PER_TIMEOUT
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Conditions::{Degraded, Healthy, Transferring};
+    use super::*;
+
+    #[test]
+    fn only_time_without_another_explanation_counts_in_full() {
+        const TIMEOUT: u64 = 1_000_000;
+        // Each period has a request, the conditions, and its length in time-outs.
+        for (periods, has_stalled) in [
+            (&[(Some(1), Healthy, 199)][..], false),
+            (&[(Some(1), Healthy, 203)], true),
+            (&[(None, Healthy, 999)], false),
+            (&[(Some(1), Healthy, 150), (Some(2), Healthy, 150)], false),
+            (&[(Some(1), Healthy, 150), (Some(1), Degraded, 1), (Some(1), Healthy, 150)], false),
+            (&[(Some(1), Healthy, 150), (Some(1), Transferring, 9), (Some(1), Healthy, 60)], true),
+            (&[(Some(1), Transferring, 3000)], false),
+            (&[(Some(1), Transferring, 3300)], true),
+        ] {
+            let mut clock = StallClock::default();
+            let mut now = 0;
+            for (request, conditions, length) in periods {
+                for _ in 0..*length {
+                    now += TIMEOUT;
+                    clock.advance(now, *request, *conditions, TIMEOUT);
+                }
+            }
+            assert_eq!(clock.has_stalled(), has_stalled, "{periods:?}");
+        }
+    }
+}
