@@ -425,7 +425,7 @@ impl Disk {
             // Its state may be incomplete, and must not replace the journals.
             return Ok(resumed);
         }
-        let needs_snapshot = self.needs_snapshot() && (may_end || !is_continuous);
+        let needs_snapshot = (may_end || !is_continuous) && self.needs_snapshot();
         if self.scarcity.is_none() || self.next.is_some() {
             let has_written =
                 is_continuous && (!resumed.is_empty() || had_rounds && self.has_written_rounds());

@@ -23,8 +23,12 @@ use crate::injected_bug::{Bug, injected};
 use heardof_core::Pid;
 use heardof_node::lineage::is_majority;
 
-/// After a cancellation, a member does not freeze for so many times the length of an attempt.
-const PAUSE_FACTOR: u64 = 4;
+/// After an attempt, a member does not freeze for so many times the length of its next one.
+const PAUSE_FACTOR: u64 = 2;
+/// One suspension of a process can make the time-out very long. These bounds on the pause, and on
+/// the wait for a member that does not answer, hold anyway; in nanoseconds.
+const MAX_PAUSE: u64 = 20_000_000_000;
+const MAX_WAIT_FOR_SILENT: u64 = 1_000_000_000;
 /// Each cancellation doubles the length of an attempt, at most so often.
 const MAX_DOUBLINGS: u32 = 3;
 
@@ -36,7 +40,8 @@ pub(crate) struct Ending {
     /// When it has promised the ballot, until that is cancelled.
     opened_at: Option<u64>,
     cancellations: u32,
-    paused_until: u64,
+    /// When the last attempt was cancelled, until the pause after it has ended.
+    paused_at: Option<u64>,
 }
 
 /// What a member knows in one step.
@@ -82,7 +87,7 @@ impl Ending {
     /// Continues from a vote that is durable.
     pub(crate) fn new(me: Pid, vote: Vote, now: u64) -> Ending {
         let opened_at = vote.is_frozen.then_some(now);
-        Ending { me, vote, opened_at, cancellations: 0, paused_until: 0 }
+        Ending { me, vote, opened_at, cancellations: 0, paused_at: None }
     }
 
     /// It has to be durable before it is reported. While it is frozen, the algorithm takes no step.
@@ -91,8 +96,8 @@ impl Ending {
     }
 
     /// What it reports if nothing but a cancellation keeps it from freezing.
-    pub(crate) fn ability(&self, now: u64) -> Ability {
-        if now < self.paused_until { Ability::Paused } else { Ability::Able }
+    pub(crate) fn ability(&self) -> Ability {
+        if self.paused_at.is_some() { Ability::Paused } else { Ability::Able }
     }
 
     /// Whether an attempt is under way.
@@ -116,6 +121,9 @@ impl Ending {
             _ => {}
         }
 
+        let pause = MAX_PAUSE.min(PAUSE_FACTOR * self.attempt_length(situation));
+        self.paused_at.take_if(|paused_at| situation.now >= *paused_at + pause);
+
         self.follow(situation);
         self.propose(situation);
         self.begin(situation);
@@ -125,6 +133,12 @@ impl Ending {
 
     fn attempt_length(&self, situation: &Situation<'_>) -> u64 {
         situation.timeout << self.cancellations.min(MAX_DOUBLINGS)
+    }
+
+    /// How long it waits for a member, depending on whether that answers.
+    fn patience(&self, situation: &Situation<'_>, is_heard: bool) -> u64 {
+        let length = self.attempt_length(situation);
+        if is_heard { length } else { length.min(MAX_WAIT_FOR_SILENT) }
     }
 
     fn is_undecided(&self) -> bool {
@@ -148,7 +162,7 @@ impl Ending {
         self.vote.is_frozen = false;
 
         if self.opened_at.take().is_some() {
-            self.paused_until = situation.now + PAUSE_FACTOR * self.attempt_length(situation);
+            self.paused_at = Some(situation.now);
             self.cancellations += 1;
         }
     }
@@ -184,12 +198,13 @@ impl Ending {
             situation.are_all(ends.clone().filter(|end| end == slot).count())
         });
         let cause = situation.heard().find_map(|report| report.complaint);
+        let patience = self.patience(situation, situation.reports.iter().all(Option::is_some));
 
         let outcome = match (earlier.max_by_key(|(ballot, _)| *ballot), agreed.zip(cause)) {
             // It may be chosen.
             (Some((_, end @ Outcome::End(_))), _) => end,
             (_, Some((slot, cause))) => Outcome::End(End { slot, cause }),
-            _ if self.has_expired(situation, self.attempt_length(situation)) => Outcome::Cancel,
+            _ if self.has_expired(situation, patience) => Outcome::Cancel,
             _ => return,
         };
         self.vote.accepted = Some((ballot, outcome));
@@ -198,7 +213,10 @@ impl Ending {
     /// Begins a ballot for an own complaint, or to replace a coordinator that leaves it frozen.
     fn begin(&mut self, situation: &Situation<'_>) {
         let n = situation.reports.len() as u64;
-        let length = self.attempt_length(situation);
+        let is_coordinator = |q: &Pid| self.vote.promised.is_of(*q);
+        let coordinator = Pid::all(situation.reports.len()).find(is_coordinator);
+        let is_heard = coordinator.is_none_or(|q| situation.reports[q.index()].is_some());
+        let length = self.patience(situation, is_heard);
         let stagger = length * self.me.index() as u64 / n;
         if !self.has_expired(situation, 3 * length / 2 + stagger) {
             return;
@@ -220,7 +238,7 @@ impl Ending {
     }
 
     fn may_freeze(&self, situation: &Situation<'_>) -> bool {
-        self.ability(situation.now) == Ability::Able && situation.is_promising()
+        self.ability() == Ability::Able && situation.is_promising()
     }
 
     fn freeze(&mut self, situation: &Situation<'_>) {

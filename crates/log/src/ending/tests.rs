@@ -36,7 +36,7 @@ impl Members {
         let member = &mut self.all[who];
         let vote = member.ending.vote();
         let end = vote.is_frozen.then_some(member.slots);
-        let ability = member.ending.ability(self.now);
+        let ability = member.ending.ability();
         let report = Report { vote, ability, is_busy: false, end, complaint: Some(Cause::Stall) };
         member.heard[who] = Some(report);
         self.sent[who].push(report);
@@ -134,6 +134,21 @@ fn a_majority_does_not_stay_frozen() {
             members.all[..majority].iter().all(goes_on)
         });
         assert!(is_released, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_time_out_that_was_long_at_a_cancellation_does_not_lengthen_the_pause() {
+    let vote = StoredVote::parse("ending 1 1 1.0 1.0:cancel frozen -").unwrap().vote;
+    let mut ending = Ending::new(Pid::new(0), vote, 0);
+    for (now, timeout, expected) in
+        [(1, 1000 * TIMEOUT, Ability::Paused), (5 * TIMEOUT, TIMEOUT, Ability::Able)]
+    {
+        let ability = ending.ability();
+        let report =
+            Report { vote: ending.vote(), ability, is_busy: false, end: None, complaint: None };
+        ending.step(&Situation { reports: &[Some(report)], may_begin: true, now, timeout });
+        assert_eq!(ending.ability(), expected);
     }
 }
 

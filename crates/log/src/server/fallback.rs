@@ -159,7 +159,7 @@ impl Fallback {
             return;
         }
 
-        let Some(own) = self.own_report(server, now) else {
+        let Some(own) = self.own_report(server) else {
             self.due_at = now + ATTEMPT_PERIOD;
             return;
         };
@@ -234,7 +234,6 @@ impl Fallback {
     fn own_report<S: StateMachine, F: Protocol>(
         &mut self,
         server: &mut Server<S, F>,
-        now: u64,
     ) -> Option<Report> {
         let participant = self.participant.as_mut()?;
         participant.is_writing &= !server.disk.as_ref().is_none_or(Disk::has_written_rounds);
@@ -243,7 +242,7 @@ impl Fallback {
         }
 
         let vote = participant.ending.vote();
-        let ability = participant.ending.ability(now);
+        let ability = participant.ending.ability();
         if vote.is_frozen {
             self.apply_committed(server, vote.segment);
         }

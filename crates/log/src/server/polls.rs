@@ -34,7 +34,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn report_run(&mut self, end: Option<RunEnd>) {
         let end = end.map(|end| RunEnd { slot: end.slot.max(self.replica.applied()), ..end });
         self.replica.prepare_polls(end, self.timing.poll_timeout());
+        if !self.peers.polls.0.is_empty() {
+            self.answer_polls(end);
+        }
+    }
 
+    #[inline(never)]
+    fn answer_polls(&mut self, end: Option<RunEnd>) {
         while let Some((to, question)) = self.peers.polls.0.pop() {
             // No algorithm orders the segment that begins at slot 0.
             let RunEnd { segment, slot } = end.unwrap_or(RunEnd { segment: 0, slot: 0 });

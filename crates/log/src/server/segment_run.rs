@@ -128,10 +128,10 @@ impl SegmentRun {
         self.next_slot + self.proposer.unreported().len() as u64
     }
 
-    /// What it reports to the polls of reads.
+    /// What it reports to the polls of reads, directly after a [scan](SegmentRun::scan).
     #[inline]
     pub(super) fn end(&self) -> Option<RunEnd> {
-        self.committed_end().map(|slot| RunEnd { segment: self.first(), slot })
+        self.scanned_round.map(|_| RunEnd { segment: self.first(), slot: self.scanned_end() })
     }
 
     /// Enters the first round. That round has the request already.
@@ -183,7 +183,10 @@ impl SegmentRun {
         replica: &mut Replica<S>,
     ) -> Result<(), RunError> {
         // After a panic the state may be half updated. `store` reports the cause.
-        let Some(round) = self.node.round() else { return Ok(()) };
+        let Some(round) = self.node.round() else {
+            self.scanned_round = None;
+            return Ok(());
+        };
         // Only the end of a round changes the state, but a receipt may come at any time.
         if self.scanned_round.replace(round) == Some(round) {
             self.proposer.update_durable(&*self.node);
@@ -231,7 +234,8 @@ impl SegmentRun {
         }
 
         let is_level = replica.applied() <= self.scanned_end();
-        self.node.allow_sleep(is_level && replica.uncommitted().next().is_none());
+        let is_idle = self.proposer.open().is_none() && replica.uncommitted().next().is_none();
+        self.node.allow_sleep(is_level && is_idle);
     }
 
     /// The frames have left. Returns whether the node has got a request that they announced.

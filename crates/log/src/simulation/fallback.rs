@@ -9,8 +9,9 @@ use crate::OperationError;
 use crate::operation::Action;
 use crate::replica::STALL_TIMEOUTS;
 
-/// A stall has to be noticed first, and attempts that the storm has cancelled delay the next one.
-const FALLBACK_TIME: u64 = 3 * RECOVERY_TIME;
+/// A stall has to be noticed first. That takes 160 s if a long message is open, which a node that
+/// hears no peer never confirms.
+const FALLBACK_TIME: u64 = 7 * RECOVERY_TIME;
 
 impl World {
     fn has_fallen_back(&self) -> bool {

@@ -64,8 +64,15 @@ impl World {
             }
             self.hosts[host].machine.orderings.replace(program.clone());
             if self.hosts[host].is_running() {
+                let applied = self.hosts[host].view().applied;
                 self.crash(host, Crash::Process);
                 self.start(host);
+                if links_one && members.contains(&host) {
+                    // Until then it may vote in an earlier segment, and not know what it lacks.
+                    let is_back = |world: &World| world.hosts[host].view().applied >= applied;
+                    self.load = Some(TIMEOUT);
+                    self.recover("a member does not catch up", is_back);
+                }
                 let pause = self.random.below(2 * TIMEOUT);
                 self.run_for(pause);
             }
