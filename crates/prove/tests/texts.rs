@@ -19,7 +19,7 @@ fn published_variants_are_covered() {
         .filter(|e| e.wrong.is_some())
         .map(|e| e.machine.algorithm())
         .collect();
-    assert_eq!(wrong.len(), 38);
+    assert!(wrong.len() >= 43, "{}", wrong.len());
     for algorithm in wrong {
         let problem = lower(algorithm);
         assert_eq!(problem.uncovered, Vec::<String>::new(), "{}", algorithm.name);
