@@ -28,7 +28,9 @@ mod queue;
 mod request;
 mod request_id;
 mod requests;
+mod running_read;
 mod snapshot;
+mod stamp;
 mod state;
 mod status;
 mod strings;
@@ -55,6 +57,7 @@ pub use pending::Pending;
 pub use queue::MAX_QUEUED;
 pub use request::Request;
 pub use request_id::RequestId;
+pub use running_read::is_read_abandoned;
 pub use state::{Answers, Entry, State};
 pub use status::{Status, Watch};
 pub use subscription::{Applied, Subscription};
@@ -258,6 +261,9 @@ impl<S: Replicated> Log<S> {
     ) {
         let mut bytes = ENCODED.take();
         let format = self.0.0.format();
+        if let Some(stamp) = self.0.0.stamp() {
+            stamp::write(stamp, &mut bytes);
+        }
         let is_buffered = match format {
             Format::Cbor => encode_noting_buffers(command, &mut bytes),
             Format::MessagePack => encode_command(format, command, &mut bytes).map(|()| false),
@@ -294,7 +300,7 @@ impl<S: Replicated> Log<S> {
     /// Reads the state as of now: with the effect of every command that was answered anywhere
     /// before this call. Takes no place in the log. `read` runs on the replica's thread, so it
     /// should copy what it needs and return. It does not run once the result is dropped, or its
-    /// [deadline](Pending::timeout) has passed.
+    /// [deadline](Pending::timeout) has passed. A long one should poll [`is_read_abandoned`].
     ///
     /// # Errors
     /// If the replica has ended, or `read` panics.
@@ -312,13 +318,15 @@ impl<S: Replicated> Log<S> {
     ) -> Pending<T> {
         let (sender, claim, pending) = Pending::claimed();
         self.0.0.ask(Question {
-            claim: Some(claim),
+            claim: Some(claim.clone()),
             read: Box::new(move |view, answering| {
                 let answer = view.and_then(|view| {
                     let state =
                         view.state.downcast_ref().expect("a queue serves one type of state");
-                    catch_unwind(AssertUnwindSafe(|| read(state, view.last_index)))
-                        .map_err(|panic| Error::Panicked(message(&*panic)))
+                    running_read::run(claim, || {
+                        catch_unwind(AssertUnwindSafe(|| read(state, view.last_index)))
+                            .map_err(|panic| Error::Panicked(message(&*panic)))
+                    })
                 });
                 answering.send(Reply::Plain(sender), answer.map_err(Into::into))
             }),

@@ -138,7 +138,6 @@ pub use directory::{Location, identity};
 pub use disk::Disk;
 pub use events::Event;
 pub use formats::{Formats, Release, UnknownRelease};
-pub use handle::Operation;
 pub use handle::{
     Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError,
 };
@@ -146,6 +145,7 @@ pub use handle::{Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError}
 pub use handle::{
     Entry, Error, LocalReplica, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch,
 };
+pub use handle::{Operation, is_read_abandoned};
 pub use heardof_net::{Address, SharedThread};
 pub use heardof_node::{Unproved, UnprovedCause};
 pub use machine::{

@@ -136,6 +136,26 @@ pub trait DiskState: Sized + Send + 'static {
     fn is_batch_full(&self) -> bool {
         false
     }
+
+    /// Identifies the rules by which this program executes commands. The log asks once, and stores
+    /// it with each command that this replica proposes while the [formats](crate::Formats) are
+    /// final.
+    #[doc(hidden)]
+    fn stamp(&self) -> Option<u64> {
+        None
+    }
+
+    /// What the log calls instead of [`apply`](DiskState::apply), with the stamp of the proposer.
+    /// Release 0.1.3 may execute a command without one.
+    #[doc(hidden)]
+    fn apply_stamped(
+        &mut self,
+        command: Self::Command,
+        entry: &Entry,
+        _stamp: Option<u64>,
+    ) -> Result<Self::Answer, StorageError> {
+        self.apply(command, entry)
+    }
 }
 
 /// What the log stores with a batch.

@@ -51,6 +51,17 @@ pub(crate) trait Executor: Sized + 'static {
     const VERSION: u16;
     const RETIRED_FIELDS: &'static [&'static str];
     const ANSWERS: Answers<Answer<Self>>;
+    /// Whether commands may have a [stamp](super::stamp).
+    const HAS_STAMPS: bool = false;
+
+    /// The stamp for the commands of this program.
+    fn stamp(_state: &Self::State) -> Option<u64> {
+        None
+    }
+    #[inline]
+    fn without_stamp(command: &[u8]) -> &[u8] {
+        if Self::HAS_STAMPS { super::stamp::split(command).1 } else { command }
+    }
 
     /// `version` is the one as which this program proposes. What is stored is marked with it, or
     /// with that of a later command or snapshot. So the earlier program can read it until then.

@@ -104,6 +104,9 @@ impl<S: Replicated> Machine<S> {
         time: u64,
     ) -> Result<(), String> {
         let mut bytes = vec![];
+        if let Some(stamp) = S::Executor::stamp(self.executor.state()) {
+            super::stamp::write(stamp, &mut bytes);
+        }
         encode_cbor_command(command, &mut bytes).map_err(|error| error.to_string())?;
 
         let id = CommandId { incarnation: 0, number };
@@ -225,6 +228,7 @@ impl<S: Replicated> Machine<S> {
     /// replica that answers needs to know.
     #[cold]
     fn had_digest(&self, record: &Record<'_>, command: &[u8], stored: u64) -> bool {
+        let command = S::Executor::without_stamp(command);
         S::Executor::VERSION > 1
             && record.incarnation == self.requests.borrow().incarnation
             && decode_command::<S::Command>(command, S::Executor::RETIRED_FIELDS, &mut |_| ())
@@ -235,8 +239,9 @@ impl<S: Replicated> Machine<S> {
     fn run(&mut self, record: &Record<'_>, command: &[u8]) -> Result<Outcome<S>, StateFault> {
         let id = CommandId { incarnation: record.incarnation, number: record.number };
         let entry = Entry { time: Duration::from_millis(self.head.time), version: record.version };
+        let encoded = S::Executor::without_stamp(command);
         // Such a command proves that all members know format 2, and verdicts.
-        let is_upgraded = matches!(command_format(command), Ok(Format::Cbor));
+        let is_upgraded = matches!(command_format(encoded), Ok(Format::Cbor));
         let answers = {
             let mut requests = self.requests.borrow_mut();
             if is_upgraded {
@@ -254,7 +259,7 @@ impl<S: Replicated> Machine<S> {
         match outcome {
             Ok(answer) => {
                 if self.entries.are_kept() {
-                    self.publish(Label { index: self.index, entry, id }, command);
+                    self.publish(Label { index: self.index, entry, id }, encoded);
                 }
                 Ok(Ok(answer))
             }

@@ -146,6 +146,11 @@ impl<D: DiskState> Executor for Stored<D> {
     const VERSION: u16 = D::VERSION;
     const RETIRED_FIELDS: &'static [&'static str] = D::RETIRED_FIELDS;
     const ANSWERS: Answers<D::Answer> = D::ANSWERS;
+    const HAS_STAMPS: bool = true;
+
+    fn stamp(state: &OnDisk<D>) -> Option<u64> {
+        state.stamp()
+    }
 
     fn new(state: OnDisk<D>, _: &Environment, version: u16) -> Stored<D> {
         let has_contents = !matches!(call(StorageStep::Contents, || state.contents()), Ok(None));
@@ -182,6 +187,7 @@ impl<D: DiskState> Executor for Stored<D> {
         dropped: &mut dyn FnMut(&str),
     ) -> Result<D::Answer, Failure> {
         let Execution { id, entry, .. } = execution;
+        let (stamp, bytes) = super::stamp::split(bytes);
         let command = decode_command(bytes, D::RETIRED_FIELDS, dropped);
         let command = command.map_err(|error| {
             Failure::Fault(StateFault::Command { version: entry.version, error })
@@ -189,7 +195,7 @@ impl<D: DiskState> Executor for Stored<D> {
         self.committed.open_bytes += bytes.len();
         self.version = self.version.max(entry.version);
         let apply = || {
-            let answer = self.state.0.apply(command, &entry)?;
+            let answer = self.state.0.apply_stamped(command, &entry, stamp)?;
             self.committed.is_batch_full = self.state.is_batch_full();
             Ok(answer)
         };

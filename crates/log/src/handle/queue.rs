@@ -4,9 +4,11 @@ use super::blocking::may_block;
 use super::claim::Claim;
 use super::clock::Moment;
 use super::entries::Entries;
+use super::executor::Executor;
 use super::pending::{Pending, Sender};
 use super::questions::Question;
 use super::requests::{CatchUp, Proposal, REQUEST_BYTES, Requests};
+use super::stamp::STAMP_PROTOCOL;
 use super::status::{Board, Measured, Status};
 use super::strings::Strings;
 use super::waiters::Waiters;
@@ -14,13 +16,13 @@ use crate::encoding::Format;
 use crate::environment::System;
 use crate::settings::Settings;
 use crate::{Embedded, Protocol, ReplicaHandle};
-use crate::{Error, Health, Log, Replicated, RequestError};
+use crate::{Error, Formats, Health, Log, Replicated, RequestError};
 use heardof_net::Waker;
 use std::cell::RefCell;
 use std::panic::AssertUnwindSafe;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 /// How many bytes of requests may wait at one replica. A further request blocks its caller while
@@ -43,6 +45,8 @@ pub(crate) struct Queue<S: Replicated> {
     has_room: Condvar,
     /// All members can read format 2.
     is_upgraded: AtomicBool,
+    /// That of the state, once all members can read stamps.
+    stamp: OnceLock<u64>,
     pub(crate) board: Arc<Board>,
     pub(crate) entries: Arc<Entries>,
     /// A handle does not call the callbacks in them, so it stays unwind safe.
@@ -115,6 +119,7 @@ impl<S: Replicated> Queue<S> {
             waiting: Mutex::new(waiting),
             has_room: Condvar::new(),
             is_upgraded: false.into(),
+            stamp: OnceLock::new(),
             board: Arc::default(),
             entries,
             settings,
@@ -125,6 +130,12 @@ impl<S: Replicated> Queue<S> {
     #[inline]
     pub(crate) fn format(&self) -> Format {
         if self.is_upgraded.load(Ordering::Relaxed) { Format::Cbor } else { Format::MessagePack }
+    }
+
+    /// The stamp with which commands are proposed.
+    #[inline]
+    pub(crate) fn stamp(&self) -> Option<u64> {
+        if S::Executor::HAS_STAMPS { self.stamp.get().copied() } else { None }
     }
 
     fn waiting(&self) -> MutexGuard<'_, Waiting<S>> {
@@ -273,14 +284,16 @@ pub(crate) struct Program<S: Replicated> {
     /// Changes places with the queue, so that both keep their memory.
     taken: Proposals<S>,
     opening: Opening,
+    /// That of the state, until the queue has it.
+    stamp: Option<u64>,
     system: Arc<dyn System>,
 }
 
 /// How far the first handle is from being given out.
 enum Opening {
     Starting,
-    /// The replica has been able to answer since this time, but the cluster has no identity, or is
-    /// about to switch its ordering.
+    /// The replica has been able to answer since this time, but the cluster has no identity, is
+    /// about to switch its ordering, or may be about to allow stamps.
     AwaitsUpgrade {
         since: u64,
     },
@@ -292,13 +305,21 @@ impl<S: Replicated> Program<S> {
         queue: Arc<Queue<S>>,
         requests: Rc<RefCell<Requests<S::Answer>>>,
         system: Arc<dyn System>,
+        stamp: Option<u64>,
     ) -> Program<S> {
         if queue.entries.are_kept() {
             let entries = queue.entries.clone();
             requests.borrow_mut().questions.put(Question::barrier(move || entries.confirm()));
         }
         queue.waiting().system = Some(system.clone());
-        Program { queue, requests, taken: Strings::default(), opening: Opening::Starting, system }
+        Program {
+            queue,
+            requests,
+            taken: Strings::default(),
+            opening: Opening::Starting,
+            stamp,
+            system,
+        }
     }
 
     /// Takes what handles have put into the queue.
@@ -331,7 +352,8 @@ impl<S: Replicated> Program<S> {
             self.queue.is_upgraded.store(true, Ordering::Relaxed);
             self.requests.borrow_mut().format = Format::Cbor;
         }
-        let is_settled = is_upgraded && !health.is_switching;
+        let awaits_stamps = S::Executor::HAS_STAMPS && self.offer_stamp(&health);
+        let is_settled = is_upgraded && !health.is_switching && !awaits_stamps;
         let status = Status {
             applied: figures.applied,
             takes_part: figures.takes_part,
@@ -352,6 +374,15 @@ impl<S: Replicated> Program<S> {
             self.propose_verdicts();
             self.open(is_settled);
         }
+    }
+
+    /// Lets handles stamp their commands if all members can read that. Returns whether this is
+    /// still to be decided.
+    fn offer_stamp(&mut self, health: &Health) -> bool {
+        if let Some(stamp) = self.stamp.take_if(|_| health.protocol >= STAMP_PROTOCOL) {
+            self.queue.stamp.get_or_init(|| stamp);
+        }
+        self.stamp.is_some() && health.formats() == Formats::Pending
     }
 
     #[inline]

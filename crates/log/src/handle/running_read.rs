@@ -1,0 +1,40 @@
+//! The read that runs on this thread. A long one polls [`is_read_abandoned`], for example in the
+//! progress handler of a database.
+
+use super::claim::Claim;
+use crate::Error;
+use std::cell::RefCell;
+
+thread_local! {
+    static RUNNING: RefCell<Option<Running>> = const { RefCell::new(None) };
+}
+
+/// Whether nobody waits any more for the [read](crate::Log::read) that calls this: its result was
+/// dropped, its [deadline](crate::Pending::timeout) has passed, or it keeps the replica from
+/// [closing](crate::Log::close). The read should then return anything; the log discards that.
+///
+/// It is false outside of a read, so it cannot make a command non-deterministic. A call reads the
+/// clock.
+pub fn is_read_abandoned() -> bool {
+    RUNNING.with_borrow_mut(|running| {
+        let Some(running) = running else { return false };
+        if running.claim.is_withdrawn() {
+            running.abandoned = Some(Error::Unknown);
+        }
+        running.abandoned.is_some()
+    })
+}
+
+struct Running {
+    claim: Claim,
+    /// The answer, once the read has been told to stop.
+    abandoned: Option<Error>,
+}
+
+/// Runs a read, which must not panic.
+#[inline]
+pub(super) fn run<T>(claim: Claim, read: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
+    let outer = RUNNING.replace(Some(Running { claim, abandoned: None }));
+    let answer = read();
+    RUNNING.replace(outer).and_then(|running| running.abandoned).map_or(answer, Err)
+}
