@@ -114,8 +114,8 @@ impl Builder {
         self
     }
 
-    /// Replaces [`Config::on_event`]. The closure runs on the replica's thread. `tracing` gets the
-    /// events in any case.
+    /// Replaces [`Config::on_event`]. The closure runs on the replica's thread, and in another one
+    /// for the events of a [hang](crate::Hang). `tracing` gets the events in any case.
     pub fn on_event(mut self, on_event: impl Fn(&Event) + Send + Sync + 'static) -> Builder {
         self.settings.events.set_callback(Arc::new(on_event));
         self

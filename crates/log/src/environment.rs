@@ -8,11 +8,19 @@ use heardof_net::Deadline;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Sender, channel};
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 /// Work for a [`Worker`].
 pub(crate) type Task = Box<dyn FnOnce() + Send>;
+
+/// The period of [`Periodic`] work.
+pub(crate) const TICK: Duration = Duration::from_millis(500);
+
+/// Work that goes on while a replica is blocked. It must not block.
+pub(crate) trait Periodic: Send + Sync {
+    fn tick(&self);
+}
 
 /// The clock, randomness and threads of a machine.
 pub(crate) trait System: Send + Sync {
@@ -24,6 +32,8 @@ pub(crate) trait System: Send + Sync {
     fn random(&self) -> u64;
     /// Starts a background thread.
     fn worker(&self) -> Box<dyn Worker>;
+    /// Ticks the work in a background thread until it is dropped.
+    fn repeat(&self, work: Weak<dyn Periodic>);
     /// Pauses the calling background job.
     fn pause(&self, duration: Duration);
     /// The length of a queue that a background job fills. The simulation runs a job in one step, so
@@ -144,6 +154,27 @@ pub(crate) fn random_number() -> u64 {
 
 struct Os;
 
+/// One thread ticks the periodic work of the whole process. It runs while this is not empty.
+static PERIODIC: Mutex<Vec<Weak<dyn Periodic>>> = Mutex::new(vec![]);
+
+fn run_periodic_work() {
+    loop {
+        Os.pause(TICK);
+        let mut all = lock(&PERIODIC);
+        all.retain(|work| work.strong_count() > 0);
+        if all.is_empty() {
+            return;
+        }
+
+        let due = all.clone();
+        drop(all);
+        for work in due.iter().filter_map(Weak::upgrade) {
+            // A waker of the application may panic.
+            let _ = catch_unwind(AssertUnwindSafe(|| work.tick()));
+        }
+    }
+}
+
 impl System for Os {
     fn unix_time(&self) -> u64 {
         heardof_net::unix_time()
@@ -166,6 +197,16 @@ impl System for Os {
             .spawn(move || queue.into_iter().for_each(|task| task()))
             .expect("the system has room for another thread");
         Box::new(tasks)
+    }
+
+    fn repeat(&self, work: Weak<dyn Periodic>) {
+        let mut all = lock(&PERIODIC);
+        if all.is_empty() {
+            thread("heardof-watchdog")
+                .spawn(run_periodic_work)
+                .expect("the system has room for another thread");
+        }
+        all.push(work);
     }
 
     #[expect(clippy::disallowed_methods, reason = "only background jobs pause")]

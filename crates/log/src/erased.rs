@@ -8,10 +8,13 @@
 //! [`run`](crate::run()) keeps a server of its own for a bare state machine: its commands can be so
 //! cheap that indirect calls would count.
 
+use crate::activity::Activity;
 use crate::machine::digests::{DigestJob, StorageDigests};
 use crate::machine::{Committed, FaultCell};
 use crate::{Embedded, Protocol, ReplicaHandle, StateMachine, Wait, Wake};
 use crate::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// Any state machine.
 pub(crate) struct BoxedMachine<'a>(Box<dyn StateMachine + 'a>);
@@ -161,6 +164,18 @@ impl StateMachine for BoxedMachine<'_> {
     #[inline]
     fn storage_digests(&self) -> Option<StorageDigests> {
         self.0.storage_digests()
+    }
+
+    fn activity(&self) -> Arc<Activity> {
+        self.0.activity()
+    }
+
+    fn skip_commands(&mut self, indices: &BTreeSet<u64>) -> bool {
+        self.0.skip_commands(indices)
+    }
+
+    fn unmet_skip(&self) -> Option<u64> {
+        self.0.unmet_skip()
     }
 }
 

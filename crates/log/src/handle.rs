@@ -323,7 +323,7 @@ impl<S: Replicated> Log<S> {
                 let answer = view.and_then(|view| {
                     let state =
                         view.state.downcast_ref().expect("a queue serves one type of state");
-                    running_read::run(claim, || {
+                    running_read::run(claim, view.activity, || {
                         catch_unwind(AssertUnwindSafe(|| read(state, view.last_index)))
                             .map_err(|panic| Error::Panicked(message(&*panic)))
                     })
@@ -369,6 +369,10 @@ impl<S: Replicated> Log<S> {
 
     /// Stops the replica. It first hands over if it leads, and answers the requests it has
     /// accepted.
+    ///
+    /// # Errors
+    /// [`Error::Failed`] if the replica [hangs](crate::Health::hang). It then ends when that call
+    /// returns, or with the process.
     pub fn close(&self) -> Pending<()> {
         self.0.0.close()
     }

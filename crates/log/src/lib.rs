@@ -72,6 +72,7 @@
 //! | [`replica`] | its part in the log, without I/O |
 //! | `ordering`, `segment` | an algorithm in the place of the built-in slots, and the segments that it runs in |
 //! | `disk`, [`journal`] | what it stores |
+//! | `activity` | finds a replica that hangs in its state |
 //! | `directory`, `progress` | where the other replicas are, and how far |
 //! | `cluster`, `standing` | the identity of the cluster, and the place of a data directory in it |
 //! | `environment`, `fs`, `network` | the traits behind which the operating system is; `simulation` implements them, too |
@@ -80,6 +81,7 @@
 //! | [`admin`] | requests of an operator |
 //! | `operation`, `backup` | what a handle or an operator asks of a running replica; the file of a backup |
 
+mod activity;
 pub mod admin;
 mod backup;
 pub mod batch;
@@ -129,6 +131,7 @@ pub mod snapshot;
 pub mod sqlite;
 mod standing;
 
+pub use activity::Hang;
 pub use backup::{Backup, BackupError};
 pub use batch::{Batch, MAX_COMMAND};
 pub use builder::Builder;

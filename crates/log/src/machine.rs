@@ -2,8 +2,10 @@
 
 pub(crate) mod digests;
 
+use crate::activity::Activity;
 use digests::{Digest, DigestJob, StorageDigests};
 use std::any::Any;
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, OnceLock};
 
 /// A frozen copy of the state, which appends itself as [`StateMachine::snapshot`] does, possibly in
@@ -212,6 +214,21 @@ pub trait StateMachine {
     /// `Some` for a [`DiskState`](crate::DiskState).
     #[doc(hidden)]
     fn storage_digests(&self) -> Option<StorageDigests> {
+        None
+    }
+    /// A typed state reports each command in it.
+    #[doc(hidden)]
+    fn activity(&self) -> Arc<Activity> {
+        Arc::default()
+    }
+    /// Makes it leave out the commands with these indices. False if its commands have none.
+    #[doc(hidden)]
+    fn skip_commands(&mut self, _indices: &BTreeSet<u64>) -> bool {
+        false
+    }
+    /// The first of those indices at which it has met no command.
+    #[doc(hidden)]
+    fn unmet_skip(&self) -> Option<u64> {
         None
     }
 }

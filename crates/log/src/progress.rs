@@ -23,6 +23,7 @@
 //! ignores them.
 
 use crate::Location;
+use crate::activity::Hang;
 use crate::cluster::{ClusterId, Credentials, Founders};
 use crate::ending::Report;
 use crate::formats::{FormatReport, Formats};
@@ -134,6 +135,7 @@ pub struct Health {
     pub(crate) is_switching: bool,
     pub(crate) abandoned: Option<Cause>,
     pub(crate) load: Load,
+    pub(crate) hang: Option<Hang>,
 }
 
 /// What slows a replica down, for its metrics. Times are nanoseconds.
@@ -150,6 +152,12 @@ pub(crate) struct Load {
 }
 
 impl Health {
+    /// The call of its state in which this replica hangs. It is not ready meanwhile, and the rest
+    /// of its status is from before that call.
+    pub fn hang(&self) -> Option<Hang> {
+        self.hang
+    }
+
     /// Whether the replicas can return to an earlier release: see
     /// [`Builder::hold_formats`](crate::Builder::hold_formats).
     pub fn formats(&self) -> Formats {

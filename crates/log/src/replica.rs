@@ -40,7 +40,7 @@
 //! | `chain`, `offers`, `relay` | the segment, if an algorithm replaces the instances; what this replica asks it to commit, and through whom |
 //! | `clock` | the time of the log |
 //! | `checkpoints` | the slots at which replicas compare their states |
-//! | `integrity` | the hash of the applied log; the failure that has stopped this replica |
+//! | `integrity` | the hash of the applied log; the failure that has stopped this replica; its watchdog |
 
 mod answers;
 mod catch_up;
@@ -157,6 +157,7 @@ impl<S: StateMachine> Replica<S> {
     /// The replica at process `me` of `n`. No two replicas, and no two runs of one, have the same
     /// `incarnation`.
     pub fn new(me: Pid, n: usize, incarnation: u64, machine: S) -> Replica<S> {
+        let integrity = Integrity::new(machine.activity());
         Replica {
             me,
             incarnation,
@@ -177,7 +178,7 @@ impl<S: StateMachine> Replica<S> {
             membership: Membership { n, ..Membership::default() },
             clock: Clock::default(),
             checkpoints: Checkpoints::default(),
-            integrity: Integrity::default(),
+            integrity,
         }
     }
 
@@ -382,7 +383,9 @@ impl<S: StateMachine> Replica<S> {
             .close(slot)
             .is_some_and(|number| (batch.origin(), batch.number()) != (self.incarnation, number));
         self.machine.enter_slot(slot);
+        self.integrity.activity.enter_slot(slot);
         let Executed { own, foreign, has_gap } = self.execute(batch);
+        self.integrity.activity.leave_slot();
         if own || foreign {
             self.leadership.count_own_slot(!foreign);
         }

@@ -5,6 +5,7 @@ mod inspection;
 mod recovery;
 mod restore;
 mod salvage;
+mod skip;
 mod survey;
 
 pub(crate) use admission::Admission;
@@ -18,6 +19,8 @@ pub use recovery::{Copies, recover};
 pub(crate) use recovery::{Sources, recover_directory};
 pub(crate) use restore::{Founding, restore};
 pub use restore::{RestoreError, Restored};
+#[cfg(any(test, feature = "testing"))]
+pub(crate) use skip::Skip;
 
 use crate::environment::Environment;
 use crate::error::ReplicaError;

@@ -12,7 +12,7 @@
 //! | `clients`, `attempts`, `subscribers` | its clients; their cancellations and retries; their subscriptions |
 //! | `world` | the machines and the virtual time |
 //! | `operator`, `storage_faults`, `storm` | what operators do, right and wrong; the same with stores; the faults of a run |
-//! | `operations`, `restore` | transfers, snapshots and backups during those faults; restores and recoveries, killed and repeated |
+//! | `operations`, `restore` | transfers, snapshots and backups during those faults; restores and recoveries, killed and repeated; commands that they skip |
 //! | `resources` | a run with slow disks, narrow links and long commands |
 //! | `neighbour` | a second cluster at an address of the first |
 //! | `defects`, `state_faults` | errors and wrong results of a state; what may and may not follow from them |

@@ -6,6 +6,7 @@ mod commands;
 mod divergence;
 mod fallback;
 mod formats;
+mod hangs;
 mod idle;
 mod import;
 mod limits;

@@ -3,6 +3,7 @@
 
 use super::files::{DIVERGED, Files};
 use super::load::{Loaded, Loader, Restoring, load};
+use crate::activity::{Position, Unfinished};
 use crate::environment::Environment;
 use crate::error::ReplicaError;
 use crate::fs::{File, Mode};
@@ -33,6 +34,8 @@ pub(crate) struct Contents {
     pub(crate) journaled: u64,
     /// Why no replica may start from it.
     pub(crate) diverged: Option<String>,
+    /// The command at which its replica hangs or has failed.
+    pub(crate) unfinished: Option<Position>,
 }
 
 /// A snapshot file whose checksums are right.
@@ -71,6 +74,8 @@ impl Contents {
 
         let diverged = env.files.read(&directory.join(DIVERGED));
         let diverged = diverged.map_err(|error| files.error(error))?;
+        let unfinished = Unfinished::read(&*env.files, directory);
+        let unfinished = unfinished.map_err(|error| files.error(error))?;
         let snapshot = head.0.map(|head| StoredSnapshot {
             head: head.bytes().into(),
             files,
@@ -85,6 +90,7 @@ impl Contents {
             rounds,
             journaled,
             diverged: diverged.map(|why| String::from_utf8_lossy(&why).into()),
+            unfinished,
         })
     }
 }

@@ -9,6 +9,7 @@
 //! | `spare.2` | a large obsolete journal, kept for reuse: deleting a large file stalls the file system |
 //! | `reserve` | space that is given up when the disk is full |
 //! | `diverged` | the reason why no replica may start from this directory |
+//! | `unfinished` | the [command](crate::activity::Unfinished) at which the replica hangs or has failed |
 //! | `restoring` | empty. Says that a restore has not finished |
 //! | `recovering` | the [fork](crate::cluster::Fork) of a recovery that has not finished |
 //! | `lock` | keeps a second process out |

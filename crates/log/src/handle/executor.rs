@@ -4,6 +4,7 @@ use super::fault::StateFault;
 use super::head::Head;
 use super::panics::CommandId;
 use super::state::{Answers, Entry};
+use crate::activity::Activity;
 use crate::encoding::Format;
 use crate::environment::Environment;
 use crate::machine::digests::{DigestJob, StorageDigests};
@@ -12,6 +13,7 @@ use crate::{SnapshotReader, SnapshotWriter};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::any::Any;
+use std::sync::Arc;
 
 /// What a [`Log`](crate::Log) replicates: any [`State`](crate::State), or a
 /// [`DiskState`](crate::DiskState) in [`OnDisk`](crate::OnDisk). It cannot be implemented
@@ -65,7 +67,7 @@ pub(crate) trait Executor: Sized + 'static {
 
     /// `version` is the one as which this program proposes. What is stored is marked with it, or
     /// with that of a later command or snapshot. So the earlier program can read it until then.
-    fn new(state: Self::State, env: &Environment, version: u16) -> Self;
+    fn new(state: Self::State, env: &Environment, version: u16, activity: &Arc<Activity>) -> Self;
     /// The head that belongs to the state at the start.
     fn load(&mut self) -> Result<Head, StateFault> {
         Ok(Head::default())

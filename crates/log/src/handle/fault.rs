@@ -46,6 +46,8 @@ pub(crate) enum StateFault {
     ExecutedHere(CommandId),
     #[error("`{step}` of the state on disk has failed: {1}", step = .0.name())]
     Storage(StorageStep, StorageError),
+    #[error("the file `unfinished` cannot be removed from the data directory: {0}")]
+    StaleUnfinished(std::io::Error),
     #[error("the record {0:?} of the state on disk is missing, damaged, or of a later release")]
     Record(String),
     #[error(

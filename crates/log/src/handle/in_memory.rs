@@ -8,6 +8,7 @@ use super::panics::CommandId;
 use super::snapshot::Snapshot;
 use super::state::{Answers, Entry, State};
 use super::strings::Strings;
+use crate::activity::Activity;
 use crate::encoding::{Format, decode_command};
 use crate::environment::Environment;
 use crate::machine::FaultCell;
@@ -15,6 +16,7 @@ use crate::machine::digests::{Digest, DigestJob};
 use crate::{SnapshotReader, SnapshotWriter};
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 
 /// After so many commands a new copy is taken, if that is cheap.
 const COMMANDS: usize = 1024;
@@ -45,6 +47,8 @@ pub(crate) struct Undo<S> {
     /// See [`Executor::new`].
     version: u16,
     env: Environment,
+    /// Copies and repetitions take long for a large state, but are no hang.
+    activity: Arc<Activity>,
 }
 
 impl<S: State> Executor for Undo<S> {
@@ -53,7 +57,7 @@ impl<S: State> Executor for Undo<S> {
     const RETIRED_FIELDS: &'static [&'static str] = S::RETIRED_FIELDS;
     const ANSWERS: Answers<S::Answer> = S::ANSWERS;
 
-    fn new(state: S, env: &Environment, version: u16) -> Undo<S> {
+    fn new(state: S, env: &Environment, version: u16, activity: &Arc<Activity>) -> Undo<S> {
         let (copy, copied) = (state.clone(), env.system.unix_time());
         Undo {
             state,
@@ -64,6 +68,7 @@ impl<S: State> Executor for Undo<S> {
             cost: 0,
             version,
             env: env.clone(),
+            activity: activity.clone(),
         }
     }
 
@@ -129,7 +134,7 @@ impl<S: State> Executor for Undo<S> {
         let state = state.downcast().map_err(|_| StateFault::UnknownSnapshotFormat)?;
 
         let version = self.version.max(snapshot.version);
-        let old = std::mem::replace(self, Undo::new(*state, &self.env, version));
+        let old = std::mem::replace(self, Undo::new(*state, &self.env, version, &self.activity));
         self.env.free(Some(old));
         Ok((snapshot.head, format))
     }
@@ -138,6 +143,13 @@ impl<S: State> Executor for Undo<S> {
 impl<S: State> Undo<S> {
     #[cold]
     fn rebuild(&mut self) -> Result<(), StateFault> {
+        let outer = self.activity.suspend();
+        let repeated = self.repeat();
+        self.activity.resume(outer);
+        repeated
+    }
+
+    fn repeat(&mut self) -> Result<(), StateFault> {
         self.state = self.copy.clone();
         let executed = (0..).map_while(|k| self.since.get(k));
         for (command, Execution { id, entry, .. }) in
@@ -153,7 +165,10 @@ impl<S: State> Undo<S> {
     fn copy_if_due(&mut self) {
         let now = self.env.system.unix_time();
         if self.since.size() >= BYTES || now.abs_diff(self.copied) >= SHARE * self.cost {
+            let outer = self.activity.suspend();
             self.copy = self.state.clone();
+            self.activity.resume(outer);
+
             self.copied = self.env.system.unix_time();
             self.cost = self.copied.saturating_sub(now);
             self.since.clear();

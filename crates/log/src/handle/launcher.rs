@@ -8,12 +8,12 @@ use super::machine::Machine;
 use super::queue::{Program, Queue};
 use super::requests::Requests;
 use super::{Error, LocalReplica, Log, Pending, message};
-use crate::Start;
 use crate::environment::{Environment, thread};
 use crate::erased::{BoxedMachine, BoxedProtocol};
 use crate::error::ReplicaError;
 use crate::run::{Admission, Driver, replicate};
 use crate::settings::Settings;
+use crate::{Start, StateMachine};
 use heardof_net::Scheduler;
 use std::cell::RefCell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -53,8 +53,11 @@ impl Parts {
             let requests = requests.clone();
             let entries = queue.entries.clone();
             let events = queue.settings.events.clone();
+            let observer = Arc::downgrade(&queue);
             move |env: &Environment| {
-                BoxedMachine::new(Machine::new(env, state, requests, entries, events))
+                let machine = Machine::new(env, state, requests, entries, events);
+                machine.activity().set_observer(observer);
+                BoxedMachine::new(machine)
             }
         };
         let end = move |why: &Error| {

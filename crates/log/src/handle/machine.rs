@@ -7,7 +7,7 @@ use super::digest::had_positional;
 use super::entries::{Entries, Label, first_index};
 use super::error::{Error, RequestError};
 use super::executor::{Execution, Executor, Failure, Replicated, check_version};
-use super::fault::StateFault;
+use super::fault::{StateFault, StorageStep};
 use super::group;
 use super::head::{DROPPED_PARTS, Head};
 use super::panics::{CommandId, Previewed, Verdict};
@@ -16,6 +16,7 @@ use super::request_id::Tag;
 use super::requests::{CatchUp, Requests};
 use super::state::Entry;
 use super::warnings::Warnings;
+use crate::activity::{Activity, Position};
 use crate::cluster::SKIPPED_SLOTS;
 use crate::encoding::{Format, command_format, decode_command, encode_cbor_command};
 use crate::environment::Environment;
@@ -26,6 +27,7 @@ use crate::machine::{Committed, FaultCell};
 use crate::{Fault, SnapshotReader, SnapshotWriter, StateMachine};
 use std::borrow::Cow;
 use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -47,6 +49,11 @@ pub(crate) struct Machine<S: Replicated> {
     /// The time from which that clock has moved last.
     previous_time: u64,
     previewed: Previewed,
+    /// The indices that a recovery leaves out, and whether a command had each.
+    skips: BTreeMap<u64, bool>,
+    /// False while there is nothing in those two.
+    has_exceptions: bool,
+    activity: Arc<Activity>,
     has_voided: bool,
     fault: FaultCell,
     warnings: Warnings,
@@ -60,9 +67,10 @@ impl<S: Replicated> Machine<S> {
         entries: Arc<Entries>,
         events: EventSink,
     ) -> Machine<S> {
+        let activity = Arc::default();
         let (head, executor, fault) = (
             Head::default(),
-            S::Executor::new(state, env, requests.borrow().version),
+            S::Executor::new(state, env, requests.borrow().version, &activity),
             FaultCell::default(),
         );
         let mut machine = Self {
@@ -76,6 +84,9 @@ impl<S: Replicated> Machine<S> {
             has_clock_moved: false,
             previous_time: 0,
             previewed: Previewed::default(),
+            skips: BTreeMap::new(),
+            has_exceptions: false,
+            activity,
             has_voided: false,
             fault,
             warnings: Warnings::new(events),
@@ -210,6 +221,10 @@ impl<S: Replicated> Machine<S> {
             // A kept answer is as final as one that was sent.
             requests.answers += 1;
             requests.counters.ids = self.head.completed.len() as u64;
+        } else if self.skips.contains_key(&self.index) {
+            // A retry would stop the cluster again.
+            self.head.completed.insert(&tag.of_another_command(), None, self.head.time);
+            self.head.completed.renew_later(&tag);
         }
         Ok(outcome)
     }
@@ -241,23 +256,26 @@ impl<S: Replicated> Machine<S> {
         let entry = Entry { time: Duration::from_millis(self.head.time), version: record.version };
         let encoded = S::Executor::without_stamp(command);
         // Such a command proves that all members know format 2, and verdicts.
-        let is_upgraded = matches!(command_format(encoded), Ok(Format::Cbor));
+        let is_upgraded = || matches!(command_format(encoded), Ok(Format::Cbor));
         let answers = {
             let mut requests = self.requests.borrow_mut();
-            if is_upgraded {
+            if requests.format != Format::Cbor && is_upgraded() {
                 requests.format = Format::Cbor;
             }
             requests.counters.commands += 1;
             requests.answers
         };
-        let outcome = if self.previewed.is_void(id) {
-            Err(Failure::Panicked("the log records that it has panicked".into()))
-        } else {
-            let mut report = |field: &str| self.warnings.unknown_field(field);
-            self.executor.apply(command, Execution { id, entry, answers }, &mut report)
-        };
-        match outcome {
+        if self.has_exceptions
+            && let Some(error) = self.leave_out(id, is_upgraded())
+        {
+            return Ok(Err(error.into()));
+        }
+
+        self.activity.enter_command(self.index);
+        let mut report = |field: &str| self.warnings.unknown_field(field);
+        match self.executor.apply(command, Execution { id, entry, answers }, &mut report) {
             Ok(answer) => {
+                self.note_finished()?;
                 if self.entries.are_kept() {
                     self.publish(Label { index: self.index, entry, id }, encoded);
                 }
@@ -266,11 +284,49 @@ impl<S: Replicated> Machine<S> {
             Err(Failure::Fault(fault)) if injected(Bug::UndecodableSkipped) => {
                 Ok(Err(Error::Refused(fault.to_string()).into()))
             }
-            Err(Failure::Fault(fault)) => Err(fault),
+            Err(Failure::Fault(fault)) => {
+                self.note_failure(&fault);
+                Err(fault)
+            }
             Err(Failure::Panicked(message)) => {
-                self.note_panic(id, &message, is_upgraded);
+                self.note_finished()?;
+                self.note_panic(id, &message, is_upgraded());
                 Ok(Err(Error::Panicked(message).into()))
             }
+        }
+    }
+
+    /// The error of a command that is not to be executed.
+    #[cold]
+    fn leave_out(&mut self, id: CommandId, needs_verdict: bool) -> Option<Error> {
+        if let Some(is_met) = self.skips.get_mut(&self.index) {
+            *is_met = true;
+            self.warnings.skipped(self.index);
+            return Some(Error::Refused("a recovery has skipped the command".into()));
+        }
+
+        self.previewed.is_void(id).then(|| {
+            let message = "the log records that it has panicked";
+            self.note_panic(id, message, needs_verdict);
+            Error::Panicked(message.into())
+        })
+    }
+
+    /// It precedes everything that shows the command to a client, so that no recovery skips a
+    /// command that was seen.
+    #[inline]
+    fn note_finished(&self) -> Result<(), StateFault> {
+        self.activity.unfinished.finish(self.index).map_err(StateFault::StaleUnfinished)
+    }
+
+    /// A command that cannot be decoded needs another program, and is not recorded.
+    #[cold]
+    fn note_failure(&self, fault: &StateFault) {
+        if let StateFault::Storage(StorageStep::Apply, _) = fault {
+            let position = Position { slot: self.slot, index: self.index };
+            let stored = self.activity.unfinished.record(position, &|| true);
+            self.activity.unfinished.preserve();
+            self.warnings.failed(self.index, fault, stored);
         }
     }
 
@@ -348,13 +404,16 @@ impl<S: Replicated> StateMachine for Machine<S> {
             Some(record) if record.kind == RecordKind::Read => {
                 let mut requests = self.requests.borrow_mut();
                 if record.incarnation == requests.incarnation {
+                    let outer = self.activity.enter_read();
                     requests.answer(
                         record.number,
                         View {
                             state: self.executor.state(),
                             last_index: self.head.last_index.unwrap_or(self.index),
+                            activity: &self.activity,
                         },
                     );
+                    self.activity.resume(outer);
                 }
                 Ok(())
             }
@@ -375,7 +434,21 @@ impl<S: Replicated> StateMachine for Machine<S> {
     }
 
     fn preview(&mut self, command: &[u8]) {
-        self.previewed.note(command);
+        self.has_exceptions |= self.previewed.note(command);
+    }
+
+    fn activity(&self) -> Arc<Activity> {
+        self.activity.clone()
+    }
+
+    fn skip_commands(&mut self, indices: &BTreeSet<u64>) -> bool {
+        self.skips = indices.iter().map(|index| (*index, false)).collect();
+        self.has_exceptions = true;
+        true
+    }
+
+    fn unmet_skip(&self) -> Option<u64> {
+        self.skips.iter().find_map(|(index, is_met)| (!is_met).then_some(*index))
     }
 
     fn is_read(&self, command: &[u8]) -> bool {

@@ -19,6 +19,7 @@ use super::executor::{Executable, Execution, Executor, Failure, Replicated, chec
 use super::fault::{StateFault, StorageStep, call};
 use super::head::Head;
 use super::state::Answers;
+use crate::activity::Activity;
 use crate::encoding::{Format, decode_command, read_cbor, write_cbor};
 use crate::environment::{Environment, lock};
 use crate::injected_bug::{Bug, injected};
@@ -152,7 +153,7 @@ impl<D: DiskState> Executor for Stored<D> {
         state.stamp()
     }
 
-    fn new(state: OnDisk<D>, _: &Environment, version: u16) -> Stored<D> {
+    fn new(state: OnDisk<D>, _: &Environment, version: u16, _: &Arc<Activity>) -> Stored<D> {
         let has_contents = !matches!(call(StorageStep::Contents, || state.contents()), Ok(None));
         let answers = D::ANSWERS.0.map(|_| Digest::new(None, 0));
         Stored {

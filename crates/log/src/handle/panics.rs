@@ -90,14 +90,15 @@ impl Panics {
 pub(crate) struct Previewed(BTreeMap<CommandId, Verdict>);
 
 impl Previewed {
-    /// Takes any record of a journal.
-    pub(crate) fn note(&mut self, command: &[u8]) {
+    /// Takes any record of a journal. Returns whether there is any verdict so far.
+    pub(crate) fn note(&mut self, command: &[u8]) -> bool {
         let verdict = Record::read(command).filter(|record| record.kind == RecordKind::Verdict);
         if let Some((verdict @ (Verdict::Void | Verdict::Executed), id)) =
             verdict.and_then(|record| Verdict::from_bytes(record.bytes))
         {
             self.0.entry(id).or_insert(verdict);
         }
+        !self.0.is_empty()
     }
 
     #[inline]

@@ -5,9 +5,11 @@ use super::claim::Claim;
 use super::command::{Record, RecordKind};
 use super::panics::Delivery;
 use crate::Error;
+use crate::activity::Activity;
 use crate::injected_bug::{Bug, injected};
 use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 
 /// What a read sees.
 pub(crate) struct View<'a> {
@@ -15,6 +17,7 @@ pub(crate) struct View<'a> {
     pub(crate) state: &'a dyn Any,
     /// Where a subscription to the following commands begins.
     pub(crate) last_index: u64,
+    pub(crate) activity: &'a Arc<Activity>,
 }
 
 /// A closure that reads the state and answers.

@@ -12,6 +12,7 @@ use super::stamp::STAMP_PROTOCOL;
 use super::status::{Board, Measured, Status};
 use super::strings::Strings;
 use super::waiters::Waiters;
+use crate::activity::{Hang, Observer};
 use crate::encoding::Format;
 use crate::environment::System;
 use crate::settings::Settings;
@@ -265,6 +266,25 @@ impl<S: Replicated> Queue<S> {
         if let Life::Closing(mut waiters) = life {
             waiters.wake(Ok(()));
         }
+    }
+}
+
+impl<S: Replicated> Observer for Queue<S> {
+    fn show_hang(&self, hang: Option<Hang>) {
+        self.board.show_hang(hang);
+    }
+
+    fn is_closing(&self) -> bool {
+        matches!(self.waiting().life, Life::Closing(_))
+    }
+
+    fn fail_closing(&self, hang: Hang) {
+        let mut waiters = match &mut self.waiting().life {
+            Life::Closing(waiters) => std::mem::take(waiters),
+            Life::Runs | Life::Ended(_) => return,
+        };
+        let why = format!("{hang}; the replica keeps its ports and its data directory meanwhile");
+        waiters.wake(Err(&Error::Failed(why)));
     }
 }
 

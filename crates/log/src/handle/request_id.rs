@@ -105,6 +105,16 @@ impl<'a> Tag<'a> {
         }
     }
 
+    /// The same id for a command that no attempt matches.
+    pub(crate) fn of_another_command(&self) -> Tag<'a> {
+        let attempt = self.attempt.map(|attempt| {
+            let CommandDigest { exact, values, program } = attempt.digest;
+            let digest = CommandDigest { exact: !exact, values: !values, program };
+            Attempt { digest, ..attempt }
+        });
+        Tag { digest: !self.digest, attempt, ..*self }
+    }
+
     /// The tag, and the command after it.
     pub(crate) fn read(mut bytes: &'a [u8]) -> Option<(Tag<'a>, &'a [u8])> {
         let format = *bytes.split_off_first()?;

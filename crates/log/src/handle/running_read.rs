@@ -3,7 +3,9 @@
 
 use super::claim::Claim;
 use crate::Error;
+use crate::activity::Activity;
 use std::cell::RefCell;
+use std::sync::Arc;
 
 thread_local! {
     static RUNNING: RefCell<Option<Running>> = const { RefCell::new(None) };
@@ -20,6 +22,8 @@ pub fn is_read_abandoned() -> bool {
         let Some(running) = running else { return false };
         if running.claim.is_withdrawn() {
             running.abandoned = Some(Error::Unknown);
+        } else if running.activity.has_blocking_read() {
+            running.abandoned = Some(Error::Closed);
         }
         running.abandoned.is_some()
     })
@@ -27,14 +31,20 @@ pub fn is_read_abandoned() -> bool {
 
 struct Running {
     claim: Claim,
+    activity: Arc<Activity>,
     /// The answer, once the read has been told to stop.
     abandoned: Option<Error>,
 }
 
 /// Runs a read, which must not panic.
 #[inline]
-pub(super) fn run<T>(claim: Claim, read: impl FnOnce() -> Result<T, Error>) -> Result<T, Error> {
-    let outer = RUNNING.replace(Some(Running { claim, abandoned: None }));
+pub(super) fn run<T>(
+    claim: Claim,
+    activity: &Arc<Activity>,
+    read: impl FnOnce() -> Result<T, Error>,
+) -> Result<T, Error> {
+    let outer =
+        RUNNING.replace(Some(Running { claim, activity: activity.clone(), abandoned: None }));
     let answer = read();
     RUNNING.replace(outer).and_then(|running| running.abandoned).map_or(answer, Err)
 }

@@ -3,7 +3,7 @@
 use super::pending::Pending;
 use super::requests::Counters;
 use super::waiters::Waiters;
-use crate::{Error, Figures, Health, Metrics, Progress};
+use crate::{Error, Figures, Hang, Health, Metrics, Progress};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -38,6 +38,7 @@ impl Status {
                 of.replicas,
                 of.health.is_ready,
                 of.health.differing,
+                of.health.hang.is_some(),
             )
         };
         let role = |replica: &Progress| (replica.identity, replica.role);
@@ -108,6 +109,11 @@ impl Board {
                 counters.repeated,
                 "Retries that got the first answer to their request id.",
             ),
+            (
+                "hanging",
+                status.health.hang.is_some().into(),
+                "1 if a command or a read does not return.",
+            ),
             ("reads_total", counters.reads, "Reads that this replica has answered."),
             (
                 "snapshots_installed_total",
@@ -136,12 +142,26 @@ impl Board {
         }
     }
 
+    /// For the watchdog. The next status that the replica posts ends the hang, and says whether it
+    /// is ready again.
+    pub(crate) fn show_hang(&self, hang: Option<Hang>) {
+        let mut posted = self.posted();
+        if posted.ended.is_none() && posted.status.health.hang != hang {
+            let health = &mut posted.status.health;
+            health.hang = hang;
+            health.is_ready &= hang.is_none();
+            posted.changes += 1;
+            posted.waiting.wake(Ok(()));
+        }
+    }
+
     pub(crate) fn end(&self, why: &Error) {
         let mut posted = self.posted();
         posted.ended = Some(why.clone());
         let status = &mut posted.status;
         (status.takes_part, status.leads, status.leader, status.open) = (false, false, None, 0);
         (status.health.is_ready, status.health.replicas) = (false, Arc::default());
+        status.health.hang = None;
         posted.waiting.wake(Err(why));
     }
 }

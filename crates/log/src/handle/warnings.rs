@@ -1,5 +1,6 @@
 //! The events that the machine of a typed state emits.
 
+use super::fault::StateFault;
 use super::panics::CommandId;
 use crate::events::{Event, EventSink};
 use std::collections::BTreeSet;
@@ -26,6 +27,18 @@ impl Warnings {
 
     pub(super) fn panicked(&self, command: CommandId, message: &str) {
         self.events.emit(&about(command, Event::warn("panicked")).with("message", message));
+    }
+
+    /// `stored` is the result of writing the file `unfinished`.
+    pub(super) fn failed(&self, index: u64, why: &StateFault, stored: std::io::Result<()>) {
+        self.events.emit(&Event::warn("command_failed").with("index", index).with("why", why));
+        if let Err(error) = stored {
+            self.events.emit(&Event::warn("unfinished_not_stored").with("why", error));
+        }
+    }
+
+    pub(super) fn skipped(&self, index: u64) {
+        self.events.emit(&Event::warn("command_skipped").with("index", index));
     }
 
     pub(super) fn undone(&self, command: CommandId) {

@@ -10,6 +10,7 @@
 //! | is of another cluster | stops when the members say so | refused |
 
 use super::Start;
+use crate::activity::Watchdog;
 use crate::admin::Admin;
 use crate::cluster::Mismatch;
 use crate::directory::Directory;
@@ -135,6 +136,9 @@ impl Admission {
         machine: S,
     ) -> Result<(Disk, Replica<S>), ReplicaError> {
         let mut replica = Replica::new(Pid::new(0), 1, self.env.system.random(), machine);
+        self.watch(config, &mut replica);
+        replica.activity().unfinished.open(self.env.files.clone(), directory);
+
         match Disk::restore(
             &self.env,
             directory,
@@ -152,8 +156,18 @@ impl Admission {
                 refusal: Refusal::Foreign { what: "replica, by its name or address" },
             }
             .into()),
-            restored => restored.map(|disk| (disk, replica)),
+            restored => {
+                replica.activity().unfinished.end_replay();
+                restored.map(|disk| (disk, replica))
+            }
         }
+    }
+
+    fn watch<S: StateMachine>(&self, config: &Settings, replica: &mut Replica<S>) {
+        let activity = replica.activity().clone();
+        let system = self.env.system.clone();
+        let watchdog = Watchdog::start(activity, system, config.events.clone(), config.timeout);
+        replica.set_watchdog(watchdog);
     }
 
     /// The replica with what its data directory has, and the members with which it goes on. A
@@ -167,7 +181,7 @@ impl Admission {
             Some(directory) => self
                 .restore(directory, Purpose::Run, config, machine)
                 .map(|(disk, replica)| (Some(disk), replica))?,
-            None => (None, self.replica_without_directory(machine)?),
+            None => (None, self.replica_without_directory(config, machine)?),
         };
         if disk.as_ref().is_some_and(Disk::is_new) {
             replica.begin_life();
@@ -218,6 +232,7 @@ impl Admission {
 
     fn replica_without_directory<S: StateMachine>(
         &self,
+        config: &Settings,
         machine: S,
     ) -> Result<Replica<S>, ReplicaError> {
         let mut replica = Replica::restarted(Pid::new(0), 1, self.env.system.random(), machine);
@@ -226,6 +241,7 @@ impl Admission {
                 "a member with its state on disk needs a storage folder for the log".into(),
             ));
         }
+        self.watch(config, &mut replica);
         replica.resume_storage();
         replica.take_failure().map_or(Ok(replica), Err)
     }

@@ -50,6 +50,9 @@ pub struct Inspection {
     pub replay_error: Option<String>,
     /// The content of the file `diverged`, which says why no replica may start from the directory.
     pub diverged: Option<String>,
+    /// The index of the command at which its replica has hung or failed, and which it has not
+    /// finished since.
+    pub unfinished: Option<u64>,
 }
 
 pub(crate) fn inspect(config: &Settings, directory: &Path) -> Result<Inspection, NetError> {
@@ -108,6 +111,7 @@ fn inspect_in(
         remembers_votes: survey.votes_from.is_some_and(|from| from <= survey.applied),
         replay_error: open_requests.err(),
         diverged: survey.diverged,
+        unfinished: survey.unfinished.map(|command| command.index),
     })
 }
 
@@ -128,6 +132,7 @@ impl fmt::Display for Inspection {
         writeln!(f, "ordering: {}{}", self.ordering, fingerprint.unwrap_or_default())?;
         writeln!(f, "ordering in this program: {}", yes_or_no(self.has_ordering))?;
         write!(f, "remembers its votes: {}", yes_or_no(self.remembers_votes))?;
+        self.unfinished.iter().try_for_each(|index| write!(f, "\nunfinished command: {index}"))?;
         self.replay_error.iter().try_for_each(|why| write!(f, "\nreplay error: {why}"))?;
         self.diverged.iter().try_for_each(|why| write!(f, "\ndiverged: {why}"))
     }

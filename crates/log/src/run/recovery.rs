@@ -6,6 +6,7 @@
 use super::Start;
 use super::admission::Admission;
 use super::salvage::{Salvage, Salvaged};
+use super::skip::{Evidence, Refusal, Skip};
 use super::survey::{Survey, TermOf};
 use crate::batch::Record;
 use crate::cluster::Fork;
@@ -29,12 +30,16 @@ use std::{fmt, io};
 pub struct Copies {
     directories: Vec<PathBuf>,
     term_of: Option<Arc<TermOf>>,
+    skip: Skip,
 }
 
 impl Copies {
     /// These directories, in any order. The list may include the own one.
     pub fn new(directories: impl IntoIterator<Item = impl Into<PathBuf>>) -> Copies {
-        Copies { directories: directories.into_iter().map(Into::into).collect(), term_of: None }
+        Copies {
+            directories: directories.into_iter().map(Into::into).collect(),
+            ..Copies::default()
+        }
     }
 
     /// Says which log counts if those of [`Ordering::with_log`](crate::Ordering::with_log) differ.
@@ -45,11 +50,36 @@ impl Copies {
         let term_of = move |state: &dyn Any| state.downcast_ref().map(term);
         Copies { term_of: Some(Arc::new(term_of)), ..self }
     }
+
+    /// Leaves out a command of a typed state that no replica can finish. The events `hang` and
+    /// `command_failed` name its index. Call this again for a later command at which the recovery
+    /// stops.
+    ///
+    /// The recovery is refused unless the directory of every member records that its replica has
+    /// not finished the first of these commands. So no client has seen its effect.
+    #[must_use]
+    pub fn skip_command(mut self, index: u64) -> Copies {
+        self.skip.indices.insert(index);
+        self
+    }
+
+    /// Lets a recovery [skip](Copies::skip_command) a command without a record of the member with
+    /// this [name](crate::Location::name). **If that member has finished the command, acknowledged
+    /// writes may be lost.** The recovery is still refused if its directory shows that, which it
+    /// does after a [`close`](crate::Log::close) that has succeeded.
+    #[must_use]
+    pub fn assume_unfinished(mut self, member: impl Into<String>) -> Copies {
+        self.skip.assumed.push(member.into());
+        self
+    }
 }
 
 impl fmt::Debug for Copies {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Copies").field("directories", &self.directories).finish_non_exhaustive()
+        f.debug_struct("Copies")
+            .field("directories", &self.directories)
+            .field("skip", &self.skip)
+            .finish_non_exhaustive()
     }
 }
 
@@ -58,6 +88,7 @@ impl fmt::Debug for Copies {
 pub(crate) struct Sources<'a> {
     pub(crate) directories: Vec<(Environment, &'a Path)>,
     pub(crate) term_of: Option<&'a TermOf>,
+    pub(crate) skip: Skip,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -101,6 +132,7 @@ pub(crate) fn recover_boxed(
     let sources = Sources {
         directories: others().map(|path| (env.clone(), path.as_path())).collect(),
         term_of: copies.term_of.as_deref(),
+        skip: copies.skip.clone(),
     };
     recover_directory(&admission, config, &sources, machine)
         .map_err(|error| error.into_public(admission.own.name()))
@@ -116,6 +148,14 @@ pub(crate) fn recover_directory(
     let directory = config.storage.as_deref().filter(|directory| Disk::exists(env, directory));
     let directory = directory.ok_or(ReplicaError::NothingToRecover)?;
 
+    if !sources.skip.indices.is_empty() {
+        if !machine.skip_commands(&sources.skip.indices) {
+            return Err(error_at(directory, Refusal::BareMachine));
+        }
+        // An interrupted recovery needs the record again.
+        machine.activity().unfinished.preserve();
+    }
+
     let salvaged = salvage(admission, directory, config, sources, &machine)?;
     if machine.needs_preview() {
         // The verdict on a command in the own journals may be in another directory.
@@ -129,11 +169,14 @@ pub(crate) fn recover_directory(
 
     let (disk, mut replica) = admission.restore(directory, Purpose::Recover, config, machine)?;
     let mut fork = match salvaged {
-        Some(Salvaged { snapshot, slots, end }) => {
+        Some(Salvaged { snapshot, slots, end, .. }) => {
             snapshot.map_or(Ok(()), |snapshot| snapshot.install(&mut replica))?;
             replica.replay(slots);
             replica.take_failure().map_or(Ok(()), Err)?;
             assert_eq!(replica.applied(), end, "the replica has applied the merged log");
+            if let Some(index) = replica.machine().unmet_skip() {
+                return Err(error_at(directory, Refusal::NoCommand(index)));
+            }
 
             Fork::draw(&*env.system, end, replica.members().epoch, replica.charter())
                 .map_err(|why| error_at(directory, why))?
@@ -180,12 +223,19 @@ fn salvage(
     }
 
     let mut salvage = Salvage::default();
+    let mut evidence = vec![Evidence::of(&first)];
     salvage.add(first)?;
     for (env, path) in &sources.directories {
-        salvage.add(survey(path, Contents::read(env, path)?)?)?;
+        let copy = survey(path, Contents::read(env, path)?)?;
+        evidence.push(Evidence::of(&copy));
+        salvage.add(copy)?;
     }
     let head = stored.map(|stored| &stored.head[..]);
     let salvaged = salvage.finish(head, &admission.configured_members().list)?;
+
+    let locations = config.locations().map_err(ReplicaError::Config)?;
+    let checked = sources.skip.check(&evidence, &salvaged.members, &locations);
+    checked.map_err(|refusal| error_at(directory, refusal))?;
 
     match unfinished {
         Some(fork) if fork.kept > salvaged.end => {

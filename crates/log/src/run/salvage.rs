@@ -72,6 +72,8 @@ pub(super) struct Salvaged {
     /// They reach without a gap from that snapshot, or from the own state, to `end`.
     pub(super) slots: BTreeMap<u64, Batch>,
     pub(super) end: u64,
+    /// The members at the end of the decided slots.
+    pub(super) members: Vec<Member>,
 }
 
 /// A position for which a directory has the state.
@@ -143,7 +145,8 @@ impl Salvage {
         }
 
         let snapshot = source.and_then(|(_, directory)| self.surveys[directory].snapshot.take());
-        Ok(Salvaged { snapshot, slots: self.decided, end })
+        let members = members_of(&replica, configured).to_vec();
+        Ok(Salvaged { snapshot, slots: self.decided, end, members })
     }
 
     /// All checkpoints by slot. Of equal ones, the own one is first.
@@ -264,8 +267,7 @@ impl Salvage {
         configured: &[Member],
     ) -> Result<Vec<Batch>, ReplicaError> {
         let segment = replica.segment().clone();
-        let members = Some(&replica.members().list[..]).filter(|list| !list.is_empty());
-        let members = members.unwrap_or(configured);
+        let members = members_of(replica, configured);
 
         // Each acknowledged entry is committed in the stored rounds of some member. A directory
         // that has replaced a lost one does not count until it has a place in this segment.
@@ -300,6 +302,11 @@ impl Salvage {
             .or(is_complete.then(Vec::new))
             .ok_or(ReplicaError::UnorderedRequests(segment.ordering))
     }
+}
+
+fn members_of<'a>(replica: &'a Replica<Stateless>, configured: &'a [Member]) -> &'a [Member] {
+    let known = &replica.members().list;
+    if known.is_empty() { configured } else { known }
 }
 
 fn highest<'a>(votes: impl Iterator<Item = &'a Vote>) -> Option<&'a Vote> {

@@ -5,6 +5,7 @@
 //!            └─────────────────── decided ────────────────────┘
 //! ```
 
+use crate::activity::Position;
 use crate::cluster::Credentials;
 use crate::disk::{Contents, StoredSnapshot};
 use crate::error::ReplicaError;
@@ -27,7 +28,9 @@ pub(super) struct Stateless;
 
 pub(super) struct Survey {
     pub(super) path: PathBuf,
-    owner: Owner,
+    pub(super) owner: Owner,
+    /// As of its applied slots; none until the log names any.
+    pub(super) members: Vec<Member>,
     pub(super) credentials: Credentials,
     pub(super) snapshot: Option<StoredSnapshot>,
     /// The applied slots in its journals, and the committed entries that follow them.
@@ -41,6 +44,7 @@ pub(super) struct Survey {
     /// The run of an algorithm in a segment whose end it has not applied.
     pub(super) run: Option<(Seat, Result<Run, ReplicaError>)>,
     pub(super) diverged: Option<String>,
+    pub(super) unfinished: Option<Position>,
 }
 
 /// The state of an algorithm after its stored rounds.
@@ -69,7 +73,8 @@ impl Survey {
         orderings: &Orderings,
         term_of: Option<&TermOf>,
     ) -> Result<(Survey, Replica<Stateless>), ReplicaError> {
-        let Contents { owner, snapshot, past, standing, rounds, journaled, diverged } = contents;
+        let Contents { owner, snapshot, past, standing, rounds, journaled, diverged, unfinished } =
+            contents;
         let mut replica = stateless_replica();
         snapshot.iter().for_each(|snapshot| _ = replica.restore(&snapshot.head));
 
@@ -96,6 +101,7 @@ impl Survey {
         let survey = Survey {
             path: path.into(),
             owner,
+            members: replica.members().list.clone(),
             credentials: replica.credentials(),
             snapshot,
             decided,
@@ -104,13 +110,18 @@ impl Survey {
             applied: journaled.max(replica.applied()),
             run,
             diverged,
+            unfinished,
         };
         Ok((survey, replica))
     }
 
     pub(super) fn belongs_to(&self, member: &Member) -> bool {
-        Location::plain(member.peer, member.door).owner() == self.owner
+        is_directory_of(self.owner, member)
     }
+}
+
+pub(super) fn is_directory_of(owner: Owner, member: &Member) -> bool {
+    Location::plain(member.peer, member.door).owner() == owner
 }
 
 impl Run {

@@ -577,6 +577,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             is_switching,
             abandoned: self.replica.abandoned().cause_of(&self.replica.support().preferred),
             load: self.load(has_stalled),
+            hang: None,
         };
     }
 

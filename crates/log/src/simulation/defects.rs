@@ -2,6 +2,7 @@
 
 use crate::StorageError;
 use crate::handle::StorageStep;
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 #[derive(Clone, Default)]
@@ -15,6 +16,21 @@ pub(super) struct Defects {
     pub(super) errors: u64,
     pub(super) written_views: u64,
     pub(super) installs: u64,
+    /// What it stamps its commands with, and the stamps that it has executed.
+    pub(super) stamp: Option<u64>,
+    pub(super) seen_stamps: BTreeSet<Option<u64>>,
+    /// The id of a command that it cannot finish.
+    #[cfg(test)]
+    pub(super) obstacle: Option<(u32, Obstacle)>,
+}
+
+#[cfg(test)]
+#[derive(Clone)]
+pub(super) enum Obstacle {
+    Error,
+    Panic,
+    /// Until the operator kills this process.
+    Hang(std::sync::Arc<super::system::Process>),
 }
 
 /// A method can fail before and after its effect, and so can the view or file that it returns.

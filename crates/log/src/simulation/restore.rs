@@ -5,6 +5,8 @@ mod forks;
 #[cfg(test)]
 mod kills;
 mod merges;
+#[cfg(test)]
+mod skips;
 
 use super::ledger::{Command, Ledger, PROGRAM, Program, REPLY, extend_hash, request};
 use super::operations::BACKUP;

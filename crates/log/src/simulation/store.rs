@@ -69,6 +69,23 @@ impl Store {
         }))
     }
 
+    #[cfg(test)]
+    fn pass_obstacle(&self, id: u32) -> Result<(), StorageError> {
+        use super::defects::Obstacle;
+
+        let obstacle = self.mount.content()?.defects.obstacle.clone();
+        match obstacle.filter(|(stuck, _)| *stuck == id) {
+            None => return Ok(()),
+            Some((_, Obstacle::Error)) => {}
+            Some((_, Obstacle::Panic)) => std::panic::resume_unwind(Box::new("a planned panic")),
+            Some((_, Obstacle::Hang(process))) => {
+                process.pass_ticks(5);
+                self.mount.content()?.changes_left = Some(0);
+            }
+        }
+        Err("a planned obstacle".into())
+    }
+
     /// Whether it has committed no slot.
     pub(super) fn is_blank(&self) -> bool {
         self.committed.index == 0
@@ -97,6 +114,8 @@ impl DiskState for Store {
     fn apply(&mut self, command: Command, entry: &Entry) -> Result<Answer, StorageError> {
         pass(&self.mount, StorageStep::Apply)?;
         let mut answer = State::apply(&mut self.ledger, command, entry);
+        #[cfg(test)]
+        self.pass_obstacle(command.id)?;
         if command.id == 0 {
             answer.hash ^= self.layout();
             if let Some(Deviation::Answers(noise)) = self.mount.content()?.defects.deviation {
@@ -104,6 +123,20 @@ impl DiskState for Store {
             }
         }
         pass(&self.mount, StorageStep::Apply).map(|()| answer)
+    }
+
+    fn stamp(&self) -> Option<u64> {
+        self.mount.content().ok()?.defects.stamp
+    }
+
+    fn apply_stamped(
+        &mut self,
+        command: Command,
+        entry: &Entry,
+        stamp: Option<u64>,
+    ) -> Result<Answer, StorageError> {
+        self.mount.content()?.defects.seen_stamps.insert(stamp);
+        self.apply(command, entry)
     }
 
     fn commit(&mut self, commit: &Commit) -> Result<(), StorageError> {

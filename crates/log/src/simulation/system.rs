@@ -2,11 +2,11 @@
 //! when a task runs.
 
 use super::MS;
-use crate::environment::{System, Task, Worker, lock};
+use crate::environment::{Periodic, System, Task, Worker, lock};
 use heardof_sim::platform::Random;
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 /// The wall-clock time at which a run starts, in milliseconds.
@@ -20,6 +20,7 @@ pub(super) struct Process {
     monotonic_clock: AtomicU64,
     random: Mutex<Random>,
     workers: Mutex<Vec<Tasks>>,
+    periodic: Mutex<Vec<Weak<dyn Periodic>>>,
 }
 
 impl Process {
@@ -29,6 +30,7 @@ impl Process {
             monotonic_clock: 0.into(),
             random: Random::new(seed).into(),
             workers: Mutex::default(),
+            periodic: Mutex::default(),
         }
     }
 
@@ -51,6 +53,19 @@ impl Process {
             .get(random.below(busy.len() as u64) as usize)
             .and_then(|tasks| lock(tasks).pop_front());
         task.into_iter().for_each(|task| task());
+    }
+
+    /// Runs the background work of so many ticks. Virtual time passes only between the calls of a
+    /// state, so a call that hangs has to do this itself.
+    #[cfg(test)]
+    pub(super) fn pass_ticks(&self, count: usize) {
+        let periodic: Vec<_> = lock(&self.periodic).iter().filter_map(Weak::upgrade).collect();
+        (0..count).for_each(|_| periodic.iter().for_each(|work| work.tick()));
+
+        let mut random = Random::new(self.random());
+        while self.has_tasks() {
+            self.run_task(&mut random);
+        }
     }
 
     /// Drops all tasks. They hold references to this process.
@@ -79,6 +94,10 @@ impl System for Process {
         let tasks = Tasks::default();
         lock(&self.workers).push(tasks.clone());
         Box::new(tasks)
+    }
+
+    fn repeat(&self, work: Weak<dyn Periodic>) {
+        lock(&self.periodic).push(work);
     }
 
     fn pause(&self, _: Duration) {}

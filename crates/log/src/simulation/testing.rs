@@ -29,6 +29,7 @@ mod in_memory;
 mod machine;
 mod on_disk;
 mod recorder;
+mod reopening;
 mod run;
 #[cfg(test)]
 mod tests;
@@ -41,7 +42,8 @@ pub use run::Summary;
 use crate::encoding::encode_cbor_command;
 use crate::{Batches, DiskState, Ordering, State, StateMachine, StorageError};
 use heardof_core::Described;
-use recorder::{Input, Observer};
+use recorder::{Draw, Input, Observer};
+use reopening::{Reopening, Store};
 use run::{Plan, Subject};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -68,6 +70,9 @@ pub struct Kit<C> {
     seeds: Range<u64>,
     commands_per_seed: usize,
     ordering: Option<Ordering>,
+    /// Only a state on disk has these.
+    open: Option<reopening::Open>,
+    read: Option<reopening::Read>,
 }
 
 impl<C: Serialize + DeserializeOwned + Debug + 'static> Kit<C> {
@@ -109,8 +114,13 @@ impl<C: Serialize + DeserializeOwned + Debug + 'static> Kit<C> {
         V: PartialEq + Debug + 'static,
         E: Into<StorageError>,
     {
-        let open = Box::new(move |directory: &Path| open(directory).map_err(Into::into));
-        Kit::new(Rc::new(on_disk::Stores(open)), Observer::new(observe), encode_typed)
+        let open = Rc::new(move |directory: &Path| open(directory).map_err(Into::into));
+        let stores = Rc::new(on_disk::Stores(open.clone()));
+        let open_any = move |directory: &Path| Ok(Box::new(open(directory)?) as Box<dyn Store>);
+        Kit {
+            open: Some(Rc::new(open_any)),
+            ..Kit::new(stores, Observer::new(observe), encode_typed)
+        }
     }
 }
 
@@ -143,6 +153,8 @@ impl<C: 'static> Kit<C> {
             seeds: SEEDS,
             commands_per_seed: COMMANDS_PER_SEED,
             ordering: None,
+            open: None,
+            read: None,
         }
     }
 
@@ -182,33 +194,91 @@ impl<C: 'static> Kit<C> {
         Kit { commands_per_seed, ..self }
     }
 
-    /// Runs the seeds, and returns what they have exercised.
+    /// Reads a state on disk as the application does, between the commands of
+    /// [`compare_reopened`](Kit::compare_reopened). `D` is the type of the store.
+    pub fn reads<D: DiskState>(self, read: impl Fn(&D, &mut Random) + 'static) -> Kit<C> {
+        let read: reopening::Read = Rc::new(move |store, random| {
+            read(store.downcast_ref().expect("`reads` takes the type of the store"), random)
+        });
+        Kit { read: Some(read), ..self }
+    }
+
+    /// Runs the seeds, and returns what they have exercised. For a state on disk it then
+    /// [compares a reopened copy](Kit::compare_reopened) with the first seed.
     ///
     /// # Errors
     /// The first defect that is found; also if the run has exercised nothing.
-    pub fn run(self) -> Result<Summary, Failure> {
-        let Kit {
-            subject,
-            observer,
-            encode,
-            listed,
-            generator,
-            seeds,
-            commands_per_seed,
-            ordering,
-        } = self;
+    pub fn run(mut self) -> Result<Summary, Failure> {
+        let draw = self.take_commands()?;
+        let reopening = self.reopening(&draw);
+        if reopening.is_none() && self.read.is_some() {
+            return Err(Failure::vacuous("`reads` needs a kit from `Kit::on_disk`"));
+        }
+
+        let Kit { subject, observer, seeds, commands_per_seed, ordering, .. } = self;
+        let first_seed = seeds.start;
+        let plan = Plan { subject, observer, draw, commands_per_seed, ordering };
+        let mut summary = plan.run(seeds)?;
+        if let Some(reopening) = reopening {
+            reopening.run(first_seed)?;
+            summary.reopenings = commands_per_seed as u64;
+        }
+        Ok(summary)
+    }
+
+    /// Compares a copy of a state on disk that is opened again after every command with one that
+    /// never is, and that is also [read](Kit::reads). It finds an `apply` that depends on the past
+    /// of its process, such as a cache. It simulates no cluster, so it suits many commands.
+    ///
+    /// # Errors
+    /// The first command after which the answers or the states differ; also if the state is not on
+    /// disk, or the run has exercised nothing.
+    pub fn compare_reopened(mut self) -> Result<Summary, Failure> {
+        let draw = self.take_commands()?;
+        let reopening = self.reopening(&draw).ok_or_else(|| {
+            Failure::vacuous("`compare_reopened` needs a kit from `Kit::on_disk`")
+        })?;
+
+        let mut summary = Summary::default();
+        let mut has_state_changed = false;
+        for seed in self.seeds {
+            has_state_changed |= reopening.run(seed)?;
+            summary.seeds += 1;
+            summary.commands += reopening.commands as u64;
+        }
+        if !has_state_changed {
+            let why = "no command has changed the state, or what is observed of it";
+            return Err(Failure::vacuous(why));
+        }
+        Ok(Summary { reopenings: summary.commands, ..summary })
+    }
+
+    fn take_commands(&mut self) -> Result<Draw, Failure> {
+        let listed = std::mem::take(&mut self.listed);
+        let generator = self.generator.take();
         if listed.is_empty() && generator.is_none() {
             return Err(Failure::vacuous("there are no commands: call `generate` or `commands`"));
         }
-        let commands_per_seed = commands_per_seed.max(listed.len());
-        let draw = Rc::new(move |position: usize, random: &mut Random| {
+
+        self.commands_per_seed = self.commands_per_seed.max(listed.len());
+        let encode = self.encode;
+        Ok(Rc::new(move |position: usize, random: &mut Random| {
             match (listed.get(position), &generator) {
                 (Some(command), _) => command.clone(),
                 (None, Some(generator)) => encode(&generator(random)),
                 (None, None) => listed[random.below(listed.len() as u64) as usize].clone(),
             }
-        });
-        Plan { subject, observer, draw, commands_per_seed, ordering }.run(seeds)
+        }))
+    }
+
+    fn reopening(&self, draw: &Draw) -> Option<Reopening> {
+        Some(Reopening {
+            open: self.open.clone()?,
+            read: self.read.clone(),
+            observer: self.observer.clone(),
+            draw: draw.clone(),
+            commands: self.commands_per_seed,
+        })
     }
 }
 

@@ -92,6 +92,11 @@ impl Host {
         self.running.is_some()
     }
 
+    #[cfg(test)]
+    pub(super) fn process(&self) -> Arc<Process> {
+        self.running.as_ref().expect("it runs").1.clone()
+    }
+
     pub(super) fn view(&self) -> View {
         self.machine.view.borrow().clone()
     }

@@ -5,7 +5,7 @@ use crate::environment::lock;
 use crate::erased::BoxedMachine;
 use crate::handle::machine_at_rest;
 use crate::operation::{Action, Outcome};
-use crate::run::{Sources, recover_directory};
+use crate::run::{Skip, Sources, recover_directory};
 use crate::simulation::TIMEOUT;
 use crate::simulation::ledger::Ledger;
 use crate::simulation::operations::BACKUP;
@@ -21,6 +21,9 @@ pub(super) enum Source {
     Backup(Vec<u8>),
     /// The directory of host 0, and copies from other members.
     Directories(Vec<Content>),
+    /// The same without some commands.
+    #[cfg(test)]
+    Skipping(Vec<Content>, Skip),
     /// The ids of commands to import.
     #[cfg(test)]
     Commands(&'static [u32]),
@@ -58,16 +61,18 @@ impl World {
             Source::Backup(file) => {
                 self.restore(0, file).map(drop).map_err(|error| error.to_string())
             }
-            Source::Directories(contents) => self.attempt_recovery(&contents[1..]),
+            Source::Directories(contents) => self.attempt_recovery(&contents[1..], Skip::default()),
+            #[cfg(test)]
+            Source::Skipping(contents, skip) => self.attempt_recovery(&contents[1..], skip.clone()),
         }
     }
 
-    fn attempt_recovery(&mut self, copies: &[Content]) -> Result<(), String> {
+    fn attempt_recovery(&mut self, copies: &[Content], skip: Skip) -> Result<(), String> {
         let volumes: Vec<(Volume, PathBuf)> = (1..)
             .zip(copies)
             .map(|(k, content)| (Volume::new(content.clone().into()), format!("copy-{k}").into()))
             .collect();
-        let mut sources = Sources::default();
+        let mut sources = Sources { skip, ..Sources::default() };
         for (volume, path) in &volumes {
             // The first change of a copy would end the recovery.
             lock(volume).changes_left = Some(0);
@@ -98,6 +103,8 @@ impl World {
             #[cfg(test)]
             Source::Commands(_) => (&Content::default(), "and restore again"),
             Source::Directories(contents) => (&contents[0], "and recover again"),
+            #[cfg(test)]
+            Source::Skipping(contents, _) => (&contents[0], "and recover again"),
         };
         self.crash(0, Crash::Process);
         self.mount(0, original);
@@ -120,7 +127,7 @@ impl World {
                 Err(error) => {
                     assert!(error.ends_with(advice), "no advice after {kills:?}: {error}");
                     self.count("starts refused after an interrupted restore or recovery");
-                    if !matches!(source, Source::Directories(_)) {
+                    if advice == "and restore again" {
                         self.mount(0, original);
                     }
                 }

@@ -13,7 +13,8 @@ pub enum Cause {
     /// A state that is restored from a snapshot differs from the original, at once or in later
     /// answers.
     Snapshot,
-    /// A state on disk that is opened again differs from its last commit.
+    /// A state on disk that is opened again differs from its last commit, or from a copy that has
+    /// kept running.
     Restart,
     /// A method of a state on disk has returned an error, or has not kept the records of a commit.
     Storage,
@@ -82,8 +83,8 @@ impl Cause {
                  left out with `Kit::observed`"
             }
             Cause::Restart => {
-                "look for data that is only in memory, or that is written outside the transaction \
-                 of the batch"
+                "look for data that is only in memory, a cache that commands or reads fill, or data \
+                 that is written outside the transaction of the batch"
             }
             _ => return None,
         })

@@ -15,6 +15,7 @@ use crate::{Answers, Commit, DiskSnapshot, DiskState, Entry, OnDisk, State, Stor
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::Path;
+use std::rc::Rc;
 use std::sync::Arc;
 use tempfile::TempDir;
 
@@ -26,7 +27,7 @@ const RESTORE_EVERY: usize = 16;
 
 type Open<D> = dyn Fn(&Path) -> Result<D, StorageError>;
 
-pub(super) struct Stores<D>(pub(super) Box<Open<D>>);
+pub(super) struct Stores<D>(pub(super) Rc<Open<D>>);
 
 struct Hosted<D> {
     store: D,

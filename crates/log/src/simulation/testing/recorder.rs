@@ -46,6 +46,10 @@ impl Observer {
             Box::new(observe(state.downcast_ref().expect("a kit has one type of state")))
         }))
     }
+
+    pub(super) fn observe(&self, state: &dyn Any) -> Box<dyn Value> {
+        self.0(state)
+    }
 }
 
 /// Where a copy of the state comes from. A deserialized one has the default.

@@ -40,6 +40,9 @@ pub struct Summary {
     pub transfers: u64,
     /// How many segments an [algorithm](super::Kit::ordered_by) has run.
     pub segments: u64,
+    /// How many commands a state on disk has executed just after it was
+    /// [opened again](super::Kit::compare_reopened).
+    pub reopenings: u64,
 }
 
 /// A kind of state, with the user's function that makes one.

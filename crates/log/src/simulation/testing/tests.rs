@@ -33,6 +33,10 @@ enum Defect {
     WritesAtOnce,
     SnapshotOfOpenBatch,
     KeepsDeletedRecords,
+    /// The amount 3 adds the key of the last read.
+    RemembersRead,
+    /// The amount 3 adds one more if it is not the first command of its process.
+    RemembersCommand,
 }
 
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
@@ -260,6 +264,7 @@ struct FileStore {
     path: PathBuf,
     tables: Tables,
     calls: u64,
+    last_read: std::cell::Cell<u64>,
 }
 
 impl FileStore {
@@ -269,6 +274,7 @@ impl FileStore {
             path: directory.join("tables"),
             tables: Tables::default(),
             calls: 0,
+            last_read: 0.into(),
         };
         if store.path.exists() {
             store.tables = rmp_serde::from_slice(&std::fs::read(&store.path)?)?;
@@ -296,8 +302,17 @@ impl DiskState for FileStore {
             0 => _ = self.tables.rows.remove(&key),
             _ => *self.tables.rows.entry(key).or_default() += amount,
         }
+        let extra = match self.defect {
+            Defect::RemembersRead => self.last_read.get(),
+            Defect::RemembersCommand => self.calls.min(1),
+            _ => 0,
+        };
+        if amount == 3 {
+            *self.tables.rows.entry(key).or_default() += extra;
+        }
         self.calls += 1;
         match self.defect {
+            Defect::RemembersCommand => Ok(0),
             Defect::Random => Ok(random_number()),
             Defect::CounterInMemory => Ok(self.calls),
             Defect::WritesAtOnce => self.save().map(|()| 0),
@@ -358,11 +373,59 @@ fn defects_of_a_store_are_found_with_their_cause() {
         (Defect::RestoreMerges, Err(Cause::Snapshot)),
         (Defect::KeepsDeletedRecords, Err(Cause::Storage)),
     ] {
-        let kit = Kit::on_disk(
-            move |directory| FileStore::open(directory, defect),
-            |store| store.tables.rows.clone(),
-        );
-        let result = run(kit.generate(command));
+        let result = run(store_kit(defect).generate(command));
         assert_eq!(cause(result.clone()), expected, "{defect:?}: {result:?}");
+    }
+}
+
+fn store_kit(defect: Defect) -> Kit<(u8, u64)> {
+    Kit::on_disk(
+        move |directory| FileStore::open(directory, defect),
+        |store| store.tables.rows.clone(),
+    )
+}
+
+fn read(store: &FileStore, random: &mut Random) {
+    store.last_read.set(random.below(5));
+}
+
+#[test]
+fn a_store_that_depends_on_earlier_reads_is_found() {
+    let kit = |defect| store_kit(defect).generate(command).seeds(0..1);
+    let summary = kit(Defect::None).reads(read).compare_reopened().unwrap();
+    assert_eq!((summary.seeds, summary.reopenings), (1, 150));
+    assert!(kit(Defect::RemembersRead).compare_reopened().is_ok());
+
+    let failure = kit(Defect::RemembersRead).reads(read).compare_reopened().unwrap_err();
+    assert_eq!(failure.cause, Cause::Restart);
+    assert!(failure.commands.last().is_some_and(|last| last.ends_with(", 3)")), "{failure}");
+    assert_eq!(cause(run(kit(Defect::RemembersRead).reads(read))), Err(Cause::Restart));
+}
+
+#[test]
+fn the_first_command_after_which_a_reopened_store_differs_is_named() {
+    // No answer shows the difference.
+    let commands = [vec![(1, 1); 20], vec![(2, 3)], vec![(1, 1); 60]].concat();
+    let kit = store_kit(Defect::RemembersCommand).commands(commands);
+    let expected = "the state on disk differs after a restart
+  at command 21: (2, 3)
+  the states differ
+    a copy that was never opened again: {1: 20, 2: 4}
+    a copy that is opened again after every command: {1: 20, 2: 3}
+";
+    let report = kit.compare_reopened().unwrap_err().to_string();
+    assert!(report.starts_with(expected), "{report}");
+}
+
+#[test]
+fn a_comparison_that_reopens_nothing_fails() {
+    let in_memory = || Kit::state(scores(Defect::None)).generate(command);
+    for result in [
+        in_memory().compare_reopened(),
+        in_memory().reads(read).run(),
+        store_kit(Defect::None).generate(command).seeds(0..0).compare_reopened(),
+        store_kit(Defect::None).commands([(1, 0)]).commands_per_seed(5).compare_reopened(),
+    ] {
+        assert_eq!(cause(result), Err(Cause::NothingExercised));
     }
 }

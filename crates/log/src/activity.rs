@@ -1,0 +1,164 @@
+//! Which call of its state a replica is in. The replica's thread only stores a few numbers, and a
+//! [watchdog](watchdog) in another thread samples them.
+//!
+//! ```text
+//!   replica    enter_slot ── enter_command ── enter_command ─────────────────────── leave
+//!   watchdog      ·             ·                ·      ·      ·      ·    Hang::Command
+//! ```
+//!
+//! Only commands and reads count. Snapshots, commits and syncs may take any time.
+
+mod unfinished;
+mod watchdog;
+
+pub(crate) use unfinished::{Position, Unfinished};
+pub(crate) use watchdog::Watchdog;
+
+use std::fmt;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64};
+use std::sync::{OnceLock, Weak};
+
+/// The call of its state from which a replica has not returned for two seconds, and for four
+/// [time-outs](crate::Config::timeout).
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Hang {
+    /// `apply` of a typed state. If no replica can finish the command, a recovery can
+    /// [skip](crate::Copies::skip_command) it.
+    #[non_exhaustive]
+    Command {
+        /// The [index](crate::Applied::index) of the command.
+        index: u64,
+    },
+    /// `apply` of a bare [`StateMachine`](crate::StateMachine).
+    #[non_exhaustive]
+    Slot {
+        /// The slot that has the command.
+        slot: u64,
+    },
+    /// A read.
+    Read,
+    /// Another replica on the same [thread](crate::Config::thread) hangs.
+    SharedThread,
+}
+
+impl fmt::Display for Hang {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Hang::Command { index } => write!(f, "the command at index {index} does not return"),
+            Hang::Slot { slot } => write!(f, "a command in slot {slot} does not return"),
+            Hang::Read => f.write_str("a read does not return"),
+            Hang::SharedThread => f.write_str("another replica blocks the shared thread"),
+        }
+    }
+}
+
+/// The handles of a replica, as its watchdog sees them.
+pub(crate) trait Observer: Send + Sync {
+    fn show_hang(&self, hang: Option<Hang>);
+    fn is_closing(&self) -> bool;
+    /// Answers the callers that wait for the end of the replica.
+    fn fail_closing(&self, hang: Hang);
+}
+
+/// What a replica shares with its watchdog. Only the replica's thread writes the call.
+#[derive(Default)]
+pub struct Activity {
+    kind: AtomicU8,
+    slot: AtomicU64,
+    /// 0 for a bare state machine, whose commands have no index.
+    index: AtomicU64,
+    /// Tells one read from the next.
+    reads: AtomicU64,
+    /// The replica is to close, and a read has kept it from that.
+    has_blocking_read: AtomicBool,
+    observer: OnceLock<Weak<dyn Observer>>,
+    pub(crate) unfinished: Unfinished,
+}
+
+const IDLE: u8 = 0;
+const APPLY: u8 = 1;
+const READ: u8 = 2;
+
+/// Two equal samples are of the same call.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Call {
+    Apply(Position),
+    Read { number: u64 },
+}
+
+/// What the replica was doing before a nested step.
+#[must_use = "the outer call has to be resumed"]
+pub(crate) struct Outer(u8);
+
+impl Activity {
+    pub(crate) fn set_observer(&self, observer: Weak<dyn Observer>) {
+        self.observer.get_or_init(|| observer);
+    }
+
+    #[inline]
+    pub(crate) fn enter_slot(&self, slot: u64) {
+        self.slot.store(slot, Relaxed);
+        self.index.store(0, Relaxed);
+        self.kind.store(APPLY, Relaxed);
+    }
+
+    #[inline]
+    pub(crate) fn enter_command(&self, index: u64) {
+        self.index.store(index, Relaxed);
+    }
+
+    #[inline]
+    pub(crate) fn leave_slot(&self) {
+        self.kind.store(IDLE, Relaxed);
+    }
+
+    /// A read may be part of a slot.
+    #[inline]
+    pub(crate) fn enter_read(&self) -> Outer {
+        self.reads.store(self.reads.load(Relaxed).wrapping_add(1), Relaxed);
+        self.nest(READ)
+    }
+
+    /// For work of the log within a command, such as a copy of the state.
+    pub(crate) fn suspend(&self) -> Outer {
+        self.nest(IDLE)
+    }
+
+    #[inline]
+    pub(crate) fn resume(&self, Outer(kind): Outer) {
+        self.kind.store(kind, Relaxed);
+    }
+
+    pub(crate) fn has_blocking_read(&self) -> bool {
+        self.has_blocking_read.load(Relaxed)
+    }
+
+    #[inline]
+    fn nest(&self, kind: u8) -> Outer {
+        let outer = Outer(self.kind.load(Relaxed));
+        self.kind.store(kind, Relaxed);
+        outer
+    }
+
+    /// A sample may mix two calls, but then the next one differs from it.
+    fn sample(&self) -> Option<Call> {
+        let position = Position { slot: self.slot.load(Relaxed), index: self.index.load(Relaxed) };
+        match self.kind.load(Relaxed) {
+            APPLY => Some(Call::Apply(position)),
+            READ => Some(Call::Read { number: self.reads.load(Relaxed) }),
+            _ => None,
+        }
+    }
+}
+
+impl Call {
+    fn hang(self) -> Hang {
+        match self {
+            Call::Apply(Position { slot, index: 0 }) => Hang::Slot { slot },
+            Call::Apply(Position { index, .. }) => Hang::Command { index },
+            Call::Read { .. } => Hang::Read,
+        }
+    }
+}
