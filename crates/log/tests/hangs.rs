@@ -3,17 +3,19 @@
 use crate::cluster::configs;
 use crate::members::{folder, with_disks};
 use heardof_log::{Answers, Builder, Config, Copies, Entry, Error, Event, Hang, Log, RequestError};
+use heardof_log::{Embedded, Protocol, ReplicaHandle, Requests, StateMachine};
 use heardof_log::{RequestId, State, is_read_abandoned};
 use heardof_test_support::{deliberate_delay, wait_until};
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 /// Each test has its own gate.
-static GATES: [Mutex<()>; 2] = [const { Mutex::new(()) }; 2];
+static GATES: [Mutex<()>; 3] = [const { Mutex::new(()) }; 3];
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Numbers(Vec<u32>);
@@ -189,4 +191,71 @@ fn a_recovery_skips_a_command_that_no_replica_can_finish() {
     let joined = Log::<Numbers>::join(joiner, own.client_addresses[2].clone()).wait().unwrap();
     joined.propose(Command::Push(2)).wait().unwrap();
     assert_eq!([&recovered, &joined].map(numbers), [[1, 2]; 2]);
+}
+
+/// A bare state machine whose commands pass a gate.
+struct Bare;
+
+impl StateMachine for Bare {
+    fn apply(&mut self, _: &[u8], _: &mut Vec<u8>) {
+        drop(GATES[2].lock());
+    }
+
+    fn snapshot(&self, _: &mut Vec<u8>) {}
+
+    fn restore(&mut self, _: &[u8]) -> bool {
+        true
+    }
+}
+
+/// Submits one command.
+struct Submitter(Option<u8>);
+
+impl Embedded for Submitter {
+    fn begin(&mut self, _: heardof_net::Waker) {}
+
+    fn submit(&mut self, kind: Requests, replica: &mut dyn ReplicaHandle) -> bool {
+        let is_due = matches!(kind, Requests::Commands) && replica.room() > 0;
+        self.0.take_if(|_| is_due).inspect(|command| replica.submit(&[*command]));
+        false
+    }
+
+    fn ends(&self) -> bool {
+        false
+    }
+}
+
+impl Protocol for Submitter {
+    type Connection = ();
+
+    fn hear(&mut self, (): &mut (), _: &[u8], _: &mut dyn ReplicaHandle) -> Option<usize> {
+        None
+    }
+
+    fn answer(&mut self, (): &mut (), _: &[u8], _: &mut Vec<u8>) {}
+
+    fn embedded(&mut self) -> Option<&mut dyn Embedded> {
+        Some(self)
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_bare_machine_logs_the_slot_and_skips_nothing() {
+    static STOPS: AtomicBool = AtomicBool::new(false);
+    let (sender, events) = channel();
+    let builder = Builder::new(with_disks(1, &folder("hang-bare")).remove(0))
+        .stop_when(|| STOPS.load(SeqCst))
+        .on_event(move |event| _ = sender.send(event.to_string()));
+
+    let gate = close_gate(2);
+    let running = builder.clone();
+    let replica = std::thread::spawn(|| running.run(Bare, Submitter(Some(1))).is_ok());
+    wait_until("it hangs", || events.try_iter().any(|line| line.contains("event=hang slot=")));
+    STOPS.store(true, SeqCst);
+    drop(gate);
+    assert!(replica.join().unwrap());
+
+    let refusal = builder.recover_machine_with(Copies::default().skip_command(1), Bare);
+    assert!(refusal.unwrap_err().to_string().contains("only a typed state"));
 }

@@ -4,7 +4,7 @@ use crate::cluster::configs;
 use crate::members::folder;
 use heardof_log::{Answers, Builder, Commit, Config, DiskSnapshot, DiskState, Entry, Error, Log};
 use heardof_log::{OnDisk, Pending, Start, StorageError};
-use heardof_test_support::wait_until;
+use heardof_test_support::{deliberate_delay, wait_until};
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
@@ -168,4 +168,21 @@ fn a_receiver_whose_disk_hangs_blocks_no_other() -> Fallible {
 
     drop(gate);
     Ok(stalled.wait()?.read(|_| ()).wait()?)
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_long_commit_is_no_hang() -> Fallible {
+    let member = members("long-commit", 1).remove(0);
+    let log = open::<1>(&member).wait()?;
+    log.propose(()).wait()?;
+
+    let device = member.1.committed.lock();
+    let _waiting = [log.propose(()), log.propose(())];
+    deliberate_delay(Duration::from_millis(3500));
+    assert!(log.read(|_| ()).timeout(Duration::from_millis(100)).wait().is_err());
+    assert_eq!(log.status().health.hang(), None);
+
+    drop(device);
+    Ok(log.close().wait()?)
 }
