@@ -1,5 +1,5 @@
 //! Which call of its state a replica is in. The replica's thread only stores a few numbers, and a
-//! [watchdog](watchdog) in another thread samples them.
+//! [`Watchdog`] in another thread samples them.
 //!
 //! ```text
 //!   replica    enter_slot ── enter_command ── enter_command ─────────────────────── leave
