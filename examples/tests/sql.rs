@@ -1,13 +1,18 @@
 //! `heardof_log::sqlite` with any SQL as commands, and plain SQLite as the reference.
 
 mod commands;
+mod dates;
 mod earlier;
 mod generate;
 mod library;
+mod limits;
+mod migrations;
 mod ordered;
 mod random;
+mod reopened;
 mod rollbacks;
 mod storage;
+mod upkeep;
 
 use crate::database::Rusqlite;
 use heardof_log::sqlite::{Rejection, Sqlite, Tables};
@@ -34,6 +39,7 @@ impl<const IS_UPGRADED: bool> Tables for Scripts<IS_UPGRADED> {
     type Command = String;
     type Answer = Result<String, Rejection>;
     const IS_UPGRADE_COMPLETE: bool = IS_UPGRADED;
+    const MAX_STEPS: u64 = 1_000_000;
     const SCHEMA: &'static str = "
         CREATE TABLE t0 (a INTEGER PRIMARY KEY, b);
         CREATE TABLE t1 (a, b REFERENCES t0 DEFERRABLE INITIALLY DEFERRED);
@@ -41,22 +47,49 @@ impl<const IS_UPGRADED: bool> Tables for Scripts<IS_UPGRADED> {
 
     fn execute(db: &Connection, script: String, _: &Entry) -> rusqlite::Result<Self::Answer> {
         let output = run(db, &script)?;
-        let failure = |code| Err(Error::SqliteFailure(ffi::Error::new(code), None));
-        FAULT.take().map_or(Ok(Ok(output)), failure)
+        FAULT.take().map_or(Ok(Ok(output)), |code| Err(failure(code)))
     }
 }
 
-/// Executes statements that ` | ` separates, and prints their values. After `try`, any error is
-/// ignored.
+fn failure(code: i32) -> Error {
+    Error::SqliteFailure(ffi::Error::new(code), None)
+}
+
+/// Executes statements that ` | ` separates, and prints their values.
 fn run(db: &Connection, script: &str) -> rusqlite::Result<String> {
     let mut output = vec![];
     for statement in script.split(" | ") {
-        output.extend(match statement.strip_prefix("try ") {
-            Some(statement) => values(db, statement).unwrap_or_else(|_| vec!["failed".into()]),
-            None => values(db, statement)?,
-        });
+        output.extend(step(db, statement)?);
     }
     Ok(output.join(" "))
+}
+
+/// | prefix | effect |
+/// |---|---|
+/// | `try` | any error is ignored |
+/// | `columns` | prints the columns of a cached statement, and does not execute it |
+/// | `each` | rolls back to a savepoint after each row |
+/// | `fail` | returns this result code |
+/// | `forever` | repeats the statement until it fails |
+/// | `unwrap` | panics at an error |
+fn step(db: &Connection, statement: &str) -> rusqlite::Result<Vec<String>> {
+    match statement.split_once(' ') {
+        Some(("try", rest)) => Ok(step(db, rest).unwrap_or_else(|_| vec!["failed".into()])),
+        Some(("unwrap", rest)) => Ok(step(db, rest).unwrap()),
+        Some(("fail", code)) => Err(failure(code.parse().unwrap())),
+        Some(("forever", sql)) => loop {
+            db.execute_batch(sql)?;
+        },
+        Some(("columns", sql)) => {
+            Ok(db.prepare_cached(sql)?.column_names().into_iter().map(String::from).collect())
+        }
+        Some(("each", sql)) => {
+            let undo = "SAVEPOINT each_row; ROLLBACK TO each_row; RELEASE each_row";
+            let mut statement = db.prepare_cached(sql)?;
+            statement.query_map([], |_| db.execute_batch(undo).map(|()| "row".into()))?.collect()
+        }
+        _ => values(db, statement),
+    }
 }
 
 fn values(db: &Connection, sql: &str) -> rusqlite::Result<Vec<String>> {
@@ -94,8 +127,26 @@ fn open() -> (TempDir, Database) {
     (directory, database)
 }
 
+/// Commits and closes a database, edits its file, and opens it again.
+fn reopen(directory: &TempDir, mut database: Database, edit: impl FnOnce(&mut [u8])) -> Database {
+    commit(&mut database).unwrap();
+    drop(database);
+
+    let path = directory.path().join("state.0");
+    let mut file = std::fs::read(&path).unwrap();
+    edit(&mut file);
+    std::fs::write(path, file).unwrap();
+    Database::open(directory.path()).unwrap()
+}
+
 fn apply(database: &mut Database, script: &str) -> Result<String, Rejection> {
     database.apply(script.into(), &ENTRY).unwrap_or_else(|error| panic!("{script}: {error}"))
+}
+
+/// Executes a command that release 0.1.3 may have executed, too.
+fn apply_unstamped(database: &mut Database, script: &str) -> Result<String, Rejection> {
+    let answer = database.apply_stamped(script.into(), &ENTRY, None);
+    answer.unwrap_or_else(|error| panic!("{script}: {error}"))
 }
 
 fn commit(database: &mut Database) -> Result<(), StorageError> {

@@ -13,13 +13,20 @@
 
 #[doc(hidden)]
 pub mod binding;
+mod connection;
 mod contents;
 mod copy;
+mod dates;
 mod error;
 mod files;
 mod functions;
 mod guard;
+mod integrity;
+mod migration;
+mod rules;
 mod session;
+mod temporary;
+mod vacuum;
 
 #[doc(inline)]
 pub use crate::__sqlite_driver as driver;
@@ -29,6 +36,7 @@ pub use error::Rejection;
 use crate::{Answers, Commit, DiskSnapshot, DiskState, Entry, StorageError};
 use binding::{Access, Handle};
 use files::Directory;
+use rules::Rules;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use session::Session;
@@ -61,8 +69,12 @@ pub trait Tables: 'static {
     /// SQL, so rejecting `random()` could lose a command that it has acknowledged. Such a command
     /// stops the replica instead, until this is `true`. Set it once all replicas run the adapter.
     const IS_UPGRADE_COMPLETE: bool = false;
+    /// A command that takes more steps of SQLite's virtual machine is rejected with the code
+    /// `SQLITE_INTERRUPT`. Copying a row takes about 20 steps. Each command carries the limit of
+    /// its proposer, so a new program may change it. It is kept between 10⁵ and 4 × 10¹².
+    const MAX_STEPS: u64 = 1_000_000_000;
 
-    /// Executes a command on a `rusqlite::Connection`. It may be called again after a rollback, so
+    /// Executes a command on a `rusqlite::Connection`. It may be undone and called again, so
     /// it must have no other effect. It must not configure the connection.
     ///
     /// # Errors
@@ -81,6 +93,8 @@ pub struct Sqlite<T: Tables> {
     /// For [reads](crate::Log::read).
     pub connection: ReadOnly<T::Driver>,
     layout: u64,
+    /// What this replica's commands carry.
+    stamp: u64,
     /// Its lock is released after the connection is closed.
     directory: Directory,
 }
@@ -105,19 +119,47 @@ impl<T: Tables> Sqlite<T> {
     pub fn open(directory: &Path) -> Result<Sqlite<T>, StorageError> {
         let directory = Directory::open(directory)?;
         let layout = contents::layout(T::Driver::open)?;
+        let stamp = rules::stamp(contents::build(T::Driver::open)?, T::MAX_STEPS);
         let mut session =
             Session::open(T::Driver::open, &directory.database(), T::IS_UPGRADE_COMPLETE)?;
 
         session.create(T::SCHEMA)?;
         directory.remove_old_generations()?;
-        Ok(Sqlite { connection: ReadOnly { session, driver: PhantomData }, layout, directory })
+
+        let connection = ReadOnly { session, driver: PhantomData };
+        let mut database = Sqlite { connection, layout, stamp, directory };
+        if database.directory.is_vacuum_due() {
+            database.vacuum()?;
+        }
+        Ok(database)
+    }
+
+    /// No batch is open.
+    fn vacuum(&mut self) -> Result<(), StorageError> {
+        let path = self.directory.database();
+        match vacuum::compact(T::Driver::open, &path, self.directory.path()) {
+            Ok(file) => self.replace(file)?,
+            // The database is as it was, so the replica goes on.
+            Err(error) => {
+                let event = "vacuum_failed";
+                tracing::warn!(target: "heardof_log", event, "{event} {path:?}: {}", error.message);
+            }
+        }
+        Ok(self.directory.end_vacuum()?)
+    }
+
+    fn replace(&mut self, file: NamedTempFile) -> Result<(), StorageError> {
+        self.directory.install(file)?;
+        self.connection.session =
+            Session::open(T::Driver::open, &self.directory.database(), T::IS_UPGRADE_COMPLETE)?;
+        Ok(self.directory.remove_old_generations()?)
     }
 
     /// A connection that keeps seeing the last commit.
     fn freeze(&self) -> Result<Box<dyn Handle>, StorageError> {
         let reader = T::Driver::open(&self.directory.database(), Access::Read)?;
         // A read transaction begins with its first read.
-        reader.script("BEGIN; SELECT count(*) FROM log_index")?;
+        reader.script("PRAGMA temp_store = MEMORY; BEGIN; SELECT count(*) FROM log_index")?;
         Ok(reader)
     }
 }
@@ -130,20 +172,40 @@ impl<T: Tables> DiskState for Sqlite<T> {
     const RETIRED_FIELDS: &'static [&'static str] = T::RETIRED_FIELDS;
     const ANSWERS: Answers<T::Answer> = T::ANSWERS;
 
-    fn apply(&mut self, command: T::Command, &entry: &Entry) -> Result<T::Answer, StorageError> {
+    fn apply(&mut self, command: T::Command, entry: &Entry) -> Result<T::Answer, StorageError> {
+        self.apply_stamped(command, entry, Some(self.stamp))
+    }
+
+    fn stamp(&self) -> Option<u64> {
+        Some(self.stamp)
+    }
+
+    fn apply_stamped(
+        &mut self,
+        command: T::Command,
+        &entry: &Entry,
+        stamp: Option<u64>,
+    ) -> Result<T::Answer, StorageError> {
+        let rules = Rules::of(stamp, self.stamp)?;
         let execute = move |handle: &dyn Handle| {
             let answer = T::execute(connection::<T::Driver>(handle), command.clone(), &entry);
             Ok(Box::new(answer.map_err(T::Driver::error)?) as Box<dyn Any>)
         };
 
-        Ok(match self.connection.session.apply(entry.time, Box::new(execute))? {
+        Ok(match self.connection.session.apply(entry.time, rules, Box::new(execute))? {
             Ok(answer) => *answer.downcast().expect("it is the answer of this command"),
             Err(rejection) => rejection.into(),
         })
     }
 
     fn commit(&mut self, commit: &Commit) -> Result<(), StorageError> {
-        Ok(self.connection.session.commit(commit)?)
+        let wants_vacuum = self.connection.session.wants_vacuum();
+        if wants_vacuum {
+            self.directory.schedule_vacuum()?;
+        }
+
+        self.connection.session.commit(commit)?;
+        if wants_vacuum { self.vacuum() } else { Ok(()) }
     }
 
     fn sync(&mut self) -> Result<u64, StorageError> {
@@ -161,7 +223,7 @@ impl<T: Tables> DiskState for Sqlite<T> {
 
     fn contents(&self) -> Result<Option<DiskSnapshot>, StorageError> {
         let reader = self.freeze()?;
-        Ok(Some(Box::new(move |out| contents::write(&*reader, out))))
+        Ok(Some(Box::new(move |out| Ok(contents::write(&*reader, out)?))))
     }
 
     fn layout(&self) -> u64 {
@@ -179,11 +241,7 @@ impl<T: Tables> DiskState for Sqlite<T> {
     fn install(&mut self, Incoming(file): Incoming) -> Result<(), StorageError> {
         // Earlier releases have sent and backed up databases without checking them.
         copy::verify(T::Driver::open, file.path())?;
-
-        self.directory.install(file)?;
-        self.connection.session =
-            Session::open(T::Driver::open, &self.directory.database(), T::IS_UPGRADE_COMPLETE)?;
-        Ok(self.directory.remove_old_generations()?)
+        self.replace(file)
     }
 }
 

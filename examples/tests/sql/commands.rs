@@ -1,6 +1,6 @@
 //! What single commands and reads may do.
 
-use super::{Database, apply, commit, dump, open, run};
+use super::{Database, apply, apply_unstamped, commit, dump, open, reopen, run};
 
 /// A part of the message, and the command.
 const REJECTED: &str = "
@@ -18,7 +18,8 @@ one transaction: COMMIT
 one transaction: ROLLBACK
 one transaction: BEGIN
 no such savepoint: RELEASE left_open
-within a transaction: VACUUM
+use PRAGMA heardof_vacuum: VACUUM
+statements in progress: each INSERT INTO t0 (b) VALUES (1), (2) RETURNING a
 syntax error: SELEC 1
 mismatch: INSERT INTO t0 VALUES ('a', 1)
 overflow: SELECT abs(-9223372036854775808)
@@ -33,7 +34,7 @@ not replicated: CREATE TRIGGER temp.g DELETE ON t0 BEGIN SELECT 1; END
 not replicated: ATTACH ':memory:' AS other
 not replicated: DETACH gate
 not replicated: PRAGMA recursive_triggers = ON
-not replicated: PRAGMA foreign_keys = OFF
+FOREIGN KEY: PRAGMA foreign_keys = OFF | INSERT INTO t1 VALUES (1, -7)
 not replicated: PRAGMA optimize
 not replicated: SELECT * FROM pragma_page_count
 not replicated: CREATE VIRTUAL TABLE c USING dbstat
@@ -144,6 +145,78 @@ fn reads_cannot_write_but_need_not_be_deterministic() {
         assert_eq!(run(&database.connection, query).unwrap(), "2 integer 1 1");
         commit(&mut database).unwrap();
     }
+}
+
+/// The past of a connection, and a command. `read` marks a read.
+#[test]
+fn a_command_does_not_depend_on_the_past_of_the_connection() {
+    const SEARCH: &str = "CREATE VIRTUAL TABLE f USING fts5 (a) | INSERT INTO f VALUES ('x')";
+    const MERGES: &str =
+        "CREATE VIRTUAL TABLE f USING fts4 (a) | INSERT INTO f (f) VALUES ('automerge=2')";
+    const TERMS: &str = "WITH n(k) AS (VALUES (1) UNION SELECT k + 1 FROM n LIMIT 20)
+        INSERT INTO f SELECT printf('%d%.2000c', k, 'x') FROM n";
+    let many_terms = [&[MERGES][..], &[TERMS; 20]].concat();
+
+    let cases: [(&[&str], &str); 10] = [
+        (&["SELECT * FROM t0", "ALTER TABLE t0 ADD c"], "columns SELECT * FROM t0"),
+        (&["read SELECT * FROM t0", "ALTER TABLE t0 ADD c"], "columns SELECT * FROM t0"),
+        (&["SELECT * FROM t0"], "ALTER TABLE t0 ADD c | columns SELECT * FROM t0"),
+        (&["read SELECT * FROM log_index"], "columns SELECT * FROM log_index"),
+        (&["INSERT INTO t0 VALUES (2, 2)", "CREATE TABLE c (a)"], "each SELECT * FROM t0"),
+        (
+            &["columns PRAGMA defer_foreign_keys = 1"],
+            "columns PRAGMA defer_foreign_keys = 1 | PRAGMA defer_foreign_keys",
+        ),
+        (
+            &[
+                "CREATE TABLE f_content (a) | CREATE VIRTUAL TABLE f USING fts5 (a, content=f_content) \
+                | DROP TABLE f",
+            ],
+            "INSERT INTO f_content VALUES (1)",
+        ),
+        (
+            &[
+                SEARCH,
+                "INSERT INTO f (f, rank) VALUES ('rank', 'bm25(9)') | SELECT rank FROM f('x') | SELEC",
+            ],
+            "SELECT rank FROM f('x')",
+        ),
+        (&many_terms, "DROP TABLE f"),
+        (&many_terms, "SELECT count(*) FROM f_segments"),
+    ];
+    for (past, script) in cases {
+        let (_directory, mut kept) = open();
+        let (directory, mut reopened) = open();
+        for event in past {
+            if let Some(query) = event.strip_prefix("read ") {
+                run(&kept.connection, query).unwrap();
+            } else {
+                assert_eq!(apply(&mut kept, event), apply(&mut reopened, event), "{event}");
+                reopened = reopen(&directory, reopened, |_| ());
+            }
+        }
+
+        assert_eq!(apply(&mut kept, script), apply(&mut reopened, script), "{script}");
+        commit(&mut kept).unwrap();
+    }
+}
+
+#[test]
+fn a_command_that_0_1_3_may_execute_has_the_outcome_of_that_release() {
+    let (_directory, mut database) = open();
+    for pragma in
+        ["foreign_keys = OFF", "legacy_alter_table = ON", "heardof_vacuum", "foreign_key_check"]
+    {
+        let script = format!("PRAGMA {pragma}");
+        apply(&mut database, &script).unwrap();
+
+        let name = pragma.split(' ').next().unwrap();
+        let rejection = apply_unstamped(&mut database, &script).unwrap_err();
+        assert_eq!(rejection.message, format!("PRAGMA {name} is not replicated"));
+    }
+
+    let rejection = apply_unstamped(&mut database, "VACUUM").unwrap_err();
+    assert_eq!(rejection.message, "cannot VACUUM from within a transaction");
 }
 
 /// A new release of SQLite may add such a function.

@@ -36,11 +36,20 @@ fn the_database_journal_and_backup_of_0_1_2_open() {
         // The earlier example has acknowledged such commands.
         let directory = sample.join(name).join("sqlite");
         for script in ["SELECT date()", "try SELECT random()", "CREATE TEMP TABLE t (a)"] {
-            let result = Sqlite::<Scripts>::open(&directory).unwrap().apply(script.into(), &ENTRY);
+            let result = Sqlite::<Scripts>::open(&directory).unwrap().apply_stamped(
+                script.into(),
+                &ENTRY,
+                None,
+            );
             assert!(result.unwrap_err().to_string().contains("IS_UPGRADE_COMPLETE"), "{script}");
 
             let mut upgraded = Sqlite::<Scripts<true>>::open(&directory).unwrap();
-            assert!(upgraded.apply(script.into(), &ENTRY).is_ok(), "{script}");
+            assert!(upgraded.apply_stamped(script.into(), &ENTRY, None).is_ok(), "{script}");
+            drop(upgraded);
+
+            // It cannot have executed a command with a stamp.
+            let mut database = Sqlite::<Scripts>::open(&directory).unwrap();
+            assert!(database.apply(script.into(), &ENTRY).is_ok(), "{script}");
         }
     }
 }

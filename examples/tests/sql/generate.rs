@@ -46,15 +46,70 @@ column = a / b
 few = 0 / 1 / 2
 value = 1 / 2 / 3 / 4 / 5 / 6 / 7 / 8 / NULL";
 
+/// What plain SQLite executes differently, or what can depend on the past of a connection.
+const EXTENSION: &str = "
+extended = <command> / <command> / <cached> / <cached> | <cached> / <search> / <search> | <search>
+extended = <search> | <step> / <step> | <cached> / <change> / <cached> | <change> | <cached>
+extended = SAVEPOINT s | <any> | ROLLBACK TO s | <any> / <any> | <any> | <any> / <any> | SELEC
+any = <step> / <cached> / <search> / <search> / <change>
+read = <query> / <cached> / <cached> / <match> / <match> / <local> / columns <local> / <any>
+cached = columns SELECT * FROM <table> / try columns SELECT * FROM <table> / SELECT * FROM <table>
+cached = try columns SELECT * FROM v / try columns <local> / try columns SELECT * FROM f<few>
+cached = each SELECT * FROM <table> / try columns PRAGMA defer_foreign_keys = ON
+cached = PRAGMA defer_foreign_keys / SELECT name FROM pragma_table_xinfo('<table>')
+local = SELECT count(*) FROM log_index / SELECT count(*) FROM dbstat / PRAGMA page_count
+change = <alter> / <alter> / <generated> / <generated> / <virtual> / <virtual> / <virtual>
+change = DROP TABLE IF EXISTS f<few> / ALTER TABLE f<few> RENAME TO f<few> / <rebuild>
+change = CREATE TABLE IF NOT EXISTS f<few>_content (a, b) / DROP TABLE IF EXISTS f<few>_content
+change = CREATE TRIGGER g<few> AFTER INSERT ON <table> BEGIN INSERT INTO f<few> (a) VALUES (<text>); END
+change = PRAGMA heardof_vacuum / try DROP TABLE t2 | <t2> / try DROP TABLE t3 | <t3>
+generated = ALTER TABLE <table> ADD c <type> AS (<formula>) / ALTER TABLE <table> DROP c
+generated = CREATE INDEX i<few> ON <table> (c) / CREATE INDEX i<few> ON <table> (a) WHERE b = \"c\"
+generated = try DROP TABLE t3 | CREATE TABLE t3 (a, b, c <type> AS (<formula>) STORED)
+formula = a + b / date(2451545 + b) / json(iif(b = 3, '', b)) / abs(-9223372036854775807 - b % 2)
+type =  / TEXT / INTEGER / NOT NULL
+rebuild = PRAGMA foreign_keys = OFF | CREATE TABLE x <columns> | <copy> | DROP TABLE t2 | <rename>
+copy = INSERT OR IGNORE INTO x (a, b) SELECT a, b FROM t2
+rename = ALTER TABLE x RENAME TO t2 / PRAGMA legacy_alter_table = ON | ALTER TABLE x RENAME TO t2
+virtual = CREATE VIRTUAL TABLE f<few> USING <module>
+module = fts5 (a, b) / fts5 (a, b, <content>) / fts4 (a, b) / fts4 (a, b, <content>) / fts3 (a, b)
+module = fts5 (a, b, detail=none, prefix=1) / rtree (id, a, b) / fts5vocab (f<few>, row)
+content = content='' / content=<table> / content=f<few>_content
+search = <index> / <index> / <index> / try <index> / <match> / try <match> / try <tune>
+index = INSERT <or> INTO f<few> (rowid, a, b) VALUES (<value>, <text>, <text>)
+index = INSERT INTO f<few> (a, b) VALUES (<text>, <text>), (<value>, 8)
+index = UPDATE <or> f<few> SET a = <text> WHERE rowid = <value> / DELETE FROM f<few> WHERE rowid > <value>
+index = INSERT INTO f<few>_content VALUES (<text>, <text>)
+match = SELECT rowid FROM f<few>('<word>') LIMIT 9 / SELECT rowid, * FROM f<few> LIMIT 3
+match = SELECT rowid FROM f<few> WHERE a MATCH '<word>' / each SELECT * FROM f<few> LIMIT 3
+match = SELECT rank FROM f<few>('<word>') LIMIT 2 / SELECT count(*) FROM f<few>_<shadow>
+shadow = data / idx / segdir / segments / node / config
+tune = INSERT INTO f0 (f0) VALUES ('<order>') / INSERT INTO f1 (f1) VALUES ('<order>')
+tune = INSERT INTO f0 (f0, rank) VALUES (<option>) / INSERT INTO f1 (f1, rowid, a) VALUES ('delete', <value>, <text>)
+order = optimize / rebuild / integrity-check / automerge=2 / merge=4,2 / delete-all
+option = 'pgsz', 64 / 'automerge', 2 / 'secure-delete', 1 / 'rank', 'bm25(<few>)' / 'merge', 4
+text = '<word>' / '<word> <word>' / <value> / printf('%.5000c %.5000c <word>', '<few>', 'x')
+word = ant / bee / cat / dog";
+
 pub fn command(random: &mut Random) -> String {
     expand("<command>", random)
+}
+
+/// Also with virtual tables, generated columns and cached statements.
+pub fn extended_command(random: &mut Random) -> String {
+    expand("<extended>", random)
+}
+
+pub fn read(random: &mut Random) -> String {
+    expand("<read>", random)
 }
 
 fn expand(text: &str, random: &mut Random) -> String {
     let Some((before, rest)) = text.split_once('<') else { return text.into() };
     let (symbol, after) = rest.split_once('>').unwrap();
 
-    let rules = GRAMMAR.lines().filter_map(|line| line.strip_prefix(symbol)?.strip_prefix(" = "));
+    let lines = GRAMMAR.lines().chain(EXTENSION.lines());
+    let rules = lines.filter_map(|line| line.strip_prefix(symbol)?.strip_prefix(" = "));
     let chosen = random.pick(&rules.flat_map(|rule| rule.split(" / ")).collect::<Vec<_>>());
     format!("{before}{}{}", expand(chosen, random), expand(after, random))
 }

@@ -77,7 +77,7 @@ impl Plain {
     }
 }
 
-fn seeds() -> impl Iterator<Item = u64> {
+pub fn seeds() -> impl Iterator<Item = u64> {
     (setting("SQL_SEED", 0) as u64..).take(setting("SQL_SEEDS", 1))
 }
 

@@ -1,6 +1,8 @@
 //! Errors and damage that only one replica has.
 
-use super::{Database, ENTRY, FAULT, apply, bytes, commit, contents, dump, install, open, run};
+use super::{
+    Database, ENTRY, FAULT, apply, bytes, commit, contents, dump, install, open, reopen, run,
+};
 use heardof_log::{Damaged, DiskState};
 use rusqlite::ffi;
 use std::collections::BTreeSet;
@@ -21,6 +23,93 @@ fn an_error_of_the_storage_is_no_answer_and_nothing_is_committed_after_it() {
         assert!(database.apply(FILL.into(), &ENTRY).is_err(), "{code}");
         assert!(run(&database.connection, "SELECT a FROM t0").is_err(), "{code}");
         assert!(commit(&mut database).is_err(), "{code}");
+    }
+}
+
+#[test]
+fn every_result_code_rejects_the_command_or_stops_the_replica() {
+    use ffi::{SQLITE_CANTOPEN, SQLITE_INTERRUPT, SQLITE_IOERR, SQLITE_NOLFS, SQLITE_NOMEM};
+    use ffi::{SQLITE_NOTADB, SQLITE_PERM, SQLITE_PROTOCOL};
+    const OF_FILES: [i32; 5] =
+        [SQLITE_CANTOPEN, SQLITE_IOERR, SQLITE_NOLFS, SQLITE_NOTADB, SQLITE_PERM];
+    const OTHERS: [i32; 5] = [
+        SQLITE_INTERRUPT,
+        SQLITE_PROTOCOL,
+        ffi::SQLITE_BUSY_SNAPSHOT,
+        ffi::SQLITE_READONLY_DBMOVED,
+        99,
+    ];
+
+    // The outcome of `SQLITE_NOMEM` depends on the memory of this machine.
+    let (_directory, mut database) = open();
+    let is_local = |code: &i32| OF_FILES.contains(code) || OTHERS.contains(code);
+    for code in (1..=28).chain([100, 101]).filter(|code| !is_local(code) && *code != SQLITE_NOMEM) {
+        let script = format!("DELETE FROM t0 | fail {code}");
+        assert_eq!(apply(&mut database, &script).unwrap_err().code, code);
+        assert_eq!(run(&database.connection, "SELECT a FROM t0").unwrap(), "1");
+    }
+
+    for code in OF_FILES.into_iter().chain(OTHERS) {
+        let (_directory, mut database) = open();
+        assert!(database.apply(format!("fail {code}"), &ENTRY).is_err(), "{code}");
+    }
+}
+
+#[test]
+fn damage_that_a_command_meets_each_time_is_no_answer() {
+    let (directory, mut database) = open();
+    apply(&mut database, FILL).unwrap();
+    let mut database = reopen(&directory, database, |file| file[15 * PAGE_BYTES..][..9].fill(0));
+
+    let result = database.apply("SELECT count(b) FROM t0".into(), &ENTRY);
+    assert!(result.unwrap_err().is::<Damaged>());
+}
+
+#[test]
+fn a_used_page_in_the_free_list_is_damage() {
+    // The second column makes the check of the rows fail on all replicas.
+    for column in ["c", "c TEXT AS (json(b))"] {
+        let (directory, mut database) = open();
+        let spare = "INSERT INTO t1 (a) VALUES (zeroblob(20000)) | DELETE FROM t1";
+        apply(&mut database, &format!("{FILL} | {spare} | ALTER TABLE t0 ADD {column}")).unwrap();
+        let page = run(&database.connection, "SELECT max(pageno) FROM dbstat WHERE name = 't0'");
+        let page: u32 = page.unwrap().parse().unwrap();
+
+        let database = reopen(&directory, database, |file| {
+            let trunk = u32::from_be_bytes(*file[32..].first_chunk().unwrap()) as usize;
+            file[(trunk - 1) * PAGE_BYTES + 8..][..4].copy_from_slice(&page.to_be_bytes());
+        });
+        assert!(contents(&database).unwrap_err().is::<Damaged>());
+        assert!(bytes(database.snapshot().unwrap()).unwrap_err().is::<Damaged>());
+    }
+}
+
+#[test]
+fn a_changed_byte_in_a_full_text_index_is_found() {
+    for (module, has_own_content) in [
+        ("fts5 (b)", true),
+        ("fts4 (b)", true),
+        ("fts3 (b)", true),
+        ("fts5 (b, content='')", false),
+        ("fts5 (b, content=t0)", false),
+        ("fts4 (b, content='')", false),
+    ] {
+        let (directory, mut database) = open();
+        apply(&mut database, &format!("CREATE VIRTUAL TABLE f USING {module}")).unwrap();
+        apply(&mut database, "INSERT INTO f (rowid, b) VALUES (1, 'WALRUS')").unwrap();
+        commit(&mut database).unwrap();
+        let sound = contents(&database).unwrap();
+
+        // Only the index has the word in lower case.
+        let database = reopen(&directory, database, |file| {
+            file[file.windows(6).position(|word| word == b"walrus").unwrap()] ^= 1;
+        });
+        if has_own_content {
+            assert!(contents(&database).unwrap_err().is::<Damaged>(), "{module}");
+            assert!(bytes(database.snapshot().unwrap()).unwrap_err().is::<Damaged>(), "{module}");
+        } else {
+            assert_ne!(contents(&database).unwrap(), sound, "{module}");
+        }
     }
 }
 

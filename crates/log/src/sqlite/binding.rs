@@ -5,6 +5,7 @@
 
 pub use super::error::SqlError;
 pub use super::guard::{Action, Guard, Verdict};
+pub use super::rules::STEPS_PER_TICK;
 
 use std::any::Any;
 use std::borrow::Cow;
@@ -37,7 +38,11 @@ pub trait Handle: Any + Send {
     fn script(&self, sql: &str) -> SqlResult;
     /// Executes one cached statement.
     fn query(&self, sql: &str, parameters: &[Value], take: &mut TakeRow<'_>) -> SqlResult;
+    /// Empties the cache of statements.
+    fn forget_statements(&self);
     fn is_in_transaction(&self) -> bool;
+    /// Makes each use of a view an error.
+    fn disable_views(&self) -> SqlResult;
     /// Unlike the pragma, this works in a transaction.
     fn enforce_foreign_keys(&self, is_on: bool) -> SqlResult;
     /// Defines or replaces a scalar function. Only a pure one is allowed in an index.
@@ -97,6 +102,17 @@ impl dyn Handle {
     pub(super) fn value(&self, sql: &str, parameters: &[Value]) -> SqlResult<Value> {
         Ok(self.rows(sql, parameters)?.into_iter().flatten().next().unwrap_or(Value::Null))
     }
+
+    /// Whether SQLite has this major and minor version, or a later one.
+    pub(super) fn is_at_least(&self, minimum: [u32; 2]) -> SqlResult<bool> {
+        let version = self.value("SELECT sqlite_version()", &[])?;
+        Ok(version.text().split('.').map_while(|number| number.parse::<u32>().ok()).ge(minimum))
+    }
+}
+
+/// A name as an identifier of SQL.
+pub(super) fn quote(name: &str) -> String {
+    format!("\"{}\"", name.replace('"', "\"\""))
 }
 
 /// Defines a [`Driver`](crate::sqlite::Driver) for the program's own `rusqlite`:
@@ -122,8 +138,8 @@ macro_rules! __sqlite_driver {
             use ::rusqlite::{Error, OpenFlags, ffi, params_from_iter};
             use ::std::{path::Path, sync::Arc};
             use $crate::sqlite::binding::{
-                Access, Action, Function, Guard, Handle, SqlError, SqlResult, TakeRow, Value,
-                Verdict,
+                Access, Action, Function, Guard, Handle, STEPS_PER_TICK, SqlError, SqlResult,
+                TakeRow, Value, Verdict,
             };
 
             const PAGES_PER_STEP: i32 = 256;
@@ -174,6 +190,15 @@ macro_rules! __sqlite_driver {
                     Ok(())
                 }
 
+                fn forget_statements(&self) {
+                    self.0.flush_prepared_statement_cache();
+                }
+
+                fn disable_views(&self) -> SqlResult {
+                    let option = DbConfig::SQLITE_DBCONFIG_ENABLE_VIEW;
+                    self.0.set_db_config(option, false).map(drop).map_err(convert)
+                }
+
                 fn is_in_transaction(&self) -> bool {
                     !self.0.is_autocommit()
                 }
@@ -188,8 +213,13 @@ macro_rules! __sqlite_driver {
                     flags.set(FunctionFlags::SQLITE_DETERMINISTIC, is_pure);
 
                     let defined = self.0.create_scalar_function(name, arity, flags, move |call| {
-                        let arguments = (0..call.len()).map(|k| import(call.get_raw(k)));
-                        f(&arguments.collect::<Vec<_>>()).map(export).map_err(|error| {
+                        let argument = |k| import(call.get_raw(k));
+                        let result = match call.len() {
+                            1 => f(&[argument(0)]),
+                            2 => f(&[argument(0), argument(1)]),
+                            count => f(&(0..count).map(argument).collect::<Vec<_>>()),
+                        };
+                        result.map(export).map_err(|error| {
                             // A message replaces the code by `SQLITE_ERROR`.
                             let message = error.is_deterministic().then_some(error.message);
                             Error::SqliteFailure(ffi::Error::new(error.code), message)
@@ -241,7 +271,14 @@ macro_rules! __sqlite_driver {
                 }))?;
 
                 let guard = shared.clone();
-                let trace = move |_: TraceEvent<'_>| guard.on_statement();
+                db.progress_handler(STEPS_PER_TICK.into(), Some(move || guard.on_tick()))?;
+
+                let guard = shared.clone();
+                let trace = move |event: TraceEvent<'_>| {
+                    if let TraceEvent::Stmt(_, sql) = event {
+                        guard.on_statement(sql);
+                    }
+                };
                 db.trace_v2(TraceEventCodes::SQLITE_TRACE_STMT, Some(trace))?;
 
                 let guard = shared.clone();
@@ -270,16 +307,16 @@ macro_rules! __sqlite_driver {
                     A::Update { table_name, .. } => Action::Update(table_name),
                     A::Delete { table_name } => Action::Delete(table_name),
                     A::Insert { table_name }
-                    | A::AlterTable { table_name, .. }
-                    | A::CreateIndex { table_name, .. }
                     | A::CreateTable { table_name }
+                    | A::CreateView { view_name: table_name } => Action::Write(table_name),
+                    A::AlterTable { table_name, .. } => Action::Alter(table_name),
+                    A::DropTable { table_name } => Action::Drop(table_name),
+                    A::CreateIndex { table_name, .. }
                     | A::CreateTrigger { table_name, .. }
-                    | A::CreateView { view_name: table_name }
                     | A::DropIndex { table_name, .. }
-                    | A::DropTable { table_name }
                     | A::DropTrigger { table_name, .. }
                     | A::DropView { view_name: table_name }
-                    | A::DropVtable { table_name, .. } => Action::Write(table_name),
+                    | A::DropVtable { table_name, .. } => Action::Redefine(table_name),
                     A::CreateVtable { module_name, .. } => Action::UseModule(module_name),
                     A::Pragma { pragma_name, pragma_value } => {
                         Action::Pragma(pragma_name, pragma_value)

@@ -2,8 +2,8 @@
 //! byte is sent, and again before it is installed.
 
 use super::binding::{Access, Handle, Open, SqlError, SqlResult};
-use super::contents::check_integrity;
 use super::error::FULL;
+use super::integrity;
 use crate::DiskSnapshot;
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
@@ -31,7 +31,7 @@ pub(super) fn snapshot(open: Open, reader: Box<dyn Handle>, directory: PathBuf) 
 pub(super) fn verify(open: Open, path: &Path) -> SqlResult {
     // A read-only connection would leave its write-ahead log behind.
     let db = open(path, Access::Write)?;
-    check_integrity(&*db)?;
+    integrity::check(&*db)?;
 
     // An empty file passes that check.
     db.script("SELECT 1 FROM log_index, log_records")
@@ -41,15 +41,18 @@ fn copy(reader: &dyn Handle, directory: &Path) -> SqlResult<NamedTempFile> {
     let file = NamedTempFile::new_in(directory)?;
     let page_bytes = reader.value("PRAGMA page_size", &[])?.unsigned();
 
-    reader.copy(file.path(), &|pages| {
-        let needed = pages * page_bytes + SPARE_BYTES;
-        let Some(free) = free_bytes(directory).filter(|free| *free < needed) else { return Ok(()) };
-
-        let place = directory.display();
-        let message = format!("a copy needs {needed} bytes in {place}, and {free} are free");
-        Err(SqlError::new(FULL, message))
-    })?;
+    reader.copy(file.path(), &|pages| check_space(directory, pages * page_bytes))?;
     Ok(file)
+}
+
+/// Fails unless a copy of this size leaves enough space.
+pub(super) fn check_space(directory: &Path, bytes: u64) -> SqlResult {
+    let needed = bytes + SPARE_BYTES;
+    let Some(free) = free_bytes(directory).filter(|free| *free < needed) else { return Ok(()) };
+
+    let place = directory.display();
+    let message = format!("a copy needs {needed} bytes in {place}, and {free} are free");
+    Err(SqlError::new(FULL, message))
 }
 
 /// `None` if the file system does not report its size.

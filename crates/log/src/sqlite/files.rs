@@ -1,13 +1,17 @@
 //! The directory of a database.
 //!
 //! The database is `state.N`. A snapshot of another replica is installed as `state.N+1`: under the
-//! same name it could meet the write-ahead log of the old database.
+//! same name it could meet the write-ahead log of the old database. So is a compacted copy. The
+//! empty file `vacuum` says that one is due.
 
 use crate::StorageError;
+use heardof_net::files::create_directory;
 use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
+
+const VACUUM: &str = "vacuum";
 
 pub(super) struct Directory {
     /// It is absolute, so SQLite does not take it for a URI.
@@ -25,9 +29,9 @@ impl Directory {
     fn lock(path: &Path) -> io::Result<Directory> {
         let path = std::path::absolute(path)?;
         let missing = path.ancestors().take_while(|each| !each.exists()).count();
-        fs::create_dir_all(&path)?;
+        create_directory(&path, |_| Ok(()))?;
 
-        let lock = File::create(path.join("lock"))?;
+        let lock = private().create(true).open(path.join("lock"))?;
         lock.try_lock().map_err(|error| match error {
             TryLockError::WouldBlock => io::Error::other("another process uses it"),
             TryLockError::Error(error) => error,
@@ -46,7 +50,31 @@ impl Directory {
         }
 
         let generation = names.iter().filter_map(|name| generation(name)).max().unwrap_or(0);
-        Ok(Directory { path, generation, lock })
+        let directory = Directory { path, generation, lock };
+
+        // SQLite gives its other files the permissions of the database. Closing a file that exists
+        // would release the locks that a connection of this process has on it.
+        if !directory.database().exists() {
+            private().create_new(true).open(directory.database())?;
+        }
+        for name in names.iter().filter(|name| name.starts_with("state.")) {
+            restrict(&directory.path.join(name));
+        }
+        Ok(directory)
+    }
+
+    /// Remembers across a crash that the database is to be compacted.
+    pub(super) fn schedule_vacuum(&self) -> io::Result<()> {
+        private().create(true).open(self.path.join(VACUUM))?;
+        File::open(&self.path)?.sync_all()
+    }
+
+    pub(super) fn is_vacuum_due(&self) -> bool {
+        self.path.join(VACUUM).exists()
+    }
+
+    pub(super) fn end_vacuum(&self) -> io::Result<()> {
+        fs::remove_file(self.path.join(VACUUM))
     }
 
     pub(super) fn path(&self) -> &Path {
@@ -88,6 +116,24 @@ impl Drop for Directory {
         let _ = self.lock.unlock();
     }
 }
+
+/// The options for a file that only its owner can read.
+fn private() -> fs::OpenOptions {
+    let mut options = File::options();
+    options.write(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options
+}
+
+/// Earlier releases let everybody read the database. Some file systems have no permissions.
+#[cfg(unix)]
+fn restrict(path: &Path) {
+    let _ = fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o600));
+}
+
+#[cfg(not(unix))]
+fn restrict(_: &Path) {}
 
 fn generation(name: &str) -> Option<u64> {
     name.strip_prefix("state.")?.parse().ok()

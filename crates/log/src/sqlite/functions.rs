@@ -5,10 +5,27 @@
 //! rows. A second connection evaluates the original functions.
 
 use super::binding::{Access, Handle, Open, SqlError, SqlResult, Value};
+use super::dates;
 use super::error::ERROR;
 use super::guard::{Guard, Mode, is_among};
 use crate::environment::lock;
 use std::sync::{Arc, Mutex};
+
+/// What SQLite assumes of `CURRENT_TIMESTAMP`. Its own function is constant in a statement and yet
+/// not allowed in an index. A replacement can have only one of these properties.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Clock {
+    /// It is computed for each row, and refused in an index.
+    Volatile,
+    /// It is computed once for a statement.
+    Constant,
+}
+
+/// The replacements on one connection.
+pub(super) struct Functions {
+    originals: Arc<Mutex<Box<dyn Handle>>>,
+    guard: Arc<Guard>,
+}
 
 #[derive(Clone, Copy)]
 enum Kind {
@@ -51,17 +68,34 @@ const REPLACED: [(&str, i32, Kind); 22] = [
     ("timediff", 2, Kind::Date(&[0, 1])),
 ];
 
-pub(super) fn replace(open: Open, db: &dyn Handle, guard: &Arc<Guard>) -> SqlResult {
-    let originals = Arc::new(Mutex::new(open(":memory:".as_ref(), Access::Write)?));
+impl Functions {
+    /// The clock is [volatile](Clock::Volatile) at first.
+    pub(super) fn replace(open: Open, db: &dyn Handle, guard: &Arc<Guard>) -> SqlResult<Functions> {
+        let originals = Arc::new(Mutex::new(open(":memory:".as_ref(), Access::Write)?));
+        let functions = Functions { originals, guard: guard.clone() };
 
-    for (name, arity, kind) in REPLACED {
-        let originals = originals.clone();
-        let guard = guard.clone();
-        let function =
-            move |arguments: &[Value]| evaluate(&**lock(&originals), name, kind, &guard, arguments);
-        db.define(name, arity, matches!(kind, Kind::Date(_)), Box::new(function))?;
+        for row @ (.., kind) in REPLACED {
+            functions.define(db, row, matches!(kind, Kind::Date(_)))?;
+        }
+        Ok(functions)
     }
-    Ok(())
+
+    pub(super) fn set_clock(&self, db: &dyn Handle, clock: Clock) -> SqlResult {
+        let mut clocks = REPLACED.into_iter().filter(|(.., kind)| matches!(kind, Kind::Clock(_)));
+        clocks.try_for_each(|row| self.define(db, row, clock == Clock::Constant))
+    }
+
+    fn define(&self, db: &dyn Handle, row: (&'static str, i32, Kind), is_pure: bool) -> SqlResult {
+        let (name, arity, kind) = row;
+        let originals = self.originals.clone();
+        let guard = self.guard.clone();
+
+        let function = move |arguments: &[Value]| match dates::evaluate(name, arguments) {
+            Some(value) => Ok(value),
+            None => evaluate(&**lock(&originals), name, kind, &guard, arguments),
+        };
+        db.define(name, arity, is_pure, Box::new(function))
+    }
 }
 
 fn evaluate(
@@ -78,7 +112,8 @@ fn evaluate(
         Err(SqlError::new(ERROR, message))
     };
     let call = |function: &str, arguments: &[Value]| {
-        let sql = format!("SELECT {function}({})", vec!["?"; arguments.len()].join(","));
+        let parameters = ",?".repeat(arguments.len());
+        let sql = ["SELECT ", function, "(", parameters.get(1..).unwrap_or(""), ")"].concat();
         match originals.value(&sql, arguments)? {
             Value::Text(text) if str::from_utf8(&text).is_err() => refuse("needs UTF-8 text"),
             value => Ok(value),
@@ -96,7 +131,8 @@ fn evaluate(
         ),
         (Kind::Clock(function), Mode::Command(time)) => {
             let seconds = Value::Integer(time.as_secs().cast_signed());
-            call(function, &[seconds, Value::Text(b"unixepoch".into())])
+            let arguments = [seconds, Value::Text(b"unixepoch".into())];
+            dates::evaluate(function, &arguments).map_or_else(|| call(function, &arguments), Ok)
         }
         (Kind::Clock(function), _) => call(function, &[]),
         (Kind::Local | Kind::Date(_), _) => call(name, arguments),

@@ -1,6 +1,7 @@
 //! The hooks of the connection. They refuse what is not replicated, such as `CREATE TEMP TABLE`,
 //! and record what a command has done to the transaction.
 
+use super::rules::{Rules, Setting};
 use crate::environment::lock;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
@@ -20,8 +21,14 @@ pub enum Action<'a> {
     Update(&'a str),
     /// It deletes rows.
     Delete(&'a str),
-    /// It inserts rows or changes the schema.
+    /// It inserts rows, or creates a table or view unless that exists.
     Write(&'a str),
+    /// `ALTER TABLE`.
+    Alter(&'a str),
+    /// `DROP TABLE`.
+    Drop(&'a str),
+    /// It changes the schema in another way.
+    Redefine(&'a str),
     /// It creates a virtual table of this module.
     UseModule(&'a str),
     /// A pragma with its argument.
@@ -64,7 +71,16 @@ pub(super) struct Status {
     /// SQLite itself reads `rootpage` to move pages.
     pub(super) has_auto_vacuum: bool,
     pub(super) is_rolled_back: bool,
+    /// Of the current command.
+    rules: Rules,
+    setting: Setting,
+    max_ticks: u64,
     pub(super) effects: Effects,
+    read_ticks: u64,
+    /// The last look has found that the caller of the read has given up.
+    is_read_abandoned: bool,
+    /// A read was interrupted since the last refresh.
+    pub(super) has_interrupted_read: bool,
 }
 
 /// What the current command has done.
@@ -73,10 +89,26 @@ pub(super) struct Effects {
     /// It has begun a statement after a rollback.
     pub(super) has_continued: bool,
     pub(super) has_max_rowid: bool,
-    pub(super) defers_keys: bool,
+    /// It has compiled a pragma that takes effect at once, and so must not stay in the cache.
+    pub(super) has_pragma: bool,
+    pub(super) has_savepoint: bool,
+    /// A trigger or a virtual table has executed a statement.
+    pub(super) has_nested: bool,
+    pub(super) has_altered: bool,
+    pub(super) dropped: Vec<String>,
+    pub(super) wants_vacuum: bool,
+    pub(super) ticks: u64,
+    /// The setting in which it has to be executed anew. What it does afterwards is void.
+    pub(super) needs: Option<Setting>,
     /// The reason for its first refused action or function call.
     pub(super) refusal: Option<String>,
 }
+
+/// A void execution may go on for so long. A short one then ends without an error, which a program
+/// might not expect of its `CREATE TABLE`.
+const VOID_TICKS: u64 = 10_000;
+/// A look at the caller of a read takes a lock and reads the clock.
+const TICKS_PER_LOOK: u64 = 64;
 
 pub(super) const LOG_TABLES: [&str; 2] = ["log_index", "log_records"];
 /// These describe the file or the connection.
@@ -104,13 +136,20 @@ const LOCAL_PRAGMAS: [&str; 4] = ["freelist_count", "integrity_check", "page_cou
 impl Guard {
     /// The authorizer, which SQLite calls while it compiles a statement.
     pub fn authorize(&self, action: Action<'_>, database: Option<&str>) -> Verdict {
-        self.on_statement();
-
         let mut status = self.status();
+        status.effects.has_continued |= status.is_rolled_back;
+
+        let is_interrupted = status.is_interrupted();
         match status.mode {
             Mode::Adapter | Mode::Commit => Verdict::Allow,
+            // Short statements in a loop of the program would never reach the progress handler.
+            _ if is_interrupted => Verdict::Deny,
             Mode::Command(_) | Mode::Read if !status.is_rolled_back => {
-                status.judge(action, database.unwrap_or("main")).unwrap_or_else(|refusal| {
+                let verdict = status.judge(action, database.unwrap_or("main"));
+                if verdict.is_ok() && status.mode != Mode::Read {
+                    status.record(action);
+                }
+                verdict.unwrap_or_else(|refusal| {
                     status.effects.refusal.get_or_insert(refusal);
                     Verdict::Deny
                 })
@@ -129,10 +168,19 @@ impl Guard {
         self.status().is_rolled_back = true;
     }
 
-    /// A statement begins.
-    pub fn on_statement(&self) {
+    /// A statement begins. SQLite marks a nested one as a comment.
+    pub fn on_statement(&self, sql: &str) {
         let mut status = self.status();
         status.effects.has_continued |= status.is_rolled_back;
+        status.effects.has_nested |= matches!(sql.as_bytes(), [b'-', b'-', ..]);
+        status.tick();
+    }
+
+    /// The progress handler. Returns whether to interrupt the statement.
+    pub fn on_tick(&self) -> bool {
+        let mut status = self.status();
+        status.tick();
+        status.is_interrupted()
     }
 
     /// A row is inserted or updated.
@@ -140,6 +188,21 @@ impl Guard {
         if rowid == i64::MAX {
             self.status().effects.has_max_rowid = true;
         }
+    }
+
+    pub(super) fn begin_command(&self, time: Duration, rules: Rules, setting: Setting, ticks: u64) {
+        let mut status = self.status();
+        status.mode = Mode::Command(time);
+        status.rules = rules;
+        status.setting = setting;
+        status.max_ticks = ticks;
+        status.effects = Effects::default();
+    }
+
+    pub(super) fn end_command(&self) -> Effects {
+        let mut status = self.status();
+        status.mode = Mode::Adapter;
+        std::mem::take(&mut status.effects)
     }
 
     /// It must be released before the next call of SQLite.
@@ -153,9 +216,56 @@ pub(super) fn is_among(name: &str, names: &[&str]) -> bool {
 }
 
 impl Status {
+    fn tick(&mut self) {
+        match self.mode {
+            Mode::Command(_) => self.effects.ticks += 1,
+            Mode::Read => {
+                self.read_ticks += 1;
+                if self.read_ticks.is_multiple_of(TICKS_PER_LOOK) {
+                    self.is_read_abandoned = crate::is_read_abandoned();
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn is_interrupted(&mut self) -> bool {
+        match self.mode {
+            Mode::Command(_) => self.effects.ticks > self.max_ticks,
+            Mode::Read => {
+                // The next read may have begun.
+                self.is_read_abandoned = self.is_read_abandoned && crate::is_read_abandoned();
+                self.has_interrupted_read |= self.is_read_abandoned;
+                self.is_read_abandoned
+            }
+            _ => false,
+        }
+    }
+
+    /// Only the first need counts, because a void execution can differ between replicas.
+    fn require(&mut self, setting: Setting) {
+        if self.setting < setting && self.effects.needs.is_none() {
+            self.effects.needs = Some(setting);
+            self.max_ticks = self.max_ticks.min(self.effects.ticks + VOID_TICKS);
+        }
+    }
+
+    /// Records an action that a command may take.
+    fn record(&mut self, action: Action<'_>) {
+        match action {
+            Action::Savepoint => return self.effects.has_savepoint = true,
+            Action::Alter(_) => self.effects.has_altered = true,
+            Action::Drop(table) => self.effects.dropped.push(table.into()),
+            // A new table or view is complete when SQLite updates its row.
+            Action::Redefine(_) | Action::UseModule(_) | Action::Update("sqlite_master") => {}
+            _ => return,
+        }
+        self.require(Setting::Migration);
+    }
+
     /// `PRAGMA query_only` keeps reads from writing.
     fn judge(&mut self, action: Action<'_>, database: &str) -> Result<Verdict, String> {
-        use Action::{Delete, Read, Update, Write};
+        use Action::{Alter, Delete, Drop, Read, Redefine, Update, Write};
 
         let is_command = self.mode != Mode::Read;
         match action {
@@ -164,21 +274,32 @@ impl Status {
             _ if !is_among(database, &["main"]) => {
                 Err("temporary objects and attached databases are not replicated".into())
             }
-            Read(table, _) | Update(table) | Delete(table) | Write(table)
+            Read(table, _)
+            | Update(table)
+            | Delete(table)
+            | Write(table)
+            | Alter(table)
+            | Drop(table)
+            | Redefine(table)
                 if is_command && is_among(table, &LOG_TABLES) =>
             {
                 Err(format!("the table {table} belongs to the log"))
             }
-            Read(table, _) | Write(table) if is_command && is_among(table, &LOCAL_TABLES) => {
+            Read(table, _) | Write(table) | Alter(table) | Drop(table) | Redefine(table)
+                if is_command && is_among(table, &LOCAL_TABLES) =>
+            {
                 Err(format!("the built-in table {table} differs between replicas"))
             }
-            Update(table) | Write(table) if is_among(table, &STATISTICS) => {
+            Update(table) | Write(table) | Alter(table) | Drop(table) | Redefine(table)
+                if is_among(table, &STATISTICS) =>
+            {
                 Err("with the statistics of ANALYZE, replicas may plan differently".into())
             }
             Read("sqlite_master", "rootpage") if is_command && !self.has_auto_vacuum => {
                 Ok(Verdict::Ignore)
             }
             Action::Compute | Read(..) | Update(_) | Delete(_) | Write(_) => Ok(Verdict::Allow),
+            Alter(_) | Drop(_) | Redefine(_) => Ok(Verdict::Allow),
             Action::UseModule(module) if is_among(module, &MODULES) => Ok(Verdict::Allow),
             Action::UseModule(module) => Err(format!("the module {module} is not replicated")),
             Action::Pragma(name, argument) => self.judge_pragma(name, argument, is_command),
@@ -198,10 +319,27 @@ impl Status {
         argument: Option<&str>,
         is_command: bool,
     ) -> Result<Verdict, String> {
+        let is_stamped = is_command && self.rules.is_stamped();
         match (name.to_ascii_lowercase().as_str(), argument) {
             // FTS5 looks for other writers with it, and there are none.
             ("data_version", _) => return Ok(Verdict::Ignore),
-            ("defer_foreign_keys", _) if is_command => self.effects.defers_keys = true,
+            ("defer_foreign_keys", _) if is_command => self.effects.has_pragma = true,
+            ("legacy_alter_table", _) if is_stamped => self.effects.has_pragma = true,
+            // `fts5vocab` asks for it.
+            ("encoding", None) if is_stamped || !is_command => {}
+            // SQLite ignores a pragma that it does not know.
+            ("heardof_vacuum", None) if is_stamped => {
+                self.effects.has_pragma = true;
+                self.effects.wants_vacuum = true;
+            }
+            // In a transaction the pragma itself does nothing.
+            ("foreign_keys", Some(value))
+                if is_stamped && is_among(value, &["0", "off", "false", "no"]) =>
+            {
+                self.require(Setting::Rebuild);
+            }
+            // The order of its result is equal on fresh connections.
+            ("foreign_key_check", None) if is_stamped => self.require(Setting::Migration),
             ("page_size" | "foreign_keys", None) => {}
             ("foreign_keys", Some(value)) if is_among(value, &["1", "on", "true", "yes"]) => {}
             // Without a table, the order of the result is that of a hash table.

@@ -8,24 +8,34 @@
 //!   the transaction includes the in-memory database `gate`, on which another connection holds a
 //!   read lock. SQLite reports a violated key or else `SQLITE_BUSY`, and either leaves the
 //!   transaction open (<https://sqlite.org/lang_transaction.html>). No table is scanned.
+//!
+//! Nobody knows what a command does before it runs. If it changes the schema or takes long, it is
+//! undone and executed anew in another [`Setting`].
 
 use super::binding::{Access, Handle, Open, SqlError, SqlResult, Value};
-use super::error::{ABORT, AUTH, BUSY, CONSTRAINT, FULL, INTERRUPT, Rejection, TOOBIG};
-use super::functions;
-use super::guard::{Effects, Guard, Mode};
+use super::connection::Connection;
+use super::error::{ABORT, AUTH, BUSY, CONSTRAINT, CORRUPT, FULL, INTERRUPT, NOMEM, TOOBIG};
+use super::error::{Cause, Rejection};
+use super::functions::Clock;
+use super::guard::{Effects, Mode};
+use super::integrity;
+use super::migration::Survey;
+use super::rules::{Rules, Setting};
+use super::temporary::TemporaryFiles;
 use crate::Commit;
 use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::hash::{BuildHasher, RandomState};
-use std::path::Path;
-use std::sync::Arc;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// `FULL` makes each commit durable. The log commits about ten times a second, so that costs
-/// little.
+/// little. On macOS a sync reaches the disk only with `fullfsync`.
 const SETUP: &str = "
     PRAGMA journal_mode = WAL;
     PRAGMA synchronous = FULL;
+    PRAGMA fullfsync = ON;
     PRAGMA journal_size_limit = 16000000;
     PRAGMA foreign_keys = ON;
     PRAGMA cell_size_check = ON;";
@@ -46,6 +56,11 @@ const BEGIN: &str = "PRAGMA busy_timeout = 5000; BEGIN IMMEDIATE; PRAGMA busy_ti
 /// They take about as long as a commit.
 const MAX_REPETITIONS: usize = 256;
 
+/// SQLite reports a single allocation above 2 GiB as a lack of memory. A machine that can reserve
+/// this much has had no real one.
+const SPARE_MEMORY_BYTES: u64 = 4 << 30;
+
+const NO_VACUUM: &str = "cannot VACUUM from within a transaction";
 const MAX_ROWID: &str =
     "the largest rowid is not allowed, because SQLite chooses the next ones at random";
 
@@ -53,33 +68,43 @@ type Answer = Box<dyn Any>;
 type Execute = Box<dyn Fn(&dyn Handle) -> SqlResult<Answer> + Send>;
 
 pub(super) struct Session {
-    db: Box<dyn Handle>,
+    connection: Connection,
     /// Holds the read lock on the gate while a batch is open.
     gatekeeper: Box<dyn Handle>,
-    guard: Arc<Guard>,
-    /// A name that no command knows. It is in the text of the session's cached statements, because
-    /// a command that found one in the cache would bypass the authorizer.
-    tag: String,
+    /// `None` if temporary data stays in memory.
+    temporary_files: Option<TemporaryFiles>,
+    open: Open,
+    path: PathBuf,
     /// No command can come from the earlier example any more.
     is_upgraded: bool,
     /// The accepted commands of the open batch.
     batch: Vec<Command>,
     /// How many executions of them were repetitions.
     repetitions: Cell<usize>,
+    /// One of them has `PRAGMA heardof_vacuum`.
+    wants_vacuum: Cell<bool>,
+    /// The connection needs a refresh before the next command.
+    is_outdated: Cell<bool>,
     /// After an error of the storage, nothing is read or committed.
     failure: RefCell<Option<SqlError>>,
 }
 
 struct Command {
     time: Duration,
+    rules: Rules,
+    setting: Setting,
+    /// Its outcome is known, so its work is not limited again.
+    is_accepted: bool,
     execute: Execute,
 }
 
 enum Outcome {
     Accepted(Answer),
     Rejected(SqlError),
-    /// The command or the disk may be the cause.
+    /// The command or the machine may be the cause.
     Ambiguous(SqlError),
+    /// It has to be executed anew in this setting.
+    Void(Setting),
 }
 
 impl Session {
@@ -89,40 +114,43 @@ impl Session {
         let gatekeeper = open(gate.as_ref(), Access::Write)?;
         gatekeeper.script(&format!("CREATE TABLE {tag} (id INTEGER PRIMARY KEY)"))?;
 
-        let mut db = open(path, Access::Write)?;
+        let db = open(path, Access::Write)?;
         db.script(SETUP)?;
         db.script(&format!("ATTACH '{gate}' AS gate"))?;
 
-        let guard = Arc::new(Guard::default());
-        guard.status().has_auto_vacuum = db.value("PRAGMA auto_vacuum", &[])?.unsigned() != 0;
-        functions::replace(open, &*db, &guard)?;
-        db.guard(&guard)?;
-        Ok(Session {
-            db,
+        let directory = path.parent().expect("the database is in its directory");
+        let session = Session {
+            connection: Connection::new(open, db, tag)?,
             gatekeeper,
-            guard,
-            tag,
+            temporary_files: TemporaryFiles::open(open, directory)?,
+            open,
+            path: path.into(),
             is_upgraded,
             batch: vec![],
             repetitions: Cell::new(0),
+            wants_vacuum: Cell::new(false),
+            is_outdated: Cell::new(false),
             failure: RefCell::default(),
-        })
+        };
+        session.allow_writes_to_disk(true)?;
+        Ok(session)
     }
 
     /// Executes the schema if the database is new. At every start, it would bring back on one
     /// replica what a command has dropped.
     pub(super) fn create(&mut self, schema: &'static str) -> SqlResult {
         self.begin()?;
-        self.db.script(CREATE_LOG_TABLES)?;
+        self.db().script(CREATE_LOG_TABLES)?;
 
         if self.run(IS_NEW, &[])? == [[Value::Integer(1)]] {
-            let execute: Execute =
-                Box::new(move |db| db.script(schema).map(|()| Box::new(()) as _));
-            let outcome = self.attempt(&Command { time: Duration::ZERO, execute })?;
-            if let Outcome::Rejected(error) | Outcome::Ambiguous(error) = outcome {
-                let message = format!("cannot create the schema: {}", error.message);
-                return Err(SqlError::new(error.code, message));
-            }
+            let command = Command {
+                time: Duration::ZERO,
+                rules: Rules::Unstamped,
+                setting: Setting::Migration,
+                is_accepted: false,
+                execute: Box::new(move |db| db.script(schema).map(|()| Box::new(()) as _)),
+            };
+            self.require_acceptance(&command, "cannot create the schema")?;
         }
         self.end()
     }
@@ -130,22 +158,32 @@ impl Session {
     pub(super) fn apply(
         &mut self,
         time: Duration,
+        rules: Rules,
         execute: Execute,
     ) -> SqlResult<Result<Answer, Rejection>> {
-        let command = Command { time, execute };
+        let mut command =
+            Command { time, rules, setting: Setting::Usual, is_accepted: false, execute };
         let result = self.operate(|| {
-            self.begin()?;
-            match self.attempt(&command)? {
-                Outcome::Accepted(answer) => Ok(Ok(answer)),
-                Outcome::Rejected(error) => Ok(Err(error)),
-                Outcome::Ambiguous(error) => self.confirm(&command, error).map(Err),
+            loop {
+                self.begin()?;
+                match self.attempt(&command)? {
+                    Outcome::Accepted(answer) => return Ok(Ok(answer)),
+                    Outcome::Rejected(error) => return Ok(Err(error)),
+                    Outcome::Ambiguous(error) => return self.confirm(&mut command, error).map(Err),
+                    Outcome::Void(setting) => command.setting = setting,
+                }
             }
         })?;
 
         if result.is_ok() {
-            self.batch.push(command);
+            self.batch.push(Command { is_accepted: true, ..command });
         }
-        Ok(result.map_err(SqlError::into_rejection))
+        Ok(result.map_err(|mut error| {
+            if rules.is_stamped() && error.message == NO_VACUUM {
+                error.message += "; use PRAGMA heardof_vacuum";
+            }
+            error.into_rejection()
+        }))
     }
 
     pub(super) fn commit(&mut self, commit: &Commit) -> SqlResult {
@@ -153,7 +191,7 @@ impl Session {
             self.begin()?;
 
             // A command may have declared a foreign key to these tables.
-            self.db.enforce_foreign_keys(false)?;
+            self.db().enforce_foreign_keys(false)?;
             for (key, value) in &commit.records {
                 let key = Value::Text(key.clone().into());
                 match value.clone().map(Value::Blob) {
@@ -165,18 +203,23 @@ impl Session {
             }
             let index = Value::Integer(commit.index.cast_signed());
             self.run("REPLACE INTO log_index VALUES (0, ?)", &[index])?;
-            self.db.enforce_foreign_keys(true)?;
+            self.db().enforce_foreign_keys(true)?;
 
             self.end()
         })?;
 
         self.batch.clear();
         self.repetitions.set(0);
+        self.wants_vacuum.set(false);
         Ok(())
     }
 
     pub(super) fn is_batch_full(&self) -> bool {
-        self.repetitions.get() >= MAX_REPETITIONS
+        self.repetitions.get() >= MAX_REPETITIONS || self.wants_vacuum()
+    }
+
+    pub(super) fn wants_vacuum(&self) -> bool {
+        self.wants_vacuum.get()
     }
 
     pub(super) fn index(&self) -> SqlResult<u64> {
@@ -193,15 +236,21 @@ impl Session {
     /// The connection for a read. If the storage has failed, it refuses every statement.
     pub(super) fn read(&self) -> &dyn Handle {
         let is_rolled_back = self.is_rolled_back();
-        if is_rolled_back || self.guard.status().mode != Mode::Read {
-            let restored = self.operate(|| if is_rolled_back { self.begin() } else { Ok(()) });
+        if is_rolled_back || self.connection.guard.status().mode != Mode::Read {
+            let restored = self.operate(|| {
+                if is_rolled_back {
+                    self.begin()?;
+                }
+                self.connection.set_clock(Clock::Constant)
+            });
 
-            // The pragma also expires the cached statements, so they are authorized again.
+            // The pragma expires the statements of virtual tables, which are authorized again.
             self.set_mode(Mode::Adapter);
-            self.db.script("PRAGMA query_only = ON").expect("this pragma only sets a flag");
+            self.db().script("PRAGMA query_only = ON").expect("this pragma only sets a flag");
+            self.db().forget_statements();
             self.set_mode(if restored.is_ok() { Mode::Read } else { Mode::Closed });
         }
-        &*self.db
+        self.db()
     }
 
     /// Makes the connection writable for some work, and remembers an error or a panic.
@@ -210,7 +259,11 @@ impl Session {
         self.failure.replace(Some(SqlError::new(INTERRUPT, "an earlier operation has failed")));
 
         if self.set_mode(Mode::Adapter) == Mode::Read {
-            self.db.script("PRAGMA query_only = OFF")?;
+            self.db().script("PRAGMA query_only = OFF")?;
+            self.db().forget_statements();
+            if std::mem::take(&mut self.connection.guard.status().has_interrupted_read) {
+                self.is_outdated.set(true);
+            }
         }
         let result = work();
 
@@ -220,72 +273,186 @@ impl Session {
 
     /// Ensures that a transaction is open and has the effects of the batch.
     fn begin(&self) -> SqlResult {
-        if self.db.is_in_transaction() && !self.is_rolled_back() {
+        if self.db().is_in_transaction() && !self.is_rolled_back() {
             return Ok(());
         }
 
         self.roll_back()?;
+        self.claim_temporary_files()?;
         if !self.gatekeeper.is_in_transaction() {
             self.gatekeeper.script("BEGIN; SELECT count(*) FROM sqlite_schema")?;
         }
-        self.db.script(BEGIN)?;
-        self.guard.status().is_rolled_back = false;
-        self.reset_counters()?;
+        self.db().script(BEGIN)?;
+
+        let was_rolled_back = std::mem::take(&mut self.connection.guard.status().is_rolled_back);
+        let has_migration = self.batch.iter().any(|it| it.setting >= Setting::Migration);
+        if self.is_outdated.get()
+            || was_rolled_back && (has_migration || self.connection.has_virtual_tables())
+        {
+            self.refresh()?;
+        }
+        self.connection.reset_counters()?;
 
         self.repetitions.update(|count| count + self.batch.len());
-        for command in &self.batch {
-            if let Outcome::Rejected(error) | Outcome::Ambiguous(error) = self.attempt(command)? {
-                let message = format!("an accepted command cannot be repeated: {}", error.message);
-                return Err(SqlError::new(error.code, message));
-            }
-        }
-        Ok(())
+        let context = "an accepted command cannot be repeated";
+        self.batch.iter().try_for_each(|command| self.require_acceptance(command, context))
+    }
+
+    fn require_acceptance(&self, command: &Command, context: &str) -> SqlResult {
+        let error = match self.attempt(command)? {
+            Outcome::Accepted(_) => return Ok(()),
+            Outcome::Rejected(error) | Outcome::Ambiguous(error) => error,
+            Outcome::Void(_) => SqlError::new(ABORT, "it executes other statements"),
+        };
+        Err(SqlError::new(error.code, format!("{context}: {}", error.message)))
     }
 
     fn end(&self) -> SqlResult {
         self.gatekeeper.script("ROLLBACK")?;
 
         self.set_mode(Mode::Commit);
-        let committed = self.db.script("COMMIT");
+        let committed = self.db().script("COMMIT");
         self.set_mode(Mode::Adapter);
         committed
     }
 
     fn roll_back(&self) -> SqlResult {
-        if self.db.is_in_transaction() { self.db.script("ROLLBACK") } else { Ok(()) }
+        if self.db().is_in_transaction() { self.db().script("ROLLBACK") } else { Ok(()) }
     }
 
     /// Executes a command, and undoes it unless it is accepted. SQLite may undo the batch with it.
     fn attempt(&self, command: &Command) -> SqlResult<Outcome> {
-        self.run(&format!("SAVEPOINT {}", self.tag), &[])?;
+        let survey = self.prepare(command)?;
+        self.run(&format!("SAVEPOINT {}", self.connection.tag), &[])?;
 
-        self.guard.status().effects = Effects::default();
-        self.set_mode(Mode::Command(command.time));
-        let result = (command.execute)(&*self.db);
-        self.set_mode(Mode::Adapter);
-        let effects = std::mem::take(&mut self.guard.status().effects);
-        self.check_refusal(&effects)?;
-
-        let mut outcome = classify(result, &effects, self.is_rolled_back())?;
-        if let Outcome::Accepted(_) = outcome {
-            let checked = self.run("COMMIT", &[]);
-            let error = checked.expect_err("the gate and the commit hook prevent a commit");
-            if error.primary_code() != BUSY || self.is_rolled_back() {
-                outcome = classify(Err(error), &effects, self.is_rolled_back())?;
-            }
+        let (mut outcome, effects) = self.execute(command)?;
+        if let Outcome::Accepted(_) = outcome
+            && let Err(error) = self.check(command, survey.as_ref(), &effects)
+        {
+            outcome = classify(Err(error), &effects, self.is_rolled_back())?;
         }
 
-        if !self.is_rolled_back() {
-            if !matches!(outcome, Outcome::Accepted(_)) {
-                self.run(&format!("ROLLBACK TO {}", self.tag), &[])?;
-            }
-            self.run(&format!("RELEASE {}", self.tag), &[])?;
-            if effects.defers_keys {
-                self.db.script("PRAGMA defer_foreign_keys = OFF")?;
-            }
-            self.reset_counters()?;
-        }
+        self.finish(command, &outcome, &effects)?;
         Ok(outcome)
+    }
+
+    /// Puts the connection into the setting of a command.
+    fn prepare(&self, command: &Command) -> SqlResult<Option<Survey>> {
+        let is_stamped = command.rules.is_stamped();
+        let is_migration = command.setting >= Setting::Migration;
+        // A constant clock can change the plan of a query, which release 0.1.3 has to agree with.
+        let clock = if is_stamped && !is_migration { Clock::Constant } else { Clock::Volatile };
+        self.connection.set_clock(clock)?;
+
+        if command.setting == Setting::Usual {
+            if self.is_outdated.get() {
+                self.refresh()?;
+            }
+            return Ok(None);
+        }
+
+        let survey = (is_stamped && is_migration).then(|| Survey::take(self.db())).transpose()?;
+        self.claim_temporary_files()?;
+        self.db().enforce_foreign_keys(command.setting != Setting::Rebuild)?;
+        self.refresh()?;
+        Ok(survey)
+    }
+
+    /// Calls the application.
+    fn execute(&self, command: &Command) -> SqlResult<(Outcome, Effects)> {
+        let Command { rules, setting, .. } = *command;
+        let max_ticks = if command.is_accepted { u64::MAX } else { rules.max_ticks(setting) };
+        self.connection.guard.begin_command(command.time, rules, setting, max_ticks);
+        let result = catch_unwind(AssertUnwindSafe(|| (command.execute)(self.db())));
+        let effects = self.connection.guard.end_command();
+
+        // The result of an interrupted execution does not count, even if it is a panic.
+        let outcome = match effects.needs {
+            Some(needed) => Outcome::Void(needed),
+            None if effects.ticks <= max_ticks => {
+                let result = result.unwrap_or_else(|panic| resume_unwind(panic));
+                if !command.is_accepted {
+                    rules.check_agreement(effects.ticks)?;
+                }
+                if !rules.is_stamped() {
+                    self.check_refusal(&effects)?;
+                }
+                classify(result, &effects, self.is_rolled_back())?
+            }
+            None if setting == Setting::Usual => Outcome::Void(Setting::Fresh),
+            None => Outcome::Rejected(rules.excess()),
+        };
+        Ok((outcome, effects))
+    }
+
+    /// Checks what the commit of a plain database would, and the result of a migration.
+    fn check(&self, command: &Command, survey: Option<&Survey>, effects: &Effects) -> SqlResult {
+        let checked = self.run("COMMIT", &[]);
+        let error = checked.expect_err("the gate and the commit hook prevent a commit");
+        if error.primary_code() != BUSY || self.is_rolled_back() {
+            return Err(error);
+        }
+
+        // A schema that cannot be loaded must not be committed.
+        if command.setting >= Setting::Migration {
+            self.refresh()?;
+        }
+        match survey {
+            Some(survey) if command.setting == Setting::Rebuild => survey.finish_rebuild(self.db()),
+            Some(survey) => survey.finish_migration(self.db(), effects),
+            None => Ok(()),
+        }
+    }
+
+    /// Keeps or undoes a command, and removes its traces from the connection.
+    fn finish(&self, command: &Command, outcome: &Outcome, effects: &Effects) -> SqlResult {
+        let is_accepted = matches!(outcome, Outcome::Accepted(_));
+        // SQLite may refuse further writes in this transaction.
+        if let Outcome::Ambiguous(_) = outcome {
+            self.roll_back()?;
+        }
+        if !self.is_rolled_back() {
+            if !is_accepted {
+                self.run(&format!("ROLLBACK TO {}", self.connection.tag), &[])?;
+            }
+            self.run(&format!("RELEASE {}", self.connection.tag), &[])?;
+        }
+
+        if effects.has_pragma {
+            self.db().script("PRAGMA defer_foreign_keys = OFF; PRAGMA legacy_alter_table = OFF")?;
+        }
+        if command.setting == Setting::Rebuild {
+            self.db().enforce_foreign_keys(true)?;
+        }
+        if is_accepted && effects.wants_vacuum {
+            self.wants_vacuum.set(true);
+        }
+
+        // The authorizer sees only statements that are not cached.
+        let has_virtual_tables = self.connection.has_virtual_tables();
+        if effects.has_pragma || effects.has_savepoint && has_virtual_tables {
+            self.db().forget_statements();
+        }
+
+        let may_have_undone = !is_accepted || effects.has_savepoint;
+        if effects.needs.unwrap_or(command.setting) >= Setting::Migration
+            || has_virtual_tables && effects.has_nested && may_have_undone
+        {
+            self.is_outdated.set(true);
+        }
+
+        if self.is_rolled_back() {
+            Ok(())
+        } else if self.is_outdated.get() || effects.has_nested && self.connection.has_automerge()? {
+            self.refresh()
+        } else {
+            self.connection.reset_counters()
+        }
+    }
+
+    fn refresh(&self) -> SqlResult {
+        self.is_outdated.set(false);
+        self.connection.refresh()
     }
 
     /// Fails if the adapter has refused SQL that the earlier example may have acknowledged.
@@ -303,33 +470,51 @@ impl Session {
         Err(SqlError::new(AUTH, message))
     }
 
-    /// Repeats a command without writing to any disk. An error that recurs is the command's own.
-    fn confirm(&self, command: &Command, error: SqlError) -> SqlResult<SqlError> {
-        // These pragmas take effect only outside a transaction.
-        self.roll_back()?;
-        self.db.script("PRAGMA cache_spill = OFF; PRAGMA temp_store = MEMORY")?;
+    /// Repeats a command without writing to any disk. An error that recurs is the command's own,
+    /// unless the memory is short or the database is damaged.
+    fn confirm(&self, command: &mut Command, error: SqlError) -> SqlResult<SqlError> {
+        match error.primary_code() {
+            NOMEM if !can_reserve(SPARE_MEMORY_BYTES) => return Err(error),
+            CORRUPT => _ = integrity::check(&*(self.open)(&self.path, Access::Read)?)?,
+            _ => {}
+        }
+
+        // An approximate count of steps could end this execution earlier than the first.
+        command.setting = command.setting.max(Setting::Fresh);
+        self.allow_writes_to_disk(false)?;
         self.begin()?;
         let outcome = self.attempt(command)?;
+        self.allow_writes_to_disk(true)?;
 
-        self.roll_back()?;
-        self.db.script("PRAGMA cache_spill = ON; PRAGMA temp_store = DEFAULT")?;
         match outcome {
             Outcome::Ambiguous(again) if again == error => Ok(error),
-            _ => Err(SqlError::new(error.code, format!("the disk has failed: {}", error.message))),
+            _ => {
+                let message = format!("the disk or the memory has failed: {}", error.message);
+                Err(SqlError::new(error.code, message))
+            }
         }
     }
 
-    /// Sets `last_insert_rowid()` and `changes()` to 0, as on a new connection.
-    ///
-    /// SQLite refuses all writes in a transaction that has met a damaged page. So this also reports
-    /// damage that a command has ignored.
-    fn reset_counters(&self) -> SqlResult {
-        self.run(&format!("REPLACE INTO gate.{} VALUES (0)", self.tag), &[])?;
-        self.run(&format!("DELETE FROM gate.{} WHERE id = 1", self.tag), &[]).map(drop)
+    fn allow_writes_to_disk(&self, is_allowed: bool) -> SqlResult {
+        let store = if is_allowed && self.temporary_files.is_some() { "DEFAULT" } else { "MEMORY" };
+
+        // These pragmas take effect only outside a transaction. A rollback during which an R-tree
+        // was reading leaves a read transaction, which ends with the next query.
+        self.roll_back()?;
+        self.db().script("SELECT 1 FROM sqlite_schema LIMIT 1")?;
+        self.db().script(&format!("PRAGMA cache_spill = {is_allowed}; PRAGMA temp_store = {store}"))
+    }
+
+    fn claim_temporary_files(&self) -> SqlResult {
+        self.temporary_files.as_ref().map_or(Ok(()), TemporaryFiles::claim)
+    }
+
+    fn db(&self) -> &dyn Handle {
+        &*self.connection.db
     }
 
     fn run(&self, sql: &str, parameters: &[Value]) -> SqlResult<Vec<Vec<Value>>> {
-        self.db.rows(&format!("/* {} */ {sql}", self.tag), parameters)
+        self.connection.run(sql, parameters)
     }
 
     fn check_health(&self) -> SqlResult {
@@ -337,13 +522,21 @@ impl Session {
     }
 
     fn is_rolled_back(&self) -> bool {
-        self.guard.status().is_rolled_back
+        self.connection.guard.status().is_rolled_back
     }
 
     /// Returns the previous mode.
     fn set_mode(&self, mode: Mode) -> Mode {
-        std::mem::replace(&mut self.guard.status().mode, mode)
+        std::mem::replace(&mut self.connection.guard.status().mode, mode)
     }
+}
+
+/// It touches no page, so it takes no memory.
+fn can_reserve(bytes: u64) -> bool {
+    let mut space = Vec::<u8>::new();
+    let is_reserved = usize::try_from(bytes).is_ok_and(|it| space.try_reserve_exact(it).is_ok());
+    std::hint::black_box(space);
+    is_reserved
 }
 
 /// Returns `Err` for an error of the storage.
@@ -357,7 +550,10 @@ fn classify(
         matches!(code, Some(CONSTRAINT | TOOBIG | FULL)) && !effects.has_continued;
 
     Ok(match result {
-        Err(error) if !error.is_deterministic() && code != Some(FULL) => return Err(error),
+        Err(error) if error.cause() == Cause::Machine => return Err(error),
+        Err(error) if error.cause() == Cause::Either && code != Some(FULL) => {
+            Outcome::Ambiguous(error)
+        }
         _ if effects.has_max_rowid => Outcome::Rejected(SqlError::new(CONSTRAINT, MAX_ROWID)),
         // The command has ignored the cause. Its result may report writes that are undone, or
         // depend on where this replica's batch began.

@@ -1,0 +1,145 @@
+//! The connection that commands and reads share, and how it forgets its past.
+//!
+//! Reads have to see the open batch, so they cannot have a connection of their own. What one user
+//! leaves behind must not reach a command, because it differs between replicas:
+//!
+//! | what remains | is dropped |
+//! |---|---|
+//! | cached statements of reads | before the next command |
+//! | statements with outdated columns; the loaded schema | before and after a migration |
+//! | SQLite's note of a changed schema, with which `ROLLBACK TO` aborts queries | the same |
+//! | the settings that a virtual table has in memory | after a rollback |
+//! | `last_insert_rowid()`, `changes()`, pragmas | after each command |
+
+use super::binding::{Handle, Open, SqlResult, Value, quote};
+use super::error::tolerate;
+use super::functions::{Clock, Functions};
+use super::guard::Guard;
+use std::cell::{Cell, RefCell};
+use std::sync::Arc;
+
+const VIRTUAL_TABLES: &str = "SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage = 0";
+/// The tables of FTS3 and FTS4 that may have the option `automerge`.
+const MERGING_TABLES: &str = "
+    SELECT name FROM sqlite_schema AS it WHERE type = 'table' AND rootpage = 0 AND 2 =
+        (SELECT count(*) FROM sqlite_schema
+        WHERE type = 'table' AND name IN (it.name || '_segdir', it.name || '_stat'))";
+
+pub(super) struct Connection {
+    pub(super) db: Box<dyn Handle>,
+    pub(super) guard: Arc<Guard>,
+    /// A name that no command knows. It is in the text of the adapter's cached statements, because
+    /// a command that found one in the cache would bypass the authorizer.
+    pub(super) tag: String,
+    functions: Functions,
+    clock: Cell<Clock>,
+    has_virtual_tables: Cell<bool>,
+    merging_tables: RefCell<Vec<String>>,
+}
+
+impl Connection {
+    /// `db` has the table `gate.TAG`.
+    pub(super) fn new(open: Open, mut db: Box<dyn Handle>, tag: String) -> SqlResult<Connection> {
+        let guard = Arc::new(Guard::default());
+        guard.status().has_auto_vacuum = db.value("PRAGMA auto_vacuum", &[])?.unsigned() != 0;
+
+        let functions = Functions::replace(open, &*db, &guard)?;
+        db.guard(&guard)?;
+        let connection = Connection {
+            db,
+            guard,
+            tag,
+            functions,
+            clock: Cell::new(Clock::Volatile),
+            has_virtual_tables: Cell::new(false),
+            merging_tables: RefCell::default(),
+        };
+        connection.load()?;
+        Ok(connection)
+    }
+
+    /// Executes a cached statement of the adapter.
+    pub(super) fn run(&self, sql: &str, parameters: &[Value]) -> SqlResult<Vec<Vec<Value>>> {
+        self.db.rows(&format!("/* {} */ {sql}", self.tag), parameters)
+    }
+
+    pub(super) fn set_clock(&self, clock: Clock) -> SqlResult {
+        if self.clock.get() == clock {
+            return Ok(());
+        }
+
+        // No statement may be running, and an R-tree keeps one until the next savepoint.
+        if self.has_virtual_tables() && self.db.is_in_transaction() {
+            self.db.script("SAVEPOINT clock; RELEASE clock")?;
+        }
+        self.functions.set_clock(&*self.db, clock)?;
+        self.clock.set(clock);
+        Ok(())
+    }
+
+    pub(super) fn has_virtual_tables(&self) -> bool {
+        self.has_virtual_tables.get()
+    }
+
+    /// Sets `last_insert_rowid()` and `changes()` to 0, as on a new connection.
+    ///
+    /// SQLite refuses all writes in a transaction that has met a damaged page. So this also reports
+    /// damage that a command has ignored.
+    pub(super) fn reset_counters(&self) -> SqlResult {
+        self.run(&format!("REPLACE INTO gate.{} VALUES (0)", self.tag), &[])?;
+        self.run(&format!("DELETE FROM gate.{} WHERE id = 1", self.tag), &[]).map(drop)
+    }
+
+    /// Makes the connection like a new one, except that its transaction stays open.
+    pub(super) fn refresh(&self) -> SqlResult {
+        self.stop_merges()?;
+        self.db.script("PRAGMA writable_schema = RESET")?;
+        self.load()?;
+        self.reset_counters()
+    }
+
+    /// FTS4 merges in proportion to what it has written since it has joined the transaction, so a
+    /// table with `automerge` has to join it anew for each command.
+    pub(super) fn has_automerge(&self) -> SqlResult<bool> {
+        for table in self.merging_tables.borrow().iter() {
+            let options = quote(&format!("{table}_stat"));
+            let sql = format!("SELECT 1 FROM {options} WHERE id = 2 AND value");
+            if tolerate(self.run(&sql, &[]))?.is_some_and(|rows| !rows.is_empty()) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// A disconnected virtual table stays in the transaction, and would go on merging, even after
+    /// its table is dropped. It keeps this option in memory, although the statement is undone.
+    fn stop_merges(&self) -> SqlResult {
+        for table in self.names(MERGING_TABLES)?.iter().map(|name| quote(name)) {
+            self.db.script("SAVEPOINT merges")?;
+            tolerate(
+                self.db.script(&format!("INSERT INTO {table} ({table}) VALUES ('automerge=0')")),
+            )?;
+            self.db.script("ROLLBACK TO merges; RELEASE merges")?;
+        }
+        Ok(())
+    }
+
+    /// Loads the schema and connects the virtual tables. Otherwise the first command to need them
+    /// would do that, with its own authorizer and on its own count of steps. Valid SQL can leave a
+    /// virtual table unusable, for example by dropping its content table.
+    fn load(&self) -> SqlResult {
+        let virtual_tables = self.names(VIRTUAL_TABLES)?;
+        for table in &virtual_tables {
+            tolerate(self.db.script(&format!("SELECT 1 FROM {} WHERE 0", quote(table))))?;
+        }
+
+        self.has_virtual_tables.set(!virtual_tables.is_empty());
+        self.merging_tables.replace(self.names(MERGING_TABLES)?);
+        self.db.forget_statements();
+        Ok(())
+    }
+
+    fn names(&self, sql: &str) -> SqlResult<Vec<String>> {
+        Ok(self.run(sql, &[])?.iter().map(|row| row[0].text().into()).collect())
+    }
+}
