@@ -1,6 +1,9 @@
-//! The models of `comparisons/tlc` have as many states as TLC finds in their TLA+ versions.
+//! The models of `comparisons/compare.sh` have as many states as TLC finds in their TLA+ versions.
+//!
+//! If an edit of `algorithms/src/raft.rs` changes its count, `comparisons/tlc/Raft.tla` and
+//! `comparisons/stateright` need the same edit.
 
-use heardof_check::{Options, check};
+use heardof_check::{Options, Values, check};
 use heardof_core::Program;
 use std::path::Path;
 
@@ -8,15 +11,25 @@ const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 
 #[test]
 fn states_are_those_that_tlc_counts() {
-    for (name, n, states) in [("last_voting", 3, 11_214), ("replicated_log", 4, 27_840)] {
-        let path =
-            Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../comparisons/tlc/{name}.rs"));
+    for (file, n, phases, values, states) in [
+        ("comparisons/tlc/last_voting.rs", 3, 2, 2, 11_214),
+        ("comparisons/tlc/replicated_log.rs", 4, 2, 2, 27_840),
+        ("algorithms/src/raft.rs", 3, 3, 1, 11_791),
+    ] {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(file);
         let reading =
-            heardof_reader::read(&path, &|path: &Path| std::fs::read(path), PROBLEMS).expect(name);
-        let program = Program::new(&reading.algorithms[0].algorithm).expect(name);
-        let options =
-            Options { n: Some(n..=n), phases: Some(2), reduce: false, ..Options::default() };
-        let report = check(&program, &options, &|_| {}).expect(name);
-        assert_eq!((report.holds(), report.figures[0].states), (true, states), "{name}");
+            heardof_reader::read(&path, &|path: &Path| std::fs::read(path), PROBLEMS).expect(file);
+        let program = Program::new(&reading.algorithms[0].algorithm).expect(file);
+        let options = Options {
+            n: Some(n..=n),
+            phases: Some(phases),
+            values: Values::Fixed(values),
+            reduce: false,
+            liveness: false,
+            ..Options::default()
+        };
+
+        let report = check(&program, &options, &|_| {}).expect(file);
+        assert_eq!((report.holds(), report.figures[0].states), (true, states), "{file}");
     }
 }
