@@ -61,7 +61,7 @@ pub(crate) fn schedules(
         return Ok(vec![parameters.clone()]);
     }
     let (given, mut distinguished) =
-        (schedule::given(parameters), vec![facts.asymmetric.is_some(); n]);
+        (schedule::given(parameters), vec![!facts.renames_configurations(); n]);
     named(given, &mut |p| {
         distinguished.iter_mut().skip(p.index()).take(1).for_each(|is| *is = true)
     });

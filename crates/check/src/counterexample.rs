@@ -9,6 +9,7 @@ mod causes;
 pub use causes::{Causes, Message, RoundCauses};
 
 use crate::fault::signed::knowledge;
+use crate::hash::States;
 use crate::joint::Numbered;
 use crate::options::MAX_N;
 use crate::predicate::set_of;
@@ -363,6 +364,10 @@ impl Stepper<'_> {
             }
             acts.push(mine);
         }
+        let renamings = match exact {
+            true => Some(vec![target.to_vec()]),
+            false => self.renames_ids().then(|| offered(&self.renamings(target), row, s, &acts)),
+        };
         let mut search = Search {
             stepper: self,
             s,
@@ -370,7 +375,7 @@ impl Stepper<'_> {
             view: &view,
             acts: &acts,
             target,
-            exact,
+            renamings,
             apart,
             next_round,
             best: None,
@@ -450,6 +455,17 @@ impl Stepper<'_> {
     }
 }
 
+/// Those of `targets` that each process by itself can reach from `row`. `acts` has a list for each
+/// active process.
+fn offered(targets: &States, row: &[u32], s: &Situation, acts: &[Vec<Act>]) -> Vec<Vec<u32>> {
+    let is_offered = |target: &&[u32]| {
+        let mut inactive = (0..s.incoming.len()).filter(|p| s.active >> p & 1 == 0);
+        inactive.all(|p| target[p] == row[p])
+            && acts.iter().all(|acts| acts.iter().any(|act| target[act.process] == act.proc))
+    };
+    (0..targets.len()).map(|k| targets.row(k)).filter(is_offered).map(<[u32]>::to_vec).collect()
+}
+
 struct Search<'a, 'b> {
     stepper: &'a mut Stepper<'b>,
     s: &'a Situation,
@@ -457,7 +473,8 @@ struct Search<'a, 'b> {
     view: &'a Viewed<'a>,
     acts: &'a [Vec<Act>],
     target: &'a [u32],
-    exact: bool,
+    /// The rows that stand for `target`; `None`: those that give it when they are sorted.
+    renamings: Option<Vec<Vec<u32>>>,
     apart: u64,
     next_round: usize,
     best: Option<(i64, Vec<usize>)>,
@@ -484,7 +501,10 @@ impl Search<'_, '_> {
             if self.best.as_ref().is_some_and(|(best, _)| most <= *best) {
                 continue;
             }
-            let possible = if self.exact || self.apart >> act.process & 1 == 1 {
+            let possible = if let Some(rows) = &self.renamings {
+                let so_far = || chosen.iter().zip(self.acts).map(|(c, a)| &a[*c]).chain([act]);
+                rows.iter().any(|row| so_far().all(|act| row[act.process] == act.proc))
+            } else if self.apart >> act.process & 1 == 1 {
                 self.target[act.process] == act.proc
             } else {
                 self.wanted(chosen, act)
@@ -551,10 +571,14 @@ impl Search<'_, '_> {
         if with_kernel {
             next[n + 1] = acts.iter().fold(self.s.kernel, |k, a| k & a.mask) as u32;
         }
-        if !self.exact {
-            sort_free(&mut next, n, self.apart, with_kernel);
-        }
-        if next != self.target {
+        let is_target = match &self.renamings {
+            Some(rows) => rows.contains(&next),
+            None => {
+                sort_free(&mut next, n, self.apart, with_kernel);
+                next == self.target
+            }
+        };
+        if !is_target {
             return Ok(());
         }
         if !self.rule.rule.whole.is_empty() || !self.rule.rule.kernel.is_empty() {

@@ -91,7 +91,8 @@ pub fn assess_induction(
     }
     options.validate()?;
     let a = machine.algorithm();
-    let facts = facts(machine, options);
+    // The enumeration of states knows each process by its local state alone.
+    let facts = facts(machine, options).without_renamed_ids();
     let text = Interpreted::of(machine);
     let options = Options { phases: Some(options.phases.unwrap_or(3)), ..options.clone() };
     let (mut report, mut coverage, mut incomplete) =

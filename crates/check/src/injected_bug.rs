@@ -7,6 +7,8 @@ heardof_core::bugs! {
     FirstApart "first-apart",
     /// Processes are renamed although a text names them.
     Renamed "renamed",
+    /// Stored process ids are renamed although a result depends on their order.
+    OrderIgnored "order-ignored",
     /// The coin of a process is another one in `update` than in `send`.
     TwoCoins "two-coins",
     /// A termination is violated where one good phase is not enough.

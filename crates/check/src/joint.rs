@@ -108,6 +108,20 @@ impl Stepper<'_> {
         rule: &Numbered,
         emit: &mut dyn FnMut(&[u32], &[u32]),
     ) -> Result<Covered, Trouble> {
+        if self.renames_ids() {
+            return self.with_renaming(|this, emit| this.sorted(row, firsts, rule, emit), emit);
+        }
+        self.sorted(row, firsts, rule, emit)
+    }
+
+    /// The same, except that ids inside states are not renamed.
+    fn sorted(
+        &mut self,
+        row: &[u32],
+        firsts: &[u32],
+        rule: &Numbered,
+        emit: &mut dyn FnMut(&[u32], &[u32]),
+    ) -> Result<Covered, Trouble> {
         let (s, ways) = self.situation(row, 0)?;
         if ways > MAX_SUCCESSORS {
             return Err(Trouble::Successors);

@@ -325,8 +325,9 @@ fn class(
     n: usize,
     phases: usize,
 ) -> Result<(Vec<usize>, Datum), Stuck> {
-    if facts.asymmetric.is_some() {
-        return Ok((vec![], d.clone()));
+    let alone = || Ok((vec![], d.clone()));
+    if !facts.renames_configurations() {
+        return alone();
     }
     // Names in the order of first occurrence, first as coordinators, then in the parameters.
     let mut names: Vec<Pid> = vec![];
@@ -339,8 +340,12 @@ fn class(
     };
     if facts.uses_coordinator {
         for phase in 0..=phases {
-            let p = machine.coordinator(Phase::new(phase), n, d)?;
-            leaders.push(number(p, &mut names));
+            match machine.coordinator(Phase::new(phase), n, d) {
+                Ok(p) if p.index() < n => leaders.push(number(p, &mut names)),
+                Err(why) if facts.asymmetric.is_none() => return Err(why),
+                // No renaming turns a process that exists into one that does not.
+                _ => return alone(),
+            }
         }
     }
     named(d, &mut |p| {

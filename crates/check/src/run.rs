@@ -157,7 +157,7 @@ pub(crate) fn facts(machine: &dyn Machine, options: &Options) -> Facts {
     let mut facts = Facts::of_program(machine.typed_program());
     if options.parameters.iter().any(|(name, value)| is_large(machine.algorithm(), name, value)) {
         let why = "whether a large parameter overflows may depend on the order of process ids";
-        facts.asymmetric.get_or_insert(why.into());
+        facts.forbid_renaming(why);
     }
     if !options.reduce {
         facts.asymmetric = Some("reduction is switched off".into());
@@ -279,11 +279,31 @@ pub fn assess(
     options: &Options,
     monitor: Monitor<'_>,
 ) -> Result<Assessment<Report>, CheckError> {
+    assess_with(machine, options, monitor, |facts| facts)
+}
+
+/// [`assess`] with every reduction except the renaming of stored process ids, for tests of that
+/// reduction. **No stable API.**
+#[doc(hidden)]
+pub fn assess_without_renamed_ids(
+    machine: &dyn Machine,
+    options: &Options,
+    monitor: Monitor<'_>,
+) -> Result<Assessment<Report>, CheckError> {
+    assess_with(machine, options, monitor, Facts::without_renamed_ids)
+}
+
+fn assess_with(
+    machine: &dyn Machine,
+    options: &Options,
+    monitor: Monitor<'_>,
+    restrict: fn(Facts) -> Facts,
+) -> Result<Assessment<Report>, CheckError> {
     if let Some(scheduled) = crate::coordinators::scheduled_machine(machine)? {
-        return assess(&scheduled, options, monitor);
+        return assess_with(&scheduled, options, monitor, restrict);
     }
     options.validate()?;
-    let facts = facts(machine, options);
+    let facts = restrict(facts(machine, options));
     let text = Interpreted::of(machine);
     let batch =
         Batch::new(machine, &text, &facts, options, Signals { late: None, ..monitor.signals });

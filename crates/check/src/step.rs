@@ -19,6 +19,7 @@ mod draw;
 mod forged;
 mod outcomes;
 mod ready;
+mod renaming;
 mod shapes;
 mod signed;
 mod situation;
@@ -107,8 +108,15 @@ pub struct Stepper<'m> {
     all_choices: FastMap<[u64; 5], Rc<Vec<Choice>>>,
     admitted: FastMap<[u64; 7], bool>,
     waiting: ready::Cache,
-    apart: Vec<Option<u64>>,
+    symmetry: Symmetry,
     coordinators: FastMap<usize, Pid>,
+}
+
+/// Which processes are interchangeable.
+struct Symmetry {
+    /// By round: [`Stepper::told_apart`], once it is known.
+    apart: Vec<Option<u64>>,
+    renaming: Option<renaming::Renaming>,
 }
 
 const NOBODY: u32 = u32::MAX;
@@ -136,7 +144,7 @@ impl<'m> Stepper<'m> {
             all_choices: FastMap::default(),
             admitted: FastMap::default(),
             waiting: ready::Cache::default(),
-            apart: vec![],
+            symmetry: Symmetry { apart: vec![], renaming: renaming::Renaming::new(&set) },
             coordinators: FastMap::default(),
         }
     }
@@ -186,7 +194,7 @@ impl<'m> Stepper<'m> {
 
     /// The processes that may not be renamed from `round` on.
     pub fn told_apart(&mut self, round: usize) -> Result<u64, Stuck> {
-        if let Some(Some(mask)) = self.apart.get(round) {
+        if let Some(Some(mask)) = self.symmetry.apart.get(round) {
             return Ok(*mask);
         }
         let phases = if self.set.facts.uses_round { self.set.phases } else { 1 };
@@ -197,10 +205,10 @@ impl<'m> Stepper<'m> {
             round,
             phases,
         )?;
-        if self.apart.len() <= round {
-            self.apart.resize(round + 1, None);
+        if self.symmetry.apart.len() <= round {
+            self.symmetry.apart.resize(round + 1, None);
         }
-        self.apart[round] = Some(mask);
+        self.symmetry.apart[round] = Some(mask);
         Ok(mask)
     }
 
@@ -210,10 +218,11 @@ impl<'m> Stepper<'m> {
         Ok(self.told_apart(round)? | self.set.fault.byzantine)
     }
 
-    /// Sorts the interchangeable processes of a row.
+    /// Sorts the interchangeable processes of a row, and renames the ids in their states.
     pub fn canonical(&mut self, row: &mut [u32]) -> Result<(), Stuck> {
         let apart = self.placed(self.round(row))?;
         sort_free(row, self.set.n, apart, self.set.facts.uses_kernel);
+        self.rename(row);
         Ok(())
     }
 

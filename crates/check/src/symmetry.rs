@@ -8,22 +8,37 @@
 //! `for (_, m) in mailbox { p.x = p.x.max(*m); }` keep the symmetry. `mailbox.values().last()` and
 //! `mailbox.any(|log| log[0] == 1)` do not.
 
+mod idioms;
+mod keys;
+pub(crate) mod stored;
+
+pub(crate) use idioms::without_idioms;
+
 use crate::partial::{may_overflow, may_panic};
 use heardof_core::ir::{Op, SpecKind};
 use heardof_core::typed::{
     AdapterOp, Bound, Builtin, ConsumerOp, Effects, Expr, Function, HeardOfOp, Loop, MailboxOp,
-    Node, OptionOp, SetOp, SourceOp, SystemOp, Ty, Typed, ValueOp, WordOp,
+    MapOp, Node, OptionOp, SetOp, SourceOp, SystemOp, Ty, Typed, ValueOp, WordOp,
 };
+use keys::{Path, path};
 use std::collections::BTreeSet;
 
-/// Why `roots`, or the functions that they call, tell processes apart. With `overflows`, sums and
-/// products in `usize` may panic.
-pub(crate) fn broken_by(typed: &Typed, roots: &[&Function], overflows: bool) -> Option<String> {
+/// Operations that panic only in some algorithms.
+#[derive(Clone, Copy)]
+pub(crate) struct Panics {
+    /// Sums and products in `usize`.
+    pub(crate) overflows: bool,
+    /// `s[id]`: a stored id may be that of a Byzantine process, which has no state.
+    pub(crate) lookups: bool,
+}
+
+/// Why `roots`, or the functions that they call, tell processes apart.
+pub(crate) fn broken_by(typed: &Typed, roots: &[&Function], panics: Panics) -> Option<String> {
     let mut reason = None;
     for body in typed.reachable(roots.iter().copied()) {
         body.walk(&mut |e| reason = reason.take().or_else(|| distinguishes(typed, e)));
     }
-    let mut search = Search { typed, overflows, visited: BTreeSet::new() };
+    let mut search = Search { typed, panics, ranging: ranging(typed), visited: BTreeSet::new() };
     let mut stops_early = |function: &&Function| {
         let spec = typed
             .specs
@@ -42,11 +57,14 @@ pub(crate) fn broken_by(typed: &Typed, roots: &[&Function], overflows: bool) -> 
     };
     let compares_pids =
         |e: &Expr| compared(e).is_some_and(|ty| typed.sort(ty).is_some() && typed.may_hold_pid(ty));
-    let is_ordered =
-        typed.reachable(typed.all_functions()).into_iter().any(|body| body.any(&compares_pids));
-    reason
-        .or_else(|| is_ordered.then(|| "process ids are compared by order".into()))
-        .or_else(|| roots.iter().find_map(&mut stops_early))
+    for body in typed.reachable(typed.all_functions()) {
+        body.walk(&mut |e| {
+            if reason.is_none() && compares_pids(e) {
+                reason = Some(format!("process ids are compared by order{}", line(e)));
+            }
+        });
+    }
+    reason.or_else(|| roots.iter().find_map(&mut stops_early))
 }
 
 /// Why the node itself tells processes apart.
@@ -57,7 +75,12 @@ fn distinguishes(typed: &Typed, e: &Expr) -> Option<String> {
     match &e.node {
         Node::Builtin(Builtin::Source(SourceOp::Mailbox), _) => None,
         Node::Builtin(op, _) if op.effects().contains(Effects::NUMBERING) => {
-            Some(format!("`{}` distinguishes processes", op.name()))
+            Some(format!("`{}`{} distinguishes processes", op.name(), line(e)))
+        }
+        Node::Builtin(Builtin::Consumer(ConsumerOp::ToMap), args)
+            if keys::are_distinct(&args[0]) =>
+        {
+            None
         }
         Node::Builtin(op, _) if follows_pids() && !ignores_order(*op, &e.ty) => {
             in_order("an iterator")
@@ -82,6 +105,12 @@ fn compared(e: &Expr) -> Option<&Ty> {
         {
             Some(&args.last().filter(|key| key.closure().is_some()).unwrap_or(e).ty)
         }
+        // The join of sets is their union. That of another lattice may be a maximum.
+        Node::Builtin(op, args)
+            if op.signature().bounds.iter().any(|bound| matches!(bound, Bound::Lattice(_))) =>
+        {
+            args.last().map(|operand| &operand.ty).filter(|ty| !matches!(ty, Ty::Set(_)))
+        }
         _ => None,
     }
 }
@@ -105,15 +134,14 @@ fn is_unsigned(ty: &Ty) -> bool {
     matches!(ty, Ty::Nat | Ty::Word("u8" | "u16" | "u32" | "u64"))
 }
 
-/// A variable and the indices of fields in it.
-type Path = (u32, Vec<usize>);
-
 /// An update that commutes with others of its kind.
 #[derive(PartialEq)]
 enum Update {
     Add,
     Becomes(bool),
     Combine(Builtin),
+    /// Changes the entry of a map whose key no other iteration has.
+    OwnEntry,
 }
 
 /// What the body of a loop does.
@@ -121,32 +149,29 @@ enum Update {
 struct Accesses {
     updates: Vec<(Path, Update)>,
     reads: Vec<Path>,
+    /// What is different in each iteration.
+    key: Option<Path>,
+    /// The maps whose entry for `key` is read.
+    entries_read: Vec<Path>,
 }
 
 /// Whether the iterations can be reordered: each place that the body assigns gets updates of one
 /// kind, and is not read otherwise.
 fn commutes(repeated: &Loop) -> bool {
-    let mut accesses = Accesses::default();
+    let key = keys::key(&repeated.source, &repeated.pattern);
+    let mut accesses = Accesses { key, ..Accesses::default() };
     let overlap =
         |a: &Path, b: &Path| a.0 == b.0 && (a.1.starts_with(&b.1) || b.1.starts_with(&a.1));
     let is_accumulator = |accesses: &Accesses, own: &(Path, Update)| {
+        let is_own_entry = |map: &Path| *map == own.0 && own.1 == Update::OwnEntry;
         !accesses.reads.iter().any(|read| overlap(read, &own.0))
+            && accesses.entries_read.iter().all(|map| is_own_entry(map) || !overlap(map, &own.0))
             && accesses.updates.iter().all(|other| other == own || !overlap(&other.0, &own.0))
     };
     repeated.until.is_none()
         && accesses.statement(&repeated.source)
         && accesses.statement(&repeated.body)
         && accesses.updates.iter().all(|own| is_accumulator(&accesses, own))
-}
-
-fn path(e: &Expr) -> Option<Path> {
-    match &e.node {
-        Node::Var(variable) => Some((variable.id, vec![])),
-        Node::Field(of, member) => {
-            path(of).map(|(root, fields)| (root, [fields, vec![member.index]].concat()))
-        }
-        _ => None,
-    }
 }
 
 impl Accesses {
@@ -157,6 +182,19 @@ impl Accesses {
             return true;
         }
         let (place, update, operand) = match &e.node {
+            Node::Builtin(
+                Builtin::Map(op @ (MapOp::Get | MapOp::Insert | MapOp::Remove)),
+                args,
+            ) if self.key.is_some()
+                && path(&args[1]) == self.key
+                && let Some(map) = path(&args[0]) =>
+            {
+                match op {
+                    MapOp::Get => self.entries_read.push(map),
+                    _ => self.updates.push((map, Update::OwnEntry)),
+                }
+                return args[1..].iter().all(|arg| self.statement(arg));
+            }
             Node::Builtin(op @ Builtin::Set(SetOp::Insert | SetOp::Remove), args) => {
                 (&args[0], Update::Combine(*op), &args[1])
             }
@@ -197,7 +235,9 @@ fn updated<'e>(place: &Expr, value: &'e Expr) -> Option<(Update, &'e Expr)> {
 /// Looks for a quantifier over processes that may stop before an item for which it would panic.
 struct Search<'a> {
     typed: &'a Typed,
-    overflows: bool,
+    panics: Panics,
+    /// The variables that range over correct processes.
+    ranging: BTreeSet<u32>,
     visited: BTreeSet<(usize, Option<bool>)>,
 }
 
@@ -273,7 +313,7 @@ impl Search<'_> {
             _ => {}
         });
         let fails = |e: &Expr| match e.node {
-            Node::Op(..) => may_panic(e) || self.overflows && may_overflow(e),
+            Node::Op(..) => may_panic(e) || self.panics.overflows && may_overflow(e),
             _ => e.call_of(MailboxOp::MeanRanked).is_some(),
         };
         let calculates = |e: &Expr| match e.node {
@@ -290,11 +330,37 @@ impl Search<'_> {
                 calculates(e) || conditional_parts(e).into_iter().any(|part| part.any(&calculates));
             is_failing && bound.iter().any(|variable| e.mentions(variable))
         };
+        let is_partial = |e: &Expr| e.is_partial() || self.may_find_no_state(e);
         quantifier.any(&|e| {
-            e.closure().is_some()
-                && (self.typed.reaches(e, &Expr::is_partial) || e.any(&fails_for_some))
+            e.closure().is_some() && (self.typed.reaches(e, &is_partial) || e.any(&fails_for_some))
         })
     }
+
+    /// Whether `e` looks up the state of a process that may be Byzantine.
+    fn may_find_no_state(&self, e: &Expr) -> bool {
+        let process = match (&e.node, e.call_of(SystemOp::Initially)) {
+            (Node::Index(_, process), _) => &**process,
+            (_, Some([_, process])) => process,
+            _ => return false,
+        };
+        self.panics.lookups && process.variable().is_none_or(|p| !self.ranging.contains(&p.id))
+    }
+}
+
+/// The variables that the quantifiers of `System` and `HeardOf` bind.
+fn ranging(typed: &Typed) -> BTreeSet<u32> {
+    let mut found = BTreeSet::new();
+    for body in typed.reachable(typed.all_functions()) {
+        body.walk(&mut |e| {
+            if let Node::Builtin(op, args) = &e.node
+                && op.effects().contains(Effects::QUANTIFIES)
+            {
+                let params = args.iter().filter_map(Expr::closure).flat_map(|test| &test.params);
+                found.extend(params.flat_map(|(pattern, _)| pattern.variables()).map(|p| p.id));
+            }
+        });
+    }
+    found
 }
 
 /// The children of `e` that an evaluation of `e` may skip.

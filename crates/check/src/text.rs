@@ -6,6 +6,9 @@
 //! [`Facts::told_apart`] at round r names the coordinators of the phases from r on, and only the
 //! others are renamed.
 //!
+//! If values hold process ids, the caches tell all processes apart, and only whole states are
+//! renamed: see [`Asymmetry::StoredIds`].
+//!
 //! A `#[native]` function has no IR and may read anything: then rounds are distinguished and no
 //! process is renamed.
 
@@ -13,16 +16,33 @@ use crate::domain::{Constants, Widened, with_constants};
 use crate::injected_bug::{Bug, injected};
 use crate::inline::inlined;
 use crate::partial::{has_large_numbers, may_overflow, may_panic};
-use crate::symmetry;
+use crate::symmetry::stored::{self, holds_pid};
+use crate::symmetry::{Panics, broken_by, without_idioms};
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind};
 use heardof_core::machine::Stuck;
 use heardof_core::typed::forged::ForgedNumbers;
 use heardof_core::typed::{
-    Builtin, ConsumerOp, Effects, Expr, Function, Node, Pattern, SystemOp, Typed, Variable,
+    Builtin, ConsumerOp, Effects, Expr, Function, Node, Pattern, Spec, SystemOp, Typed, Variable,
 };
 use heardof_core::{Bounds, Datum, Machine, Phase, Pid, Sort};
 use std::sync::Arc;
+
+/// Why a process cannot be known by its local state alone.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Asymmetry {
+    /// Values hold process ids, but nothing depends on their order or their numbers. Processes may
+    /// be renamed together with these ids.
+    StoredIds,
+    /// No process may be renamed, for this reason.
+    Broken(String),
+}
+
+impl From<&str> for Asymmetry {
+    fn from(reason: &str) -> Asymmetry {
+        Asymmetry::Broken(reason.into())
+    }
+}
 
 /// The facts.
 #[derive(Clone, Debug)]
@@ -35,8 +55,10 @@ pub struct Facts {
     pub(crate) lacks_schedule: bool,
     /// Some predicate or invariant reads the kernel of earlier rounds.
     pub uses_kernel: bool,
-    /// Why processes may not be renamed at all, if so.
-    pub asymmetric: Option<String>,
+    /// Unless it is `None`, the key of a cache must contain the id of each process.
+    pub asymmetric: Option<Asymmetry>,
+    /// Termination may be decided in phases after the explored ones, which other processes lead.
+    has_later_leaders: bool,
     /// No specification function looks at the first and the current state of the same process: they
     /// may be renamed independently.
     pub split: bool,
@@ -84,10 +106,6 @@ fn roots(typed: &Typed) -> impl Iterator<Item = &Function> {
     std::iter::once(&typed.init).chain(rounds).chain(others).chain(specs.map(|spec| &spec.function))
 }
 
-fn holds_pid(sort: &Sort) -> bool {
-    sort.any(&|sort| *sort == Sort::Pid)
-}
-
 impl Facts {
     /// The facts about `a`. If its types do not fit, they allow no reduction.
     pub fn of(a: &Algorithm) -> Facts {
@@ -131,6 +149,18 @@ impl Facts {
             .as_ref()
             .is_some_and(|specs| specs.iter().all(first_apart) || injected(Bug::FirstApart));
         facts.first_as_set = facts.split && !specs.iter().flatten().any(counts_first_states);
+        if facts.asymmetric == Some(Asymmetry::StoredIds)
+            && facts.split
+            && stored::reads_own_first_id(&typed, specs.as_deref().unwrap_or_default())
+        {
+            facts.forbid_renaming("the specification reads process ids in initial states");
+        }
+        facts.has_later_leaders = facts.uses_coordinator
+            && typed.coordinator.as_ref().is_none_or(rotates)
+            && a.specs.iter().any(|spec| spec.kind == SpecKind::Termination)
+            && a.specs.iter().any(|spec| {
+                matches!(spec.kind, SpecKind::Liveness { .. } | SpecKind::Progress { .. })
+            });
         facts.lacks_schedule = typed.has_arbitrary_coordinator();
         facts.leader_at_boundary = leader_at_boundary(&typed);
         facts.names_parameters = names_parameters(&typed);
@@ -158,7 +188,7 @@ impl Facts {
     }
 
     /// What follows from the effects alone.
-    fn with(effects: Effects, asymmetric: Option<String>) -> Facts {
+    fn with(effects: Effects, asymmetric: Option<Asymmetry>) -> Facts {
         let uses_coordinator = effects.contains(Effects::COORDINATOR);
         Facts {
             uses_round: effects.intersects(Effects::ROUND | Effects::PHASE),
@@ -166,6 +196,7 @@ impl Facts {
             lacks_schedule: false,
             uses_kernel: effects.contains(Effects::PAST_KERNEL),
             asymmetric,
+            has_later_leaders: false,
             split: false,
             first_as_set: false,
             shares_results: true,
@@ -186,6 +217,32 @@ impl Facts {
     /// The same facts for a check that goes beyond its bounds in one domain.
     pub(crate) fn with_widened(&self, widened: Widened) -> Facts {
         Facts { widened, ..self.clone() }
+    }
+
+    /// Switches every kind of renaming off. An earlier reason stays.
+    pub(crate) fn forbid_renaming(&mut self, reason: &str) {
+        if !matches!(self.asymmetric, Some(Asymmetry::Broken(_))) {
+            self.asymmetric = Some(reason.into());
+        }
+    }
+
+    /// The same facts, except that stored ids are not renamed.
+    pub(crate) fn without_renamed_ids(mut self) -> Facts {
+        if self.asymmetric.is_some() {
+            self.forbid_renaming("stored process ids are not renamed");
+        }
+        self
+    }
+
+    /// Whether only one is explored of the parameters, schedules, Byzantine sets and inputs that
+    /// differ by a renaming.
+    pub(crate) fn renames_configurations(&self) -> bool {
+        match self.asymmetric {
+            None => true,
+            // With fewer configurations, termination could become unknown.
+            Some(Asymmetry::StoredIds) => !self.has_later_leaders,
+            Some(Asymmetry::Broken(_)) => false,
+        }
     }
 
     /// The values of inputs or requests, given those within the bounds.
@@ -213,7 +270,7 @@ impl Facts {
     }
 
     /// The processes that the text can tell apart from `round` on, up to the last of `phases`, as a
-    /// mask. All, if renaming is off.
+    /// mask. All, unless processes are known by their local states alone.
     pub fn told_apart(
         &self,
         machine: &dyn Machine,
@@ -225,15 +282,60 @@ impl Facts {
         if self.asymmetric.is_some() {
             return Ok((1 << n) - 1);
         }
+        self.named_processes(machine, n, parameters, round, phases)
+    }
+
+    /// The processes that are not renamed in initial configurations, as a mask.
+    pub(crate) fn fixed_at_start(
+        &self,
+        machine: &dyn Machine,
+        n: usize,
+        parameters: &Datum,
+        phases: usize,
+    ) -> Result<u64, Stuck> {
+        if self.asymmetric.is_some() && self.renames_configurations() {
+            return Ok(self.fixed_in_states(machine, n, parameters, phases));
+        }
+        self.told_apart(machine, n, parameters, 0, if self.uses_round { phases } else { 1 })
+    }
+
+    /// The processes that are not renamed under [`Asymmetry::StoredIds`], as a mask.
+    pub(crate) fn fixed_in_states(
+        &self,
+        machine: &dyn Machine,
+        n: usize,
+        parameters: &Datum,
+        phases: usize,
+    ) -> u64 {
+        let all = (1 << n) - 1;
+        let phases = if self.uses_round { phases } else { 1 };
+        // A look-up of a process that does not exist panics, which the analysis does not expect. A
+        // stuck `coordinator` is reported by the round that needs it.
+        match self.named_processes(machine, n, parameters, 0, phases) {
+            Ok(named) if named & !all == 0 => named,
+            _ => all,
+        }
+    }
+
+    /// The coordinators from `round` on, and the processes in parameters that are read.
+    fn named_processes(
+        &self,
+        machine: &dyn Machine,
+        n: usize,
+        parameters: &Datum,
+        round: usize,
+        phases: usize,
+    ) -> Result<u64, Stuck> {
+        let bit = |p: Pid| 1 << p.index().min(u64::BITS as usize - 1);
         let rounds = machine.algorithm().rounds.len();
         let mut mask = 0;
         if self.uses_coordinator {
             for phase in round / rounds..self.coordinated_phases(phases) {
-                mask |= 1 << machine.coordinator(Phase::new(phase), n, parameters)?.index();
+                mask |= bit(machine.coordinator(Phase::new(phase), n, parameters)?);
             }
         }
         if self.names_parameters {
-            named(parameters, &mut |p| mask |= 1 << p.index());
+            named(parameters, &mut |p| mask |= bit(p));
         }
         Ok(mask)
     }
@@ -291,7 +393,7 @@ fn leader_at_boundary(typed: &Typed) -> bool {
         .any(|spec| due(&spec.kind) && spec.function.effects().contains(Effects::COORDINATOR))
 }
 
-fn asymmetric(typed: &Typed, overflows: bool) -> Option<String> {
+fn asymmetric(typed: &Typed, overflows: bool) -> Option<Asymmetry> {
     if let Some(root) = roots(typed).find(|f| f.effects().contains(Effects::NATIVE)) {
         let round = typed
             .rounds
@@ -305,18 +407,26 @@ fn asymmetric(typed: &Typed, overflows: bool) -> Option<String> {
             (None, Some(round)) => format!("{} of {}", root.name, round.name),
             (None, None) => root.name.clone(),
         };
-        return Some(format!("`{name}` is native and may use process ids"));
+        return Some(Asymmetry::Broken(format!("`{name}` is native and may use process ids")));
     }
     if injected(Bug::Renamed) {
         return None;
     }
-    let a = &typed.source;
-    let sorts = [("state", &a.state), ("input", &a.input), ("request", &a.request)];
-    let sorts = sorts.into_iter().chain(a.rounds.iter().map(|r| (r.name.as_str(), &r.message)));
-    if let Some((what, _)) = sorts.into_iter().find(|(_, s)| holds_pid(s)) {
-        return Some(format!("process ids occur in the {what}"));
+
+    // A formula that makes ids from numbers also ranges over Byzantine and halted processes.
+    let makes_ids = |spec: &Spec| spec.function.effects().contains(Effects::NUMBERING);
+    let has_ids = stored::stores_ids(&typed.source) || typed.specs.iter().any(makes_ids);
+    if has_ids && let Some(reason) = stored::broken_by_domains(&typed.source) {
+        return Some(Asymmetry::Broken(reason));
     }
-    symmetry::broken_by(typed, &roots(typed).collect::<Vec<_>>(), overflows)
+
+    let panics = Panics { overflows, lookups: has_ids && typed.faults.is_some() };
+    let reason = |typed: &Typed| broken_by(typed, &roots(typed).collect::<Vec<_>>(), panics);
+    match reason(typed).and_then(|_| reason(&without_idioms(typed))) {
+        Some(_) if has_ids && injected(Bug::OrderIgnored) => Some(Asymmetry::StoredIds),
+        Some(reason) => Some(Asymmetry::Broken(reason)),
+        None => has_ids.then_some(Asymmetry::StoredIds),
+    }
 }
 
 /// Whether the algorithm reads a parameter that holds a process id: `parameters()` other than by a

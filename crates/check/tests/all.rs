@@ -11,6 +11,7 @@ mod modelling;
 mod mutants;
 mod native;
 mod refused;
+mod renaming;
 mod requirements;
 mod runs;
 mod search;

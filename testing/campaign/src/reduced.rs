@@ -2,8 +2,8 @@
 //! between states.
 //!
 //! Both must violate the same claims, by shortest counterexamples of the same length. If the state
-//! holds a process id, no state is merged with another, so the numbers of states, successors and
-//! assignments must be equal too.
+//! holds a process id, only the renaming of ids merges states. Without it, the numbers of states,
+//! successors and assignments must be equal too.
 
 use crate::dice::Dice;
 use crate::generate::with_patterns;
@@ -11,7 +11,8 @@ use crate::ordinary;
 use crate::panics::guarded;
 use crate::reading::read;
 use crate::synthesize::{Profile, synthesize};
-use heardof_check::{CheckError, Options, Report, check};
+use heardof_check::run::assess_without_renamed_ids;
+use heardof_check::{CheckError, Monitor, Options, Report, check};
 use heardof_core::{Machine, Program, Sort};
 use std::collections::BTreeMap;
 
@@ -51,7 +52,7 @@ pub fn compare(source: &str) -> Result<Compared, String> {
     else {
         return Ok(compared);
     };
-    let is_asymmetric = program.algorithm().state.any(&|sort| *sort == Sort::Pid);
+    let stores_ids = program.algorithm().state.any(&|sort| *sort == Sort::Pid);
     for n in 1..=MAX_PROCESSES {
         let limits = Options {
             limit_asked: Some(MAX_SUCCESSORS),
@@ -99,15 +100,18 @@ pub fn compare(source: &str) -> Result<Compared, String> {
                 "n = {n}: counterexamples {found:?}, and without reduction {expected:?}"
             ));
         }
-        if is_asymmetric && counts(&reduced) != counts(&plain) {
-            return Err(format!(
-                "n = {n}: figures {:?}, and without reduction {:?}",
-                counts(&reduced),
-                counts(&plain)
-            ));
+        if stores_ids {
+            let check = || assess_without_renamed_ids(&program, &options(true), Monitor::default());
+            let unrenamed = guarded(check)?.map_err(|error| format!("n = {n}: {error}"))?;
+            let [found, expected] = [&unrenamed.report, &plain].map(counts);
+            if found != expected {
+                return Err(format!(
+                    "n = {n}: figures {found:?}, and without reduction {expected:?}"
+                ));
+            }
         }
         compared.sizes += 1;
-        compared.counted += usize::from(is_asymmetric);
+        compared.counted += usize::from(stores_ids);
         compared.runs += found.values().filter(|rounds| **rounds > Some(0)).count();
     }
     Ok(compared)

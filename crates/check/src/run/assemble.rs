@@ -6,6 +6,7 @@ use super::{Figures, Report, Violation, smallest_of_each, stages};
 use crate::counterexample::Counterexample;
 use crate::live::marked;
 use crate::requirement::{Coverage, Reason};
+use crate::text::{Asymmetry, Facts};
 use heardof_core::Set;
 use heardof_core::ir::{Algorithm, SpecKind};
 
@@ -92,13 +93,7 @@ pub(super) fn assemble(
         }
     }
     report.violations = smallest_of_each(report.violations);
-    report.notes.push(match &facts.asymmetric {
-        Some(why) => format!("no symmetry reduction: {why}"),
-        None if facts.uses_coordinator => "symmetry reduction over all processes except the \
-                                           coordinators of the remaining phases"
-            .into(),
-        None => "symmetry reduction over all processes".into(),
-    });
+    report.notes.push(symmetry_note(facts));
     if heardof_core::ir::schedule::is_scheduled(a) {
         report
             .notes
@@ -120,6 +115,20 @@ pub(super) fn assemble(
         );
     }
     (report, coverage)
+}
+
+/// Which symmetry reduction was used, or what prevents it.
+fn symmetry_note(facts: &Facts) -> String {
+    let (phases, ids) = match &facts.asymmetric {
+        Some(Asymmetry::Broken(why)) => return format!("no symmetry reduction: {why}"),
+        Some(Asymmetry::StoredIds) => ("explored", ", by renaming the stored process ids"),
+        None => ("remaining", ""),
+    };
+    let except = match facts.uses_coordinator {
+        true => format!(" except the coordinators of the {phases} phases"),
+        false => String::new(),
+    };
+    format!("symmetry reduction over all processes{except}{ids}")
 }
 
 /// What no run of some size satisfies, so that nothing is said of them: the names, and why.

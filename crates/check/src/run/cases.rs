@@ -66,8 +66,7 @@ fn apart(
     parameters: &Datum,
     phases: usize,
 ) -> Result<u64, CheckError> {
-    let apart =
-        facts.told_apart(machine, n, parameters, 0, if facts.uses_round { phases } else { 1 });
+    let apart = facts.fixed_at_start(machine, n, parameters, phases);
     apart.map_err(|why| CheckError::Stuck { function: "coordinator".into(), why })
 }
 

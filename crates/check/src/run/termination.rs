@@ -189,7 +189,7 @@ impl Batch<'_> {
         let stuck = |why| CheckError::Stuck { function: "coordinator".into(), why };
         let apart = self
             .facts
-            .told_apart(self.machine, size.n, &size.parameters, 0, size.phases)
+            .fixed_at_start(self.machine, size.n, &size.parameters, size.phases)
             .map_err(stuck)?;
         if !self.facts.uses_coordinator || apart.count_ones() as usize + 1 >= size.n {
             return Ok(true);
