@@ -1,10 +1,11 @@
-//! The subcommands `compile`, `rewrite`, `reduction` and `compose`: their loops and reports.
+//! The subcommands `compile`, `rewrite`, `reduction`, `renaming` and `compose`: their loops and
+//! reports.
 
 use clap::{Args, Subcommand};
 use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
 use heardof_campaign::composed::{Agreement, Composer};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
-use heardof_campaign::{Source, ordinary, reduce, reduced, shrink};
+use heardof_campaign::{Source, ordinary, reduce, reduced, renamed, shrink};
 use heardof_prove::clock::Stopwatch;
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -71,6 +72,18 @@ pub enum Command {
         #[command(flatten)]
         common: Common,
     },
+    /// Check random algorithms that store process ids with all reductions, with all but the renaming
+    /// of these ids, and with none.
+    ///
+    /// For n = 2..4, as far as the states are few, every function must get the same result, after
+    /// the same number of rounds. Every counterexample and witness must replay.
+    Renaming {
+        /// The number of algorithms.
+        #[arg(long, default_value_t = 1000)]
+        cases: u64,
+        #[command(flatten)]
+        common: Common,
+    },
     /// Compose random algorithms, and compare their modular proofs with checks of the whole.
     Compose {
         /// The number of composed algorithms.
@@ -114,6 +127,7 @@ impl Command {
             }
             Command::Compose { cases, common } => compose(Report::new(common), cases)?,
             Command::Reduction { cases, common } => reduction(Report::new(common), cases)?,
+            Command::Renaming { cases, common } => renaming(Report::new(common), cases)?,
         };
         report
             .counts
@@ -385,6 +399,45 @@ fn reduction(mut report: Report, cases: u64) -> Result<Report, Failure> {
                 println!("repeat: {COMMAND} reduction --seed {seed} --cases 1\n");
             }
             Err(_) => {}
+        }
+        report.progress(seed, cases);
+    }
+    Ok(report)
+}
+
+fn renaming(mut report: Report, cases: u64) -> Result<Report, Failure> {
+    for seed in report.seeds(cases) {
+        let source = renamed::source(seed);
+        let outcome = renamed::compare(&source);
+        if report.options.print {
+            println!("// seed {seed}: {outcome:?}\n{source}");
+        }
+
+        match outcome {
+            Ok(compared) if compared.n == 0 => report.count("not compared: too many states", 1),
+            Ok(compared) => {
+                let group = match (compared.is_reduced, compared.is_asymmetric) {
+                    (true, _) => "fewer states by renaming",
+                    (false, true) => "no symmetry",
+                    (false, false) => "symmetric, but no state is saved",
+                };
+                let mut count = |what: &str, applies: bool| {
+                    report.count(format!("{group}{what}"), usize::from(applies));
+                };
+                count("", true);
+                count("; safety is violated", compared.violates_safety);
+                count("; liveness is violated", compared.violates_liveness);
+
+                report.count("algorithms with equal results", 1);
+                report.count(format!("algorithms with equal results up to n = {}", compared.n), 1);
+                report.count("replayed runs through renamed states", compared.runs);
+            }
+            Err(difference) => {
+                if report.disagreement(&format!("seed {seed}"), "renaming", &difference) {
+                    report.show(&format!("renaming_{seed}.rs"), &source)?;
+                    println!("repeat: {COMMAND} renaming --seed {seed} --cases 1\n");
+                }
+            }
         }
         report.progress(seed, cases);
     }

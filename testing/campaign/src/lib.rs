@@ -15,7 +15,8 @@
 //! * [`oracle`]: the prover against the checker, the certificate checker and the simulator
 //!
 //! The fourth, [`reduced`], compares the checker with and without its reductions, on sources of
-//! both kinds. The fifth, [`composed`], compares modular proofs with the checker.
+//! both kinds. The fifth, [`composed`], compares modular proofs with the checker. The sixth,
+//! [`renamed`], compares the checker with and without the renaming of stored process ids.
 //!
 //! Sources with collections, loops and methods come from a grammar ([`ordinary`]). The first, third
 //! and fourth campaign also use those.
@@ -39,6 +40,7 @@ mod places;
 pub mod reading;
 mod reduce;
 pub mod reduced;
+pub mod renamed;
 mod rewrite;
 pub mod rewritten;
 mod shrink;

@@ -35,6 +35,8 @@ use std::time::Duration;
                   the verdict
   cargo run --release -p heardof-campaign -- reduction --cases 10000  # the checker with and \
                   without reduction
+  cargo run --release -p heardof-campaign -- renaming --cases 5000    # the same for stored \
+                  process ids
   cargo run --release -p heardof-campaign -- compose --cases 5000     # modular proofs
 
 Exit codes: 0 no fault; 1 a fault was found (and shown); 2 usage or environment."

@@ -4,6 +4,7 @@ mod composed;
 mod ordinary;
 mod reductions;
 mod reference;
+mod renaming;
 mod rewrites;
 mod rustc;
 mod short;

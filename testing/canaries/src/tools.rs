@@ -10,6 +10,7 @@
 use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Fault, Judge};
 use heardof_campaign::reading::read;
+use heardof_campaign::renamed;
 use heardof_canaries::wrong_axioms::WRONG_AXIOMS;
 use heardof_certify::injected_bug::SORTS_APART;
 use heardof_check::injected_bug as check;
@@ -104,6 +105,17 @@ fn hunt(judge: &Judge, sources: &Sources, most: usize) -> Hunt {
     Hunt { conditions, found: None }
 }
 
+/// The same among algorithms that store process ids. Each counts as one condition.
+fn hunt_renaming(most: usize) -> Hunt {
+    for (seed, conditions) in (0..).zip(1..=most) {
+        if let Err(difference) = renamed::compare(&renamed::source(seed)) {
+            let fault = Fault { kind: "renaming changes a result".into(), what: difference };
+            return Hunt { conditions, found: Some((seed, fault)) };
+        }
+    }
+    Hunt { conditions: most, found: None }
+}
+
 /// What is found in files.
 fn look(judge: &Judge, files: &[String]) -> Result<Hunt, String> {
     let mut hunt = Hunt { conditions: 0, found: None };
@@ -167,6 +179,7 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
     injected.inject();
     let judge = Judge::new(TIMEOUT).map_err(|error| error.to_string())?;
     let Hunt { conditions, found } = match files {
+        [] if matches!(injected, Injected::Check(check::Bug::OrderIgnored)) => hunt_renaming(most),
         [] => hunt(&judge, &Sources::of_the_catalogue(), most),
         files => look(&judge, files)?,
     };

@@ -25,7 +25,7 @@ const CERTIFICATES: (&str, &str) = (WORKSPACE, "-p heardof-certify --example cor
 
 /// Name, program, arguments, and the number of seeds in a batch. In the arguments, `FIRST` stands
 /// for the first seed of a batch, and `COUNT` for that number.
-const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 14] = [
+const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 15] = [
     ("verdicts", TOOLS, "--seed FIRST --cases COUNT", 100),
     ("verdicts, ordinary Rust", TOOLS, "--ordinary --seed FIRST --cases COUNT", 50),
     ("verdicts, loops and sums", TOOLS, "--loops --seed FIRST --cases COUNT", 16),
@@ -33,6 +33,7 @@ const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 14] = [
     ("rustc, ordinary Rust", TOOLS, "compile --ordinary --seed FIRST --cases COUNT", 100),
     ("rewrites", TOOLS, "rewrite --seed FIRST --cases COUNT", 200),
     ("reductions", TOOLS, "reduction --seed FIRST --cases COUNT", 200),
+    ("stored ids", TOOLS, "renaming --seed FIRST --cases COUNT", 200),
     ("compositions", TOOLS, "compose --seed FIRST --cases COUNT", 100),
     ("log simulation", LOG, "campaign FIRST COUNT", 200),
     ("log with algorithms", LOG, "campaign FIRST COUNT mixed", 200),
