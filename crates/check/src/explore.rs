@@ -2,9 +2,10 @@
 
 use crate::hash::{BATCH, FastMap, States};
 use crate::joint::{Covered, Numbered, Trouble};
-use crate::judge::{Judge, Together};
-use crate::limits::Limit;
-use crate::step::{Stepper, StuckAt};
+use crate::judge::{Judge, Steps, Together};
+use crate::limits::{Limit, Signals};
+use crate::options::MAX_N;
+use crate::step::{STUCK, Stepper, StuckAt};
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
@@ -164,60 +165,68 @@ pub fn explore(
     };
     let due: Vec<Together> =
         (0..stepper.rounds).map(|k| judge.together(k, judge.due(k, wanted))).collect();
-    let steps: Vec<Vec<usize>> =
-        (0..stepper.rounds).map(|k| judge.step_properties(k, !reach.goals_only)).collect();
-    let (mut next, mut depths, mut visited) = (0, vec![0u32], 0u64);
-    while next < explored.states.len() {
-        Halt::poll(stepper)?;
-        if explored.states.len() as u64 > reach.states
-            || reach.budget.is_some_and(Budget::overspent)
-        {
-            return Err(Halt::States(explored.states.len() as u64));
+    let steps: Vec<Steps> = (0..stepper.rounds)
+        .map(|k| judge.steps(judge.step_properties(k, !reach.goals_only)))
+        .collect();
+
+    let mut frontier = Frontier::default();
+    let (mut layer, mut visited) = (0..1, 0u64);
+    for depth in 0u32.. {
+        // All states of a layer are before the same round.
+        let round = stepper.round(explored.states.row(layer.start));
+        let rule = &rules[round % rules.len()];
+        let (k, before) = (round % stepper.rounds, (round + stepper.rounds - 1) % stepper.rounds);
+        visited |= 1 << k;
+
+        // Without a violation so far, the layer before and its steps have satisfied all that was due.
+        let is_sound_so_far = depth > 0 && explored.found.is_empty();
+        let remaining = is_sound_so_far.then(|| judge.after(stepper, k, &due[before], &due[k]));
+        let due = remaining.as_ref().unwrap_or(&due[k]);
+        let steps = &mut match is_sound_so_far {
+            true => judge.steps_after(stepper, k, &steps[before], &steps[k]),
+            false => judge.steps(steps[k].specs.clone()),
+        };
+
+        let uses_round = stepper.set.facts.uses_round;
+        let goes_on =
+            !(uses_round && round >= reach.rounds) && reach.depth.is_none_or(|most| depth < most);
+        if goes_on && uses_round {
+            explored.states.begin_layer();
         }
-        row.copy_from_slice(explored.states.row(next));
-        let (round, depth) = (stepper.round(&row), depths[next]);
-        let due = &due[round % stepper.rounds];
-        visited |= 1 << (round % stepper.rounds);
-        let fine = judge.all_hold(stepper, due, &row, &firsts) == Ok(true);
-        for spec in due.specs.iter().filter(|_| !fine) {
-            let known = explored.found.iter().any(|f| f.what == Broken::Spec(*spec));
-            if !known
-                && !judge
-                    .claim_holds(stepper, *spec, (&row, None), &firsts)
-                    .map_err(|why| Halt::Spec(*spec, why))?
+
+        let mut is_cut_short = false;
+        for state in layer.clone() {
+            Halt::poll(stepper)?;
+            if explored.states.len() as u64 > reach.states
+                || reach.budget.is_some_and(Budget::overspent)
             {
-                explored.found.push(Found {
-                    what: Broken::Spec(*spec),
-                    state: next,
-                    step_to: None,
-                });
+                return Err(Halt::States(explored.states.len() as u64));
+            }
+            row.iter_mut().zip(explored.states.row(state)).for_each(|(to, word)| *to = *word);
+            if !due.is_settled() && judge.all_hold(stepper, due, &row, &firsts) != Ok(true) {
+                explored.record(stepper, judge, &due.specs, state, (&row, None))?;
+            }
+
+            is_cut_short = reach.hurry && !explored.found.is_empty();
+            if is_cut_short {
+                break;
+            }
+            if goes_on {
+                let before = explored.generated;
+                frontier.expand(stepper, &mut explored, rule, steps, state, &row)?;
+                frontier.judge_steps(stepper, judge, &mut explored, steps, state, &row)?;
+                reach.budget.iter().for_each(|budget| budget.spend(explored.generated - before));
             }
         }
-        if reach.hurry && !explored.found.is_empty() {
+
+        frontier.store(&mut explored.states, &mut explored.parents, stepper.signals);
+        layer = layer.end..explored.states.len();
+        explored.depth += usize::from(!layer.is_empty());
+        if is_cut_short || layer.is_empty() {
             break;
         }
-        if !(stepper.set.facts.uses_round && round >= reach.rounds)
-            && reach.depth.is_none_or(|most| depth < most)
-        {
-            let (before, known) = (explored.generated, explored.states.len());
-            expand(
-                stepper,
-                judge,
-                &rules[round % rules.len()],
-                &steps[round % stepper.rounds],
-                &mut explored,
-                next,
-                &row,
-                depth,
-                &mut depths,
-            )?;
-            reach.budget.iter().for_each(|budget| budget.spend(explored.generated - before));
-            stepper.signals.meter.iter().for_each(|meter| {
-                meter.expanded(explored.generated - before, explored.states.len() - known)
-            });
-        }
-        next += 1;
     }
+
     let of_states = due
         .iter()
         .enumerate()
@@ -227,105 +236,117 @@ pub fn explore(
         .iter()
         .enumerate()
         .filter(|(k, _)| explored.admitted >> k & 1 == 1)
-        .flat_map(|(_, specs)| specs);
+        .flat_map(|(_, steps)| &steps.specs);
     explored.examined = of_states.chain(of_steps).copied().lean_collect();
-    explored.depth = depths.iter().copied().max().unwrap_or(0) as usize;
     Ok(Some(explored))
 }
 
-#[expect(
-    clippy::too_many_arguments,
-    reason = "one state of an exploration with all that it touches"
-)]
-fn expand(
-    stepper: &mut Stepper<'_>,
-    judge: &mut Judge<'_>,
-    rule: &Numbered,
-    steps: &[usize],
-    explored: &mut Explored,
-    number: usize,
-    row: &[u32],
-    depth: u32,
-    depths: &mut Vec<u32>,
-) -> Result<(), Halt> {
-    let Explored { states, parents, generated, firsts, found, .. } = explored;
-    // The steps that two-state properties are still to be looked at for.
-    let mut edges: Vec<u32> =
-        Vec::with_capacity(if steps.is_empty() { 0 } else { BATCH * row.len() });
-    let mut pending: Vec<u32> = Vec::with_capacity(BATCH * row.len());
+/// Successors that are not yet stored, and steps that are not yet judged.
+#[derive(Default)]
+struct Frontier {
+    /// Canonical rows. They are stored together, so that their cache misses overlap.
+    rows: Vec<u32>,
+    /// The state that each comes from.
+    parents: Vec<u32>,
+    /// Successors of one state, with their processes in its order.
+    steps: Vec<u32>,
+    /// The processes and their next numbers that these steps show.
+    seen: Vec<(usize, u32)>,
+}
 
-    let page = judge
-        .page(stepper, stepper.round(row))
-        .map_err(|why| Halt::Function("coordinator", why))?;
-    let n = stepper.set.n;
-    let (check_steps, local) = (!steps.is_empty(), judge.steps_are_local());
-    let mut seen: Vec<(usize, u32)> = vec![];
-    let covered = stepper.successors(row, firsts, rule, &mut |aligned, canonical| {
-        *generated += 1;
-        pending.extend_from_slice(canonical);
-        if pending.len() == BATCH * row.len() {
-            states.insert_all(&pending);
-            pending.clear();
+impl Frontier {
+    /// Generates the successors of the state `number`.
+    fn expand(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        explored: &mut Explored,
+        rule: &Numbered,
+        steps: &Steps,
+        number: usize,
+        row: &[u32],
+    ) -> Result<(), Halt> {
+        let Explored { states, parents, generated, firsts, found, .. } = explored;
+        let (n, signals) = (stepper.set.n, stepper.signals);
+        self.steps.clear();
+        self.seen.clear();
+
+        let mut last = [STUCK; MAX_N];
+        let covered = stepper.successors(row, firsts, rule, &mut |aligned, canonical| {
+            *generated += 1;
+            self.rows.extend_from_slice(canonical);
+            self.parents.push(number as u32);
+            if self.parents.len() == BATCH {
+                self.store(states, parents, signals);
+            }
+            if steps.specs.is_empty() {
+                return;
+            }
+
+            let known = self.seen.len();
+            for step in aligned[..n].iter().copied().enumerate().filter(|_| steps.are_local) {
+                if std::mem::replace(&mut last[step.0], step.1) != step.1
+                    && !self.seen[..known].contains(&step)
+                {
+                    self.seen.push(step);
+                }
+            }
+            if !steps.are_local || self.seen.len() > known {
+                self.steps.extend_from_slice(aligned);
+            }
+        });
+
+        let round = 1 << (stepper.round(row) % stepper.rounds);
+        explored.due |= round;
+        if !matches!(covered, Ok(Covered { assignments: 0, .. })) {
+            explored.admitted |= round;
         }
-        if !check_steps || (local && judge.steps_known(page, row, aligned)) {
-            return;
-        }
-        let mut fresh = !local;
-        for step in aligned[..if local { n } else { 0 }].iter().copied().enumerate() {
-            if !seen.contains(&step) {
-                seen.push(step);
-                fresh = true;
+        match covered {
+            Ok(covered) if covered.assignments == 0 => explored.dead_ends.push(number),
+            Ok(covered) => {
+                explored.assignments = explored.assignments.saturating_add(covered.assignments);
+                explored.successors = explored.successors.saturating_add(covered.products);
+            }
+            Err(trouble) => {
+                let StuckAt { process, why } = Halt::unless_stuck(trouble)?;
+                let what = Broken::Stuck(process, why);
+                if !found.iter().any(|f| matches!(f.what, Broken::Stuck(..))) {
+                    found.push(Found { what, state: number, step_to: None });
+                }
             }
         }
-        if fresh {
-            edges.extend_from_slice(aligned);
-        }
-    });
-    states.insert_all(&pending);
-    parents.resize(states.len(), number as u32);
-    depths.resize(states.len(), depth + 1);
-    let round = 1 << (stepper.round(row) % stepper.rounds);
-    explored.due |= round;
-    if !matches!(covered, Ok(Covered { assignments: 0, .. })) {
-        explored.admitted |= round;
+        Ok(())
     }
-    match covered {
-        Ok(covered) if covered.assignments == 0 => explored.dead_ends.push(number),
-        Ok(covered) => {
-            explored.assignments = explored.assignments.saturating_add(covered.assignments);
-            explored.successors = explored.successors.saturating_add(covered.products);
-        }
-        Err(trouble) => {
-            let StuckAt { process, why } = Halt::unless_stuck(trouble)?;
-            let what = Broken::Stuck(process, why);
-            if !found.iter().any(|f| matches!(f.what, Broken::Stuck(..))) {
-                found.push(Found { what, state: number, step_to: None });
+
+    /// Judges the steps that [`Frontier::expand`] has left.
+    fn judge_steps(
+        &self,
+        stepper: &mut Stepper<'_>,
+        judge: &mut Judge<'_>,
+        explored: &mut Explored,
+        steps: &mut Steps,
+        number: usize,
+        row: &[u32],
+    ) -> Result<(), Halt> {
+        let mut rest = self.steps.as_slice();
+        while let Some(new) = rest.split_off(..row.len()) {
+            Halt::poll(stepper)?;
+            if judge.all_steps_hold(stepper, steps, (row, new), &explored.firsts) != Ok(true) {
+                explored.record(stepper, judge, &steps.specs, number, (row, Some(new)))?;
             }
         }
+        Ok(())
     }
-    for new in edges.chunks(row.len()) {
-        Halt::poll(stepper)?;
-        let mut fine = true;
-        for spec in steps {
-            if found.iter().any(|f| f.what == Broken::Spec(*spec)) {
-                fine = false;
-            } else if !judge
-                .claim_holds(stepper, *spec, (row, Some(new)), firsts)
-                .map_err(|why| Halt::Spec(*spec, why))?
-            {
-                fine = false;
-                found.push(Found {
-                    what: Broken::Spec(*spec),
-                    state: number,
-                    step_to: Some(new.to_vec()),
-                });
-            }
+
+    /// Adds the new ones of the successors to the states.
+    fn store(&mut self, states: &mut States, parents: &mut Vec<u32>, signals: Signals<'_>) {
+        let known = states.len();
+        states.insert_all(&self.rows, |k| parents.push(self.parents[k]));
+        if let Some(meter) = signals.meter {
+            meter.expanded(self.parents.len() as u64, states.len() - known);
         }
-        if fine && local {
-            judge.steps_hold(page, row, new);
-        }
+        self.rows.clear();
+        self.parents.clear();
     }
-    Ok(())
 }
 
 impl Explored {
@@ -347,6 +368,28 @@ impl Explored {
         }
     }
 
+    /// Records those of `specs` that a state or a step from it violates for the first time.
+    fn record(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        judge: &mut Judge<'_>,
+        specs: &[usize],
+        state: usize,
+        rows: (&[u32], Option<&[u32]>),
+    ) -> Result<(), Halt> {
+        for spec in specs.iter().copied() {
+            let what = Broken::Spec(spec);
+            if !self.found.iter().any(|found| found.what == what)
+                && !judge
+                    .claim_holds(stepper, spec, rows, &self.firsts)
+                    .map_err(|why| Halt::Spec(spec, why))?
+            {
+                self.found.push(Found { what, state, step_to: rows.1.map(<[u32]>::to_vec) });
+            }
+        }
+        Ok(())
+    }
+
     /// Whether some run repeats a state, reaches an unexplored one, or ends only after a process
     /// has halted.
     pub fn has_lasting_run(
@@ -358,7 +401,7 @@ impl Explored {
         if self.dead_ends.is_empty() {
             return Ok(true);
         }
-        let following = ((1u64 << stepper.set.n) - 1) & !stepper.set.fault.byzantine;
+        let following = stepper.following();
         // A depth-first search. The map tells for each visited state whether it is on the current
         // path.
         let (mut on_path, mut stack) = (FastMap::<usize, bool>::default(), vec![(0, false)]);

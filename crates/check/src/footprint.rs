@@ -8,21 +8,44 @@
 //! process and `log` of the second. It is evaluated once for each commit index and log, whatever
 //! the round and the other fields are.
 
-use heardof_core::typed::{Effects, Expr, Node, Pattern, Typed, Variable};
+use heardof_core::typed::{Effects, Expr, Function, Node, Pattern, Typed, Variable};
 use std::collections::BTreeSet;
 
 /// A set of fields of the state.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Fields(u64);
 
 impl Fields {
-    const NONE: Fields = Fields(0);
+    /// No field.
+    pub const NONE: Fields = Fields(0);
     /// The whole state.
     pub const ALL: Fields = Fields(u64::MAX);
 
     /// The field with this index in the declaration; the whole state if the index does not fit.
     fn only(index: usize) -> Fields {
         if index < 63 { Fields(1 << index) } else { Fields::ALL }
+    }
+    /// The fields for which `is_member` says so, in the order of the declaration.
+    #[inline]
+    pub fn of(is_member: impl IntoIterator<Item = bool>) -> Fields {
+        let (mut all, mut bit) = (0, 1u64);
+        for is_member in is_member {
+            if is_member {
+                all |= bit;
+            }
+            bit = bit << 1 | bit & 1 << 63;
+        }
+        Fields(all)
+    }
+    /// A hash below 256.
+    #[inline]
+    pub fn digest(self) -> usize {
+        (self.0.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 56) as usize
+    }
+    /// Whether the sets have a field in common.
+    #[inline]
+    pub fn intersects(self, other: Fields) -> bool {
+        self.0 & other.0 != 0
     }
     /// Whether the field with this index is in the set.
     pub fn contains(self, index: usize) -> bool {
@@ -42,7 +65,7 @@ pub enum Scope {
     Fields,
     /// The round, the coordinator, the kernel, and the ids of the processes that are its arguments.
     Round,
-    /// The initial states and all fields.
+    /// The initial states.
     Everything,
 }
 
@@ -71,7 +94,7 @@ impl Footprint {
             | Effects::ASSIGNS
             | Effects::NUMBERING;
         let timed = Effects::ROUND | Effects::PHASE | Effects::COORDINATOR | Effects::PAST_KERNEL;
-        if !(timeless | timed).contains(body.effects()) {
+        if !(timeless | timed | Effects::INITIAL_STATE).contains(body.effects()) {
             return Footprint::EVERYTHING;
         }
         let is_argument =
@@ -81,7 +104,9 @@ impl Footprint {
             mentions += usize::from(is_argument(e));
             lookups += usize::from(looked_up(e).is_some_and(is_argument));
         });
-        let scope = if body.effects().intersects(timed) || mentions > lookups {
+        let scope = if body.effects().contains(Effects::INITIAL_STATE) {
+            Scope::Everything
+        } else if body.effects().intersects(timed) || mentions > lookups {
             Scope::Round
         } else {
             Scope::Fields
@@ -112,6 +137,110 @@ impl Footprint {
     }
 }
 
+/// What the functions of a round depend on besides their mailbox.
+#[derive(Clone, Copy, Debug)]
+pub struct RoundDependence {
+    /// That of `send` and `halted`.
+    pub send: Dependence,
+    /// That of `update`.
+    pub update: Dependence,
+    /// That of `ready`.
+    pub ready: Dependence,
+    /// That of `update` and `ready`.
+    pub both: Dependence,
+    /// The fields that `update` may change.
+    pub written: Fields,
+}
+
+/// What functions of a process depend on.
+#[derive(Clone, Copy, Debug)]
+pub struct Dependence {
+    /// The fields of the state that they read or write. All others stay as they are.
+    pub fields: Fields,
+    /// What they read of the context.
+    pub effects: Effects,
+}
+
+impl RoundDependence {
+    /// That of a round about which nothing is known.
+    pub const EVERYTHING: RoundDependence = RoundDependence {
+        send: Dependence::EVERYTHING,
+        update: Dependence::EVERYTHING,
+        ready: Dependence::EVERYTHING,
+        both: Dependence::EVERYTHING,
+        written: Fields::ALL,
+    };
+
+    /// That of each round of the phase.
+    pub fn all(typed: &Typed) -> impl Iterator<Item = RoundDependence> {
+        typed.rounds.iter().map(|round| {
+            let send = Dependence::of(typed, typed.halted.iter().chain([&round.send]));
+            let update = Dependence::of(typed, [&round.update]);
+            let ready = Dependence::of(typed, &round.ready);
+            let fields = update.fields.union(ready.fields);
+            let both = Dependence { fields, effects: update.effects | ready.effects };
+            RoundDependence { send, update, ready, both, written: written(&round.update) }
+        })
+    }
+}
+
+impl Dependence {
+    /// That of a function about which nothing is known.
+    pub const EVERYTHING: Dependence = Dependence { fields: Fields::ALL, effects: Effects::ALL };
+
+    /// That of functions whose first parameter is the state.
+    fn of<'t>(typed: &Typed, functions: impl IntoIterator<Item = &'t Function>) -> Dependence {
+        let mut all = Dependence { fields: Fields::NONE, effects: Effects::NONE };
+        for function in functions {
+            let (Ok(body), Some(state)) = (&function.body, function.params.first()) else {
+                return Dependence::EVERYTHING;
+            };
+            if function.effects().contains(Effects::NATIVE) {
+                return Dependence::EVERYTHING;
+            }
+            let fields = fields_read(typed, body, &|e| e.variable() == Some(state));
+            all.fields = all.fields.union(fields);
+            all.effects |= function.effects();
+        }
+        all
+    }
+
+    /// Whether the result may differ between processes with the same state and mailbox.
+    pub fn reads_identity(self) -> bool {
+        self.effects.intersects(Effects::OWN_ID | Effects::COORDINATOR)
+    }
+}
+
+/// The fields of its first parameter that `update` assigns to. Helpers get copies, so their
+/// changes return through an assignment in its body.
+fn written(update: &Function) -> Fields {
+    fn below(state: &Variable, place: &Expr) -> Fields {
+        match &place.node {
+            Node::Field(of, member) if of.variable() == Some(state) => Fields::only(member.index),
+            Node::Field(of, _) => below(state, of),
+            _ if place.mentions(state) => Fields::ALL,
+            _ => Fields::NONE,
+        }
+    }
+
+    let (Ok(body), Some(state)) = (&update.body, update.params.first()) else { return Fields::ALL };
+    let mut fields =
+        if body.effects().contains(Effects::NATIVE) { Fields::ALL } else { Fields::NONE };
+    body.walk(&mut |e| {
+        fields = fields.union(assigned(e).map_or(Fields::NONE, |p| below(state, p)))
+    });
+    fields
+}
+
+/// The place that the node itself changes.
+pub fn assigned(e: &Expr) -> Option<&Expr> {
+    match &e.node {
+        Node::Set(place, _) => Some(place),
+        Node::Builtin(op, args) if op.effects().contains(Effects::ASSIGNS) => args.first(),
+        _ => None,
+    }
+}
+
 /// The process `i` of `s[i]`.
 fn looked_up(e: &Expr) -> Option<&Expr> {
     if let Node::Index(_, process) = &e.node { Some(process) } else { None }
@@ -120,7 +249,7 @@ fn looked_up(e: &Expr) -> Option<&Expr> {
 /// The fields that `body` and its callees read of the expressions that satisfy `is_state`. A state
 /// is followed through `let` and into helpers; any other use than the selection of a field reads
 /// all of it.
-fn fields_read(typed: &Typed, body: &Expr, is_state: &dyn Fn(&Expr) -> bool) -> Fields {
+pub fn fields_read(typed: &Typed, body: &Expr, is_state: &dyn Fn(&Expr) -> bool) -> Fields {
     let mut callees = vec![];
     body.walk(&mut |e| {
         callees.extend(if let Node::Call(callee, _) = e.node {

@@ -284,7 +284,7 @@ mod tests {
             (forall("(call own s (method coordinator s))"), [x, x], Round),
             (
                 forall("(op == (field (index s i) x) (field (method initially s i) x))"),
-                [all, all],
+                [x, &[]],
                 Everything,
             ),
         ];

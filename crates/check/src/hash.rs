@@ -1,5 +1,6 @@
 //! Hash tables with a fixed, fast hasher, so that every run visits states in the same order.
 
+use std::cell::OnceCell;
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 
 /// The multiply-and-rotate hash of short integer keys. Not for keys an enemy chooses.
@@ -89,6 +90,14 @@ impl Index {
         self.len - 1
     }
 
+    /// Removes all items. The next ones will be about as many.
+    fn clear(&mut self) {
+        let buckets = (2 * self.len).next_power_of_two().clamp(16, self.buckets.len());
+        self.buckets.clear();
+        self.buckets.resize(buckets, 0);
+        self.len = 0;
+    }
+
     fn grow(&mut self) {
         let larger = vec![0; 2 * self.buckets.len()];
         for bucket in
@@ -124,6 +133,20 @@ impl<T: Eq + Hash> Interner<T> {
             });
         number as u32
     }
+    /// The same, with a copy of `value` only if it is new.
+    pub fn number_of(&mut self, value: &T) -> u32
+    where
+        T: Clone,
+    {
+        let mut hasher = Fast::default();
+        value.hash(&mut hasher);
+        let number =
+            self.index.find(hasher.0, |k| self.values[k] == *value).unwrap_or_else(|place| {
+                self.values.push(value.clone());
+                self.index.add(place, hasher.0)
+            });
+        number as u32
+    }
     /// The value of a number.
     pub fn value(&self, k: u32) -> &T {
         &self.values[k as usize]
@@ -139,17 +162,21 @@ impl<T: Eq + Hash> Interner<T> {
 pub struct States {
     width: usize,
     words: Vec<u32>,
+    /// The number of the first state of the current layer. `index` has only that layer.
+    base: usize,
     index: Index,
+    /// An index of all layers, if there are several and a state was looked for.
+    whole: OnceCell<Index>,
 }
 
 impl States {
     /// No state yet.
     pub fn new(width: usize) -> Self {
-        States { width, words: vec![], index: Index::default() }
+        States { width, words: vec![], base: 0, index: Index::default(), whole: OnceCell::new() }
     }
     /// How many.
     pub fn len(&self) -> usize {
-        self.index.len
+        self.base + self.index.len
     }
     /// State number `k`.
     #[inline]
@@ -157,23 +184,35 @@ impl States {
         &self.words[k * self.width..(k + 1) * self.width]
     }
     /// The number of `row`, and whether it is new.
+    #[inline]
     pub fn insert(&mut self, row: &[u32]) -> (usize, bool) {
         assert_eq!(row.len(), self.width);
+        if self.base > 0 {
+            self.join_layers();
+        }
         self.insert_hashed(row, hash_of(row))
     }
     #[inline]
     fn insert_hashed(&mut self, row: &[u32], hash: u64) -> (usize, bool) {
-        match self.find(row, hash) {
-            Ok(k) => (k, false),
+        match self.find(&self.index, self.base, row, hash) {
+            Ok(k) => (self.base + k, false),
             Err(place) => {
                 self.words.extend_from_slice(row);
-                (self.index.add(place, hash), true)
+                (self.base + self.index.add(place, hash), true)
             }
         }
     }
-    /// Inserts rows that follow each other in `rows`.
-    pub fn insert_all(&mut self, rows: &[u32]) {
-        for batch in rows.chunks(BATCH * self.width) {
+    /// Promises that no row that [`States::insert_all`] gets from now on equals an earlier one. The
+    /// index then needs room for one layer only, and stays in the processor's cache.
+    pub fn begin_layer(&mut self) {
+        self.base = self.len();
+        self.index.clear();
+    }
+    /// Inserts rows that follow each other in `rows`, and calls `on_new` with the position of each
+    /// that is new.
+    pub fn insert_all(&mut self, rows: &[u32], mut on_new: impl FnMut(usize)) {
+        self.whole.take();
+        for (batch, start) in rows.chunks(BATCH * self.width).zip((0..).step_by(BATCH)) {
             let mut hashes = [0; BATCH];
             let hashes = &mut hashes[..batch.len() / self.width];
             hashes
@@ -185,21 +224,50 @@ impl States {
             std::hint::black_box(
                 hashes.iter().fold(0, |sum, hash| sum ^ self.index.buckets[self.index.home(*hash)]),
             );
-            for (hash, row) in hashes.iter().zip(batch.chunks_exact(self.width)) {
-                self.insert_hashed(row, *hash);
+            for (k, (hash, row)) in hashes.iter().zip(batch.chunks_exact(self.width)).enumerate() {
+                if self.insert_hashed(row, *hash).1 {
+                    on_new(start + k);
+                }
             }
         }
     }
     /// The number of `row`, if it is there.
+    #[inline]
     pub fn get(&self, row: &[u32]) -> Option<usize> {
-        self.find(row, hash_of(row)).ok()
+        let index =
+            if self.base == 0 { &self.index } else { self.whole.get_or_init(|| self.indexed()) };
+        self.find(index, 0, row, hash_of(row)).ok()
     }
     #[inline]
-    fn find(&self, row: &[u32], hash: u64) -> Result<usize, usize> {
+    fn find(&self, index: &Index, base: usize, row: &[u32], hash: u64) -> Result<usize, usize> {
         // Rows are short: comparing word by word is cheaper than the call that `==` on slices
         // makes.
-        self.index.find(hash, |k| self.row(k).iter().zip(row).all(|(a, b)| a == b))
+        index.find(hash, |k| self.row(base + k).iter().zip(row).all(|(a, b)| a == b))
     }
+    #[cold]
+    fn join_layers(&mut self) {
+        self.index = self.whole.take().unwrap_or_else(|| self.indexed());
+        self.base = 0;
+    }
+    #[cold]
+    fn indexed(&self) -> Index {
+        let mut index = Index::default();
+        for hash in self.words.chunks_exact(self.width).map(hash_of) {
+            let (Ok(place) | Err(place)) = index.find(hash, |_| false);
+            index.add(place, hash);
+        }
+        index
+    }
+}
+
+/// The processes of a mask.
+#[inline]
+pub fn members(mut mask: u64) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let p = (mask != 0).then(|| mask.trailing_zeros() as usize)?;
+        mask &= mask - 1;
+        Some(p)
+    })
 }
 
 /// The rows that [`States::insert_all`] looks up together.
@@ -230,8 +298,16 @@ mod tests {
         assert!(twin.iter().all(|(row, k)| states.row(*k) == row && states.get(row) == Some(*k)));
         assert_eq!(states.get(&[5000, 0]), None);
         let mut together = States::new(2);
-        together
-            .insert_all(&(0..20_000).flat_map(|k| [k * 7919 % 1009, k % 13]).collect::<Vec<_>>());
-        assert_eq!(together.words, states.words);
+        let rows: Vec<u32> = (0..20_000).flat_map(|k| [k * 7919 % 1009, k % 13]).collect();
+        let mut new = vec![];
+        together.insert_all(&rows, |k| new.extend_from_slice(&rows[2 * k..2 * k + 2]));
+        assert_eq!((&together.words, &new), (&states.words, &states.words));
+
+        let known = together.len();
+        together.begin_layer();
+        together.insert_all(&[5000, 0, 5000, 1, 5000, 0], |_| {});
+        assert_eq!([[5000, 1], [0, 0]].map(|row| together.get(&row)), [Some(known + 1), Some(0)]);
+        assert_eq!(together.insert(&[0, 0]), (0, false));
+        assert_eq!(together.insert(&[5000, 2]), (known + 2, true));
     }
 }

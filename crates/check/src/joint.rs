@@ -11,22 +11,28 @@
 //! {0} and {0, 1}; when it heard {0, 1} all non-empty ones. The two are carried apart only because
 //! they leave different choices.
 
+mod classes;
+mod local;
 mod product;
 mod shapes;
 
-use crate::hash::FastMap;
+use crate::hash::{FastMap, members};
 use crate::limits::MAX_SUCCESSORS;
 use crate::options::MAX_N;
 use crate::predicate::{Rule, View};
 use crate::step::{
-    Choice, Draws, Obstacle, STUCK, Situation, Stepper, StuckAt, Viewed, going_on, sort_free,
-    subsets,
+    Choice, Draws, Inboxes, Kept, Obstacle, Rows, STUCK, Situation, Stepper, StuckAt, Viewed,
+    going_on, sort_free, subsets,
 };
 use crate::work;
 use heardof_core::Pid;
 use heardof_core::machine::Stuck;
+use heardof_core::system::SystemData;
 use product::{Chosen, Product, Seat, count_multisets, multisets};
+use std::cell::OnceCell;
 use std::rc::Rc;
+
+pub use classes::Classes;
 
 /// Complete assignments that a rule of no special shape may cost for one state.
 pub const WHOLE_LIMIT: u128 = 1 << 22;
@@ -37,8 +43,12 @@ pub struct Numbered {
     pub rule: Rule,
     /// Different for every rule used with one stepper.
     pub number: u32,
+    /// How outcomes are kept if it restricts each process by itself.
+    kept: Option<Kept>,
     /// See [`Rule::unguarded`].
-    unguarded: Option<Box<Numbered>>,
+    unguarded: Option<Rc<Numbered>>,
+    /// For a bound rule: whether its guards hold.
+    guards: OnceCell<Option<bool>>,
     /// For rules on pairs: which choice of a later process goes with a choice of an earlier one.
     pairs: std::cell::RefCell<FastMap<[u64; 5], Rc<Vec<u128>>>>,
     /// For rules of no special shape: the complete assignments that they admit, by number.
@@ -48,8 +58,19 @@ pub struct Numbered {
 impl Numbered {
     /// A rule with a number of its own.
     pub fn new(mut rule: Rule, number: u32) -> Self {
-        let unguarded = rule.unguarded.take().map(|rest| Box::new(Numbered::new(*rest, !number)));
-        Numbered { rule, number, unguarded, pairs: Default::default(), wholes: Default::default() }
+        let unguarded = rule.unguarded.take().map(|rest| Rc::new(Numbered::new(*rest, !number)));
+        let (guards, pairs, wholes) = Default::default();
+        let kept = match rule.is_trivial() {
+            true => Some(Kept::Unrestricted),
+            false => (!rule.reads_state).then_some(Kept::Under(number)),
+        };
+        Numbered { rule, number, kept, unguarded, guards, pairs, wholes }
+    }
+
+    /// The rule for the states that are like `system`, in its round and with its active processes.
+    fn bound_to(&self, system: SystemData, number: u32) -> Numbered {
+        let unguarded = self.unguarded.clone();
+        Numbered { unguarded, ..Numbered::new(self.rule.bound_to(system), number) }
     }
 }
 
@@ -122,84 +143,121 @@ impl Stepper<'_> {
         rule: &Numbered,
         emit: &mut dyn FnMut(&[u32], &[u32]),
     ) -> Result<Covered, Trouble> {
-        let (s, ways) = self.situation(row, 0)?;
+        let (inboxes, ways) = self.inboxes(row, 0)?;
         if ways > MAX_SUCCESSORS {
             return Err(Trouble::Successors);
         }
-        let mut covered = self.successors_in(&s, row, firsts, rule, emit)?;
+        let bound = self.bound(rule, &inboxes, row, firsts);
+        let rule = bound.as_deref().unwrap_or(rule);
+        let system = rule.rule.reads_state.then(|| self.system(row, firsts));
+        let view = Viewed { system: system.as_ref() };
+
+        let mut covered = self.successors_in(&inboxes, row, rule, &view, emit)?;
         for way in 1..ways {
             self.signals.poll().map_err(at(Pid::new(0)))?;
-            let (s, _) = self.situation(row, way)?;
-            let more = self.successors_in(&s, row, firsts, rule, emit)?;
+            let (inboxes, _) = self.inboxes(row, way)?;
+            let more = self.successors_in(&inboxes, row, rule, &view, emit)?;
             covered.assignments = covered.assignments.max(more.assignments);
             covered.products = covered.products.saturating_add(more.products);
         }
         Ok(covered)
     }
 
-    /// The same in one situation of `row`.
-    fn successors_in(
+    /// For a rule that reads the state: the rule of the class of `row`, if it has one.
+    #[inline]
+    fn bound(
         &mut self,
-        s: &Situation,
+        rule: &Numbered,
+        inboxes: &Inboxes,
         row: &[u32],
         firsts: &[u32],
+    ) -> Option<Rc<Numbered>> {
+        if !rule.rule.reads_state || !self.set.facts.shares_results {
+            return None;
+        }
+        let mut classes = std::mem::take(&mut self.shapes.classes);
+        let bound = classes.bound(self, rule, inboxes, Rows { old: row, new: None, firsts });
+        self.shapes.classes = classes;
+        bound
+    }
+
+    /// The successors in one situation of `row`.
+    fn successors_in(
+        &mut self,
+        inboxes: &Inboxes,
+        row: &[u32],
         rule: &Numbered,
+        view: &Viewed<'_>,
         emit: &mut dyn FnMut(&[u32], &[u32]),
     ) -> Result<Covered, Trouble> {
-        let n = self.set.n;
+        let (n, width) = (self.set.n, row.len());
         // On the stack: this is asked for every state.
-        let (mut next, mut sorted) = ([0; MAX_N + 2], [0; MAX_N + 2]);
-        let (next, sorted) = (&mut next[..row.len()], &mut sorted[..row.len()]);
-        next.copy_from_slice(row);
-        next[n] = self.next_round(s.round) as u32;
+        let mut next = [0; MAX_N + 2];
+        next.iter_mut().zip(row).for_each(|(next, word)| *next = *word);
+        next[n] = self.next_round(inboxes.round) as u32;
+
         let apart = self.placed(next[n] as usize).map_err(at(Pid::new(0)))?;
-        let system = rule.rule.reads_state.then(|| self.system(row, firsts));
-        let view = Viewed { system: system.as_ref() };
-        if !self.admits_silence(s, rule, &view)? {
-            return Ok(Covered::default());
-        }
         let with_kernel = self.set.facts.uses_kernel;
-        if s.active == 0 {
-            // No local state changes, but another process may lead.
-            sorted.copy_from_slice(next);
-            sort_free(sorted, n, apart, with_kernel);
-            emit(next, sorted);
-            return Ok(Covered { assignments: 1, products: 1 });
-        }
-        if self.set.facts.ready_may_panic >> (s.round % self.rounds) & 1 == 1 {
-            // A node calls `ready` while messages arrive, so also on mailboxes that the predicates
-            // exclude.
-            for p in Pid::all(n).filter(|p| s.active >> p.index() & 1 == 1) {
-                self.blocking(p, s, self.now(row[p.index()])).map_err(at(p))?;
+        let mut emit = |next: &[u32; MAX_N + 2]| {
+            let mut sorted = *next;
+            sort_free(&mut sorted[..width], n, apart, with_kernel);
+            emit(&next[..width], &sorted[..width]);
+        };
+
+        if inboxes.active != self.following() {
+            let s = self.listed(inboxes);
+            if !self.admits_silence(&s, rule, view)? {
+                return Ok(Covered::default());
             }
         }
-        let Some(rule) = self.past_guards(s, rule, &view) else { return Ok(Covered::default()) };
+        if inboxes.active == 0 {
+            // No local state changes, but another process may lead.
+            emit(&next);
+            return Ok(Covered { assignments: 1, products: 1 });
+        }
+
+        let mut rule = rule;
+        if rule.unguarded.is_some() {
+            let s = self.listed(inboxes);
+            self.try_ready(&s, row)?;
+            let Some(rest) = self.past_guards(&s, rule, view) else {
+                return Ok(Covered::default());
+            };
+            rule = rest;
+        }
+
         if rule.rule.is_local() && !with_kernel {
-            let (seats, covered) = self.seats(s, row, rule, &view)?;
+            let mut seats = [Seat::EMPTY; MAX_N];
+            let seats = &mut seats[..inboxes.active.count_ones() as usize];
+            let covered = self.seat_all(inboxes, row, rule, view, seats)?;
             if covered.products > MAX_SUCCESSORS as u128
-                && count_multisets(&seats) > MAX_SUCCESSORS as u128
+                && count_multisets(seats) > MAX_SUCCESSORS as u128
             {
                 return Err(Trouble::Successors);
             }
             if covered.assignments > 0 {
-                sorted.copy_from_slice(next);
-                multisets(&seats, 0, next, self.signals, &mut |row| {
-                    sorted[..n].copy_from_slice(&row[..n]);
-                    sort_free(sorted, n, apart, false);
-                    emit(row, sorted);
-                });
+                multisets(self.seats.procs(), seats, &mut next, self.signals, &mut emit);
             }
             return Ok(covered);
         }
-        self.joint_cached(s, row, rule, &view, &mut |outcomes, kernel| {
-            next[..n].copy_from_slice(outcomes);
+        self.joint_cached(inboxes, row, rule, view, &mut |outcomes, kernel| {
+            next.iter_mut().zip(outcomes).for_each(|(next, word)| *next = *word);
             if with_kernel {
                 next[n + 1] = kernel as u32;
             }
-            sorted.copy_from_slice(next);
-            sort_free(sorted, n, apart, with_kernel);
-            emit(next, sorted);
+            emit(&next);
         })
+    }
+
+    /// Fails if `ready` panics. A node calls it while messages arrive, so also on mailboxes that
+    /// the predicates exclude. Outcomes are kept only after this has succeeded.
+    fn try_ready(&mut self, s: &Situation, row: &[u32]) -> Result<(), Trouble> {
+        if self.set.facts.ready_may_panic >> (s.round % self.rounds) & 1 == 1 {
+            for p in members(s.active).map(Pid::new) {
+                self.blocking(p, s, self.now(row[p.index()])).map_err(at(p))?;
+            }
+        }
+        Ok(())
     }
 
     /// The rule that remains once the conditions on the state alone have been evaluated; `None` if
@@ -213,11 +271,15 @@ impl Stepper<'_> {
         let Some(rest) = rule.unguarded.as_deref().filter(|_| self.set.facts.shares_results) else {
             return Some(rule);
         };
-        let heard = view.heard(s, &|_| (0, 0), &|_| false, &self.set);
-        match rule.rule.admits_one(self.set.text, view.with(&heard), Pid::new(0), true) {
-            Ok(holds) => holds.then_some(rest),
+        let evaluate = || {
+            self.signals.spend(work::FRAGMENT);
+            let heard = view.heard(s, &|_| (0, 0), &|_| false, &self.set);
+            rule.rule.admits_one(self.set.text, view.with(&heard), Pid::new(0), true).ok()
+        };
+        match if rule.rule.is_bound() { *rule.guards.get_or_init(evaluate) } else { evaluate() } {
+            Some(holds) => holds.then_some(rest),
             // The complete rule reports the panic if some admitted heard-of set gets that far.
-            Err(_) => Some(rule),
+            None => Some(rule),
         }
     }
 
@@ -230,49 +292,26 @@ impl Stepper<'_> {
         rule: &Numbered,
         view: &Viewed<'_>,
     ) -> Result<bool, Trouble> {
-        let following = ((1 << self.set.n) - 1) & !self.set.fault.byzantine;
-        if s.active == following || (s.active != 0 && !rule.rule.names_one()) {
+        if s.active == self.following() || (s.active != 0 && !rule.rule.names_one()) {
             return Ok(true);
         }
         let heard = view.heard(s, &|_| (0, 0), &|_| false, &self.set);
         rule.rule.admits_absent(self.set.text, view.with(&heard)).map_err(at(Pid::new(0)))
     }
 
-    /// The outcomes of every active process under a rule on single processes; interchangeable
-    /// processes in the same state one after the other.
-    fn seats(
+    /// The situation of `row`, after [`Stepper::try_ready`]. `listed` keeps it for the next call.
+    fn listed_once(
         &mut self,
-        s: &Situation,
+        listed: &mut Option<Rc<Situation>>,
+        inboxes: &Inboxes,
         row: &[u32],
-        rule: &Numbered,
-        view: &Viewed<'_>,
-    ) -> Result<(Vec<Seat>, Covered), Trouble> {
-        let n = self.set.n;
-        let apart = self.told_apart(s.round).map_err(at(Pid::new(0)))?;
-        let free = |p: usize| apart >> p & 1 == 0;
-        let mut seats: Vec<Seat> = Vec::with_capacity(n);
-        let mut covered = Covered { assignments: 1, products: 1 };
-        for p in (0..n).filter(|p| s.active >> p & 1 == 1) {
-            let alike = |q: usize| row[q] == row[p] && s.draws[q] == s.draws[p];
-            let like =
-                seats.iter().rposition(|seat| free(p) && alike(seat.process) && free(seat.process));
-            let outcomes = match like {
-                Some(k) => seats[k].outcomes.clone(),
-                None => self
-                    .outcomes(Pid::new(p), s, row[p], &rule.rule, rule.number, view)
-                    .map_err(at(Pid::new(p)))?,
-            };
-            covered.assignments = covered.assignments.saturating_mul(outcomes.assignments);
-            covered.products = covered.products.saturating_mul(outcomes.procs.len() as u128);
-            seats.insert(
-                like.map_or(seats.len(), |k| k + 1),
-                Seat { process: p, outcomes, follows: like.is_some() },
-            );
+    ) -> Result<Rc<Situation>, Trouble> {
+        if let Some(s) = listed {
+            return Ok(s.clone());
         }
-        if covered.assignments == 0 {
-            covered.products = 0;
-        }
-        Ok((seats, covered))
+        let s = self.listed(inboxes);
+        self.try_ready(&s, row)?;
+        Ok(listed.insert(s).clone())
     }
 
     /// The outcomes of a rule that relates processes, or where the kernel counts: process numbers
@@ -595,6 +634,7 @@ impl Stepper<'_> {
         }
         let mut admitted = vec![];
         for number in 0..size as u32 {
+            self.signals.spend(2 * work::FRAGMENT);
             self.signals.poll().map_err(at(Pid::new(0)))?;
             let chosen = assignment(number, self.set.n, active, choices);
             let masks = |q: usize| chosen[q].map_or((0, 0), |c| (c.mask, c.safe));

@@ -7,22 +7,30 @@
 //! holds by look-up. A key contains only the [`Footprint`] of its formula: agreement is evaluated
 //! once for each pair of decisions.
 
-mod projection;
+mod due;
+mod recent;
 mod table;
+#[cfg(test)]
+mod tests;
+mod whole;
 
 use crate::error::is_panic;
 use crate::footprint::{Fields, Footprint, Scope};
 use crate::formula::{Conjunct, Reads, anonymous, conjuncts, each_process};
+use crate::hash::members;
 use crate::options::MAX_N;
-use crate::step::Stepper;
+use crate::step::{Rows, Stepper, Systems};
 use crate::text::Facts;
+use crate::work;
 use heardof_core::ir::{Algorithm, Boundary, SpecKind, SpecText};
 use heardof_core::machine::{Interpreted, Machine, Stuck, Subject};
 use heardof_core::program::Fragment;
 use heardof_core::typed::{Effects, Function};
 use heardof_core::{Pid, Program};
-use projection::Projections;
 use table::{EVERYBODY, Key, SAME, Verdicts, key};
+use whole::{ByAtoms, Table};
+
+pub use due::{Steps, Together};
 
 /// All specification functions of an algorithm, prepared.
 pub struct Judge<'a> {
@@ -35,33 +43,20 @@ pub struct Judge<'a> {
     /// For each specification function: it is or calls native code, so only the machine can
     /// evaluate it.
     native: Vec<bool>,
-    steps_are_local: bool,
     /// For each specification function: no process has a name of its own in it.
     anonymous: Vec<bool>,
     /// For each specification function the number of its first table; then the number of the tables
     /// for functions taken together.
     tables: Vec<usize>,
     verdicts: Verdicts,
-    projections: Projections,
+    /// For each specification function: its verdicts as a whole.
+    wholes: Vec<(Table, ByAtoms)>,
+    /// Changes with the first states.
+    exploration: u64,
     /// The key of a verdict on a whole formula, kept to reuse its memory.
     whole_key: Vec<u32>,
     /// Rows come again with the same local states.
     rows_recur: bool,
-}
-
-/// Functions that are due together, so that one table answers for all their conjuncts on one
-/// process, and one for those on two.
-pub struct Together {
-    /// The functions.
-    pub specs: Vec<usize>,
-    /// The tables of the conjuncts on one process, on one and the coordinator, and on two, if there
-    /// are such conjuncts.
-    tables: [Option<(usize, Footprint)>; 3],
-    /// The function and the conjunct, if only one conjunct is on two processes. Its own table is
-    /// smaller than a joint one.
-    only_pair: Option<(usize, usize)>,
-    /// The functions with conjuncts that read more.
-    whole: Vec<usize>,
 }
 
 /// The place of a table in [`Together`].
@@ -119,8 +114,7 @@ impl<'a> Judge<'a> {
             Some((program, &program.typed().specs[k].function))
                 .filter(|(_, function)| !function.effects().contains(Effects::NATIVE))
         };
-        let (mut parts, mut steps, mut native, mut nameless, mut steps_are_local) =
-            (vec![], vec![], vec![], vec![], true);
+        let (mut parts, mut steps, mut native, mut nameless) = (vec![], vec![], vec![], vec![]);
         for (k, SpecText { kind, function: written, .. }) in a.specs.iter().enumerate() {
             let function = readable(k);
             parts.push(
@@ -133,7 +127,6 @@ impl<'a> Judge<'a> {
                     .filter(|_| is_step(kind, &written.params))
                     .and_then(|(program, f)| each_process(program, f)),
             );
-            steps_are_local &= !is_step(kind, &written.params) || steps[k].is_some();
             native.push(function.is_none());
             nameless.push(function.is_some_and(|(_, f)| anonymous(f)));
         }
@@ -154,11 +147,11 @@ impl<'a> Judge<'a> {
             steps,
             footprints: (0..a.specs.len()).map(footprint).collect(),
             native,
-            steps_are_local,
             anonymous: nameless,
             tables,
             verdicts: Verdicts::default(),
-            projections: Projections::default(),
+            wholes: a.specs.iter().map(|_| Default::default()).collect(),
+            exploration: 0,
             whole_key: vec![],
             rows_recur: true,
         }
@@ -177,6 +170,7 @@ impl<'a> Judge<'a> {
             firsts.dedup();
         }
         self.verdicts.begin(firsts);
+        self.exploration += 1;
     }
 
     /// From now on no row comes twice: verdicts on whole formulas are not worth keeping.
@@ -227,97 +221,82 @@ impl<'a> Judge<'a> {
         self.native[spec] || self.parts[spec].iter().any(|c| c.reads == Reads::Whole)
     }
 
-    /// These functions, due before round `k`, taken together. There is one set of functions for
-    /// each round.
-    pub fn together(&self, k: usize, specs: Vec<usize>) -> Together {
-        let after_all = self.tables[self.parts.len()] + 1;
-        let table = |n: usize| {
-            let parts = specs
-                .iter()
-                .flat_map(|spec| &self.parts[*spec])
-                .filter(|part| place(part.reads) == Some(n));
-            Some((
-                after_all + 3 * k + n,
-                parts.map(|part| part.footprint).reduce(Footprint::union)?,
-            ))
-        };
-        let parts = specs
-            .iter()
-            .flat_map(|spec| (0..self.parts[*spec].len()).map(move |part| (*spec, part)));
-        let pairs: Vec<_> =
-            parts.filter(|(spec, part)| self.parts[*spec][*part].reads == Reads::Two).collect();
-        let only_pair = if let [only] = pairs[..] { Some(only) } else { None };
-        let two = table(2)
-            .filter(|_| only_pair.is_none())
-            .map(|(table, footprint)| (table, footprint.both_ways()));
-        let tables = [table(0), table(1), two];
-        let whole = specs.iter().copied().filter(|spec| self.is_whole(*spec)).collect();
-        Together { specs, tables, only_pair, whole }
-    }
-
     /// Where the verdicts on the rows of a round are kept.
     pub fn page(&mut self, stepper: &mut Stepper<'_>, round: usize) -> Result<VerdictKey, Stuck> {
         Ok(VerdictKey {
             pages: self.verdicts.pages(round),
             apart: stepper.told_apart(round)?,
-            following: following(stepper),
+            following: stepper.following(),
         })
     }
 
     /// The page and the key of a verdict of `table` on processes of these classes and words.
     #[inline]
     fn locate(
-        &mut self,
-        stepper: &Stepper<'_>,
+        stepper: &mut Stepper<'_>,
         page: VerdictKey,
         (table, footprint): (usize, Footprint),
         classes: (u32, u32),
         (first, second): (u32, Option<u32>),
     ) -> (usize, Key) {
         let Footprint { fields, scope } = usable(stepper, footprint);
-        let first = self.projections.number(stepper, fields[0], first);
-        let second = second.map_or(0, |word| self.projections.number(stepper, fields[1], word));
+        let first = stepper.projected(fields[0], first);
+        let second = second.map_or(0, |word| stepper.projected(fields[1], word));
         page.locate(table, scope, classes, (first, second))
     }
 
     /// Evaluates a function on one row or two as a whole, unless its verdict is cached.
     fn machine_holds(
         &mut self,
-        stepper: &Stepper<'_>,
+        stepper: &mut Stepper<'_>,
         spec: usize,
         old: &[u32],
         new: Option<&[u32]>,
         firsts: &[u32],
     ) -> Result<bool, Stuck> {
-        let evaluate = || evaluated(stepper, spec, (old, new), firsts);
+        let evaluate = |stepper: &Stepper<'_>| evaluated(stepper, spec, (old, new), firsts);
         let (facts, n) = (stepper.set.facts, stepper.set.n);
         let Footprint { fields: [fields, _], scope } = usable(stepper, self.footprints[spec]);
-        let is_projected = fields != Fields::ALL;
         let is_nameless = new.is_none()
             && self.anonymous[spec]
             && facts.asymmetric.is_none()
             && !facts.uses_kernel;
-        if !(is_projected || is_nameless && self.rows_recur) {
-            return evaluate();
+
+        // What the function reads besides current states.
+        let mut context = [0; 5];
+        let mut words = 0;
+        for row in std::iter::once(old).chain(new).filter(|_| scope != Scope::Fields) {
+            context[words] = if is_nameless { row[n] / stepper.rounds as u32 } else { row[n] };
+            context[words + 1] = row[n + 1];
+            words += 2;
         }
+        context[words] = self.verdicts.firsts();
+        let context = &context[..words + usize::from(scope == Scope::Everything)];
+
+        let (by_fields, by_atoms) = &mut self.wholes[spec];
+        let has_atoms = facts.shares_results && (facts.split || scope != Scope::Everything);
+        let mut evaluate = |stepper: &mut Stepper<'_>| match has_atoms {
+            true => by_atoms.holds(stepper, spec, Rows { old, new, firsts }, context, evaluate),
+            false => evaluate(stepper),
+        };
+        if fields == Fields::ALL && !(is_nameless && self.rows_recur) {
+            return evaluate(stepper);
+        }
+
         let key = &mut self.whole_key;
         key.clear();
         for row in std::iter::once(old).chain(new) {
-            let start = key.len();
-            key.extend(row[..n].iter().copied());
-            self.projections.replace(stepper, fields, &mut key[start..]);
-            members(stepper.set.fault.byzantine).for_each(|p| key[start + p] = u32::MAX);
-            if is_nameless {
-                key.sort_unstable();
-            }
-            match scope {
-                Scope::Fields => {}
-                _ if is_nameless => key.push((stepper.round(row) / stepper.rounds) as u32),
-                _ => key.extend_from_slice(&row[n..]),
-            }
+            key.extend(members(stepper.following()).map(|p| stepper.projected(fields, row[p])));
         }
-        key.extend((scope == Scope::Everything).then(|| self.verdicts.firsts()));
-        self.verdicts.whole(spec, key, evaluate)
+        if is_nameless {
+            key.sort_unstable();
+        }
+        key.extend_from_slice(context);
+
+        stepper.signals.spend(2 * work::LOOKUP);
+        by_fields
+            .get(key)
+            .map_or_else(|| evaluate(stepper).inspect(|verdict| by_fields.keep(key, *verdict)), Ok)
     }
 
     /// Whether a function over one state holds in `row`.
@@ -385,22 +364,29 @@ impl<'a> Judge<'a> {
         row: &[u32],
         firsts: &[u32],
     ) -> Result<bool, (usize, Stuck)> {
-        let round = stepper.round(row);
+        let changes = due.recent.borrow().changes(stepper, self.exploration, row);
+        let changed = |stepper: &Stepper<'_>, footprint: Footprint| {
+            let Footprint { fields: [own, others], .. } = usable(stepper, footprint);
+            changes.touching(own.union(others)) & stepper.following()
+        };
+
         let first = |why| (due.specs.first().copied().unwrap_or(0), why);
-        let page = self.page(stepper, round).map_err(first)?;
+        let page = self.page(stepper, stepper.round(row)).map_err(first)?;
         let [one, led, two] = due.tables;
-        let leader = if led.is_some() { leader(stepper, row).map_err(first)? } else { None };
-        let mut projected = [0; MAX_N];
-        let two = two.map(|(table, footprint)| {
-            let Footprint { fields: [fields, _], scope } = usable(stepper, footprint);
-            page.processes()
-                .for_each(|p| projected[p] = self.projections.number(stepper, fields, row[p]));
-            (table, scope)
-        });
-        for p in page.processes() {
-            for (shape, table, other) in [(0, one, None), (1, led, leader)] {
-                let Some(table) = table else { continue };
-                let at = self.locate(stepper, page, table, (page.class(p), 0), (row[p], other));
+        for (shape, table) in [(0, one), (1, led)] {
+            let Some(table) = table else { continue };
+            let mut open = changed(stepper, table.1);
+            let mut other = None;
+            if shape == 1 && open != 0 {
+                other = leader(stepper, row).map_err(first)?;
+                let leader = stepper.coordinator(stepper.round(row)).map_err(first)?.index();
+                if members(open).any(|p| p == leader) {
+                    open = page.following;
+                }
+            }
+
+            for p in members(open) {
+                let at = Self::locate(stepper, page, table, (page.class(p), 0), (row[p], other));
                 if !self
                     .verdicts
                     .get(at)
@@ -409,35 +395,51 @@ impl<'a> Judge<'a> {
                     return Ok(false);
                 }
             }
-            let Some((table, scope)) = two else { continue };
-            for q in page.processes().filter(|q| *q >= p) {
-                let (a, b) = (projected[p], projected[q]);
-                let words = if scope == Scope::Fields { (a.min(b), a.max(b)) } else { (a, b) };
-                let at = page.locate(table, scope, page.classes(p, q), words);
-                if !self
-                    .verdicts
-                    .get(at)
-                    .map_or_else(|| self.every(stepper, due, 2, row, firsts, (p, q), at), Ok)?
-                {
-                    return Ok(false);
+        }
+
+        if let Some((table, footprint)) = two
+            && let open @ 1.. = changed(stepper, footprint)
+        {
+            let Footprint { fields: [fields, _], scope } = usable(stepper, footprint);
+            let mut projected = [0; MAX_N];
+            page.processes().for_each(|p| projected[p] = stepper.projected(fields, row[p]));
+            for p in page.processes() {
+                let partners = if open >> p & 1 == 1 { page.following } else { open };
+                for q in members(partners >> p << p) {
+                    let (a, b) = (projected[p], projected[q]);
+                    let words = if scope == Scope::Fields { (a.min(b), a.max(b)) } else { (a, b) };
+                    let at = page.locate(table, scope, page.classes(p, q), words);
+                    if !self
+                        .verdicts
+                        .get(at)
+                        .map_or_else(|| self.every(stepper, due, 2, row, firsts, (p, q), at), Ok)?
+                    {
+                        return Ok(false);
+                    }
                 }
             }
         }
+
         if let Some((spec, part)) = due.only_pair
+            && changed(stepper, self.parts[spec][part].footprint) != 0
             && !self
                 .pairs_hold(stepper, page, (spec, part), row, firsts)
                 .map_err(|why| (spec, why))?
         {
             return Ok(false);
         }
+
         for spec in &due.whole {
             let at = |why| (*spec, why);
-            if !self.spared(stepper, *spec, row, firsts).map_err(at)?
+            if (changed(stepper, self.footprints[*spec]) != 0 || page.following == 0)
+                && !self.spared(stepper, *spec, row, firsts).map_err(at)?
                 && !self.machine_holds(stepper, *spec, row, None, firsts).map_err(at)?
             {
                 return Ok(false);
             }
         }
+
+        due.recent.borrow_mut().set(self.exploration, row);
         Ok(true)
     }
 
@@ -497,7 +499,7 @@ impl<'a> Judge<'a> {
             let Some((_, footprint)) = self.parts[spec][part].unless else { return Ok(false) };
             let table = (self.tables[spec] + 2 * part + 1, footprint);
             for p in page.processes() {
-                let at = self.locate(stepper, page, table, (page.class(p), 0), (row[p], None));
+                let at = Self::locate(stepper, page, table, (page.class(p), 0), (row[p], None));
                 let Some((body, _)) = &self.parts[spec][part].unless else { return Ok(false) };
                 if !self.verdicts.get_or(at, || on_processes(stepper, body, &[p], row, firsts))? {
                     return Ok(false);
@@ -534,18 +536,17 @@ impl<'a> Judge<'a> {
     /// Whether a conjunct on two processes holds for all ordered pairs.
     fn pairs_hold(
         &mut self,
-        stepper: &Stepper<'_>,
+        stepper: &mut Stepper<'_>,
         page: VerdictKey,
         (spec, part): (usize, usize),
         row: &[u32],
         firsts: &[u32],
     ) -> Result<bool, Stuck> {
         let Conjunct { body, footprint, .. } = &self.parts[spec][part];
-        let (Footprint { fields, scope }, n) = (usable(stepper, *footprint), stepper.set.n);
+        let Footprint { fields, scope } = usable(stepper, *footprint);
         let [left, right] = fields.map(|fields| {
             let mut words = [0; MAX_N];
-            words[..n].copy_from_slice(&row[..n]);
-            self.projections.replace(stepper, fields, &mut words[..n]);
+            page.processes().for_each(|p| words[p] = stepper.projected(fields, row[p]));
             words
         });
         // Processes with equal projections have equal verdicts, unless the conjunct reads their
@@ -594,7 +595,7 @@ impl<'a> Judge<'a> {
             _ => None,
         };
         let table = (self.tables[spec] + 2 * part, self.parts[spec][part].footprint);
-        let at = self.locate(stepper, page, table, (page.class(p), 0), (row[p], leader));
+        let at = Self::locate(stepper, page, table, (page.class(p), 0), (row[p], leader));
         self.verdicts
             .get_or(at, || on_processes(stepper, &self.parts[spec][part].body, &[p], row, firsts))
     }
@@ -613,39 +614,33 @@ impl<'a> Judge<'a> {
     ) -> Result<bool, Stuck> {
         let page = self.page(stepper, stepper.round(row))?;
         let table = (self.tables[spec] + 2 * part, self.parts[spec][part].footprint);
-        let at = self.locate(stepper, page, table, page.classes(p, q), (row[p], Some(row[q])));
+        let at = Self::locate(stepper, page, table, page.classes(p, q), (row[p], Some(row[q])));
         self.verdicts.get_or(at, || {
             on_processes(stepper, &self.parts[spec][part].body, &[p, q], row, firsts)
         })
     }
 
-    /// Whether all two-state properties speak of each process by itself: then a step needs a look
-    /// only if some process does something that was not seen before.
-    pub fn steps_are_local(&self) -> bool {
-        self.steps_are_local
-    }
-
-    /// Whether it is known that all two-state properties, which speak of each process by itself,
-    /// hold of a step from a row of this page.
-    pub fn steps_known(&self, page: VerdictKey, old: &[u32], new: &[u32]) -> bool {
-        page.processes()
-            .all(|p| self.verdicts.get(self.locate_steps(page, p, old, new)) == Some(true))
-    }
-
-    fn locate_steps(&self, page: VerdictKey, p: usize, old: &[u32], new: &[u32]) -> (usize, Key) {
-        page.locate(
-            self.tables[self.parts.len()],
-            Scope::Everything,
-            (page.class(p), 0),
-            (old[p], new[p]),
-        )
-    }
-
-    /// Keeps for [`Judge::steps_known`] that all two-state properties hold of this step.
-    pub fn steps_hold(&mut self, page: VerdictKey, old: &[u32], new: &[u32]) {
-        for p in page.processes() {
-            self.verdicts.keep(self.locate_steps(page, p, old, new), true);
+    /// Whether all of `steps` hold of a step; `new` has its processes in the order of `old`.
+    pub fn all_steps_hold(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        steps: &mut Steps,
+        (old, new): (&[u32], &[u32]),
+        firsts: &[u32],
+    ) -> Result<bool, Stuck> {
+        let before = steps.recent[0].changes(stepper, self.exploration, old);
+        let after = steps.recent[1].changes(stepper, self.exploration, new);
+        for spec in steps.specs.iter().copied() {
+            let [fields, _] = usable(stepper, self.footprints[spec]).fields;
+            let open = before.touching(fields) | after.touching(fields);
+            if open != 0 && !self.step_holds_for(stepper, spec, open, (old, new), firsts)? {
+                return Ok(false);
+            }
         }
+
+        steps.recent[0].set(self.exploration, old);
+        steps.recent[1].set(self.exploration, new);
+        Ok(true)
     }
 
     /// Whether a two-state property holds of a step; `new` has its processes in the order of `old`.
@@ -657,26 +652,31 @@ impl<'a> Judge<'a> {
         new: &[u32],
         firsts: &[u32],
     ) -> Result<bool, Stuck> {
+        self.step_holds_for(stepper, spec, u64::MAX, (old, new), firsts)
+    }
+
+    /// The same, if it is known to hold for the processes outside the mask `open`.
+    fn step_holds_for(
+        &mut self,
+        stepper: &mut Stepper<'_>,
+        spec: usize,
+        open: u64,
+        (old, new): (&[u32], &[u32]),
+        firsts: &[u32],
+    ) -> Result<bool, Stuck> {
         let Some((_, footprint)) = self.steps[spec] else {
             return self.machine_holds(stepper, spec, old, Some(new), firsts);
         };
         let page = self.page(stepper, stepper.round(old))?;
-        for p in page.processes() {
-            let at = self.locate(
-                stepper,
-                page,
-                (self.tables[spec], footprint.both_ways()),
-                (page.class(p), 0),
-                (old[p], Some(new[p])),
-            );
-            let (body, _) = self.steps[spec].as_ref().expect("it has a footprint");
+        let table = (self.tables[spec], footprint.both_ways());
+        let (body, _) = self.steps[spec].as_ref().expect("it has a footprint");
+
+        for p in members(open & page.following) {
+            let at = Self::locate(stepper, page, table, (page.class(p), 0), (old[p], Some(new[p])));
             let evaluate = || {
-                let systems = (stepper.system(old, firsts), stepper.system(new, firsts));
-                body.holds(
-                    stepper.set.text.program()?,
-                    Subject::Step(&systems.0, &systems.1),
-                    &[Pid::new(p)],
-                )
+                stepper.signals.spend(work::FRAGMENT);
+                let systems = Systems::of(stepper, Rows { old, new: Some(new), firsts });
+                body.holds(stepper.set.text.program()?, systems.subject(), &[Pid::new(p)])
             };
             if !self.verdicts.get_or(at, evaluate)? {
                 return Ok(false);
@@ -693,11 +693,7 @@ pub fn evaluated(
     (old, new): (&[u32], Option<&[u32]>),
     firsts: &[u32],
 ) -> Result<bool, Stuck> {
-    let (old, new) = (stepper.system(old, firsts), new.map(|new| stepper.system(new, firsts)));
-    stepper
-        .set
-        .machine
-        .holds(spec, new.as_ref().map_or(Subject::State(&old), |new| Subject::Step(&old, new)))
+    stepper.set.machine.holds(spec, Systems::of(stepper, Rows { old, new, firsts }).subject())
 }
 
 /// The word of the coordinator, unless `coordinator` returns a process that does not exist.
@@ -705,25 +701,13 @@ fn leader(stepper: &mut Stepper<'_>, row: &[u32]) -> Result<Option<u32>, Stuck> 
     Ok(row[..stepper.set.n].get(stepper.coordinator(stepper.round(row))?.index()).copied())
 }
 
-/// The processes of a mask.
-#[inline]
-fn members(mut mask: u64) -> impl Iterator<Item = usize> {
-    std::iter::from_fn(move || {
-        let p = (mask != 0).then(|| mask.trailing_zeros() as usize)?;
-        mask &= mask - 1;
-        Some(p)
-    })
-}
-
 /// The footprint under which a verdict may be cached.
 #[inline]
 fn usable(stepper: &Stepper<'_>, footprint: Footprint) -> Footprint {
-    if stepper.set.facts.shares_results { footprint } else { Footprint::EVERYTHING }
-}
-
-/// The processes that follow the text, as a mask.
-fn following(stepper: &Stepper<'_>) -> u64 {
-    ((1 << stepper.set.n) - 1) & !stepper.set.fault.byzantine
+    let facts = stepper.set.facts;
+    // Unless first states are kept apart from the rows, only all fields include them.
+    let is_precise = facts.shares_results && (facts.split || footprint.scope != Scope::Everything);
+    if is_precise { footprint } else { Footprint::EVERYTHING }
 }
 
 /// Evaluates the body of a quantifier on a row, for these processes.
@@ -734,6 +718,7 @@ fn on_processes(
     row: &[u32],
     firsts: &[u32],
 ) -> Result<bool, Stuck> {
+    stepper.signals.spend(work::FRAGMENT);
     let processes: Vec<Pid> = processes.iter().copied().map(Pid::new).collect();
     body.holds(
         stepper.set.text.program()?,

@@ -8,8 +8,8 @@
 //! * [`requirement`]: the result for each marked function; [`scope`]: the bounds of that result;
 //!   [`limits`]: time, memory and the size of enumerations
 //! * `domain`: the values that are tried; [`cuts`]: the domains that were not covered completely
-//! * `text`, `formula`, `predicate`, `quorums`: static analysis of symmetry, formulas, predicates
-//!   and thresholds
+//! * `text`, `formula`, `atoms`, `predicate`, `quorums`: static analysis of symmetry, formulas,
+//!   predicates and thresholds
 //! * `step`, `joint`: one round of the whole system, as a product of the distinct outcomes of its
 //!   processes
 //! * [`induct`]: every state that satisfies the invariants, reachable or not, through one round
@@ -21,6 +21,7 @@
 //!
 //! A check covers only the bounds that it reports: it is not a proof.
 
+mod atoms;
 pub mod coordinators;
 pub mod counterexample;
 pub mod cuts;

@@ -6,6 +6,7 @@
 //! `ho.forall_pairs(|p, q| ..)` relates two processes ([`Rule::two`]). What has another shape is
 //! evaluated on complete assignments ([`Rule::whole`]), which is only possible for small n.
 
+use crate::hash::members;
 use crate::inline::{conjuncts, fresh, inlined, quantified};
 use crate::partial::may_panic;
 use heardof_core::heard_of::HeardOfData;
@@ -17,9 +18,10 @@ use heardof_core::typed::{
     Builtin, Effects, Expr, HeardOfOp, Node, Owner, SetOp, Spec, Ty, Typed, Variable,
 };
 use heardof_core::{Pid, Program, Set};
+use std::rc::Rc;
 
 /// What restricts the adversary in a round.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Rule {
     /// Conditions on what each process hears.
     one: Vec<Part>,
@@ -45,11 +47,16 @@ pub struct Rule {
     /// If every condition that reads the state reads no heard-of set: the rule without these
     /// *guards*. Its results can be cached.
     pub unguarded: Option<Box<Rule>>,
+    /// The numbers of the predicates, unless one reads an initial state.
+    specs: Option<Vec<usize>>,
+    /// The state that the conditions read in place of the present one.
+    bound: Option<Rc<SystemData>>,
 }
 
 /// A part of a predicate, as a function of the processes that it is about.
+#[derive(Clone)]
 pub struct Part {
-    code: Fragment,
+    code: Rc<Fragment>,
     /// How many processes it takes.
     arity: usize,
     reads_state: bool,
@@ -89,7 +96,38 @@ impl Rule {
             rest.one.retain(|part| !part.reads_state);
             rule.unguarded = Some(Box::new(rest));
         }
+
+        let number = |spec: &&Spec| {
+            let number = program.typed().specs.iter().position(|other| std::ptr::eq(other, *spec));
+            number.filter(|_| !spec.function.effects().contains(Effects::INITIAL_STATE))
+        };
+        rule.specs = specs.iter().map(number).collect();
         Ok(rule)
+    }
+
+    /// The rule that always admits what this one admits in `system`.
+    pub fn bound_to(&self, system: SystemData) -> Rule {
+        let bound = Some(Rc::new(system));
+        Rule { reads_state: false, pairs_read_state: false, bound, ..self.clone() }
+    }
+
+    /// Whether its conditions read a fixed state.
+    pub fn is_bound(&self) -> bool {
+        self.bound.is_some()
+    }
+
+    /// The numbers of its predicates, unless one reads an initial state.
+    pub fn specs_of_current_states(&self) -> Option<&[usize]> {
+        self.specs.as_deref()
+    }
+
+    /// How many conditions [`Rule::admits_one`] may evaluate.
+    pub fn conditions_on_one(&self) -> u64 {
+        (self.one.len() + self.two.len() + self.at.len()) as u64
+    }
+
+    fn seen<'a>(&'a self, view: View<'a>) -> View<'a> {
+        View { system: self.bound.as_deref().or(view.system), ..view }
     }
 
     fn decomposed(program: &Program, specs: &[&Spec]) -> Result<Rule, Unsupported> {
@@ -116,7 +154,7 @@ impl Rule {
             let body = inlined(program.typed(), body);
             let make = |vars: &[Variable], body: &Expr, is_guarded| Part {
                 is_guarded,
-                code: Fragment::new(program, spec.speaks, &spec.function.params, vars, body),
+                code: Fragment::new(program, spec.speaks, &spec.function.params, vars, body).into(),
                 arity: vars.len(),
                 reads_state: body.any(&|e| e.ty == Ty::System),
             };
@@ -176,6 +214,7 @@ impl Rule {
         p: Pid,
         of_state: bool,
     ) -> Result<bool, Stuck> {
+        let view = self.seen(view);
         let now = |part: &&Part| part.reads_state == of_state;
         for part in self.one.iter().filter(now) {
             if !part.holds(text, view, &[p])? {
@@ -205,6 +244,7 @@ impl Rule {
         p: Pid,
         q: Pid,
     ) -> Result<bool, Stuck> {
+        let view = self.seen(view);
         for part in &self.two {
             for pair in [[p, q], [q, p]] {
                 if !part.holds(text, view, &pair)? {
@@ -223,6 +263,7 @@ impl Rule {
     /// Whether the conditions on processes that do not take part are satisfied. If no process takes
     /// part, the whole predicates are evaluated as written.
     pub fn admits_absent(&self, text: &Interpreted, view: View<'_>) -> Result<bool, Stuck> {
+        let view = self.seen(view);
         if view.heard.active.is_empty() {
             for part in &self.written {
                 if !part.holds(text, view, &[])? {
@@ -246,6 +287,7 @@ impl Rule {
     /// Whether a complete assignment satisfies the conditions on its kernel and those of another
     /// shape.
     pub fn admits_whole(&self, text: &Interpreted, view: View<'_>) -> Result<bool, Stuck> {
+        let view = self.seen(view);
         for part in self.kernel.iter().chain(&self.whole) {
             if !part.holds(text, view, &[])? {
                 return Ok(false);
@@ -307,10 +349,7 @@ pub fn of_round<'a>(
 
 /// A set of process ids as a bit mask.
 pub fn set_of(mask: u64) -> Set<Pid> {
-    (0..(u64::BITS - mask.leading_zeros()) as usize)
-        .filter(|q| mask >> q & 1 == 1)
-        .map(Pid::new)
-        .collect()
+    members(mask).map(Pid::new).collect()
 }
 
 /// The conjuncts of `e`, which a rule evaluates in any order. `e` stays whole if the order decides

@@ -17,22 +17,28 @@
 
 mod draw;
 mod forged;
+mod locals;
+mod observer;
 mod outcomes;
 mod ready;
 mod renaming;
+mod seats;
 mod shapes;
 mod signed;
 mod situation;
 mod tailored;
 
 pub use draw::{Draw, Draws};
-pub use outcomes::{Choice, Outcomes, STUCK, distinct, going_on};
-pub use shapes::{Combinations, Shaped, Shapes};
-pub use situation::{Obstacle, Situation, Viewed};
+pub use observer::{Observer, Rows, Systems};
+pub use outcomes::{Choice, STUCK, distinct, going_on};
+pub use seats::{Kept, Next, Outcomes, Seats, Summary};
+pub use shapes::{Combinations, Shapes};
+pub use situation::{Inboxes, Obstacle, Situation, Viewed};
 
 pub(crate) use crate::fault::subsets;
 
 use crate::fault::Fault;
+use crate::footprint::{Dependence, Fields, RoundDependence};
 use crate::hash::{FastMap, Interner};
 use crate::limits::Signals;
 use crate::options::MAX_N;
@@ -40,8 +46,9 @@ use crate::predicate::set_of;
 use crate::text::Facts;
 use heardof_core::machine::{Interpreted, Machine, Moment, Stuck};
 use heardof_core::system::SystemData;
-use heardof_core::typed::{Effects, Function, Round};
-use heardof_core::{Bounds, Datum, Phase, Pid, Program};
+use heardof_core::typed::Effects;
+use heardof_core::{Bounds, Datum, Phase, Pid};
+use locals::Locals;
 use signed::SignedForgeries;
 use situation::Situations;
 use std::cell::Cell;
@@ -92,7 +99,7 @@ pub struct Stepper<'m> {
     /// What stops a step that takes long.
     pub(crate) signals: Signals<'m>,
     /// Local states.
-    pub locals: Interner<Datum>,
+    pub locals: Locals,
     /// Messages.
     pub messages: Interner<Datum>,
     forgeries: forged::Forgeries,
@@ -101,15 +108,15 @@ pub struct Stepper<'m> {
     situations: Situations,
     updates: FastMap<Vec<u32>, outcomes::Updated>,
     by_messages: FastMap<Vec<u32>, Rc<Vec<u32>>>,
-    /// By inbox, rule and process number: the number in `distinct_outcomes`.
-    by_inbox: FastMap<(u32, u32, u32), u32>,
-    distinct_outcomes: Interner<Rc<Outcomes>>,
+    pub(crate) seats: Seats,
+    /// For each round of the phase.
+    dependences: Vec<RoundDependence>,
     pub(crate) shapes: Shapes,
     all_choices: FastMap<[u64; 5], Rc<Vec<Choice>>>,
-    admitted: FastMap<[u64; 7], bool>,
+    admitted: FastMap<[u32; 5], bool>,
     waiting: ready::Cache,
     symmetry: Symmetry,
-    coordinators: FastMap<usize, Pid>,
+    coordinators: Vec<Option<Pid>>,
 }
 
 /// Which processes are interchangeable.
@@ -125,12 +132,16 @@ impl<'m> Stepper<'m> {
     /// Nothing remembered yet.
     pub fn new(set: Setting<'m>) -> Self {
         let rounds = set.machine.algorithm().rounds.len();
+        let dependence = |k: usize| {
+            let known = set.facts.dependences.get(k).filter(|_| set.facts.shares_results);
+            known.copied().unwrap_or(RoundDependence::EVERYTHING)
+        };
         Stepper {
             set,
             rounds,
             period: 1,
             signals: Signals::default(),
-            locals: Interner::default(),
+            locals: Locals::new(&set.machine.algorithm().state),
             messages: Interner::default(),
             forgeries: forged::Forgeries::new(&set),
             procs: Interner::default(),
@@ -138,14 +149,14 @@ impl<'m> Stepper<'m> {
             situations: Situations::new(set.n + 2, SignedForgeries::new(&set)),
             updates: FastMap::default(),
             by_messages: FastMap::default(),
-            by_inbox: FastMap::default(),
-            distinct_outcomes: Interner::default(),
+            seats: Seats::default(),
+            dependences: (0..rounds).map(dependence).collect(),
             shapes: Shapes::default(),
             all_choices: FastMap::default(),
             admitted: FastMap::default(),
             waiting: ready::Cache::default(),
             symmetry: Symmetry { apart: vec![], renaming: renaming::Renaming::new(&set) },
-            coordinators: FastMap::default(),
+            coordinators: vec![],
         }
     }
 
@@ -159,7 +170,33 @@ impl<'m> Stepper<'m> {
         self.procs.number((if self.set.facts.split { NOBODY } else { first }, now))
     }
 
+    /// The processes that follow the text, as a mask.
+    #[inline]
+    pub fn following(&self) -> u64 {
+        ((1 << self.set.n) - 1) & !self.set.fault.byzantine
+    }
+
+    /// The fields that the round before round `k` of the phase may change.
+    pub fn written_before(&self, k: usize) -> Fields {
+        self.dependences[(k + self.rounds - 1) % self.rounds].written
+    }
+
+    /// The fields in which two process numbers differ; all, if their first states do.
+    #[inline]
+    pub fn difference(&self, a: u32, b: u32) -> Fields {
+        let (a, b) = (self.procs.value(a), self.procs.value(b));
+        if a.0 == b.0 { self.locals.difference(a.1, b.1) } else { Fields::ALL }
+    }
+
+    /// A number that two process numbers share if and only if they agree on `fields`. All fields
+    /// include the first state.
+    #[inline]
+    pub fn projected(&mut self, fields: Fields, proc: u32) -> u32 {
+        if fields == Fields::ALL { proc } else { self.locals.class(fields, self.now(proc)) }
+    }
+
     /// The current local state of a process number.
+    #[inline]
     pub fn now(&self, proc: u32) -> u32 {
         self.procs.value(proc).1
     }
@@ -193,10 +230,16 @@ impl<'m> Stepper<'m> {
     }
 
     /// The processes that may not be renamed from `round` on.
+    #[inline]
     pub fn told_apart(&mut self, round: usize) -> Result<u64, Stuck> {
-        if let Some(Some(mask)) = self.symmetry.apart.get(round) {
-            return Ok(*mask);
+        match self.symmetry.apart.get(round) {
+            Some(Some(mask)) => Ok(*mask),
+            _ => self.tell_apart(round),
         }
+    }
+
+    #[cold]
+    fn tell_apart(&mut self, round: usize) -> Result<u64, Stuck> {
         let phases = if self.set.facts.uses_round { self.set.phases } else { 1 };
         let mask = self.set.facts.told_apart(
             self.set.machine,
@@ -228,23 +271,32 @@ impl<'m> Stepper<'m> {
 
     /// The coordinator of the phase of `round`.
     pub fn coordinator(&mut self, round: usize) -> Result<Pid, Stuck> {
-        let phase = round / self.rounds;
-        if let Some(c) = self.coordinators.get(&phase) {
+        if let Some(Some(c)) = self.coordinators.get(round) {
             return Ok(*c);
         }
-        let c = self.set.machine.coordinator(Phase::new(phase), self.set.n, self.set.parameters)?;
-        self.coordinators.insert(phase, c);
+        let phase = Phase::new(round / self.rounds);
+        let c = self.set.machine.coordinator(phase, self.set.n, self.set.parameters)?;
+        if self.coordinators.len() <= round {
+            self.coordinators.resize(round + 1, None);
+        }
+        self.coordinators[round] = Some(c);
         Ok(c)
     }
 
-    /// Whether a function of round `round` may read the request.
-    fn may_read_request(&self, round: usize, function: fn(&Round) -> &Function) -> bool {
-        let reads = |program: &Program| {
-            function(&program.typed().rounds[round % self.rounds])
-                .effects()
-                .contains(Effects::REQUEST)
-        };
-        !self.set.facts.shares_results || self.set.text.program().map_or(true, reads)
+    /// A number that `round` shares with the rounds in which a function with this dependence has
+    /// the same results. All of them are the same round of the phase.
+    fn epoch(&mut self, round: usize, dependence: Dependence) -> Result<usize, Stuck> {
+        // Every call of a function needs the coordinator, whether or not it reads it.
+        let leader = self.coordinator(round)?.index();
+        let step = round % self.rounds;
+
+        Ok(if dependence.effects.intersects(Effects::ROUND | Effects::PHASE) {
+            round
+        } else if dependence.effects.contains(Effects::COORDINATOR) {
+            step + self.rounds * leader
+        } else {
+            step
+        })
     }
 
     fn moment(
@@ -340,7 +392,11 @@ impl<'m> Stepper<'m> {
 }
 
 /// Sorts the words of the processes outside `apart`, with their kernel bits if these matter.
+#[inline]
 pub fn sort_free(row: &mut [u32], n: usize, apart: u64, with_kernel: bool) {
+    if (!apart & ((1 << n) - 1)).count_ones() < 2 {
+        return;
+    }
     let (mut free, mut count) = ([0; MAX_N], 0);
     for p in (0..n).filter(|p| apart >> p & 1 == 0) {
         free[count] = p;

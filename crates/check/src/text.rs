@@ -13,6 +13,7 @@
 //! process is renamed.
 
 use crate::domain::{Constants, Widened, with_constants};
+use crate::footprint::RoundDependence;
 use crate::injected_bug::{Bug, injected};
 use crate::inline::inlined;
 use crate::partial::{has_large_numbers, may_overflow, may_panic};
@@ -89,6 +90,8 @@ pub struct Facts {
     pub(crate) reads_time: bool,
     pub(crate) constants: Arc<Constants>,
     pub(crate) widened: Widened,
+    /// For each round of the phase, if the types fit.
+    pub(crate) dependences: Arc<[RoundDependence]>,
 }
 
 /// The functions that runs evaluate, but for `coordinator`. A native `halted`, `faults` or
@@ -171,6 +174,7 @@ impl Facts {
         facts.reads_time = typed
             .round_functions()
             .any(|f| f.effects().intersects(Effects::ROUND | Effects::PHASE));
+        facts.dependences = RoundDependence::all(&typed).collect();
         facts.constants = Arc::new(Constants::of(&typed));
         facts.tailors = a.faults.is_some()
             && a.rounds.iter().any(|round| facts.constants.can_vary(&round.message));
@@ -211,6 +215,7 @@ impl Facts {
             reads_time: false,
             constants: Arc::default(),
             widened: Widened::Nothing,
+            dependences: Arc::default(),
         }
     }
 

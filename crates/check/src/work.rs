@@ -30,6 +30,18 @@ pub(crate) const CALL: u64 = 1_000;
 /// processes.
 pub(crate) const COMBINATION: u64 = 300;
 
+/// One evaluation of a part of a formula or of a predicate.
+pub(crate) const FRAGMENT: u64 = 600;
+
+/// One look-up in a cache.
+pub(crate) const LOOKUP: u64 = 20;
+
+/// Working out and keeping the outcomes of a process, without the calls of the algorithm.
+pub(crate) const SEAT: u64 = 600;
+
+/// Applying one result of `update` to another state.
+pub(crate) const PATCH: u64 = 80;
+
 /// One scalar or container in the arguments of a call.
 const NODE: u64 = 70;
 

@@ -2,16 +2,22 @@
 //! groups of interchangeable processes.
 
 use crate::limits::{self, Signals};
+use crate::options::MAX_N;
 use crate::step::Outcomes;
-use std::rc::Rc;
 
 /// A process and its outcomes.
+#[derive(Clone, Copy)]
 pub(super) struct Seat {
     pub(super) process: usize,
-    pub(super) outcomes: Rc<Outcomes>,
+    pub(super) outcomes: Outcomes,
     /// The process before it is interchangeable with it and in the same state: of the two orders of
     /// their outcomes one is enough.
     pub(super) follows: bool,
+}
+
+impl Seat {
+    /// One that is still to be given away.
+    pub(super) const EMPTY: Seat = Seat { process: 0, outcomes: Outcomes::NONE, follows: false };
 }
 
 /// What has been chosen for some processes, taken one after the other.
@@ -28,32 +34,44 @@ pub(super) struct Chosen {
 }
 
 /// Every way to give each process an outcome, where processes that follow another do not get one
-/// before the other's.
+/// before the other's. Every seat has an outcome.
+#[inline]
 pub(super) fn multisets(
+    procs: &[u32],
     seats: &[Seat],
-    from: usize,
-    row: &mut [u32],
+    row: &mut [u32; MAX_N + 2],
     signals: Signals<'_>,
-    emit: &mut dyn FnMut(&[u32]),
+    emit: &mut impl FnMut(&[u32; MAX_N + 2]),
 ) {
-    let Some((seat, later)) = seats.split_first() else { return emit(row) };
-    // The innermost loops are short, and too hot to poll in.
-    if later.len() > 1 && signals.stopped() {
-        return;
-    }
-    for (k, proc) in
-        seat.outcomes.procs.iter().enumerate().skip(if seat.follows { from } else { 0 })
-    {
-        row[seat.process] = *proc;
-        multisets(later, k, row, signals, emit);
+    let mut positions = [0; MAX_N];
+    let mut moved = 0;
+    for emitted in 1usize.. {
+        for (k, seat) in seats.iter().enumerate().skip(moved) {
+            if k > moved {
+                positions[k] = if seat.follows { positions[k - 1] } else { 0 };
+            }
+            row[seat.process] = seat.outcomes.among(procs)[positions[k]];
+        }
+        emit(row);
+
+        let has_more = |k: &usize| positions[*k] + 1 < seats[*k].outcomes.count();
+        let Some(last) = (0..seats.len()).rfind(has_more) else { return };
+        if emitted.is_multiple_of(ROWS_PER_POLL) && signals.stopped() {
+            return;
+        }
+        positions[last] += 1;
+        moved = last;
     }
 }
+
+/// A row is too cheap to poll for.
+const ROWS_PER_POLL: usize = 64;
 
 /// How many rows [`multisets`] emits.
 pub(super) fn count_multisets(seats: &[Seat]) -> u128 {
     let groups = seats.chunk_by(|_, next| next.follows);
     groups.fold(1, |count, group| {
-        limits::multisets(group[0].outcomes.procs.len(), group.len()).saturating_mul(count)
+        limits::multisets(group[0].outcomes.count(), group.len()).saturating_mul(count)
     })
 }
 
@@ -103,16 +121,15 @@ mod tests {
 
     #[test]
     fn a_group_of_three_with_three_outcomes_has_ten_multisets() {
-        let outcomes = |procs: &[u32]| Rc::new(Outcomes { procs: procs.to_vec(), assignments: 1 });
-        let (three, two) = (outcomes(&[7, 8, 9]), outcomes(&[5, 6]));
-        let seats = [(0, &three, false), (1, &three, true), (2, &three, true), (3, &two, false)];
-        let seats = seats.map(|(process, outcomes, follows)| Seat {
-            process,
-            outcomes: outcomes.clone(),
-            follows,
-        });
+        let (three, two) = (Outcomes::at(0..3), Outcomes::at(3..5));
+        let seats = [(0, three, false), (1, three, true), (2, three, true), (3, two, false)];
+        let seats = seats.map(|(process, outcomes, follows)| Seat { process, outcomes, follows });
         let mut rows = vec![];
-        multisets(&seats, 0, &mut [0; 4], Signals::default(), &mut |row| rows.push(row.to_vec()));
+        let mut row = [0; MAX_N + 2];
+        multisets(&[7, 8, 9, 5, 6], &seats, &mut row, Signals::default(), &mut |row| {
+            rows.push(*row)
+        });
+        assert!(rows.is_sorted_by(|a, b| a < b));
         assert_eq!((rows.len(), count_multisets(&seats)), (20, 20));
         assert!(rows.iter().all(|r| r[..3].is_sorted()));
     }

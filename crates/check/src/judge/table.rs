@@ -2,13 +2,12 @@
 //!
 //! A verdict on a part of a formula depends on the part, the words of at most two processes, and
 //! perhaps the round and the first states. The last two change rarely, so they choose a page; the
-//! rest is a key of two numbers within it. Formulas that stay whole have a table of their own, by
-//! the words of all processes.
+//! rest is a key of two numbers within it.
 
-use crate::hash::{FastMap, Interner, States};
+use crate::hash::{FastMap, Interner};
 use heardof_core::machine::Stuck;
 
-/// Verdicts kept from one exploration to the next, and verdicts on whole formulas kept at all.
+/// Verdicts kept from one exploration to the next.
 const KEPT: usize = 1 << 20;
 
 /// A part of a formula, for certain processes, and their words.
@@ -41,15 +40,14 @@ pub struct Verdicts {
     /// The round that was asked for last, and its pages.
     last: Option<(usize, [usize; 3])>,
     pages: Vec<FastMap<Key, bool>>,
-    /// For each specification function: its keys, and the verdict of each.
-    wholes: Vec<Option<(States, Vec<bool>)>>,
 }
 
 impl Verdicts {
     /// From now on these are the first states: equal ones, equal verdicts.
     pub fn begin(&mut self, firsts: Vec<u32>) {
         if self.pages.iter().map(FastMap::len).sum::<usize>() > KEPT {
-            *self = Verdicts::default();
+            // Verdicts on whole formulas refer to the numbers of first states.
+            *self = Verdicts { firsts: std::mem::take(&mut self.firsts), ..Verdicts::default() };
         }
         (self.first, self.last) = (self.firsts.number(firsts), None);
     }
@@ -92,30 +90,6 @@ impl Verdicts {
     ) -> Result<bool, Stuck> {
         self.get(at).map_or_else(|| evaluate().inspect(|verdict| self.keep(at, *verdict)), Ok)
     }
-
-    /// The same for a whole formula. All keys of one formula have the same length.
-    pub fn whole(
-        &mut self,
-        spec: usize,
-        key: &[u32],
-        evaluate: impl FnOnce() -> Result<bool, Stuck>,
-    ) -> Result<bool, Stuck> {
-        if self.wholes.len() <= spec {
-            self.wholes.resize_with(spec + 1, || None);
-        }
-        let (keys, verdicts) =
-            self.wholes[spec].get_or_insert_with(|| (States::new(key.len()), vec![]));
-        if let Some(known) = keys.get(key) {
-            return Ok(verdicts[known]);
-        }
-        let verdict = evaluate()?;
-        if keys.len() >= KEPT {
-            (*keys, *verdicts) = (States::new(key.len()), vec![]);
-        }
-        keys.insert(key);
-        verdicts.push(verdict);
-        Ok(verdict)
-    }
 }
 
 #[cfg(test)]
@@ -150,28 +124,13 @@ mod tests {
     }
 
     #[test]
-    fn a_whole_formula_is_evaluated_once_for_each_key() {
-        let mut verdicts = Verdicts::default();
-        assert_eq!(verdicts.whole(1, &[1, 2], || Err(Stuck::Underflow)), Err(Stuck::Underflow));
-        assert_eq!(verdicts.whole(1, &[1, 2], || Ok(false)), Ok(false));
-        assert_eq!(verdicts.whole(1, &[1, 2], || Ok(true)), Ok(false));
-        assert_eq!(verdicts.whole(1, &[2, 1], || Ok(true)), Ok(true));
-        assert_eq!(verdicts.whole(0, &[1, 2], || Ok(true)), Ok(true));
-    }
-
-    #[test]
     fn what_is_kept_is_bounded() {
         let mut verdicts = Verdicts::default();
         verdicts.begin(vec![]);
         let [page, ..] = verdicts.pages(0);
         for k in 0..=KEPT as u32 {
-            assert_eq!(verdicts.whole(0, &[k], || Ok(true)), Ok(true));
             verdicts.keep((page, key(0, (0, 0), (k, 0))), true);
         }
-        assert_eq!(
-            [KEPT as u32, 0].map(|k| verdicts.whole(0, &[k], || Ok(false))),
-            [Ok(true), Ok(false)]
-        );
         verdicts.begin(vec![]);
         let [page, ..] = verdicts.pages(0);
         assert_eq!(verdicts.get((page, key(0, (0, 0), (0, 0)))), None);

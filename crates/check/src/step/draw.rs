@@ -14,6 +14,7 @@ use crate::options::MOST_REQUESTS;
 use heardof_core::Datum;
 use heardof_core::Pid;
 use heardof_core::machine::Stuck;
+use heardof_core::typed::Effects;
 use std::rc::Rc;
 
 /// The coin and the request of a process in a round.
@@ -54,8 +55,9 @@ impl Stepper<'_> {
     /// Everything that `p` may send in this local state.
     pub(super) fn sends(&mut self, p: Pid, round: usize, local: u32) -> Result<Vec<Sent>, Stuck> {
         let mut all: Vec<Sent> = vec![];
-        let (requests, reads_request) =
-            (self.set.requests.len(), self.may_read_request(round, |round| &round.send));
+        let requests = self.set.requests.len();
+        let effects = self.dependences[round % self.rounds].send.effects;
+        let reads_request = effects.contains(Effects::REQUEST);
         for request in 0..=if reads_request { requests } else { 0 } {
             for coin in [false, true] {
                 let draw = Draw { coin, request };
@@ -65,7 +67,7 @@ impl Stepper<'_> {
                     self.locals.value(local),
                     &moment,
                 )?;
-                let mut number = |m: &Datum| self.messages.number(m.clone()) + 1;
+                let mut number = |m: &Datum| self.messages.number_of(m) + 1;
                 let sent: Rc<[u32]> = Pid::all(self.set.n)
                     .map(|q| out.message_to(q).map_or(0, &mut number))
                     .collect();

@@ -115,13 +115,16 @@ impl Stepper<'_> {
     /// restricts them.
     pub fn unrestricted_pairs(&mut self, p: usize, s: &Situation, local: u32) -> u128 {
         let fault = self.set.fault;
+        if fault.is_benign() {
+            return 1 << s.active.count_ones();
+        }
         let incoming = s.incoming[p].clone();
         // For each number of altered messages.
         let mut pairs = vec![0u128; fault.alter + 1];
         pairs[0] = 1;
         let speaking = self.speaking(s);
         for q in (0..self.set.n).filter(|q| speaking >> q & 1 == 1) {
-            let forgeable = !fault.is_benign() && !self.forged(p, s, local, incoming[q]).is_empty();
+            let forgeable = !self.forged(p, s, local, incoming[q]).is_empty();
             let byzantine = fault.byzantine >> q & 1 == 1;
             for k in (0..pairs.len()).rev() {
                 let altered = if k > 0 && forgeable && !byzantine { pairs[k - 1] } else { 0 };

@@ -1,15 +1,18 @@
 //! The distinct outcomes of one process: its possible mailboxes, and the resulting states.
 //!
-//! Three tables, from coarse to fine: by inbox (a look-up for each process of each state), by the
-//! messages addressed to the process (states that differ elsewhere share it), and by what is
-//! actually heard (heard-of sets that the algorithm cannot distinguish share it).
+//! Two tables: by the messages addressed to the process, and by what is actually heard (heard-of
+//! sets that the algorithm cannot distinguish share it). Both hold the results of the
+//! [representatives](super::locals) of local states. [`super::seats`] is the cache before them.
 
-use super::{Draw, Draws, NOBODY, Situation, Stepper, Viewed, subsets};
+use super::{Draw, Draws, NOBODY, Next, Situation, Stepper, Summary, Viewed, subsets};
 use crate::fault::Heard;
+use crate::footprint::Dependence;
 use crate::injected_bug::{Bug, injected};
 use crate::predicate::Rule;
+use crate::work;
 use heardof_core::machine::Stuck;
 use heardof_core::mailbox::{Mailbox, Tape, Unread};
+use heardof_core::typed::Effects;
 use heardof_core::{Datum, Pid};
 use std::rc::Rc;
 
@@ -38,16 +41,6 @@ pub fn going_on(choices: &[Choice]) -> Result<(), Stuck> {
     choices.iter().find_map(|choice| choice.stuck.clone()).map_or(Ok(()), Err)
 }
 
-/// The distinct outcomes of a process, and the number of heard-of sets that give them.
-#[derive(PartialEq, Eq, Hash)]
-pub struct Outcomes {
-    /// Process numbers, in the order of their local states.
-    pub procs: Vec<u32>,
-    /// How many heard-of sets are covered; with faults, pairs of these and of what is heard as
-    /// sent.
-    pub assignments: u128,
-}
-
 /// The results of `update` on one mailbox.
 #[derive(Clone)]
 pub(super) struct Updated {
@@ -61,10 +54,6 @@ pub(super) struct Updated {
 pub type Runs = Vec<(u32, Vec<usize>)>;
 
 impl Stepper<'_> {
-    fn class(&self, p: Pid, apart: u64) -> u32 {
-        if apart >> p.index() & 1 == 1 { p.index() as u32 } else { NOBODY }
-    }
-
     /// The next local states of `p` when it hears `mask`, of it `safe` as sent: one for each way to
     /// forge the others, each coin (if `coin` is `None` and it asks) and each way to break ties.
     /// None at all: nothing can be heard instead of what was sent.
@@ -100,13 +89,39 @@ impl Stepper<'_> {
         coin: Option<bool>,
         apart: u64,
     ) -> Result<Updated, Stuck> {
-        let key = self.mailbox_key(p, s, local, heard, coin, apart);
-        if let Some(found) = self.updates.get(&key) {
-            return Ok(found.clone());
+        let dependence = self.dependences[s.round % self.rounds].update;
+        let representative = self.locals.representative(dependence.fields, local);
+        let key = self.mailbox_key((p, representative), s, heard, coin, apart, dependence)?;
+        let mut updated = match self.updates.get(&key) {
+            Some(found) => found.clone(),
+            None => {
+                let updated = self.evaluate_update(p, s, representative, heard, coin)?;
+                self.updates.insert(key, updated.clone());
+                updated
+            }
+        };
+
+        if representative != local {
+            self.signals.spend(work::PATCH * updated.locals.len() as u64);
+            let patched = |next: &u32| self.locals.patched(local, dependence.fields, *next);
+            updated.locals = Rc::new(distinct(updated.locals.iter().map(patched).collect()));
         }
+        Ok(updated)
+    }
+
+    /// The same without the cache.
+    fn evaluate_update(
+        &mut self,
+        p: Pid,
+        s: &Situation,
+        local: u32,
+        heard: &[Heard],
+        coin: Option<bool>,
+    ) -> Result<Updated, Stuck> {
         let mut results = vec![];
         let draws = s.draws[p.index()];
-        let reads_request = self.may_read_request(s.round, |round| &round.update);
+        let effects = self.dependences[s.round % self.rounds].update.effects;
+        let reads_request = effects.contains(Effects::REQUEST);
         let mut ignores_mailbox = true;
         // For each side of the coin: `update` has run with it, and another request cannot change
         // the result.
@@ -134,9 +149,7 @@ impl Stepper<'_> {
                 }
             }
         }
-        let results = Updated { locals: Rc::new(distinct(results)), ignores_mailbox };
-        self.updates.insert(key, results.clone());
-        Ok(results)
+        Ok(Updated { locals: Rc::new(distinct(results)), ignores_mailbox })
     }
 
     /// Every run of `update` with these messages, this coin and this request: the next local state
@@ -181,28 +194,29 @@ impl Stepper<'_> {
             drew |= moment.drew.get();
             unread.mailbox &= tape.unread().mailbox;
             unread.request &= tape.unread().request;
-            // Most steps change nothing, and comparing is cheaper than hashing.
-            let next =
-                if state == *self.locals.value(local) { local } else { self.locals.number(state) };
-            results.push((next, tape.script()));
+            results.push((self.locals.number_near(Some(local), state), tape.script()));
             script = tape.next_script();
         }
         Ok((results, drew, unread))
     }
 
-    /// Mailboxes that the text cannot tell apart have the same key.
+    /// Calls that a function with this dependence cannot tell apart have the same key.
     pub(super) fn mailbox_key(
-        &self,
-        p: Pid,
+        &mut self,
+        (p, local): (Pid, u32),
         s: &Situation,
-        local: u32,
         heard: &[Heard],
         coin: Option<bool>,
         apart: u64,
-    ) -> Vec<u32> {
+        dependence: Dependence,
+    ) -> Result<Vec<u32>, Stuck> {
+        let epoch = self.epoch(s.round, dependence)?;
+        let is_named = apart >> p.index() & 1 == 1 && dependence.reads_identity();
+        let name = if is_named { p.index() as u32 } else { NOBODY };
         let toss = coin.map_or(2, u32::from);
-        let mut key = Vec::with_capacity(heard.len() + 6);
-        key.extend([s.round as u32, self.class(p, apart), local, toss]);
+
+        let mut key = Vec::with_capacity(heard.len() + 9);
+        key.extend([epoch as u32, name, local, toss]);
         let Draws(draws) = s.draws[p.index()];
         if draws != Draws::ALL.0 {
             key[3] += 3;
@@ -214,12 +228,11 @@ impl Stepper<'_> {
             key.push(if known { (*q as u32 + 1) << 24 | m } else { *m });
         }
         key[start..].sort_unstable();
-        key
+        Ok(key)
     }
 
-    /// The distinct outcomes of `p` under every heard-of set that a rule on single processes
-    /// admits.
-    pub fn outcomes(
+    /// What `p` may do under the heard-of sets that a rule on single processes admits.
+    pub fn next_locals(
         &mut self,
         p: Pid,
         s: &Situation,
@@ -227,43 +240,30 @@ impl Stepper<'_> {
         rule: &Rule,
         rule_number: u32,
         view: &Viewed<'_>,
-    ) -> Result<Rc<Outcomes>, Stuck> {
-        let key = (s.inboxes[p.index()], rule_number, proc);
-        if let Some(found) = self.by_inbox.get(&key).filter(|_| !rule.reads_state) {
-            return Ok(self.distinct_outcomes.value(*found).clone());
+    ) -> Result<Next, Stuck> {
+        if rule.is_trivial() {
+            let Updated { locals, ignores_mailbox } = self.unrestricted(p, s, self.now(proc))?;
+            // There are at most 3^n.
+            let pairs = self.unrestricted_pairs(p.index(), s, self.now(proc)) as u32;
+            let summary = Summary::Assignments(pairs);
+            return Ok(Next { summary, locals, is_deaf: ignores_mailbox });
         }
-        let (locals, assignments) = if rule.is_trivial() {
-            (
-                self.unrestricted(p, s, self.now(proc))?,
-                self.unrestricted_pairs(p.index(), s, self.now(proc)),
-            )
-        } else {
-            let choices = self.choices(p, s, proc, rule, rule_number, view)?;
-            going_on(&choices)?;
-            let locals =
-                distinct(choices.iter().flat_map(|c| c.outcomes.iter().copied()).collect());
-            // Coins aside: the choices for one heard-of set follow each other.
-            (
-                Rc::new(locals),
-                choices.chunk_by(|a, b| (a.mask, a.safe) == (b.mask, b.safe)).count() as u128,
-            )
-        };
-        let outcomes = Rc::new(Outcomes {
-            procs: locals.iter().map(|local| self.moved(proc, *local)).collect(),
-            assignments,
-        });
-        if !rule.reads_state {
-            self.by_inbox.insert(key, self.distinct_outcomes.number(outcomes.clone()));
-        }
-        Ok(outcomes)
+
+        let choices = self.choices(p, s, proc, rule, rule_number, view)?;
+        going_on(&choices)?;
+        let locals = distinct(choices.iter().flat_map(|c| c.outcomes.iter().copied()).collect());
+        // Coins aside: the choices for one heard-of set follow each other.
+        let sets = choices.chunk_by(|a, b| (a.mask, a.safe) == (b.mask, b.safe)).count();
+        let summary = Summary::Assignments(sets as u32);
+        Ok(Next { summary, locals: Rc::new(locals), is_deaf: false })
     }
 
     /// The next local states of `p` under any heard-of set.
-    fn unrestricted(&mut self, p: Pid, s: &Situation, local: u32) -> Result<Rc<Vec<u32>>, Stuck> {
+    fn unrestricted(&mut self, p: Pid, s: &Situation, local: u32) -> Result<Updated, Stuck> {
         let apart = self.told_apart(s.round)?;
         let alone = self.update(p, s, local, &[], None, apart)?;
         if alone.ignores_mailbox {
-            return Ok(alone.locals);
+            return Ok(alone);
         }
         // A message may be made up in the name of a silent process, but not of a halted one.
         let is_silent = |q: &usize| {
@@ -274,10 +274,16 @@ impl Stepper<'_> {
         let silent = (0..self.set.n).filter(is_silent).fold(0u64, |mask, q| mask | 1 << q);
         let sent: Vec<Heard> =
             s.incoming[p.index()].iter().copied().enumerate().filter(|(_, m)| *m > 0).collect();
-        let mut key = self.mailbox_key(p, s, local, &sent, None, apart);
+        // Forged messages depend on more than `update` does.
+        let dependence = if self.set.fault.is_benign() {
+            self.dependences[s.round % self.rounds].update
+        } else {
+            Dependence::EVERYTHING
+        };
+        let mut key = self.mailbox_key((p, local), s, &sent, None, apart, dependence)?;
         key.extend([silent.count_ones(), (silent & apart) as u32, s.signed_forgeries.unwrap_or(0)]);
         if let Some(found) = self.by_messages.get(&key) {
-            return Ok(found.clone());
+            return Ok(Updated { locals: found.clone(), ignores_mailbox: false });
         }
         let mut locals = vec![];
         for mask in self.distinct_masks(p, s, apart) {
@@ -288,7 +294,7 @@ impl Stepper<'_> {
         }
         let locals = Rc::new(distinct(locals));
         self.by_messages.insert(key, locals.clone());
-        Ok(locals)
+        Ok(Updated { locals, ignores_mailbox: false })
     }
 
     /// Heard-of sets that lead to every distinct mailbox: of interchangeable senders of the same
@@ -365,7 +371,9 @@ impl Stepper<'_> {
             }
         }
         let choices = Rc::new(choices);
-        self.all_choices.insert(key, choices.clone());
+        if !rule.reads_state {
+            self.all_choices.insert(key, choices.clone());
+        }
         Ok(choices)
     }
 
@@ -416,21 +424,23 @@ impl Stepper<'_> {
         number: u32,
         view: &Viewed<'_>,
     ) -> Result<bool, Stuck> {
-        let (round, coin_word) =
-            ((u64::from(number) << 32) | s.round as u64, coin.map_or(2, u64::from));
-        let words = [round, p.index() as u64, s.active, s.kernel, mask, safe, coin_word];
+        let pair = |high: u64, low: u64| (high << 16 | low) as u32;
+        let who = pair(p.index() as u64, coin.map_or(2, u64::from));
+        let words = [number, s.round as u32, who, pair(s.active, s.kernel), pair(mask, safe)];
         let known = self.admitted.get(&words).copied();
         if known == Some(false) || (known == Some(true) && !rule.reads_state) {
             return Ok(known == Some(true));
         }
+
+        self.signals.spend(work::FRAGMENT * rule.conditions_on_one());
         let heard = view.heard(s, &|_| (mask, safe), &|_| coin == Some(true), &self.set);
+        let admits = |of_state| rule.admits_one(self.set.text, view.with(&heard), p, of_state);
         let admitted = match known {
             Some(admitted) => admitted,
-            None => rule.admits_one(self.set.text, view.with(&heard), p, false)?,
+            None => admits(false)? && (!rule.is_bound() || admits(true)?),
         };
         self.admitted.insert(words, admitted);
-        Ok(admitted
-            && (!rule.reads_state || rule.admits_one(self.set.text, view.with(&heard), p, true)?))
+        Ok(admitted && (!rule.reads_state || admits(true)?))
     }
 }
 

@@ -8,6 +8,7 @@ use crate::fault::Heard;
 use crate::hash::FastMap;
 use heardof_core::machine::Stuck;
 use heardof_core::mailbox::{Mailbox, Tape};
+use heardof_core::typed::Effects;
 use heardof_core::{Datum, Pid, Progress};
 use std::rc::Rc;
 
@@ -33,6 +34,12 @@ impl Stepper<'_> {
         local: u32,
     ) -> Result<Rc<Vec<Hearing>>, Stuck> {
         self.signals.poll()?;
+        let dependence = self.dependences[s.round % self.rounds].ready;
+        // Forged messages are tailored to the whole state of their receiver.
+        let local = match self.set.fault.is_benign() {
+            true => self.locals.representative(dependence.fields, local),
+            false => local,
+        };
         let draws = s.draws[p.index()];
         let messages = u64::from(s.incoming_numbers[p.index()]);
         let key = [
@@ -46,7 +53,11 @@ impl Stepper<'_> {
         }
         let all = (0..=self.set.requests.len())
             .flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
-        let possible: Vec<Draw> = all.filter(|draw| draws.contains(*draw)).collect();
+        let mut possible: Vec<Draw> = all.filter(|draw| draws.contains(*draw)).collect();
+        if !dependence.effects.contains(Effects::REQUEST) {
+            let with = |coin| possible.iter().find(|draw| draw.coin == coin).copied();
+            possible = [false, true].into_iter().filter_map(with).collect();
+        }
         let mut hearings = vec![];
         for mask in subsets(self.speaking(s)) {
             let present = (mask | 1 << p.index()).count_ones() as usize;
@@ -77,7 +88,9 @@ impl Stepper<'_> {
         draw: Draw,
     ) -> Result<usize, Stuck> {
         let apart = self.told_apart(s.round)?;
-        let mut key = self.mailbox_key(p, s, local, heard, Some(draw.coin), apart);
+        let dependence = self.dependences[s.round % self.rounds].ready;
+        let coin = dependence.effects.contains(Effects::COIN).then_some(draw.coin);
+        let mut key = self.mailbox_key((p, local), s, heard, coin, apart, dependence)?;
         key.push(draw.request as u32);
         if let Some(found) = self.waiting.by_mailbox.get(&key) {
             return Ok(*found);

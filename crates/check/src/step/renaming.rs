@@ -12,6 +12,7 @@
 //! Example: p0 votes for p1 and p1 for itself, or p1 votes for p0 and p0 for itself. One exchange
 //! turns one row into the other.
 
+use super::locals::Locals;
 use super::{NOBODY, Setting, Stepper};
 use crate::hash::{FastMap, Interner, States};
 use crate::limits::Signals;
@@ -74,7 +75,7 @@ struct Key {
 /// The tables, together with the numbers that they refer to.
 struct Renamer<'a> {
     tables: &'a mut Renaming,
-    locals: &'a mut Interner<Datum>,
+    locals: &'a mut Locals,
     procs: &'a mut Interner<(u32, u32)>,
     signals: Signals<'a>,
 }
@@ -357,7 +358,7 @@ impl Renamer<'_> {
             _ => id,
         };
         let renamed = self.locals.value(local).rename(&exchanged);
-        self.locals.number(renamed)
+        self.locals.number_near(Some(local), renamed)
     }
 }
 

@@ -4,14 +4,6 @@
 use crate::hash::{FastMap, Interner, States};
 use std::rc::Rc;
 
-/// The choices of one process.
-pub struct Shaped {
-    /// The number of their shape.
-    pub shape: u32,
-    /// Its distinct outcomes as process numbers, in the order of their first occurrence.
-    pub procs: Vec<u32>,
-}
-
 /// What a rule admits for given shapes.
 pub struct Combinations {
     /// For each process the position of its outcome, then the kernel.
@@ -25,10 +17,10 @@ pub struct Combinations {
 /// The shapes and combinations that one stepper has seen.
 #[derive(Default)]
 pub struct Shapes {
+    /// The classes of states for rules that read the state.
+    pub classes: crate::joint::Classes,
     /// Numbers the shapes.
     pub shapes: Interner<Vec<u64>>,
-    /// By inbox, rule and process number; `None` if a choice is stuck.
-    pub by_inbox: FastMap<(u64, u32), Option<Rc<Shaped>>>,
     /// By rule, round, active processes, kernel and shapes.
     pub combinations: FastMap<Vec<u32>, Rc<Combinations>>,
     /// The size of `combinations`.

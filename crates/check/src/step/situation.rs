@@ -1,10 +1,10 @@
 //! What the successors of a state depend on besides its local states: the active processes, the
 //! messages sent, the kernel.
 //!
-//! Many states send the same messages. Each situation is worked out once, and what it means for
-//! each process is numbered, so that outcomes can be looked up; a state finds its situation by a
-//! row of its own, one word for what each process sends. Where coins or requests decide what is
-//! sent, a state has several.
+//! Many states send the same messages. What a situation means for each process is numbered once, so
+//! that outcomes can be looked up; the messages are listed only if they are not. A state finds its
+//! situation by a row of its own, one word for what each process sends. Where coins or requests
+//! decide what is sent, a state has several.
 //!
 //! Worked example: in LastVoting's second round only the coordinator sends, so the thousands of
 //! states with the same vote are in one situation, whatever the estimates and timestamps of the
@@ -12,10 +12,12 @@
 
 use super::draw::{Draws, Sent};
 use super::signed::SignedForgeries;
-use super::{Setting, Stepper, StuckAt};
+use super::{Seats, Setting, Stepper, StuckAt};
 use crate::fault::signed::TooMany;
 use crate::hash::{Interner, States};
+use crate::options::MAX_N;
 use crate::predicate::{View, set_of};
+use crate::work;
 use heardof_core::Pid;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::machine::Stuck;
@@ -26,11 +28,31 @@ use std::rc::Rc;
 /// again as they come up.
 const REMEMBERED: usize = 1 << 18;
 
+/// Situations whose messages stay listed.
+const LISTED: usize = 1 << 8;
+
+/// A situation as numbers. They are valid until [`Stepper::inboxes`] is called again.
+#[derive(Clone, Copy, Default)]
+pub struct Inboxes {
+    /// For each process the number of its *inbox*: all that its own outcomes depend on.
+    pub numbers: [u32; MAX_N],
+    /// The round, from 0.
+    pub round: usize,
+    /// The round of the phase.
+    pub step: usize,
+    /// The processes that follow the text and have not halted.
+    pub active: u64,
+    /// The kernel of earlier rounds.
+    pub kernel: u64,
+    /// What the round shares with those in which `update` and `ready` have the same results.
+    pub(super) epoch: u32,
+    /// The processes for which the messages matter only if their `update` reads them.
+    pub(super) may_be_deaf: u64,
+    situation: usize,
+}
+
 /// Everything about a row, but for its local states, that its successors depend on.
 pub struct Situation {
-    /// For each process the number of its *inbox*: all that its own outcomes depend on in this
-    /// situation. It is valid until [`Stepper::situation`] is called again.
-    pub inboxes: Vec<u32>,
     /// The round, from 0.
     pub round: usize,
     /// The processes that follow the text and have not halted.
@@ -66,16 +88,24 @@ impl From<StuckAt> for Obstacle {
 pub(super) struct Situations {
     /// What a process sends.
     sent: Interner<Sent>,
-    /// By round and class, then by local state: what it sends, as a word; 0: not known yet.
+    /// By epoch and name, then by class of local states: what it sends, as a word; 0: not known
+    /// yet.
     words: Vec<Vec<u32>>,
+    /// For each process: the last round and process number, and their word.
+    last_words: [(u32, u32, u32); MAX_N],
     /// What a process may send, as words, where that is left to its coin or request.
     several: Vec<Rc<[u32]>>,
-    incoming: Interner<Rc<[u32]>>,
-    inboxes: Interner<[u64; 4]>,
+    /// What a process is sent by each, and the list of forgeries.
+    incoming: States,
+    inboxes: Interner<[u32; 5]>,
     /// A row for each situation: the words of the processes, the round, the kernel, and with
-    /// signatures the list of forgeries.
+    /// signatures the list of forgeries plus one.
     keys: States,
-    all: Vec<Rc<Situation>>,
+    /// For each situation, the inboxes of its processes.
+    numbers: Vec<u32>,
+    last: Option<Inboxes>,
+    /// A direct-mapped cache by the number of the situation.
+    listed: Vec<Option<(usize, Rc<Situation>)>>,
     key: Vec<u32>,
     limit: usize,
     pub(super) signed: SignedForgeries,
@@ -91,20 +121,55 @@ const SEVERAL: u32 = 1 << 31;
 impl Situations {
     /// None yet, for rows of `width` words.
     pub(super) fn new(width: usize, signed: SignedForgeries) -> Self {
-        let width = width + usize::from(!signed.rounds.is_empty());
-        let (sent, incoming) = (Interner::default(), Interner::default());
-        let (words, several, all) = (vec![], vec![], vec![]);
+        let key_width = width + usize::from(!signed.rounds.is_empty());
         Situations {
-            sent,
-            words,
-            several,
-            incoming,
+            sent: Interner::default(),
+            words: vec![],
+            last_words: [(0, 0, 0); MAX_N],
+            several: vec![],
+            incoming: States::new(width - 1),
             inboxes: Interner::default(),
-            keys: States::new(width),
-            all,
-            key: vec![0; width],
+            keys: States::new(key_width),
+            numbers: vec![],
+            last: None,
+            listed: vec![None; LISTED],
+            key: vec![0; key_width],
             limit: REMEMBERED,
             signed,
+        }
+    }
+
+    /// What each of `n` processes sends to `p` in a situation, then its list of forgeries plus one.
+    fn messages_to(&self, situation: usize, n: usize, p: usize) -> [u32; MAX_N + 1] {
+        let key = self.keys.row(situation);
+        let mut messages = [0; MAX_N + 1];
+        for (message, word) in messages.iter_mut().zip(&key[..n]) {
+            *message = if *word == HALTED { 0 } else { self.sent.value(word - 2).0[p] };
+        }
+        messages[n] = key.get(n + 2).copied().unwrap_or(0);
+        messages
+    }
+
+    /// The draws with which `p` sends its messages in a situation.
+    fn draws(&self, situation: usize, p: usize) -> Draws {
+        match self.keys.row(situation)[p] {
+            HALTED => Draws::ALL,
+            word => self.sent.value(word - 2).1,
+        }
+    }
+
+    /// Numbers the inboxes of the next situation. Unless `are_named`, processes with the same
+    /// messages share their inbox.
+    fn add(&mut self, at: &Inboxes, n: usize, are_named: bool) {
+        for p in 0..n {
+            let messages = self.messages_to(at.situation, n, p);
+            let (list, _) = self.incoming.insert(&messages[..=n]);
+            let Draws(draws) = self.draws(at.situation, p);
+            let processes = at.active << 16 | at.kernel;
+            let name = if are_named { p } else { n };
+            let place = u64::from(at.epoch) * (n as u64 + 1) + name as u64;
+            let inbox = [place, processes, list as u64, draws >> 32, draws];
+            self.numbers.push(self.inboxes.number(inbox.map(|word| word as u32)));
         }
     }
 }
@@ -137,27 +202,37 @@ impl Stepper<'_> {
 
     /// What `p` sends in this local state, as a word: [`HALTED`], 2 + the number of what it sends
     /// to each, or [`SEVERAL`] of these.
-    fn word(&mut self, p: Pid, round: usize, local: u32, apart: u64) -> Result<u32, Stuck> {
+    fn word(&mut self, p: Pid, round: usize, local: u32) -> Result<u32, Stuck> {
+        let dependence = self.dependences[round % self.rounds].send;
         // A message may be addressed to `ctx.id()`, so senders are not interchangeable if the
         // algorithm reads the id.
-        let named = self.set.facts.knows_itself() || apart >> p.index() & 1 == 1;
-        let (table, local) =
-            (round * (self.set.n + 1) + if named { p.index() } else { self.set.n }, local as usize);
+        let apart = self.told_apart(round)?;
+        let is_named = dependence.reads_identity()
+            && (self.set.facts.knows_itself() || apart >> p.index() & 1 == 1);
+        let name = if is_named { p.index() } else { self.set.n };
+
+        // A process that has halted needs no coordinator.
+        let epoch = match self.epoch(round, dependence) {
+            Ok(epoch) => epoch,
+            Err(why) => return if self.is_halted(local)? { Ok(HALTED) } else { Err(why) },
+        };
+        let table = epoch * (self.set.n + 1) + name;
+        let class = self.locals.class(dependence.fields, local) as usize;
         if let Some(word) =
-            self.situations.words.get(table).and_then(|t| t.get(local)).filter(|word| **word > 0)
+            self.situations.words.get(table).and_then(|t| t.get(class)).filter(|word| **word > 0)
         {
             return Ok(*word);
         }
-        let word =
-            if self.is_halted(local as u32)? { HALTED } else { self.send(p, round, local as u32)? };
+
+        let word = if self.is_halted(local)? { HALTED } else { self.send(p, round, local)? };
         let words = &mut self.situations.words;
         if words.len() <= table {
             words.resize(table + 1, vec![]);
         }
-        if words[table].len() <= local {
-            words[table].resize(local + 1, 0);
+        if words[table].len() <= class {
+            words[table].resize(class + 1, 0);
         }
-        words[table][local] = word;
+        words[table][class] = word;
         Ok(word)
     }
 
@@ -181,91 +256,131 @@ impl Stepper<'_> {
         row: &[u32],
         way: usize,
     ) -> Result<(Rc<Situation>, usize), Obstacle> {
+        let (at, ways) = self.inboxes(row, way)?;
+        Ok((self.listed(&at), ways))
+    }
+
+    /// The same as numbers.
+    #[inline]
+    pub fn inboxes(&mut self, row: &[u32], way: usize) -> Result<(Inboxes, usize), Obstacle> {
         let (round, n) = (self.round(row), self.set.n);
+        self.told_apart(round).map_err(|why| StuckAt { process: Pid::new(0), why })?;
+
         let (mut ways, mut rest) = (1usize, way);
-        let apart = self.told_apart(round).map_err(|why| StuckAt { process: Pid::new(0), why })?;
-        for (p, proc) in Pid::all(n).zip(row) {
-            let byzantine = self.set.fault.byzantine >> p.index() & 1 == 1;
-            let word =
-                if byzantine { Ok(HALTED) } else { self.word(p, round, self.now(*proc), apart) };
-            let mut word = word.map_err(|why| StuckAt { process: p, why })?;
+        let mut is_last = true;
+        let mut put = |situations: &mut Situations, place: usize, word: u32| {
+            is_last &= std::mem::replace(&mut situations.key[place], word) == word;
+        };
+        // After an error the key is that of no situation.
+        let last = self.situations.last.take();
+        for (p, proc) in row[..n].iter().copied().enumerate() {
+            let mut word = match self.situations.last_words[p] {
+                _ if self.set.fault.byzantine >> p & 1 == 1 => HALTED,
+                (then, same, word @ 1..) if (then, same) == (row[n], proc) => word,
+                _ => {
+                    let process = Pid::new(p);
+                    let word = self.word(process, round, self.now(proc));
+                    let word = word.map_err(|why| StuckAt { process, why })?;
+                    self.situations.last_words[p] = (row[n], proc, word);
+                    word
+                }
+            };
             if word & SEVERAL != 0 {
                 let words = &self.situations.several[(word & !SEVERAL) as usize];
                 word = words[rest % words.len()];
                 (ways, rest) = (words.len().saturating_mul(ways), rest / words.len());
             }
-            self.situations.key[p.index()] = word;
+            put(&mut self.situations, p, word);
         }
+
         let kernel = self.kernel(row);
-        self.situations.key[n..n + 2].copy_from_slice(&[round as u32, kernel as u32]);
-        let mut forgeries = None;
+        put(&mut self.situations, n, round as u32);
+        put(&mut self.situations, n + 1, kernel as u32);
         if !self.situations.signed.rounds.is_empty() {
-            forgeries =
+            let forgeries =
                 self.signed_forgeries(row).map_err(|TooMany(count)| Obstacle::Forgeries(count))?;
-            self.situations.key[n + 2] = forgeries.unwrap_or(0);
+            put(&mut self.situations, n + 2, forgeries.map_or(0, |list| list + 1));
         }
-        if self.situations.all.len() >= self.situations.limit {
-            self.forget_situations();
-        }
-        let known = &mut self.situations;
-        let (number, new) = known.keys.insert(&known.key);
-        if new {
-            let situation = self.work_out(round, kernel, forgeries);
-            self.situations.all.push(Rc::new(situation));
-        }
-        Ok((self.situations.all[number].clone(), ways))
+
+        let at = match last {
+            Some(last) if is_last => last,
+            _ => self.look_up(round, kernel, last.filter(|last| last.round == round)),
+        };
+        self.situations.last = Some(at);
+        Ok((at, ways))
     }
 
-    fn work_out(&mut self, round: usize, kernel: u64, signed_forgeries: Option<u32>) -> Situation {
-        let n = self.set.n;
-        let Situations { sent, incoming: lists, inboxes, key, .. } = &mut self.situations;
-        let active: u64 = (0..n).filter(|p| key[*p] != HALTED).map(|p| 1 << p).sum();
-        let (mut incoming, mut incoming_numbers) =
-            (Vec::with_capacity(n), Vec::<u32>::with_capacity(n));
-        let draws: Vec<Draws> = key[..n]
-            .iter()
-            .map(|word| if *word == HALTED { Draws::ALL } else { sent.value(word - 2).1 })
-            .collect();
-        for p in 0..n {
-            let to_p: Vec<u32> = key[..n]
-                .iter()
-                .map(|word| if *word == HALTED { 0 } else { sent.value(word - 2).0[p] })
-                .collect();
-            let with_forgeries = signed_forgeries
-                .map(|forgeries| lists.number(to_p.iter().copied().chain([forgeries]).collect()));
-            let number = lists.number(to_p.into());
-            incoming.push(lists.value(number).clone());
-            incoming_numbers.push(with_forgeries.unwrap_or(number));
+    /// The situation of the current key. `other` is one of the same round.
+    fn look_up(&mut self, round: usize, kernel: u64, other: Option<Inboxes>) -> Inboxes {
+        if self.situations.keys.len() >= self.situations.limit {
+            self.forget_situations();
         }
-        let inbox = |p: usize| {
-            [
-                (round as u64) << 32 | p as u64,
-                active << 32 | kernel,
-                incoming_numbers[p].into(),
-                draws[p].0,
-            ]
-        };
-        let inboxes = (0..n).map(|p| inboxes.number(inbox(p))).collect();
-        Situation {
-            inboxes,
-            round,
-            active,
-            kernel,
-            incoming,
-            incoming_numbers,
-            signed_forgeries,
-            draws,
+        let step = other.map_or_else(|| round % self.rounds, |other| other.step);
+        let dependence = self.seat_dependence(step);
+        let epoch = other.map_or_else(
+            // If there is no coordinator, all processes have halted and have no outcomes.
+            || self.epoch(round, dependence).unwrap_or(round) as u32,
+            |other| other.epoch,
+        );
+
+        let (known, n) = (&mut self.situations, self.set.n);
+        let (situation, is_new) = known.keys.insert(&known.key);
+        let active = (0..n).filter(|p| known.key[*p] != HALTED).map(|p| 1 << p).sum();
+
+        let is_plain =
+            self.set.fault.is_benign() && self.set.facts.ready_may_panic >> step & 1 == 0;
+        let is_free = |p: &usize| is_plain && known.draws(situation, *p) == Draws::ALL;
+        let may_be_deaf = (0..n).filter(is_free).map(|p| 1 << p).sum();
+
+        let numbers = [0; MAX_N];
+        let mut at =
+            Inboxes { numbers, round, step, active, kernel, epoch, may_be_deaf, situation };
+        if is_new {
+            self.signals.spend(2 * work::LOOKUP * n as u64);
+            known.add(&at, n, dependence.reads_identity());
         }
+        let numbers = &known.numbers[situation * n..][..n];
+        at.numbers.iter_mut().zip(numbers).for_each(|(number, known)| *number = *known);
+        at
+    }
+
+    /// The situation with its messages.
+    pub fn listed(&mut self, at: &Inboxes) -> Rc<Situation> {
+        let (known, n) = (&mut self.situations, self.set.n);
+        if let Some((number, situation)) = &known.listed[at.situation % LISTED]
+            && *number == at.situation
+        {
+            return situation.clone();
+        }
+
+        let messages = |p: usize| known.messages_to(at.situation, n, p);
+        let list = |p: usize| known.inboxes.value(at.numbers[p])[2];
+        let situation = Rc::new(Situation {
+            round: at.round,
+            active: at.active,
+            kernel: at.kernel,
+            incoming: (0..n).map(|p| messages(p)[..n].into()).collect(),
+            incoming_numbers: (0..n).map(list).collect(),
+            signed_forgeries: messages(0)[n].checked_sub(1),
+            draws: (0..n).map(|p| known.draws(at.situation, p)).collect(),
+        });
+        known.listed[at.situation % LISTED] = Some((at.situation, situation.clone()));
+        situation
+    }
+
+    /// The draws with which `p` sends its messages.
+    #[inline]
+    pub fn draws(&self, at: &Inboxes, p: usize) -> Draws {
+        self.situations.draws(at.situation, p)
     }
 
     /// Forgets the situations and all that is remembered by their numbers.
     fn forget_situations(&mut self) {
         self.situations.keys = States::new(self.situations.key.len());
-        self.situations.all.clear();
+        self.situations.numbers.clear();
+        self.situations.listed.fill(None);
         self.situations.inboxes = Interner::default();
-        self.by_inbox.clear();
-        self.distinct_outcomes = Interner::default();
-        self.shapes.by_inbox.clear();
+        self.seats = Seats::default();
     }
 }
 

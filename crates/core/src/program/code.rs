@@ -115,6 +115,8 @@ pub(super) enum Code {
     Change(Box<(Target, Change)>),
     /// A helper, by its number, and its arguments.
     Call(usize, Box<[Code]>),
+    /// The same where the result may be kept: the number of the helper in the typed program.
+    CachedCall(u32, u32, Box<[Code]>),
     Send(Box<Send>),
     /// `Progress::Sync`
     Sync(Box<Count>),

@@ -116,7 +116,7 @@ pub(super) fn datum(program: u64, format: &Format, value: &AnyValue) -> Datum {
 }
 
 /// A quick hash of a value, continued from `start`.
-fn digest(value: &AnyValue, start: u64) -> u64 {
+pub(super) fn digest(value: &AnyValue, start: u64) -> u64 {
     let mix = |word: u64| {
         (start.rotate_left(26) ^ word ^ u64::from(value.layers) << 32)
             .wrapping_add(1)

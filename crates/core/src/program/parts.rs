@@ -14,6 +14,7 @@ pub(super) fn phase(value: &AnyValue) -> Step<Phase> {
     if let Bare::Phase(phase) = value.bare { Ok(phase) } else { wrong("not a phase") }
 }
 
+#[inline]
 pub(super) fn nat(value: &AnyValue) -> Step<u64> {
     if let Bare::Nat(k) = value.bare { Ok(k) } else { wrong("not a number") }
 }
@@ -43,6 +44,7 @@ pub(super) fn fields(value: &AnyValue) -> Step<&[AnyValue]> {
     }
 }
 
+#[inline]
 pub(super) fn elements(value: &AnyValue) -> Step<&[AnyValue]> {
     if let Bare::Set(elements) = &value.bare { Ok(elements) } else { wrong("not a set") }
 }

@@ -17,7 +17,7 @@ use crate::datum::Sort;
 use crate::ir::Op;
 use crate::semantics::Stuck;
 use crate::typed::{
-    self, Callee, Constructor, Effects, Expr, Function, Member, Node, Ty, Typed, Variable,
+    self, Builtin, Callee, Constructor, Effects, Expr, Function, Member, Node, Ty, Typed, Variable,
 };
 use std::collections::BTreeMap;
 use total::Total;
@@ -483,7 +483,29 @@ impl<'a> Resolver<'a> {
             self.instances.insert(key.clone(), self.helpers.len());
             self.helpers.push(routine);
         }
-        Code::Call(self.instances[&key], values)
+        let helper = self.instances[&key];
+
+        // A kept result would set no marks.
+        let is_pure = self.marks.is_none() && key.1.iter().all(|param| *param == Param::Value);
+        if is_pure && self.is_costly(function) {
+            return Code::CachedCall(helper as u32, callee.index as u32, values);
+        }
+        Code::Call(helper, values)
+    }
+
+    /// Whether a helper has a loop in a loop, and computes plain data from plain data.
+    fn is_costly(&self, function: &Function) -> bool {
+        let is_loop =
+            |e: &Expr| matches!(e.node, Node::For(_) | Node::Builtin(Builtin::Consumer(_), _));
+        let is_nest = |e: &Expr| is_loop(e) && e.children().iter().any(|inner| inner.any(&is_loop));
+        let is_borrowed = |e: &Expr| matches!(e.ty, Ty::System | Ty::HeardOf | Ty::Mailbox(_));
+
+        function.body.as_ref().is_ok_and(|body| {
+            Effects::ASSIGNS.union(Effects::NUMBERING).contains(body.effects())
+                && self.typed.sort(&body.ty).is_some()
+                && body.any(&is_nest)
+                && !self.typed.reaches(body, &is_borrowed)
+        })
     }
 
     fn of_values<T>(

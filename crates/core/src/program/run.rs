@@ -5,6 +5,7 @@
 mod chains;
 mod conditions;
 mod mailbox;
+mod memo;
 mod methods;
 mod patterns;
 mod quantified;
@@ -162,7 +163,12 @@ impl<'a> Frame<'a> {
     /// Counts one evaluation of the body of a closure or a helper.
     #[inline]
     fn count_instance(&mut self) -> Step<()> {
-        self.instances += 1;
+        self.count_instances(1)
+    }
+
+    #[inline]
+    fn count_instances(&mut self, count: u32) -> Step<()> {
+        self.instances += count;
         if self.instances > MAX_INSTANCES { wrong(super::step::TOO_MANY_INSTANCES) } else { Ok(()) }
     }
 
@@ -262,7 +268,7 @@ impl<'a> Frame<'a> {
         match code {
             Code::Read(place) => Ok(look(self.place(place)?)),
             Code::Value(value) => Ok(look(value)),
-            code => Ok(look(&self.eval(code)?)),
+            code => Ok(look(&self.compute(code)?)),
         }
     }
 
@@ -303,7 +309,16 @@ impl<'a> Frame<'a> {
         self.with_both(a, b, look)?
     }
 
+    /// Most expressions are a variable or a field, and need no call.
+    #[inline]
     pub(super) fn eval(&mut self, code: &'a Code) -> Step<AnyValue> {
+        match code {
+            Code::Read(place) => Ok(self.place(place)?.clone()),
+            code => self.compute(code),
+        }
+    }
+
+    fn compute(&mut self, code: &'a Code) -> Step<AnyValue> {
         Ok(match code {
             Code::Value(value) => value.clone(),
             Code::Read(place) => self.place(place)?.clone(),
@@ -372,9 +387,7 @@ impl<'a> Frame<'a> {
             }
             Code::Let(of) => {
                 let value = self.eval(&of.1)?;
-                if !self.fits(&of.0, &value)? {
-                    return Err(Box::new(Stuck::NoArm));
-                }
+                self.bind_owned(&of.0, value)?;
                 AnyValue::UNIT
             }
             Code::Assign(of) => {
@@ -387,6 +400,9 @@ impl<'a> Frame<'a> {
                 AnyValue::UNIT
             }
             Code::Call(helper, args) => return self.call(&self.helpers[*helper], args),
+            Code::CachedCall(helper, callee, args) => {
+                return self.call_cached(*callee as usize, &self.helpers[*helper as usize], args);
+            }
             Code::Send(send) => self.send(send)?,
             Code::Sync(count) => answer::of_progress(Progress::Sync(narrow(self.count(count)?))),
             Code::Method(method) => return self.method(method),
@@ -400,6 +416,13 @@ impl<'a> Frame<'a> {
     }
 
     fn call(&mut self, routine: &'a Routine, args: &'a [Code]) -> Step<AnyValue> {
+        let start = self.push_arguments(args)?;
+        self.inside(routine, start)
+    }
+
+    /// Begins a call, and returns where its arguments are on the stack.
+    #[inline]
+    fn push_arguments(&mut self, args: &'a [Code]) -> Step<usize> {
         self.count_instance()?;
         let start = self.memory.stack.len();
         for arg in args {
@@ -408,7 +431,7 @@ impl<'a> Frame<'a> {
             let value = self.eval(arg)?;
             self.memory.stack.push(value);
         }
-        self.inside(routine, start)
+        Ok(start)
     }
 
     /// Runs a function whose arguments are on the stack, from `start` on.

@@ -76,12 +76,20 @@ impl PartialOrd for AnyValue {
 impl Ord for AnyValue {
     #[inline]
     fn cmp(&self, other: &Self) -> Ordering {
-        let bare = || match (&self.bare, &other.bare) {
+        match (&self.bare, &other.bare) {
+            _ if self.layers != other.layers => self.layers.cmp(&other.layers),
             // Most are numbers.
             (Bare::Nat(a), Bare::Nat(b)) => a.cmp(b),
-            (a, b) => a.cmp(b),
-        };
-        self.layers.cmp(&other.layers).then_with(bare)
+            (a, b) => a.compared(b),
+        }
+    }
+}
+
+impl Bare {
+    /// The derived order. It is recursive, and would keep its callers from being inlined.
+    #[inline(never)]
+    fn compared(&self, other: &Bare) -> Ordering {
+        self.cmp(other)
     }
 }
 

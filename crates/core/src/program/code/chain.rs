@@ -15,6 +15,10 @@ pub(in crate::program) enum Chain {
     Collection(Code),
     Option(Code),
     Mailbox(Messages),
+    /// The messages of a mailbox without their senders.
+    Messages(Messages),
+    /// The values of a map without their keys.
+    Values(Code),
     /// Statements whose variables the iterator reads.
     After(Box<[Code]>, Box<Chain>),
     Adapted(Box<(Chain, Adapter)>),
@@ -69,9 +73,8 @@ impl Chain {
     /// Whether its length is known before a closure has run, as for an `ExactSizeIterator`.
     pub(in crate::program) fn is_exact(&self) -> bool {
         match self {
-            Chain::Range { .. } | Chain::Collection(_) | Chain::Option(_) | Chain::Mailbox(_) => {
-                true
-            }
+            Chain::Range { .. } | Chain::Collection(_) | Chain::Option(_) => true,
+            Chain::Mailbox(_) | Chain::Messages(_) | Chain::Values(_) => true,
             Chain::After(_, inner) => inner.is_exact(),
             Chain::Adapted(of) => match &of.1 {
                 Adapter::Map(_)

@@ -3,7 +3,7 @@
 //! The closures of a chain run interleaved, so no two parts of a chain share a stack slot.
 
 use super::{Resolved, Resolver, Term, closure, wrong};
-use crate::program::code::{Adapter, Chain, Code, Consumer};
+use crate::program::code::{Adapter, Chain, Code, Consumer, Lambda, Pattern, Place, Root};
 use crate::typed::{AdapterOp, Builtin, ConsumerOp, Expr, Loop, Node, SourceOp};
 
 impl<'a> Resolver<'a> {
@@ -73,7 +73,15 @@ impl<'a> Resolver<'a> {
                 SourceOp::Mailbox => Chain::Mailbox(self.messages(&args[0])),
             },
             Node::Builtin(Builtin::Adapter(op), args) => {
-                Chain::Adapted(Box::new((self.chain(&args[0])?, self.adapter(*op, args)?)))
+                match (self.chain(&args[0])?, self.adapter(*op, args)?) {
+                    (Chain::Mailbox(of), Adapter::Map(f)) if is_second(&f) => Chain::Messages(of),
+                    (Chain::Collection(of), Adapter::Map(f))
+                        if is_second(&f) && args[0].call_of(SourceOp::Map).is_some() =>
+                    {
+                        Chain::Values(of)
+                    }
+                    adapted => Chain::Adapted(Box::new(adapted)),
+                }
             }
             Node::Block(all) if let Some((last, statements)) = all.split_last() => Chain::After(
                 statements.iter().map(|statement| self.code(statement)).collect(),
@@ -108,4 +116,15 @@ impl<'a> Resolver<'a> {
             }
         })
     }
+}
+
+/// Whether a closure is `|(_, value)| value`.
+fn is_second(closure: &Lambda) -> bool {
+    let ([Pattern::Fields(parts)], Code::Read(Place { root: Root::Local(result), fields })) =
+        (&*closure.params, &closure.body)
+    else {
+        return false;
+    };
+    let is_bound = matches!(**parts, [(0, Pattern::Wild), (1, Pattern::Bind(b))] if b == *result);
+    is_bound && fields.is_empty()
 }

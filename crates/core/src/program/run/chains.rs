@@ -8,7 +8,7 @@ use super::{AnyValue, Bare, Frame, Step, wrong};
 use crate::datum::Sort;
 use crate::ir::Op;
 use crate::program::code::{Adapter, Chain, Consumer, Filter, Lambda, Pattern};
-use crate::program::parts::{fields, integer, number, sequence_len};
+use crate::program::parts::{entries, fields, integer, number, sequence_len};
 use crate::semantics::Stuck;
 use crate::semantics::arithmetic;
 use std::sync::Arc;
@@ -110,16 +110,63 @@ fn pair(a: AnyValue, b: AnyValue) -> AnyValue {
 
 impl<'a> Frame<'a> {
     pub(super) fn consume(&mut self, chain: &'a Chain, consumer: &'a Consumer) -> Step<AnyValue> {
+        match consumer {
+            Consumer::Test { all, test: Filter { params, body } } => {
+                let pattern = params.first().unwrap_or(&Pattern::Wild);
+                let decides = |frame: &mut Self| {
+                    frame.count_instance()?;
+                    Ok(frame.test(body)? != *all)
+                };
+                Ok(AnyValue::bool(self.repeat(chain, pattern, decides)? != *all))
+            }
+            Consumer::Loop { pattern, body, until } => {
+                self.repeat(chain, pattern, |frame| {
+                    frame.eval(body)?;
+                    until.as_ref().map_or(Ok(false), |until| frame.test(until))
+                })?;
+                Ok(AnyValue::UNIT)
+            }
+            _ => self.reduce(chain, consumer),
+        }
+    }
+
+    /// Binds each item and runs `step`, until that returns `true`. Returns whether it did.
+    #[inline]
+    fn repeat(
+        &mut self,
+        chain: &'a Chain,
+        pattern: &'a Pattern,
+        mut step: impl FnMut(&mut Self) -> Step<bool>,
+    ) -> Step<bool> {
+        // `for (k, item) in items.iter().enumerate()` makes no pairs.
+        let (source, number, pattern) = match (chain, pattern) {
+            (Chain::Adapted(of), Pattern::Fields(parts))
+                if let (source, Adapter::Enumerate) = &**of
+                    && let [(0, number), (1, item)] = &**parts =>
+            {
+                (source, number, item)
+            }
+            _ => (chain, &Pattern::Wild, pattern),
+        };
+
+        let cursor = &mut self.open(source, Direction::Forward)?;
+        let mut count = 0;
+        while let Some(item) = self.next(cursor)? {
+            self.bind_owned(number, AnyValue::nat(count))?;
+            self.bind_owned(pattern, item)?;
+            if step(self)? {
+                return Ok(true);
+            }
+            count += 1;
+        }
+        Ok(false)
+    }
+
+    /// The result of a consumer that takes its items as values.
+    fn reduce(&mut self, chain: &'a Chain, consumer: &'a Consumer) -> Step<AnyValue> {
         let cursor = &mut self.open(chain, Direction::Forward)?;
         Ok(match consumer {
-            Consumer::Test { all, test } => {
-                while let Some(item) = self.next(cursor)? {
-                    if self.holds(test, [&item])? != *all {
-                        return Ok(AnyValue::bool(!all));
-                    }
-                }
-                AnyValue::bool(*all)
-            }
+            Consumer::Test { .. } | Consumer::Loop { .. } => return wrong("not a value of items"),
             Consumer::Count => AnyValue::nat(self.fold(cursor, 0, |_, count, _| Ok(count + 1))?),
             Consumer::Next => AnyValue::option(self.next(cursor)?),
             Consumer::Last => self.fold(cursor, AnyValue::NONE, |_, _, item| Ok(item.some()))?,
@@ -150,21 +197,7 @@ impl<'a> Frame<'a> {
                 entries.dedup_by(|(later, _), (first, _)| later == first);
                 AnyValue::bare(Bare::Map(entries.into()))
             }
-            Consumer::Loop { pattern, body, until } => {
-                while let Some(item) = self.next(cursor)? {
-                    self.bind_item(pattern, &item)?;
-                    self.eval(body)?;
-                    if until.as_ref().map_or(Ok(false), |until| self.test(until))? {
-                        break;
-                    }
-                }
-                AnyValue::UNIT
-            }
         })
-    }
-
-    fn bind_item(&mut self, pattern: &'a Pattern, item: &AnyValue) -> Step<()> {
-        if self.fits(pattern, item)? { Ok(()) } else { Err(Box::new(Stuck::NoArm)) }
     }
 
     fn fold<T>(
@@ -215,6 +248,10 @@ impl<'a> Frame<'a> {
                 .iter()
                 .map(|(sender, message)| pair(AnyValue::pid(sender), message.clone()))
                 .collect(),
+            Chain::Messages(of) => self.messages(of)?.values().cloned().collect(),
+            Chain::Values(of) => self.look(of, |map| {
+                Ok(entries(map)?.iter().map(|(_, value)| value.clone()).collect())
+            })?,
             Chain::After(statements, inner) => {
                 statements.iter().try_for_each(|statement| self.eval(statement).map(drop))?;
                 return self.open(inner, direction);
@@ -309,7 +346,16 @@ impl<'a> Frame<'a> {
 
     /// The next item. A cursor is not asked again after it has returned `None`, except for one that
     /// is exhausted.
+    #[inline]
     fn next(&mut self, cursor: &mut Cursor<'a>) -> Step<Option<AnyValue>> {
+        if let Cursor::Items { items, remaining, direction: Direction::Forward } = cursor {
+            self.count_instance()?;
+            return Ok(remaining.next().map(|k| items[k].clone()));
+        }
+        self.advance(cursor)
+    }
+
+    fn advance(&mut self, cursor: &mut Cursor<'a>) -> Step<Option<AnyValue>> {
         fn step<T>(
             range: &mut impl DoubleEndedIterator<Item = T>,
             direction: Direction,
@@ -396,7 +442,7 @@ impl<'a> Frame<'a> {
                     break Some(item);
                 }
                 let item = next!(outer);
-                self.bind_item(pattern, &item)?;
+                self.bind_owned(pattern, item)?;
                 **inner = self.open(chain, *direction)?;
             },
         })

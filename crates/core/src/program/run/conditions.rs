@@ -1,11 +1,11 @@
 //! Conditions and numbers that most steps consist of; those about many things are in
 //! [`super::quantified`].
 
-use super::{AnyValue, Bare, Frame, Step, is_so, wrong};
+use super::{AnyValue, Bare, Frame, Step, elements, is_so, wrong};
 use crate::context::is_quorum;
 use crate::ir::Op;
 use crate::program::code::{Code, Count, Messages, Pattern, Test};
-use crate::program::parts::narrow;
+use crate::program::parts::{narrow, nat};
 use crate::semantics::Stuck;
 
 impl<'a> Frame<'a> {
@@ -64,17 +64,25 @@ impl<'a> Frame<'a> {
             Test::IsFirst(of) => {
                 self.with(of, |phase| matches!(phase.bare, Bare::Phase(p) if p.is_first()))?
             }
+            Test::Contains(of) => self.look_at_both(&of.0, &of.1, |set, value| {
+                Ok(elements(set)?.binary_search(value).is_ok())
+            })?,
             other => self.quantified(other)?,
         })
     }
 
+    #[inline]
     pub(super) fn count(&mut self, count: &'a Count) -> Step<u64> {
+        match count {
+            Count::Number(k) => Ok(*k),
+            Count::Code(code) => self.look(code, nat),
+            count => self.calculate(count),
+        }
+    }
+
+    fn calculate(&mut self, count: &'a Count) -> Step<u64> {
         Ok(match count {
-            Count::Number(k) => *k,
-            Count::Code(code) => self.look(code, |value| match value.bare {
-                Bare::Nat(k) => Ok(k),
-                _ => wrong("not a number"),
-            })?,
+            Count::Number(_) | Count::Code(_) => self.count(count)?,
             Count::N => self.ctx()?.n() as u64,
             Count::Round => self.ctx()?.round() as u64,
             Count::Heard(Messages::Own) => match self.own_mailbox() {

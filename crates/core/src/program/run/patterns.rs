@@ -6,13 +6,32 @@ use crate::semantics::Stuck;
 
 impl<'a> Frame<'a> {
     /// Matches and binds. What a pattern that does not fit has bound is never read.
+    #[inline]
     pub(super) fn fits(&mut self, pattern: &'a Pattern, value: &AnyValue) -> Step<bool> {
-        Ok(match pattern {
-            Pattern::Wild => true,
+        match pattern {
+            Pattern::Wild => Ok(true),
             Pattern::Bind(local) => {
                 self.set(*local, value.clone());
-                true
+                Ok(true)
             }
+            pattern => self.matches(pattern, value),
+        }
+    }
+
+    /// Binds a pattern that has to fit. A name takes the value itself.
+    #[inline]
+    pub(super) fn bind_owned(&mut self, pattern: &'a Pattern, value: AnyValue) -> Step<()> {
+        match pattern {
+            Pattern::Bind(local) => self.set(*local, value),
+            pattern if self.fits(pattern, &value)? => {}
+            _ => return Err(Box::new(Stuck::NoArm)),
+        }
+        Ok(())
+    }
+
+    fn matches(&mut self, pattern: &'a Pattern, value: &AnyValue) -> Step<bool> {
+        Ok(match pattern {
+            Pattern::Wild | Pattern::Bind(_) => self.fits(pattern, value)?,
             Pattern::At(local, pattern) => {
                 self.set(*local, value.clone());
                 self.fits(pattern, value)?

@@ -45,9 +45,6 @@ impl<'a> Frame<'a> {
         Ok(match test {
             Test::NothingHeard(of) => self.messages(of)?.is_empty(),
             Test::IsEmpty(of) => self.size(of)? == 0,
-            Test::Contains(of) => self.look_at_both(&of.0, &of.1, |set, value| {
-                Ok(elements(set)?.binary_search(value).is_ok())
-            })?,
             Test::IsSubset(of) => self.look_at_both(&of.0, &of.1, |a, b| {
                 let (a, b) = (elements(a)?, elements(b)?);
                 Ok(a.len() <= b.len() && is_subset(a, b))
