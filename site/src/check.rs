@@ -180,6 +180,9 @@ fn show_event(name: &str, event: Event) {
         Event::Finished { scope, states, .. } => {
             progress(&report::finished_text(name, &scope, states))
         }
+        Event::FinishedSafety { scope, states, .. } => {
+            progress(&report::finished_safety_text(name, &scope, states))
+        }
         Event::Walking { n, phases, .. } => progress(&report::walking_text(name, n, phases)),
         _ => {}
     }

@@ -161,22 +161,52 @@ pub(crate) fn values(
     limit: usize,
 ) -> Result<Vec<Datum>, CheckError> {
     sort.try_enumerate(bounds, limit).map_err(|error| match error {
-        EnumerationError::TooMany { count } => too_many(
-            format!("{role} with n = {}", bounds.n),
-            count,
-            &format!("values of {sort}"),
-            limit,
-        ),
+        EnumerationError::TooMany { count } => CheckError::TooLarge {
+            what: format!("{role} with n = {}", bounds.n),
+            size: excess(count, &format!("values of {sort}"), limit),
+            advice: fewer_values(sort, bounds, limit),
+        },
         other => CheckError::Unsupported { what: format!("{role} of sort {sort}: {other}") },
     })
 }
 
-/// The error for a list of `count` items that exceeds `limit`. A count of `u128::MAX` has
-/// saturated.
+/// How to get at most `limit` values of `sort`. It names only flags that lower their number.
+fn fewer_values(sort: &Sort, bounds: &Bounds, limit: usize) -> String {
+    let least = Bounds { n: 1, values: 1, phases: 1, nat: 1 };
+    let lowered = [
+        ("-n", Bounds { n: 1, nat: 1, ..bounds.clone() }),
+        ("--values", Bounds { values: 1, ..bounds.clone() }),
+        ("--phases", Bounds { phases: 1, ..bounds.clone() }),
+    ];
+    // A count saturates, so a flag is also tried against the least bounds.
+    let raised = [
+        Bounds { n: bounds.n, nat: bounds.nat, ..least.clone() },
+        Bounds { values: bounds.values, ..least.clone() },
+        Bounds { phases: bounds.phases, ..least.clone() },
+    ];
+    let helps = |((_, lowered), raised): &((&str, Bounds), Bounds)| {
+        sort.count(lowered) < sort.count(bounds) || sort.count(&least) < sort.count(raised)
+    };
+    let flags: Vec<&str> =
+        lowered.into_iter().zip(raised).filter(helps).map(|((flag, _), _)| flag).collect();
+
+    match flags.split_last().filter(|_| sort.count(&least) <= limit as u128) {
+        None => "use a smaller type".into(),
+        Some((only, [])) => format!("lower {only}"),
+        Some((last, others)) => format!("lower {} or {last}", others.join(", ")),
+    }
+}
+
+/// The error for a list of `count` items that exceeds `limit`.
 pub(crate) fn too_many(what: String, count: u128, items: &str, limit: usize) -> CheckError {
+    let advice = "lower -n, --values or --phases".into();
+    CheckError::TooLarge { what, size: excess(count, items, limit), advice }
+}
+
+/// A count of `u128::MAX` has saturated.
+fn excess(count: u128, items: &str, limit: usize) -> String {
     let count = if count == u128::MAX { "more than 2^127".into() } else { count.to_string() };
-    let size = format!("{count} {items}, and at most {limit} are enumerated");
-    CheckError::TooLarge { what, size, advice: "lower -n, --values or --phases".into() }
+    format!("{count} {items}, and at most {limit} are enumerated")
 }
 
 /// The number of multisets of `size` elements from `kinds` kinds. It saturates at `u128::MAX`.

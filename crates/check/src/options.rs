@@ -276,7 +276,11 @@ fn candidates(
     Ok(wider)
 }
 
-fn is_admissible(machine: &dyn Machine, parameters: &Datum, n: usize) -> Result<bool, CheckError> {
+pub(crate) fn is_admissible(
+    machine: &dyn Machine,
+    parameters: &Datum,
+    n: usize,
+) -> Result<bool, CheckError> {
     let specs = machine.algorithm().specs.iter().enumerate();
     let mut admissible = true;
     for (k, spec) in specs.filter(|(_, spec)| spec.kind == SpecKind::Resilience) {

@@ -353,9 +353,8 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     let is_empty = || search::probes::excludes_all_runs(batch, &rows);
     let (mut report, mut coverage) = assemble(batch, &rows, violations, forged, &is_empty);
     report.notes.extend(notes);
-    report.notes.extend(
-        left_out.chunk_by(|one, next| one.n == next.n).map(|those| those[0].note(those.len() - 1)),
-    );
+    let sizes = left_out.chunk_by(|one, next| one.n == next.n);
+    report.notes.extend(sizes.map(|rows| search::advice::left_out_note(batch, rows)));
     coverage.doubt_all(a, |_| incomplete.is_some(), Reason::Incomplete);
     coverage.doubt_all(a, |_| ended_early, Reason::OtherViolation);
     let skipped = |kind: &SpecKind| match kind {

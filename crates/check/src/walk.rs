@@ -3,20 +3,24 @@
 //!
 //! The visited states form a tree. A walk starts at a state of a rare shape (see `shapes`), and the
 //! `adversary` proposes its rounds. The stepper computes them and the judge evaluates them, as in
-//! the exhaustive search.
+//! the exhaustive search. With `steady`, the adversary keeps its behaviour for many rounds.
+//! `deviations` orders states by their distance from a fault-free run, and needs no adversary.
 //!
 //! Example: in Raft few states have three different logs. Walks continue from these as often as
 //! from the many with equal logs.
 
 mod adversary;
+mod deviations;
 mod random;
 mod round;
 mod shapes;
 mod shrink;
+mod steady;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use adversary::{Regime, inputs};
+pub(crate) use deviations::Prices;
 pub(crate) use random::Random;
 
 use crate::explore::{Broken, Explored, Found, Halt, Reach, explore};
@@ -29,6 +33,7 @@ use heardof_core::Datum;
 use heardof_core::ir::SpecKind;
 use round::Move;
 use shapes::Shapes;
+use steady::Steady;
 
 /// The work of one round for each process, besides that of the stepper and the judge.
 const WORK_PER_PROCESS: u64 = 1_200;
@@ -49,6 +54,8 @@ pub(crate) struct Walker<'w, 'm> {
     /// step.
     due: Vec<(Together, Vec<usize>)>,
     adversary: Adversary,
+    /// Half of the walks go to the horizon, mostly with a steady adversary.
+    pub(crate) has_steady_walks: bool,
     /// The walks so far that took at least one round.
     pub(crate) walks: u64,
     /// The rounds of the longest run so far.
@@ -111,6 +118,7 @@ impl<'w, 'm> Walker<'w, 'm> {
             goals_only,
             due,
             adversary,
+            has_steady_walks: false,
             walks: 0,
             depth: 0,
         }
@@ -128,8 +136,8 @@ impl<'w, 'm> Walker<'w, 'm> {
         if !explored.found.is_empty() {
             return Ok(Some(explored));
         }
-        let mut tree =
-            Tree { explored, edges: vec![(0, Move::default())], shapes: Shapes::default() };
+        let shapes = Shapes::new(self.has_steady_walks);
+        let mut tree = Tree { explored, edges: vec![(0, Move::default())], shapes };
         let mut fruitless = 0;
         while self.meter.spent() < until && fruitless < MAX_FRUITLESS_WALKS {
             let known = tree.edges.len();
@@ -161,7 +169,7 @@ impl<'w, 'm> Walker<'w, 'm> {
         let mut rows = vec![explored.states.row(0).to_vec()];
         let mut moves = vec![];
         while moves.len() < self.horizon && self.meter.spent() < until {
-            let (step, chosen) = self.advance(&rows[moves.len()], firsts, random)?;
+            let (step, chosen) = self.advance(&rows[moves.len()], firsts, None, random)?;
             let (what, of_step, next) = match step {
                 Step::Excluded => break,
                 Step::To(next) => (self.violated(&next, firsts)?, false, Some(next)),
@@ -193,19 +201,28 @@ impl<'w, 'm> Walker<'w, 'm> {
     }
 
     fn walk(&mut self, tree: &mut Tree, random: &mut Random) -> Result<Option<Trail>, Halt> {
-        let mut state = tree.shapes.rare(random).filter(|_| !random.one_in(16)).unwrap_or(0);
+        let is_steady = self.has_steady_walks && random.one_in(2);
+        let is_from_start = random.one_in(if is_steady { 2 } else { 16 });
+        let mut state = tree.shapes.rare(random).filter(|_| !is_from_start).unwrap_or(0);
         let start = tree.edges[state].0;
         // Most walks are short. The long ones reach bugs behind counters, which change no shape.
-        let length = if random.one_in(8) {
+        let length = if is_steady || random.one_in(8) {
             self.horizon
         } else {
             1 + random.below(3 * self.stepper.rounds.max(2))
         };
         self.adversary.change(random);
+        let mut steady = None;
+        let mut next_change = start;
         for depth in start..self.horizon.min(start + length) {
+            if is_steady && depth == next_change {
+                let rounds;
+                (steady, rounds) = self.stretch(tree.explored.states.row(state), depth, random);
+                next_change += rounds;
+            }
             let row = tree.explored.states.row(state).to_vec();
             let firsts = &tree.explored.firsts;
-            let (step, chosen) = self.advance(&row, firsts, random)?;
+            let (step, chosen) = self.advance(&row, firsts, steady.as_ref(), random)?;
             let next = match step {
                 Step::Excluded => break,
                 Step::To(next) => next,
@@ -234,14 +251,49 @@ impl<'w, 'm> Walker<'w, 'm> {
         Ok(None)
     }
 
+    /// The adversary for the part of a steady walk that begins in `row` after `depth` rounds, and
+    /// the rounds of that part.
+    fn stretch(&self, row: &[u32], depth: usize, random: &mut Random) -> (Option<Steady>, usize) {
+        // Most faults do harm only after the system has settled, for example on a leader.
+        if depth == 0 && !random.one_in(8) {
+            let rounds = self.stepper.rounds + random.below(3 * self.stepper.rounds);
+            return (Some(Steady::calm(self.stepper, random)), rounds);
+        }
+        if random.one_in(4) {
+            return (None, 1 + random.below(2 * self.stepper.rounds));
+        }
+
+        // A partition often matters if it separates the roles, such as a leader from its followers.
+        let all = (1 << self.stepper.set.n) - 1;
+        let role = shapes::alike(self.stepper, row, random.below(self.stepper.set.n));
+        let is_by_role = role != all && !random.one_in(3);
+        let side = if is_by_role { role } else { self.adversary.set(all, random) };
+        let steady = Steady::new(self.stepper, side, random);
+
+        // Every order of magnitude is equally likely for a part that ends.
+        let most = self.horizon >> random.below(self.horizon.ilog2() as usize + 1);
+        (Some(steady), if random.one_in(3) { 1 + random.below(most) } else { self.horizon })
+    }
+
     /// Takes the first proposal of the adversary that is admitted.
     fn advance(
         &mut self,
         row: &[u32],
         firsts: &[u32],
+        steady: Option<&Steady>,
         random: &mut Random,
     ) -> Result<(Step, Move), Halt> {
         let rule = &self.rules[self.stepper.round(row) % self.rules.len()];
+        for (steady, is_lossy) in steady.iter().flat_map(|it| [(it, true), (it, false)]) {
+            let proposed = steady.propose(self.stepper, (row, firsts), rule, is_lossy, random);
+            let Some(proposed) = proposed else { continue };
+
+            let step = self.step(row, firsts, &proposed)?;
+            if !matches!(step, Step::Excluded) {
+                return Ok((step, proposed));
+            }
+        }
+
         for attempt in 0..adversary::ATTEMPTS {
             let proposed = self.adversary.propose(self.stepper, row, firsts, rule, attempt, random);
             let Some(proposed) = proposed else { break };
@@ -269,16 +321,29 @@ impl<'w, 'm> Walker<'w, 'm> {
                 return Ok(Step::Violates(Broken::Stuck(process, why), None));
             }
         };
-        for spec in &self.due[k].1 {
+        Ok(match self.violated_by_step(row, &next, firsts)? {
+            Some(what) => Step::Violates(what, Some(next)),
+            None => Step::To(next),
+        })
+    }
+
+    /// The first two-state property or lemma that does not hold from `row` to `next`.
+    fn violated_by_step(
+        &mut self,
+        row: &[u32],
+        next: &[u32],
+        firsts: &[u32],
+    ) -> Result<Option<Broken>, Halt> {
+        for spec in &self.due[self.stepper.round(row) % self.stepper.rounds].1 {
             if !self
                 .judge
-                .claim_holds(self.stepper, *spec, (row, Some(&next)), firsts)
+                .claim_holds(self.stepper, *spec, (row, Some(next)), firsts)
                 .map_err(|why| Halt::Spec(*spec, why))?
             {
-                return Ok(Step::Violates(Broken::Spec(*spec), Some(next)));
+                return Ok(Some(Broken::Spec(*spec)));
             }
         }
-        Ok(Step::To(next))
+        Ok(None)
     }
 
     /// The first property or invariant that does not hold in `row`.

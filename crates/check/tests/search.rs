@@ -5,7 +5,7 @@ use crate::sketch::{BASE, ENDS, GOOD, NEVER, Sketch, with};
 use crate::soundness::{read, runs_are_admitted};
 use heardof_check::run::search::{End, Event, Origin, add_complete_part};
 use heardof_check::{
-    Interrupt, Limit, Monitor, Options, Progress, Search, Searched, Status, assess, search,
+    Interrupt, Limit, Monitor, Options, Progress, Search, Searched, Status, Values, assess, search,
 };
 use heardof_core::machine::{Interpreted, Machine};
 use std::time::Duration;
@@ -112,6 +112,104 @@ fn walks_try_a_stable_coordinator() {
         20_000,
     );
     assert_eq!((found(&searched)[0].0, searched.origin), ("one_token", Origin::Walk));
+}
+
+/// They need seven phases with four requests, clocks that drift apart for 49 phases, and stakes
+/// other than 0 and 1.
+#[test]
+#[ignore = "slow"]
+fn samples_find_bugs_far_beyond_the_exhaustive_bounds() {
+    for (name, property) in [
+        ("vr_recovery_late_bug", "agreement"),
+        ("leader_lease_drift_bug", "one_reader"),
+        ("votor_third", "finalized_is_not_skipped"),
+    ] {
+        let machine = Interpreted::new(read(&format!("../protocols/{name}")));
+        let searched = searched(&machine, &Options { threads: 2, ..Options::default() }, 20_000);
+        assert_eq!(found(&searched).first().map(|found| found.0), Some(property), "{name}");
+    }
+}
+
+/// `sketch` with requests of this type.
+fn with_requests(sketch: Sketch<'_>, sort: &str) -> Interpreted {
+    sketch.edited(&|source| {
+        let source = source.replace("&Context", &format!("&Context<(), {sort}>"));
+        source.replace("#[derive(State)]", &format!("#[derive(State)] #[requests({sort})]"))
+    })
+}
+
+/// Each process keeps its requests, so that the states grow with each phase and each value.
+const HISTORY: Sketch<'static> = Sketch {
+    fields: ("pub log: Vec<u64>", "log: Vec::new()"),
+    update: "if let Some(request) = ctx.request() { p.log.push(*request); }",
+    ..COUNTER
+};
+
+#[test]
+fn safety_alone_gets_deeper_and_is_claimed_apart() {
+    let live = "#[termination] pub fn ends(s: &System<Self>) -> bool { s.n() > 0 }";
+    let machine = with_requests(Sketch { specs: &[NEVER, GOOD, live], ..HISTORY }, "u64");
+    let one = searched(&machine, &Options::default(), 200);
+    assert_eq!(one, searched(&machine, &Options { threads: 4, ..Options::default() }, 200));
+
+    let deepest = one.safety.last().expect("one value gets deeper");
+    assert_eq!((deepest.n, deepest.values), (3, 1));
+    for scope in &one.assessment.scope {
+        assert_eq!(scope.values, 2, "the verdict has only levels with all values");
+        assert!(scope.n != 3 || scope.phases < deepest.phases, "{one:?}");
+    }
+
+    let narrow = Options { values: Values::Fixed(1), liveness: false, ..with(3) };
+    let direct =
+        assess(&machine, &Options { phases: deepest.phases, ..narrow }, Monitor::default());
+    let direct = direct.expect("it is covered");
+    assert!(direct.holds() && direct.scope == [deepest.clone()], "{direct:?}");
+}
+
+#[test]
+fn safety_is_not_claimed_for_a_function_that_was_never_due() {
+    let machine = with_requests(Sketch { specs: &[GOOD, ENDS], ..HISTORY }, "u64");
+    let options = Options { liveness: false, ..Options::default() };
+    assert_eq!(searched(&machine, &options, 50).safety, []);
+}
+
+#[test]
+fn a_late_violation_with_requests_is_the_same_on_any_number_of_threads() {
+    let update = &format!("{} p.done = ctx.n() > 2 && p.log.len() == 7;", HISTORY.update);
+    let machine = with_requests(Sketch { update, ..HISTORY }, "u64");
+    let one = searched(&machine, &Options::default(), 500);
+    assert_eq!((found(&one), &one.safety), (vec![("never", 3, 7)], &vec![]));
+    assert_eq!(one, searched(&machine, &Options { threads: 3, ..Options::default() }, 500));
+}
+
+/// A pair of numbers up to n has 25 values with four processes, and 36 with five.
+#[test]
+fn a_size_is_recommended_only_if_its_check_can_start() {
+    let update = "p.k += usize::from(ctx.request().is_some());";
+    let machine = with_requests(Sketch { update, ..COUNTER }, "(usize, usize)");
+    let bounded =
+        assess(&machine, &Options { limit_unasked: 0, ..Options::default() }, Monitor::default());
+    let bounded = bounded.expect("it is covered");
+
+    for notes in
+        [bounded.report.notes, searched(&machine, &Options::default(), 1).assessment.report.notes]
+    {
+        let has = |text: &str| notes.iter().any(|note| note.contains(text));
+        assert!(has("check it with `-n 4`") && !has("`-n 5`"), "{notes:?}");
+        assert!(has("at most 31 are enumerated; lower -n)"), "{notes:?}");
+    }
+}
+
+#[test]
+fn a_note_on_missing_runs_names_its_parameters() {
+    let machine = Interpreted::new(read("../protocols/votor_third"));
+    let checked = assess(&machine, &Options { phases: Some(1), ..with(2) }, Monitor::default());
+    let checked = checked.expect("it is covered");
+
+    let notes = checked.report.notes.iter().filter(|note| note.contains("no run was checked"));
+    let notes: Vec<&String> = notes.collect();
+    assert!(checked.scope.len() == 1 && notes.len() == 1, "{checked:?}");
+    assert!(notes[0].starts_with("n = 2 and 2 of 8 values of the parameters"), "{notes:?}");
 }
 
 #[test]

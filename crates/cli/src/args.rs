@@ -184,8 +184,9 @@ pub struct Explain {
                       heardof check paxos.rs --watch\n  heardof check last_voting -n 1..4 \
                       --phases 2 --param shortcut=false\n  heardof check ben_or --induction -n \
                       2..4\n  heardof check ben_or_two_votes --html run.html\n\nWithout -n and \
-                      --phases, check searches for about 20 seconds: it deepens phases and \
-                      sizes, and takes random walks beyond them. A check covers only the \
+                      --phases, check searches for about 20 CPU seconds: it deepens phases and \
+                      sizes, checks safety alone for more phases, and samples runs beyond them. \
+                      A check covers only the \
                       bounds that its last line states: it is not a proof.\n\nExit codes: 0 \
                       holds within these bounds; 1 violated, and the violation is shown; 2 \
                       usage or environment; 3 a requirement is unknown or not covered, or a \

@@ -151,7 +151,7 @@ fn showing<T>(
 /// The command that shows a violation with `n` processes again.
 fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
     let mut words = vec![format!("{} check {name}", program())];
-    let phases = if let Origin::Bounds { phases } = origin {
+    let phases = if let Origin::Bounds { phases } | Origin::Safety { phases, .. } = origin {
         words.push(format!("-n {n}"));
         phases
     } else {
@@ -178,7 +178,11 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
         );
         None
     };
+    let is_safety = matches!(origin, Origin::Safety { .. });
     match args.values {
+        _ if matches!(origin, Origin::Safety { has_one_value: true, .. }) => {
+            words.push("--values 1".into())
+        }
         None => {}
         Some(args::Values::Fixed(k)) => words.push(format!("--values {k}")),
         Some(args::Values::N) => words.push("--values n".into()),
@@ -190,7 +194,7 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
             (args.induction, "--induction"),
             (args.interpret, "--interpret"),
             (args.no_reduction, "--no-reduction"),
-            (args.no_liveness, "--no-liveness"),
+            (args.no_liveness || is_safety, "--no-liveness"),
         ]
         .iter()
         .filter(|(on, _)| *on)

@@ -342,6 +342,10 @@ fn bounds(origin: Origin, n: usize) -> String {
     match origin {
         Origin::Bounds { phases: None } => format!(" -n {n}"),
         Origin::Bounds { phases: Some(phases) } => format!(" -n {n} --phases {phases}"),
+        Origin::Safety { phases, has_one_value, .. } => {
+            let values = if has_one_value { " --values 1" } else { "" };
+            format!("{}{values} --no-liveness", bounds(Origin::Bounds { phases }, n))
+        }
         _ => String::new(),
     }
 }

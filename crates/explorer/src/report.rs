@@ -28,6 +28,12 @@ pub fn finished_text(name: &str, scope: &Scope, states: u64) -> String {
     format!("{name}: no violation with n = {} in {depth} ({states} states)", scope.n)
 }
 
+/// A search has finished an exhaustive check of safety alone.
+pub fn finished_safety_text(name: &str, scope: &Scope, states: u64) -> String {
+    let bounds = summary::safety_bounds(scope);
+    format!("{name}: no violation of safety for {bounds} ({} states)", grouped(states.into()))
+}
+
 /// A search begins random walks.
 pub fn walking_text(name: &str, n: usize, phases: usize) -> String {
     format!("{name}: n = {n}, random walks of up to {}", counted(phases, "phase"))

@@ -10,6 +10,7 @@ use heardof_core::typed::{
 };
 use heardof_core::{Bounds, Sort};
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
 /// The largest constant that is tried if a number may bound a range or the length of a new `Vec`.
 /// No limit can interrupt a single call of the algorithm.
@@ -82,6 +83,16 @@ impl Constants {
     pub(crate) fn with_neighbours(&self) -> impl Iterator<Item = i128> {
         let shifted = |offset| self.numbers.iter().map(move |number| number + offset);
         [0, 1, -1].into_iter().flat_map(shifted).filter(|number| self.is_executable(*number))
+    }
+
+    /// How often one constant, or 1, fits into another: the ticks until a timeout. Only the results
+    /// within `range` are listed.
+    pub(crate) fn quotients(&self, range: &RangeInclusive<i128>) -> Vec<usize> {
+        let positive = || self.numbers.range(1..).copied();
+        let of = |timeout: i128| positive().chain([1]).map(move |tick| timeout / tick);
+        let within = positive().flat_map(of).filter(|ticks| range.contains(ticks));
+        let ticks: BTreeSet<i128> = within.collect();
+        ticks.into_iter().map(|ticks| ticks as usize).collect()
     }
 
     /// The distances from a number at which a comparison with it may change its result.

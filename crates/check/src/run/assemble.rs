@@ -6,6 +6,7 @@ use super::{Figures, Report, Violation, smallest_of_each, stages};
 use crate::counterexample::Counterexample;
 use crate::live::marked;
 use crate::requirement::{Coverage, Reason};
+use crate::step::distinct;
 use crate::text::{Asymmetry, Facts};
 use heardof_core::Set;
 use heardof_core::ir::{Algorithm, SpecKind};
@@ -79,7 +80,8 @@ pub(super) fn assemble(
     let has_runs = unsaid.len() < rows.len() || rows.is_empty();
     if has_runs || report.violations.is_empty() && !is_empty() {
         coverage.doubt_all(a, |_| !has_runs, Reason::NoRuns);
-        report.notes.extend(unsaid.iter().map(|(size, _, why)| format!("n = {}: {why}", size.n)));
+        let sizes = rows.chunk_by(|one, next| one.figures.n == next.figures.n);
+        report.notes.extend(sizes.flat_map(|rows| notes_without_runs(a, rows)));
     } else if let Some((size, names, why)) = unsaid.into_iter().next() {
         coverage.doubt_all(a, |_| true, Reason::OtherViolation);
         if report.violations.is_empty() {
@@ -129,6 +131,26 @@ fn symmetry_note(facts: &Facts) -> String {
         false => String::new(),
     };
     format!("symmetry reduction over all processes{except}{ids}")
+}
+
+/// One note for each reason why `rows` of one size have no run. It names the parameters unless it
+/// applies to all.
+fn notes_without_runs(a: &Algorithm, rows: &[Outcome]) -> Vec<String> {
+    let reason = |row: &Outcome| never_admitted(a, row).map(|(_, why)| why);
+    let note = |why: String| {
+        let mut affected = rows.iter().filter(|row| reason(row).as_ref() == Some(&why));
+        let Figures { n, parameters, .. } = &affected.next()?.figures;
+        Some(match 1 + affected.count() {
+            count if count == rows.len() => format!("n = {n}: {why}"),
+            1 => format!("n = {n} and {parameters}: {why} with these parameters"),
+            count => format!(
+                "n = {n} and {count} of {} values of the parameters, such as {parameters}: {why} \
+                 with these parameters",
+                rows.len()
+            ),
+        })
+    };
+    distinct(rows.iter().filter_map(reason).collect()).into_iter().filter_map(note).collect()
 }
 
 /// What no run of some size satisfies, so that nothing is said of them: the names, and why.

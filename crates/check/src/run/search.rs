@@ -1,36 +1,42 @@
-//! A check that chooses its own bounds: it deepens phases and sizes within a budget of work, and
-//! walks at random beyond them.
+//! A check that chooses its own bounds: it deepens phases and sizes within a budget of work, checks
+//! safety alone for more phases, and samples runs beyond them.
 //!
 //! The result depends on the budget, but not on the clock or the number of threads. It claims only
-//! what the exhaustive levels cover: walks can find a violation, and never establish anything.
+//! what the exhaustive levels cover: samples can find a violation, and never establish anything.
 //!
 //! Example: Raft with the bug of Figure 8 holds for two phases, and is violated with three
 //! processes in the fifth.
 
+pub(super) mod advice;
+mod job;
 mod ladder;
+mod lanes;
 mod level;
+mod pool;
 pub(super) mod probes;
+mod sampler;
 mod schedule;
+mod track;
 #[doc(hidden)]
 pub mod trial;
 mod walks;
+mod weights;
 
 use super::batch::Batch;
-use super::cases::admissible;
-use super::{LeftOut, Monitor, Report, Sweep, assessment, default_sizes, facts, smallest_of_each};
+use super::{LeftOut, Monitor, Report, Sweep, assessment, facts, smallest_of_each};
 use crate::coordinators::scheduled_machine;
 use crate::limits::{Cause, Incomplete, Limit, Signals};
 use crate::options::{CheckError, Options};
-use crate::quorums::tightest;
-use crate::requirement::{Assessment, Status};
+use crate::requirement::{Assessment, Requirement, Status};
 use crate::scope::{Scope, counted};
-use crate::walk::Random;
 use crate::work::PER_SECOND;
 use heardof_core::Datum;
+use heardof_core::ir::SpecKind;
 use heardof_core::machine::{Interpreted, Machine};
-use ladder::{Depth, Ladder, MAX_PHASES, Plan};
-use schedule::{Schedule, Track};
+use ladder::MAX_PHASES;
+use schedule::Schedule;
 use std::time::Duration;
+use track::Track;
 
 /// The budget of a search if the caller has no preference.
 pub const DEFAULT_BUDGET: Duration = Duration::from_secs(20);
@@ -49,6 +55,18 @@ pub struct Search<'a> {
     has_fixed_values: bool,
     /// No size has to be finished.
     is_probe: bool,
+    strategies: Strategies,
+}
+
+/// The kinds of jobs that a search runs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Strategies {
+    /// Exhaustive levels of all sizes.
+    Levels,
+    /// Also branching walks. That suits a budget of a second or less.
+    LevelsAndWalks,
+    /// Also a deep track, and the other styles of episodes.
+    All,
 }
 
 impl std::fmt::Debug for Search<'_> {
@@ -58,8 +76,8 @@ impl std::fmt::Debug for Search<'_> {
 }
 
 impl<'a> Search<'a> {
-    /// As much work as a release build does in about `budget` on one core. The search reads no
-    /// clock.
+    /// As much work as a release build does in about `budget` on one core. With more
+    /// [`Options::threads`] the search ends sooner, with the same result. It reads no clock.
     pub fn new(budget: Duration) -> Self {
         let work = (budget.as_nanos() * u128::from(PER_SECOND) / 1_000_000_000)
             .min(u128::from(u64::MAX >> 8)) as u64;
@@ -69,6 +87,7 @@ impl<'a> Search<'a> {
             max_phases: None,
             has_fixed_values: false,
             is_probe: false,
+            strategies: Strategies::All,
         }
     }
     /// Keeps to [`Options::values`]. By default, a search that finds nothing goes on with more
@@ -98,7 +117,17 @@ pub enum Event {
         /// The part of the budget that the search has spent.
         spent: Duration,
     },
-    /// Random walks begin.
+    /// An exhaustive check of safety alone found no violation: see [`Searched::safety`].
+    #[non_exhaustive]
+    FinishedSafety {
+        /// Its bounds.
+        scope: Scope,
+        /// Its states.
+        states: u64,
+        /// The part of the budget that the search has spent.
+        spent: Duration,
+    },
+    /// Random walks, or runs with few deviations, begin.
     #[non_exhaustive]
     Walking {
         /// The number of processes.
@@ -114,8 +143,14 @@ pub enum Event {
 pub struct Searched {
     /// The deepest exhaustive check of each size, and the violations of all checks and walks.
     pub assessment: Assessment<Report>,
+    /// Further bounds within which every property, invariant and lemma holds, and nothing panics.
+    /// They have more phases than those of the assessment, and perhaps fewer values. They say
+    /// nothing about termination and progress.
+    pub safety: Vec<Scope>,
     /// The walks of each size that has some.
     pub walks: Vec<Walked>,
+    /// The states that were visited on runs with few deviations from a fault-free run.
+    pub deviating_states: u64,
     /// What found the violations.
     pub origin: Origin,
     /// Why the search ended.
@@ -145,10 +180,20 @@ pub enum Origin {
         /// Its [`Options::phases`].
         phases: Option<usize>,
     },
-    /// An exhaustive check that only a search runs.
+    /// An exhaustive check that only a search runs, or that it did not finish.
     Search,
     /// A random walk.
     Walk,
+    /// A check of the size of the violation without liveness.
+    #[non_exhaustive]
+    Safety {
+        /// Its [`Options::phases`].
+        phases: Option<usize>,
+        /// Whether it had one value instead of [`Options::values`].
+        has_one_value: bool,
+    },
+    /// A run with few deviations from a fault-free run.
+    Deviations,
 }
 
 /// Why a search ended.
@@ -199,7 +244,7 @@ fn search_batch<'a>(
     search: Search<'a>,
     monitor: Monitor<'a>,
 ) -> Result<Searched, CheckError> {
-    let mut schedule = new_schedule(batch, monitor, probes::main_search(batch, search))?;
+    let mut schedule = Schedule::new(batch, monitor, probes::main_search(batch, search))?;
     let mut end = schedule.run(&|schedule| {
         !combined(schedule, &|track| track.is_default).report.violations.is_empty()
     })?;
@@ -211,15 +256,12 @@ fn search_batch<'a>(
     let mut assessment = conclusion(&schedule, end);
     assessment.cuts.probes = probes;
 
-    let walks = schedule
-        .tracks
-        .iter()
-        .map(|track| track.walked.clone())
-        .filter(|walked| walked.runs > 0)
-        .collect();
+    let walks = schedule.sampler.walked.iter().filter(|walked| walked.runs > 0).cloned().collect();
     Ok(Searched {
+        safety: safety_beyond(&schedule, &assessment),
         assessment,
         walks,
+        deviating_states: schedule.sampler.deviating_states,
         origin: schedule.origin,
         end,
         spent: duration(schedule.spent() + probed),
@@ -245,7 +287,11 @@ pub fn add_complete_part(
     let max_phases =
         if facts(machine, options).uses_round { options.phases(a, n) - 1 } else { MAX_PHASES };
     let options = Options { n: Some(n..=n), phases: None, liveness: false, ..options.clone() };
-    let shallower = Search { max_phases: Some(max_phases), ..Search::new(DEFAULT_BUDGET) };
+    let shallower = Search {
+        max_phases: Some(max_phases),
+        strategies: Strategies::Levels,
+        ..Search::new(DEFAULT_BUDGET)
+    };
     let Assessment { report, scope, requirements, cuts, .. } =
         search(machine, &options, shallower, monitor)?.assessment;
     if !scope.is_empty() {
@@ -267,78 +313,48 @@ pub fn add_complete_part(
     Ok(())
 }
 
-fn new_schedule<'a>(
-    batch: Batch<'a>,
-    monitor: Monitor<'a>,
-    search: Search<'a>,
-) -> Result<Schedule<'a>, CheckError> {
-    Ok(Schedule {
-        batch,
-        monitor,
-        search,
-        tracks: tracks(batch, search)?,
-        random: Random::new(0),
-        violations: vec![],
-        origin: Origin::Bounds { phases: None },
-    })
-}
-
 fn duration(work: u64) -> Duration {
     Duration::from_nanos((u128::from(work) * 1_000_000_000 / u128::from(PER_SECOND)) as u64)
 }
 
-/// One track for each size with admissible parameters. There is at least one, and the first has a
-/// plan.
-fn tracks(batch: Batch<'_>, search: Search<'_>) -> Result<Vec<Track>, CheckError> {
-    let Batch { machine, facts, options, .. } = batch;
-    let (a, defaults) = (machine.algorithm(), default_sizes(batch)?);
-    let tight = tightest(batch.machine);
-    let is_added = |n: &usize| options.n.is_none() && (*n <= MAX_ADDED_N || Some(*n) == tight);
-    let mut tracks: Vec<Track> = vec![];
-    for n in (1..=crate::options::MAX_N).filter(|n| defaults.contains(n) || is_added(n)) {
-        match admissible(machine, facts, options, n) {
-            Ok(all) if all.is_empty() => continue,
-            // The first level reports a size that is too large.
-            Ok(_) | Err(CheckError::TooLarge { .. }) => {}
-            Err(error) => return Err(error),
+/// The bounds of the narrower tracks that add to `verdict` and to each other.
+fn safety_beyond(schedule: &Schedule<'_>, verdict: &Assessment<Report>) -> Vec<Scope> {
+    let is_safety = |requirement: &&Requirement| {
+        use SpecKind::{Invariant, Lemma, Property};
+        matches!(requirement.kind, Property | Invariant(_) | Lemma { .. })
+    };
+    let includes = |wider: &Scope, scope: &Scope| {
+        let phases = |scope: &Scope| scope.phases.unwrap_or(usize::MAX);
+        wider.n == scope.n && wider.values >= scope.values && phases(wider) >= phases(scope)
+    };
+
+    let mut beyond: Vec<Scope> = vec![];
+    let narrower = schedule.tracks.iter().filter(|track| !track.is_full());
+    for track in narrower.filter(|_| verdict.report.violations.is_empty()) {
+        let Some(best) = &track.best else { continue };
+        let mut rows = best.rows.clone();
+        rows.iter_mut().for_each(|row| row.sightings.0.clear());
+        let options = &track.extent.options(schedule.batch.options);
+        let Assessment { requirements, scope, .. } =
+            assessment(Batch { options, ..schedule.batch }, Sweep { rows, ..Sweep::default() });
+
+        // A function that was never due, or runs that end, leave safety undecided.
+        let mut statuses = requirements.iter().filter(is_safety).map(|it| it.status).peekable();
+        let holds = statuses.peek().is_some() && statuses.all(|status| status == Status::Holds);
+        for scope in scope.into_iter().filter(|_| holds) {
+            if !verdict.scope.iter().chain(&beyond).any(|wider| includes(wider, &scope)) {
+                beyond.push(scope);
+            }
         }
-        let base = match search.max_phases {
-            Some(_) => Depth::Phases(1),
-            None if facts.uses_round => Depth::Phases(options.phases(a, n)),
-            None => Depth::Fixpoint,
-        };
-        let walk_weight = match n {
-            _ if search.max_phases.is_some() => 0,
-            1 | 2 => 1,
-            3..=5 => 8,
-            _ if Some(n) == tight => 8,
-            _ => 3,
-        };
-        let (ladder, walked) = (
-            Ladder::new(base, search.max_phases.unwrap_or(MAX_PHASES)),
-            Walked { n, runs: 0, phases: 0 },
-        );
-        let is_default = defaults.contains(&n) || tracks.is_empty();
-        tracks.push(Track {
-            n,
-            is_default,
-            walk_weight,
-            ladder,
-            best: None,
-            too_large: None,
-            walked,
-            walk_work: 0,
-        });
     }
-    let first = tracks.first_mut().ok_or(CheckError::NoParameters { n: *defaults.end() })?;
-    first.ladder.offer(Plan { depth: first.ladder.base, estimate: 0 });
-    Ok(tracks)
+    beyond
 }
 
-/// The deepest levels of the `counted` tracks, and all violations.
+/// The deepest levels of the `counted` full tracks, and all violations.
 fn gathered(schedule: &Schedule<'_>, counted: &dyn Fn(&Track) -> bool) -> Sweep {
     let mut sweep = Sweep { violations: schedule.violations.clone(), ..Sweep::default() };
-    for best in schedule.tracks.iter().filter(|track| counted(track)).flat_map(|track| &track.best)
+    for best in
+        schedule.full_tracks().iter().filter(|track| counted(track)).flat_map(|track| &track.best)
     {
         sweep.rows.extend(best.rows.iter().cloned());
         sweep.forged = best.forged.clone().or(sweep.forged);
@@ -357,7 +373,8 @@ fn combined(schedule: &Schedule<'_>, counted: &dyn Fn(&Track) -> bool) -> Assess
 /// The verdict rests on the default sizes that have at least their default phases. Another level
 /// counts unless it leaves more undecided.
 fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
-    let Schedule { batch, tracks, violations, .. } = schedule;
+    let Schedule { batch, violations, .. } = schedule;
+    let tracks = schedule.full_tracks();
     let is_core = |track: &Track| track.is_default && track.ladder.has_base();
     let cause = |track: &Track| match (&track.too_large, end) {
         (Some(error), _) => Cause::TooLarge(error.clone()),
@@ -397,12 +414,11 @@ fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
         }
     }
     let mut sweep = Sweep { notes, ..gathered(schedule, &|track| !uncounted.contains(&track.n)) };
-    // A run of a size that is not counted still answers `#[sometimes]`.
+    // A run of a track that is not counted still answers `#[sometimes]`.
     if let Some(first) = sweep.rows.first_mut() {
-        gathered(schedule, &|track| uncounted.contains(&track.n))
-            .rows
-            .iter()
-            .for_each(|row| first.sightings.merge(&row.sightings));
+        let is_uncounted = |track: &&Track| !track.is_full() || uncounted.contains(&track.n);
+        let levels = schedule.tracks.iter().filter(is_uncounted).flat_map(|track| &track.best);
+        levels.flat_map(|level| &level.rows).for_each(|row| first.sightings.merge(&row.sightings));
     }
     if end == End::Violation {
         sweep.ended_early = missing.is_some();

@@ -83,7 +83,7 @@ impl Adversary {
     }
 
     /// A subset of `mask`: mostly one that is just a quorum or just not.
-    fn set(&self, mask: u64, random: &mut Random) -> u64 {
+    pub(super) fn set(&self, mask: u64, random: &mut Random) -> u64 {
         let size =
             if random.one_in(3) { random.below(self.n + 1) } else { *random.pick(&self.quorums) };
         random.subset(mask, size)

@@ -3,7 +3,7 @@
 //! Example: under no-split, a move in which p0 hears {p0} and p1 hears {p1} is excluded.
 
 use crate::joint::{Numbered, Trouble};
-use crate::step::{Situation, Stepper, StuckAt, Viewed};
+use crate::step::{Draw, Situation, Stepper, StuckAt, Viewed};
 use heardof_core::Pid;
 
 /// What the adversary chooses in a round. A move can be tried in any state, so that a run can be
@@ -98,6 +98,22 @@ pub(super) fn take(
     }
     // A stuck process counts only in a round that the rule admits.
     stuck.map_or(Ok(Some(next)), Err)
+}
+
+/// The next local states of `p` if it hears `mask` as it was sent, in the order of its ties and
+/// choices. There are none if `update` is stuck.
+pub(super) fn unforged_runs(
+    stepper: &mut Stepper<'_>,
+    s: &Situation,
+    p: usize,
+    local: u32,
+    mask: u64,
+    draw: Draw,
+) -> Vec<u32> {
+    let sent = s.incoming[p].iter().copied().enumerate();
+    let heard: Vec<_> = sent.filter(|(q, message)| mask >> q & 1 == 1 && *message != 0).collect();
+    let runs = stepper.runs(Pid::new(p), s, local, &heard, draw);
+    runs.map_or(vec![], |(runs, _)| runs.into_iter().map(|(local, _)| local).collect())
 }
 
 /// Whether the acts satisfy the parts of the rule that relate processes to each other.

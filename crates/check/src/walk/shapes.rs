@@ -26,6 +26,8 @@ pub(super) struct Shapes {
     cells: Vec<Cell>,
     /// For each local state and each of its fields: a hash of the value, and its outline.
     fields: FastMap<u32, Vec<(u64, u64)>>,
+    /// A later state never replaces an earlier one. Long walks would leave only late states.
+    keeps_earliest: bool,
 }
 
 /// The states of one shape.
@@ -38,6 +40,10 @@ struct Cell {
 }
 
 impl Shapes {
+    pub(super) fn new(keeps_earliest: bool) -> Shapes {
+        Shapes { keeps_earliest, ..Shapes::default() }
+    }
+
     /// Records state number `state`, which is `depth` rounds from the start.
     pub(super) fn add(
         &mut self,
@@ -53,6 +59,9 @@ impl Shapes {
             None => self.cells.push(Cell { state, depth, visits: 0 }),
             Some(cell) => {
                 cell.visits = cell.visits.saturating_add(1);
+                if self.keeps_earliest && depth > cell.depth {
+                    return;
+                }
                 // An early state leaves more rounds to the walks from it.
                 if depth < cell.depth || random.one_in(if depth == cell.depth { 2 } else { 16 }) {
                     (cell.state, cell.depth) = (state, depth);
@@ -96,6 +105,13 @@ impl Shapes {
         // A sum does not depend on the order of the processes.
         (0..n).map(of_process).fold((round % stepper.rounds) as u64, u64::wrapping_add)
     }
+}
+
+/// The processes whose flags, variants and lengths are those of `p`, as a mask. They probably have
+/// the same role.
+pub(super) fn alike(stepper: &Stepper<'_>, row: &[u32], p: usize) -> u64 {
+    let of = |q: usize| outline(stepper.locals.value(stepper.now(row[q])));
+    (0..stepper.set.n).filter(|q| of(*q) == of(p)).map(|q| 1 << q).sum()
 }
 
 fn fields(state: &Datum) -> Vec<(u64, u64)> {

@@ -8,7 +8,7 @@ use crate::args;
 use heardof_check::run::search::{DEFAULT_BUDGET, End, Event};
 use heardof_check::{CheckError, Monitor, Options, Search, Searched};
 use heardof_core::machine::Machine;
-use heardof_explorer::report::{finished_text, progress_text, walking_text};
+use heardof_explorer::report::{finished_safety_text, finished_text, progress_text, walking_text};
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -35,6 +35,9 @@ pub fn run(
     let on_event = |event: Event| match event {
         Event::Finished { scope, states, spent, .. } if spent > QUIET && !args.json => {
             bar.suspend(|| eprintln!("{}", finished_text(name, &scope, states)));
+        }
+        Event::FinishedSafety { scope, states, spent, .. } if spent > QUIET && !args.json => {
+            bar.suspend(|| eprintln!("{}", finished_safety_text(name, &scope, states)));
         }
         Event::Walking { n, phases, .. } => bar.set_message(walking_text(name, n, phases)),
         _ => {}
@@ -67,5 +70,11 @@ pub fn to_json(searched: &Searched) -> Value {
         .iter()
         .map(|walked| json!({ "n": walked.n, "runs": walked.runs, "phases": walked.phases }))
         .collect();
-    json!({ "end": end, "work_seconds": searched.spent.as_secs_f64(), "walks": walks })
+    json!({
+        "end": end,
+        "work_seconds": searched.spent.as_secs_f64(),
+        "safety_bounds": super::bounds::to_json(&searched.safety),
+        "walks": walks,
+        "deviating_states": searched.deviating_states,
+    })
 }

@@ -6,7 +6,7 @@ use crate::Verdict;
 use crate::page::grouped;
 use heardof_check::cuts::Cuts;
 use heardof_check::run::search::Origin;
-use heardof_check::scope::counted;
+use heardof_check::scope::{Scope, counted};
 use heardof_check::{Assessment, InductionReport, Report, Searched};
 
 pub fn summary(
@@ -21,7 +21,8 @@ pub fn summary(
     };
     let is_walk = searched.is_some_and(|searched| searched.origin == Origin::Walk);
     let run = assessment.report.violations.first().map(|violation| &violation.run);
-    // The bounds of a violation that the finished sizes do not contain.
+    // The bounds of a violation that the finished sizes do not contain. A walk may have other
+    // parameters than they had.
     let rounds = |n: usize| {
         assessment
             .report
@@ -31,7 +32,9 @@ pub fn summary(
             .map(|row| row.rounds.unwrap_or(usize::MAX))
     };
     let beyond = run
-        .filter(|run| rounds(run.n).all(|rounds| searched.is_some() && rounds < run.rounds.len()))
+        .filter(|run| {
+            is_walk || rounds(run.n).all(|rounds| searched.is_some() && rounds < run.rounds.len())
+        })
         .map(|run| {
             format!(
                 " with n = {} in {}{}",
@@ -40,13 +43,13 @@ pub fn summary(
                 if is_walk { " of a random walk" } else { "" }
             )
         });
-    let walks = searched
-        .filter(|_| run.is_none())
-        .and_then(walks_text)
-        .map_or(String::new(), |walks| format!("; not exhaustive: {walks}"));
+    let further = searched.filter(|_| run.is_none()).map_or(String::new(), |searched| {
+        let parts = [safety_text(&searched.safety), samples_text(searched)];
+        parts.into_iter().flatten().map(|part| format!("; {part}")).collect()
+    });
     match beyond {
         Some(beyond) => format!("{said}{beyond}; before that, {}", checked(verdict, assessment)),
-        None => format!("{said}, {}{walks}", checked(verdict, assessment)),
+        None => format!("{said}, {}{further}", checked(verdict, assessment)),
     }
 }
 
@@ -63,6 +66,27 @@ pub fn induction_summary(verdict: Verdict, assessment: &Assessment<InductionRepo
 fn checked<R>(verdict: Verdict, assessment: &Assessment<R>) -> String {
     let cuts = if verdict == Verdict::Violated { &Cuts::default() } else { &assessment.cuts };
     cuts.describe(&assessment.scope)
+}
+
+/// `safety alone is exhaustive for n = 3 with 1 value and 6 phases`; `None` without such bounds.
+fn safety_text(scopes: &[Scope]) -> Option<String> {
+    let bounds: Vec<String> = scopes.iter().map(safety_bounds).collect();
+    (!bounds.is_empty()).then(|| format!("safety alone is exhaustive for {}", bounds.join(", ")))
+}
+
+/// `n = 3 with 1 value and 6 phases`
+pub(super) fn safety_bounds(scope: &Scope) -> String {
+    let depth = scope.phases.map_or("all rounds".into(), |phases| counted(phases, "phase"));
+    format!("n = {} with {} and {depth}", scope.n, counted(scope.values, "value"))
+}
+
+/// What a search has sampled; `None` if nothing.
+fn samples_text(searched: &Searched) -> Option<String> {
+    let states = searched.deviating_states;
+    let deviating = (states > 0)
+        .then(|| format!("{} states of runs with few deviations", grouped(states.into())));
+    let parts: Vec<String> = walks_text(searched).into_iter().chain(deviating).collect();
+    (!parts.is_empty()).then(|| format!("not exhaustive: {}", parts.join(", ")))
 }
 
 /// `12 000 random walks up to n = 7 and 16 phases`; `None` if there was none.

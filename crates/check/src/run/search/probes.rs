@@ -9,7 +9,7 @@
 use super::ladder::Depth;
 use super::level::level;
 use super::schedule::Schedule;
-use super::{End, MAX_ADDED_N, Origin, Search, gathered, new_schedule};
+use super::{End, MAX_ADDED_N, Origin, Search, Strategies, gathered};
 use crate::cuts::{Beyond, Probe};
 use crate::domain::{self, MAX_ADDED_VALUES, Widened};
 use crate::options::{Options, Values, open_fields};
@@ -21,8 +21,11 @@ use crate::work::PER_SECOND;
 use heardof_core::Sort;
 use heardof_core::ir::schedule::given_sort;
 
-/// The probes of a search get this part of its budget in addition.
+/// The probes of a search get this part of its budget, and so do the groups of its constants.
 const BUDGET_PART: u64 = 10;
+
+/// If messages are tailored, the probe without them gets this part of the budget.
+const DEPTH_PART: u64 = 2;
 
 /// The most values that a search deepens to.
 const MAX_PROBED_VALUES: usize = 5;
@@ -66,16 +69,23 @@ pub(in crate::run) fn after_check(batch: Batch<'_>, monitor: Monitor<'_>, sweep:
     sweep.probes.extend(probe(batch, Beyond::Parameters, &finished));
 }
 
-/// The search for a verdict. If messages are tailored, it leaves time for [`Beyond::Depth`].
+/// The search for a verdict. It leaves a part of the budget to the probes.
 pub(super) fn main_search<'a>(batch: Batch<'_>, search: Search<'a>) -> Search<'a> {
-    Search { work: if batch.facts.tailors { search.work / 2 } else { search.work }, ..search }
+    let kinds = kinds(batch, search);
+    let parts = u64::from(!kinds.is_empty()) + u64::from(kinds.contains(&Beyond::SomeConstants));
+    let depth = if batch.facts.tailors { search.work / DEPTH_PART } else { 0 };
+    let for_probes = search.work / BUDGET_PART * parts + depth;
+    Search {
+        work: search.work - if search.max_phases.is_none() { for_probes } else { 0 },
+        ..search
+    }
 }
 
 /// Repeats a search that has ended without a violation: with larger parameters, with constants, and
 /// with more and more values. `work` is the caller's budget. Returns the probes and their work.
 /// Violations are added to `main`.
 pub(super) fn after_search(main: &mut Schedule<'_>, end: End, work: u64) -> (Vec<Probe>, u64) {
-    let mut pending = kinds(main);
+    let mut pending = kinds(main.batch, main.search);
     let budget = work / BUDGET_PART;
     let mut spent = 0;
     let mut probes = vec![];
@@ -88,13 +98,14 @@ pub(super) fn after_search(main: &mut Schedule<'_>, end: End, work: u64) -> (Vec
         }
     }
 
-    if kinds(main).contains(&Beyond::SomeConstants) {
+    if kinds(main.batch, main.search).contains(&Beyond::SomeConstants) {
         spent += repeat_for_groups(main, budget, &mut probes);
     }
 
     // Tailored messages make a step many times dearer, and many deep bugs need none.
     if main.batch.facts.tailors && end == End::Budget {
-        spent += repeat(main, main.batch.facts.clone(), Beyond::Depth, work, &mut probes);
+        let share = work / DEPTH_PART;
+        spent += repeat(main, main.batch.facts.clone(), Beyond::Depth, share, &mut probes);
     }
     (probes, spent)
 }
@@ -156,14 +167,19 @@ fn repeat(
         Beyond::Depth => facts.tailors = false,
     }
     let batch = Batch { facts: &facts, options: &options, ..main.batch };
-    let search = Search { work, on_event: &|_| {}, is_probe: true, ..main.search };
+    let strategies =
+        if beyond == Beyond::Depth { main.search.strategies } else { Strategies::LevelsAndWalks };
+    let search = Search { work, on_event: &|_| {}, is_probe: true, strategies, ..main.search };
 
-    let Ok(mut schedule) = new_schedule(batch, main.monitor, search) else { return 0 };
+    let Ok(mut schedule) = Schedule::new(batch, main.monitor, search) else { return 0 };
     // After an error, the finished levels and their violations are still valid.
     _ = schedule.run(&|_| false);
     if !schedule.violations.is_empty() {
         main.violations.clone_from(&schedule.violations);
-        main.origin = if schedule.origin == Origin::Walk { Origin::Walk } else { Origin::Search };
+        main.origin = match schedule.origin {
+            sampled @ (Origin::Walk | Origin::Deviations) => sampled,
+            _ => Origin::Search,
+        };
     } else {
         probes.extend(probe(batch, beyond, &gathered(&schedule, &|_| true).rows));
     }
@@ -171,16 +187,16 @@ fn repeat(
 }
 
 /// The probes that apply to a search, the last one first.
-fn kinds(main: &Schedule<'_>) -> Vec<Beyond> {
-    let Batch { machine, facts, options, .. } = main.batch;
+fn kinds(batch: Batch<'_>, search: Search<'_>) -> Vec<Beyond> {
+    let Batch { machine, facts, options, .. } = batch;
     let a = machine.algorithm();
-    let given = given_values(main.batch);
+    let given = given_values(batch);
     let forged = a.rounds.iter().map(|round| &round.message).filter(|_| a.faults.is_some());
     let open = open_fields(given_sort(a), &options.parameters);
 
     let mut kinds = vec![];
     if let (Values::Fixed(count @ ..MAX_PROBED_VALUES), false) =
-        (options.values, main.search.has_fixed_values)
+        (options.values, search.has_fixed_values)
     {
         if forged.chain([&given, &open]).any(domain::depends_on_values) {
             kinds.extend([count + 2, count + 1].map(Beyond::Values));
@@ -191,7 +207,7 @@ fn kinds(main: &Schedule<'_>) -> Vec<Beyond> {
             kinds.push(if has_all { Beyond::Constants } else { Beyond::SomeConstants });
         }
     }
-    kinds.extend(has_cut_parameters(main.batch).then_some(Beyond::Parameters));
+    kinds.extend(has_cut_parameters(batch).then_some(Beyond::Parameters));
     kinds
 }
 

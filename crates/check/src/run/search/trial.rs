@@ -6,8 +6,9 @@
 //! Example: a time-out that doubles while a process is missing overflows in the 64th round of one of
 //! the long runs.
 
+use super::schedule::Schedule;
 use super::walks::{Style, episode};
-use super::{MAX_ADDED_N, Search, new_schedule, search_batch};
+use super::{MAX_ADDED_N, Search, Strategies, search_batch};
 use crate::coordinators::scheduled_machine;
 use crate::domain::Widened;
 use crate::options::{CheckError, Options, Values};
@@ -102,6 +103,10 @@ impl Trial {
 
 impl Tried {
     fn search(&mut self, batch: Batch<'_>, search: Search<'_>) -> Result<(), CheckError> {
+        // The probes are extra work, and with tailored messages the largest part. The long runs of a
+        // trial take the place of the deep strategies.
+        let work = search.work / 10 * if batch.facts.tailors { 16 } else { 11 };
+        let search = Search { work, strategies: Strategies::LevelsAndWalks, ..search };
         let assessment = search_batch(batch, search, Monitor::default())?.assessment;
         self.exhausted = assessment.scope.iter().map(|scope| scope.n).collect();
         self.violations = assessment.report.violations;
@@ -128,9 +133,14 @@ impl Tried {
         facts.constants = constants.extremes().into();
         let options = &Options { liveness: false, ..batch.options.clone() };
         let batch = Batch { facts: &facts, options, ..batch };
-        let search = Search { max_phases: Some(EXTREME_PHASES), is_probe: true, ..search };
+        let search = Search {
+            max_phases: Some(EXTREME_PHASES),
+            is_probe: true,
+            strategies: Strategies::Levels,
+            ..search
+        };
 
-        let mut schedule = match new_schedule(batch, Monitor::default(), search) {
+        let mut schedule = match Schedule::new(batch, Monitor::default(), search) {
             // The constraint admits no extreme parameters.
             Err(CheckError::NoParameters { .. }) => return Ok(()),
             other => other?,

@@ -4,25 +4,39 @@
 //! Example: an episode of Tendermint walks with n = 7, f = 2, p1 and p4 Byzantine, for at most
 //! three phases.
 
+use super::level::foldable;
+use super::weights;
 use crate::explore::Halt;
 use crate::limits::Signals;
 use crate::options::{CheckError, Options};
 use crate::quorums::boundaries;
 use crate::run::batch::{Batch, Worker};
 use crate::run::cases::{Size, admissible, input_values, systems};
+use crate::run::period::folded_facts;
 use crate::run::shown::show_found;
 use crate::run::{Violation, too_large};
-use crate::walk::{Random, Regime, Walker, inputs};
-use crate::work::{Meter, Metered};
+use crate::walk::{Prices, Random, Regime, Walker, inputs};
+use crate::work::{Meter, Metered, PER_SECOND};
 use heardof_core::Pid;
 use heardof_core::ir::schedule;
 
-/// How many inputs are drawn for one long run.
+/// So many inputs are drawn before a system counts as one without runs.
 const MAX_DRAWS: usize = 32;
+
+/// The work for preparing the stepper and the judge of a system.
+const WORK_PER_SYSTEM: u64 = PER_SECOND / 5_000;
+
+/// The work for listing one value of the parameters, or one choice of faulty processes.
+const WORK_PER_CANDIDATE: u64 = 3_000;
+
+/// Runs with few deviations get so many times the phases if states need no round number. Then a
+/// further phase adds only the states that are really new.
+const TIMELESS_FACTOR: usize = 4;
 
 /// What an episode did.
 #[derive(Default)]
 pub(super) struct Episode {
+    /// Its runs; with [`Style::Deviating`], its states.
     pub(super) walks: u64,
     /// The rounds of its longest run.
     pub(super) depth: usize,
@@ -31,12 +45,18 @@ pub(super) struct Episode {
 }
 
 /// Which runs an episode takes.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Style {
     /// Many short ones, which continue each other from rare states.
     Branching,
+    /// The same with other numbers in the parameters.
+    Weighted,
+    /// The same with long stretches in which the adversary keeps its behaviour.
+    Steady,
     /// One long one.
     Enduring(Regime),
+    /// Those with the fewest deviations from a fault-free run.
+    Deviating(Prices),
 }
 
 /// Walks with `n` processes for at most `phases`, and spends about `quota`. `None`: this size has
@@ -49,14 +69,47 @@ pub(super) fn episode(
     style: Style,
     random: &mut Random,
 ) -> Result<Option<Episode>, CheckError> {
+    let is_deviating = matches!(style, Style::Deviating(_));
+    // Long runs repeat the same steps, which are cached only if their round numbers are equal.
+    let is_long = is_deviating || matches!(style, Style::Steady);
+    let period = is_long.then(|| foldable(batch, n)).flatten();
+    let folded = period.map(|period| folded_facts(batch.facts, period));
+    let facts = folded.as_ref().unwrap_or(batch.facts);
+    let batch = Batch { facts, period: period.unwrap_or(batch.period), ..batch };
+    let phases = if is_deviating && !facts.uses_round { TIMELESS_FACTOR * phases } else { phases };
+
+    // An `#[initial]` function may exclude some parameters or faulty processes.
+    let mut work = 0;
+    loop {
+        let Some(episode) = in_one_system(batch, n, phases, quota - work, style, random)? else {
+            return Ok(None);
+        };
+        work += episode.work;
+
+        let is_done = episode.walks > 0 || !episode.violations.is_empty() || work >= quota;
+        if is_done || matches!(style, Style::Enduring(_)) || batch.signals.stopped() {
+            return Ok(Some(Episode { work, ..episode }));
+        }
+    }
+}
+
+fn in_one_system(
+    batch: Batch<'_>,
+    n: usize,
+    phases: usize,
+    quota: u64,
+    style: Style,
+    random: &mut Random,
+) -> Result<Option<Episode>, CheckError> {
     // The limit only ends a single round that is too large. Shrinking may exceed the quota.
-    let meter = Meter::new(quota.saturating_mul(2).saturating_add(crate::work::PER_SECOND));
+    let meter = Meter::new(quota.saturating_mul(2).saturating_add(PER_SECOND));
     let machine = &Metered::new(batch.machine, batch.text, n, &meter);
     let (a, metered) = (
         batch.machine.algorithm(),
         Batch { machine, signals: Signals { meter: Some(&meter), ..batch.signals }, ..batch },
     );
-    let Some(size) = system(metered, n, phases, random)? else { return Ok(None) };
+    let Some(size) = system(metered, n, phases, style, random)? else { return Ok(None) };
+    meter.spend(WORK_PER_SYSTEM);
     let values = match input_values(batch.machine, batch.facts, &size.bounds) {
         Err(CheckError::TooLarge { .. }) => return Ok(None),
         other => other?,
@@ -69,18 +122,28 @@ pub(super) fn episode(
         quorums.clone(),
         batch.options.goals_only,
     );
-    // Some bugs need rare inputs, and others many walks from the same inputs.
-    let share = if values.len() == 1 { quota } else { quota >> random.below(9) };
+    walker.has_steady_walks = matches!(style, Style::Steady);
+
+    // Some bugs need rare inputs, and others many runs from the same inputs.
+    let halvings = if matches!(style, Style::Deviating(_) | Style::Steady) { 4 } else { 9 };
+    let share = if values.len() == 1 { quota } else { quota >> random.below(halvings) };
     let mut found = Ok(None);
     let mut draws = 0;
     while meter.spent() < quota && matches!(found, Ok(None)) {
         draws += 1;
         let inputs = inputs(&values, n, size.fault.byzantine, &quorums, random);
+        let until = quota.min(meter.spent() + share);
         found = match style {
-            Style::Branching => walker.explore(&inputs, random, quota.min(meter.spent() + share)),
             // Inputs that violate an `#[initial]` have no run.
-            Style::Enduring(_) if walker.walks > 0 || draws > MAX_DRAWS => break,
+            _ if walker.walks == 0 && draws > MAX_DRAWS => break,
+            Style::Enduring(_) if walker.walks > 0 => break,
             Style::Enduring(regime) => walker.endure(&inputs, regime, random, quota),
+            // The same inputs would give the same runs.
+            Style::Deviating(_) if draws > 1 && values.len() == 1 => break,
+            Style::Deviating(prices) => walker.deviate(&inputs, prices, until),
+            Style::Branching | Style::Weighted | Style::Steady => {
+                walker.explore(&inputs, random, until)
+            }
         };
     }
     let mut episode = Episode {
@@ -116,6 +179,7 @@ fn system(
     batch: Batch<'_>,
     n: usize,
     phases: usize,
+    style: Style,
     random: &mut Random,
 ) -> Result<Option<Size>, CheckError> {
     for phases in std::iter::successors(Some(phases), |phases| Some(phases * 2 / 3))
@@ -123,7 +187,11 @@ fn system(
     {
         let options = &Options { phases: Some(phases), ..batch.options.clone() };
         let drawn = admissible(batch.machine, batch.facts, options, n).and_then(|all| {
+            batch.signals.spend(WORK_PER_CANDIDATE * all.len() as u64);
             let Some(mut parameters) = late_one(all, random) else { return Ok(vec![]) };
+            if matches!(style, Style::Weighted) {
+                parameters = weights::varied(batch, &parameters, n, random).unwrap_or(parameters);
+            }
             if schedule::is_scheduled(batch.machine.algorithm()) {
                 parameters = schedule::with_schedule(
                     schedule::given(&parameters),
@@ -133,7 +201,10 @@ fn system(
             systems(batch.machine, batch.facts, options, n, &parameters)
         });
         match drawn {
-            Ok(all) => return Ok(late_one(all, random)),
+            Ok(all) => {
+                batch.signals.spend(WORK_PER_CANDIDATE * all.len() as u64);
+                return Ok(late_one(all, random));
+            }
             Err(CheckError::TooLarge { .. }) => {}
             Err(error) => return Err(error),
         }

@@ -1,0 +1,125 @@
+//! Divides the budget of a search between three kinds of jobs, which run side by side.
+//!
+//! Each lane has a clock: its work, divided by its pace. Results are recorded in the order of these
+//! clocks, so the order does not depend on the threads.
+//!
+//! Example: Raft spends up to about half of its budget on the safety of n = 3, a sixth on the other
+//! levels, and the rest on walks. What the first lane cannot use goes to the others.
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Lane {
+    /// The levels that the deep lane does not take, cheapest first.
+    Broad,
+    /// The levels of the deep track.
+    Deep,
+    /// Walks, and runs with few deviations.
+    Samples,
+}
+
+/// The percentages of the budget for the deep lane: while it is shallow, and from [`MANY_PHASES`].
+const DEEP_PERCENT: (u64, u64) = (55, 25);
+const MANY_PHASES: usize = 6;
+
+/// The least percentage for the broad lane.
+const BROAD_PERCENT: u64 = 15;
+
+/// The percentage up to which the broad lane takes over what the deep lane leaves.
+const EXHAUSTIVE_PERCENT: u64 = 60;
+
+/// The work of each lane.
+pub(super) struct Lanes {
+    budget: u64,
+    spent: [u64; 3],
+    /// The most that the unrecorded jobs may take.
+    reserved: [u64; 3],
+    /// The most that the deep lane may spend; `None` if it has no level to run.
+    deep_limit: Option<u64>,
+}
+
+impl Lanes {
+    pub(super) fn new(budget: u64) -> Lanes {
+        Lanes { budget, spent: [0; 3], reserved: [0; 3], deep_limit: None }
+    }
+
+    pub(super) fn spent(&self) -> u64 {
+        self.spent.iter().sum()
+    }
+
+    pub(super) fn spent_by(&self, lane: Lane) -> u64 {
+        self.spent[lane as usize]
+    }
+
+    /// Lowers the budget to what is spent and `work` more.
+    pub(super) fn end_after(&mut self, work: u64) {
+        self.budget = self.budget.min(self.spent() + work);
+    }
+
+    /// Keeps a share for the deep track, which has finished so many phases; `None` releases it.
+    pub(super) fn set_deep(&mut self, phases: Option<usize>) {
+        let percent = |phases| if phases < MANY_PHASES { DEEP_PERCENT.0 } else { DEEP_PERCENT.1 };
+        self.deep_limit = phases.map(|phases| self.part(percent(phases)));
+    }
+
+    /// The most work for a further job of `lane`.
+    pub(super) fn available(&self, lane: Lane) -> u64 {
+        let deep = self.taken(Lane::Deep).max(self.deep_limit.unwrap_or(0));
+        let broad_limit =
+            self.part(EXHAUSTIVE_PERCENT).saturating_sub(deep).max(self.part(BROAD_PERCENT));
+        let limit = match lane {
+            Lane::Deep => deep,
+            Lane::Broad => broad_limit,
+            // The share of the broad lane is free once no level is running or planned.
+            Lane::Samples if self.reserved[..Lane::Samples as usize] == [0, 0] => self.budget,
+            Lane::Samples => self.budget.saturating_sub(deep + broad_limit),
+        };
+
+        let taken: u64 = self.spent.iter().chain(&self.reserved).sum();
+        limit.saturating_sub(self.taken(lane)).min(self.budget.saturating_sub(taken))
+    }
+
+    /// Reserves `cap` for a job, and returns the time on the lane's clock at which it should end.
+    pub(super) fn start(&mut self, lane: Lane, estimate: u64, cap: u64) -> u64 {
+        let pace = if lane == Lane::Deep { 2 } else { 1 };
+        let due = (self.taken(lane) + estimate) / pace;
+        self.reserved[lane as usize] += cap;
+        due
+    }
+
+    /// Replaces the reservation of a job by its cost.
+    pub(super) fn finish(&mut self, lane: Lane, cap: u64, cost: u64) {
+        self.reserved[lane as usize] -= cap;
+        self.spent[lane as usize] += cost;
+    }
+
+    fn taken(&self, lane: Lane) -> u64 {
+        self.spent[lane as usize] + self.reserved[lane as usize]
+    }
+
+    fn part(&self, percent: u64) -> u64 {
+        self.budget / 100 * percent
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_a_lane_leaves_goes_to_the_others() {
+        let mut lanes = Lanes::new(100);
+        let available =
+            |lanes: &Lanes| [Lane::Deep, Lane::Broad, Lane::Samples].map(|k| lanes.available(k));
+
+        lanes.set_deep(Some(3));
+        lanes.start(Lane::Deep, 5, 20);
+        assert_eq!(available(&lanes), [35, 15, 30]);
+
+        lanes.finish(Lane::Deep, 20, 10);
+        lanes.set_deep(None);
+        lanes.start(Lane::Broad, 1, 7);
+        assert_eq!(available(&lanes), [0, 43, 40]);
+
+        lanes.finish(Lane::Broad, 7, 5);
+        assert_eq!(lanes.available(Lane::Samples), 85);
+    }
+}

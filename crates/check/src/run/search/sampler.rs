@@ -1,0 +1,164 @@
+//! Plans the parts of a search that are not exhaustive: which style and size come next, for how
+//! many phases and how much work.
+//!
+//! Example: for Raft, the order may be branching walks with n = 3, runs with few lost messages with
+//! n = 3, branching walks with n = 4, and steady walks with n = 3.
+
+use super::track::Track;
+use super::walks::{Episode, Style};
+use super::{Search, Strategies, Walked, weights};
+use crate::quorums::tightest;
+use crate::run::batch::Batch;
+use crate::walk::{Prices, Random};
+use crate::work::PER_SECOND;
+use std::ops::RangeInclusive;
+
+/// The least and the most work of an episode of walks.
+pub(super) const MIN_QUOTA: u64 = PER_SECOND / 100;
+const MAX_QUOTA: u64 = PER_SECOND / 2;
+
+/// The most work for one value of the weights.
+const MAX_WEIGHTED_QUOTA: u64 = PER_SECOND / 50;
+
+/// The phases of steady walks, unless the constants of the algorithm suggest others.
+const STEADY_PHASES: [usize; 8] = [8, 8, 16, 16, 16, 32, 64, 300];
+
+/// The ticks of a timeout that short walks rarely reach, and that long ones can.
+const LONG_TIMEOUTS: RangeInclusive<i128> = 8..=1_000;
+
+/// An episode that has not been run.
+#[derive(Clone, Copy)]
+pub(super) struct Sample {
+    pub(super) n: usize,
+    pub(super) phases: usize,
+    pub(super) quota: u64,
+    pub(super) style: Style,
+    pub(super) seed: u64,
+}
+
+/// A style at one size.
+struct Site {
+    n: usize,
+    style: Style,
+    /// Its relative share of the work.
+    weight: u64,
+    /// The work of its episodes so far, including the quotas of those that are planned.
+    planned: u64,
+}
+
+pub(super) struct Sampler {
+    sites: Vec<Site>,
+    /// The rounds of a phase.
+    rounds: usize,
+    /// The numbers of ticks after which something may expire.
+    timeouts: Vec<usize>,
+    pub(super) random: Random,
+    /// The walks of each size, sorted by size.
+    pub(super) walked: Vec<Walked>,
+    /// The states of all runs with few deviations.
+    pub(super) deviating_states: u64,
+}
+
+impl Sampler {
+    pub(super) fn new(batch: Batch<'_>, search: Search<'_>, tracks: &[Track]) -> Sampler {
+        let sizes = || tracks.iter().filter(|track| track.is_full()).map(|track| track.n);
+        let deep = tracks.iter().find(|track| track.is_deep).map(|track| track.n);
+        let tight = tightest(batch.machine);
+        let weighted = weights::importance(batch);
+        let timeouts = batch.facts.constants.quotients(&LONG_TIMEOUTS);
+
+        let mut sites = vec![];
+        for n in sizes().filter(|_| search.strategies != Strategies::Levels) {
+            let mut add = |style, weight| sites.push(Site { n, style, weight, planned: 0 });
+            // Most deep bugs show with three to five processes.
+            let usual = match n {
+                1 | 2 => 1,
+                3..=5 => 8,
+                _ if Some(n) == tight => 8,
+                _ => 3,
+            };
+            let Some(deep) = deep else {
+                add(Style::Branching, usual);
+                continue;
+            };
+
+            let focus = match n.checked_sub(deep) {
+                Some(0) => 16,
+                Some(1) => 3,
+                Some(2) => 1,
+                _ => 0,
+            };
+            add(Style::Branching, 3 * (usual + focus));
+            add(Style::Steady, 2 + focus * if timeouts.is_empty() { 2 } else { 8 });
+            add(Style::Weighted, weighted * focus.min(8));
+            Prices::ALL.into_iter().for_each(|prices| add(Style::Deviating(prices), 2 * focus));
+        }
+        sites.retain(|site| site.weight > 0);
+
+        let walked = sizes().map(|n| Walked { n, runs: 0, phases: 0 }).collect();
+        let rounds = batch.machine.algorithm().rounds.len();
+        Sampler { sites, rounds, timeouts, random: Random::new(0), walked, deviating_states: 0 }
+    }
+
+    /// The next episode, unless too little work is `available` or no size can have a violation.
+    pub(super) fn next(&mut self, tracks: &[Track], available: u64) -> Option<Sample> {
+        let of_size = |n| tracks.iter().filter(move |track| track.n == n);
+        let is_open = |n| !of_size(n).any(|track| track.is_full() && track.ladder.is_closed());
+        let open = self.sites.iter_mut().filter(|site| available >= MIN_QUOTA && is_open(site.n));
+        let site = open.min_by_key(|site| (site.planned + site.quota() / 2) / site.weight)?;
+
+        let quota = site.quota().min(available);
+        site.planned += quota;
+
+        let exhausted = of_size(site.n).find(|track| track.is_full())?.ladder.phases();
+        let long = 2 * site.n + 2;
+        let phases = match (site.style, self.random.below(10)) {
+            (Style::Steady, k @ 2..) if !self.timeouts.is_empty() => {
+                // A clock ticks in each round or in each phase, and a run may need several timeouts.
+                let ticks = *self.random.pick(&self.timeouts);
+                let phases = if k % 2 == 0 { ticks.div_ceil(self.rounds) } else { ticks };
+                long + phases * if k < 8 { 5 } else { 12 } / 4
+            }
+            (Style::Steady, _) => exhausted + self.random.pick(&STEADY_PHASES),
+            // Exhaustive levels have not seen these parameters.
+            (Style::Weighted, k) => [1, 2, 2, 3, long][k / 2],
+            (Style::Deviating(_), k) => exhausted + [long / 2, long][k % 2],
+            (_, 0..=4) => exhausted + 1 + self.random.below(3),
+            (_, 5..=8) => exhausted + long,
+            _ => exhausted + 8 * long,
+        };
+        Some(Sample { n: site.n, phases, quota, style: site.style, seed: self.seed() })
+    }
+
+    pub(super) fn seed(&mut self) -> u64 {
+        self.random.below(u32::MAX as usize) as u64
+    }
+
+    pub(super) fn record(&mut self, sample: Sample, episode: &Episode) {
+        // A single round or run may exceed the quota by far.
+        let is_its = |site: &&mut Site| site.n == sample.n && site.style == sample.style;
+        if let Some(site) = self.sites.iter_mut().find(is_its) {
+            site.planned += episode.work.saturating_sub(sample.quota);
+        }
+
+        if let Style::Deviating(_) = sample.style {
+            self.deviating_states += episode.walks;
+        } else if let Some(walked) = self.walked.iter_mut().find(|walked| walked.n == sample.n) {
+            walked.runs += episode.walks;
+            walked.phases = walked.phases.max(episode.depth.div_ceil(self.rounds));
+        }
+    }
+}
+
+impl Site {
+    /// The work for its next episode.
+    fn quota(&self) -> u64 {
+        match self.style {
+            // A longer episode repeats a shorter one, so the quota grows fast.
+            Style::Deviating(_) => self.planned.saturating_mul(4).max(2 * MIN_QUOTA),
+            Style::Weighted => (self.planned / 8).clamp(MIN_QUOTA, MAX_WEIGHTED_QUOTA),
+            Style::Steady => (self.planned / 16).clamp(2 * MIN_QUOTA, MAX_QUOTA),
+            Style::Branching | Style::Enduring(_) => (self.planned / 2).clamp(MIN_QUOTA, MAX_QUOTA),
+        }
+    }
+}
