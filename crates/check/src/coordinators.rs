@@ -60,8 +60,9 @@ pub(crate) fn schedules(
     if !schedule::is_scheduled(a) || !facts.uses_coordinator {
         return Ok(vec![parameters.clone()]);
     }
-    let (given, mut distinguished) =
-        (schedule::given(parameters), vec![!facts.renames_configurations(); n]);
+    let given = schedule::given(parameters);
+    let mut distinguished: Vec<bool> =
+        (0..n).map(|p| facts.never_renamed(n) >> p & 1 == 1).collect();
     named(given, &mut |p| {
         distinguished.iter_mut().skip(p.index()).take(1).for_each(|is| *is = true)
     });

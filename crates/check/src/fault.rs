@@ -77,7 +77,7 @@ pub fn faults(
             Ok(vec![with_byzantine(machine, facts, parameters, bounds, 0)?])
         }
         Faults::Byzantine { at_most } => {
-            let told = if facts.renames_configurations() { apart } else { (1 << n) - 1 };
+            let told = apart | facts.never_renamed(n);
             let free: Vec<usize> = (0..n).filter(|p| told >> p & 1 == 0).collect();
             let mut all = vec![Fault::default()];
             for named in subsets(told).filter(|set| set.count_ones() as usize <= at_most) {

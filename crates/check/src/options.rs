@@ -7,6 +7,7 @@ use crate::fault::possible;
 use crate::hash::FastMap;
 use crate::inputs::Inputs;
 use crate::limits::{self, MAX_PHASES, MAX_VALUES};
+use crate::predicate::set_of;
 use crate::text::{Facts, named};
 use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, SpecKind, schedule};
@@ -330,11 +331,11 @@ fn class(
     phases: usize,
 ) -> Result<(Vec<usize>, Datum), Stuck> {
     let alone = || Ok((vec![], d.clone()));
-    if !facts.renames_configurations() {
+    let mut names = Vec::from_iter(set_of(facts.never_renamed(n)).iter().copied());
+    if names.len() == n {
         return alone();
     }
-    // Names in the order of first occurrence, first as coordinators, then in the parameters.
-    let mut names: Vec<Pid> = vec![];
+    // Further names in the order of their occurrence as coordinators, then in the parameters.
     let mut leaders = vec![];
     let number = |p: Pid, names: &mut Vec<Pid>| {
         names.iter().position(|q| *q == p).unwrap_or_else(|| {

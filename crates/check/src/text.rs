@@ -45,6 +45,15 @@ impl From<&str> for Asymmetry {
     }
 }
 
+/// What restricts the renaming under [`Asymmetry::StoredIds`].
+#[derive(Clone, Copy, Default, Debug)]
+struct RenamingLimits {
+    /// The processes that a constant names, as in `Pid::new(0)`, as a mask.
+    constants: u64,
+    /// Termination may be decided in phases after the explored ones, which other processes lead.
+    has_later_leaders: bool,
+}
+
 /// The facts.
 #[derive(Clone, Debug)]
 pub struct Facts {
@@ -58,8 +67,7 @@ pub struct Facts {
     pub uses_kernel: bool,
     /// Unless it is `None`, the key of a cache must contain the id of each process.
     pub asymmetric: Option<Asymmetry>,
-    /// Termination may be decided in phases after the explored ones, which other processes lead.
-    has_later_leaders: bool,
+    renaming: RenamingLimits,
     /// No specification function looks at the first and the current state of the same process: they
     /// may be renamed independently.
     pub split: bool,
@@ -134,7 +142,12 @@ impl Facts {
             roots(&typed).map(|f| f.effects().without(out_of_reach(f))).collect();
         let forged = ForgedNumbers::of(&typed);
         let overflows = forged.has_calculations() || has_large_numbers(&typed);
-        let mut facts = Facts::with(effects, asymmetric(&typed, overflows));
+        let (asymmetric, constants) = match symmetry(&typed, overflows) {
+            Ok(None) => (None, 0),
+            Ok(Some(constants)) => (Some(Asymmetry::StoredIds), constants),
+            Err(reason) => (Some(Asymmetry::Broken(reason)), 0),
+        };
+        let mut facts = Facts::with(effects, asymmetric);
         let rotates =
             |f: &Function| f.body.as_ref().map_or(true, |body| body.mentions(&f.params[0]));
         // A counter or a `Vec` in the state may grow in every round, and then there is no end of
@@ -158,12 +171,13 @@ impl Facts {
         {
             facts.forbid_renaming("the specification reads process ids in initial states");
         }
-        facts.has_later_leaders = facts.uses_coordinator
+        let has_later_leaders = facts.uses_coordinator
             && typed.coordinator.as_ref().is_none_or(rotates)
             && a.specs.iter().any(|spec| spec.kind == SpecKind::Termination)
             && a.specs.iter().any(|spec| {
                 matches!(spec.kind, SpecKind::Liveness { .. } | SpecKind::Progress { .. })
             });
+        facts.renaming = RenamingLimits { constants, has_later_leaders };
         facts.lacks_schedule = typed.has_arbitrary_coordinator();
         facts.leader_at_boundary = leader_at_boundary(&typed);
         facts.names_parameters = names_parameters(&typed);
@@ -200,7 +214,7 @@ impl Facts {
             lacks_schedule: false,
             uses_kernel: effects.contains(Effects::PAST_KERNEL),
             asymmetric,
-            has_later_leaders: false,
+            renaming: RenamingLimits::default(),
             split: false,
             first_as_set: false,
             shares_results: true,
@@ -239,14 +253,21 @@ impl Facts {
         self
     }
 
-    /// Whether only one is explored of the parameters, schedules, Byzantine sets and inputs that
-    /// differ by a renaming.
-    pub(crate) fn renames_configurations(&self) -> bool {
+    /// Whether a constant names a process.
+    pub(crate) fn has_constant_ids(&self) -> bool {
+        self.renaming.constants != 0
+    }
+
+    /// Of the parameters, schedules, Byzantine sets and inputs that differ by a renaming, only one
+    /// is explored. No such renaming moves the processes of this mask.
+    pub(crate) fn never_renamed(&self, n: usize) -> u64 {
+        let RenamingLimits { constants, has_later_leaders } = self.renaming;
+        let all = (1 << n) - 1;
         match self.asymmetric {
-            None => true,
-            // With fewer configurations, termination could become unknown.
-            Some(Asymmetry::StoredIds) => !self.has_later_leaders,
-            Some(Asymmetry::Broken(_)) => false,
+            None => 0,
+            // With later leaders, fewer configurations could leave termination unknown.
+            Some(Asymmetry::StoredIds) if !has_later_leaders && constants & !all == 0 => constants,
+            Some(_) => all,
         }
     }
 
@@ -298,8 +319,8 @@ impl Facts {
         parameters: &Datum,
         phases: usize,
     ) -> Result<u64, Stuck> {
-        if self.asymmetric.is_some() && self.renames_configurations() {
-            return Ok(self.fixed_in_states(machine, n, parameters, phases));
+        if self.asymmetric == Some(Asymmetry::StoredIds) {
+            return Ok(self.fixed_in_states(machine, n, parameters, phases) | self.never_renamed(n));
         }
         self.told_apart(machine, n, parameters, 0, if self.uses_round { phases } else { 1 })
     }
@@ -322,7 +343,8 @@ impl Facts {
         }
     }
 
-    /// The coordinators from `round` on, and the processes in parameters that are read.
+    /// The coordinators from `round` on, and the processes in constants and in parameters that are
+    /// read.
     fn named_processes(
         &self,
         machine: &dyn Machine,
@@ -333,7 +355,7 @@ impl Facts {
     ) -> Result<u64, Stuck> {
         let bit = |p: Pid| 1 << p.index().min(u64::BITS as usize - 1);
         let rounds = machine.algorithm().rounds.len();
-        let mut mask = 0;
+        let mut mask = self.renaming.constants;
         if self.uses_coordinator {
             for phase in round / rounds..self.coordinated_phases(phases) {
                 mask |= bit(machine.coordinator(Phase::new(phase), n, parameters)?);
@@ -398,7 +420,9 @@ fn leader_at_boundary(typed: &Typed) -> bool {
         .any(|spec| due(&spec.kind) && spec.function.effects().contains(Effects::COORDINATOR))
 }
 
-fn asymmetric(typed: &Typed, overflows: bool) -> Option<Asymmetry> {
+/// `None` if processes are known by their local states alone. Otherwise ids must be renamed with
+/// them, and the mask has the processes that constants name. An error is why nothing is renamed.
+fn symmetry(typed: &Typed, overflows: bool) -> Result<Option<u64>, String> {
     if let Some(root) = roots(typed).find(|f| f.effects().contains(Effects::NATIVE)) {
         let round = typed
             .rounds
@@ -412,26 +436,29 @@ fn asymmetric(typed: &Typed, overflows: bool) -> Option<Asymmetry> {
             (None, Some(round)) => format!("{} of {}", root.name, round.name),
             (None, None) => root.name.clone(),
         };
-        return Some(Asymmetry::Broken(format!("`{name}` is native and may use process ids")));
+        return Err(format!("`{name}` is native and may use process ids"));
     }
     if injected(Bug::Renamed) {
-        return None;
+        return Ok(None);
+    }
+
+    let reason = |typed: &Typed, has_ids: bool| {
+        let panics = Panics { overflows, lookups: has_ids && typed.faults.is_some() };
+        broken_by(typed, &roots(typed).collect::<Vec<_>>(), panics)
+    };
+    let stores_ids = stored::stores_ids(&typed.source);
+    if !stores_ids && reason(typed, false).is_none() {
+        return Ok(None);
     }
 
     // A formula that makes ids from numbers also ranges over Byzantine and halted processes.
     let makes_ids = |spec: &Spec| spec.function.effects().contains(Effects::NUMBERING);
-    let has_ids = stored::stores_ids(&typed.source) || typed.specs.iter().any(makes_ids);
-    if has_ids && let Some(reason) = stored::broken_by_domains(&typed.source) {
-        return Some(Asymmetry::Broken(reason));
-    }
-
-    let panics = Panics { overflows, lookups: has_ids && typed.faults.is_some() };
-    let reason = |typed: &Typed| broken_by(typed, &roots(typed).collect::<Vec<_>>(), panics);
-    match reason(typed).and_then(|_| reason(&without_idioms(typed))) {
-        Some(_) if has_ids && injected(Bug::OrderIgnored) => Some(Asymmetry::StoredIds),
-        Some(reason) => Some(Asymmetry::Broken(reason)),
-        None => has_ids.then_some(Asymmetry::StoredIds),
-    }
+    let (plain, constants) = without_idioms(typed);
+    let has_ids = stores_ids || constants != 0 || typed.specs.iter().any(makes_ids);
+    let of_domains = stored::broken_by_domains(&typed.source).filter(|_| has_ids);
+    let of_functions =
+        reason(&plain, has_ids).filter(|_| !(has_ids && injected(Bug::OrderIgnored)));
+    of_functions.or(of_domains).map_or(Ok(has_ids.then_some(constants)), Err)
 }
 
 /// Whether the algorithm reads a parameter that holds a process id: `parameters()` other than by a

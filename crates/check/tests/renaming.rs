@@ -55,6 +55,25 @@ fn the_seventh_process_stays_fixed() {
 }
 
 #[test]
+fn processes_that_constants_name_stay_fixed() {
+    // Those of four processes that pass the test may vote. Of free voters only the number matters.
+    let table = [
+        ("ctx.id() == Pid::new(2)", 2),
+        ("ctx.id().index() != 1", 4),
+        ("ctx.id().index() < 2", 2 * 2),
+        ("ctx.id().index() <= 2", 2 * 2 * 2),
+        ("ctx.id().index() > 1", 3),
+        ("ctx.id().index() >= 1", 4),
+    ];
+    for (test, expected) in table {
+        let update = &format!("if {test} && !mailbox.is_empty() {{ p.vote = Some(ctx.id()); }}");
+        let checked = Sketch { update, send: "to(ctx.id(), true)", ..VOTING }.assess(&with(4));
+        assert!(note(&checked).contains("except those that constants name"), "{test}");
+        assert_eq!(states(&checked), expected, "{test}");
+    }
+}
+
+#[test]
 fn what_ignores_the_order_of_ids_is_renamed() {
     let updates = [
         "p.known = p.known.union(&mailbox.senders()); p.done = p.known.len() == ctx.n();",
@@ -66,6 +85,8 @@ fn what_ignores_the_order_of_ids_is_renamed() {
         "for (q, m) in mailbox { p.seen.insert(q, *m); p.known.insert(q); }",
         "for (q, m) in mailbox { if p.seen.get(&q) != Some(m) { p.seen.insert(q, *m); } }",
         "p.done = (0..ctx.n()).map(Pid::new).all(|q| p.known.contains(&q));",
+        "p.seen = (0..ctx.n()).map(|k| (Pid::new(k), p.done)).collect();",
+        "for k in 0..ctx.n() { p.seen.insert(Pid::new(k), mailbox.from(Pid::new(k)).is_some()); }",
         "let mut all: Vec<bool> = p.seen.iter().map(|(_, v)| *v).collect(); all.sort(); \
          p.done = all.first() == Some(&true);",
     ];
@@ -101,7 +122,11 @@ fn what_orders_ids_or_computes_with_them_is_named() {
             looped,
         ),
         ("p.done = (1..ctx.n()).map(Pid::new).all(|q| p.known.contains(&q));", "`Pid::new` in"),
-        ("p.done = p.vote.is_some_and(|q| q.index() == 0);", "`index` in line"),
+        ("p.vote = (0..ctx.n()).map(Pid::new).last();", iterated),
+        ("for k in 0..ctx.n() { p.vote = Some(Pid::new(k)); }", looped),
+        ("p.done = (0..ctx.n()).any(|k| k > 0 && p.vote == Some(Pid::new(k)));", "`Pid::new` in"),
+        ("p.vote = Some(Pid::new(ctx.n() - 1));", "`Pid::new` in"),
+        ("p.done = p.vote.is_some_and(|q| q.index() % 2 == 0);", "`index` in line"),
         ("p.done = p.known.any(|q| p.seen[q]);", "whether `any` in line"),
     ];
     for (update, reason) in table {
@@ -114,7 +139,7 @@ fn what_orders_ids_or_computes_with_them_is_named() {
 fn ids_that_no_renaming_reaches_prevent_it() {
     let own = ("pub x: bool, pub vote: Pid", "x: input, vote: ctx.id()");
     let first = "#[property] pub fn valid(s: &System<Self>) -> bool { \
-                 s.exists(|k| s.initially(k).x && s.exists(|i| s[i].vote == s.initially(k).vote)) }";
+                 s.exists(|k| s.exists(|i| s[i].vote == s.initially(k).vote)) }";
     let table = [
         (Sketch { input: "Pid", ..VOTING }, "process ids occur in the input"),
         (Sketch { fields: own, input: "bool", specs: &[first], ..BASE }, "in initial states"),

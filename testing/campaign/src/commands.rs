@@ -72,8 +72,8 @@ pub enum Command {
         #[command(flatten)]
         common: Common,
     },
-    /// Check random algorithms that store process ids with all reductions, with all but the renaming
-    /// of these ids, and with none.
+    /// Check random algorithms that store process ids with all reductions, with all but the
+    /// renaming of these ids, and with none.
     ///
     /// For n = 2..4, as far as the states are few, every function must get the same result, after
     /// the same number of rounds. Every counterexample and witness must replay.

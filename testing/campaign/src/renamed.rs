@@ -63,7 +63,10 @@ pub fn compare(source: &str) -> Result<Compared, String> {
     }
 
     if compared.n > 0 && !compared.is_asymmetric {
-        steps::commute_with_renaming(&program)?;
+        // An exchange and a rotation generate all renamings. The constant names p1.
+        let renamings: &[_] =
+            if source.contains(parts::SPECIAL) { &[[2, 1, 0]] } else { &[[1, 0, 2], [1, 2, 0]] };
+        steps::commute_with(&program, renamings)?;
     }
     Ok(compared)
 }

@@ -126,9 +126,11 @@ fn symmetry_note(facts: &Facts) -> String {
         Some(Asymmetry::StoredIds) => ("explored", ", by renaming the stored process ids"),
         None => ("remaining", ""),
     };
-    let except = match facts.uses_coordinator {
-        true => format!(" except the coordinators of the {phases} phases"),
-        false => String::new(),
+    let except = match (facts.uses_coordinator, facts.has_constant_ids()) {
+        (true, true) => " except the coordinators and those that constants name".into(),
+        (true, false) => format!(" except the coordinators of the {phases} phases"),
+        (false, true) => " except those that constants name".into(),
+        (false, false) => String::new(),
     };
     format!("symmetry reduction over all processes{except}{ids}")
 }

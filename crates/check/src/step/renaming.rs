@@ -2,9 +2,9 @@
 //!
 //! To exchange two processes, their words change places, and their ids are exchanged inside every
 //! word. A table has the result for each process number and each pair, so an exchange costs n array
-//! reads. The canonical form sorts the free processes by a signature that no renaming changes. Among
-//! processes with equal signatures it takes the least row. So all renamings of a row have the same
-//! form, and the number of states does not depend on how a worker has numbered them.
+//! reads. The canonical form sorts the free processes by a signature that no renaming changes.
+//! Among processes with equal signatures it takes the least row. So all renamings of a row have the
+//! same form, and the number of states does not depend on how a worker has numbered them.
 //!
 //! A coordinator stays fixed after its phase too. States remember it, so moving it would merge few
 //! of them, and would make `update` run on states that no run reaches.

@@ -1,8 +1,9 @@
 //! The parts of algorithms that store process ids.
 //!
-//! In `update`, `@some` is an `Option<Pid>` (`@held` one from the state), `@set` a `Set<Pid>`, `@test` a `bool`, and `@store` a
-//! statement. ``@put`id` `` stores an `Option<Pid>`. In any function, ``@has`state;id` `` tells
-//! whether a state holds an id, and ``@ids`state` `` is the set of those that it holds.
+//! In `update`, `@some` and `@held` are an `Option<Pid>`, `@set` is a `Set<Pid>`, `@test` a `bool`,
+//! and `@store` a statement. ``@put`id` `` stores an `Option<Pid>`. In any function,
+//! ``@has`state;id` `` tells whether a state holds an id, and ``@ids`state` `` is the set of those
+//! that it holds.
 //!
 //! Example: the field `vote` adds `p.vote = $0;` to `@put`.
 
@@ -230,8 +231,8 @@ pub(super) const FLAWS: &[Rule] = &[(
         "@put`mailbox.iter().map(|(q, _)| (q == ctx.id(), q)).min().map(|(_, q)| q)`",
         "@put`mailbox.iter().max_by_key(|(q, _)| *q == ctx.id()).map(|(q, _)| q)`",
         "@put`Some(ctx.id().successor(ctx.n()))`",
-        "if @test { @put`Some(Pid::new(0))` }",
-        "if ctx.id().index() == 1 { p.flag = @test; }",
+        "if @test { @put`Some(Pid::new(ctx.n() - 1))` }",
+        "if ctx.id().index() % 2 == 1 { p.flag = @test; }",
         "p.flag = @ids`p`.any(|q| *q < ctx.id());",
         "p.flag = @ids`p` < mailbox.senders();",
         "p.flag = @ids`p`.iter().next() == Some(&ctx.id());",
@@ -303,10 +304,12 @@ pub(super) const SPECIFICATION: &[Rule] = &[
         "claim",
         &[
             "#[property] pub fn $0(s: &System<Self>) -> bool { !(@rare) }",
-            "#[invariant] pub fn $0(s: &System<Self>) -> bool { s.forall(|i| !(@fact`i` && @fact`i`)) }",
+            "#[invariant] pub fn $0(s: &System<Self>) -> bool { \
+             s.forall(|i| !(@fact`i` && @fact`i`)) }",
             "#[property] pub fn $0(s: &System<Self>) -> bool { \
              s.forall_pairs(|i, j| !(@link`i;j` && @fact`j`)) }",
-            "#[property] pub fn $0(old: &System<Self>, new: &System<Self>) -> bool { !(@rare_step) }",
+            "#[property] pub fn $0(old: &System<Self>, new: &System<Self>) -> bool { \
+             !(@rare_step) }",
             "#[property] pub fn $0(old: &System<Self>, new: &System<Self>) -> bool { \
              new.forall(|i| implies(@has`old[i];i`, @has`new[i];i`)) }",
         ],
@@ -372,6 +375,17 @@ pub(super) const NAMES: &[(&str, &str, &str, &[Rule])] = &[
         ],
     ),
     ("", "Context", "fn faults(_: &()) -> Faults { Faults::Byzantine { at_most: 1 } }", &[]),
+];
+
+/// The name of a constant with the number 1.
+pub(super) const SPECIAL: &str = "SPECIAL";
+
+/// Rules that name p1 by that constant.
+pub(super) const CONSTANT: &[Rule] = &[
+    ("some", &["Some(Pid::new(SPECIAL))"]),
+    ("test", &["(ctx.id().index() == SPECIAL)", "mailbox.from(Pid::new(SPECIAL)).is_some()"]),
+    ("send", &["to(Pid::new(SPECIAL), @message)"]),
+    ("fact", &["@has`s[$0];Pid::new(SPECIAL)`", "($0.index() != SPECIAL)"]),
 ];
 
 const COORDINATED: &[Rule] = &[

@@ -1,9 +1,11 @@
 //! Random algorithms that store process ids. One in four also depends on their order or numbers.
 //!
-//! Example: each process votes for some sender, and a property says that no two vote for each other.
+//! Example: each process votes for a sender, and a property says that no two vote for each other.
 
 use super::grammar::Grammar;
-use super::parts::{COMMON, FIELDS, FLAWS, Field, MESSAGES, NAMES, SPECIFICATION};
+use super::parts::{
+    COMMON, CONSTANT, FIELDS, FLAWS, Field, MESSAGES, NAMES, SPECIAL, SPECIFICATION,
+};
 use crate::dice::Dice;
 
 /// The algorithm of a seed.
@@ -17,9 +19,14 @@ pub fn source(seed: u64) -> String {
     let (attribute, context, naming, named) =
         if dice.percent(35) { *dice.one_of(NAMES) } else { ("", "Context", "", &[][..]) };
 
+    let (constant, by_constant) = match dice.percent(15) {
+        true => (format!("const {SPECIAL}: usize = 1;"), CONSTANT),
+        false => (String::new(), &[][..]),
+    };
+
     let grammar = |message| {
         let mut grammar = Grammar::default();
-        for rules in [COMMON, FLAWS, SPECIFICATION, named, message] {
+        for rules in [COMMON, FLAWS, SPECIFICATION, named, by_constant, message] {
             grammar.add(rules);
         }
         fields.iter().for_each(|field| grammar.add(field.rules));
@@ -45,6 +52,7 @@ pub fn source(seed: u64) -> String {
     let halted = if halts { "fn halted(&self) -> bool { self.flag }" } else { "" };
     format!(
         "use heardof::prelude::*;
+{constant}
 #[derive(Data, Copy)] pub struct Ballot {{ pub high: bool, pub owner: Pid }}
 #[derive(Data)] pub struct Named {{ pub id: Pid }}
 #[derive(State)] {attribute}

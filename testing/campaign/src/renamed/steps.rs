@@ -16,6 +16,9 @@ const BOUNDS: Bounds = Bounds { n: 3, values: 2, phases: 1, nat: 1 };
 const RUNS: usize = 4;
 const ROUNDS: usize = 4;
 
+/// The new number of each process.
+type Renaming = [usize; BOUNDS.n];
+
 /// One step of one process.
 struct Step {
     id: Pid,
@@ -31,7 +34,7 @@ struct Step {
 ///
 /// # Errors
 /// The first step that differs.
-pub(super) fn commute_with_renaming(machine: &dyn Machine) -> Result<(), String> {
+pub(super) fn commute_with(machine: &dyn Machine, renamings: &[Renaming]) -> Result<(), String> {
     let (a, dice) = (machine.algorithm(), &mut Dice::new(0));
     let inputs = a.input.enumerate(&BOUNDS);
     let parameters = a.parameters.enumerate(&BOUNDS);
@@ -60,7 +63,7 @@ pub(super) fn commute_with_renaming(machine: &dyn Machine) -> Result<(), String>
                 let to_it =
                     sent.filter_map(|(q, sent)| Some((*q, sent.message_to(step.id)?.clone())));
                 step.heard = to_it.collect();
-                let next = Vec::from_iter(step.compared(machine)?.into_iter().flatten());
+                let next = Vec::from_iter(step.compared(machine, renamings)?.into_iter().flatten());
                 if !next.is_empty() {
                     step.state = dice.one_of(&next).clone();
                 }
@@ -99,11 +102,14 @@ impl Step {
         }
     }
 
-    /// The [`Step::outcomes`], if they commute with an exchange and a rotation. These two generate
-    /// all renamings.
-    fn compared(&self, machine: &dyn Machine) -> Result<BTreeSet<Option<Datum>>, String> {
+    /// The [`Step::outcomes`], if they commute with `renamings`.
+    fn compared(
+        &self,
+        machine: &dyn Machine,
+        renamings: &[Renaming],
+    ) -> Result<BTreeSet<Option<Datum>>, String> {
         let outcomes = self.outcomes(machine);
-        for names in [[1, 0, 2], [1, 2, 0]] {
+        for names in renamings {
             let to = |p: Pid| Pid::new(names[p.index()]);
             let renamed = outcomes.iter().map(|next| next.as_ref().map(|next| next.rename(&to)));
             if self.renamed(&to).outcomes(machine) != renamed.collect() {
