@@ -100,6 +100,11 @@ impl Locals {
         self.insert_row()
     }
 
+    /// How many states have a number.
+    pub fn count(&self) -> usize {
+        self.values.len()
+    }
+
     /// The state with this number.
     pub fn value(&self, local: u32) -> &Datum {
         let row = self.rows.row(local as usize);

@@ -127,7 +127,7 @@ impl Walker<'_, '_> {
 
         let successors = || rows.chunks(2 * row.len()).map(|both| both.split_at(row.len()));
         let uneventful = self.uneventful(frontier, &row);
-        let unseen = frontier.numbers.len()..self.stepper.locals.values().len();
+        let unseen = frontier.numbers.len()..self.stepper.locals.count();
         frontier.numbers.extend(unseen.map(|k| numbers(self.stepper.locals.value(k as u32))));
         let numbers_in = |row: &[u32]| {
             let locals = row[..self.stepper.set.n].iter().map(|proc| self.stepper.now(*proc));
