@@ -36,14 +36,14 @@ pub(super) struct Attempt {
 
 /// A job with its result.
 pub(super) enum Done {
-    Level(Attempt, Level),
+    Level(Attempt, Box<Level>),
     Sample(Sample, Episode),
 }
 
 impl Job {
     pub(super) fn run(self, batch: Batch<'_>, monitor: Monitor<'_>) -> Result<Done, CheckError> {
         Ok(match self {
-            Job::Level(attempt) => Done::Level(attempt, attempt.run(batch, monitor)?),
+            Job::Level(attempt) => Done::Level(attempt, attempt.run(batch, monitor)?.into()),
             Job::Sample(sample) => Done::Sample(sample, run_sample(batch, sample)?),
         })
     }

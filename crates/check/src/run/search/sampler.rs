@@ -24,7 +24,7 @@ const MAX_WEIGHTED_QUOTA: u64 = PER_SECOND / 50;
 const STEADY_PHASES: [usize; 8] = [8, 8, 16, 16, 16, 32, 64, 300];
 
 /// The ticks of a timeout that short walks rarely reach, and that long ones can.
-const LONG_TIMEOUTS: RangeInclusive<i128> = 8..=1_000;
+const LONG_TIMEOUTS: RangeInclusive<i128> = 16..=1_000;
 
 /// An episode that has not been run.
 #[derive(Clone, Copy)]
@@ -88,7 +88,7 @@ impl Sampler {
                 Some(2) => 1,
                 _ => 0,
             };
-            add(Style::Branching, 3 * (usual + focus));
+            add(Style::Branching, if n < deep { usual + 2 } else { 3 * usual + 4 * focus });
             add(Style::Steady, 2 + focus * if timeouts.is_empty() { 2 } else { 8 });
             add(Style::Weighted, weighted * focus.min(8));
             Prices::ALL.into_iter().for_each(|prices| add(Style::Deviating(prices), 2 * focus));
@@ -116,7 +116,7 @@ impl Sampler {
             (Style::Steady, k @ 2..) if !self.timeouts.is_empty() => {
                 // A clock ticks in each round or in each phase, and a run may need several timeouts.
                 let ticks = *self.random.pick(&self.timeouts);
-                let phases = if k % 2 == 0 { ticks.div_ceil(self.rounds) } else { ticks };
+                let phases = if k.is_multiple_of(2) { ticks.div_ceil(self.rounds) } else { ticks };
                 long + phases * if k < 8 { 5 } else { 12 } / 4
             }
             (Style::Steady, _) => exhausted + self.random.pick(&STEADY_PHASES),

@@ -107,7 +107,7 @@ impl<'a> Schedule<'a> {
 
         let threads = batch.options.threads.min(MAX_PENDING_SAMPLES + 2);
         match with_pool(threads, &is_closed, &run, |pool| self.spend(pool, is_refuted))? {
-            Some(Done::Level(attempt, level)) => self.refine(attempt, level)?,
+            Some(Done::Level(attempt, level)) => self.refine(attempt, *level)?,
             Some(Done::Sample(sample, episode)) => {
                 self.add_episode(sample, episode);
                 self.origin = match sample.style {
@@ -170,7 +170,7 @@ impl<'a> Schedule<'a> {
             match done {
                 Done::Sample(sample, episode) => self.add_episode(sample, episode),
                 Done::Level(attempt, level) => {
-                    self.record(attempt, level);
+                    self.record(attempt, *level);
                     if self.defaults().all(|track| track.ladder.has_base()) && is_refuted(self) {
                         self.end = End::Violation;
                         return Ok(None);
