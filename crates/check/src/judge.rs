@@ -674,9 +674,9 @@ impl<'a> Judge<'a> {
         for p in members(open & page.following) {
             let at = Self::locate(stepper, page, table, (page.class(p), 0), (old[p], Some(new[p])));
             let evaluate = || {
-                stepper.signals.spend(work::FRAGMENT);
+                let program = stepper.set.text.program()?;
                 let systems = Systems::of(stepper, Rows { old, new: Some(new), firsts });
-                body.holds(stepper.set.text.program()?, systems.subject(), &[Pid::new(p)])
+                stepper.signals.fragment(|| body.holds(program, systems.subject(), &[Pid::new(p)]))
             };
             if !self.verdicts.get_or(at, evaluate)? {
                 return Ok(false);
@@ -718,13 +718,9 @@ fn on_processes(
     row: &[u32],
     firsts: &[u32],
 ) -> Result<bool, Stuck> {
-    stepper.signals.spend(work::FRAGMENT);
     let processes: Vec<Pid> = processes.iter().copied().map(Pid::new).collect();
-    body.holds(
-        stepper.set.text.program()?,
-        Subject::State(&stepper.system(row, firsts)),
-        &processes,
-    )
+    let (program, system) = (stepper.set.text.program()?, stepper.system(row, firsts));
+    stepper.signals.fragment(|| body.holds(program, Subject::State(&system), &processes))
 }
 
 fn is_state(kind: &SpecKind, params: &[String]) -> bool {

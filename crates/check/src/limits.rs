@@ -8,7 +8,7 @@
 //! [`MAX_CONFIGURATIONS`], so n = 5 is refused before the first vector exists.
 
 use crate::error::CheckError;
-use crate::work::{Meter, POLL};
+use crate::work::{FRAGMENT, Meter, POLL, with_excess};
 use heardof_core::datum::{Bounds, EnumerationError};
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Sort};
@@ -113,6 +113,12 @@ impl Signals<'_> {
         if let Some(meter) = self.meter {
             meter.spend(work);
         }
+    }
+    /// Evaluates a part of a formula, and counts that as work.
+    pub(crate) fn fragment<T>(self, evaluate: impl FnOnce() -> T) -> T {
+        let (result, excess) = with_excess(evaluate);
+        self.spend(FRAGMENT + excess);
+        result
     }
     /// Unwinds a step that is being computed.
     pub(crate) fn poll(self) -> Result<(), Stuck> {

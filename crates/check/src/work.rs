@@ -12,7 +12,7 @@ use heardof_core::ir::sorts::SortError;
 use heardof_core::machine::{Interpreted, Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::Mailbox;
 use heardof_core::typed::{Builtin, Effects, Expr, Function, Node, Typed};
-use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Progress};
+use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Program, Progress};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
@@ -56,6 +56,21 @@ const SUCCESSOR: u64 = 100;
 
 /// Storing a new state and judging it, if the verdicts are cached.
 const STATE: u64 = 600;
+
+/// One body of a closure or a helper, in an evaluation that has more than [`USUAL_INSTANCES`].
+const INSTANCE: u64 = 10;
+
+/// The other constants include so many bodies.
+const USUAL_INSTANCES: u64 = 256;
+
+/// The result of `evaluate`, and its work beyond that of a usual call. A formula that searches, such
+/// as one for linearizability, costs far more than the size of its arguments suggests.
+#[inline]
+pub(crate) fn with_excess<T>(evaluate: impl FnOnce() -> T) -> (T, u64) {
+    let before = Program::instances();
+    let result = evaluate();
+    (result, INSTANCE * (Program::instances() - before).saturating_sub(USUAL_INSTANCES))
+}
 
 /// The work of one job, which runs on one thread at a time.
 #[derive(Debug)]
@@ -119,6 +134,12 @@ impl<'a> Metered<'a> {
         Metered { machine, meter, formulas }
     }
 
+    fn evaluated<T>(&self, evaluate: impl FnOnce() -> T) -> T {
+        let (result, excess) = with_excess(evaluate);
+        self.meter.spend(excess);
+        result
+    }
+
     fn call<'d>(&self, arguments: impl IntoIterator<Item = &'d Datum>) {
         self.meter.spend(CALL + NODE * arguments.into_iter().map(nodes).sum::<u64>());
     }
@@ -152,7 +173,7 @@ impl Machine for Metered<'_> {
     }
     fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
         self.call([state]);
-        self.machine.send(k, state, at)
+        self.evaluated(|| self.machine.send(k, state, at))
     }
     fn update(
         &self,
@@ -162,7 +183,7 @@ impl Machine for Metered<'_> {
         at: &Moment<'_>,
     ) -> Result<Datum, Stuck> {
         self.call(mailbox.iter().map(|(_, message)| message).chain([state]));
-        self.machine.update(k, state, mailbox, at)
+        self.evaluated(|| self.machine.update(k, state, mailbox, at))
     }
     fn ready(
         &self,
@@ -182,7 +203,7 @@ impl Machine for Metered<'_> {
             }
             Subject::Heard(_) | Subject::HeardTwice(..) | Subject::Size(..) => self.call([]),
         }
-        self.machine.holds(spec, of)
+        self.evaluated(|| self.machine.holds(spec, of))
     }
 }
 

@@ -55,6 +55,18 @@ fn a_late_violation_is_found_with_the_fewest_processes() {
 }
 
 #[test]
+fn a_formula_that_outgrows_the_evaluator_ends_only_the_deeper_checks() {
+    let costly = "#[property] pub fn costly(s: &System<Self>) -> bool {
+        s.forall(|i| s[i].k < 6 || vec![0u8; 1 << 21].is_empty())
+    }";
+    let machine = Sketch { specs: &[costly], ..COUNTER }.machine();
+    let searched = searched(&machine, &Options { n: Some(1..=1), ..Options::default() }, 300);
+
+    assert!(found(&searched).is_empty() && !searched.assessment.scope.is_empty());
+    assert!(searched.assessment.scope.iter().all(|scope| matches!(scope.phases, Some(2..=5))));
+}
+
+#[test]
 fn figure_8_of_raft_is_found_and_its_bounds_show_it_again() {
     let machine = Interpreted::new(read("../protocols/raft_log_bug"));
     let searched = searched(&machine, &Options::default(), 20_000);

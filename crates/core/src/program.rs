@@ -175,6 +175,13 @@ impl Program {
         matches!(stuck, Stuck::Sort(why) if why == step::TOO_LONG || why == step::TOO_MANY_INSTANCES)
     }
 
+    /// How many bodies of closures and helpers all programs have evaluated on this thread. It is a
+    /// measure of work that does not depend on the machine. **No stable API.**
+    #[doc(hidden)]
+    pub fn instances() -> u64 {
+        run::instances()
+    }
+
     fn init_of(&self, input: AnyValue, ctx: &Surroundings) -> Step<AnyValue> {
         Frame::run(self, Sight::of(None, None, ctx), |frame| frame.start(&self.init, [input]))
     }

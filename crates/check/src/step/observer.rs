@@ -120,7 +120,8 @@ impl Observer {
                         Some(value) => *value,
                         None => {
                             let systems = systems.get_or_insert_with(|| Systems::of(stepper, rows));
-                            let value = evaluated(stepper, atom, systems, [p, q], values)?;
+                            let evaluate = || evaluated(stepper, atom, systems, [p, q], values);
+                            let value = stepper.signals.fragment(evaluate)?;
                             *known.entry(key).or_insert(value)
                         }
                     };
@@ -142,7 +143,6 @@ fn evaluated(
     processes: [usize; 2],
     values: &mut Interner<Datum>,
 ) -> Option<u32> {
-    stepper.signals.spend(work::FRAGMENT);
     let program = stepper.set.text.program().ok()?;
     let count = atom.arguments.len();
     let processes = processes.map(Pid::new);

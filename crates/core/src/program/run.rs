@@ -38,6 +38,16 @@ struct Memory {
     outboxes: Vec<Outbox<AnyValue>>,
     /// The mailboxes that it has made of that of the round.
     mailboxes: Vec<Rc<Mailbox<AnyValue>>>,
+    /// The bodies of closures and helpers that all steps of this thread have evaluated.
+    instances: u64,
+}
+
+/// See [`Program::instances`].
+pub(super) fn instances() -> u64 {
+    let memory = MEMORY.take();
+    let instances = memory.as_ref().map_or(0, |memory| memory.instances);
+    MEMORY.set(memory);
+    instances
 }
 
 thread_local! {
@@ -117,6 +127,7 @@ impl<'a> Frame<'a> {
             Frame { program, helpers, sight, memory, base: 0, registers: 0, instances: 0, unread };
         let result = step(&mut frame);
         let mut memory = frame.memory;
+        memory.instances += u64::from(frame.instances);
         memory.stack.clear();
         memory.registers.clear();
         memory.outboxes.clear();

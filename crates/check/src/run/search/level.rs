@@ -13,7 +13,7 @@ use crate::run::cases::admissible;
 use crate::run::period::{folded_facts, period};
 use crate::run::{Monitor, Sweep, stages};
 use crate::work::{Meter, Metered};
-use heardof_core::Sort;
+use heardof_core::{Program, Sort};
 
 /// The estimated work for a successor, where it is not measured.
 const WORK_PER_SUCCESSOR: u64 = 1_000;
@@ -51,6 +51,7 @@ pub(super) fn level(
         Metered::new(batch.machine, batch.text, n, &meter),
         Options { limit_asked: None, ..batch.options.clone() },
     );
+    let is_deeper = batch.facts.uses_round && depth > Depth::Phases(batch.options.phases(a, n));
     let (outer, mut batch, folded) = (
         batch.signals,
         batch,
@@ -78,7 +79,10 @@ pub(super) fn level(
     match admissible(batch.machine, batch.facts, &options, n) {
         Ok(all) => {
             for parameters in &all {
-                cause = sweep.row(batch, monitor, n, parameters, true)?;
+                cause = match sweep.row(batch, monitor, n, parameters, true) {
+                    Err(error) if is_deeper => Some(outgrown(error)?),
+                    other => other?,
+                };
                 sweep.ended_early = options.hurry && !sweep.violations.is_empty();
                 if cause.is_some() || sweep.ended_early {
                     break;
@@ -99,4 +103,16 @@ pub(super) fn level(
     let cost =
         if cap.is_some() { meter.spent() } else { generated.saturating_mul(WORK_PER_SUCCESSOR) };
     Ok(Level { sweep, cost, cause })
+}
+
+/// A level beyond the default phases is too large if its states outgrow the evaluator. Other errors
+/// remain.
+fn outgrown(error: CheckError) -> Result<Cause, CheckError> {
+    match error {
+        CheckError::Stuck { function, why } if Program::is_limit(&why) => {
+            let (what, advice) = (format!("`{function}`"), "lower --phases".into());
+            Ok(Cause::TooLarge(CheckError::TooLarge { what, size: why.to_string(), advice }))
+        }
+        error => Err(error),
+    }
 }

@@ -17,8 +17,8 @@ use crate::run::shown::show_found;
 use crate::run::{Violation, too_large};
 use crate::walk::{Prices, Random, Regime, Walker, inputs};
 use crate::work::{Meter, Metered, PER_SECOND};
-use heardof_core::Pid;
 use heardof_core::ir::schedule;
+use heardof_core::{Pid, Program};
 
 /// So many inputs are drawn before a system counts as one without runs.
 const MAX_DRAWS: usize = 32;
@@ -165,6 +165,8 @@ fn in_one_system(
                 episode.violations = shown?;
             }
         }
+        // A long run may outgrow the evaluator. A sample claims nothing, so it just ends there.
+        Err(Halt::Spec(_, why)) if Program::is_limit(&why) => {}
         Err(halt @ (Halt::Spec(..) | Halt::Function(..))) if !metered.signals.stopped() => {
             return Err(too_large(a, n, halt));
         }
