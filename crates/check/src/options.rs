@@ -7,6 +7,7 @@ use crate::fault::possible;
 use crate::hash::FastMap;
 use crate::inputs::Inputs;
 use crate::limits::{self, MAX_PHASES, MAX_VALUES};
+use crate::predicate::set_of;
 use crate::text::{Facts, named};
 use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, SpecKind, schedule};
@@ -276,7 +277,11 @@ fn candidates(
     Ok(wider)
 }
 
-fn is_admissible(machine: &dyn Machine, parameters: &Datum, n: usize) -> Result<bool, CheckError> {
+pub(crate) fn is_admissible(
+    machine: &dyn Machine,
+    parameters: &Datum,
+    n: usize,
+) -> Result<bool, CheckError> {
     let specs = machine.algorithm().specs.iter().enumerate();
     let mut admissible = true;
     for (k, spec) in specs.filter(|(_, spec)| spec.kind == SpecKind::Resilience) {
@@ -325,11 +330,12 @@ fn class(
     n: usize,
     phases: usize,
 ) -> Result<(Vec<usize>, Datum), Stuck> {
-    if facts.asymmetric.is_some() {
-        return Ok((vec![], d.clone()));
+    let alone = || Ok((vec![], d.clone()));
+    let mut names = Vec::from_iter(set_of(facts.never_renamed(n)).iter().copied());
+    if names.len() == n {
+        return alone();
     }
-    // Names in the order of first occurrence, first as coordinators, then in the parameters.
-    let mut names: Vec<Pid> = vec![];
+    // Further names in the order of their occurrence as coordinators, then in the parameters.
     let mut leaders = vec![];
     let number = |p: Pid, names: &mut Vec<Pid>| {
         names.iter().position(|q| *q == p).unwrap_or_else(|| {
@@ -339,8 +345,12 @@ fn class(
     };
     if facts.uses_coordinator {
         for phase in 0..=phases {
-            let p = machine.coordinator(Phase::new(phase), n, d)?;
-            leaders.push(number(p, &mut names));
+            match machine.coordinator(Phase::new(phase), n, d) {
+                Ok(p) if p.index() < n => leaders.push(number(p, &mut names)),
+                Err(why) if facts.asymmetric.is_none() => return Err(why),
+                // No renaming turns a process that exists into one that does not.
+                _ => return alone(),
+            }
         }
     }
     named(d, &mut |p| {

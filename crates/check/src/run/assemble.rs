@@ -6,6 +6,8 @@ use super::{Figures, Report, Violation, smallest_of_each, stages};
 use crate::counterexample::Counterexample;
 use crate::live::marked;
 use crate::requirement::{Coverage, Reason};
+use crate::step::distinct;
+use crate::text::{Asymmetry, Facts};
 use heardof_core::Set;
 use heardof_core::ir::{Algorithm, SpecKind};
 
@@ -78,7 +80,8 @@ pub(super) fn assemble(
     let has_runs = unsaid.len() < rows.len() || rows.is_empty();
     if has_runs || report.violations.is_empty() && !is_empty() {
         coverage.doubt_all(a, |_| !has_runs, Reason::NoRuns);
-        report.notes.extend(unsaid.iter().map(|(size, _, why)| format!("n = {}: {why}", size.n)));
+        let sizes = rows.chunk_by(|one, next| one.figures.n == next.figures.n);
+        report.notes.extend(sizes.flat_map(|rows| notes_without_runs(a, rows)));
     } else if let Some((size, names, why)) = unsaid.into_iter().next() {
         coverage.doubt_all(a, |_| true, Reason::OtherViolation);
         if report.violations.is_empty() {
@@ -92,13 +95,7 @@ pub(super) fn assemble(
         }
     }
     report.violations = smallest_of_each(report.violations);
-    report.notes.push(match &facts.asymmetric {
-        Some(why) => format!("no symmetry reduction: {why}"),
-        None if facts.uses_coordinator => "symmetry reduction over all processes except the \
-                                           coordinators of the remaining phases"
-            .into(),
-        None => "symmetry reduction over all processes".into(),
-    });
+    report.notes.push(symmetry_note(facts));
     if heardof_core::ir::schedule::is_scheduled(a) {
         report
             .notes
@@ -120,6 +117,42 @@ pub(super) fn assemble(
         );
     }
     (report, coverage)
+}
+
+/// Which symmetry reduction was used, or what prevents it.
+fn symmetry_note(facts: &Facts) -> String {
+    let (phases, ids) = match &facts.asymmetric {
+        Some(Asymmetry::Broken(why)) => return format!("no symmetry reduction: {why}"),
+        Some(Asymmetry::StoredIds) => ("explored", ", by renaming the stored process ids"),
+        None => ("remaining", ""),
+    };
+    let except = match (facts.uses_coordinator, facts.has_constant_ids()) {
+        (true, true) => " except the coordinators and those that constants name".into(),
+        (true, false) => format!(" except the coordinators of the {phases} phases"),
+        (false, true) => " except those that constants name".into(),
+        (false, false) => String::new(),
+    };
+    format!("symmetry reduction over all processes{except}{ids}")
+}
+
+/// One note for each reason why `rows` of one size have no run. It names the parameters unless it
+/// applies to all.
+fn notes_without_runs(a: &Algorithm, rows: &[Outcome]) -> Vec<String> {
+    let reason = |row: &Outcome| never_admitted(a, row).map(|(_, why)| why);
+    let note = |why: String| {
+        let mut affected = rows.iter().filter(|row| reason(row).as_ref() == Some(&why));
+        let Figures { n, parameters, .. } = &affected.next()?.figures;
+        Some(match 1 + affected.count() {
+            count if count == rows.len() => format!("n = {n}: {why}"),
+            1 => format!("n = {n} and {parameters}: {why} with these parameters"),
+            count => format!(
+                "n = {n} and {count} of {} values of the parameters, such as {parameters}: {why} \
+                 with these parameters",
+                rows.len()
+            ),
+        })
+    };
+    distinct(rows.iter().filter_map(reason).collect()).into_iter().filter_map(note).collect()
 }
 
 /// What no run of some size satisfies, so that nothing is said of them: the names, and why.
