@@ -81,7 +81,7 @@ fn step(db: &Connection, statement: &str) -> rusqlite::Result<Vec<String>> {
             db.execute_batch(sql)?;
         },
         Some(("columns", sql)) => {
-            Ok(db.prepare_cached(sql)?.column_names().into_iter().map(String::from).collect())
+            Ok(db.prepare_cached(sql)?.column_names().map(String::from).collect())
         }
         Some(("each", sql)) => {
             let undo = "SAVEPOINT each_row; ROLLBACK TO each_row; RELEASE each_row";

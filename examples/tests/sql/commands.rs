@@ -157,7 +157,7 @@ fn a_command_does_not_depend_on_the_past_of_the_connection() {
         INSERT INTO f SELECT printf('%d%.2000c', k, 'x') FROM n";
     let many_terms = [&[MERGES][..], &[TERMS; 20]].concat();
 
-    let cases: [(&[&str], &str); 10] = [
+    let cases: [(&[&str], &str); 11] = [
         (&["SELECT * FROM t0", "ALTER TABLE t0 ADD c"], "columns SELECT * FROM t0"),
         (&["read SELECT * FROM t0", "ALTER TABLE t0 ADD c"], "columns SELECT * FROM t0"),
         (&["SELECT * FROM t0"], "ALTER TABLE t0 ADD c | columns SELECT * FROM t0"),
@@ -180,6 +180,14 @@ fn a_command_does_not_depend_on_the_past_of_the_connection() {
                 "INSERT INTO f (f, rank) VALUES ('rank', 'bm25(9)') | SELECT rank FROM f('x') | SELEC",
             ],
             "SELECT rank FROM f('x')",
+        ),
+        (
+            &[
+                SEARCH,
+                "CREATE VIRTUAL TABLE v USING fts5vocab (f, row)",
+                "INSERT INTO f VALUES ('y')",
+            ],
+            "each SELECT * FROM v",
         ),
         (&many_terms, "DROP TABLE f"),
         (&many_terms, "SELECT count(*) FROM f_segments"),

@@ -83,6 +83,7 @@ index = INSERT INTO f<few>_content VALUES (<text>, <text>)
 match = SELECT rowid FROM f<few>('<word>') LIMIT 9 / SELECT rowid, * FROM f<few> LIMIT 3
 match = SELECT rowid FROM f<few> WHERE a MATCH '<word>' / each SELECT * FROM f<few> LIMIT 3
 match = SELECT rank FROM f<few>('<word>') LIMIT 2 / SELECT count(*) FROM f<few>_<shadow>
+match = each SELECT rowid, rank FROM f<few>('<word>') LIMIT 4 / each SELECT a FROM f<few> WHERE a MATCH '<word>'
 shadow = data / idx / segdir / segments / node / config
 tune = INSERT INTO f0 (f0) VALUES ('<order>') / INSERT INTO f1 (f1) VALUES ('<order>')
 tune = INSERT INTO f0 (f0, rank) VALUES (<option>) / INSERT INTO f1 (f1, rowid, a) VALUES ('delete', <value>, <text>)

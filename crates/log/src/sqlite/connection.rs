@@ -19,6 +19,8 @@ use std::cell::{Cell, RefCell};
 use std::sync::Arc;
 
 const VIRTUAL_TABLES: &str = "SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage = 0";
+const VOCABULARIES: &str = "
+    SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage = 0 AND sql LIKE '%fts5vocab%'";
 /// The tables of FTS3 and FTS4 that may have the option `automerge`.
 const MERGING_TABLES: &str = "
     SELECT name FROM sqlite_schema AS it WHERE type = 'table' AND rootpage = 0 AND 2 =
@@ -133,6 +135,8 @@ impl Connection {
             tolerate(self.db.script(&format!("SELECT 1 FROM {} WHERE 0", quote(table))))?;
         }
 
+        let vocabularies = self.names(VOCABULARIES)?;
+        self.guard.status().vocabularies = vocabularies;
         self.has_virtual_tables.set(!virtual_tables.is_empty());
         self.merging_tables.replace(self.names(MERGING_TABLES)?);
         self.db.forget_statements();

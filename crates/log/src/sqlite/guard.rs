@@ -70,6 +70,8 @@ pub(super) struct Status {
     pub(super) mode: Mode,
     /// SQLite itself reads `rootpage` to move pages.
     pub(super) has_auto_vacuum: bool,
+    /// The tables of the module `fts5vocab`.
+    pub(super) vocabularies: Vec<String>,
     pub(super) is_rolled_back: bool,
     /// Of the current command.
     rules: Rules,
@@ -254,6 +256,10 @@ impl Status {
     fn record(&mut self, action: Action<'_>) {
         match action {
             Action::Savepoint => return self.effects.has_savepoint = true,
+            // Undoing any statement aborts the scan if the batch has written to the full-text table.
+            Action::Read(table, _) if self.vocabularies.iter().any(|name| name == table) => {
+                return self.require(Setting::Fresh);
+            }
             Action::Alter(_) => self.effects.has_altered = true,
             Action::Drop(table) => self.effects.dropped.push(table.into()),
             // A new table or view is complete when SQLite updates its row.

@@ -49,7 +49,8 @@ pub(super) enum Setting {
     /// With the statements that earlier commands have cached.
     #[default]
     Usual,
-    /// As on a new connection, where all replicas count the same steps.
+    /// As on a new connection, where all replicas count the same steps, and no virtual table has
+    /// joined the transaction.
     Fresh,
     /// Also fresh, for a command that changes the schema.
     Migration,

@@ -435,7 +435,7 @@ impl Session {
         }
 
         let may_have_undone = !is_accepted || effects.has_savepoint;
-        if effects.needs.unwrap_or(command.setting) >= Setting::Migration
+        if effects.needs.unwrap_or(command.setting) != Setting::Usual
             || has_virtual_tables && effects.has_nested && may_have_undone
         {
             self.is_outdated.set(true);
