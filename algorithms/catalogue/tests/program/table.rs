@@ -62,8 +62,9 @@ const CAMPAIGNS: [(&str, &str, Figure); 2] = [
 /// The largest n with which everything was looked at; `5+`: and some parameters with the next one.
 fn checked(of: &Value) -> Option<String> {
     let notes = words(&of["notes"]);
-    let sizes =
-        notes.iter().filter_map(|note| note.strip_prefix("left out, because it takes long: n = "));
+    let sizes = notes
+        .iter()
+        .filter_map(|note| Some(note.strip_prefix("left out, because")?.split_once(": n = ")?.1));
     let left_out = sizes
         .filter_map(|rest| rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok())
         .min()
