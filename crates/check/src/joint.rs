@@ -11,7 +11,6 @@
 //! {0} and {0, 1}; when it heard {0, 1} all non-empty ones. The two are carried apart only because
 //! they leave different choices.
 
-mod classes;
 mod local;
 mod product;
 mod shapes;
@@ -19,60 +18,21 @@ mod shapes;
 use crate::hash::{FastMap, members};
 use crate::limits::MAX_SUCCESSORS;
 use crate::options::MAX_N;
-use crate::predicate::{Rule, View};
+use crate::predicate::View;
 use crate::step::{
-    Choice, Draws, Inboxes, Kept, Obstacle, Rows, STUCK, Situation, Stepper, StuckAt, Viewed,
-    going_on, sort_free, subsets,
+    Choice, Draws, Inboxes, Obstacle, Rows, STUCK, Situation, Stepper, StuckAt, Viewed, going_on,
+    sort_free, subsets,
 };
 use crate::work;
 use heardof_core::Pid;
 use heardof_core::machine::Stuck;
-use heardof_core::system::SystemData;
 use product::{Chosen, Product, Seat, count_multisets, multisets};
-use std::cell::OnceCell;
 use std::rc::Rc;
 
-pub use classes::Classes;
+pub use crate::numbered::Numbered;
 
 /// Complete assignments that a rule of no special shape may cost for one state.
 pub const WHOLE_LIMIT: u128 = 1 << 22;
-
-/// A rule with its number, under which what it admits is remembered.
-pub struct Numbered {
-    /// The rule.
-    pub rule: Rule,
-    /// Different for every rule used with one stepper.
-    pub number: u32,
-    /// How outcomes are kept if it restricts each process by itself.
-    kept: Option<Kept>,
-    /// See [`Rule::unguarded`].
-    unguarded: Option<Rc<Numbered>>,
-    /// For a bound rule: whether its guards hold.
-    guards: OnceCell<Option<bool>>,
-    /// For rules on pairs: which choice of a later process goes with a choice of an earlier one.
-    pairs: std::cell::RefCell<FastMap<[u64; 5], Rc<Vec<u128>>>>,
-    /// For rules of no special shape: the complete assignments that they admit, by number.
-    wholes: std::cell::RefCell<FastMap<[u64; 4], Rc<Vec<u32>>>>,
-}
-
-impl Numbered {
-    /// A rule with a number of its own.
-    pub fn new(mut rule: Rule, number: u32) -> Self {
-        let unguarded = rule.unguarded.take().map(|rest| Rc::new(Numbered::new(*rest, !number)));
-        let (guards, pairs, wholes) = Default::default();
-        let kept = match rule.is_trivial() {
-            true => Some(Kept::Unrestricted),
-            false => (!rule.reads_state).then_some(Kept::Under(number)),
-        };
-        Numbered { rule, number, kept, unguarded, guards, pairs, wholes }
-    }
-
-    /// The rule for the states that are like `system`, in its round and with its active processes.
-    fn bound_to(&self, system: SystemData, number: u32) -> Numbered {
-        let unguarded = self.unguarded.clone();
-        Numbered { unguarded, ..Numbered::new(self.rule.bound_to(system), number) }
-    }
-}
 
 /// What the successors of a state cover.
 #[derive(Clone, Copy, Default, Debug)]
@@ -175,9 +135,9 @@ impl Stepper<'_> {
         if !rule.rule.reads_state || !self.set.facts.shares_results {
             return None;
         }
-        let mut classes = std::mem::take(&mut self.shapes.classes);
+        let mut classes = std::mem::take(&mut self.classes);
         let bound = classes.bound(self, rule, inboxes, Rows { old: row, new: None, firsts });
-        self.shapes.classes = classes;
+        self.classes = classes;
         bound
     }
 

@@ -45,6 +45,7 @@ mod judge;
 pub mod limits;
 mod live;
 pub mod mutants;
+mod numbered;
 pub mod options;
 mod partial;
 mod predicate;

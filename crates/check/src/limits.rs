@@ -16,6 +16,9 @@ use std::fmt;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+/// The most processes: see [`MAX_N`](crate::options::MAX_N).
+pub(crate) const MAX_PROCESSES: usize = 12;
+
 /// The most values of one sort that are enumerated: inputs, parameters or local states.
 pub const MAX_VALUES: usize = 1 << 18;
 

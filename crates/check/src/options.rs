@@ -18,7 +18,7 @@ use std::ops::RangeInclusive;
 
 /// The largest n that is enumerated: heard-of sets are bit masks, and 2^12 of them a process are
 /// enough.
-pub const MAX_N: usize = 12;
+pub const MAX_N: usize = crate::limits::MAX_PROCESSES;
 
 /// The most requests that a process may choose from: with none, and two coins, they fit into a set
 /// of 64.

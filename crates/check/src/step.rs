@@ -15,6 +15,7 @@
 //! The 2^16 assignments become at most 3^4 products, and, the three equal processes being
 //! interchangeable, 10 · 3 rows.
 
+mod classes;
 mod draw;
 mod forged;
 mod locals;
@@ -31,7 +32,7 @@ mod tailored;
 pub use draw::{Draw, Draws};
 pub use observer::{Observer, Rows, Systems};
 pub use outcomes::{Choice, STUCK, distinct, going_on};
-pub use seats::{Kept, Next, Outcomes, Seats, Summary};
+pub use seats::{Next, Outcomes, Seats, Summary};
 pub use shapes::{Combinations, Shapes};
 pub use situation::{Inboxes, Obstacle, Situation, Viewed};
 
@@ -106,12 +107,12 @@ pub struct Stepper<'m> {
     procs: Interner<(u32, u32)>,
     halted: Vec<Option<bool>>,
     situations: Situations,
-    updates: FastMap<Vec<u32>, outcomes::Updated>,
-    by_messages: FastMap<Vec<u32>, Rc<Vec<u32>>>,
+    updates: outcomes::Cache,
     pub(crate) seats: Seats,
     /// For each round of the phase.
     dependences: Vec<RoundDependence>,
     pub(crate) shapes: Shapes,
+    pub(crate) classes: classes::Classes,
     all_choices: FastMap<[u64; 5], Rc<Vec<Choice>>>,
     admitted: FastMap<[u32; 5], bool>,
     waiting: ready::Cache,
@@ -147,11 +148,11 @@ impl<'m> Stepper<'m> {
             procs: Interner::default(),
             halted: vec![],
             situations: Situations::new(set.n + 2, SignedForgeries::new(&set)),
-            updates: FastMap::default(),
-            by_messages: FastMap::default(),
+            updates: outcomes::Cache::default(),
             seats: Seats::default(),
             dependences: (0..rounds).map(dependence).collect(),
             shapes: Shapes::default(),
+            classes: classes::Classes::default(),
             all_choices: FastMap::default(),
             admitted: FastMap::default(),
             waiting: ready::Cache::default(),

@@ -45,13 +45,15 @@ impl From<&str> for Asymmetry {
     }
 }
 
-/// What restricts the renaming under [`Asymmetry::StoredIds`].
+/// What restricts the renaming of processes.
 #[derive(Clone, Copy, Default, Debug)]
 struct RenamingLimits {
     /// The processes that a constant names, as in `Pid::new(0)`, as a mask.
     constants: u64,
     /// Termination may be decided in phases after the explored ones, which other processes lead.
     has_later_leaders: bool,
+    /// Some function other than `coordinator` reads a parameter that holds a process id.
+    names_parameters: bool,
 }
 
 /// The facts.
@@ -80,8 +82,6 @@ pub struct Facts {
     leader_at_boundary: bool,
     /// Some function other than `coordinator` asks for `ctx.id()`.
     uses_id: bool,
-    /// Some function other than `coordinator` reads a parameter that holds a process id.
-    names_parameters: bool,
     /// A process may look at what the application asks for.
     pub asks: bool,
     /// The rounds of the phase whose `ready` has an operation that can panic, as a mask.
@@ -177,10 +177,10 @@ impl Facts {
             && a.specs.iter().any(|spec| {
                 matches!(spec.kind, SpecKind::Liveness { .. } | SpecKind::Progress { .. })
             });
-        facts.renaming = RenamingLimits { constants, has_later_leaders };
+        let names_parameters = names_parameters(&typed);
+        facts.renaming = RenamingLimits { constants, has_later_leaders, names_parameters };
         facts.lacks_schedule = typed.has_arbitrary_coordinator();
         facts.leader_at_boundary = leader_at_boundary(&typed);
-        facts.names_parameters = names_parameters(&typed);
         facts.extreme_sorts = (0..typed.rounds.len()).map(|k| forged.extreme_sorts(k)).collect();
         facts.forges_neighbours = (0..a.fields.len())
             .map(|field| facts.uses_round || forged.state().part(field).is_empty())
@@ -214,13 +214,15 @@ impl Facts {
             lacks_schedule: false,
             uses_kernel: effects.contains(Effects::PAST_KERNEL),
             asymmetric,
-            renaming: RenamingLimits::default(),
+            renaming: RenamingLimits {
+                names_parameters: effects.contains(Effects::PARAMETERS),
+                ..RenamingLimits::default()
+            },
             split: false,
             first_as_set: false,
             shares_results: true,
             leader_at_boundary: uses_coordinator,
             uses_id: effects.contains(Effects::OWN_ID),
-            names_parameters: effects.contains(Effects::PARAMETERS),
             asks: effects.contains(Effects::REQUEST),
             ready_may_panic: 0,
             extreme_sorts: vec![],
@@ -261,7 +263,7 @@ impl Facts {
     /// Of the parameters, schedules, Byzantine sets and inputs that differ by a renaming, only one
     /// is explored. No such renaming moves the processes of this mask.
     pub(crate) fn never_renamed(&self, n: usize) -> u64 {
-        let RenamingLimits { constants, has_later_leaders } = self.renaming;
+        let RenamingLimits { constants, has_later_leaders, .. } = self.renaming;
         let all = (1 << n) - 1;
         match self.asymmetric {
             None => 0,
@@ -361,7 +363,7 @@ impl Facts {
                 mask |= bit(machine.coordinator(Phase::new(phase), n, parameters)?);
             }
         }
-        if self.names_parameters {
+        if self.renaming.names_parameters {
             named(parameters, &mut |p| mask |= bit(p));
         }
         Ok(mask)

@@ -10,10 +10,9 @@
 
 use super::{Covered, Numbered, Trouble, at};
 use crate::hash::{Interner, States, members};
+use crate::numbered::Kept;
 use crate::options::MAX_N;
-use crate::step::{
-    Combinations, Inboxes, Kept, Next, Outcomes, Situation, Stepper, Summary, Viewed,
-};
+use crate::step::{Combinations, Inboxes, Next, Outcomes, Situation, Stepper, Summary, Viewed};
 use heardof_core::Pid;
 use std::rc::Rc;
 

@@ -59,7 +59,6 @@ impl ByAtoms {
         evaluate: impl FnOnce(&Stepper<'_>) -> Result<bool, Stuck>,
     ) -> Result<bool, Stuck> {
         self.key.clear();
-        self.key.push(0);
         self.key.extend_from_slice(context);
         self.observer.take_if(|observer| observer.observe(stepper, rows, &mut self.key).is_none());
         if self.observer.is_some()

@@ -7,6 +7,7 @@
 use super::{Draw, Draws, NOBODY, Next, Situation, Stepper, Summary, Viewed, subsets};
 use crate::fault::Heard;
 use crate::footprint::Dependence;
+use crate::hash::FastMap;
 use crate::injected_bug::{Bug, injected};
 use crate::predicate::Rule;
 use crate::work;
@@ -41,9 +42,18 @@ pub fn going_on(choices: &[Choice]) -> Result<(), Stuck> {
     choices.iter().find_map(|choice| choice.stuck.clone()).map_or(Ok(()), Err)
 }
 
+/// The results of `update`.
+#[derive(Default)]
+pub(super) struct Cache {
+    /// On one mailbox.
+    by_mailbox: FastMap<Vec<u32>, Updated>,
+    /// On all mailboxes that the messages addressed to a process allow.
+    by_messages: FastMap<Vec<u32>, Rc<Vec<u32>>>,
+}
+
 /// The results of `update` on one mailbox.
 #[derive(Clone)]
-pub(super) struct Updated {
+struct Updated {
     /// The next local states.
     locals: Rc<Vec<u32>>,
     /// No run has read the mailbox, so every other mailbox has the same results.
@@ -92,11 +102,11 @@ impl Stepper<'_> {
         let dependence = self.dependences[s.round % self.rounds].update;
         let representative = self.locals.representative(dependence.fields, local);
         let key = self.mailbox_key((p, representative), s, heard, coin, apart, dependence)?;
-        let mut updated = match self.updates.get(&key) {
+        let mut updated = match self.updates.by_mailbox.get(&key) {
             Some(found) => found.clone(),
             None => {
                 let updated = self.evaluate_update(p, s, representative, heard, coin)?;
-                self.updates.insert(key, updated.clone());
+                self.updates.by_mailbox.insert(key, updated.clone());
                 updated
             }
         };
@@ -282,7 +292,7 @@ impl Stepper<'_> {
         };
         let mut key = self.mailbox_key((p, local), s, &sent, None, apart, dependence)?;
         key.extend([silent.count_ones(), (silent & apart) as u32, s.signed_forgeries.unwrap_or(0)]);
-        if let Some(found) = self.by_messages.get(&key) {
+        if let Some(found) = self.updates.by_messages.get(&key) {
             return Ok(Updated { locals: found.clone(), ignores_mailbox: false });
         }
         let mut locals = vec![];
@@ -293,7 +303,7 @@ impl Stepper<'_> {
             }
         }
         let locals = Rc::new(distinct(locals));
-        self.by_messages.insert(key, locals.clone());
+        self.updates.by_messages.insert(key, locals.clone());
         Ok(Updated { locals, ignores_mailbox: false })
     }
 

@@ -11,6 +11,7 @@
 use super::{Inboxes, Stepper};
 use crate::footprint::{Dependence, Fields};
 use crate::hash::{FastMap, Interner};
+use crate::numbered::Kept;
 use crate::options::MAX_N;
 use crate::work;
 use std::rc::Rc;
@@ -69,23 +70,12 @@ pub struct Seats {
     last: [Option<([u32; 4], Outcomes)>; MAX_N],
 }
 
-/// Under which rule results are kept.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Kept {
-    /// Under any rule that restricts nothing. They serve all rounds of an epoch.
-    Unrestricted,
-    /// Under the rule with this number, which reads no state.
-    Under(u32),
-}
-
-impl Kept {
-    /// The words of a key that stand for the rule, and for what it reads besides the inbox.
-    #[inline]
-    fn words(self, at: &Inboxes, p: usize) -> [u32; 2] {
-        match self {
-            Kept::Unrestricted => [0, 0],
-            Kept::Under(rule) => [rule, (1 + at.round * MAX_N + p) as u32],
-        }
+/// The words of a key that stand for the rule, and for what it reads besides the inbox.
+#[inline]
+fn rule_words(kept: Kept, at: &Inboxes, p: usize) -> [u32; 2] {
+    match kept {
+        Kept::Unrestricted => [0, 0],
+        Kept::Under(rule) => [rule, (1 + at.round * MAX_N + p) as u32],
     }
 }
 
@@ -111,6 +101,11 @@ impl Outcomes {
 }
 
 impl Seats {
+    /// Forgets all outcomes.
+    pub(super) fn clear(&mut self) {
+        *self = Seats::default();
+    }
+
     /// The process numbers of all outcomes.
     #[inline]
     pub fn procs(&self) -> &[u32] {
@@ -129,7 +124,7 @@ impl Stepper<'_> {
         proc: u32,
         kept: Kept,
     ) -> Option<Outcomes> {
-        let [rule, place] = kept.words(at, p);
+        let [rule, place] = rule_words(kept, at, p);
         let key = [at.numbers[p], rule, place, proc];
         if let Some((last, outcomes)) = &self.seats.last[p]
             && *last == key
@@ -161,7 +156,7 @@ impl Stepper<'_> {
 
         if let Some(kept) = kept {
             let class = self.locals.class(fields, self.now(proc));
-            let [rule, place] = kept.words(at, p);
+            let [rule, place] = rule_words(kept, at, p);
             match self.deaf_key(at, p, kept, class).filter(|_| is_deaf) {
                 Some(key) => self.seats.deaf.insert(key, results),
                 None => self.seats.by_inbox.insert([at.numbers[p], rule, place, class], results),

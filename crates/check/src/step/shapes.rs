@@ -17,8 +17,6 @@ pub struct Combinations {
 /// The shapes and combinations that one stepper has seen.
 #[derive(Default)]
 pub struct Shapes {
-    /// The classes of states for rules that read the state.
-    pub classes: crate::joint::Classes,
     /// Numbers the shapes.
     pub shapes: Interner<Vec<u64>>,
     /// By rule, round, active processes, kernel and shapes.

@@ -12,7 +12,7 @@
 
 use super::draw::{Draws, Sent};
 use super::signed::SignedForgeries;
-use super::{Seats, Setting, Stepper, StuckAt};
+use super::{Setting, Stepper, StuckAt};
 use crate::fault::signed::TooMany;
 use crate::hash::{Interner, States};
 use crate::options::MAX_N;
@@ -380,7 +380,7 @@ impl Stepper<'_> {
         self.situations.numbers.clear();
         self.situations.listed.fill(None);
         self.situations.inboxes = Interner::default();
-        self.seats = Seats::default();
+        self.seats.clear();
     }
 }
 

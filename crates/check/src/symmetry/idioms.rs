@@ -6,7 +6,7 @@
 //! Example: `(0..ctx.n()).map(Pid::new)` yields the elements of `ctx.processes()`. `Pid::new(0)` is
 //! the same under every renaming that leaves p0 in place.
 
-use crate::options::MAX_N;
+use crate::limits::MAX_PROCESSES;
 use heardof_core::ir::Op;
 use heardof_core::typed::{
     AdapterOp, Builtin, ConsumerOp, ContextOp, Expr, FunctionOp, HeardOfOp, Lambda, NewOp, Node,
@@ -62,7 +62,7 @@ fn replace_constant_id(typed: &Typed, e: &mut Expr) -> Option<u64> {
 /// The value of a literal or a `const` that can be the number of a process.
 fn small_constant(typed: &Typed, e: &Expr) -> Option<u64> {
     match &e.node {
-        Node::Nat(value) => Some(*value).filter(|value| *value < MAX_N as u64),
+        Node::Nat(value) => Some(*value).filter(|value| *value < MAX_PROCESSES as u64),
         Node::Call(callee, args) if args.is_empty() => {
             small_constant(typed, typed.function(*callee).body.as_ref().ok()?)
         }

@@ -6,9 +6,9 @@
 //! Example: Raft's `electable` admits the same assignments in all states in which the same
 //! processes have a log that is not more up to date than the candidate's.
 
-use super::Numbered;
+use super::{Inboxes, Observer, Rows, Stepper};
 use crate::hash::{FastMap, States};
-use crate::step::{Inboxes, Observer, Rows, Stepper};
+use crate::numbered::Numbered;
 use std::rc::Rc;
 
 /// The most classes of one rule. States beyond them are served without caches.
