@@ -4,6 +4,7 @@ mod commands;
 mod dates;
 mod earlier;
 mod generate;
+mod hidden;
 mod library;
 mod limits;
 mod migrations;

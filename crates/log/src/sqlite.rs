@@ -11,11 +11,13 @@
 //!
 //! `examples/sqlite` is a whole program. The book's chapter "SQLite" lists what commands may do.
 
+mod action;
 #[doc(hidden)]
 pub mod binding;
 mod connection;
 mod contents;
 mod copy;
+mod cursors;
 mod dates;
 mod error;
 mod files;
@@ -26,6 +28,7 @@ mod migration;
 mod rules;
 mod session;
 mod temporary;
+mod text;
 mod vacuum;
 
 #[doc(inline)]

@@ -3,8 +3,9 @@
 //!
 //! Cargo allows one `libsqlite3-sys` in a program, so a dependency here would dictate its version.
 
+pub use super::action::{Action, Verdict};
 pub use super::error::SqlError;
-pub use super::guard::{Action, Guard, Verdict};
+pub use super::guard::Guard;
 pub use super::rules::STEPS_PER_TICK;
 
 use std::any::Any;
@@ -135,7 +136,7 @@ macro_rules! __sqlite_driver {
             use ::rusqlite::hooks::{self, AuthAction, AuthContext, Authorization};
             use ::rusqlite::trace::{TraceEvent, TraceEventCodes};
             use ::rusqlite::types::{self, ValueRef};
-            use ::rusqlite::{Error, OpenFlags, ffi, params_from_iter};
+            use ::rusqlite::{Error, OpenFlags, StatementStatus, ffi, params_from_iter};
             use ::std::{path::Path, sync::Arc};
             use $crate::sqlite::binding::{
                 Access, Action, Function, Guard, Handle, STEPS_PER_TICK, SqlError, SqlResult,
@@ -274,12 +275,17 @@ macro_rules! __sqlite_driver {
                 db.progress_handler(STEPS_PER_TICK.into(), Some(move || guard.on_tick()))?;
 
                 let guard = shared.clone();
-                let trace = move |event: TraceEvent<'_>| {
-                    if let TraceEvent::Stmt(_, sql) = event {
-                        guard.on_statement(sql);
+                let trace = move |event: TraceEvent<'_>| match event {
+                    TraceEvent::Stmt(_, sql) => guard.on_statement(sql),
+                    // No other hook sees `EXPLAIN`.
+                    TraceEvent::Profile(it, _) if it.get_status(StatementStatus::VmStep) == 0 => {
+                        guard.on_idle_statement(&it.sql());
                     }
+                    _ => {}
                 };
-                db.trace_v2(TraceEventCodes::SQLITE_TRACE_STMT, Some(trace))?;
+                let events =
+                    TraceEventCodes::SQLITE_TRACE_STMT | TraceEventCodes::SQLITE_TRACE_PROFILE;
+                db.trace_v2(events, Some(trace))?;
 
                 let guard = shared.clone();
                 db.authorizer(Some(move |context: AuthContext<'_>| {
@@ -300,9 +306,8 @@ macro_rules! __sqlite_driver {
                 use AuthAction as A;
 
                 match action {
-                    A::Select | A::Recursive | A::Function { .. } | A::Reindex { .. } => {
-                        Action::Compute
-                    }
+                    A::Select | A::Recursive | A::Reindex { .. } => Action::Compute,
+                    A::Function { function_name } => Action::Call(function_name),
                     A::Read { table_name, column_name } => Action::Read(table_name, column_name),
                     A::Update { table_name, .. } => Action::Update(table_name),
                     A::Delete { table_name } => Action::Delete(table_name),
@@ -317,7 +322,9 @@ macro_rules! __sqlite_driver {
                     | A::DropTrigger { table_name, .. }
                     | A::DropView { view_name: table_name }
                     | A::DropVtable { table_name, .. } => Action::Redefine(table_name),
-                    A::CreateVtable { module_name, .. } => Action::UseModule(module_name),
+                    A::CreateVtable { module_name, table_name } => {
+                        Action::UseModule(module_name, table_name)
+                    }
                     A::Pragma { pragma_name, pragma_value } => {
                         Action::Pragma(pragma_name, pragma_value)
                     }

@@ -8,10 +8,12 @@
 //! | cached statements of reads | before the next command |
 //! | statements with outdated columns; the loaded schema | before and after a migration |
 //! | SQLite's note of a changed schema, with which `ROLLBACK TO` aborts queries | the same |
-//! | the settings that a virtual table has in memory | after a rollback |
+//! | the settings that a virtual table has in memory | after a rejection, rollback or FTS4 command |
+//! | the open blob of an R-tree, which is a running statement | before a step that allows none |
 //! | `last_insert_rowid()`, `changes()`, pragmas | after each command |
 
 use super::binding::{Handle, Open, SqlResult, Value, quote};
+use super::cursors::VirtualTables;
 use super::error::tolerate;
 use super::functions::{Clock, Functions};
 use super::guard::Guard;
@@ -21,6 +23,10 @@ use std::sync::Arc;
 const VIRTUAL_TABLES: &str = "SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage = 0";
 const VOCABULARIES: &str = "
     SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage = 0 AND sql LIKE '%fts5vocab%'";
+/// The virtual tables that have a shadow table with this suffix.
+const WITH_SHADOW: &str = "
+    SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage = 0
+        AND lower(name || ?) IN (SELECT lower(name) FROM sqlite_schema)";
 /// The tables of FTS3 and FTS4 that may have the option `automerge`.
 const MERGING_TABLES: &str = "
     SELECT name FROM sqlite_schema AS it WHERE type = 'table' AND rootpage = 0 AND 2 =
@@ -33,6 +39,8 @@ pub(super) struct Connection {
     /// A name that no command knows. It is in the text of the adapter's cached statements, because
     /// a command that found one in the cache would bypass the authorizer.
     pub(super) tag: String,
+    /// The statements of `reset_counters`, with the tag.
+    resets: [String; 2],
     functions: Functions,
     clock: Cell<Clock>,
     has_virtual_tables: Cell<bool>,
@@ -50,6 +58,10 @@ impl Connection {
         let connection = Connection {
             db,
             guard,
+            resets: [
+                format!("REPLACE INTO gate.{tag} VALUES (0)"),
+                format!("DELETE FROM gate.{tag} WHERE id = 1"),
+            ],
             tag,
             functions,
             clock: Cell::new(Clock::Volatile),
@@ -62,7 +74,7 @@ impl Connection {
 
     /// Executes a cached statement of the adapter.
     pub(super) fn run(&self, sql: &str, parameters: &[Value]) -> SqlResult<Vec<Vec<Value>>> {
-        self.db.rows(&format!("/* {} */ {sql}", self.tag), parameters)
+        self.db.rows(&["/* ", &self.tag, " */ ", sql].concat(), parameters)
     }
 
     pub(super) fn set_clock(&self, clock: Clock) -> SqlResult {
@@ -70,12 +82,21 @@ impl Connection {
             return Ok(());
         }
 
-        // No statement may be running, and an R-tree keeps one until the next savepoint.
-        if self.has_virtual_tables() && self.db.is_in_transaction() {
-            self.db.script("SAVEPOINT clock; RELEASE clock")?;
-        }
+        self.close_blobs()?;
         self.functions.set_clock(&*self.db, clock)?;
         self.clock.set(clock);
+
+        // The clock also changes with the rules, under which cached statements were authorized.
+        self.db.forget_statements();
+        Ok(())
+    }
+
+    /// A virtual table may keep a blob open until the next savepoint, even if it has left the
+    /// schema. Meanwhile SQLite replaces no function, and may postpone a reset of the schema.
+    fn close_blobs(&self) -> SqlResult {
+        if self.db.is_in_transaction() {
+            self.db.script("SAVEPOINT blobs; RELEASE blobs")?;
+        }
         Ok(())
     }
 
@@ -88,13 +109,13 @@ impl Connection {
     /// SQLite refuses all writes in a transaction that has met a damaged page. So this also reports
     /// damage that a command has ignored.
     pub(super) fn reset_counters(&self) -> SqlResult {
-        self.run(&format!("REPLACE INTO gate.{} VALUES (0)", self.tag), &[])?;
-        self.run(&format!("DELETE FROM gate.{} WHERE id = 1", self.tag), &[]).map(drop)
+        self.resets.iter().try_for_each(|sql| self.db.rows(sql, &[]).map(drop))
     }
 
     /// Makes the connection like a new one, except that its transaction stays open.
     pub(super) fn refresh(&self) -> SqlResult {
         self.stop_merges()?;
+        self.close_blobs()?;
         self.db.script("PRAGMA writable_schema = RESET")?;
         self.load()?;
         self.reset_counters()
@@ -135,9 +156,14 @@ impl Connection {
             tolerate(self.db.script(&format!("SELECT 1 FROM {} WHERE 0", quote(table))))?;
         }
 
-        let vocabularies = self.names(VOCABULARIES)?;
-        self.guard.status().vocabularies = vocabularies;
         self.has_virtual_tables.set(!virtual_tables.is_empty());
+        let virtual_tables = VirtualTables {
+            all: virtual_tables,
+            fts4: self.names(&WITH_SHADOW.replace('?', "'_segdir'"))?,
+            fts5: self.names(&WITH_SHADOW.replace('?', "'_idx'"))?,
+            vocabularies: self.names(VOCABULARIES)?,
+        };
+        self.guard.status().virtual_tables = virtual_tables;
         self.merging_tables.replace(self.names(MERGING_TABLES)?);
         self.db.forget_statements();
         Ok(())

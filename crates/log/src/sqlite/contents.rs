@@ -4,8 +4,9 @@
 //! For example, the integer 7 is `1 │ length 8 │ 7`.
 
 use super::binding::{Access, Handle, Open, SqlResult, Value, quote};
-use super::guard::{LOG_TABLES, STATISTICS, STORED_PRAGMAS, is_among};
+use super::guard::{LOG_TABLES, STATISTICS, STORED_PRAGMAS};
 use super::integrity::{self, Kind, VIRTUAL_COLUMN};
+use super::text::is_among;
 use crate::StorageError;
 use heardof_core::value::digest_bytes;
 use std::io::{self, Write};

@@ -7,7 +7,8 @@
 use super::binding::{Access, Handle, Open, SqlError, SqlResult, Value};
 use super::dates;
 use super::error::ERROR;
-use super::guard::{Guard, Mode, is_among};
+use super::guard::{Guard, Mode};
+use super::text::is_among;
 use crate::environment::lock;
 use std::sync::{Arc, Mutex};
 

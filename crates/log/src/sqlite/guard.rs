@@ -1,7 +1,10 @@
 //! The hooks of the connection. They refuse what is not replicated, such as `CREATE TEMP TABLE`,
 //! and record what a command has done to the transaction.
 
+use super::action::{Action, Verdict};
+use super::cursors::{CursorUses, VirtualTables};
 use super::rules::{Rules, Setting};
+use super::text::{self, ImplicitJoin, is_among};
 use crate::environment::lock;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
@@ -9,48 +12,6 @@ use std::time::Duration;
 /// What the hooks share with the session.
 #[derive(Debug, Default)]
 pub struct Guard(Mutex<Status>);
-
-/// What a statement wants to do, with the name of its table.
-#[derive(Clone, Copy, Debug)]
-pub enum Action<'a> {
-    /// It changes no row and names no table.
-    Compute,
-    /// It reads this column.
-    Read(&'a str, &'a str),
-    /// It changes rows.
-    Update(&'a str),
-    /// It deletes rows.
-    Delete(&'a str),
-    /// It inserts rows, or creates a table or view unless that exists.
-    Write(&'a str),
-    /// `ALTER TABLE`.
-    Alter(&'a str),
-    /// `DROP TABLE`.
-    Drop(&'a str),
-    /// It changes the schema in another way.
-    Redefine(&'a str),
-    /// It creates a virtual table of this module.
-    UseModule(&'a str),
-    /// A pragma with its argument.
-    Pragma(&'a str, Option<&'a str>),
-    /// `SAVEPOINT`, `RELEASE` or `ROLLBACK TO`.
-    Savepoint,
-    /// `BEGIN`, `COMMIT` or `ROLLBACK`.
-    Transaction,
-    /// Anything else, which includes what a later SQLite adds.
-    Other,
-}
-
-/// The answer to an [`Action`].
-#[derive(Clone, Copy, Debug)]
-pub enum Verdict {
-    /// The action takes place.
-    Allow,
-    /// A column is `NULL`, and a pragma does nothing.
-    Ignore,
-    /// The statement fails.
-    Deny,
-}
 
 /// Who uses the connection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -70,8 +31,7 @@ pub(super) struct Status {
     pub(super) mode: Mode,
     /// SQLite itself reads `rootpage` to move pages.
     pub(super) has_auto_vacuum: bool,
-    /// The tables of the module `fts5vocab`.
-    pub(super) vocabularies: Vec<String>,
+    pub(super) virtual_tables: VirtualTables,
     pub(super) is_rolled_back: bool,
     /// Of the current command.
     rules: Rules,
@@ -97,6 +57,9 @@ pub(super) struct Effects {
     /// A trigger or a virtual table has executed a statement.
     pub(super) has_nested: bool,
     pub(super) has_altered: bool,
+    pub(super) has_created_virtual_table: bool,
+    /// It has sent a command to an FTS4 table, which keeps the effect in memory even if that fails.
+    pub(super) has_configured: bool,
     pub(super) dropped: Vec<String>,
     pub(super) wants_vacuum: bool,
     pub(super) ticks: u64,
@@ -104,6 +67,19 @@ pub(super) struct Effects {
     pub(super) needs: Option<Setting>,
     /// The reason for its first refused action or function call.
     pub(super) refusal: Option<String>,
+    /// What it has executed although the result can differ between replicas.
+    local_result: Option<String>,
+    cursors: CursorUses,
+}
+
+impl Effects {
+    /// Why the command is rejected whatever it has returned. The authorizer could not refuse this.
+    pub(super) fn violation(&self) -> Option<String> {
+        let cursor = self.cursors.unexplained().map(|table| {
+            format!("outside MATCH and functions such as bm25, the hidden column {table}")
+        });
+        Some(format!("{} differs between replicas", cursor.or_else(|| self.local_result.clone())?))
+    }
 }
 
 /// A void execution may go on for so long. A short one then ends without an error, which a program
@@ -176,6 +152,17 @@ impl Guard {
         status.effects.has_continued |= status.is_rolled_back;
         status.effects.has_nested |= matches!(sql.as_bytes(), [b'-', b'-', ..]);
         status.tick();
+        if let Mode::Command(_) = status.mode {
+            status.inspect(sql);
+        }
+    }
+
+    /// A statement has ended without a step of the virtual machine.
+    pub fn on_idle_statement(&self, sql: &str) {
+        let mut status = self.status();
+        if status.is_stamped_command() && text::is_explain(sql) {
+            status.effects.local_result.get_or_insert_with(|| "the result of EXPLAIN".into());
+        }
     }
 
     /// The progress handler. Returns whether to interrupt the statement.
@@ -213,11 +200,41 @@ impl Guard {
     }
 }
 
-pub(super) fn is_among(name: &str, names: &[&str]) -> bool {
-    names.iter().any(|each| each.eq_ignore_ascii_case(name))
-}
-
 impl Status {
+    fn is_stamped_command(&self) -> bool {
+        matches!(self.mode, Mode::Command(_)) && self.rules.is_stamped()
+    }
+
+    /// Records what only the text of a command's statement shows.
+    fn inspect(&mut self, sql: &str) {
+        // A statement of a trigger is reported as a comment.
+        let texts = [Some(sql), sql.strip_prefix("--")];
+        self.effects.has_configured |= self.virtual_tables.fts4.iter().any(|table| {
+            texts.iter().flatten().any(|statement| text::is_command_to(statement, table))
+        });
+        if !self.rules.is_stamped() {
+            return;
+        }
+
+        self.effects.cursors.on_statement(sql);
+        if let Some(join) = ImplicitJoin::find(sql)
+            && let Some(table) = join.tables.iter().find(|table| self.is_local_in(&join, table))
+        {
+            let what = format!("with USING or NATURAL, a join of {table}");
+            self.effects.local_result.get_or_insert(what);
+        }
+    }
+
+    /// Whether the join may compare a column of the table that the authorizer would guard.
+    fn is_local_in(&self, join: &ImplicitJoin, table: &str) -> bool {
+        if is_among(table, &["sqlite_master", "sqlite_schema"]) {
+            return join.is_natural || is_among("rootpage", &join.columns);
+        }
+        is_among(table, &LOG_TABLES)
+            || is_among(table, &LOCAL_TABLES)
+            || is_among(table, &self.virtual_tables.fts5) && is_among(table, &join.columns)
+    }
+
     fn tick(&mut self) {
         match self.mode {
             Mode::Command(_) => self.effects.ticks += 1,
@@ -254,16 +271,25 @@ impl Status {
 
     /// Records an action that a command may take.
     fn record(&mut self, action: Action<'_>) {
+        if self.rules.is_stamped() {
+            self.effects.cursors.on_action(action, &mut self.virtual_tables);
+            // Then all replicas compile the same statements, and none of them stays in the cache.
+            if self.effects.cursors.unexplained().is_some() {
+                self.require(Setting::Fresh);
+            }
+        }
+
         match action {
             Action::Savepoint => return self.effects.has_savepoint = true,
             // Undoing any statement aborts the scan if the batch has written to the full-text table.
-            Action::Read(table, _) if self.vocabularies.iter().any(|name| name == table) => {
+            Action::Read(table, _) if is_among(table, &self.virtual_tables.vocabularies) => {
                 return self.require(Setting::Fresh);
             }
             Action::Alter(_) => self.effects.has_altered = true,
             Action::Drop(table) => self.effects.dropped.push(table.into()),
+            Action::UseModule(..) => self.effects.has_created_virtual_table = true,
             // A new table or view is complete when SQLite updates its row.
-            Action::Redefine(_) | Action::UseModule(_) | Action::Update("sqlite_master") => {}
+            Action::Redefine(_) | Action::Update("sqlite_master") => {}
             _ => return,
         }
         self.require(Setting::Migration);
@@ -305,9 +331,9 @@ impl Status {
                 Ok(Verdict::Ignore)
             }
             Action::Compute | Read(..) | Update(_) | Delete(_) | Write(_) => Ok(Verdict::Allow),
-            Alter(_) | Drop(_) | Redefine(_) => Ok(Verdict::Allow),
-            Action::UseModule(module) if is_among(module, &MODULES) => Ok(Verdict::Allow),
-            Action::UseModule(module) => Err(format!("the module {module} is not replicated")),
+            Action::Call(_) | Alter(_) | Drop(_) | Redefine(_) => Ok(Verdict::Allow),
+            Action::UseModule(module, _) if is_among(module, &MODULES) => Ok(Verdict::Allow),
+            Action::UseModule(module, _) => Err(format!("the module {module} is not replicated")),
             Action::Pragma(name, argument) => self.judge_pragma(name, argument, is_command),
             Action::Savepoint if is_command => Ok(Verdict::Allow),
             Action::Savepoint | Action::Transaction => {

@@ -5,7 +5,8 @@
 
 use super::binding::{Handle, SqlError, SqlResult, quote};
 use super::error::{CONSTRAINT_FOREIGNKEY, tolerate};
-use super::guard::{Effects, LOG_TABLES, is_among};
+use super::guard::{Effects, LOG_TABLES};
+use super::text::is_among;
 
 const TABLES: &str = "SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage ORDER BY 1";
 const INDEXES: &str = "

@@ -61,6 +61,8 @@ const MAX_REPETITIONS: usize = 256;
 const SPARE_MEMORY_BYTES: u64 = 4 << 30;
 
 const NO_VACUUM: &str = "cannot VACUUM from within a transaction";
+/// FTS5 appends the number of a cursor, which differs between replicas.
+const NO_CURSOR: &str = "no such cursor";
 const MAX_ROWID: &str =
     "the largest rowid is not allowed, because SQLite chooses the next ones at random";
 
@@ -181,6 +183,9 @@ impl Session {
         Ok(result.map_err(|mut error| {
             if rules.is_stamped() && error.message == NO_VACUUM {
                 error.message += "; use PRAGMA heardof_vacuum";
+            }
+            if rules.is_stamped() && error.message.starts_with(NO_CURSOR) {
+                error.message.truncate(NO_CURSOR.len());
             }
             error.into_rejection()
         }))
@@ -366,10 +371,18 @@ impl Session {
         let result = catch_unwind(AssertUnwindSafe(|| (command.execute)(self.db())));
         let effects = self.connection.guard.end_command();
 
+        // A failure of this machine can end a statement before its text explains it.
+        let may_have_failed = matches!(&result, Ok(Err(error)) if !error.is_deterministic());
+        let violation = effects.violation().filter(|_| !may_have_failed);
+
         // The result of an interrupted execution does not count, even if it is a panic.
-        let outcome = match effects.needs {
-            Some(needed) => Outcome::Void(needed),
-            None if effects.ticks <= max_ticks => {
+        let outcome = match (effects.needs, violation) {
+            (Some(needed), _) => Outcome::Void(needed),
+            (None, Some(violation)) if effects.ticks <= max_ticks => {
+                rules.check_agreement(effects.ticks)?;
+                Outcome::Rejected(SqlError::new(AUTH, violation))
+            }
+            (None, None) if effects.ticks <= max_ticks => {
                 let result = result.unwrap_or_else(|panic| resume_unwind(panic));
                 if !command.is_accepted {
                     rules.check_agreement(effects.ticks)?;
@@ -379,8 +392,8 @@ impl Session {
                 }
                 classify(result, &effects, self.is_rolled_back())?
             }
-            None if setting == Setting::Usual => Outcome::Void(Setting::Fresh),
-            None => Outcome::Rejected(rules.excess()),
+            _ if setting == Setting::Usual => Outcome::Void(Setting::Fresh),
+            _ => Outcome::Rejected(rules.excess()),
         };
         Ok((outcome, effects))
     }
@@ -407,8 +420,11 @@ impl Session {
     /// Keeps or undoes a command, and removes its traces from the connection.
     fn finish(&self, command: &Command, outcome: &Outcome, effects: &Effects) -> SqlResult {
         let is_accepted = matches!(outcome, Outcome::Accepted(_));
-        // SQLite may refuse further writes in this transaction.
-        if let Outcome::Ambiguous(_) = outcome {
+        // After an ambiguous error, SQLite may refuse further writes in this transaction. And
+        // `ROLLBACK TO` leaves a new virtual table in it, with its blobs and its unwritten terms.
+        if matches!(outcome, Outcome::Ambiguous(_))
+            || !is_accepted && effects.has_created_virtual_table
+        {
             self.roll_back()?;
         }
         if !self.is_rolled_back() {
@@ -434,9 +450,11 @@ impl Session {
             self.db().forget_statements();
         }
 
-        let may_have_undone = !is_accepted || effects.has_savepoint;
+        // No hook tells whether a cached statement has reached a virtual table before it failed.
+        let may_have_undone = !is_accepted || effects.has_savepoint && effects.has_nested;
         if effects.needs.unwrap_or(command.setting) != Setting::Usual
-            || has_virtual_tables && effects.has_nested && may_have_undone
+            || has_virtual_tables && may_have_undone
+            || effects.has_configured
         {
             self.is_outdated.set(true);
         }

@@ -1,0 +1,185 @@
+//! What only the text of a statement shows. For example, SQLite does not tell the authorizer about
+//! `EXPLAIN`, or about the columns that `USING (id)` compares.
+
+/// The keywords that end a list of tables, or begin a subquery in it.
+const CLAUSES: [&str; 10] = [
+    "group",
+    "having",
+    "limit",
+    "order",
+    "returning",
+    "select",
+    "set",
+    "values",
+    "where",
+    "window",
+];
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Token<'a> {
+    /// A keyword, a number or a name without quotes.
+    Word(&'a str),
+    /// A name with its quotes.
+    Quoted(&'a str),
+    /// A string with its quotes. SQLite takes it for a name where it expects one.
+    Text(&'a str),
+    Sign(u8),
+}
+
+impl Token<'_> {
+    fn is_keyword(self, keywords: &[&str]) -> bool {
+        matches!(self, Token::Word(word) if is_among(word, keywords))
+    }
+
+    /// In lower case.
+    fn name(self) -> Option<String> {
+        match self {
+            Token::Word(word) => Some(word.to_ascii_lowercase()),
+            Token::Quoted(text) | Token::Text(text) => {
+                let (quote, rest) = text.split_at(1);
+                let name = rest.get(..rest.len().checked_sub(1)?)?;
+                Some(name.replace(&quote.repeat(2), quote).to_ascii_lowercase())
+            }
+            Token::Sign(_) => None,
+        }
+    }
+
+    fn is_name(self, name: &str) -> bool {
+        self.name().is_some_and(|own| own.eq_ignore_ascii_case(name))
+    }
+}
+
+/// Skips spaces and comments.
+fn tokens(mut sql: &str) -> impl Iterator<Item = Token<'_>> {
+    let is_letter = |it: char| it.is_ascii_alphanumeric() || "_$".contains(it) || !it.is_ascii();
+
+    std::iter::from_fn(move || {
+        loop {
+            sql = sql.trim_start_matches([' ', '\t', '\n', '\x0c', '\r', '\u{feff}']);
+            let after = |start: usize, end: &str| {
+                sql[start..].find(end).map_or(sql.len(), |at| start + at + end.len())
+            };
+            let length = match sql.as_bytes() {
+                [] => return None,
+                [b'-', b'-', ..] => after(2, "\n"),
+                [b'/', b'*', ..] => after(2, "*/"),
+                [b'[', ..] => after(1, "]"),
+                [b'\'' | b'"' | b'`', ..] => {
+                    let mut length = after(1, &sql[..1]);
+                    while sql[length..].starts_with(&sql[..1]) {
+                        length = after(length + 1, &sql[..1]);
+                    }
+                    length
+                }
+                _ => sql.find(|it| !is_letter(it)).unwrap_or(sql.len()).max(1),
+            };
+
+            let (text, rest) = sql.split_at(length);
+            sql = rest;
+            return Some(match text.as_bytes() {
+                [b'-' | b'/', _, ..] => continue,
+                [b'\'', ..] => Token::Text(text),
+                [b'[' | b'"' | b'`', ..] => Token::Quoted(text),
+                [sign] if !text.starts_with(is_letter) => Token::Sign(*sign),
+                _ => Token::Word(text),
+            });
+        }
+    })
+}
+
+/// Compares names as SQLite does.
+pub(super) fn is_among(name: &str, names: &[impl AsRef<str>]) -> bool {
+    names.iter().any(|each| each.as_ref().eq_ignore_ascii_case(name))
+}
+
+pub(super) fn is_explain(sql: &str) -> bool {
+    let first = tokens(sql).find(|token| *token != Token::Sign(b';'));
+    first.is_some_and(|token| token.is_keyword(&["explain"]))
+}
+
+/// Whether it has the form `INSERT INTO table (table)`, which is a command to a full-text index.
+pub(super) fn is_command_to(sql: &str, table: &str) -> bool {
+    let target = tokens(sql).skip_while(|token| !token.is_keyword(&["into"]));
+    let target = target.take_while(|token| !token.is_keyword(&["select", "values"]));
+    target.filter(|token| token.is_name(table)).count() > 1
+}
+
+/// How often it has `table MATCH`, or a condition `table = 'query'` or `table = ?`.
+pub(super) fn count_searches(sql: &str, table: &str) -> usize {
+    use Token::{Sign, Text};
+
+    let tokens = Vec::from_iter(tokens(sql));
+    let is_search = |at: &usize| match tokens[at + 1..] {
+        [next, ..] if next.is_keyword(&["match"]) => true,
+        [Sign(b'='), Text(_) | Sign(b'?' | b':' | b'@'), ..] => match tokens[..*at] {
+            [.., before, _, Sign(b'.')] | [.., before] => {
+                before.is_keyword(&["where", "and", "on"])
+            }
+            [] => false,
+        },
+        _ => false,
+    };
+    (0..tokens.len()).filter(|at| tokens[*at].is_name(table)).filter(is_search).count()
+}
+
+/// The names, in lower case, in a statement that joins with `USING` or `NATURAL`.
+#[derive(Debug, Default)]
+pub(super) struct ImplicitJoin {
+    /// All that the statement selects from.
+    pub(super) tables: Vec<String>,
+    /// Those after `USING`.
+    pub(super) columns: Vec<String>,
+    pub(super) is_natural: bool,
+}
+
+impl ImplicitJoin {
+    pub(super) fn find(sql: &str) -> Option<ImplicitJoin> {
+        if !(0..sql.len()).any(|at| begins_join(&sql.as_bytes()[at..])) {
+            return None;
+        }
+
+        let tokens = Vec::from_iter(tokens(sql));
+        let mut join = ImplicitJoin::default();
+        let mut is_in_from = false;
+        let mut expects_table = false;
+        // `is_in_from` outside of each open parenthesis.
+        let mut outer = vec![];
+
+        for (at, &token) in tokens.iter().enumerate() {
+            let is_table = std::mem::take(&mut expects_table);
+            match (token, &tokens[at + 1..]) {
+                (Token::Sign(b'('), _) => {
+                    outer.push(std::mem::replace(&mut is_in_from, is_table));
+                    expects_table = is_table;
+                }
+                (Token::Sign(b')'), _) => is_in_from = outer.pop().unwrap_or(false),
+                (Token::Sign(b','), _) => expects_table = is_in_from,
+                (_, [Token::Sign(b'('), rest @ ..]) if token.is_keyword(&["using"]) => {
+                    let list = rest.iter().take_while(|it| **it != Token::Sign(b')'));
+                    join.columns.extend(list.filter_map(|it| it.name()));
+                }
+                _ if token.is_keyword(&["natural"]) => join.is_natural = true,
+                _ if token.is_keyword(&["from", "join"]) => {
+                    is_in_from = true;
+                    expects_table = true;
+                }
+                _ if token.is_keyword(&CLAUSES) => is_in_from = false,
+                (_, [Token::Sign(b'.'), table, ..]) if is_table => join.tables.extend(table.name()),
+                _ if is_table => join.tables.extend(token.name()),
+                _ => {}
+            }
+        }
+        (join.is_natural || !join.columns.is_empty()).then_some(join)
+    }
+}
+
+/// A quick test that spares most statements the split into tokens.
+fn begins_join(text: &[u8]) -> bool {
+    let begins =
+        |word: &[u8]| text.get(..word.len()).is_some_and(|it| it.eq_ignore_ascii_case(word));
+    match text {
+        [b'u' | b'U', b's' | b'S', ..] => begins(b"using"),
+        [b'n' | b'N', b'a' | b'A', ..] => begins(b"natural"),
+        _ => false,
+    }
+}
