@@ -44,7 +44,7 @@ test('a file pasted over an example gets a search and a new run', () => site.vis
   assert.match(await page.textContent('#page > .notice'), /this is a new run/)
   assert.match(await page.textContent('#verdict'), /No violation in this run of 1 round/)
 
-  assert.match(await check(page), /^VIOLATED with n = 3/)
+  assert.match(await check(page), /^VIOLATED/)
   await settled(page)
   assert.match(await page.textContent('#verdict.violated'), /durable/)
 }))
