@@ -17,7 +17,7 @@ use crate::rustc::{self, Confirmation};
 use crate::show::{json, now};
 use crate::stage::{stage, times};
 use crate::{Failure, Verdict, derived};
-use heardof_certify::{SolverProgram, check_condition};
+use heardof_certify::{Solver, SolverProgram, check_condition};
 use heardof_prove::certificate;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::crosscheck::Report;
@@ -67,13 +67,23 @@ pub fn certify(registry: &Registry, args: &args::Certify) -> Result<Verdict, Fai
         .iter()
         .map(|entry| as_proved(registry, entry, &args.folder))
         .collect::<Result<Vec<_>, _>>()?;
-    let algorithms: Vec<Demanded<'_>> = entries
+    let mut algorithms: Vec<Demanded<'_>> = entries
         .into_iter()
         .zip(&extended)
         .map(|(own, with)| Demanded::of(with.as_ref().unwrap_or(own)))
         .collect();
     let restriction = fixed.first().map(Entry::restriction).unwrap_or_default();
-    let Checked { proved, superseded, rejected } = check_files(&texts, &algorithms, &program);
+    let mut checked = check_files(&texts, &algorithms, &program);
+    let has_failures = !checked.rejected.is_empty() || !checked.superseded.is_empty();
+    let suspects = algorithms.iter().enumerate().filter(|_| has_failures);
+    let older = Vec::from_iter(suspects.filter_map(|(k, own)| Some((k, own.as_earlier(&texts)?))));
+    if !older.is_empty() {
+        for (k, algorithm) in older {
+            algorithms[k] = algorithm;
+        }
+        checked = check_files(&texts, &algorithms, &program);
+    }
+    let Checked { proved, superseded, rejected } = checked;
     let solver = Some(Choice::At(program.clone()));
     let rustc =
         rustc::Request { registry, flags: args.rustc, solver, timeout: Duration::from_secs(LIMIT) };
@@ -196,11 +206,31 @@ fn algorithms<'a>(
     Ok(names.into_iter().filter_map(find).collect())
 }
 
-impl Demanded<'_> {
-    fn of(entry: &Entry) -> Demanded<'_> {
+impl<'e> Demanded<'e> {
+    fn of(entry: &'e Entry) -> Demanded<'e> {
         let lowering = cross_check::lower(entry, Duration::from_secs(LIMIT));
         let files = file_names(&entry.name, &lowering.problem);
         Demanded { entry, lowering, files, superseded: OnceLock::new() }
+    }
+
+    /// The same with the formulas of release 0.1.3, if more of the files state these. Either
+    /// translation yields a proof, but the conditions of one proof must all come from the same.
+    fn as_earlier(&self, texts: &BTreeMap<String, String>) -> Option<Demanded<'e>> {
+        let entry = self.entry;
+        let foreign = |demanded: &Demanded<'_>| {
+            let own = texts.iter().filter(|(file, _)| file.split('.').next() == Some(&entry.name));
+            let is_foreign = |(file, text): &(&String, &String)| {
+                let problem = &demanded.lowering.problem;
+                !Targets::of(&entry.name, problem, &demanded.files, file).is_stated_by(text)
+            };
+            own.filter(is_foreign).count()
+        };
+        let unmatched = Some(foreign(self)).filter(|count| *count > 0)?;
+
+        let lowering = lower::lower_as_earlier(&*entry.machine, Duration::from_secs(LIMIT));
+        let files = file_names(&entry.name, &lowering.problem);
+        let earlier = Demanded { entry, lowering, files, superseded: OnceLock::new() };
+        (foreign(&earlier) < unmatched).then_some(earlier)
     }
 
     /// Checks the certificate in `file`.
@@ -432,6 +462,15 @@ impl<'a> Targets<'a> {
         Targets { algorithm, problem, own: with_steps(problem).find(is_own), others }
     }
 
+    /// Whether the certificate is well formed and assumes only what one of the conditions does.
+    fn is_stated_by(&self, text: &str) -> bool {
+        self.own.iter().chain(&self.others).any(|condition| {
+            let stated = certificate::condition(&self.problem.terms, condition);
+            // Only the rejections of the solver have no line.
+            check_condition(text, &stated, &NoSolver).is_err_and(|rejected| rejected.line == 0)
+        })
+    }
+
     /// Returns what the certificate proves, as in [`Checked::proved`], or the first reason against
     /// it if it proves nothing.
     fn check(&self, text: &str, solver: &SolverProgram) -> Result<Vec<(&'a str, &'a str)>, String> {
@@ -459,6 +498,15 @@ impl<'a> Targets<'a> {
             Some(why) => Err(why.to_string()),
             None => Err(format!("the file name matches no condition of `{}`", self.algorithm)),
         }
+    }
+}
+
+/// Answers nothing, so that a certificate is only read.
+struct NoSolver;
+
+impl Solver for NoSolver {
+    fn run(&self, _: &str) -> Result<String, String> {
+        Err("no solver was asked".into())
     }
 }
 

@@ -68,7 +68,8 @@ pub struct Clauses {
     /// A comprehension over a quantified set occurs, which no functor of processes and values can
     /// name: nothing may be concluded.
     pub beyond: bool,
-    /// Skolem functions that give a process that holds a value of a set of values.
+    /// Skolem functions that give a process that holds a value of a set of values, and those
+    /// of a goal that keeps its witnesses.
     pub holders: BTreeSet<Fun>,
     /// How many symbols there were when the assumptions had become clauses.
     pub symbols: usize,
@@ -84,6 +85,8 @@ pub struct Clauses {
     inner: BTreeMap<(Sort, usize), Var>,
     /// Whether only the sizes of sets of values matter: see [`Clauses::hide_values`].
     pub(crate) hides_values: bool,
+    /// The clauses of the negated goal, if they keep witnesses: see [`Clauses::keep_witnesses`].
+    pub(crate) keeping: BTreeSet<usize>,
 }
 
 impl Clauses {
@@ -110,6 +113,23 @@ impl Clauses {
                 && terms.symbol(set).result.element() != Some(Sort::Process)
             {
                 clause.matrix = terms.bool(true);
+            }
+        }
+    }
+
+    /// Restricts the search for what the goal claims to exist. `goal` is the number of its negation
+    /// among the assumptions.
+    ///
+    /// Most steps preserve `∃v, t. φ(v, t)` with the same v and t. So the clauses of `∀v, t. ¬φ′`
+    /// are instantiated only with Skolem constants, and their counterexample is as old as these.
+    /// Fewer instances are sound, and all clauses stay as they are.
+    #[doc(hidden)]
+    pub fn keep_witnesses(&mut self, terms: &Terms, goal: usize) {
+        for (number, clause) in self.list.iter().enumerate() {
+            if clause.source == Source::Assumption(goal) {
+                self.keeping.insert(number);
+                let symbols = terms.occurring(&[clause.matrix]).into_iter();
+                self.holders.extend(symbols.filter(|fun| terms.symbol(*fun).role == Role::Skolem));
             }
         }
     }

@@ -92,8 +92,10 @@ mod duties;
 mod eval;
 mod faults;
 mod halted;
+pub(crate) mod indices;
 mod iterators;
 mod lattice;
+mod listed;
 pub(crate) mod liveness;
 mod loops;
 mod mailbox;
@@ -141,6 +143,7 @@ use heardof_core::ir::Algorithm;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::typed::Typed;
 use record::Record;
+use sources::Revision;
 use std::sync::Arc;
 use std::time::Duration;
 pub(crate) use world::requests;
@@ -176,23 +179,32 @@ pub fn lower(algorithm: &Algorithm) -> Problem {
 /// As [`lower`], with the requirements. `timeout` is time on an idle machine, as in
 /// [`crate::effort`].
 pub fn lower_within(algorithm: &Algorithm, timeout: Duration) -> Lowering {
-    lower_program(algorithm, Typed::new(algorithm).map(Arc::new), timeout)
+    lower_program(algorithm, Typed::new(algorithm).map(Arc::new), timeout, Revision::Current)
 }
 
 /// As [`lower_within`], with the typed program that the machine already has. **No stable API.**
 #[doc(hidden)]
 pub fn lower_machine(machine: &dyn Machine, timeout: Duration) -> Lowering {
-    lower_program(machine.algorithm(), machine.typed_program(), timeout)
+    lower_program(machine.algorithm(), machine.typed_program(), timeout, Revision::Current)
+}
+
+/// As [`lower_machine`], with the formulas of release 0.1.3, for its certificates. **No stable
+/// API.**
+#[doc(hidden)]
+pub fn lower_as_earlier(machine: &dyn Machine, timeout: Duration) -> Lowering {
+    lower_program(machine.algorithm(), machine.typed_program(), timeout, Revision::Earlier)
 }
 
 fn lower_program(
     algorithm: &Algorithm,
     typed: Result<Arc<Typed>, SortError>,
     timeout: Duration,
+    revision: Revision,
 ) -> Lowering {
     let limits = LIMITS.and_time(timeout.max(MIN_TIMEOUT).saturating_mul(SLACK));
-    let assembled =
-        typed.map_err(|error| error.to_string()).and_then(|typed| assemble(&typed, limits));
+    let assembled = typed
+        .map_err(|error| error.to_string())
+        .and_then(|typed| assemble(&typed, limits, revision));
     let ((problem, coverage), record) = assembled.unwrap_or_else(|reason| {
         let gap = format!("everything: {reason}");
         let problem = Problem {
@@ -211,30 +223,36 @@ fn lower_program(
 }
 
 /// The error says why the algorithm has no symbols.
-fn assemble(typed: &Typed, limits: Limits) -> Result<((Problem, Coverage), Record), String> {
-    let assembly = with_conditions(typed, limits)?;
+fn assemble(
+    typed: &Typed,
+    limits: Limits,
+    revision: Revision,
+) -> Result<((Problem, Coverage), Record), String> {
+    let assembly = in_revision(typed, limits, revision)?;
     let record = assembly.world.record();
     Ok((assembly.finish(), record))
 }
 
-fn start(typed: &Typed, encoding: Encoding) -> Assembly<'_> {
-    Assembly::new(World::new(
-        typed,
-        lattice::lattices(&typed.source),
-        words::matter(typed),
-        encoding,
-    ))
+fn start(typed: &Typed, encoding: Encoding, revision: Revision) -> Assembly<'_> {
+    let lattices = lattice::lattices(&typed.source);
+    let mut world = World::new(typed, lattices, words::matter(typed), encoding);
+    world.sources.revision = revision;
+    Assembly::new(world)
+}
+
+fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String> {
+    in_revision(typed, limits, Revision::Current)
 }
 
 /// The conditions, in the extended encoding only if that closes a gap.
-fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String> {
-    let basic = run_passes(typed, limits, Encoding::Basic, PASSES)?;
+fn in_revision(typed: &Typed, limits: Limits, revision: Revision) -> Result<Assembly<'_>, String> {
+    let basic = run_passes(typed, limits, Encoding::Basic, revision, PASSES)?;
     let gaps = &basic.coverage.gaps;
     if gaps.last().is_none_or(|(_, gap)| gap.starts_with(INTERRUPTED)) {
         return Ok(basic);
     }
 
-    let extended = run_passes(typed, limits, Encoding::Extended, PASSES)?;
+    let extended = run_passes(typed, limits, Encoding::Extended, revision, PASSES)?;
     Ok(if extended.coverage.gaps == *gaps { basic } else { extended })
 }
 
@@ -243,7 +261,8 @@ fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String
 #[doc(hidden)]
 pub fn superseded(machine: &dyn Machine) -> Option<Problem> {
     let typed = machine.typed_program().ok()?;
-    let (problem, _) = run_passes(&typed, LIMITS, Encoding::Basic, PASSES).ok()?.finish();
+    let (problem, _) =
+        run_passes(&typed, LIMITS, Encoding::Basic, Revision::Earlier, PASSES).ok()?.finish();
     (!problem.uncovered.is_empty()).then_some(problem)
 }
 
@@ -266,6 +285,7 @@ const PASSES: &[Pass] = &[
     |all| all.without_formula(),
     |all| all.without_condition(),
     |all| all.loop_steps(),
+    |all| all.count_indices(),
     |all| all.check_dependencies(),
 ];
 
@@ -273,9 +293,10 @@ fn run_passes<'a>(
     typed: &'a Typed,
     limits: Limits,
     encoding: Encoding,
+    revision: Revision,
     passes: &[Pass],
 ) -> Result<Assembly<'a>, String> {
-    let mut assembly = limit::within(limits, || start(typed, encoding))
+    let mut assembly = limit::within(limits, || start(typed, encoding, revision))
         .map_err(|exceeded| exceeded.to_string())?;
     let mut completed = 0;
     let finished = limit::within(limits, || {
@@ -321,7 +342,9 @@ mod tests {
         let typed = Typed::new(&with_contracts(&outer.algorithm).unwrap()).unwrap();
         let gaps = |passes: &[Pass]| {
             let (problem, _) =
-                run_passes(&typed, LIMITS, Encoding::Basic, passes).unwrap().finish();
+                run_passes(&typed, LIMITS, Encoding::Basic, Revision::Current, passes)
+                    .unwrap()
+                    .finish();
             problem.uncovered.join("\n")
         };
 

@@ -27,6 +27,8 @@ pub(crate) enum Attempt {
     Conjuncts(Cone, Manner),
     /// The ground engine with the hypotheses for one step of an argument that counts values.
     Values(Focus, Manner),
+    /// The ground engine with the laws that count indices, which all other attempts leave out.
+    Indices(Slice, Manner),
 }
 
 /// A choice among the hypotheses of [`Slice::Universal`].
@@ -83,6 +85,9 @@ pub(crate) enum Manner {
     Strict,
     /// Without the elements of sets of values.
     Sizes,
+    /// With the witnesses of the hypotheses for those that the goal asks for: see
+    /// [`Clauses::keep_witnesses`](crate::clause::Clauses::keep_witnesses).
+    Kept,
 }
 
 /// What decides which attempts suit a condition.
@@ -100,6 +105,10 @@ pub(crate) struct Profile {
     pub is_lemma: bool,
     pub has_lemmas: bool,
     pub has_steps: bool,
+    /// It has laws that count indices.
+    pub has_index_laws: bool,
+    /// Its goal is an invariant which claims that something exists, and is assumed before the step.
+    pub keeps_a_claim: bool,
     /// A number is a parameter.
     pub parametric: bool,
     /// It is about definedness.
@@ -128,6 +137,7 @@ const GLANCE: &[Entry] = &[
     (Attempt::Ground(Slice::Lemmas, Manner::Plain), 1, |p| p.has_lemmas && p.keyed),
     (Attempt::Ground(Slice::Universal, Manner::Plain), 1, |p| !p.keyed && !p.counts),
     (Attempt::Ground(Slice::Universal, Manner::Plain), 4, |p| !p.keyed && p.counts),
+    (Attempt::Indices(Slice::Universal, Manner::Plain), 4, |p| !p.keyed && p.has_index_laws),
     (Attempt::Conjuncts(Cone::Narrow, Manner::Plain), 1, |p| p.keyed),
     (Attempt::Conjuncts(Cone::Universal, Manner::Plain), 1, |p| p.keyed),
     (Attempt::Core(2, Manner::Heavy), 3, |_| true),
@@ -139,6 +149,7 @@ const GLANCE: &[Entry] = &[
 /// restart pays.
 const PASS: &[Entry] = &[
     (Attempt::Rounds, 40, |p| p.has_steps),
+    (Attempt::Ground(Slice::Universal, Manner::Kept), 12, |p| !p.keyed && p.keeps_a_claim),
     (Attempt::Conjuncts(Cone::Universal, Manner::Plain), 4, |p| p.keyed),
     (Attempt::Conjuncts(Cone::Wide, Manner::Plain), 4, |p| p.keyed),
     (Attempt::Finite(3), 8, |p| p.keyed),
@@ -161,6 +172,8 @@ const PASS: &[Entry] = &[
     (Attempt::Conjuncts(Cone::Wide, Manner::Few), 8, |p| p.keyed),
     (Attempt::Quantified, 4, |p| !p.hasty || p.counts),
     (Attempt::Ground(Slice::All, Manner::Plain), 8, |_| true),
+    (Attempt::Indices(Slice::Universal, Manner::Heavy), 8, |p| p.has_index_laws),
+    (Attempt::Indices(Slice::All, Manner::Plain), 8, |p| p.has_index_laws),
     (Attempt::Finite(4), 8, |_| true),
     (Attempt::Core(4, Manner::Heavy), 24, |p| p.parametric && p.keyed),
     (Attempt::Tight, 12, |_| true),
@@ -206,7 +219,7 @@ impl Manner {
     pub(crate) fn options(self, budget: Duration) -> Options {
         let plain = Options { budget, ..Options::default() };
         match self {
-            Manner::Plain | Manner::Sizes => plain,
+            Manner::Plain | Manner::Sizes | Manner::Kept => plain,
             Manner::Heavy => plain.heavy(),
             Manner::Few => Options { most: 8, ..plain },
             Manner::Strict => Options { strict_witnesses: true, ..plain },

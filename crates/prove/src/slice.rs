@@ -14,6 +14,7 @@ pub use crate::portfolio::Slice;
 pub use images::{counts_values, is_image_size};
 
 use crate::condition::{Condition, Hypothesis};
+use crate::lower::indices::INDEX_LAW;
 use crate::lower::sums::is_about_sums;
 use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
@@ -29,7 +30,7 @@ impl Slice {
         let fits = |h: &&Hypothesis| {
             let own = is_own(condition, h);
             match self {
-                _ if h.origin().summarised().is_some() => false,
+                _ if h.origin().summarised().is_some() || h.origin() == INDEX_LAW => false,
                 Slice::All => true,
                 _ if is_about_sums(h.origin()) => true,
                 Slice::Lemmas if !is_invariant(h) => {
@@ -64,6 +65,15 @@ fn is_own(condition: &Condition, hypothesis: &Hypothesis) -> bool {
         .origin()
         .invariant()
         .is_some_and(|name| condition.name.split(['/', '.']).any(|part| part == name))
+}
+
+/// Whether the goal claims that something exists, as its invariant does before the step.
+pub(crate) fn keeps_a_claim(terms: &Terms, condition: &Condition) -> bool {
+    claims(terms, condition.goal, true)
+        && condition
+            .hypotheses
+            .iter()
+            .any(|h| is_own(condition, h) && claims(terms, h.formula, true))
 }
 
 /// The functions that do not change from round to round: inputs, heard-of sets.

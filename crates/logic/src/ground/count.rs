@@ -277,7 +277,9 @@ impl Engine<'_> {
         }
         // Clauses over keys have too many instances. Where a lemma needs them, it names a witness,
         // which gets those that matter.
-        let is_wanted = |number| !self.instances.ranges_over_keys(number);
+        let is_wanted = |number| {
+            !self.instances.ranges_over_keys(number) && !self.clauses.keeping.contains(&number)
+        };
         price::instances_at(self.terms, self.clauses, &pool, self.pricer.element, level, is_wanted)
     }
 

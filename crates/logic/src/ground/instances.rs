@@ -15,7 +15,7 @@ use super::relevant::Relevant;
 use crate::clause::{Clause, Clauses};
 use crate::effort::Meter;
 use crate::keys::{Classes, Place};
-use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
+use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use heardof_lean::LeanCollect;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -113,7 +113,11 @@ impl Instances {
         for (k, clause) in clauses.list.iter().enumerate().skip(self.plans.len()) {
             // Clauses that the search adds have no classes.
             let classes = self.classes.as_ref().filter(|classes| k < classes.groups);
-            self.plans.push(plan::steps(terms, k, clause, classes, bounds.counted));
+            let mut steps = plan::steps(terms, k, clause, classes, bounds.counted);
+            for step in &mut steps {
+                step.is_kept = clauses.keeping.contains(&k) && step.making > 0;
+            }
+            self.plans.push(steps);
         }
         let domains: BTreeSet<Domain> =
             self.plans.iter().flatten().map(|step| step.domain).lean_collect();
@@ -327,6 +331,15 @@ impl Search<'_> {
     fn candidates(&mut self, step: &Step) -> Vec<Candidate> {
         let pool = &self.pools[&step.domain];
         let mut candidates = pool.clone();
+        if step.is_kept {
+            candidates.retain(|candidate| match self.terms.node(candidate.term) {
+                TermNode::App(fun, arguments) => {
+                    arguments.is_empty() && self.terms.symbol(*fun).role == Role::Skolem
+                }
+                _ => false,
+            });
+            return candidates;
+        }
         // Any other number would only make a new process.
         let head = |term: Term| match self.terms.node(term) {
             TermNode::App(fun, _) => Some(*fun),

@@ -23,6 +23,8 @@ pub struct Step {
     /// How much its generation counts: not at all unless it occurs in sets that are counted or
     /// under Skolem functions, whose instances make new sets and new terms.
     pub making: u32,
+    /// Whether only Skolem constants stand for it.
+    pub is_kept: bool,
     /// What is added to it where it is a key. Only variables of earlier steps occur in these terms.
     pub offsets: Vec<Term>,
     /// The applications that have it in a key.
@@ -72,6 +74,7 @@ pub fn steps(
             variable,
             domain: (sort, class),
             making,
+            is_kept: false,
             offsets: offsets.into_iter().collect(),
             triggers,
             decisive,

@@ -191,6 +191,7 @@ impl Eval<'_, '_> {
         candidates: Candidates<'_>,
     ) -> Lowered<Chosen> {
         let some = for_some(self.terms(), candidates.variables, candidates.guard);
+        let some = self.world.spelled_out(some);
         let binding = self.choose_given(at, name, candidates, some)?;
         Ok(Chosen { some: self.here(some), binding })
     }

@@ -195,7 +195,13 @@ impl World<'_> {
         Record {
             sources: self.sources.clone(),
             meanings,
-            facts: [self.facts.as_slice(), &self.ranges.facts, &self.ranges.size_facts].concat(),
+            facts: [
+                self.facts.as_slice(),
+                &self.ranges.facts,
+                &self.ranges.size_facts,
+                &self.sources.index_laws,
+            ]
+            .concat(),
         }
     }
 }

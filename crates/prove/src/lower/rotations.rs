@@ -13,7 +13,7 @@ use super::eval::{Eval, Obligation, trouble};
 use super::members::Candidates;
 use super::nested::is_extended;
 use super::reserved::{Reserved, index};
-use super::sources::Source;
+use super::sources::{Revision, Source};
 use super::substitute::converted;
 use super::value::Value;
 use super::world::{Fact, Helper, Lowered, Place, Rotation, World};
@@ -73,10 +73,15 @@ impl<'a> Eval<'_, 'a> {
         let (guard, some) = (terms.eq(own, number), terms.and([natural, exists]));
         self.demand("pid", at, exists);
 
-        // A constant takes far fewer instances, but the basic encoding has a function.
-        if let TermNode::Int(number) = *self.world.terms.node(number)
-            && is_extended(&self.world.terms)
-        {
+        // A constant takes far fewer instances than a function for each occurrence.
+        let is_constant = match self.world.sources.revision {
+            Revision::Current => self.world.is_fixed(number),
+            Revision::Earlier => {
+                let terms = &self.world.terms;
+                matches!(terms.node(number), TermNode::Int(_)) && is_extended(terms)
+            }
+        };
+        if is_constant {
             let definition = self.terms().implies(some, guard);
             return Ok(Value::Scalar(self.constant_process(number, variable, definition)));
         }
@@ -85,10 +90,14 @@ impl<'a> Eval<'_, 'a> {
     }
 
     /// The constant for the process with an index, of which `definition` holds.
-    fn constant_process(&mut self, number: i64, variable: Var, definition: Term) -> Term {
+    fn constant_process(&mut self, number: Term, variable: Var, definition: Term) -> Term {
         let World { terms, facts, rotations, .. } = &mut *self.world;
         let declare = || {
-            let about = terms.declare(&format!("pid{number}"), &[], Sort::Process, Role::Aggregate);
+            let name = match terms.node(number) {
+                TermNode::Int(number) => format!("pid{number}"),
+                _ => "pid".into(),
+            };
+            let about = terms.declare(&name, &[], Sort::Process, Role::Aggregate);
             let process = terms.constant(about);
             let formula = terms.substitute(definition, &[(variable, process)]);
             facts.push(Fact { about, label: Origin::Axiom("pid").to_string(), formula });

@@ -4,6 +4,7 @@
 use super::eval::{Eval, trouble};
 use super::nested::is_extended;
 use super::reserved::Reserved;
+use super::sources::Revision;
 use super::substitute::sum;
 use super::value::{Fit, Sequence, Value};
 use super::world::Lowered;
@@ -85,14 +86,14 @@ impl<'a> Eval<'_, 'a> {
         }
     }
 
-    /// The process whose index a variable holds. The basic encoding does not use this, because
-    /// its certificates name the result of each `Pid::new`.
+    /// The process whose index a variable holds. The earlier basic encoding does not use this,
+    /// because its certificates name the result of each `Pid::new`.
     fn indexed(&self, number: &Expr) -> Option<Term> {
         let terms = &self.world.terms;
         let Value::Scalar(number) = self.value_of(number.variable()?)? else { return None };
         let TermNode::App(fun, arguments) = terms.node(*number) else { return None };
-        (is_extended(terms) && terms.find(&Reserved::Index.name()) == Some(*fun))
-            .then(|| arguments[0])
+        let is_allowed = self.world.sources.revision == Revision::Current || is_extended(terms);
+        (is_allowed && terms.find(&Reserved::Index.name()) == Some(*fun)).then(|| arguments[0])
     }
 
     fn new_sequence(

@@ -36,12 +36,16 @@ impl<'a> Eval<'_, 'a> {
         let set = self.as_set(at, receiver)?;
         Ok(match op {
             SetOp::Len => Value::Scalar(match set {
-                Some(set) => self.terms().card(set),
+                Some(set) => {
+                    let size = self.terms().card(set);
+                    self.world.spelled_out(size)
+                }
                 None => self.terms().int(0),
             }),
             SetOp::IsEmpty => {
                 let Some(set) = set else { return Ok(Value::Scalar(self.terms().bool(true))) };
                 let empty = is_empty(self.terms(), set);
+                let empty = self.world.spelled_out(empty);
                 Value::Scalar(self.here(empty))
             }
             SetOp::Contains => {
@@ -68,10 +72,10 @@ impl<'a> Eval<'_, 'a> {
             }
             SetOp::IsSubset => {
                 let other = self.set(&args[1])?;
-                Value::Scalar(
-                    self.combined(set, other, Terms::subset)
-                        .unwrap_or_else(|| self.terms().bool(true)),
-                )
+                Value::Scalar(match self.combined(set, other, Terms::subset) {
+                    Some(is_subset) => self.world.spelled_out(is_subset),
+                    None => self.terms().bool(true),
+                })
             }
             SetOp::Filter => self.over_elements(at, Quantifier::Collect, set, &args[1])?,
             SetOp::Any => self.over_elements(at, Quantifier::Exists, set, &args[1])?,
@@ -132,6 +136,8 @@ impl<'a> Eval<'_, 'a> {
         let any = terms.var(variable);
         let (has_chosen, has_any) = (terms.member(chosen, set), terms.member(any, set));
         let has_some = terms.exists(&[variable], has_any);
+        let has_some = self.world.spelled_out(has_some);
+        let terms = self.terms();
         let axiom = terms.implies(has_some, has_chosen);
         let axiom = terms.forall(&scope, axiom);
         let (formula, has_some) = (terms.renamed(axiom), terms.renamed(has_some));
@@ -211,7 +217,10 @@ impl<'a> Eval<'_, 'a> {
         let variable = terms.variable("e", element_sort(terms, set));
         let e = terms.var(variable);
         let inside = terms.member(e, set);
-        self.quantify(at, quantifier, &[variable], inside, closure(test)?)
+        Ok(match self.quantify(at, quantifier, &[variable], inside, closure(test)?)? {
+            Value::Scalar(result) => Value::Scalar(self.world.spelled_out(result)),
+            collected => collected,
+        })
     }
 }
 

@@ -127,9 +127,30 @@ pub(crate) struct Coding {
     pub(crate) row: Row,
 }
 
+/// Which formulas stand for code that had formulas in an earlier release.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Revision {
+    /// Those of 0.1.3 and before. Stored certificates depend on them.
+    Earlier,
+    /// A named process is one constant, and `listed` and `indices` apply.
+    #[default]
+    Current,
+}
+
+/// What is known of a symbol by its definition.
+#[derive(Clone, Debug)]
+pub(crate) struct Fact {
+    pub(crate) about: Fun,
+    pub(crate) label: String,
+    pub(crate) formula: Term,
+}
+
 /// The translations so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Sources {
+    pub(crate) revision: Revision,
+    /// The laws of `indices`. Unlike other facts, they are not assumed with their symbol.
+    pub(crate) index_laws: Vec<Fact>,
     pub(crate) translated: BTreeMap<Source, Translated>,
     pub(crate) codings: Vec<Coding>,
     /// Each goal, with the conjuncts that are the goals of its conditions.

@@ -12,6 +12,7 @@
 use super::arithmetic::Operation;
 use super::nested::declare_codes;
 use super::reserved::Reserved;
+pub(crate) use super::sources::Fact;
 use super::sources::Sources;
 pub(super) use super::sources::{Place, Waiting};
 use super::symbols::{Declared, Symbols, without};
@@ -36,14 +37,6 @@ pub(super) struct Trouble {
 
 pub(super) type Lowered<T> = Result<T, Trouble>;
 
-/// What is known of a symbol by its definition.
-#[derive(Clone, Debug)]
-pub(crate) struct Fact {
-    pub(crate) about: Fun,
-    pub(crate) label: String,
-    pub(crate) formula: Term,
-}
-
 /// An operation that steps along a ring of processes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Rotation {
@@ -61,8 +54,8 @@ pub(super) enum Helper {
         has_ring: bool,
     },
     PhaseOf,
-    /// The process with this index.
-    Process(i64),
+    /// The process with this index, which is the same throughout an execution.
+    Process(Term),
     Zero,
     /// With the sorts of its first and its last operand.
     Operation(Operation, [Sort; 2]),

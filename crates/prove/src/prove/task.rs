@@ -10,11 +10,12 @@ use crate::effort::Meter;
 use crate::finite::{self, Model, Sizes};
 use crate::ground::{Engine, Outcome};
 use crate::limit;
+use crate::lower::indices::INDEX_LAW;
 use crate::lower::sums::is_about_sums;
 use crate::origin::Origin;
 use crate::pieces;
 use crate::portfolio::{self, Attempt, Manner, Profile};
-use crate::slice::counts_values;
+use crate::slice::{counts_values, keeps_a_claim};
 use crate::solve::{Refutation, quantified};
 use crate::solver::{Solver, SolverError};
 use crate::term::{Term, Terms};
@@ -69,7 +70,8 @@ pub(super) struct Task<'a> {
 /// Everything that the attempts at one condition share.
 struct Formulas {
     terms: Terms,
-    /// The hypotheses and, last, the negated goal.
+    /// The hypotheses and, last, the negated goal. The laws that count indices are left out: they
+    /// hold in every finite system.
     assumptions: Vec<Hypothesis>,
     /// The same with the hypotheses in pieces.
     pieces: Vec<Hypothesis>,
@@ -199,7 +201,7 @@ impl Formulas {
         let mut terms = context.problem.terms.clone();
         let refuted = Hypothesis { label: NEGATED_GOAL.into(), formula: terms.not(condition.goal) };
         let mut assumptions = condition.hypotheses.clone();
-        assumptions.retain(|h| h.origin().summarised().is_none());
+        assumptions.retain(|h| h.origin().summarised().is_none() && h.origin() != INDEX_LAW);
         let mut pieces = in_pieces(&mut terms, &assumptions);
         assumptions.push(refuted.clone());
         pieces.push(refuted);
@@ -213,6 +215,8 @@ impl Formulas {
             is_lemma: condition.name.starts_with("lemma/"),
             has_lemmas: assumptions.iter().any(|h| matches!(h.origin(), Origin::Lemma(_))),
             has_steps: !condition.steps.is_empty(),
+            has_index_laws: condition.hypotheses.iter().any(|h| h.origin() == INDEX_LAW),
+            keeps_a_claim: keeps_a_claim(&terms, condition),
             parametric: assumptions.iter().any(|h| matches!(h.origin(), Origin::Resilience(_))),
             defined: condition.kind == ConditionKind::Defined,
             hasty: context.evidence == Evidence::Quickest,
@@ -318,6 +322,13 @@ impl Run<'_> {
             Attempt::Ground(slice, manner) => {
                 let refuted = assumptions.last().expect("the negated goal is there");
                 self.ground(&slice.of(terms, self.condition, refuted), manner, seed, budget)
+            }
+            Attempt::Indices(slice, manner) => {
+                let refuted = assumptions.last().expect("the negated goal is there");
+                let laws = self.condition.hypotheses.iter().filter(|h| h.origin() == INDEX_LAW);
+                let mut chosen = Vec::from_iter(laws.cloned());
+                chosen.extend(slice.of(terms, self.condition, refuted));
+                self.ground(&chosen, manner, seed, budget)
             }
             Attempt::Values(focus, manner) => {
                 let refuted = assumptions.last().expect("the negated goal is there");
@@ -524,8 +535,10 @@ fn by_instances(
     let formulas = formulas_of(assumptions);
     let goal = *formulas.last().expect("the negated goal");
     let mut clauses = Clauses::new(&mut terms, &formulas);
-    if manner == Manner::Sizes {
-        clauses.hide_values(&mut terms);
+    match manner {
+        Manner::Sizes => clauses.hide_values(&mut terms),
+        Manner::Kept => clauses.keep_witnesses(&terms, formulas.len() - 1),
+        Manner::Plain | Manner::Heavy | Manner::Few | Manner::Strict => {}
     }
 
     let options = manner.options(budget);
