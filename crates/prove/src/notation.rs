@@ -1,16 +1,19 @@
-//! Gives symbols the names of the algorithm's fields and variants, for display only. No stable API.
+//! Gives symbols the names of the algorithm's fields, variants and constants, for display only. No
+//! stable API.
 //!
-//! For example, `len_of_log_(i)` is shown as `log′(i).len()`, and `role(i) = 2` as
-//! `role(i) = Role::Leader`.
+//! For example, `len_of_log_(i)` is shown as `log′(i).len()`, `role(i) = 2` as
+//! `role(i) = Role::Leader`, and `pid_7` as `BROKER`.
 
 use crate::lower::Lowering;
-use crate::lower::record::{Leaf, Meaning, Selector, Whole, key_parts};
-use crate::term::Notation;
+use crate::lower::record::{Fact, Leaf, Meaning, Reserved, Selector, Whole, key_parts};
+use crate::origin::Origin;
+use crate::term::{Fun, Notation, Term, TermNode, Terms};
 use heardof_core::Sort as Data;
 use heardof_core::datum::shown_field;
-use heardof_core::ir::Algorithm;
+use heardof_core::ir::{Algorithm, Expr, ExprNode, Function};
 
-/// Sets the notation of every symbol that is a part of a value of the algorithm.
+/// Sets the notation of every symbol that is a part of a value of the algorithm, or a constant
+/// process.
 pub fn set(lowering: &mut Lowering, algorithm: &Algorithm) {
     for (fun, meaning) in &lowering.record.meanings {
         if let Meaning::Part { of, path, leaf } = meaning
@@ -19,6 +22,65 @@ pub fn set(lowering: &mut Lowering, algorithm: &Algorithm) {
             lowering.problem.terms.set_notation(*fun, notation);
         }
     }
+
+    let terms = &mut lowering.problem.terms;
+    for Fact { about, label, formula } in &lowering.record.facts {
+        if Origin::of(label) == Origin::Axiom("pid")
+            && let Some(index) = literal_index(terms, *about, *formula)
+        {
+            terms.set_notation(*about, of_process(algorithm, index));
+        }
+    }
+}
+
+/// The k of `index_of(process(..)) = k` in the axiom of a `Pid::new`, if it is a literal.
+fn literal_index(terms: &Terms, process: Fun, axiom: Term) -> Option<u64> {
+    let is_index = |term| match terms.node(term) {
+        TermNode::App(fun, arguments) if terms.find(&Reserved::Index.name()) == Some(*fun) => {
+            matches!(terms.node(arguments[0]), TermNode::App(inner, _) if *inner == process)
+        }
+        _ => false,
+    };
+    match terms.node(axiom) {
+        TermNode::Forall(_, body) => literal_index(terms, process, *body),
+        TermNode::Or(parts) => parts.iter().find_map(|part| literal_index(terms, process, *part)),
+        TermNode::Eq(a, b) => match (terms.node(*a), terms.node(*b)) {
+            (TermNode::Int(k), _) if is_index(*b) => u64::try_from(*k).ok(),
+            (_, TermNode::Int(k)) if is_index(*a) => u64::try_from(*k).ok(),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+/// The first constant of the algorithm that is this process, or else `Pid::new(index)`.
+fn of_process(algorithm: &Algorithm, index: u64) -> Notation {
+    let is_process = |function: &&Function| match definition(function).map(|body| &body.node) {
+        Some(ExprNode::Call(name, arguments)) if name == "Pid::new" => {
+            arguments.first().and_then(|argument| number(algorithm, argument)) == Some(index)
+        }
+        _ => false,
+    };
+    let constant = algorithm.functions.iter().find(is_process);
+
+    let mut notation = Notation::default();
+    notation.template = constant.map_or_else(|| format!("Pid::new({index})"), |c| c.name.clone());
+    notation.is_constant = true;
+    notation
+}
+
+/// The body of a function that is a constant.
+fn definition(function: &Function) -> Option<&Expr> {
+    function.body.as_ref().ok().filter(|_| function.params.is_empty())
+}
+
+/// The value of a literal, or of a constant that is defined by one.
+fn number(algorithm: &Algorithm, expr: &Expr) -> Option<u64> {
+    let expr = match &expr.node {
+        ExprNode::Call(name, _) => definition(algorithm.function(name)?)?,
+        _ => expr,
+    };
+    if let ExprNode::Nat(k) = expr.node { Some(k) } else { None }
 }
 
 fn of_part(algorithm: &Algorithm, of: Whole, path: &[Selector], leaf: Leaf) -> Option<Notation> {

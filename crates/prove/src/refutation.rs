@@ -136,6 +136,12 @@ fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)>
         let symbol = reader.terms.symbol(*fun);
         match symbol.arguments.as_slice() {
             _ if of_given.contains(&symbol.name) => {}
+            // Each use of a constant process may have its own symbol, with arguments.
+            _ if let Some(name) = reader.terms.constant_name(*fun) => {
+                let value = table.values().next().filter(|_| out.iter().all(|(n, _)| n != name));
+                let value = value.map(|p| reader.model.element(reader.terms, symbol.result, p));
+                out.extend(value.map(|value| (name.to_string(), value)));
+            }
             [] => {
                 let value = table
                     .values()
@@ -212,6 +218,7 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
         if symbol.arguments != [Sort::Process]
             || shown.contains(&symbol.name)
             || is_reserved(&symbol.name)
+            || reader.terms.constant_name(*fun).is_some()
         {
             continue;
         }

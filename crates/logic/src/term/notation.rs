@@ -15,6 +15,8 @@ pub struct Notation {
     pub variants: Vec<String>,
     /// Whether the result −1 stands for `None`.
     pub is_optional: bool,
+    /// Whether the template is the name of a constant, which stands for every application.
+    pub is_constant: bool,
 }
 
 impl Notation {
@@ -37,11 +39,18 @@ impl Terms {
     #[doc(hidden)]
     pub fn set_notation(&mut self, fun: Fun, notation: Notation) {
         let holes = notation.template.matches([Notation::ARGUMENT, Notation::POSITION]).count();
-        if holes == self.symbol(fun).arguments.len() {
+        if notation.is_constant || holes == self.symbol(fun).arguments.len() {
             let notations = Arc::make_mut(&mut self.notations);
             notations.resize(self.symbols.len(), None);
             notations[fun.0 as usize] = Some(notation);
         }
+    }
+
+    /// The name of the constant that a symbol stands for. **No stable API.**
+    #[doc(hidden)]
+    pub fn constant_name(&self, fun: Fun) -> Option<&str> {
+        let notation = self.notations.get(fun.0 as usize)?.as_ref()?;
+        notation.is_constant.then_some(&notation.template)
     }
 
     /// The notation of a symbol whose result the term is, or may be.

@@ -201,6 +201,10 @@ impl<'a> Writer<'a> {
     }
 
     fn application(&self, notation: &Notation, arguments: &[Term], out: &mut String) {
+        if notation.is_constant {
+            return out.push_str(&notation.template);
+        }
+
         let mut arguments = arguments.iter().copied();
         let mut next = || arguments.next().expect("a template has a place for each argument");
         for character in notation.template.chars() {
