@@ -1,15 +1,14 @@
 //! `deep`: runs the tests that are too long for every change, within a time limit.
 //!
 //! For example, `deep --minutes 20 fuzz` builds the fuzz targets and runs each for a minute. `plan`
-//! lists the steps of each part, and `process` enforces their limits.
+//! lists the steps of each part, and a `Supervisor` enforces their limits.
 
 mod options;
 mod plan;
-mod process;
 
+use crate::process::{Status, Supervisor};
 use options::{HELP, Options};
 use plan::{Step, Work};
-use process::{Status, Supervisor};
 use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;

@@ -1,5 +1,6 @@
 //! The development tasks of the project, for example `cargo run -p xtask -- tidy`.
 
+mod arguments;
 mod cache;
 mod deep;
 mod earlier;
@@ -8,9 +9,11 @@ mod history;
 mod instructions;
 mod manifest;
 mod package;
+mod process;
 mod production;
 mod semver;
 mod solver;
+mod suite;
 mod tidy;
 
 use std::path::Path;
@@ -31,6 +34,7 @@ Commands:
                 with --latest, only that of the last one
   package       Packages the published crates into target/package, and checks the archives
   deep          Runs canaries, campaigns and fuzz targets within a time limit; see `deep --help`
+  suite         Measures the inference of invariants, and prints a table; see `suite --help`
   help          Prints this
 
 Example: cargo run -p xtask -- tidy
@@ -51,6 +55,7 @@ fn main() -> ExitCode {
 fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, String> {
     match command {
         "deep" => return deep::run(root, arguments),
+        "suite" => return suite::run(root, arguments),
         "help" | "--help" | "-h" => println!("{HELP}"),
         _ if arguments == ["--help"] || arguments == ["-h"] => println!("{HELP}"),
         "tidy" => return Ok(report(command, &tidy::run(root).map_err(|error| error.to_string())?)),

@@ -1,4 +1,4 @@
-//! What `deep` and `package` need from Cargo: manifests, the target directory and its command.
+//! What the commands need from Cargo: manifests, the target directory and its command.
 //!
 //! For example, `read(root)` parses the manifest of the workspace.
 

@@ -28,6 +28,7 @@ chapters! {
     Found = "../../../docs/book/src/found.md";
     Glossary = "../../../docs/book/src/glossary.md";
     Infer = "../../../docs/book/src/infer.md";
+    InferSuite = "../../../docs/book/src/infer-suite.md";
     Install = "../../../docs/book/src/install.md";
     Introduction = "../../../docs/book/src/introduction.md";
     Language = "../../../docs/book/src/language.md";

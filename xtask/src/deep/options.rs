@@ -1,5 +1,6 @@
 //! The arguments of `deep`, for example `--minutes 20 fuzz`.
 
+use crate::arguments::number;
 use std::time::Duration;
 
 pub const HELP: &str = "\
@@ -93,14 +94,6 @@ impl Options {
             options.parts = Part::ALL.into();
         }
         Ok(options)
-    }
-}
-
-/// The limit of 32 bits keeps later sums and products from overflowing.
-fn number(option: &str, text: &str, least: u32) -> Result<u64, String> {
-    match text.parse::<u32>() {
-        Ok(number) if number >= least => Ok(number.into()),
-        _ => Err(format!("{option} needs a number from {least} to {}, not `{text}`", u32::MAX)),
     }
 }
 

@@ -84,7 +84,7 @@ impl Supervisor {
                 break status;
             }
         };
-        println!("deep: {status}: {command:?}");
+        eprintln!("{status}: {command:?}");
         Ok(status)
     }
 
