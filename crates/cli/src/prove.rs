@@ -9,6 +9,7 @@ pub(crate) mod execution;
 mod explain_proof;
 mod hint;
 mod html;
+mod induction;
 mod infer;
 pub(crate) mod judgement;
 pub mod output;
@@ -38,6 +39,7 @@ use heardof_prove::requirement::Requirements;
 use heardof_prove::solver::{self, Choice};
 use heardof_prove::{explain, notation};
 use html::ProofPage;
+use induction::Induction;
 use infer::Inferred;
 use judgement::{Attempted, Judgement, judge};
 use progress::Progress;
@@ -333,29 +335,7 @@ fn report(
     let Checked { rustc, recorder, entry, requirements, cross_check, inferred } = checked;
     let problem = reuse.problem;
     let mut proofs = reuse.complete(searched);
-    let failed = |e: solver::SolverError| Failure::usage(e.to_string());
-    // A condition over several rounds has a proof for each.
-    let count: usize = problem.conditions.iter().map(|condition| 1 + condition.steps.len()).sum();
-    if args.evidence.certificates.is_some() {
-        let work = times(settings.timeout, count);
-        let _stage = stage(&entry.name, "searching for proofs with certificates", work);
-        prove::make_certifiable(problem, &mut proofs, settings).map_err(failed)?;
-    }
-    found.known.learn(&entry.name, &proofs);
-    if args.asks_for_proofs() {
-        let _stage = stage(&entry.name, "minimising the proofs", times(PROOF_EDITING, count));
-        minimise(&mut proofs, settings).map_err(failed)?;
-    }
-    if let Some(folder) = &args.evidence.certificates {
-        let work = times(PROOF_EDITING, count) + Duration::from_secs(certificates::LIMIT);
-        let _stage = stage(&entry.name, "writing the certificates", work);
-        certificates::write(entry, folder, problem, &proofs)?;
-        certificates::write_inferred(
-            entry,
-            folder,
-            &inferred.map(Inferred::unwritten).unwrap_or_default(),
-        )?;
-    }
+    finish_proofs(checked, args, problem, &mut proofs, settings, &mut found.known)?;
     let mut judgement = judge(
         Attempted {
             entry,
@@ -374,6 +354,10 @@ fn report(
         .iter()
         .fold(judgement.verdict, |verdict, inferred| verdict.and(inferred.verdict()));
 
+    let inductions = match inferred {
+        Some(_) => induction::examine(entry, &mut judgement, settings)?,
+        None => vec![],
+    };
     diagnose::add_hints(&entry.name, problem, &mut judgement.conditions, args, settings);
     let confirmation = rustc.confirm(entry, judgement.verdict)?;
     confirmation.withhold(&mut judgement.requirements);
@@ -382,13 +366,14 @@ fn report(
     let seconds = (since.elapsed() + inferred.map(|inferred| inferred.time).unwrap_or_default())
         .as_secs_f64();
     if !args.json {
-        print_report(checked, args, problem, &judgement, &confirmation, seconds);
+        print_report(checked, args, problem, &judgement, &inductions, &confirmation, seconds);
     }
     recorder.judged(entry, inferred.and_then(Inferred::rewritten), &judgement)?;
     if args.explain || args.html.is_some() {
         let explanations = {
-            let _stage = stage(&entry.name, "explaining the proofs", times(PROOF_EDITING, count));
-            explain::explain(&proofs, settings).map_err(failed)?
+            let work = times(PROOF_EDITING, proof_count(problem));
+            let _stage = stage(&entry.name, "explaining the proofs", work);
+            explain::explain(&proofs, settings).map_err(|e| Failure::usage(e.to_string()))?
         };
         found.page.algorithm(
             &format!("{}{}", entry.name, entry.restriction()),
@@ -397,6 +382,11 @@ fn report(
             &explanations,
             seconds,
         );
+        inductions.iter().for_each(|induction| found.page.preformatted(&induction.text()));
+        if let Some(inferred) = inferred {
+            found.page.preformatted(&inferred.functions_text());
+            found.page.preformatted(&inferred.failure_text(judgement.verdict));
+        }
         found.page.requirements(&judgement);
         if args.explain {
             explain_proof::print(&judgement.conditions, &explanations);
@@ -404,11 +394,53 @@ fn report(
     }
     found.verdict = found.verdict.and(judgement.verdict);
     let mut result = output::result(entry, problem, &judgement, seconds);
-    inferred.iter().for_each(|inferred| inferred.add_json(&mut result, entry, &judgement));
+    if let Some(inferred) = inferred {
+        inferred.add_json(&mut result, entry, &judgement);
+        result["induction"] = inductions.iter().map(Induction::json).collect();
+    }
     result["rustc"] = confirmation.json();
     found.results.push(result);
     if args.only.is_none() {
         found.earlier.record(entry, judgement.verdict);
+    }
+    Ok(())
+}
+
+/// A condition over several rounds has a proof for each.
+fn proof_count(problem: &Problem) -> usize {
+    problem.conditions.iter().map(|condition| 1 + condition.steps.len()).sum()
+}
+
+/// Notes the ways of the proofs, and minimises and writes them if the arguments ask for it.
+fn finish_proofs(
+    Checked { entry, inferred, .. }: &Checked<'_>,
+    args: &args::Prove,
+    problem: &Problem,
+    proofs: &mut [Proof],
+    settings: &Settings,
+    known: &mut Known,
+) -> Result<(), Failure> {
+    let failed = |e: solver::SolverError| Failure::usage(e.to_string());
+    let count = proof_count(problem);
+    if args.evidence.certificates.is_some() {
+        let work = times(settings.timeout, count);
+        let _stage = stage(&entry.name, "searching for proofs with certificates", work);
+        prove::make_certifiable(problem, proofs, settings).map_err(failed)?;
+    }
+    known.learn(&entry.name, proofs);
+    if args.asks_for_proofs() {
+        let _stage = stage(&entry.name, "minimising the proofs", times(PROOF_EDITING, count));
+        minimise(proofs, settings).map_err(failed)?;
+    }
+    if let Some(folder) = &args.evidence.certificates {
+        let work = times(PROOF_EDITING, count) + Duration::from_secs(certificates::LIMIT);
+        let _stage = stage(&entry.name, "writing the certificates", work);
+        certificates::write(entry, folder, problem, proofs)?;
+        certificates::write_inferred(
+            entry,
+            folder,
+            &inferred.map(Inferred::unwritten).unwrap_or_default(),
+        )?;
     }
     Ok(())
 }
@@ -418,6 +450,7 @@ fn print_report(
     args: &args::Prove,
     problem: &Problem,
     judgement: &Judgement<'_>,
+    inductions: &[Induction],
     confirmation: &rustc::Confirmation,
     seconds: f64,
 ) {
@@ -443,14 +476,16 @@ fn print_report(
 
     println!("{heading}");
     judgement.runs.iter().for_each(|runs| runs.print(entry));
-    inferred.iter().for_each(|inferred| inferred.print_functions());
+    inferred.iter().for_each(|inferred| print!("{}", inferred.functions_text()));
     // Inferred functions have many conditions, and the table of requirements has their
     // verdicts.
     let is_brief = inferred.is_some_and(Inferred::has_functions);
+    let shown = judgement.conditions.iter().filter(|judged| !judged.is_superseded);
     output::print_conditions(
         problem,
-        judgement.conditions.iter().filter(|judged| !is_brief || judged.verdict != Verdict::Holds),
+        shown.filter(|judged| !is_brief || judged.verdict != Verdict::Holds),
     );
+    inductions.iter().for_each(|induction| print!("\n{}", induction.text()));
     diagnose::print_hints(&judgement.conditions);
     output::print_growth_advice(entry, &judgement.conditions);
     if args.only.is_none() {
@@ -459,9 +494,6 @@ fn print_report(
     if judgement.conditions.iter().any(|j| j.refuted.is_some() || j.hint.is_some()) {
         println!();
     }
-    inferred
-        .iter()
-        .filter(|_| judgement.verdict != Verdict::Holds)
-        .for_each(|inferred| inferred.print_failure());
+    inferred.iter().for_each(|inferred| print!("{}", inferred.failure_text(judgement.verdict)));
     println!("{}{}{last_line}\n", confirmation.text(), output::evidence(judgement));
 }

@@ -35,6 +35,7 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 /// A refuted condition, explained.
+#[derive(Clone)]
 pub struct Refuted {
     name: String,
     /// The function of the specification that it is about, and what its author wrote above it.
@@ -551,13 +552,32 @@ fn stronger(explanation: &Explanation) -> String {
 }
 
 impl Refuted {
+    /// Explains another counterexample for the same algorithm, without running the checker again.
+    pub fn another(
+        &self,
+        entry: &Entry,
+        problem: &Problem,
+        condition: &Condition,
+        model: &Model,
+        timeout: Duration,
+    ) -> Refuted {
+        let explained = one(entry, problem, condition, model, self.runs.as_ref(), timeout);
+        Refuted { has_run: condition.kind == ConditionKind::Initial, ..explained }
+    }
+
     /// For people.
     pub fn text(&self) -> String {
         let verdict = if self.has_run { "refuted" } else { "not proved" };
-        let mut lines = vec![format!(
-            "{} is {verdict}: its hypotheses hold here, its goal does not",
-            self.name
-        )];
+        let name = &self.name;
+        format!(
+            "{name} is {verdict}: its hypotheses hold here, its goal does not\n{}",
+            self.details()
+        )
+    }
+
+    /// The text without its first line.
+    pub fn details(&self) -> String {
+        let mut lines: Vec<String> = vec![];
         if !self.has_run && self.is_initial {
             lines.push("  this state is initial, so the first round can break the claim".into());
         } else if !self.has_run && !self.name.starts_with(COMPONENT) {

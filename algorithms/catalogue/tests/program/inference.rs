@@ -1,13 +1,16 @@
 //! `prove` on algorithms without invariants: it proves the right ones, writes what it found, and
 //! shows a run of the wrong ones.
 
+#[path = "../../../../xtask/src/suite/strip.rs"]
+mod strip;
+
 use heardof_test_support::{REPEATABLE, not_tested};
+use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// A new directory with `a.rs`, which is an edited algorithm of `testdata/inference` or of the
-/// catalogue.
+/// A new directory with `a.rs`, which is an edited algorithm of `testdata` or of the catalogue.
 struct Directory(PathBuf);
 
 impl Directory {
@@ -15,13 +18,15 @@ impl Directory {
     fn new(test: &str, algorithm: &str, edit: impl Fn(String) -> String) -> Option<Directory> {
         Directory::copy("testdata/inference", test, algorithm, edit)
     }
-    /// An algorithm of the catalogue without its invariants and all that follows them.
+    /// An algorithm of the catalogue without its proof.
     fn of_catalogue(algorithm: &str) -> Option<Directory> {
         Directory::copy("algorithms/src", "catalogue", algorithm, |text| {
-            let first = text.find("#[invariant").expect("it has an invariant");
-            let head = text[..first].lines().filter(|line| !line.trim_start().starts_with("///"));
-            format!("{}}}\n", head.collect::<Vec<_>>().join("\n"))
+            strip::without_proof(&text)
         })
+    }
+    /// A correct algorithm whose invariant is beyond the search.
+    fn failing(test: &str) -> Option<Directory> {
+        Directory::copy("testdata/failures", test, "stream_ids", |text| text)
     }
     fn copy(
         folder: &str,
@@ -47,7 +52,8 @@ impl Directory {
         .expect("it is writable");
         Some(Directory(directory))
     }
-    fn expect(&self, line: &str, code: i32, texts: &[&str]) {
+    /// Returns the output.
+    fn expect(&self, line: &str, code: i32, texts: &[&str]) -> String {
         let output = Command::new(env!("CARGO_BIN_EXE_heardof"))
             .envs(REPEATABLE)
             .args(crate::files::without_rustc(line))
@@ -64,6 +70,7 @@ impl Directory {
             self.0.display(),
             output.status
         );
+        printed.into_owned()
     }
     fn source(&self) -> String {
         fs::read_to_string(self.0.join("a.rs")).expect("the file is still there")
@@ -88,6 +95,27 @@ fn algorithms_without_invariants_are_proved_and_certified() {
             0,
             &["all proved, for every n, with", "--write adds"],
         );
+        directory.expect("certify proofs a.rs --complete", 0, &["0 rejected"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn standard_protocols_are_proved_and_certified_without_invariants() {
+    for algorithm in [
+        "raft_election",
+        "sharded_kv",
+        "learning_switch",
+        "ring_election",
+        "client_server_db",
+        "forced_seal",
+        "kafka_txn",
+    ] {
+        let Some(directory) = Directory::copy("testdata/suite", "suite", algorithm, |text| text)
+        else {
+            return;
+        };
+        directory.expect("prove a.rs --certificates proofs", 0, &["all proved, for every n, with"]);
         directory.expect("certify proofs a.rs --complete", 0, &["0 rejected"]);
     }
 }
@@ -175,6 +203,48 @@ fn a_search_without_time_shows_the_counterexample_to_induction() {
     directory.expect(
         "prove a.rs --budget 1ms",
         1,
-        &["is not proved", "no invariants were inferred for `one_leader` in time"],
+        &[
+            "is not proved: this step of the round `Answer` breaks it",
+            "no invariants were inferred for `one_leader` in time",
+        ],
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failure_shows_one_step_for_each_property() {
+    let Some(directory) = Directory::failing("step") else { return };
+    let printed = directory.expect("prove a.rs --budget 3s --html a.html", 1, &[]);
+    let page = fs::read_to_string(directory.0.join("a.html")).expect("the page is written");
+    for report in [printed, page] {
+        for (text, count) in [
+            ("`distinct` is not proved: this step of the round", 1),
+            ("broken: part of `distinct`", 1),
+            ("`no_collision` is not proved: no step breaks it", 1),
+            ("broken: part of `no_collision`", 0),
+            ("not replayed", 0),
+        ] {
+            assert_eq!(report.matches(text).count(), count, "{text}: {report}");
+        }
+    }
+
+    let printed = directory.expect("prove a.rs --budget 3s --json", 1, &[]);
+    let report = &printed.parse::<Value>().expect("it prints JSON")["algorithms"][0];
+    let entry = |list: &str, property: &str| {
+        let entries = report[list].as_array().expect("it is a list");
+        entries.iter().find(|entry| entry["property"] == property).expect("it is listed")
+    };
+    assert_eq!(entry("induction", "distinct")["counterexample"]["replay"]["same"], true);
+    assert_eq!(entry("induction", "no_collision")["result"], "inductive");
+    assert_eq!(entry("properties", "no_collision")["verdict"], "unproved");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failure_offers_the_inferred_invariants() {
+    let Some(directory) = Directory::failing("offer") else { return };
+    let offer = ["which --write adds to the file", "keep the inferred ones with --write"];
+    directory.expect("prove a.rs --budget 10s", 1, &offer);
+    directory.expect("prove a.rs --budget 10s --write", 1, &["written to a.rs"]);
+    directory.expect("prove a.rs --no-infer --only closes_used_ids", 0, &["all proved"]);
 }

@@ -76,6 +76,13 @@ impl ProofPage {
         }
     }
 
+    /// Adds a part of the printed report, unless it is empty.
+    pub fn preformatted(&mut self, text: &str) {
+        if !text.is_empty() {
+            self.add(format_args!("<pre>{}</pre>\n", escaped(text)));
+        }
+    }
+
     /// Adds an algorithm whose formulas have failed the cross-check.
     pub fn defect(&mut self, name: &str, objection: &super::cross_check::Objection) {
         let (name, text) = (escaped(name), escaped(&objection.text()));
@@ -92,7 +99,7 @@ impl ProofPage {
         let verdict = judged.shown_word().to_lowercase();
         let class = if judged.lacks_run() { "unknown" } else { &verdict };
         // What was not proved is what the reader looks for.
-        let open = if judged.is_proved() { "" } else { " open" };
+        let open = if judged.is_proved() || judged.is_superseded { "" } else { " open" };
         self.add(format_args!(
             "<details{open}><summary><code>{}</code> <b class={class}>{verdict}</b> <span \
              class=why>{:.2} s, {}</span></summary>\n",
@@ -113,12 +120,9 @@ impl ProofPage {
             "</ul>\n<p><b>goal:</b> <span class=f>{goal}</span></p>\n</details>\n"
         ));
         match (&judged.proof.verdict, &judged.refuted) {
-            (_, Some(refuted)) => {
-                self.add(format_args!("<pre>{}</pre>\n", escaped(&refuted.text())))
-            }
-            _ if let Some(hint) = &judged.hint => {
-                self.add(format_args!("<pre>{}</pre>\n", escaped(&hint.text(&condition.name))))
-            }
+            _ if judged.is_superseded => {}
+            (_, Some(refuted)) => self.preformatted(&refuted.text()),
+            _ if let Some(hint) = &judged.hint => self.preformatted(&hint.text(&condition.name)),
             _ if judged.is_vacuous() => {}
             (Verdict::Proved(Method::Quantified), _) => {
                 self.add(format_args!("<p>{BY_QUANTIFIERS}</p>\n"))
@@ -218,6 +222,7 @@ mod tests {
             word,
             means: means.into(),
             refuted: None,
+            is_superseded: false,
             second: None,
             is_reused: false,
             hint: None,

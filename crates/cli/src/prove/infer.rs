@@ -168,44 +168,56 @@ impl Inferred {
         if self.has_functions() { format!(", with {}", self.amount()) } else { String::new() }
     }
 
-    pub fn print_functions(&self) {
+    /// The inferred functions below a heading, if there are some.
+    pub fn functions_text(&self) -> String {
+        if !self.has_functions() {
+            return String::new();
+        }
         let place = match &self.storage {
             Storage::Written(file, _) => format!(", written to {file}"),
             Storage::Writable => ", which --write adds to the file".into(),
             Storage::PrintedOnly => ", for the `#[spec]` block".into(),
         };
-        if self.has_functions() {
-            print!("{}{place}:\n\n{}", self.amount(), joined(&self.found.functions));
-        }
+        format!("{}{place}:\n\n{}", self.amount(), joined(&self.found.functions))
     }
 
-    /// Says why the inference has not completed the proof.
-    pub fn print_failure(&self) {
-        if self.violations.is_some() {
-            return;
+    /// Says why the inference has not completed the proof, if that has this verdict.
+    pub fn failure_text(&self, verdict: Verdict) -> String {
+        if verdict == Verdict::Holds || self.violations.is_some() {
+            return String::new();
         }
-        let list = |names: &[String]| {
-            names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
-        };
-        let help = "write an invariant that excludes the counterexample to induction, and let \
-                    --infer complete the proof";
-        match &self.found.end {
-            End::Lacking(names) => {
-                println!("no invariants were inferred for {}\nhelp: {help}", list(names))
+
+        let lacking = |names: &[String]| {
+            let names = Vec::from_iter(names.iter().map(|name| format!("`{name}`"))).join(", ");
+            match self.has_functions() {
+                true => format!("no sufficient invariants were inferred for {names}"),
+                false => format!("no invariants were inferred for {names}"),
             }
-            End::OutOfTime(names) => println!(
-                "no invariants were inferred for {} in time\nhelp: raise --budget, or {help}",
-                list(names)
-            ),
-            _ => {}
-        }
+        };
+        let keep = match self.storage {
+            Storage::Writable if self.has_functions() => "keep the inferred ones with --write, ",
+            _ => "",
+        };
+        let help = format!(
+            "{keep}write an invariant that excludes the counterexample to induction, and let \
+             --infer complete the proof"
+        );
+        let mut text = match &self.found.end {
+            End::Lacking(names) => format!("{}\nhelp: {help}\n", lacking(names)),
+            End::OutOfTime(names) => {
+                format!("{} in time\nhelp: raise --budget, or {help}\n", lacking(names))
+            }
+            _ => String::new(),
+        };
+
         if !self.found.conjectured.is_empty() {
             let (largest, source) = (self.found.left.searched, joined(&self.found.conjectured));
-            println!(
+            text += &format!(
                 "these invariants suffice in small systems of up to {largest} processes, but are \
-                 NOT PROVED; a lemma may help:\n\n{source}"
+                 NOT PROVED; a lemma may help:\n\n{source}\n"
             );
         }
+        text
     }
 
     /// Adds its fields to the object of the algorithm in `--json`.

@@ -257,6 +257,8 @@ pub struct Judged<'a> {
     pub means: String,
     /// The counterexample.
     pub refuted: Option<Refuted>,
+    /// Whether the report shows a step that breaks its property in place of the counterexample.
+    pub is_superseded: bool,
     /// What a second solver says of the proof, when one was asked.
     pub second: Option<Opinion>,
     /// Whether an earlier run has found the proof.
@@ -295,7 +297,17 @@ impl<'a> Judged<'a> {
             ),
             Consistency::Unknown(_) | Consistency::Satisfied(_) => (own, word(proof), means),
         };
-        Judged { proof, verdict, word, means, refuted: None, second: None, is_reused, hint: None }
+        Judged {
+            proof,
+            verdict,
+            word,
+            means,
+            refuted: None,
+            is_superseded: false,
+            second: None,
+            is_reused,
+            hint: None,
+        }
     }
     /// A proof that the second solver does not confirm is undecided.
     fn add_opinion(&mut self, opinion: Opinion) {
