@@ -26,15 +26,17 @@ pub fn set(lowering: &mut Lowering, algorithm: &Algorithm) {
     let terms = &mut lowering.problem.terms;
     for Fact { about, label, formula } in &lowering.record.facts {
         if Origin::of(label) == Origin::Axiom("pid")
-            && let Some(index) = literal_index(terms, *about, *formula)
+            && let Some(index) = defined_index(terms, *about, *formula)
+            && terms.free(index).is_empty()
         {
-            terms.set_notation(*about, of_process(algorithm, index));
+            let notation = of_process(algorithm, terms, index);
+            terms.set_notation(*about, notation);
         }
     }
 }
 
-/// The k of `index_of(process(..)) = k` in the axiom of a `Pid::new`, if it is a literal.
-fn literal_index(terms: &Terms, process: Fun, axiom: Term) -> Option<u64> {
+/// The k of `index_of(process(..)) = k` in the axiom of a `Pid::new`.
+fn defined_index(terms: &Terms, process: Fun, axiom: Term) -> Option<Term> {
     let is_index = |term| match terms.node(term) {
         TermNode::App(fun, arguments) if terms.find(&Reserved::Index.name()) == Some(*fun) => {
             matches!(terms.node(arguments[0]), TermNode::App(inner, _) if *inner == process)
@@ -42,29 +44,30 @@ fn literal_index(terms: &Terms, process: Fun, axiom: Term) -> Option<u64> {
         _ => false,
     };
     match terms.node(axiom) {
-        TermNode::Forall(_, body) => literal_index(terms, process, *body),
-        TermNode::Or(parts) => parts.iter().find_map(|part| literal_index(terms, process, *part)),
-        TermNode::Eq(a, b) => match (terms.node(*a), terms.node(*b)) {
-            (TermNode::Int(k), _) if is_index(*b) => u64::try_from(*k).ok(),
-            (_, TermNode::Int(k)) if is_index(*a) => u64::try_from(*k).ok(),
-            _ => None,
-        },
+        TermNode::Forall(_, body) => defined_index(terms, process, *body),
+        TermNode::Or(parts) => parts.iter().find_map(|part| defined_index(terms, process, *part)),
+        TermNode::Eq(a, b) if is_index(*a) => Some(*b),
+        TermNode::Eq(a, b) if is_index(*b) => Some(*a),
         _ => None,
     }
 }
 
 /// The first constant of the algorithm that is this process, or else `Pid::new(index)`.
-fn of_process(algorithm: &Algorithm, index: u64) -> Notation {
+fn of_process(algorithm: &Algorithm, terms: &Terms, index: Term) -> Notation {
+    let is_index = |k: u64| i64::try_from(k).is_ok_and(|k| *terms.node(index) == TermNode::Int(k));
     let is_process = |function: &&Function| match definition(function).map(|body| &body.node) {
         Some(ExprNode::Call(name, arguments)) if name == "Pid::new" => {
-            arguments.first().and_then(|argument| number(algorithm, argument)) == Some(index)
+            arguments.first().and_then(|argument| number(algorithm, argument)).is_some_and(is_index)
         }
         _ => false,
     };
     let constant = algorithm.functions.iter().find(is_process);
 
     let mut notation = Notation::default();
-    notation.template = constant.map_or_else(|| format!("Pid::new({index})"), |c| c.name.clone());
+    notation.template = match constant {
+        Some(constant) => constant.name.clone(),
+        None => format!("Pid::new({})", terms.display(index)),
+    };
     notation.is_constant = true;
     notation
 }

@@ -227,6 +227,10 @@ fn a_constant_process_has_its_name() {
     assert_eq!(printed.matches("BROKER = p").count(), 1, "{printed}");
     assert!(!unnamed(&printed), "{printed}");
 
+    project.write(SOURCE, &["!s[Pid::new(s.n() - 1)].a"]);
+    let printed = project.output("--show --only inductive", 0);
+    assert!(printed.contains("a′(Pid::new(") && !unnamed(&printed), "{printed}");
+
     project.write(&source, &["!s[BROKER].a"]);
     let printed = project.output("--only initial --explain", 0);
     assert!(printed.contains("a(BROKER)") && !unnamed(&printed), "{printed}");
