@@ -11,6 +11,7 @@ mod killed;
 mod loops;
 mod operations;
 mod refutation;
+mod rewrites;
 mod several;
 mod shortcuts;
 mod signatures;

@@ -6,8 +6,8 @@ use super::eval::{Eval, Hearing, Obligation};
 use super::ranges::bounds_size;
 use super::rounds::{Relation, relation};
 use super::signatures;
-use super::sources::Source;
 pub(super) use super::sources::When;
+use super::sources::{Revision, Source};
 use super::value::Value;
 use super::world::{Fact, Lowered, Place, Trouble, World};
 use crate::condition::{Condition, ConditionKind, Hypothesis, Problem};
@@ -208,6 +208,10 @@ impl<'a> Assembly<'a> {
             .call(&spec.function, arguments)
             .and_then(|value| eval.as_scalar(Pos::default(), value));
         let obligations = eval.obligations;
+        let result = result.map(|formula| match self.world.sources.revision {
+            Revision::Current => with_separate_arms(&mut self.world.terms, formula),
+            Revision::Earlier => formula,
+        });
         (
             result.and_then(|formula| checked_without_quantifiers(&mut self.world.terms, formula)),
             obligations,
@@ -641,6 +645,29 @@ impl<'a> Assembly<'a> {
                 );
             }
         }
+    }
+}
+
+/// Writes `∀i. if c(i) then a else b` as `∀i. (c(i) ⇒ a) ∧ (¬c(i) ⇒ b)` if an arm has quantifiers.
+/// A `match` on the role of a process then has the same small goals as a list of implications.
+fn with_separate_arms(terms: &mut Terms, formula: Term) -> Term {
+    if !terms.facts(formula).quantified {
+        return formula;
+    }
+    match terms.node(formula).clone() {
+        TermNode::Ite(test, a, b) if terms.facts(test).open && !terms.facts(test).quantified => {
+            let arms = [(test, a), (terms.not(test), b)].map(|(guard, arm)| {
+                let arm = with_separate_arms(terms, arm);
+                terms.implies(guard, arm)
+            });
+            terms.and(arms)
+        }
+        node @ (TermNode::And(_) | TermNode::Or(_) | TermNode::Forall(..)) => {
+            let old = terms.children(formula);
+            let new = Vec::from_iter(old.iter().map(|part| with_separate_arms(terms, *part)));
+            if new == old { formula } else { terms.rebuild(&node, &new) }
+        }
+        _ => formula,
     }
 }
 

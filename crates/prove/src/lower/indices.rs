@@ -80,14 +80,7 @@ impl World<'_> {
                 && terms.sort(set) == Sort::ProcessSet
             {
                 counts = true;
-                let is_varying = |atom: Term| {
-                    is_comparison(terms, atom)
-                        && terms.occurring(&[atom]).contains(&index)
-                        && self.compared(index, atom).is_empty()
-                };
-                bounds.extend(
-                    subterms(terms, &[set]).into_iter().any(is_varying).then_some(Bound::Any),
-                );
+                bounds.extend(self.has_varying_bound(index, set).then_some(Bound::Any));
             }
         }
 
@@ -97,6 +90,23 @@ impl World<'_> {
         bounds.extend(named.into_iter().flat_map(|atom| self.compared(index, atom)));
         bounds.retain(|bound| !matches!(bound, Bound::Fixed(sum, ..=0) if sum.is_empty()));
         bounds
+    }
+
+    /// Whether a set compares the index of its element with something that is not fixed.
+    fn has_varying_bound(&self, index: Fun, set: Term) -> bool {
+        let terms = &self.terms;
+        let TermNode::Comprehension(element, body) = *terms.node(set) else { return false };
+        let is_own = |term: &Term| match terms.node(*term) {
+            TermNode::App(fun, arguments) if *fun == index => {
+                *terms.node(arguments[0]) == TermNode::Var(element)
+            }
+            _ => false,
+        };
+        subterms(terms, &[body]).into_iter().any(|atom| {
+            is_comparison(terms, atom)
+                && subterms(terms, &[atom]).iter().any(is_own)
+                && self.compared(index, atom).is_empty()
+        })
     }
 
     /// If the atom compares one index with a fixed number: the bounds at which its value changes.

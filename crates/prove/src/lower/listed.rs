@@ -22,14 +22,25 @@ impl World<'_> {
         }
         by_cases(&mut self.terms, term).unwrap_or(term)
     }
+
+    /// `∃ variable. inside`, without the binder for listed elements and for an interval.
+    pub(super) fn has_element(&mut self, variable: Var, inside: Term) -> Term {
+        if self.sources.revision == Revision::Current
+            && let Some(bounds) = lower_bounds(&mut self.terms, variable, inside)
+        {
+            let cases = cases(&mut self.terms, variable, inside, &bounds);
+            return self.terms.or(cases);
+        }
+        let exists = self.terms.exists(&[variable], inside);
+        self.spelled_out(exists)
+    }
 }
 
 fn by_cases(terms: &mut Terms, term: Term) -> Option<Term> {
     match terms.node(term).clone() {
         TermNode::Not(inner) => by_cases(terms, inner).map(|inner| terms.not(inner)),
         TermNode::Exists(bound, body) if let [variable] = *bound => {
-            let elements = listed(terms, variable, body, true)
-                .or_else(|| lower_bounds(terms, variable, body))?;
+            let elements = listed(terms, variable, body, true)?;
             let cases = cases(terms, variable, body, &elements);
             Some(terms.or(cases))
         }
@@ -68,8 +79,8 @@ fn count(terms: &mut Terms, variable: Var, body: Term, elements: &[Term]) -> Ter
 }
 
 /// Terms without the variable, one of which it equals wherever the formula has this truth value.
-fn listed(terms: &Terms, variable: Var, formula: Term, value: bool) -> Option<Vec<Term>> {
-    let of_all = |parts: &[Term]| {
+fn listed(terms: &mut Terms, variable: Var, formula: Term, value: bool) -> Option<Vec<Term>> {
+    let of_all = |terms: &mut Terms, parts: &[Term]| {
         let mut elements = vec![];
         for part in parts {
             for element in listed(terms, variable, *part, value)? {
@@ -83,18 +94,18 @@ fn listed(terms: &Terms, variable: Var, formula: Term, value: bool) -> Option<Ve
     }
     crate::limit::step();
 
-    match *terms.node(formula) {
+    match terms.node(formula).clone() {
         TermNode::Not(inner) => listed(terms, variable, inner, !value),
         TermNode::Eq(a, b) if value => {
-            let other = beside(terms, variable, a, b).or_else(|| beside(terms, variable, b, a))?;
-            Some(vec![other])
+            let root = solved(terms, variable, a, b).or_else(|| solved(terms, variable, b, a))?;
+            Some(vec![root])
         }
-        TermNode::And(ref parts) if !value => of_all(parts),
-        TermNode::Or(ref parts) if value => of_all(parts),
-        TermNode::And(ref parts) | TermNode::Or(ref parts) => {
+        TermNode::And(parts) if !value => of_all(terms, &parts),
+        TermNode::Or(parts) if value => of_all(terms, &parts),
+        TermNode::And(parts) | TermNode::Or(parts) => {
             parts.iter().find_map(|part| listed(terms, variable, *part, value))
         }
-        TermNode::Ite(_, a, b) => of_all(&[a, b]),
+        TermNode::Ite(_, a, b) => of_all(terms, &[a, b]),
         _ => None,
     }
 }
@@ -104,20 +115,36 @@ fn listed(terms: &Terms, variable: Var, formula: Term, value: bool) -> Option<Ve
 fn lower_bounds(terms: &mut Terms, variable: Var, formula: Term) -> Option<Vec<Term>> {
     let mut bounds = vec![];
     for part in terms.conjuncts(formula) {
-        match *terms.node(part) {
-            _ if !terms.free(part).contains(&variable) => {}
-            TermNode::Le(a, b) | TermNode::Lt(a, b) if beside(terms, variable, a, b).is_some() => {}
-            TermNode::Le(a, b) => bounds.push(beside(terms, variable, b, a)?),
+        let (below, above, distance) = match *terms.node(part) {
+            _ if !terms.free(part).contains(&variable) => continue,
+            TermNode::Le(below, above) => (below, above, 0),
+            TermNode::Lt(below, above) => (below, above, 1),
             _ => return None,
+        };
+        let is_upper_bound = solved(terms, variable, below, above).is_some();
+        if !is_upper_bound {
+            let parts = [below, terms.int(distance)];
+            let least = terms.add(parts);
+            bounds.push(solved(terms, variable, above, least)?);
         }
     }
     (!bounds.is_empty()).then_some(bounds)
 }
 
-/// `other`, if `own` is the variable and `other` may stand in its place.
-fn beside(terms: &Terms, variable: Var, own: Term, other: Term) -> Option<Term> {
-    let fits = *terms.node(own) == TermNode::Var(variable)
-        && terms.fits(other, terms.variable_sort(variable))
-        && !terms.free(other).contains(&variable);
-    fits.then_some(other)
+/// The value of the variable at which `own` equals `other`, if `own` is the variable plus something
+/// else, and that value may stand in the variable's place.
+fn solved(terms: &mut Terms, variable: Var, own: Term, other: Term) -> Option<Term> {
+    let name = terms.var(variable);
+    let root = match terms.node(own).clone() {
+        _ if own == name => other,
+        TermNode::Add(summands) => {
+            let mut rest = summands.to_vec();
+            rest.remove(summands.iter().position(|summand| *summand == name)?);
+            let rest = terms.add(rest);
+            terms.minus(other, rest)
+        }
+        _ => return None,
+    };
+    let fits = terms.fits(root, terms.variable_sort(variable));
+    (fits && !terms.free(root).contains(&variable)).then_some(root)
 }

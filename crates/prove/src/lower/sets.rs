@@ -135,8 +135,7 @@ impl<'a> Eval<'_, 'a> {
         let (chosen, variable) = (terms.app(about, &arguments), terms.variable("e", sort));
         let any = terms.var(variable);
         let (has_chosen, has_any) = (terms.member(chosen, set), terms.member(any, set));
-        let has_some = terms.exists(&[variable], has_any);
-        let has_some = self.world.spelled_out(has_some);
+        let has_some = self.world.has_element(variable, has_any);
         let terms = self.terms();
         let axiom = terms.implies(has_some, has_chosen);
         let axiom = terms.forall(&scope, axiom);

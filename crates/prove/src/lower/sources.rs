@@ -132,7 +132,8 @@ pub(crate) struct Coding {
 pub(crate) enum Revision {
     /// Those of 0.1.3 and before. Stored certificates depend on them.
     Earlier,
-    /// A named process is one constant, and `listed` and `indices` apply.
+    /// A named process is one constant, the arms of a claim are separate, and `listed` and
+    /// `indices` apply.
     #[default]
     Current,
 }
