@@ -17,7 +17,7 @@ use std::time::Duration;
 
 /// The protocols that are proved for every n.
 const PROVED: &[&str] =
-    &["hermes", "lcr", "paxos_commit", "percolator", "read_index", "swim", "weighted"];
+    &["handover", "hermes", "lcr", "paxos_commit", "percolator", "read_index", "swim", "weighted"];
 
 /// The protocols with a variant `NAME_bug.rs`, and the property that it violates.
 const BUGS: &[(&str, &str)] = &[

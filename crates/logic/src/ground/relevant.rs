@@ -89,6 +89,7 @@ impl Generations {
                 below + 1
             }
             TermNode::App(fun, _) if is_item_of_loop(terms, *fun) => below + 1,
+            TermNode::App(fun, _) if self.keyed && is_writer_of_key(terms, *fun) => below + 1,
             TermNode::App(..) if self.keyed && is_nested(terms, term) => below + 1,
             _ => below,
         };
@@ -142,6 +143,18 @@ fn is_item_of_loop(terms: &Terms, fun: Fun) -> bool {
     let symbol = terms.symbol(fun);
     symbol.role == Role::Aggregate
         && ["last_item", "previous_item"].iter().any(|stem| symbol.name.starts_with(stem))
+}
+
+/// Whether a symbol gives the sender that decides one entry of a collection in a loop. Its message
+/// holds another key, so `winner(i, key(winner(i, k)))` would begin an endless chain of one
+/// generation. The chain alternates between sorts, so [`is_nested`] does not detect it. Ageing only
+/// its second link is not enough: every pair of a process and a key has a winner.
+fn is_writer_of_key(terms: &Terms, fun: Fun) -> bool {
+    let symbol = terms.symbol(fun);
+    symbol.role == Role::Aggregate
+        && symbol.name.starts_with("winner")
+        && symbol.result == Sort::Process
+        && symbol.arguments.iter().any(|sort| *sort != Sort::Process)
 }
 
 /// Whether a process is computed from another computed one, perhaps through its number:
