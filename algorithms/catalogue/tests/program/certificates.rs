@@ -44,6 +44,23 @@ fn expect(here: &Path, source: &str, line: &str, exit: i32, part: &str) {
     assert!(code == Some(exit) && printed.contains(part), "{line}: {code:?}\n{printed}");
 }
 
+/// The certificate has a function for each `Pid::new`, as those of 0.1.3 have.
+#[test]
+#[ignore = "slow"]
+fn earlier_formulas_prove_the_same_source_and_no_other() {
+    if !has_solver() {
+        return;
+    }
+    let here = folder("earlier_formulas");
+    let source = include_str!("../../../../testdata/rewrites/parallel_commit.rs");
+    let certificate = include_str!("../../../../testdata/rewrites/earlier.cert");
+    fs::write(here.join("node.initial_roles.cert"), certificate).expect("it is writable");
+
+    expect(&here, source, "certify . p.rs", 0, "1 accepted, 0 rejected");
+    let changed = source.replace("Pid::new(1)", "Pid::new(2)");
+    expect(&here, &changed, "certify . p.rs", 1, "0 accepted, 1 rejected");
+}
+
 #[test]
 fn lines_may_be_moved_split_and_joined() {
     if !has_solver() {
