@@ -1,5 +1,5 @@
-//! The atoms of clauses: conditions on two processes i and j and a key k, made from the types and
-//! the thresholds of an algorithm.
+//! The atoms of clauses: conditions on the processes i, j and perhaps m, and on a key k. They are
+//! made from the types, the thresholds and the expressions of an algorithm.
 //!
 //! | atom | example |
 //! |---|---|
@@ -11,12 +11,17 @@
 //! | an origin | `s.exists(\|q\| s[i].x == s.initially(q).x)` |
 //! | unanimity | `s.forall_pairs(\|q, r\| s[q].x == s[r].x)` |
 //! | a distance | `s[i].x <= s[j].x + s[j].width`, `s.kernel().len() + s.round() <= s.n()` |
+//! | a property | its body |
 //!
 //! A literal has a cost, which is low for what people write and the prover proves easily, and a
 //! [`Tier`].
 
+mod collections;
+mod conjunctions;
 mod images;
 mod operand;
+mod phrases;
+mod processes;
 mod relation;
 mod sorts;
 mod threshold;
@@ -26,16 +31,32 @@ pub(crate) use operand::BODY;
 pub(crate) use vocabulary::halted;
 
 use crate::rust::{self, mentions};
+use crate::written::Property;
 use heardof_core::Sort;
 use heardof_core::typed::Typed;
 use heardof_prove::lower::open::Open;
 use operand::{Form, Operand, Root};
 use relation::{Texts, call, equal, included, less, near, negated};
 use sorts::{Inclusion, Sorts};
+use std::collections::BTreeSet;
 use threshold::Threshold;
 
 /// The most operands. Atoms grow with their square.
 const MAX_OPERANDS: usize = 96;
+
+/// A property costs more than a short clause, which is easier to prove.
+const PROPERTY_COST: u32 = 40;
+
+/// Which atoms there are. Each pass of the inference has one of these.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Breadth {
+    /// Those that the types suggest, for two processes and for those that the program names.
+    Types,
+    /// Also the expressions of the program, processes with stored ids, and counts of conjunctions.
+    Program,
+    /// Those of the types and the expressions, for three processes.
+    Triples,
+}
 
 /// The search begins with few literals, and admits more for the goals that these do not prove.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -68,6 +89,14 @@ pub(crate) enum Span {
     Step,
 }
 
+/// What atoms are made for, and from what besides the typed program.
+#[derive(Clone, Copy)]
+pub(crate) struct Scope<'a> {
+    pub span: Span,
+    pub breadth: Breadth,
+    pub properties: &'a [Property],
+}
+
 /// Arrays have the negation of the atom first, and then the atom.
 #[derive(Clone, Debug)]
 pub(crate) struct Atom {
@@ -77,6 +106,8 @@ pub(crate) struct Atom {
     /// The names of its operands.
     pub subjects: Vec<String>,
     pub kind: Kind,
+    /// Whether an operand has the sort of a type parameter.
+    pub is_generic: bool,
     pub costs: [Option<(u32, Tier)>; 2],
     /// If it says that a collection has the key: the quantifier over its keys, around [`BODY`].
     pub binder: Option<String>,
@@ -86,6 +117,8 @@ pub(crate) struct Atom {
     /// If it compares the sizes of two sets: the statement about their elements that implies it.
     /// The search takes both together, and the prover gets a lemma for each.
     pub reason: Option<String>,
+    /// If it is a property, and so a whole clause.
+    pub property: Option<Property>,
 }
 
 impl Atom {
@@ -118,11 +151,11 @@ const fn extended(cost: u32) -> Option<(u32, Tier)> {
 pub(crate) fn atoms(
     typed: &Typed,
     open: &Open,
-    span: Span,
+    Scope { span, breadth, properties }: Scope<'_>,
     is_valid: &dyn Fn(&[String]) -> Vec<bool>,
 ) -> Vec<Atom> {
     let sorts = Sorts::of(typed);
-    let mut operands = vocabulary::operands(typed, &sorts);
+    let mut operands = vocabulary::operands(typed, &sorts, breadth);
     let probe = |operand: &Operand| {
         if operand.root == Root::Variable {
             "true".into()
@@ -147,7 +180,8 @@ pub(crate) fn atoms(
         limits: threshold::limits(&typed.source, open),
         atoms: vec![],
     };
-    generator.all(&operands, span);
+    generator.all(&operands, span, breadth);
+    properties.iter().for_each(|property| generator.property(property));
     if !generator.limits.is_empty() {
         generator.images(&operands, &images::counted_sorts(typed), span);
     }
@@ -174,7 +208,7 @@ struct Generator {
 }
 
 impl Generator {
-    fn all(&mut self, operands: &[Operand], span: Span) {
+    fn all(&mut self, operands: &[Operand], span: Span, breadth: Breadth) {
         let at = |process, other| {
             let own = operands
                 .iter()
@@ -196,17 +230,19 @@ impl Generator {
             );
         }
         let both = [&of_i[..], &of_j].concat();
-        both.iter().for_each(|operand| self.tests(operand));
-        for (position, a) in both.iter().enumerate() {
-            both[position + 1..]
-                .iter()
-                .filter(|b| self.are_comparable(a, b))
-                .collect::<Vec<_>>()
-                .into_iter()
-                .for_each(|b| self.comparisons(a, b));
+        let mut all = both.clone();
+        if breadth == Breadth::Triples {
+            let of_m =
+                [at("m", "i"), at("m", "j"), at("i", "m"), at("j", "m")].into_iter().flatten();
+            all.extend(of_m.filter(|operand| mentions(&operand.text, "m")));
         }
+        let mut seen = BTreeSet::new();
+        all.retain(|operand| seen.insert(operand.text.clone()));
+        self.relations(&all);
+
         let of_q: Vec<Operand> = at("q", "j")
             .filter(|operand| matches!(operand.root, Root::State | Root::Initial))
+            .filter(|operand| mentions(&operand.text, "q"))
             .collect();
         for a in &of_q {
             self.unanimity(a);
@@ -225,17 +261,49 @@ impl Generator {
             self.distances(operand, &both);
         }
         self.kernel(&both);
+        if breadth == Breadth::Program {
+            self.conjunctions(&of_q, &both);
+        }
+    }
+
+    /// The atoms without quantifiers.
+    fn relations(&mut self, operands: &[Operand]) {
+        operands.iter().for_each(|operand| self.tests(operand));
+        for (position, a) in operands.iter().enumerate() {
+            for b in &operands[position + 1..] {
+                if self.are_comparable(a, b) {
+                    self.comparisons(a, b);
+                }
+            }
+        }
+        self.contents(operands);
+    }
+
+    fn property(&mut self, property: &Property) {
+        let texts = [String::new(), property.atom.clone()];
+        let words = [String::new(), format!("{}_holds", property.name)];
+        self.add(Kind::Comparison, texts, words, &[], [None, core(PROPERTY_COST)]);
+        self.atoms.last_mut().expect("it was just added").property = Some(property.clone());
     }
 
     fn add(&mut self, kind: Kind, texts: Texts, words: [String; 2], of: &[&Operand], costs: Costs) {
         let count = |root| of.iter().filter(|operand| operand.root == root).count() as u32;
         let is_of_j_alone = mentions(&texts[1], "j") && !mentions(&texts[1], "i");
         let surcharge = 3 * count(Root::Initial)
+            + 2 * count(Root::Computed)
             + u32::from(is_of_j_alone)
+            + 2 * u32::from(mentions(&texts[1], "m"))
             + u32::from(mentions(&texts[1], "k"));
         // A lemma about the new state of one process is the easiest to prove.
         let surcharge = surcharge + 8 * u32::from(texts[1].contains("new[j]"));
-        let least = if count(Root::Initial) > 0 { Tier::Inputs } else { Tier::Core };
+
+        // What follows from a fact about each successor takes an induction, which the prover lacks.
+        let is_neighbour = |id: &&Operand| id.root == Root::Computed && id.sort == Sort::Pid;
+        let least = match count(Root::Initial) {
+            _ if of.iter().any(is_neighbour) => Tier::Extended,
+            0 => Tier::Core,
+            _ => Tier::Inputs,
+        };
         let costs = costs.map(|cost| cost.map(|(cost, tier)| (cost + surcharge, tier.max(least))));
         let binder = if let ([operand], Kind::Presence) = (of, kind) {
             operand.binder.clone()
@@ -247,10 +315,12 @@ impl Generator {
             words,
             subjects: of.iter().map(|operand| operand.name.clone()).collect(),
             kind,
+            is_generic: of.iter().any(|operand| self.sorts.is_generic(&operand.sort)),
             costs,
             binder,
             definition: None,
             reason: None,
+            property: None,
         });
     }
 
@@ -269,6 +339,11 @@ impl Generator {
         }
         match &a.sort {
             _ if a.binder.is_some() || a.root == Root::Variable => {}
+            Sort::Bool if a.root == Root::Computed => {
+                let texts = [format!("!({text})"), text.clone()];
+                found.push((Kind::Test, texts, [format!("not_{name}"), name.clone()]))
+            }
+            _ if a.root == Root::Computed => {}
             Sort::Bool if !a.is_optional() => {
                 found.push((Kind::Test, call(text.clone()), [format!("not_{name}"), name.clone()]))
             }
@@ -297,11 +372,13 @@ impl Generator {
             && !b.is_optional()
             && !a.name.ends_with(&b.name)
             && !b.name.ends_with(&a.name);
-        a.sort == b.sort && is_value(a) && is_value(b) && !are_flags
+        let are_computed = a.root == Root::Computed && b.root == Root::Computed;
+        a.sort == b.sort && is_value(a) && is_value(b) && !are_flags && !are_computed
     }
     /// The cost of an order. That of a type parameter only breaks ties in most algorithms.
     fn order_cost(&self, sort: &Sort, cost: u32) -> Option<(u32, Tier)> {
         let is_tie_break = self.sorts.is_generic(sort) && !self.sorts.is_number(sort);
+        let cost = if *sort == Sort::Pid { cost + 2 } else { cost };
         (if is_tie_break { extended(cost + 4) } else { core(cost) })
             .filter(|_| self.sorts.is_ordered(sort))
     }
@@ -515,6 +592,9 @@ impl Generator {
             return;
         }
         let (a, b) = (operand.at("i", "j"), operand.at("j", "i"));
+        if a.text == b.text {
+            return;
+        }
         let is_distance = |d: &&Operand| {
             d.sort == a.sort && d.form == Form::Plain && d.name != a.name && !mentions(&d.text, "i")
         };

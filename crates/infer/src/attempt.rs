@@ -21,6 +21,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+/// The work of a condition that the first attempt settles.
+const LEAST_WORK: Duration = Duration::from_millis(30);
+
+/// An estimate of the work that a proof has taken. Unlike its time, it is the same in every run.
+fn work(proof: &prove::Proof, timeout: Duration) -> Duration {
+    match (&proof.verdict, proof.way) {
+        (Verdict::Unknown(_), _) => timeout,
+        (_, Some(_)) => timeout / 8,
+        (_, None) => LEAST_WORK.min(timeout),
+    }
+}
+
 /// A condition without a proof.
 #[derive(Clone, Debug)]
 pub(crate) struct Open {
@@ -122,6 +134,7 @@ impl<'a> Prover<'a> {
             .map(|f| lacking(&f))
             .collect();
         for (condition, proof) in problem.conditions.iter().zip(proofs) {
+            self.budget.spend(work(&proof, timeout));
             let refuted = match proof.verdict {
                 Verdict::Proved(method) => {
                     let hypotheses = if let Method::Ground { assumptions, .. } = &method {

@@ -1,8 +1,8 @@
 //! Runs the search for each requirement, level by level, and conjectures invariants for those that
 //! hold in all small systems.
 
-use crate::atoms::Tier;
-use crate::budget::Budget;
+use crate::atoms::{Breadth, Tier};
+use crate::budget::{Account, Budget};
 use crate::finite::Size;
 use crate::rows::Literal;
 use crate::search::{ClauseId, Item, Level, Search};
@@ -14,8 +14,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The work for one requirement in one level, in propagations. A second has about ten million.
 const WORK: u64 = 250_000_000;
+/// The same in the later passes.
+const LATER_WORK: u64 = 120_000_000;
 /// The same for a stage of progress, which is not the purpose of the search.
 const LIVENESS_WORK: u64 = 30_000_000;
+/// The same for the clauses that are inductive by themselves.
+const INDUCTIVE_WORK: u64 = 20_000_000;
 /// The same for the removal of needless clauses.
 const MINIMIZING_WORK: u64 = 50_000_000;
 
@@ -25,6 +29,7 @@ struct Group {
     conditions: Vec<usize>,
     /// The level that has proved it, or is to be tried next. `None` once it is given up.
     level: Option<Level>,
+    failed: Vec<Level>,
     work: u64,
 }
 
@@ -58,7 +63,7 @@ impl Conjecture {
 
 pub(crate) struct Conjecturer<'a> {
     system: &'a System,
-    budget: &'a Budget<'a>,
+    account: Account<'a>,
     pub search: Search<'a>,
     groups: Vec<Group>,
 }
@@ -67,6 +72,7 @@ impl<'a> Conjecturer<'a> {
     pub fn new(system: &'a System, budget: &'a Budget<'a>) -> Self {
         let search = Search::new(system);
         let is_liveness = |goal: &OpenGoal| goal.condition.kind == ConditionKind::Liveness;
+        let work = if system.breadth == Breadth::Types { WORK } else { LATER_WORK };
         let mut groups: Vec<((bool, &Option<String>), Group)> = vec![];
         for (number, goal) in system.open.goals.iter().enumerate() {
             let key = (is_liveness(goal), &goal.requirement);
@@ -77,7 +83,8 @@ impl<'a> Conjecturer<'a> {
                         Group {
                             conditions: vec![],
                             level: Some(Level::ALL[0]),
-                            work: if key.0 { LIVENESS_WORK } else { WORK },
+                            failed: vec![],
+                            work: if key.0 { LIVENESS_WORK } else { work },
                         },
                     ));
                     groups.len() - 1
@@ -99,7 +106,7 @@ impl<'a> Conjecturer<'a> {
         });
         Conjecturer {
             system,
-            budget,
+            account: budget.account(),
             search,
             groups: groups.into_iter().map(|(_, group)| group).collect(),
         }
@@ -122,9 +129,10 @@ impl<'a> Conjecturer<'a> {
             self.groups.iter().filter(|group| group.level.is_some()).collect();
         let conditions: Vec<usize> =
             solved.iter().flat_map(|group| &group.conditions).copied().collect();
-        let (limit, budget) = (self.search.work() + MINIMIZING_WORK, self.budget);
+        let limit = self.search.work() + MINIMIZING_WORK;
         self.search.minimize(&conditions, &|search| {
-            search.work() < limit && budget.goes_on(|| "removing needless clauses".into())
+            self.account.goes_on(search.work(), || "removing needless clauses".into())
+                && search.work() < limit
         });
         let names = |group: &Group| {
             group
@@ -142,7 +150,7 @@ impl<'a> Conjecturer<'a> {
 
     /// Proves a group if it is at this level, and otherwise moves it to the next.
     fn advance(&mut self, group: usize, level: Level) {
-        let (group, budget) = (&mut self.groups[group], self.budget);
+        let group = &mut self.groups[group];
         if group.level != Some(level) {
             return;
         }
@@ -150,15 +158,26 @@ impl<'a> Conjecturer<'a> {
         let is_proved = group.conditions.iter().all(|&condition| {
             let name = &self.system.open.goals[condition].condition.name;
             let go_on = |search: &Search<'_>| {
-                search.work() < limit
-                    && budget
-                        .goes_on(|| format!("{name}: {} clauses tried", search.clauses().len()))
+                let state = || format!("{name}: {} clauses tried", search.clauses().len());
+                self.account.goes_on(search.work(), state) && search.work() < limit
             };
             self.search.prove(condition, level, &go_on).is_ok()
         });
         if !is_proved {
-            group.level = Level::ALL.into_iter().find(|next| *next > level);
+            group.failed.push(level);
+            let is_new = |next: Level| {
+                !group.failed.iter().any(|failed| self.search.includes(*failed, next))
+            };
+            group.level = Level::ALL.into_iter().find(|next| *next > level && is_new(*next));
         }
+    }
+
+    /// The clauses so far that are inductive by themselves.
+    pub fn inductive(&mut self) -> Conjecture {
+        // This may use the part of the budget that the searches leave.
+        let limit = self.search.work() + INDUCTIVE_WORK;
+        let items = self.search.inductive(&|search| search.work() < limit);
+        Conjecture { implied: vec![(vec![], items.unwrap_or_default())] }
     }
 
     /// Learns that a counterexample has `n` processes. Returns whether the search did not look at

@@ -11,8 +11,8 @@
 //! Example: that a majority stays above a decided value follows from "the proposal of i only grows"
 //! and "i decides only what a majority has proposed".
 
-use crate::atoms::{Atom, Kind, Span, Tier};
-use crate::budget::Budget;
+use crate::atoms::{Atom, Breadth, Kind, Scope, Span, Tier};
+use crate::budget::{Account, Budget};
 use crate::finite::{Instance, Outcome, Question, Side, Stage};
 use crate::naming::{self, Function};
 use crate::rows::{Allowed, Grammar, Literal};
@@ -48,7 +48,8 @@ pub(crate) fn lemmas(
     rejected: &BTreeSet<String>,
     budget: &Budget<'_>,
 ) -> Vec<Function> {
-    let Ok(system) = System::new(algorithm, Span::Step) else { return vec![] };
+    let scope = Scope { span: Span::Step, breadth: Breadth::Types, properties: &[] };
+    let Ok(system) = System::new(algorithm, scope, budget) else { return vec![] };
     let (excluded, max_literals) = match wanted {
         Wanted::Counting => (Kind::Count, 3),
         Wanted::Named(_) => (Kind::Sizes, 4),
@@ -76,7 +77,7 @@ pub(crate) fn lemmas(
         allowed: vec![Allowed::default(); rounds],
         valid: vec![vec![]; rounds],
         is_useful: &is_useful,
-        budget,
+        account: budget.account(),
         work: 0,
     };
     let mut found: BTreeMap<Vec<Literal>, BTreeSet<usize>> = BTreeMap::new();
@@ -145,7 +146,7 @@ struct Search<'a> {
     /// By round, the clauses that it satisfies in all small systems.
     valid: Vec<Vec<Vec<Literal>>>,
     is_useful: &'a dyn Fn(&[Literal]) -> bool,
-    budget: &'a Budget<'a>,
+    account: Account<'a>,
     work: u64,
 }
 
@@ -205,7 +206,8 @@ impl Search<'_> {
         {
             return Some(known.clone());
         }
-        while self.work() < limit && self.budget.goes_on(|| format!("{name}: lemmas")) {
+        while self.account.goes_on(self.work(), || format!("{name}: lemmas")) && self.work() < limit
+        {
             let clause =
                 self.grammar.separate(&rows, &self.allowed[round], MAX_COST, &mut self.work)?;
             let fails = |instance: &mut Instance<'_>| match instance.ask(

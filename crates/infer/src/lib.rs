@@ -3,11 +3,13 @@
 //!
 //! | module | step |
 //! |---|---|
-//! | `atoms`, `system` | conditions on two processes and a key, from the types and the thresholds of the algorithm |
+//! | `atoms`, `system` | conditions on two or three processes and a key, from the types and the text of the algorithm |
 //! | `finite` | the algorithm with few processes, for a SAT solver |
 //! | `rows`, `search`, `conjecture` | short clauses over the atoms that are inductive there and imply the requirements |
 //! | `naming`, `rust` | the clauses as Rust, and that as IR |
 //! | `attempt`, `lemmas`, `refine` | their proof for every n, with lemmas or other clauses where the prover fails |
+//! | `passes` | all this with more atoms, for the requirements that still lack invariants |
+//! | `stages` | progress predicates, for a termination that has none |
 //! | [`source`] | the functions added to an algorithm, or to its file |
 //!
 //! No verdict rests on these steps. Their result is Rust, which is then proved like written
@@ -22,18 +24,22 @@ mod budget;
 mod complete;
 mod conjecture;
 mod finite;
+mod influence;
 // The test harness would count as a user of the deprecated modules.
 #[cfg_attr(not(test), deprecated(note = "the search by templates was replaced by `find`"))]
 #[allow(deprecated, reason = "its modules use each other")]
 mod legacy;
 mod lemmas;
 mod naming;
+mod passes;
 mod refine;
 mod rows;
 mod rust;
 mod search;
 pub mod source;
+mod stages;
 mod system;
+mod written;
 
 #[allow(deprecated, reason = "earlier programs import these from here")]
 pub use legacy::{
@@ -65,7 +71,7 @@ pub struct Settings {
     pub threads: usize,
     /// The most that the proof of one condition may take.
     pub condition: Duration,
-    /// The time after which nothing new is tried.
+    /// The work after which nothing new is tried, as the time that an idle machine needs for it.
     pub budget: Duration,
 }
 
@@ -123,7 +129,7 @@ pub struct Report {
     pub properties: Vec<Property>,
     /// How many of them there are.
     pub needed: usize,
-    /// Whether the time was up.
+    /// Whether the budget was spent.
     pub hurried: bool,
 }
 
@@ -183,7 +189,8 @@ impl From<SolverError> for InferError {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Found {
-    /// The invariants and lemmas, each of which the prover has proved.
+    /// The invariants and lemmas, each of which the prover has proved. If a requirement lacks
+    /// invariants, some may be needed by none.
     pub functions: Vec<Function>,
     /// The algorithm with these added to its specification.
     pub algorithm: Algorithm,
@@ -195,6 +202,13 @@ pub struct Found {
     pub conjectured: Vec<Function>,
     /// The size of the search.
     pub left: Left,
+}
+
+impl Found {
+    fn nothing(algorithm: &Algorithm, end: End) -> Found {
+        let (functions, ways, conjectured, left) = Default::default();
+        Found { functions, algorithm: algorithm.clone(), ways, end, conjectured, left }
+    }
 }
 
 /// Why a search has ended.
@@ -224,7 +238,23 @@ pub fn find(
     progress: &(dyn Fn(String) + Sync),
     is_hopeless: &dyn Fn() -> bool,
 ) -> Result<Found, InferError> {
-    Ok(refine::refine(a, settings, &budget::Budget::start(settings.budget, progress, is_hopeless))?)
+    find_with_texts(a, &[], settings, progress, is_hopeless)
+}
+
+/// As [`find`], with the texts of the files that define `a`. Its properties are then candidates for
+/// invariants too.
+///
+/// # Errors
+/// As [`find`].
+pub fn find_with_texts(
+    a: &Algorithm,
+    texts: &[&str],
+    settings: &Settings,
+    progress: &(dyn Fn(String) + Sync),
+    is_hopeless: &dyn Fn() -> bool,
+) -> Result<Found, InferError> {
+    let budget = budget::Budget::start(settings.budget, progress, is_hopeless);
+    Ok(passes::search(a, &written::properties(a, texts), settings, &budget)?)
 }
 
 /// Infers invariants of `a`, and proves its specification with them; `progress` hears in words what

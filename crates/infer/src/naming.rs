@@ -18,8 +18,10 @@ use std::collections::BTreeSet;
 
 /// A name has further words only while it is shorter than this.
 const NAME_LENGTH: usize = 40;
+/// The variables of a clause, in the order in which it uses them.
+const PROCESSES: [&str; 3] = ["i", "j", "m"];
 
-/// An inferred invariant or lemma.
+/// An inferred invariant, lemma or progress predicate.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Function {
@@ -39,14 +41,38 @@ pub(crate) fn functions(
     span: Span,
     clauses: &[(&[Literal], BTreeSet<usize>)],
 ) -> Vec<Function> {
-    let mut taken: BTreeSet<String> =
-        algorithm.all_functions().map(|function| function.name.clone()).collect();
-    let function = |(literals, rounds): &(&[Literal], BTreeSet<usize>)| {
-        let clause = Clause::new(atoms, literals);
+    let with_mark = |(literals, rounds): &(&[Literal], BTreeSet<usize>)| {
         // A mark names a component as a whole, so the proof may refute the clause in a further round.
         let mut rounds: Vec<&str> =
             rounds.iter().map(|round| written_name(&algorithm.rounds[*round].name)).collect();
         rounds.dedup();
+        (literals.to_vec(), mark(algorithm, span, &rounds))
+    };
+    marked(algorithm, atoms, span, clauses.iter().map(with_mark).collect())
+}
+
+/// The same with a progress predicate for each literal, which has this stage.
+pub(crate) fn progress(
+    algorithm: &Algorithm,
+    atoms: &[Atom],
+    literals: &[(Literal, usize)],
+) -> Vec<Function> {
+    let with_mark = |(literal, stage): &(Literal, usize)| {
+        (vec![*literal], format!("progress(stage = {stage})"))
+    };
+    marked(algorithm, atoms, Span::State, literals.iter().map(with_mark).collect())
+}
+
+fn marked(
+    algorithm: &Algorithm,
+    atoms: &[Atom],
+    span: Span,
+    clauses: Vec<(Vec<Literal>, String)>,
+) -> Vec<Function> {
+    let mut taken: BTreeSet<String> =
+        algorithm.all_functions().map(|function| function.name.clone()).collect();
+    let function = |(literals, mark): (Vec<Literal>, String)| {
+        let clause = Clause::new(atoms, &literals);
         let stem = clause.name();
         let numbered = (2..).map(|number| format!("{stem}_{number}"));
         let is_free = |name: &String| rust::member(name) == *name && !taken.contains(name);
@@ -67,13 +93,16 @@ pub(crate) fn functions(
         } else {
             format!("{}, {}", parameter("old"), parameter("new"))
         };
-        Function {
-            source: layout::function(&mark(algorithm, span, &rounds), &name, &parameters, &body),
-            body: body.line(),
-            name,
-        }
+
+        let source = match literals[..] {
+            [only] if let Some(property) = &atoms[only.atom].property => {
+                layout::copy(&mark, &name, property)
+            }
+            _ => layout::function(&mark, &name, &parameters, &body),
+        };
+        Function { source, body: body.line(), name }
     };
-    clauses.iter().map(function).collect()
+    clauses.into_iter().map(function).collect()
 }
 
 /// What a clause says, on one line.
@@ -141,14 +170,20 @@ impl<'a> Clause<'a> {
                 binder.replace("|&k|", "|_|").replace("|k|", "|_|")
             });
         }
-        match (mentions(&body.line(), "i"), mentions(&body.line(), "j")) {
-            (true, true) => body.wrap(&format!("{system}.forall_pairs(|i, j| {BODY})")),
-            (false, false) => {}
-            (_, _) => {
-                body.rename("j", "i");
-                body.wrap(&format!("{system}.forall(|i| {BODY})"));
-            }
+
+        let line = body.line();
+        let used = PROCESSES.into_iter().filter(|process| mentions(&line, process));
+        let used: Vec<&str> = used.collect();
+        used.iter().zip(PROCESSES).for_each(|(process, name)| body.rename(process, name));
+        if used.len() == 3 {
+            body.wrap(&format!("{system}.forall(|m| {BODY})"));
         }
+        match used.len() {
+            0 => {}
+            1 => body.wrap(&format!("{system}.forall(|i| {BODY})")),
+            _ => body.wrap(&format!("{system}.forall_pairs(|i, j| {BODY})")),
+        }
+
         let definitions: BTreeSet<&String> =
             self.conclusions.iter().filter_map(|(atom, _)| atom.definition.as_ref()).lean_collect();
         definitions.into_iter().for_each(|definition| body.wrap(definition));

@@ -6,7 +6,7 @@
 //!
 //! Example: for lattice agreement one condition is unknown at first, and two lemmas prove it.
 
-use crate::atoms::Span;
+use crate::atoms::{Breadth, Span};
 use crate::attempt::{Open, Prover};
 use crate::budget::Budget;
 use crate::conjecture::{Conjecture, Conjecturer};
@@ -77,31 +77,19 @@ struct Refiner<'a> {
     rejected: BTreeSet<String>,
 }
 
+/// What one pass finds. If it is the first and fails, also the invariants that are inductive by
+/// themselves in all small systems.
 pub(crate) fn refine(
     algorithm: &Algorithm,
+    system: &System,
     settings: &Settings,
     budget: &Budget<'_>,
-) -> Result<Found, SolverError> {
-    let (functions, ways, conjectured, left) = Default::default();
-    let nothing = Found {
-        functions,
-        algorithm: algorithm.clone(),
-        ways,
-        end: End::Complete,
-        conjectured,
-        left,
-    };
-    let system = match System::new(algorithm, Span::State) {
-        Ok(system) => system,
-        Err(reason) => return Ok(Found { end: End::Unsupported(reason), ..nothing }),
-    };
-    let (conjecturer, prover) =
-        (Conjecturer::new(&system, budget), Prover::new(algorithm, settings, budget));
+) -> Result<(Found, Vec<Function>), SolverError> {
     let mut refiner = Refiner {
         algorithm,
-        system: &system,
-        conjecturer,
-        prover,
+        system,
+        conjecturer: Conjecturer::new(system, budget),
+        prover: Prover::new(algorithm, settings, budget),
         budget,
         timeout: settings.condition,
         rejected: BTreeSet::new(),
@@ -129,6 +117,13 @@ pub(crate) fn refine(
         lacking if budget.goes_on(String::new) => End::Lacking(lacking),
         lacking => End::OutOfTime(lacking),
     };
+
+    let mut spare = vec![];
+    if end != End::Complete && system.breadth == Breadth::Types && !budget.is_spent() {
+        let inductive = refiner.conjecturer.inductive();
+        spare = refiner.functions(&inductive);
+    }
+
     let search = &refiner.conjecturer.search;
     let (drawn, largest) =
         (search.clauses().len(), search.sizes().map(|size| size.n).max().unwrap_or(0));
@@ -136,7 +131,7 @@ pub(crate) fn refine(
         (search.sampled_rows() as u64, largest as usize, largest as u32);
     let left =
         Left { drawn, states, explored, reachable: drawn, inductive: functions.len(), searched };
-    Ok(Found { functions, algorithm, ways: refiner.prover.ways, end, conjectured, left })
+    Ok((Found { functions, algorithm, ways: refiner.prover.ways, end, conjectured, left }, spare))
 }
 
 impl Refiner<'_> {
@@ -194,22 +189,29 @@ impl Refiner<'_> {
         is_new
     }
 
+    /// A function for each clause, in the order of [`Conjecture::clauses`].
+    fn functions(&self, conjecture: &Conjecture) -> Vec<Function> {
+        let literals: Vec<_> = conjecture
+            .clauses()
+            .into_iter()
+            .map(|(clause, rounds)| (self.conjecturer.literals(clause), rounds))
+            .collect();
+        naming::functions(self.algorithm, &self.system.atoms, Span::State, &literals)
+    }
+
     /// Lets the prover try a conjecture, with lemmas if they help.
     fn candidate(&mut self, conjecture: Conjecture) -> Result<Candidate, SolverError> {
         let clauses = conjecture.clauses();
-        let literals: Vec<_> = clauses
-            .iter()
-            .map(|(clause, rounds)| (self.conjecturer.literals(*clause), rounds.clone()))
-            .collect();
-        let functions =
-            naming::functions(self.algorithm, &self.system.atoms, Span::State, &literals);
+        let functions = self.functions(&conjecture);
+        let counts_values = clauses
+            .keys()
+            .any(|clause| self.system.counts_values(self.conjecturer.literals(*clause)));
         let mut candidate = Candidate {
             conjecture,
             invariants: clauses.into_keys().zip(functions).collect(),
             lemmas: vec![],
             open: vec![],
         };
-        let counts_values = literals.iter().any(|(clause, _)| self.system.counts_values(clause));
         let is_attempted = counts_values && self.attempt_with_counting(&mut candidate)?;
         if !is_attempted && !candidate.invariants.is_empty() {
             candidate.open = self.prover.attempt(
@@ -237,7 +239,7 @@ impl Refiner<'_> {
         };
         for _ in 0..MAX_SPLITS {
             let new = lemmas(&algorithm, Wanted::Counting, &self.rejected, self.budget);
-            if let Some(open) = self.attempt_with(candidate, &new)? {
+            if let Some(open) = self.attempt_with(candidate, &new, self.timeout)? {
                 candidate.lemmas = new;
                 candidate.open = open;
                 return Ok(true);
@@ -252,10 +254,10 @@ impl Refiner<'_> {
         &mut self,
         candidate: &Candidate,
         new: &[Function],
+        timeout: Duration,
     ) -> Result<Option<Vec<Open>>, SolverError> {
         let functions: Vec<&Function> = candidate.functions().into_iter().chain(new).collect();
-        let open =
-            self.prover.attempt(&functions, &candidate.conjecture.conditions(), self.timeout)?;
+        let open = self.prover.attempt(&functions, &candidate.conjecture.conditions(), timeout)?;
 
         let is_open =
             |lemma: &&Function| open.iter().any(|open| open.function.as_ref() == Some(&lemma.name));
@@ -275,7 +277,11 @@ impl Refiner<'_> {
         if new.is_empty() {
             return Ok(false);
         }
-        let Some(open) = self.attempt_with(candidate, &new)? else { return Ok(true) };
+
+        // Each half of a split proof should be easier than the whole.
+        let Some(open) = self.attempt_with(candidate, &new, self.timeout / 2)? else {
+            return Ok(true);
+        };
         if open.len() < candidate.open.len() {
             candidate.lemmas.extend(new);
             candidate.open = open;

@@ -1,6 +1,6 @@
 //! Rows, and the cheapest clause that tells one row from many.
 //!
-//! A *row* has the truth values of all atoms for two processes and a key in one state. A clause
+//! A *row* has the truth values of all atoms for some processes and a key in one state. A clause
 //! holds in a state if it holds in each of its rows. A clause that is false in a row r and true in
 //! the rows P has, for each row of P, an atom on which that row differs from r. So the clause is a
 //! hitting set, and a branch-and-bound search finds the cheapest without listing candidates.
@@ -8,7 +8,6 @@
 //! Example: with the atoms a, b, c, the clause `!a || c` excludes the row 110 and allows 010
 //! and 111.
 
-use heardof_lean::LeanSort;
 use rustc_hash::FxHashSet;
 
 /// The most branches of the search for one row. Beyond them it answers with the best clause so far.
@@ -34,15 +33,11 @@ impl Row {
         Row(words.into())
     }
     fn has(&self, atom: usize) -> bool {
-        has(&self.0, atom)
+        self.0[atom / 64] >> (atom % 64) & 1 == 1
     }
     pub fn violates(&self, clause: &[Literal]) -> bool {
         clause.iter().all(|literal| self.has(literal.atom) != literal.positive)
     }
-}
-
-fn has(words: &[u64], atom: usize) -> bool {
-    words[atom / 64] >> (atom % 64) & 1 == 1
 }
 
 /// The rows that every clause must allow, in the order in which they were added.
@@ -64,16 +59,37 @@ impl Allowed {
     }
 }
 
+/// How an atom uses the key.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Key {
+    Absent,
+    /// As a number of the dimension at this position.
+    Of(usize),
+    /// As a number of an unknown dimension.
+    Any,
+}
+
+impl Key {
+    /// Whether the atom may occur in a clause whose guard uses the key like this.
+    fn fits(self, guard: Key) -> bool {
+        match (self, guard) {
+            (Key::Of(own), Key::Of(other)) => own == other,
+            _ => self == Key::Absent || guard != Key::Absent,
+        }
+    }
+}
+
 /// Which clauses there are.
 #[derive(Clone, Debug)]
 pub(crate) struct Grammar {
     /// For each atom the cost of its negation and its own, if the literal is permitted.
     pub costs: Vec<[Option<u32>; 2]>,
-    /// Whether each atom has the key.
-    pub keyed: Vec<bool>,
+    pub keys: Vec<Key>,
     /// The atoms that say that the key is in a collection. A clause with the key has the negation
     /// of one, besides its other literals.
     pub guards: Vec<usize>,
+    /// The atoms that occur only alone.
+    pub wholes: Vec<usize>,
     pub max_literals: usize,
     /// No clause contains all literals of one of these, unless it has a further one that is exempt.
     pub banned: Vec<Vec<Literal>>,
@@ -88,6 +104,21 @@ impl Grammar {
             .map(|literal| self.costs[literal.atom][usize::from(literal.positive)])
             .sum();
         if self.is_banned(clause) { None } else { cost }
+    }
+    /// The same clauses, with a higher cost for the marked atoms.
+    pub fn with_surcharge(&self, marked: &[bool], surcharge: u32) -> Grammar {
+        let mut grammar = self.clone();
+        for (costs, _) in grammar.costs.iter_mut().zip(marked).filter(|(_, is_marked)| **is_marked)
+        {
+            costs.iter_mut().flatten().for_each(|cost| *cost += surcharge);
+        }
+        grammar
+    }
+    /// Whether it has every clause of `other`, apart from bans.
+    pub fn includes(&self, other: &Grammar) -> bool {
+        let mut costs = self.costs.iter().flatten().zip(other.costs.iter().flatten());
+        self.max_literals >= other.max_literals
+            && costs.all(|(own, other)| own.is_some() || other.is_none())
     }
     pub fn is_banned(&self, clause: &[Literal]) -> bool {
         let is_exempt = |banned: &[Literal]| {
@@ -149,9 +180,9 @@ struct Target<'a> {
     guard: Option<usize>,
     /// The atoms whose literal is permitted and false in the row.
     permitted: Vec<u64>,
-    /// For each allowed row that the guard does not allow already, the permitted atoms on which it
-    /// differs. The smallest sets come first.
-    differences: Vec<u64>,
+    /// The allowed rows that the guard does not allow already. Those that differ from the row in the
+    /// fewest permitted atoms come first.
+    others: Vec<&'a Row>,
 }
 
 impl<'a> Target<'a> {
@@ -160,12 +191,13 @@ impl<'a> Target<'a> {
         grammar: &Grammar,
         row: &'a Row,
         guard: Option<usize>,
-        allowed: &Allowed,
+        allowed: &'a Allowed,
         work: &mut u64,
     ) -> Option<Target<'a>> {
+        let key = guard.map_or(Key::Absent, |guard| grammar.keys[guard]);
         let is_permitted = |atom: usize| {
             grammar.costs[atom][usize::from(!row.has(atom))].is_some()
-                && (guard.is_some() || !grammar.keyed[atom])
+                && grammar.keys[atom].fits(key)
         };
         let permitted = Row::new((0..grammar.costs.len()).map(is_permitted)).0.into_vec();
         let mut sizes = vec![];
@@ -175,16 +207,27 @@ impl<'a> Target<'a> {
             if size == 0 {
                 return None;
             }
-            sizes.push((size, other));
+            sizes.push((size as usize, other));
         }
         *work += (allowed.rows.len() * (4 + permitted.len()) / 16) as u64;
-        sizes.lean_sort_by_key(|(size, _)| *size);
-        let mut differences = Vec::with_capacity(sizes.len() * permitted.len());
-        sizes
-            .into_iter()
-            .for_each(|(_, other)| differences.extend(difference(row, other, &permitted)));
-        Some(Target { row, guard, permitted, differences })
+        Some(Target { row, guard, permitted, others: by_size(&sizes) })
     }
+}
+
+/// The rows in the order of their sizes. A counting sort, because this is where a search spends its
+/// time.
+fn by_size<'a>(rows: &[(usize, &'a Row)]) -> Vec<&'a Row> {
+    let largest = rows.iter().map(|(size, _)| *size).max().unwrap_or(0);
+    let mut starts = vec![0; largest + 2];
+    rows.iter().for_each(|(size, _)| starts[size + 1] += 1);
+    (1..starts.len()).for_each(|size| starts[size] += starts[size - 1]);
+
+    let mut sorted: Vec<&Row> = rows.iter().map(|(_, row)| *row).collect();
+    for (size, row) in rows {
+        sorted[starts[*size]] = row;
+        starts[*size] += 1;
+    }
+    sorted
 }
 
 fn difference<'a>(
@@ -207,8 +250,8 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Adds at most `length` of the `free` atoms to the chosen ones, which hit the first `from`
-    /// differences.
+    /// Adds at most `length` of the `free` atoms to the chosen ones, which tell the row from the
+    /// first `from` others.
     fn extend(
         &mut self,
         target: &Target<'_>,
@@ -218,21 +261,22 @@ impl Search<'_> {
         length: usize,
     ) {
         self.branches += 1;
-        let differences = target.differences.chunks_exact(free.len().max(1)).enumerate().skip(from);
+        let others = (from..).zip(&target.others[from..]);
         let mut scanned = 0;
-        let mut missed = differences
-            .inspect(|_| scanned += 1)
-            .filter(|(_, set)| !self.chosen.iter().any(|atom| has(set, *atom)));
-        let Some((first, set)) = missed.next() else { return self.accept(target, cost) };
+        let mut missed = others.inspect(|_| scanned += 1).filter(|(_, other)| {
+            self.chosen.iter().all(|atom| other.has(*atom) == target.row.has(*atom))
+        });
+        let Some((first, other)) = missed.next() else { return self.accept(target, cost) };
         if length == 0 || cost + self.cheapest >= self.bound || self.branches > MAX_BRANCHES {
             return;
         }
-        let mut candidates: Vec<u64> = set.iter().zip(&free).map(|(a, b)| a & b).collect();
+        let mut candidates: Vec<u64> = difference(target.row, other, &free).collect();
         // The last atom has to hit all remaining sets.
         let is_last = length == 1 || cost + 2 * self.cheapest >= self.bound;
         while is_last && candidates.iter().any(|word| *word != 0) {
-            let Some((_, set)) = missed.next() else { break };
-            candidates.iter_mut().zip(set).for_each(|(candidate, word)| *candidate &= word);
+            let Some((_, other)) = missed.next() else { break };
+            let words = target.row.0.iter().zip(&other.0);
+            candidates.iter_mut().zip(words).for_each(|(candidate, (a, b))| *candidate &= a ^ b);
         }
         *self.work += 2 + scanned / 12;
         for (index, mut word) in candidates.into_iter().enumerate() {
@@ -264,7 +308,12 @@ impl Search<'_> {
             .map(|&atom| Literal { atom, positive: !target.row.has(atom) })
             .collect();
         clause.sort_unstable();
-        if cost < self.bound && !self.grammar.is_banned(&clause) {
+
+        let has_whole = self.chosen.iter().any(|atom| self.grammar.wholes.contains(atom));
+        if cost < self.bound
+            && !self.grammar.is_banned(&clause)
+            && (!has_whole || clause.len() == 1)
+        {
             (self.bound, self.best) = (cost, Some(clause));
         }
     }
@@ -294,11 +343,13 @@ mod tests {
             let costs = (0..ATOMS)
                 .map(|_| [(); 2].map(|()| (next(6) > 0).then(|| 10 + next(10) as u32)))
                 .collect();
-            let keyed = (0..ATOMS).map(|atom| atom < 3).collect();
+            let keys =
+                (0..ATOMS).map(|atom| if atom < 3 { Key::Any } else { Key::Absent }).collect();
             let grammar = Grammar {
                 costs,
-                keyed,
+                keys,
                 guards: vec![0],
+                wholes: vec![],
                 max_literals: 3,
                 banned: vec![],
                 exempt: vec![],

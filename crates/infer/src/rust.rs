@@ -4,12 +4,16 @@
 
 use heardof_core::ir::{Boundary, Function, Pos, Speaks, SpecKind, SpecText, text};
 use heardof_syntax::Errors;
-use heardof_syntax::lower::{self, Item, Rules};
+use heardof_syntax::lower::{self, Item, Rules, Sibling};
 use syn::punctuated::Punctuated;
+use syn::visit::Visit;
 use syn::{Attribute, Ident, ItemFn, Meta, Token};
 
-/// Reads functions that are marked `#[invariant]` or `#[lemma]`. One without a mark becomes a
-/// property.
+/// The most stages of progress that inference writes.
+pub(crate) const MAX_STAGES: usize = 4;
+
+/// Reads functions that are marked `#[invariant]`, `#[lemma]` or `#[progress]`. One without a mark
+/// becomes a property.
 ///
 /// # Errors
 /// What is wrong with the first function that cannot be read.
@@ -26,9 +30,11 @@ pub(crate) fn read(source: &str) -> Result<Vec<SpecText>, String> {
 }
 
 fn spec(item: &ItemFn) -> Result<SpecText, String> {
+    let mut calls = OwnCalls(Rules::of(Item::Spec));
+    calls.visit_block(&item.block);
+
     let mut errors = Errors::default();
-    let lowered =
-        lower::function(&item.sig, &item.block, None, &Rules::of(Item::Spec), &mut errors);
+    let lowered = lower::function(&item.sig, &item.block, None, &calls.0, &mut errors);
     if let Some(error) = errors.into_iter().next() {
         return Err(error.to_string());
     }
@@ -43,8 +49,9 @@ fn spec(item: &ItemFn) -> Result<SpecText, String> {
         });
     });
     let kind = item.attrs.first().map_or(Some(SpecKind::Property), mark);
-    let kind =
-        kind.ok_or_else(|| format!("`{}`: expected `#[invariant]` or `#[lemma]`", function.name))?;
+    let kind = kind.ok_or_else(|| {
+        format!("`{}`: expected `#[invariant]`, `#[lemma]` or `#[progress]`", function.name)
+    })?;
     let speaks = if function.params.len() == 2 { Speaks::Step } else { Speaks::State };
     Ok(SpecText {
         name: function.name.clone(),
@@ -54,6 +61,17 @@ fn spec(item: &ItemFn) -> Result<SpecText, String> {
         doc: String::new(),
         function,
     })
+}
+
+/// Takes each `Self::f` for a helper of the block. The types show later whether there is one.
+struct OwnCalls(Rules);
+
+impl Visit<'_> for OwnCalls {
+    fn visit_path(&mut self, path: &syn::Path) {
+        if path.segments.len() == 2 && path.segments[0].ident == "Self" {
+            self.0.siblings.insert(path.segments[1].ident.to_string(), Sibling::Function);
+        }
+    }
 }
 
 /// The marks that inference writes.
@@ -78,6 +96,16 @@ fn mark(attribute: &Attribute) -> Option<SpecKind> {
         ("lemma", None) => SpecKind::Lemma { rounds: vec![] },
         ("lemma", Some(Meta::List(list))) if list.path.is_ident("rounds") => {
             SpecKind::Lemma { rounds: rounds(&list)? }
+        }
+        ("progress", Some(Meta::NameValue(stage))) if stage.path.is_ident("stage") => {
+            let syn::Expr::Lit(syn::ExprLit { lit: syn::Lit::Int(number), .. }) = stage.value
+            else {
+                return None;
+            };
+            // Stage 0 would be an assumption of stage 1.
+            let stage =
+                number.base10_parse().ok().filter(|stage| (1..=MAX_STAGES).contains(stage))?;
+            SpecKind::Progress { stage, before: vec![] }
         }
         _ => return None,
     })
@@ -129,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn only_invariants_and_lemmas_are_read() {
+    fn only_claims_are_read() {
         let kind = |mark: &str| {
             read(&format!("{mark} pub fn f(s: &System<Self>) -> bool {{ true }}"))
                 .map(|specs| specs[0].kind.clone())
@@ -139,10 +167,21 @@ mod tests {
             Ok(SpecKind::Invariant(Boundary::Before(vec!["A".into(), "B".into()])))
         );
         assert_eq!(kind("#[lemma]"), Ok(SpecKind::Lemma { rounds: vec![] }));
+        assert_eq!(
+            kind("#[progress(stage = 2)]"),
+            Ok(SpecKind::Progress { stage: 2, before: vec![] })
+        );
         assert!(
-            ["#[safety]", "#[resilience]", "#[invariant(never)]", "struct A;"]
-                .iter()
-                .all(|mark| kind(mark).is_err())
+            [
+                "#[progress(stage = 0)]",
+                "#[liveness]",
+                "#[safety]",
+                "#[resilience]",
+                "#[invariant(never)]",
+                "struct A;"
+            ]
+            .iter()
+            .all(|mark| kind(mark).is_err())
         );
     }
 }

@@ -6,18 +6,24 @@
 //! every inductive set of clauses allows that state, and so its successors: their rows become
 //! needed, which refutes the goal.
 //!
+//! Of the clauses that exclude a state, those about the fields that [influence](crate::influence)
+//! the goal are the cheaper ones.
+//!
 //! Example: for One-Third Rule, two different decisions give `decision(i) = decision(j)`. A round
 //! that breaks this clause starts in a state in which few processes hold a decided value, which
 //! gives the clause that two thirds hold it.
 
+mod inductive;
 mod minimal;
 
-use crate::atoms::{Kind, Tier};
+use crate::atoms::{Atom, Kind, Tier};
 use crate::finite::{Instance, Outcome, Question, Side, Size, Stage, Walker};
+use crate::influence::Influence;
 use crate::rows::{Allowed, Grammar, Literal, Row};
 use crate::rust::mentions;
 use crate::system::System;
-use heardof_prove::condition::ConditionKind;
+use heardof_prove::condition::{ConditionKind, Hypothesis};
+use heardof_prove::origin::Origin;
 use heardof_prove::term::Term;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,7 +34,9 @@ const FRUITLESS_RUNS: usize = 25;
 /// The phases of a random run, or the rounds if a phase has only one.
 const SAMPLED_PHASES: usize = 5;
 /// No clause costs so much.
-const MAX_COST: u32 = 110;
+const MAX_COST: u32 = 150;
+/// What a literal costs more if it reads a field that has no influence on the goal.
+const UNRELATED_COST: u32 = 8;
 
 /// The position of a clause among all that were tried.
 pub(crate) type ClauseId = usize;
@@ -81,6 +89,7 @@ enum Settled {
 pub(crate) struct Search<'a> {
     system: &'a System,
     instances: Vec<Instance<'a>>,
+    influence: Influence,
     walker: Walker,
     /// By round, the rows of reachable states.
     sampled: Vec<Allowed>,
@@ -102,6 +111,8 @@ pub(crate) struct Search<'a> {
     established: BTreeSet<Item>,
     /// The clauses that were offered in place of banned ones.
     offered: BTreeSet<ClauseId>,
+    /// The progress predicates that no condition may assume.
+    omitted: BTreeSet<String>,
     /// How often a support was computed or lost.
     revisions: u64,
     /// The work outside of the instances.
@@ -130,8 +141,10 @@ impl<'a> Search<'a> {
             supports,
             counting,
             established,
+            influence: Influence::of(&system.open),
             is_sampled: false,
             offered: BTreeSet::new(),
+            omitted: BTreeSet::new(),
             revisions: 0,
             work: 0,
         };
@@ -175,12 +188,20 @@ impl<'a> Search<'a> {
 
     /// Adds a size to the small systems. Returns whether it is new, and not too large.
     pub fn add_size(&mut self, size: Size) -> bool {
-        let instance =
-            self.sizes().all(|known| known != size).then(|| self.system.instance(size)).flatten();
+        let instance = self
+            .sizes()
+            .all(|known| known != size)
+            .then(|| self.system.instance(size, &self.instances))
+            .flatten();
         let is_added = instance.is_some();
         self.instances.extend(instance);
         self.established.clear();
         is_added
+    }
+    /// From now on, conditions assume all progress predicates but these.
+    pub fn omit(&mut self, predicates: BTreeSet<String>) {
+        self.supports.retain(|(goal, _), _| !matches!(goal, Goal::Condition(_)));
+        self.omitted = predicates;
     }
     /// Excludes a clause, and all that contain it. The same clause for the processes that have not
     /// halted is offered instead: these take part in every round, which makes it much easier to
@@ -208,14 +229,18 @@ impl<'a> Search<'a> {
         self.established.clear();
         self.use_level(self.level);
     }
+    /// Whether every clause of the level `narrow` is also one of `wide`.
+    pub fn includes(&self, wide: Level, narrow: Level) -> bool {
+        self.grammar(wide).includes(&self.grammar(narrow))
+    }
+    fn grammar(&self, level: Level) -> Grammar {
+        let permits = |atom: &Atom| level.has_counts || atom.kind != Kind::Count;
+        self.system.grammar(level.tier, &self.banned, permits)
+    }
     /// Forgets the rows that only the previous grammar could not exclude.
     fn use_level(&mut self, level: Level) {
         self.level = level;
-        let grammar = |has_counts: bool| {
-            self.system
-                .grammar(level.tier, &self.banned, |atom| has_counts || atom.kind != Kind::Count)
-        };
-        self.grammars = [grammar(level.has_counts), grammar(false)];
+        self.grammars = [level, Level { has_counts: false, ..level }].map(|own| self.grammar(own));
         self.allowed.clone_from(&self.sampled);
         self.checked.clear();
     }
@@ -381,8 +406,9 @@ impl<'a> Search<'a> {
         let (stage, question) = match goal {
             Goal::Condition(number) => {
                 let condition = &self.system.open.goals[number].condition;
+                let is_given = |hypothesis: &&Hypothesis| !matches!(hypothesis.origin(), Origin::Progress(name) if self.omitted.contains(name));
                 hypotheses =
-                    condition.hypotheses.iter().map(|hypothesis| hypothesis.formula).collect();
+                    condition.hypotheses.iter().filter(is_given).map(|h| h.formula).collect();
                 (self.stage(number), Question::Formula(&hypotheses, condition.goal))
             }
             Goal::Initial(clause) => {
@@ -398,7 +424,7 @@ impl<'a> Search<'a> {
     fn stage(&self, number: usize) -> Stage {
         let goal = &self.system.open.goals[number];
         match goal.condition.kind {
-            ConditionKind::Liveness => Stage::Alone(number),
+            ConditionKind::Liveness => Stage::Alone(goal.round),
             _ if goal
                 .condition
                 .hypotheses
@@ -437,6 +463,19 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// What a goal claims.
+    fn formulas(&self, goal: Goal) -> Vec<Term> {
+        let open = &self.system.open;
+        match goal {
+            Goal::Condition(number) => vec![open.goals[number].condition.goal],
+            Goal::Initial(clause) | Goal::After(_, clause) => {
+                let atoms =
+                    self.clauses[clause].iter().filter_map(|literal| open.atoms[literal.atom]);
+                atoms.map(|atom| atom.after[0]).collect()
+            }
+        }
+    }
+
     /// The cheapest clause that one of the rows violates. A clause is cheaper the more it is in use
     /// already.
     fn cheapest(
@@ -447,18 +486,27 @@ impl<'a> Search<'a> {
         may_count: bool,
     ) -> Option<ClauseId> {
         let (round, rounds) = (self.round(goal), self.allowed.len());
+        let unrelated =
+            self.influence.unrelated(&self.system.open.terms, round, &self.formulas(goal));
+        let grammar =
+            self.grammars[usize::from(!may_count)].with_surcharge(&unrelated, UNRELATED_COST);
+
+        let is_uncounted = matches!(goal, Goal::After(_, clause) if !self.counts(clause));
+
         let mut best = None;
         for clause in 0..self.clauses.len() {
             let is_used = |round| {
                 needed.contains(&(round, clause)) || self.established.contains(&(round, clause))
             };
-            let cost = match self.grammars[usize::from(!may_count)].cost(&self.clauses[clause]) {
+            let cost = match grammar.cost(&self.clauses[clause]) {
                 _ if !may_count && self.counts(clause)
                     || !rows.iter().any(|row| row.violates(&self.clauses[clause])) =>
                 {
                     continue;
                 }
                 _ if goal == Goal::After(round, clause) => 0,
+                // A proof without counts is easier, so they are no bargain for a goal that has none.
+                Some(cost) if is_uncounted && self.counts(clause) => cost * 3 / 4,
                 _ if is_used(round) || self.offered.contains(&clause) => self.cost(clause) / 4,
                 Some(cost) if (0..rounds).any(is_used) => cost / 2,
                 Some(cost) => cost,
@@ -470,12 +518,7 @@ impl<'a> Search<'a> {
         }
         self.work += (self.clauses.len() * rows.len() / 8) as u64;
         let bound = best.map_or(MAX_COST, |(cost, _)| cost);
-        let Some(new) = self.grammars[usize::from(!may_count)].separate(
-            rows,
-            &self.allowed[round],
-            bound,
-            &mut self.work,
-        ) else {
+        let Some(new) = grammar.separate(rows, &self.allowed[round], bound, &mut self.work) else {
             return best.map(|(_, clause)| clause);
         };
         self.clauses.push(new);

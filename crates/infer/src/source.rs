@@ -15,8 +15,8 @@ pub enum SourceError {
     /// The source does not parse, is outside the subset, or is ill typed.
     #[error("{0}")]
     Unreadable(String),
-    /// This function is neither an invariant nor a lemma, so it could be an assumption.
-    #[error("`{0}` is neither an invariant nor a lemma")]
+    /// This function is no invariant, lemma or progress predicate, so it could be an assumption.
+    #[error("`{0}` is no invariant, lemma or progress predicate")]
     Mark(String),
     /// The algorithm has a function of this name already.
     #[error("the algorithm has a function `{0}` already")]
@@ -31,15 +31,18 @@ pub fn joined<'a>(functions: impl IntoIterator<Item = &'a Function>) -> String {
     functions.into_iter().map(|function| function.source.as_str()).collect()
 }
 
-/// The algorithm with the invariants and lemmas of `source` at the end of its specification. They
-/// have to be proved like written ones.
+/// The algorithm with the invariants, lemmas and progress predicates of `source` at the end of its
+/// specification. They have to be proved like written ones.
 ///
 /// # Errors
 /// If `source` has anything else, or does not fit the algorithm.
 pub fn extended(algorithm: &Algorithm, source: &str) -> Result<Algorithm, SourceError> {
     let mut extended = algorithm.clone();
     for spec in rust::read(source).map_err(SourceError::Unreadable)? {
-        if !matches!(spec.kind, SpecKind::Invariant(_) | SpecKind::Lemma { .. }) {
+        if !matches!(
+            spec.kind,
+            SpecKind::Invariant(_) | SpecKind::Lemma { .. } | SpecKind::Progress { .. }
+        ) {
             return Err(SourceError::Mark(spec.name));
         }
         if extended.all_functions().any(|function| function.name == spec.name) {

@@ -3,20 +3,29 @@
 //! An atom is dropped if it is ill typed, may be undefined, relates numbers of different
 //! dimensions, or has the formula of an earlier one.
 
-use crate::atoms::{Atom, Span, Tier, atoms, halted};
+#[cfg(test)]
+mod tests;
+
+use crate::atoms::{Atom, Breadth, Scope, Span, Tier, atoms, halted};
+use crate::budget::Budget;
 use crate::finite::{Dimensions, Instance, Size};
-use crate::rows::{Grammar, Literal};
+use crate::rows::{Grammar, Key, Literal};
 use crate::rust;
 use heardof_core::ir::{Algorithm, SpecText};
 use heardof_core::typed::Typed;
 use heardof_lean::LeanSort;
-use heardof_prove::lower::open::{Open, open};
+use heardof_prove::lower::open::{Open, OpenAtom, open};
 use heardof_prove::slice::counts_values;
 use heardof_prove::term::{Sort, Term, TermNode};
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 /// The most atoms that are lowered. The dearest are the first to go.
 const MAX_ATOMS: usize = 5000;
+/// The work of reading and lowering one atom.
+const ATOM_WORK: Duration = Duration::from_micros(300);
+/// No further small system is built once their circuits have so many nodes together.
+const MAX_NODES: usize = 1_500_000;
 /// The most processes of a small system.
 pub(crate) const MAX_PROCESSES: i64 = 8;
 
@@ -24,6 +33,9 @@ pub(crate) struct System {
     /// Each of its atoms has a formula.
     pub open: Open,
     pub atoms: Vec<Atom>,
+    pub breadth: Breadth,
+    /// How each atom uses the key.
+    keys: Vec<Key>,
     pub dimensions: Dimensions,
     /// That i has halted, and that j has, as far as these are atoms.
     pub halted: Vec<(&'static str, Literal)>,
@@ -34,18 +46,25 @@ pub(crate) struct System {
 impl System {
     /// # Errors
     /// Why the algorithm has no formulas.
-    pub fn new(algorithm: &Algorithm, span: Span) -> Result<System, String> {
+    pub fn new(
+        algorithm: &Algorithm,
+        scope: Scope<'_>,
+        budget: &Budget<'_>,
+    ) -> Result<System, String> {
+        let Scope { span, breadth, .. } = scope;
         let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
         let is_valid = |conditions: &[String]| {
             functions(algorithm, conditions, Span::State).iter().map(Option::is_some).collect()
         };
-        let mut atoms = atoms(&typed, &open(algorithm, 0)?, span, &is_valid);
+        let mut atoms = atoms(&typed, &open(algorithm, 0)?, scope, &is_valid);
         if atoms.len() > MAX_ATOMS {
             atoms.lean_sort_by_key(|atom| {
                 atom.costs.iter().flatten().map(|(cost, tier)| (*tier, *cost)).min()
             });
             atoms.truncate(MAX_ATOMS);
         }
+        budget.spend(ATOM_WORK * atoms.len() as u32);
+
         let texts: Vec<String> = atoms.iter().map(Atom::closed).collect();
         let read = atoms.into_iter().zip(functions(algorithm, &texts, span));
         let (atoms, functions): (Vec<Atom>, Vec<SpecText>) =
@@ -53,9 +72,9 @@ impl System {
         let mut open = open(&with(algorithm, &functions), atoms.len())?;
         let dimensions = Dimensions::of(&open);
         let mut seen = BTreeSet::new();
-        let is_useful = |formula: Term| {
+        let is_useful = |atom: &Atom, formula: Term| {
             !matches!(open.terms.node(formula), TermNode::Bool(_))
-                && dimensions.admit(&open.terms, formula)
+                && dimensions.admit(&open.terms, formula, atom.is_generic)
         };
         let lowered = atoms
             .into_iter()
@@ -63,7 +82,7 @@ impl System {
             .filter_map(|(atom, formulas)| Some((atom, (*formulas)?)));
         let kept = lowered.filter(|(atom, formulas)| {
             let formula = formulas.before.unwrap_or(formulas.after[0]);
-            is_useful(formula) && (seen.insert(formula) || atom.binder.is_some())
+            is_useful(atom, formula) && (seen.insert(formula) || atom.binder.is_some())
         });
         let (atoms, formulas): (Vec<Atom>, Vec<_>) =
             kept.map(|(atom, formulas)| (atom, Some(formulas))).unzip();
@@ -80,26 +99,31 @@ impl System {
             Some((process, Literal { atom, positive: true }))
         };
         let halted = ["i", "j"].into_iter().filter_map(has_halted).collect();
-        Ok(System { open, atoms, dimensions, halted, nonzero })
+        let keys = keys(&open, &dimensions, &atoms);
+        Ok(System { open, atoms, breadth, keys, dimensions, halted, nonzero })
     }
 
     /// The small systems in ascending order: up to five processes, and the first larger ones in
     /// which a further parameter, such as the number of faults, can be positive.
     pub fn instances(&self) -> Vec<Instance<'_>> {
-        let sizes: &[(i64, i64)] = if self.dimensions.has_keys() {
-            &[(1, 2), (2, 2), (3, 2), (2, 3), (4, 1)]
-        } else {
-            &[(1, 1), (2, 1), (3, 1), (4, 1), (5, 1)]
+        let sizes: &[(i64, i64)] = match (self.dimensions.has_keys(), self.breadth) {
+            (true, _) => &[(1, 2), (2, 2), (3, 2), (2, 3), (4, 1)],
+            (false, Breadth::Triples) => &[(1, 1), (2, 1), (3, 1), (4, 1)],
+            (false, _) => &[(1, 1), (2, 1), (3, 1), (4, 1), (5, 1)],
         };
-        let mut instances: Vec<Instance<'_>> =
-            sizes.iter().filter_map(|&(n, longest)| self.instance(Size { n, longest })).collect();
+        let mut instances = vec![];
+        for &(n, longest) in sizes {
+            instances.extend(self.instance(Size { n, longest }, &instances));
+        }
+
         let mut zero = self.nonzero.clone();
         zero.retain(|formula| !instances.iter_mut().any(|instance| instance.admits(*formula)));
         let largest =
             instances.iter().map(|instance| instance.size.n).max().unwrap_or(MAX_PROCESSES);
         for n in largest + 1..MAX_PROCESSES {
-            let Some(mut instance) =
-                (!zero.is_empty()).then(|| self.instance(Size { n, longest: 1 })).flatten()
+            let Some(mut instance) = (!zero.is_empty())
+                .then(|| self.instance(Size { n, longest: 1 }, &instances))
+                .flatten()
             else {
                 break;
             };
@@ -109,8 +133,11 @@ impl System {
         }
         instances
     }
-    pub fn instance(&self, size: Size) -> Option<Instance<'_>> {
-        Instance::new(&self.open, &self.dimensions, size).ok()
+
+    /// `None` if it is too large, or the `others` have used up the memory.
+    pub fn instance(&self, size: Size, others: &[Instance<'_>]) -> Option<Instance<'_>> {
+        let has_room = others.iter().map(Instance::nodes).sum::<usize>() < MAX_NODES;
+        has_room.then(|| Instance::new(&self.open, &self.dimensions, size).ok())?
     }
 
     /// Whether a clause limits a number of values.
@@ -133,15 +160,33 @@ impl System {
         };
         Grammar {
             costs: self.atoms.iter().map(costs).collect(),
-            keyed: self.atoms.iter().map(Atom::is_keyed).collect(),
+            keys: self.keys.clone(),
             guards: (0..self.atoms.len())
                 .filter(|atom| self.atoms[*atom].binder.is_some())
+                .collect(),
+            wholes: (0..self.atoms.len())
+                .filter(|atom| self.atoms[*atom].property.is_some())
                 .collect(),
             max_literals: if tier == Tier::Extended { 5 } else { 4 },
             banned: banned.to_vec(),
             exempt: self.halted.iter().map(|(_, literal)| *literal).collect(),
         }
     }
+}
+
+fn keys(open: &Open, dimensions: &Dimensions, atoms: &[Atom]) -> Vec<Key> {
+    let mut places = vec![];
+    let mut key = |(atom, formulas): (&Atom, &OpenAtom)| {
+        let Some(variable) = open.key.filter(|_| atom.is_keyed()) else { return Key::Absent };
+        let Some(place) = dimensions.of_key(&open.terms, formulas.after[0], variable) else {
+            return Key::Any;
+        };
+        if !places.contains(&place) {
+            places.push(place);
+        }
+        places.iter().position(|known| *known == place).map_or(Key::Any, Key::Of)
+    };
+    atoms.iter().zip(open.atoms.iter().flatten()).map(&mut key).collect()
 }
 
 fn is_count(open: &Open, fun: heardof_prove::term::Fun) -> bool {
@@ -164,11 +209,12 @@ fn functions(algorithm: &Algorithm, conditions: &[String], span: Span) -> Vec<Op
         ("old", "old: &System<Self>, new: &System<Self>")
     };
     let function = |(number, condition): (usize, &String)| {
-        let body = if rust::mentions(condition, "k") {
-            format!("{system}.forall_value(|k| {condition})")
-        } else {
-            condition.clone()
-        };
+        let mut body = condition.clone();
+        for (variable, quantifier) in [("k", "forall_value"), ("m", "forall")] {
+            if rust::mentions(condition, variable) {
+                body = format!("{system}.{quantifier}(|{variable}| {body})");
+            }
+        }
         rust::read(&format!(
             "fn heardof_atom_{number}({parameters}) -> bool {{ {system}.forall_pairs(|i, j| \
              {body}) }}"

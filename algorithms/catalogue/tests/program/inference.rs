@@ -110,6 +110,8 @@ fn standard_protocols_are_proved_and_certified_without_invariants() {
         "client_server_db",
         "forced_seal",
         "kafka_txn",
+        "fast_paxos",
+        "parallel_commit",
     ] {
         let Some(directory) = Directory::copy("testdata/suite", "suite", algorithm, |text| text)
         else {
@@ -118,6 +120,41 @@ fn standard_protocols_are_proved_and_certified_without_invariants() {
         directory.expect("prove a.rs --certificates proofs", 0, &["all proved, for every n, with"]);
         directory.expect("certify proofs a.rs --complete", 0, &["0 rejected"]);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn equivalent_texts_get_the_same_verdict() {
+    let ring = [
+        ("*id == p.id", "!(p.id != *id)"),
+        ("p.largest.max(*id)", "if *id > p.largest { *id } else { p.largest }"),
+    ];
+    let seal =
+        [("ctx.id() != CONSENSUS", "ctx.id().index() != 0"), ("s[CONSENSUS]", "s[Pid::new(0)]")];
+    for (algorithm, rewrites) in [("ring_election", ring), ("forced_seal", seal)] {
+        let edit = |text| rewrites.iter().fold(text, |text, (old, new)| replace(old, new)(text));
+        let Some(directory) = Directory::copy("testdata/suite", "rewritten", algorithm, edit)
+        else {
+            return;
+        };
+        directory.expect("prove a.rs", 0, &["all proved, for every n, with"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_property_is_written_as_an_invariant_with_its_own_text() {
+    let windows = |text: String| format!("\u{feff}{}", text.replace('\n', "\r\n"));
+    let Some(directory) = Directory::copy("testdata/suite", "copied", "learning_switch", windows)
+    else {
+        return;
+    };
+    directory.expect("prove a.rs --write", 0, &["no_cycle_holds"]);
+
+    let source = directory.source();
+    assert_eq!(source.matches("\r\n                hop == source\r\n").count(), 2, "{source}");
+    assert_eq!(source.matches('\n').count(), source.matches("\r\n").count());
+    directory.expect("prove a.rs --no-infer", 0, &["all proved"]);
 }
 
 #[test]

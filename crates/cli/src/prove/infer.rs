@@ -14,7 +14,7 @@ use crate::{Failure, Verdict, args};
 use heardof_check::scope::counted;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_infer::source::joined;
-use heardof_infer::{End, Found, Settings};
+use heardof_infer::{End, Found, Settings, find_with_texts};
 use heardof_prove::prove;
 use heardof_prove::requirement::{Requirement, Status};
 use heardof_prove::ways::Ways;
@@ -27,7 +27,7 @@ use std::time::Duration;
 const CONDITION: Duration = Duration::from_secs(3);
 /// The time for the checker beside a slow search, and after one that has failed.
 const CHECKS: [Duration; 2] = [Duration::from_secs(3), Duration::from_secs(15)];
-/// The search reads the clock between its steps. This is the most work of the last one.
+/// The search looks at its budget between its steps. This is the most work of the last one.
 const LAST_STEP: Duration = Duration::from_secs(60);
 
 /// The outcome of the inference for one algorithm.
@@ -89,7 +89,9 @@ pub fn of(
         violations.is_some()
     };
     let settings = Settings { solver, seed, threads, condition: timeout.min(CONDITION), budget };
-    let found = heardof_infer::find(algorithm, &settings, &progress, &|| check(CHECKS[0]));
+    let texts: Vec<&str> = entry.sources.iter().map(|(_, text)| text.as_str()).collect();
+    let is_hopeless = || check(CHECKS[0]);
+    let found = find_with_texts(algorithm, &texts, &settings, &progress, &is_hopeless);
     if found.as_ref().is_ok_and(|found| matches!(found.end, End::Lacking(_) | End::OutOfTime(_))) {
         check(CHECKS[1]);
     }
@@ -146,22 +148,20 @@ impl Inferred {
         Verdict::of(self.violations.is_none())
     }
 
-    /// `4 invariants and 1 lemma`
+    /// `4 inferred invariants and 1 lemma`
     fn amount(&self) -> String {
-        let is_lemma = |name: &str| {
-            self.found
-                .algorithm
-                .spec(name)
-                .is_some_and(|spec| matches!(spec.kind, SpecKind::Lemma { .. }))
+        let Found { functions, algorithm, .. } = &self.found;
+        let count = |test: fn(&SpecKind) -> bool| {
+            let specs = functions.iter().filter_map(|function| algorithm.spec(&function.name));
+            specs.filter(|spec| test(&spec.kind)).count()
         };
-        let lemmas =
-            self.found.functions.iter().filter(|function| is_lemma(&function.name)).count();
-        let invariants = counted(self.found.functions.len() - lemmas, "inferred invariant");
-        if lemmas == 0 {
-            invariants
-        } else {
-            format!("{invariants} and {}", counted(lemmas, "lemma"))
-        }
+        let lemmas = count(|kind| matches!(kind, SpecKind::Lemma { .. }));
+        let progress = count(|kind| matches!(kind, SpecKind::Progress { .. }));
+
+        let mut parts = vec![counted(functions.len() - lemmas - progress, "inferred invariant")];
+        parts.extend((lemmas > 0).then(|| counted(lemmas, "lemma")));
+        parts.extend((progress > 0).then(|| counted(progress, "progress predicate")));
+        parts.join(" and ")
     }
     /// What the last line of the proof ends with.
     pub fn summary(&self) -> String {

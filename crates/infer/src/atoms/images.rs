@@ -105,6 +105,7 @@ impl Generator {
             counted.contains(&operand.sort)
                 && matches!(operand.root, Root::State | Root::Initial)
                 && operand.form != Form::Test
+                && operand.text.contains('@')
                 && !operand.text.contains('$')
                 && !mentions(&operand.text, "k")
         };

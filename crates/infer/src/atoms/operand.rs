@@ -13,6 +13,8 @@ use heardof_core::Sort;
 
 /// Where the body of a quantifier over keys goes.
 pub(crate) const BODY: &str = "BODY";
+/// How the operand for a field of a variant ends.
+const PAYLOAD: &str = " { Some(e) } else { None })";
 /// How deep operands reach into options, structs and collections.
 const MAX_DEPTH: usize = 4;
 
@@ -37,6 +39,8 @@ pub(super) enum Root {
     /// The process itself, or the key.
     Variable,
     Global,
+    /// An expression of the program, which may have an operator.
+    Computed,
 }
 
 #[derive(Clone, Debug)]
@@ -91,7 +95,19 @@ impl Operand {
     }
     /// As a reference.
     pub fn reference(&self) -> String {
-        self.text.strip_prefix('*').map_or_else(|| format!("&{}", self.text), String::from)
+        match self.text.strip_prefix('*') {
+            Some(reference) => reference.into(),
+            None if self.root == Root::Computed => format!("&({})", self.text),
+            None => format!("&{}", self.text),
+        }
+    }
+    /// That it has a value, whose reference `e` passes a test.
+    pub fn is_some_and(&self, test: &str) -> String {
+        let arm = self.text.strip_prefix("(if let ").and_then(|arm| arm.strip_suffix(PAYLOAD));
+        match arm.and_then(|arm| arm.split_once(" = ")) {
+            Some((pattern, subject)) => format!("matches!({subject}, {pattern} if {test})"),
+            None => format!("{}.is_some_and(|e| {test})", self.borrowed()),
+        }
     }
     /// As an `Option<&T>`.
     pub fn borrowed(&self) -> String {
@@ -115,6 +131,12 @@ struct Reach {
 pub(super) fn parts(whole: Operand, sorts: &Sorts) -> Vec<Operand> {
     let is_of_process = whole.root != Root::Global;
     Parts { sorts }.of(whole, Reach { depth: MAX_DEPTH, key: is_of_process, other: is_of_process })
+}
+
+/// The same for a place of a process behind an `Option<&T>`.
+pub(super) fn referred(whole: Operand, sorts: &Sorts) -> Vec<Operand> {
+    let reach = Reach { depth: MAX_DEPTH, key: true, other: true };
+    Parts { sorts }.entry(whole.text, whole.name, &whole.sort, whole.root, reach)
 }
 
 struct Parts<'a> {
@@ -178,7 +200,7 @@ impl Parts<'_> {
         let wrap = |part: Operand| {
             let (is_copy, inner) = (self.sorts.is_copy(&part.sort), &part.text);
             let (text, form) = match part.form {
-                Form::Test => (format!("{borrowed}.is_some_and(|e| {inner})"), Form::Test),
+                Form::Test => (option.is_some_and(inner), Form::Test),
                 Form::Plain if inner == "e" && is_copy => {
                     (format!("{borrowed}.copied()"), Form::Optional)
                 }
@@ -323,10 +345,7 @@ impl Parts<'_> {
             whole.root,
         )];
         for (field, sort) in fields {
-            let text = format!(
-                "(if let {} = {subject} {{ Some(e) }} else {{ None }})",
-                pattern(Some(field))
-            );
+            let text = format!("(if let {} = {subject}{PAYLOAD}", pattern(Some(field)));
             let name = if *field == "0" {
                 format!("{}_{name}", whole.name)
             } else {

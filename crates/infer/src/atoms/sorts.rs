@@ -5,7 +5,7 @@
 //! instantiates a parameter is treated as that parameter: it is not `Copy`, and has no parts.
 
 use heardof_core::Sort;
-use heardof_core::typed::Typed;
+use heardof_core::typed::{Expr, PidOp, Typed};
 use std::collections::BTreeMap;
 
 /// A partial order, by its method.
@@ -38,6 +38,14 @@ impl Sorts {
             numbers: typed.numbers.iter().cloned().collect(),
             key: None,
         };
+
+        // Arithmetic on ids depends on their order.
+        let is_numbering =
+            |e: &Expr| e.call_of(PidOp::Successor).or(e.call_of(PidOp::Index)).is_some();
+        if typed.reachable(typed.round_functions()).iter().any(|body| body.any(&is_numbering)) {
+            sorts.ordered.push(Sort::Pid);
+        }
+
         let mut uses = BTreeMap::new();
         sorts.count_keys(&typed.source.state, &mut uses);
         sorts.key = uses.into_iter().max_by_key(|(_, count)| *count).map(|(sort, _)| sort);

@@ -5,7 +5,9 @@
 //! the coordinator and two parameters.
 
 use super::operand::{Operand, Root, parts};
+use super::phrases::{last_segment, phrases};
 use super::sorts::Sorts;
+use super::{Breadth, processes};
 use crate::rust;
 use heardof_core::Sort;
 use heardof_core::typed::{
@@ -13,7 +15,7 @@ use heardof_core::typed::{
 };
 
 /// The operands in the order of preference: of two atoms with the same formula the first is kept.
-pub(super) fn operands(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
+pub(super) fn operands(typed: &Typed, sorts: &Sorts, breadth: Breadth) -> Vec<Operand> {
     let algorithm = &typed.source;
     let mut all = vec![];
     for field in &algorithm.fields {
@@ -63,7 +65,38 @@ pub(super) fn operands(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
         )
     }));
     all.extend(globals(typed, sorts));
+    all.extend(processes::constants(typed));
+
+    let stored = processes::stored(typed, sorts, &all);
+    if breadth > Breadth::Types {
+        all.extend(predicates(typed));
+        all.extend(phrases(typed, sorts));
+    }
+    // A third variable can be any of these processes.
+    if breadth < Breadth::Triples {
+        all.extend(processes::named(&all));
+    }
+    if breadth == Breadth::Program {
+        all.extend(stored);
+    }
     all
+}
+
+/// The helpers of the specification that test the system and up to two processes.
+fn predicates(typed: &Typed) -> Vec<Operand> {
+    let predicate = |function: &Function| {
+        let body = function.body.as_ref().ok().filter(|body| body.ty == Ty::Bool)?;
+        let (system, processes) = function.params.split_first()?;
+        let has_type = |variable, ty| body.any(&|e| e.variable() == Some(variable) && e.ty == ty);
+        let fits = has_type(system, Ty::System) && processes.iter().all(|q| has_type(q, Ty::Pid));
+        let arguments = ["s", "s, @", "s, @, $"].get(processes.len()).filter(|_| fits)?;
+
+        let name = last_segment(&function.name);
+        let path =
+            if name == function.name { format!("Self::{name}") } else { function.name.clone() };
+        Some(Operand::test(format!("{path}({arguments})"), name, Root::State))
+    };
+    typed.helpers[..typed.source.functions.len()].iter().filter_map(predicate).collect()
 }
 
 fn globals(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {

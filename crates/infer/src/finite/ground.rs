@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 /// The most nodes of a circuit, and the most remembered subterms.
-const MAX_NODES: usize = 3_000_000;
+const MAX_NODES: usize = 2_000_000;
 /// The most values that a sum can have.
 const MAX_VALUES: usize = 256;
 /// The most free variables of a subterm. Their values are the bytes of a `u128`.
@@ -81,6 +81,11 @@ impl<'a> Grounder<'a> {
 
     pub fn bind(&mut self, variable: Var, value: i64) {
         self.bindings.insert(variable, value);
+    }
+    /// Frees the values of the subterms so far, and returns their number. Grounding one again gives
+    /// the same wires.
+    pub fn forget(&mut self) -> usize {
+        std::mem::take(&mut self.known).len()
     }
     pub fn range(&self, variable: Var) -> Grounded<RangeInclusive<i64>> {
         let sort = self.open.terms.variable_sort(variable);

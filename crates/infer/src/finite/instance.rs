@@ -1,7 +1,7 @@
 //! An algorithm at one size: questions about clauses, and the rows of their counterexamples.
 //!
 //! Processes are interchangeable in the formulas. So if a clause fails at all, it fails for (i,
-//! j) = (0, 0) or (0, 1) in some counterexample.
+//! j) = (0, 0) or (0, 1) in some counterexample, and m is one of these or the next process.
 
 use super::circuit::Wire;
 use super::ground::{Grounder, Unsupported};
@@ -11,6 +11,9 @@ use crate::rows::{Literal, Row};
 use heardof_prove::lower::open::Open;
 use heardof_prove::term::Term;
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The work of grounding one subterm, in propagations.
+const GROUNDING_WORK: u64 = 8;
 
 /// What a question is about. Each stage has a solver of its own.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -25,7 +28,7 @@ pub(crate) enum Stage {
     Through(usize),
     /// A round in which only hypotheses bound the numbers of values.
     Uncounted(usize),
-    /// A condition with hypotheses over several rounds, by its position among the goals.
+    /// A condition with hypotheses over several rounds, from this one on.
     Alone(usize),
 }
 
@@ -62,9 +65,9 @@ pub(crate) enum Outcome {
     Unknown,
 }
 
-/// Values of i, j and k.
+/// Values of i, j, m and k.
 struct Point {
-    processes: [i64; 2],
+    processes: [i64; 3],
     correct: Wire,
     /// The wire of each atom, by side.
     atoms: [Vec<Wire>; 3],
@@ -96,9 +99,11 @@ impl<'a> Instance<'a> {
     ) -> Result<Self, Unsupported> {
         let mut grounder = Grounder::new(open, dimensions, size);
         let keys: Vec<i64> = open.key.map_or(Ok(0..=0), |key| grounder.range(key))?.collect();
+        let thirds = if open.third.is_some() { size.n } else { 1 };
         let pairs = (0..size.n).flat_map(|i| (0..size.n).map(move |j| [i, j]));
-        let places: Vec<([i64; 2], i64)> =
-            pairs.flat_map(|pair| keys.iter().map(move |key| (pair, *key))).collect();
+        let triples = pairs.flat_map(|[i, j]| (0..thirds).map(move |m| [i, j, m]));
+        let places: Vec<([i64; 3], i64)> =
+            triples.flat_map(|triple| keys.iter().map(move |key| (triple, *key))).collect();
         let mut points: Vec<Point> = places
             .iter()
             .map(|&(processes, _)| Point {
@@ -114,6 +119,7 @@ impl<'a> Instance<'a> {
                 let bindings = open
                     .processes
                     .into_iter()
+                    .chain(open.third)
                     .zip(*processes)
                     .chain(open.key.map(|variable| (variable, *key)));
                 bindings.for_each(|(variable, value)| grounder.bind(variable, value));
@@ -130,14 +136,20 @@ impl<'a> Instance<'a> {
             }
             ends[side as usize] = grounder.circuit.len();
         }
+        let work = grounder.forget() as u64 * GROUNDING_WORK;
         let (solvers, clauses, model) =
             (BTreeMap::new(), BTreeMap::new(), (Stage::Initial, vec![]));
         let mut instance =
-            Instance { size, open, grounder, points, ends, solvers, clauses, model, work: 0 };
+            Instance { size, open, grounder, points, ends, solvers, clauses, model, work };
         for stage in (0..open.rounds.len()).map(Stage::Through).chain([Stage::Initial]) {
             instance.hypotheses(stage)?;
         }
         Ok(instance)
+    }
+
+    /// The size of its circuit, which its memory is proportional to.
+    pub fn nodes(&self) -> usize {
+        self.grounder.circuit.len()
     }
 
     /// The work so far, in propagations.
@@ -181,6 +193,15 @@ impl<'a> Instance<'a> {
         wires.is_ok_and(|wires| matches!(self.solve(Stage::Initial, &wires), Answer::Satisfiable))
     }
 
+    /// Whether a clause can hold before the first round of a phase.
+    pub fn allows(&mut self, literals: &[Literal]) -> bool {
+        let clause = self.clause(literals, Side::Before);
+        self.hypotheses(Stage::Before(0)).is_ok_and(|mut wires| {
+            wires.push(clause);
+            matches!(self.solve(Stage::Before(0), &wires), Answer::Satisfiable)
+        })
+    }
+
     /// The rows of one side of the last counterexample, without repetitions.
     pub fn rows(&mut self, side: Side) -> Vec<Row> {
         self.evaluate(self.ends[side as usize]);
@@ -217,10 +238,9 @@ impl<'a> Instance<'a> {
         let open = self.open;
         let formulas = match stage {
             Stage::Initial => &open.initial,
-            Stage::Before(round) => &open.rounds[round].before,
+            Stage::Before(round) | Stage::Alone(round) => &open.rounds[round].before,
             Stage::Around(round) => &open.rounds[round].around,
             Stage::Through(round) | Stage::Uncounted(round) => &open.rounds[round].through,
-            Stage::Alone(goal) => &open.rounds[open.goals[goal].round].before,
         };
         let opaque = self.grounder.opaque;
         let is_opaque = matches!(stage, Stage::Uncounted(_));
@@ -242,8 +262,10 @@ impl<'a> Instance<'a> {
                 vec![vec![!self.grounder.truth(goal)?]]
             }
             Question::Clause(literals, side) => {
-                let representatives =
-                    self.points.iter().filter(|point| matches!(point.processes, [0, 0 | 1]));
+                let representatives = self
+                    .points
+                    .iter()
+                    .filter(|point| matches!(point.processes, [0, 0, ..=1] | [0, 1, ..=2]));
                 let mut failures: Vec<Vec<Wire>> =
                     representatives.map(|point| point.failure(literals, side).collect()).collect();
                 failures.sort_unstable();

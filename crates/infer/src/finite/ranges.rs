@@ -9,7 +9,7 @@
 use heardof_logic::keys::{Classes, Place};
 use heardof_prove::lower::open::Open;
 use heardof_prove::origin::Origin;
-use heardof_prove::term::{Fun, Sort, Term, TermNode, Terms, Var};
+use heardof_prove::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
@@ -48,6 +48,8 @@ pub(crate) struct Dimensions {
     numerals: BTreeMap<Place, i64>,
     /// The dimensions whose order the algorithm uses.
     ordered: BTreeSet<Place>,
+    /// The dimensions that the algorithm calculates with.
+    calculated: BTreeSet<Place>,
     /// Whether some numbers are keys, and whether these are compared with counts.
     has_keys: bool,
     /// The symbol of the round, if the phase has one too, and the rounds of a phase.
@@ -82,8 +84,9 @@ impl Dimensions {
             .round
             .filter(|_| open.symbols.phase.is_some())
             .map(|round| (round, open.rounds.len() as i64));
-        let (variables, numerals, ordered) = Default::default();
-        let mut dimensions = Dimensions { classes, variables, numerals, ordered, has_keys, round };
+        let (variables, numerals, ordered, calculated) = Default::default();
+        let mut dimensions =
+            Dimensions { classes, variables, numerals, ordered, calculated, has_keys, round };
         subterms(terms, &formulas).into_iter().for_each(|term| dimensions.note(terms, term));
         dimensions
     }
@@ -99,6 +102,10 @@ impl Dimensions {
                 else {
                     return;
                 };
+                if is_sum(terms, a) || is_sum(terms, b) {
+                    self.calculated.insert(class);
+                }
+
                 let numeral = [a, b].into_iter().find_map(|side| {
                     if let TermNode::Int(k) = terms.node(side) { Some(*k) } else { None }
                 });
@@ -125,23 +132,64 @@ impl Dimensions {
     }
 
     /// Whether an atom compares only numbers of one dimension, and values by their order only if
-    /// the algorithm does. This also keeps a type parameter apart from the type that it was
-    /// instantiated with.
-    pub fn admit(&self, terms: &Terms, atom: Term) -> bool {
+    /// the algorithm orders or adds them. This also keeps a type parameter apart from the type that
+    /// it was instantiated with; `is_generic` says that the atom may have one.
+    pub fn admit(&self, terms: &Terms, atom: Term, is_generic: bool) -> bool {
         subterms(terms, &[atom]).into_iter().all(|term| match *terms.node(term) {
             TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b)
                 if terms.sort(a).is_number() =>
             {
                 let mut classes = BTreeSet::new();
                 [a, b].into_iter().for_each(|side| self.collect(terms, side, &mut classes));
-                let orders_values =
-                    terms.sort(a) == Sort::Value && !matches!(terms.node(term), TermNode::Eq(..));
+                let is_value = terms.sort(a) == Sort::Value;
+                let orders = is_value && !matches!(terms.node(term), TermNode::Eq(..));
+                let has_numeral =
+                    [a, b].iter().any(|side| matches!(terms.node(*side), TermNode::Int(_)));
+                let is_number =
+                    |class| self.calculated.contains(class) || self.numerals.contains_key(class);
+                let is_ordered =
+                    |class| self.ordered.contains(class) || self.calculated.contains(class);
+
                 classes.len() <= 1
-                    && !(orders_values && classes.iter().any(|class| !self.ordered.contains(class)))
+                    && (!orders || classes.iter().all(is_ordered))
+                    && (!(is_value && has_numeral && is_generic) || classes.iter().all(is_number))
             }
-            _ => true,
+            _ => self.lookups(terms, term).into_iter().all(|(dimension, key)| {
+                let mut classes = BTreeSet::new();
+                self.collect(terms, key, &mut classes);
+                classes.iter().all(|class| *class == dimension)
+            }),
         })
     }
+
+    /// The dimension of the numbers that a formula compares a variable with, or looks it up among.
+    pub fn of_key(&self, terms: &Terms, formula: Term, key: Var) -> Option<Place> {
+        let is_key = |term: Term| matches!(terms.node(term), TermNode::Var(own) if *own == key);
+        subterms(terms, &[formula]).into_iter().find_map(|term| match *terms.node(term) {
+            TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b) => {
+                let (_, other) = [(a, b), (b, a)].into_iter().find(|(own, _)| is_key(*own))?;
+                self.classes.of_term(terms, other)
+            }
+            _ => Some(self.lookups(terms, term).into_iter().find(|(_, own)| is_key(*own))?.0),
+        })
+    }
+
+    /// The numbers that a term looks up in a collection, each with the dimension of its keys.
+    fn lookups(&self, terms: &Terms, term: Term) -> Vec<(Place, Term)> {
+        let mut found = match terms.node(term) {
+            TermNode::App(fun, keys) if is_stored(terms, *fun) => {
+                let place = |position| self.classes.of(Place::Argument(*fun, position));
+                keys.iter().enumerate().map(|(position, key)| (place(position), *key)).collect()
+            }
+            TermNode::Member(element, set) => {
+                Vec::from_iter(self.classes.of_term(terms, *set).map(|place| (place, *element)))
+            }
+            _ => vec![],
+        };
+        found.retain(|(_, key)| terms.sort(*key).is_number());
+        found
+    }
+
     /// Adds the dimensions of the parts of a number.
     fn collect(&self, terms: &Terms, number: Term, classes: &mut BTreeSet<Place>) {
         match terms.node(number) {
@@ -211,6 +259,18 @@ impl Dimensions {
         -i64::from(sort != Sort::Value)
             ..=largest.max(self.numerals.get(&class).map_or(0, |numeral| numeral + 1))
     }
+}
+
+fn is_sum(terms: &Terms, number: Term) -> bool {
+    match *terms.node(number) {
+        TermNode::Add(_) | TermNode::Mul(..) => true,
+        TermNode::Ite(_, a, b) => is_sum(terms, a) || is_sum(terms, b),
+        _ => false,
+    }
+}
+
+fn is_stored(terms: &Terms, fun: Fun) -> bool {
+    matches!(terms.symbol(fun).role, Role::State | Role::Primed)
 }
 
 /// Each subterm once.

@@ -6,6 +6,7 @@
 
 use crate::atoms::BODY;
 use crate::rust;
+use crate::written::Property;
 
 /// The default width of rustfmt.
 const WIDTH: usize = 100;
@@ -100,6 +101,11 @@ pub(super) fn function(mark: &str, name: &str, parameters: &str, body: &Body) ->
     lines.extend(body.lines(0));
     lines.push(indented("}\n", 1));
     lines.join("\n")
+}
+
+/// The same with the body of a property.
+pub(super) fn copy(mark: &str, name: &str, Property { system, body, .. }: &Property) -> String {
+    format!("{INDENT}#[{mark}]\n{INDENT}pub fn {name}({system}: &System<Self>) -> bool {body}\n")
 }
 
 fn joined(parts: &[String], operator: &str, end: &str, level: usize) -> Vec<String> {

@@ -2,8 +2,8 @@
 //! free variables. **No stable API.**
 //!
 //! An atom is given as a function of the specification whose body is `s.forall_pairs(|i, j| ATOM)`,
-//! or `s.forall_pairs(|i, j| s.forall_value(|k| ATOM))`. Its formula is that of `ATOM`, and all
-//! atoms share the variables i, j and k. Nothing here is a verdict: what the search finds is
+//! perhaps with `s.forall(|m| ..)` and then `s.forall_value(|k| ..)` around `ATOM`. Its formula is
+//! that of `ATOM`, and all atoms share the variables i, j, m and k. Nothing here is a verdict: what the search finds is
 //! lowered and proved like any written invariant.
 //!
 //! Example: the atom `s[i].x == s[j].x` is `x(i) = x(j)` before a round, and `x_(i) = x_(j)` after
@@ -25,7 +25,7 @@ use crate::origin::Origin;
 use crate::requirement::Subject;
 use crate::term::{Fun, Sort, Term, Terms, Var};
 use heardof_core::ir::{Algorithm, Speaks, SpecKind};
-use heardof_core::typed::{Spec, SystemOp, Typed};
+use heardof_core::typed::{Lambda, Pattern, Spec, SystemOp, Typed};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An algorithm as a transition system, with atoms.
@@ -35,9 +35,11 @@ pub struct Open {
     pub terms: Terms,
     /// i and j.
     pub processes: [Var; 2],
+    /// m, if an atom has it.
+    pub third: Option<Var>,
     /// k, if an atom has it.
     pub key: Option<Var>,
-    /// That neither i nor j is Byzantine.
+    /// That none of these processes is Byzantine.
     pub correct: Term,
     /// In the order of their functions. An atom is `None` if it has no formula, or may be
     /// undefined.
@@ -135,19 +137,38 @@ pub fn open(algorithm: &Algorithm, atoms: usize) -> Result<Open, String> {
 /// The variables that all atoms share.
 struct Shared {
     processes: [Var; 2],
+    third: Option<Var>,
     key: Option<Var>,
     correct: Term,
+}
+
+/// The closure of `s.forall_pairs(|i, j| ..)`.
+fn over_pairs(atom: &Spec) -> Option<&Lambda> {
+    atom.function.body.as_ref().ok()?.call_of(SystemOp::ForallPairs)?[1].closure()
+}
+
+/// The closure of `s.forall(|m| ..)`. A quantifier with another variable is a part of the atom.
+fn over_third(pair: &Lambda) -> Option<&Lambda> {
+    let third = pair.body.call_of(SystemOp::Forall)?[1].closure()?;
+    matches!(&third.params[0].0, Pattern::Bind(variable) if &*variable.name == "m").then_some(third)
 }
 
 impl<'a> Assembly<'a> {
     fn open(&mut self, functions: &'a [Spec]) -> Lowered<Open> {
         let processes = ["i", "j"].map(|name| self.world.terms.variable(name, Sort::Process));
+        let has_third =
+            functions.iter().any(|atom| over_pairs(atom).and_then(over_third).is_some());
+        let third = has_third.then(|| self.world.terms.variable("m", Sort::Process));
+
         let mut eval = Eval::new(&mut self.world);
-        let follow = processes.map(|variable| {
+        let follows = |variable| {
             let process = eval.terms().var(variable);
             eval.follows(process)
-        });
-        let mut shared = Shared { processes, key: None, correct: self.world.terms.and(follow) };
+        };
+        let follow: Vec<Term> = processes.into_iter().chain(third).map(follows).collect();
+        let correct = self.world.terms.and(follow);
+
+        let mut shared = Shared { processes, third, key: None, correct };
         let atoms: Vec<Option<OpenAtom>> =
             functions.iter().map(|function| self.atom(function, &mut shared).ok()).collect();
         let before: Vec<Term> =
@@ -174,11 +195,12 @@ impl<'a> Assembly<'a> {
             });
         }
         let initial = self.initial_hypotheses(&before)?;
-        let Shared { processes, key, correct } = shared;
+        let Shared { processes, third, key, correct } = shared;
         let (goals, symbols) = (self.open_goals(), self.open_symbols());
         Ok(Open {
             terms: self.world.terms.clone(),
             processes,
+            third,
             key,
             correct,
             atoms,
@@ -210,14 +232,13 @@ impl<'a> Assembly<'a> {
         shared: &mut Shared,
         places: [Place; 2],
     ) -> Lowered<Term> {
-        let body = spec.function.body.as_ref().ok();
-        let Some((at, [_, pair])) =
-            body.and_then(|body| Some((body.at, body.call_of(SystemOp::ForallPairs)?)))
-        else {
+        let Some(pair) = over_pairs(spec) else {
             return trouble(Default::default(), "an atom quantifies over pairs");
         };
-        let pair = closure(pair)?;
-        let keyed = pair
+        let at = pair.body.at;
+        let third = over_third(pair);
+        let keyed = third
+            .unwrap_or(pair)
             .body
             .call_of(SystemOp::ForallValue)
             .map(|operands| closure(&operands[1]))
@@ -240,21 +261,31 @@ impl<'a> Assembly<'a> {
             .iter()
             .enumerate()
             .for_each(|(k, system)| eval.declare(system, Value::System(k)));
-        eval.scope.extend(shared.processes);
+        eval.scope.extend(shared.processes.into_iter().chain(shared.third));
         eval.assume(shared.correct);
+
+        let innermost = |eval: &mut Eval<'_, 'a>| match keyed.zip(shared.key) {
+            None => eval.eval(&third.unwrap_or(pair).body),
+            Some((keyed, key)) => {
+                eval.scope.push(key);
+                let key = Value::Scalar(eval.terms().var(key));
+                eval.apply(at, keyed, vec![key])
+            }
+        };
         let processes =
             shared.processes.map(|variable| Value::Scalar(eval.terms().var(variable))).to_vec();
         let value =
-            eval.within_closure(at, pair, processes, |eval| match keyed.zip(shared.key) {
-                None => eval.eval(&pair.body),
-                Some((keyed, key)) => {
-                    eval.scope.push(key);
-                    let key = Value::Scalar(eval.terms().var(key));
-                    eval.apply(at, keyed, vec![key])
+            eval.within_closure(at, pair, processes, |eval| match third.zip(shared.third) {
+                None => innermost(eval),
+                Some((third, variable)) => {
+                    let process = Value::Scalar(eval.terms().var(variable));
+                    eval.within_closure(at, third, vec![process], innermost)
                 }
             })?;
         let formula = eval.as_scalar(at, value)?;
-        if !eval.obligations.is_empty() {
+
+        // An atom takes its constant ids from the program, which needs them to exist too.
+        if eval.obligations.iter().any(|obligation| obligation.what != "pid") {
             return trouble(at, "an atom is defined in every state");
         }
         let formula = eliminate(&mut self.world.terms, formula);

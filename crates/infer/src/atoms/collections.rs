@@ -1,0 +1,107 @@
+//! Atoms about the contents of sets and maps, beyond the variables of a clause.
+//!
+//! | atom | example |
+//! |---|---|
+//! | a collection has an operand | `s[j].asked.contains(&s[i].query)` |
+//! | two collections have no common key | `s[i].votes.is_disjoint(&s[j].votes)` |
+
+use super::operand::{Form, Operand, Root};
+use super::relation::call;
+use super::{Generator, Kind, core};
+use heardof_core::Sort;
+
+/// A set or a map.
+struct Collection<'a> {
+    operand: &'a Operand,
+    key: &'a Sort,
+    is_map: bool,
+}
+
+impl<'a> Collection<'a> {
+    fn of(operand: &'a Operand) -> Option<Collection<'a>> {
+        match operand.sort.as_btree().unwrap_or(&operand.sort) {
+            Sort::Set(key) => Some(Collection { operand, key, is_map: false }),
+            Sort::Map(key, _) => Some(Collection { operand, key, is_map: true }),
+            _ => None,
+        }
+    }
+
+    /// That it exists and has the key behind a reference.
+    fn has(&self, reference: &str) -> String {
+        let method = if self.is_map { "contains_key" } else { "contains" };
+        if self.operand.is_optional() {
+            self.operand.is_some_and(&format!("e.{method}({reference})"))
+        } else {
+            format!("{}.{method}({reference})", self.operand.text)
+        }
+    }
+
+    /// That `other` has none of its keys.
+    fn avoids(&self, other: &Collection<'_>) -> String {
+        let Operand { text, form, sort, .. } = self.operand;
+        let are_plain = *form == Form::Plain && other.operand.form == Form::Plain;
+        if are_plain && !self.is_map && *sort == other.operand.sort {
+            return format!("{text}.is_disjoint({})", other.operand.reference());
+        }
+
+        let keys = if self.is_map { "keys" } else { "iter" };
+        let all = format!("{keys}().all(|x| !{})", other.has("x"));
+        if self.operand.is_optional() {
+            format!("{}.is_none_or(|a| a.{all})", self.operand.borrowed())
+        } else {
+            format!("{text}.{all}")
+        }
+    }
+}
+
+impl Generator {
+    pub(super) fn contents(&mut self, operands: &[Operand]) {
+        let is_fixed = |operand: &&Operand| operand.root == Root::Initial;
+        let mut collections: Vec<Collection<'_>> = vec![];
+        for operand in operands.iter().filter(|operand| !self.sorts.is_generic(&operand.sort)) {
+            collections.extend(Collection::of(operand));
+        }
+
+        for (position, collection) in collections.iter().enumerate() {
+            let is_element = |element: &&Operand| {
+                element.sort == *collection.key
+                    && element.form != Form::Test
+                    && element.root != Root::Variable
+                    && !is_fixed(element)
+            };
+            for element in operands.iter().filter(is_element) {
+                self.membership(collection, element);
+            }
+
+            // Other keys are the variable k, with which a clause says the same.
+            if self.sorts.key() != Some(collection.key) && !is_fixed(&collection.operand) {
+                let later = collections[position + 1..].iter();
+                for other in later.filter(|other| other.key == collection.key) {
+                    self.disjointness(collection, other);
+                }
+            }
+        }
+    }
+
+    fn membership(&mut self, collection: &Collection<'_>, element: &Operand) {
+        let text = if element.is_optional() {
+            format!("{}.is_some_and(|a| {})", element.borrowed(), collection.has("a"))
+        } else {
+            collection.has(&element.reference())
+        };
+
+        let of = [element, collection.operand];
+        let words = ["not_in", "in"].map(|word| format!("{}_{word}_{}", of[0].name, of[1].name));
+        self.add(Kind::Test, call(text), words, &of, [core(15), core(13)]);
+    }
+
+    fn disjointness(&mut self, a: &Collection<'_>, b: &Collection<'_>) {
+        let of = [a.operand, b.operand];
+        let word = if of[0].name == of[1].name {
+            format!("disjoint_{}", of[0].name)
+        } else {
+            format!("{}_disjoint_from_{}", of[0].name, of[1].name)
+        };
+        self.add(Kind::Test, call(a.avoids(b)), [String::new(), word], &of, [None, core(14)]);
+    }
+}

@@ -1,0 +1,103 @@
+//! Which atoms an algorithm gets in each pass.
+
+use super::System as Formulas;
+use crate::atoms::{Breadth, Scope, Span};
+use crate::budget::Budget;
+use crate::written;
+use heardof::prelude::*;
+use heardof_core::describe::describe;
+use std::time::Duration;
+
+#[pure]
+const HUB: Pid = Pid::new(0);
+
+#[derive(State)]
+struct Probe<V: Value + Ord> {
+    value: V,
+    seen: Set<V>,
+    term: u64,
+    leader: Pid,
+    voters: Set<Pid>,
+}
+
+#[process]
+impl<V: Value + Ord> Process for Probe<V> {
+    type Input = V;
+    type Rounds = (Call,);
+    fn init(value: V, _: &Context) -> Self {
+        Self { value, seen: Set::new(), term: 0, leader: HUB, voters: Set::new() }
+    }
+}
+
+struct Call;
+
+#[round]
+impl<V: Value + Ord> Round<Probe<V>> for Call {
+    type Message = u64;
+    fn send(p: &Probe<V>, _: &Context) -> Outbox<u64> {
+        to(p.leader, p.term)
+    }
+    fn update(p: &mut Probe<V>, mailbox: &Mailbox<u64>, ctx: &Context) {
+        p.seen.insert(p.value.clone());
+        if 2 * mailbox.len() > ctx.n()
+            && let Some(term) = mailbox.max()
+        {
+            p.term = *term + 1;
+            p.voters = mailbox.senders();
+        }
+    }
+}
+
+#[spec]
+impl<V: Value + Ord> Probe<V> {
+    #[property]
+    fn follows(t: &System<Self>) -> bool {
+        t.forall(|i| t[i].term <= t[HUB].term)
+    }
+}
+
+fn atoms(breadth: Breadth) -> Vec<String> {
+    let algorithm = describe::<Probe<u64>>().expect("the probe has a description");
+    let properties = written::properties(&algorithm, &[include_str!("tests.rs")]);
+    let scope = Scope { span: Span::State, breadth, properties: &properties };
+    let budget = Budget::start(Duration::MAX, &|_| {}, &|| false);
+
+    let system = Formulas::new(&algorithm, scope, &budget).expect("the probe has formulas");
+    system.atoms.into_iter().map(|atom| atom.texts[1].replace(' ', "")).collect()
+}
+
+fn assert_has(breadth: Breadth, present: &[&str], absent: &[&str]) {
+    let atoms = atoms(breadth);
+    for (texts, is_expected) in [(present, true), (absent, false)] {
+        for text in texts {
+            assert_eq!(atoms.contains(&text.replace(' ', "")), is_expected, "{text}: {atoms:#?}");
+        }
+    }
+}
+
+#[test]
+fn the_first_pass_has_named_processes_collections_and_properties() {
+    let present = [
+        "i == HUB",
+        "s[i].term < s[HUB].term",
+        "s[j].seen.contains(&s[i].value)",
+        "s[i].voters.is_disjoint(&s[j].voters)",
+        "{ s.forall(|i_| s[i_].term <= s[HUB].term) }",
+    ];
+    // `V` is `u64` in the typed program, but rustc would refuse these.
+    let ill_typed =
+        ["s[i].seen.contains(&s[i].term)", "s[i].value == 0", "s[i].value == s[i].term"];
+    assert_has(Breadth::Types, &present, &ill_typed);
+}
+
+#[test]
+#[ignore = "slow"]
+fn later_passes_have_expressions_stored_ids_and_a_third_process() {
+    let present = [
+        "s[i].term + 1 == s[j].term",
+        "s[i].term < s[s[i].leader].term",
+        "2 * s.count(|q| s[i].term <= s[q].term && s[q].leader == i) > s.n()",
+    ];
+    assert_has(Breadth::Program, &present, &["s[i].leader == m"]);
+    assert_has(Breadth::Triples, &["s[i].leader == m", "s[m].voters.contains(&j)"], &[]);
+}
