@@ -95,7 +95,11 @@ pub(crate) fn refine(
         rejected: BTreeSet::new(),
     };
     let mut best = refiner.best()?;
-    let all: Vec<(ClauseId, Function)> = best.invariants.clone();
+
+    // A refuted conjecture held only because the numbers of the small systems are small.
+    let is_refuted = best.open.iter().any(|open| open.refuted.is_some());
+    let all = if is_refuted { vec![] } else { best.invariants.clone() };
+
     // Dropping a clause takes a hypothesis from the others, which are therefore tried again.
     while best.proved().implied.len() < best.conjecture.implied.len() {
         best = refiner.candidate(best.proved())?;
