@@ -14,7 +14,8 @@ pub enum Join<P: Process> {
         /// What this process proposes.
         input: P::Input,
     },
-    /// Not now. The messages are dropped, and their senders continue without this process.
+    /// Not now. The messages are dropped, unless the node
+    /// [keeps](crate::Node::keep_unjoined_messages) them. Their senders continue without this process.
     No,
     /// The instance has finished here, and the node has forgotten it. The application must track
     /// finished instances, or a late message would start one again.

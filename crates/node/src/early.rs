@@ -5,6 +5,10 @@
 //! memory nor evict other senders' messages. Above the quota, its message of the highest round is
 //! dropped: the nearest rounds are needed first, and later messages can be requested again.
 
+mod unjoined;
+
+pub(crate) use unjoined::Unjoined;
+
 use crate::limits::{EARLY_BYTES, EARLY_BYTES_PER_SENDER, EARLY_PER_SENDER};
 use heardof_core::Pid;
 use std::collections::BTreeMap;
@@ -25,6 +29,8 @@ pub(crate) struct Kept {
     per_instance: usize,
     /// The same in messages.
     messages: usize,
+    /// `None` unless the node [keeps](crate::Node::keep_unjoined_messages) such messages.
+    pub(crate) unjoined: Option<Unjoined>,
 }
 
 impl Kept {
@@ -35,6 +41,7 @@ impl Kept {
             share: (EARLY_BYTES / n).max(EARLY_BYTES_PER_SENDER),
             per_instance: EARLY_BYTES_PER_SENDER,
             messages: EARLY_PER_SENDER,
+            unjoined: None,
         }
     }
 
@@ -50,7 +57,7 @@ impl Kept {
 
     /// In bytes, of all senders.
     pub(crate) fn total(&self) -> usize {
-        self.of.iter().sum()
+        self.of.iter().sum::<usize>() + self.unjoined.as_ref().map_or(0, Unjoined::total)
     }
 
     fn give_back(&mut self, from: Pid, payload: &[u8]) {

@@ -353,6 +353,12 @@ impl Guard {
         self.is_reported_without_majority = !has_majority;
     }
 
+    /// Whether `q` was reported as unresponsive, and has not responded since.
+    pub(crate) fn is_down(&self, q: Pid) -> bool {
+        let peer = &self.peers[q.index()];
+        peer.is_reported_unresponsive && !peer.is_responsive()
+    }
+
     pub(crate) fn set_disk_full(&mut self, is_full: bool) {
         if std::mem::replace(&mut self.is_disk_full, is_full) != is_full {
             self.notify(if is_full { Notice::DiskFull } else { Notice::DiskHasRoom });

@@ -11,8 +11,9 @@
 //! | [`finish`] | how it retires, and how it adopts the decision of another process |
 //! | [`recorded`], [`recovered`] | what it writes for a replay, and for a restart |
 //! | [`rotation`] | in which phase it begins |
+//! | [`short_phase`] | how long it waits if the coordinator is down |
 //! | [`signed`] | what only an instance with signatures does |
-//! | [`paced`], [`journalled`] | what only a long-lived instance does |
+//! | [`paced`], [`journalled`], [`lag`] | what only a long-lived instance does |
 //!
 //! A node may have tens of thousands of instances. [`Instance`] has the data that most of them
 //! need; [`Extra`] is allocated on first use. A message of the current phase is decoded once, into
@@ -23,6 +24,7 @@ mod byzantine;
 pub(crate) mod calls;
 mod finish;
 mod journalled;
+mod lag;
 mod life;
 mod paced;
 mod receive;
@@ -31,6 +33,7 @@ mod recovered;
 mod retry;
 mod rotation;
 mod rounds;
+mod short_phase;
 mod signed;
 
 pub(crate) use journalled::INCONSISTENT;
@@ -320,7 +323,7 @@ impl<P: Process> Instance<P> {
                 self.resume_paced(turn, false)
             }
             Some(Awaits::Peers) => {
-                if turn.shared.rotates {
+                if turn.shared.coordinators.rotates {
                     self.rotate(turn);
                 }
                 self.next(turn, false)

@@ -49,6 +49,7 @@ mod app;
 mod archive;
 mod clock;
 mod config;
+mod coordinators;
 mod counters;
 mod decision;
 #[doc(hidden)]

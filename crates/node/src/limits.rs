@@ -12,7 +12,8 @@ pub const MAX_MESSAGES_PER_FRAME: usize = 16_384;
 pub const MAX_MESSAGE: usize = 60_000;
 
 /// How many rounds a message may be ahead of its receiver. Messages further ahead are dropped and
-/// counted, so that a node does not try to catch up with a claim of round 2^60.
+/// counted, so that a node does not try to catch up with a claim of round 2^60. The limit is 2^44
+/// for a long-lived instance, and if processes may lie.
 pub const MAX_ROUNDS_AHEAD: u64 = 1 << 16;
 
 /// How many rounds an instance executes in one event; the rest follow on the next timer, which is
@@ -49,6 +50,18 @@ pub const EARLY_BYTES_PER_SENDER: usize = 128 * 1024;
 /// [`EARLY_PER_SENDER`], in the instance whose message comes last.
 pub const EARLY_BYTES: usize = 64 * 1024 * 1024;
 
+/// How many bytes of one sender a node [keeps](crate::Node::keep_unjoined_messages) for instances
+/// that it has not joined. When there are more, the instance that was heard of first is dropped.
+pub const UNJOINED_BYTES: usize = 64 * 1024 * 1024;
+
+/// For how many such instances it keeps the messages of one sender. Policy as for
+/// [`UNJOINED_BYTES`].
+pub const UNJOINED_INSTANCES: usize = 4096;
+
+/// How many messages and announcements of one sender it keeps for one such instance. Further ones are
+/// dropped. This bounds the work when the instance starts.
+pub const UNJOINED_SECTIONS: usize = 64;
+
 /// How many bytes may be queued between two polls, for each destination and for broadcasts. A
 /// message that does not fit is dropped and counted.
 pub const MAX_LANE_BYTES: usize = 4 * 1024 * 1024;
@@ -74,9 +87,13 @@ pub const MAX_TRANSFERS_PER_PEER: usize = 256;
 /// lost. Each 10 MB add a second, up to six.
 pub const TRANSFER_STALL: u64 = 1_000_000_000;
 
-/// [`MAX_ROUNDS_AHEAD`] for a long-lived instance with benign faults, which may have been down for
-/// weeks.
+/// [`MAX_ROUNDS_AHEAD`] for an instance that is long-lived, and so may have been down for weeks, or
+/// that follows only f + 1 processes. At 100 000 rounds a second, a cluster needs five years for
+/// these.
 pub(crate) const MAX_ROUNDS_BEHIND: u64 = 1 << 44;
+
+/// A long-lived instance that lags by more rounds is not [ready](crate::Health::is_ready).
+pub(crate) const FAR_BEHIND: u64 = 64;
 
 /// After a request, a long-lived instance first rests for the round time-out divided by this. The
 /// pause doubles with each phase.

@@ -2,6 +2,7 @@
 
 mod extended;
 mod guarded;
+mod late_entry;
 mod metered;
 mod query;
 mod recover;
@@ -207,6 +208,7 @@ impl<P: Process> Node<P> {
             node.start(now, place, app);
             false
         });
+        self.deliver_unjoined(instance, app);
         match self.init_panic.take() {
             Some(what) => Err(ProposeError::Panic { what }),
             None => Ok(()),
@@ -503,7 +505,7 @@ impl<P: Process> Node<P> {
                 return;
             }
             None if section.kind == SectionKind::Here => return,
-            None => match self.join(now, instance, app) {
+            None => match self.join(now, from, instance, section, app) {
                 Some(place) => place,
                 None => return,
             },
@@ -523,11 +525,19 @@ impl<P: Process> Node<P> {
 
     /// Asks the application whether to join an unknown instance. Returns its place if it was
     /// started.
-    fn join(&mut self, now: u64, instance: InstanceId, app: &mut dyn App<P>) -> Option<u32> {
+    fn join(
+        &mut self,
+        now: u64,
+        from: Pid,
+        instance: InstanceId,
+        section: &Section<'_>,
+        app: &mut dyn App<P>,
+    ) -> Option<u32> {
         let (parameters, input) = match app.join(instance) {
             Join::Yes { parameters, input } => (parameters, input),
             Join::No => {
                 self.shared.counters.unknown_instance += 1;
+                self.keep_unjoined(from, instance, section);
                 return None;
             }
             Join::Finished => {
@@ -550,6 +560,7 @@ impl<P: Process> Node<P> {
             self.shared
                 .emit(instance, Output::Alarm(Alarm::Panic { round: 0, function: "init", what }));
         }
+        self.deliver_unjoined(instance, app);
         self.place_of(instance)
     }
 

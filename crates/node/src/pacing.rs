@@ -5,6 +5,7 @@
 //! Paxos proposer picks its next ballot. A process *claims* its next phase when it has a request,
 //! and the others then do not skip that phase.
 
+mod entries;
 mod opener;
 mod receipts;
 mod stragglers;
@@ -17,6 +18,7 @@ pub(crate) use waiting::{OpenRound, Wait};
 use crate::limits::{LONGEST_REST, SHORTEST_REST_DIVISOR};
 use crate::links::Links;
 use crate::long_lived::{Attempt, LongLived, Offer, Shortcuts};
+use entries::Entries;
 use heardof_core::Pid;
 use opener::Opener;
 use stragglers::Stragglers;
@@ -68,6 +70,9 @@ pub(crate) struct NextPhase {
     pub(crate) coordinator: Pid,
     /// A peer is in a later phase.
     pub(crate) is_over: bool,
+    /// Messages may be forged, but f + 1 peers are so far ahead that none of this phase can be of
+    /// use to them.
+    pub(crate) is_long_over: bool,
     /// How much longer an idle process rests, because a peer may be busy with a large request for
     /// this phase, or the application has not seen the last one.
     pub(crate) allowance: u64,
@@ -80,8 +85,7 @@ pub(crate) struct Pacing {
     trust: Vec<Trust>,
     /// For each process, the first round of the phase that it has claimed.
     claims: Vec<Option<u64>>,
-    /// For each peer, the highest round that it is known to have entered.
-    entered: Vec<Option<u64>>,
+    pub(crate) entries: Entries,
     pub(crate) pass: Pass,
     /// The phases that were run since the last new request.
     idle_phases: u32,
@@ -121,7 +125,7 @@ impl Pacing {
             me,
             trust: vec![Trust::Alive; n],
             claims: vec![None; n],
-            entered: vec![None; n],
+            entries: Entries::new(n),
             // A recovered instance may begin in the middle of a phase.
             pass: Pass::Lead,
             idle_phases: 0,
@@ -153,8 +157,8 @@ impl Pacing {
         let has_request = self.offer == Offer::Waiting;
         let hurries = has_request && (self.idle_phases as usize) < 2 * self.trust.len()
             || self.last_course.drives > 0;
-        let has_begun = self.entered.iter().any(|round| *round >= Some(next.first_round));
-        self.pass = if next.is_over && self.has_shortcuts() {
+        let has_begun = self.entries.has_begun(next.first_round);
+        self.pass = if next.is_over && (self.has_shortcuts() || next.is_long_over) {
             Pass::Skip
         } else if next.is_over || has_begun {
             Pass::Join
@@ -281,11 +285,11 @@ impl Pacing {
 
     pub(crate) fn peer_entered(&mut self, q: Pid, round: u64) {
         self.links.note_advance(q);
-        self.entered[q.index()] = self.entered[q.index()].max(Some(round));
+        self.entries.note(q, round);
     }
 
     pub(crate) fn has_entered(&self, q: Pid, round: u64) -> bool {
-        self.entered[q.index()] >= Some(round)
+        self.entries.has_entered(q, round)
     }
 
     pub(crate) fn claim(&mut self, q: Pid, first_round: u64) {

@@ -2,6 +2,7 @@
 
 use crate::InstanceId;
 use crate::clock::Pace;
+use crate::coordinators::Coordinators;
 use crate::early::Kept;
 use crate::evidence::Signing;
 use crate::injected_bug::{Bug, injected};
@@ -93,8 +94,7 @@ pub(crate) struct Shared {
     pub(crate) resources: Option<Box<Resources>>,
     /// `None` unless the algorithm has signatures.
     pub(crate) signing: Option<Box<Signing>>,
-    /// See [`Node::rotate_first_coordinator`](crate::Node::rotate_first_coordinator).
-    pub(crate) rotates: bool,
+    pub(crate) coordinators: Coordinators,
 }
 
 impl Shared {
@@ -122,7 +122,7 @@ impl Shared {
             journal: None,
             resources: None,
             signing: None,
-            rotates: false,
+            coordinators: Coordinators::default(),
             config,
         }
     }

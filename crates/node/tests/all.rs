@@ -14,6 +14,7 @@ mod many;
 mod monitor;
 #[path = "../examples/hostile/mutate.rs"]
 mod mutate;
+mod pace;
 mod proof;
 #[path = "../examples/hostile/record.rs"]
 mod record;

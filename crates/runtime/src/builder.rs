@@ -151,7 +151,7 @@ impl<P: Described> Builder<P> {
     /// [`start`](Builder::start).
     ///
     /// When a peer has started an instance, `join` gives the input of this process. With `None` it
-    /// stays out until its own [`propose`](Runtime::propose).
+    /// stays out until its own [`propose`](Runtime::propose), and keeps the messages until then.
     ///
     /// # Errors
     /// As for [`start`](Builder::start).
@@ -284,7 +284,7 @@ impl<P: Described> Builder<P> {
         W: Work<P, Job = M::Job<P>>,
     {
         let Builder { cluster, storage, queue_limit, on_event, .. } = self;
-        let Checked { options, extensions, unchecked, unproved, .. } = checked;
+        let Checked { typed, options, extensions, unchecked, unproved, .. } = checked;
         let options = ServeOptions { storage, seed, ..options };
 
         let inbox = Arc::new(Inbox::new(queue_limit));
@@ -293,6 +293,7 @@ impl<P: Described> Builder<P> {
         let mut worker = Worker::new(work, inbox, extensions, on_event);
         worker.unchecked = unchecked;
         worker.unproved = unproved;
+        worker.typed = Some(typed);
         worker.starter = Some(Box::new((sender, runtime)));
         Prepared { process: Unstarted { cluster, me, options, worker }, started: pending }
     }

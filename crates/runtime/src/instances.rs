@@ -104,6 +104,7 @@ impl<P: Process> Work<P> for Driver<P> {
 
     fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error> {
         node.rotate_first_coordinator(self.rotates);
+        node.keep_unjoined_messages();
         Ok(())
     }
 

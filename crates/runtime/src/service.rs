@@ -5,6 +5,7 @@
 use crate::event::Event;
 use crate::inbox::Inbox;
 use heardof_core::assumptions::Assumption;
+use heardof_core::ir::typed::Typed;
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
 use heardof_log::shared::Sender;
@@ -74,6 +75,8 @@ pub(crate) struct Worker<W, J> {
     pub(crate) unchecked: Vec<Assumption>,
     /// Reported when the node begins, and in its health.
     pub(crate) unproved: Option<Unproved>,
+    /// The algorithm, until the node has begun.
+    pub(crate) typed: Option<Arc<Typed>>,
     on_event: Box<dyn FnMut(&Event) + Send>,
     failure: Option<Error>,
     jobs: Vec<J>,
@@ -102,6 +105,7 @@ impl<W, J> Worker<W, J> {
             starter,
             unchecked: vec![],
             unproved: None,
+            typed: None,
             on_event,
             failure,
             jobs: vec![],
@@ -191,6 +195,7 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
         }
 
         node.drop_messages_above(MAX_LARGE_MESSAGE);
+        self.typed.take().iter().for_each(|typed| node.shorten_phases_of_down_coordinators(typed));
         let begun = self.work.begin(node);
         self.check(begun);
     }

@@ -42,17 +42,9 @@ impl<P: Process> Instance<P> {
         self.extra.as_ref().map_or(u64::MAX, |extra| extra.pacemaker.next(now))
     }
 
-    fn round_timeout(&self, shared: &Shared) -> u64 {
-        if shared.assumes_synchrony() {
-            shared.config.timing.round_timeout
-        } else {
-            self.clock.timeout()
-        }
-    }
-
     /// Starts the pacemaker for a new round.
     #[inline(never)]
-    pub(super) fn start_pacemaker(&mut self, turn: &Turn<'_, P>) {
+    pub(super) fn start_pacemaker(&mut self, turn: &mut Turn<'_, P>) {
         let (timeout, begins_phase) = (self.round_timeout(turn.shared), self.k == 0);
         self.pacemaker().enter(turn.now, timeout, begins_phase);
     }

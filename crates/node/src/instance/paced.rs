@@ -59,10 +59,6 @@ impl<P: Process> Instance<P> {
         self.faulty == 0
     }
 
-    pub(crate) fn rounds_behind(&self) -> u64 {
-        self.lead.saturating_sub(self.round)
-    }
-
     /// Whether a peer is in a later phase.
     fn is_behind(&self) -> bool {
         self.lead >= self.round - u64::from(self.k) + P::Rounds::len() as u64
@@ -74,6 +70,7 @@ impl<P: Process> Instance<P> {
         if self.faulty > 0 {
             // A faulty process could claim every phase, or answer probes and nothing else.
             pacing(turn.shared).settings.shortcuts = Shortcuts::None;
+            pacing(turn.shared).entries.faulty = self.faulty.into();
             // It could also announce any delay.
             turn.shared.resources = None;
             // Synchronous rounds follow a fixed schedule, so a pause would use up their time.
@@ -101,6 +98,7 @@ impl<P: Process> Instance<P> {
                 first_round: self.round,
                 coordinator: self.ctx.coordinator(),
                 is_over: self.is_behind(),
+                is_long_over: self.faulty > 0 && self.is_far_behind(),
                 allowance,
             };
             pacing(turn.shared).begin(turn.now, &next);
@@ -369,6 +367,10 @@ impl<P: Process> Instance<P> {
             return;
         }
         pacing(shared).peer_entered(from, section.round);
+        if self.faulty > 0 {
+            // One claim of a far round would otherwise keep this process from resting for ever.
+            pacing(shared).entries.call(section.round.min(self.round + P::Rounds::len() as u64));
+        }
         if let (Some(resources), Some(finished)) =
             (&mut shared.resources, section.round.checked_sub(1))
         {

@@ -81,7 +81,7 @@ impl<P: Process> Instance<P> {
 
     /// Whether the instance would catch up to `round`.
     pub(super) fn is_within_reach(&self, shared: &Shared, round: u64) -> bool {
-        let limit = if shared.pacing.is_some() && self.faulty == 0 {
+        let limit = if shared.pacing.is_some() || self.has_pacemaker() {
             MAX_ROUNDS_BEHIND
         } else {
             MAX_ROUNDS_AHEAD

@@ -55,7 +55,11 @@ impl<P: Process> Instance<P> {
     /// The round in which the rotation lets this instance begin.
     #[inline(always)]
     pub(super) fn first_round(&self, shared: &Shared) -> u64 {
-        if shared.rotates { self.id % shared.config.n as u64 * P::Rounds::len() as u64 } else { 0 }
+        if shared.coordinators.rotates {
+            self.id % shared.config.n as u64 * P::Rounds::len() as u64
+        } else {
+            0
+        }
     }
 
     /// Moves an instance that has not begun to its [first round](Self::first_round), if that leaves
@@ -75,7 +79,7 @@ impl<P: Process> Instance<P> {
             Ok(true) => {}
             Ok(false) => return,
             // The algorithm relies on hearing itself.
-            Err(_) => return turn.shared.rotates = false,
+            Err(_) => return turn.shared.coordinators.rotates = false,
         }
 
         if turn.shared.config.record {

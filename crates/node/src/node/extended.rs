@@ -412,7 +412,13 @@ impl<P: Process> Node<P> {
     }
 
     /// Passes a whole section to its instance.
-    fn round_section(&mut self, now: u64, from: Pid, section: &Section<'_>, app: &mut dyn App<P>) {
+    pub(super) fn round_section(
+        &mut self,
+        now: u64,
+        from: Pid,
+        section: &Section<'_>,
+        app: &mut dyn App<P>,
+    ) {
         self.admission.iter_mut().for_each(|admission| admission.heard[from.index()] = true);
         self.guard.iter_mut().for_each(|guard| guard.heard_in_round(from));
         self.store_roster();

@@ -4,6 +4,7 @@
 use super::Node;
 use crate::guard::{Enrolment, Exclusion, Guard, Health, Notice};
 use crate::output::Output;
+use crate::shared::Shared;
 use crate::signal::Signal;
 use crate::storage::{Entry, NODE_KEY};
 use crate::wire::Sections;
@@ -67,8 +68,14 @@ impl<P: Process> Node<P> {
     /// The health of a guarded node.
     pub fn health(&self) -> Option<Health> {
         let mut health = self.guard.as_ref()?.health();
-        // A long-lived instance that has halted takes no requests.
-        health.is_ready &= self.shared.pacing.is_none() || self.long_lived_place().is_some();
+        if let Some(place) = self.long_lived_place() {
+            let instance = self.instances.get(place);
+            health.is_behind |= instance.is_far_behind();
+            health.is_ready &= !health.is_behind && !instance.may_be_far_behind(&self.shared);
+        } else {
+            // A long-lived instance that has halted takes no requests.
+            health.is_ready &= self.shared.pacing.is_none();
+        }
         Some(health)
     }
 
@@ -125,7 +132,17 @@ impl<P: Process> Node<P> {
         if guard.enrolment != Enrolment::Provisional {
             self.store_roster();
         }
+        if self.shared.coordinators.is_any_down() {
+            self.note_down_peers();
+        }
         accepted
+    }
+
+    fn note_down_peers(&mut self) {
+        let Shared { coordinators, config, .. } = &mut self.shared;
+        if let Some(guard) = self.guard.as_ref().filter(|_| coordinators.shortens) {
+            coordinators.set_down(config.n, |q| guard.is_down(q));
+        }
     }
 
     #[inline(never)]
@@ -140,6 +157,11 @@ impl<P: Process> Node<P> {
             let stall =
                 self.shared.resources.as_ref().map_or(0, |all| all.stalls.estimate(self.now));
             guard.tick_at = guard.tick_at.max(self.now.saturating_add(stall / 2));
+
+            self.note_down_peers();
+            if let Some(place) = self.long_lived_place().filter(|_| !self.gathering.lasts()) {
+                self.instances.get(place).probe_unknown_rounds(&mut self.shared);
+            }
         }
     }
 

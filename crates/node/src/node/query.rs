@@ -46,8 +46,9 @@ impl<P: Process> Node<P> {
     pub fn remembered(&self) -> usize {
         self.finished.len() + self.archive.len()
     }
-    /// The bytes of messages of later phases that all instances store. See
-    /// [`EARLY_BYTES`](crate::limits::EARLY_BYTES) for the limit.
+    /// The bytes of messages of later phases that all instances store, and of those for
+    /// [unjoined](Node::keep_unjoined_messages) instances. See
+    /// [`EARLY_BYTES`](crate::limits::EARLY_BYTES) for the limit of the former.
     pub fn early_bytes(&self) -> usize {
         self.shared.early.total()
     }

@@ -5,7 +5,7 @@ use crate::clock::Pace;
 use crate::evidence::Keys;
 use crate::wire::Opening;
 use heardof_core::Pid;
-use heardof_core::ir::typed::Typed;
+use heardof_core::ir::typed::{Effects, Typed};
 use heardof_core::process::Process;
 use heardof_core::trace::Received;
 use heardof_core::value::digest_bytes;
@@ -63,7 +63,16 @@ impl<P: Process> Node<P> {
     /// incarnations need not have the same setting. **No stable API.**
     #[doc(hidden)]
     pub fn rotate_first_coordinator(&mut self, rotates: bool) {
-        self.shared.rotates = rotates;
+        self.shared.coordinators.rotates = rotates;
+    }
+
+    /// Shortens the phases of coordinators that the [guard](Node::guard) finds unresponsive, so that
+    /// each takes about half a time-out. Has no effect if the rounds of the algorithm do not read
+    /// the coordinator, or if synchrony is assumed. **No stable API.**
+    #[doc(hidden)]
+    pub fn shorten_phases_of_down_coordinators(&mut self, typed: &Typed) {
+        self.shared.coordinators.shortens =
+            typed.visibly_has(typed.round_functions(), Effects::COORDINATOR);
     }
 
     /// Changes the [round time-out](crate::Timing::round_timeout) for rounds that begin from now

@@ -233,6 +233,8 @@ impl Pacing {
             Some(_) => self.last_course.drives = earlier.drives.saturating_sub(1),
             // An election takes several phases.
             None if earlier_leader.is_some() && self.pass != Pass::Skip => self.idle_phases = 1,
+            // No leader is trusted to drive the phases in which a stream catches up.
+            None if growth > 0 && self.entries.faulty > 0 => self.idle_phases = 1,
             None => {}
         }
     }
