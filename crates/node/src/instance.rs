@@ -11,7 +11,7 @@
 //! | [`finish`] | how it retires, and how it adopts the decision of another process |
 //! | [`recorded`], [`recovered`] | what it writes for a replay, and for a restart |
 //! | [`rotation`] | in which phase it begins |
-//! | [`short_phase`] | how long it waits if the coordinator is down |
+//! | [`phase_time`] | how long it waits if the coordinator is down or late |
 //! | [`signed`] | what only an instance with signatures does |
 //! | [`paced`], [`journalled`], [`lag`] | what only a long-lived instance does |
 //!
@@ -27,13 +27,13 @@ mod journalled;
 mod lag;
 mod life;
 mod paced;
+mod phase_time;
 mod receive;
 mod recorded;
 mod recovered;
 mod retry;
 mod rotation;
 mod rounds;
-mod short_phase;
 mod signed;
 
 pub(crate) use journalled::INCONSISTENT;

@@ -1,6 +1,7 @@
 //! When the rounds of an instance end if f processes may lie. Nothing that f processes send, or
-//! withhold, moves the others apart or lengthens their time-outs. For example, of four processes p0
-//! starts its deadline only when it knows two others in its round.
+//! withhold, moves the others apart or lengthens their time-outs, except in a few
+//! [phases that they coordinate](crate::coordinators). For example, of four processes p0 starts its
+//! deadline only when it knows two others in its round.
 //!
 //! **Partial synchrony**, after Dwork, Lynch and Stockmeyer (Consensus in the presence of partial
 //! synchrony, J. ACM 1988). With time-out T:
@@ -158,10 +159,15 @@ impl Pacemaker {
         (now >= self.follow_at.min(self.next_phase_at)).then_some(Expiry::CatchUp)
     }
 
+    /// Whether the time ran out in the round that is `behind` rounds before the current one.
+    pub(crate) fn has_expired(&self, behind: u64) -> bool {
+        behind < u64::from(u64::BITS) && self.expired >> behind & 1 == 1
+    }
+
     /// Notes a message that is `behind` rounds late. Returns whether the time-out is too short:
     /// more than `faulty` senders were late.
     pub(crate) fn late(&mut self, from: Pid, behind: u64, faulty: usize) -> bool {
-        if behind < u64::from(u64::BITS) && self.expired >> behind & 1 == 1 {
+        if self.has_expired(behind) {
             self.late.insert(from);
         }
         let is_too_short = self.late.len() > faulty;

@@ -1,5 +1,5 @@
 //! Guarded nodes whose members are late, down or far behind, on a network that delivers every frame
-//! after one millisecond.
+//! after one millisecond, unless a member is distant.
 
 use heardof::core::Described;
 use heardof::core::ir::typed::Typed;
@@ -38,6 +38,8 @@ struct Cluster<P: Process> {
     nodes: Vec<Node<P>>,
     /// The processes that neither run nor receive.
     suspended: Vec<usize>,
+    /// A process whose links take one time-out.
+    distant: Option<usize>,
     parameters: P::Parameters,
     /// The time of arrival, sender, receiver and bytes of each frame.
     network: VecDeque<(u64, usize, usize, Vec<u8>)>,
@@ -55,18 +57,32 @@ impl<P: Described> Cluster<P> {
             }
             node.guard(p as u64);
             node.set_keys(Arc::new(Blank));
-            node.shorten_phases_of_down_coordinators(&typed);
+            node.adapt_to_coordinators(&typed);
             node.handle_start(0, &mut NoApp);
         }
-        Cluster { nodes, suspended: vec![], parameters, network: VecDeque::new(), now: 0 }
+        Cluster {
+            nodes,
+            suspended: vec![],
+            distant: None,
+            parameters,
+            network: VecDeque::new(),
+            now: 0,
+        }
     }
 
     fn drain(&mut self, p: usize) {
         assert_eq!(self.nodes[p].poll_output(), None);
         let mut frame = vec![];
         while let Some(to) = self.nodes[p].poll_transmit(&mut frame) {
-            self.network.push_back((self.now + MS, p, to.index(), frame.clone()));
+            self.send(p, to.index(), frame.clone());
         }
+    }
+
+    fn send(&mut self, from: usize, to: usize, frame: Vec<u8>) {
+        let is_distant = self.distant.is_some_and(|q| q == from || q == to);
+        let arrival = self.now + if is_distant { TIMEOUT } else { MS };
+        let position = self.network.partition_point(|earlier| earlier.0 <= arrival);
+        self.network.insert(position, (arrival, from, to, frame));
     }
 
     fn running(&self) -> Vec<usize> {
@@ -125,7 +141,7 @@ impl<P: Described> Cluster<P> {
 
         let header = Header { cluster: digest_bytes(b"c"), fingerprint: 1, sender: Pid::new(liar) };
         for to in (0..self.nodes.len()).filter(|to| *to != liar) {
-            self.network.push_back((self.now + MS, liar, to, wire::frame(&header, &sections)));
+            self.send(liar, to, wire::frame(&header, &sections));
         }
     }
 }
@@ -209,6 +225,33 @@ fn a_leader_that_has_returned_gets_its_whole_time_out() {
     cluster.propose(0, 0);
     cluster.decide(0);
     assert_eq!(cluster.nodes[1].state(0).unwrap().decision, Some(0));
+}
+
+/// How many of 32 instances the first coordinator wins, if it hears of each from its distant peers.
+fn wins_of_a_distant_leader<P: Described<Input = u64>>(
+    parameters: P::Parameters,
+    decision: fn(&P) -> Option<u64>,
+) -> usize {
+    let mut cluster = Cluster::<P>::of_instances(4, PARTIAL, parameters);
+    cluster.distant = Some(0);
+
+    let wins = |instance: &u64| {
+        (1..4).for_each(|p| cluster.propose(p, *instance));
+        cluster.run(TIMEOUT);
+        cluster.propose(0, *instance);
+        cluster.decide(*instance);
+        decision(cluster.nodes[1].state(*instance).unwrap()) == Some(0)
+    };
+    (0..32).filter(wins).count()
+}
+
+#[test]
+fn a_single_late_leader_gets_more_time_in_a_few_of_its_phases() {
+    let wins = [
+        wins_of_a_distant_leader::<Tendermint<u64>>(tendermint::Faulty { f: 1 }, |p| p.decision),
+        wins_of_a_distant_leader::<Hotstuff<u64>>(hotstuff::Faulty { f: 1 }, |p| p.decision),
+    ];
+    assert!(wins.iter().all(|count| (1..=8).contains(count)), "{wins:?}");
 }
 
 #[test]

@@ -195,7 +195,7 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
         }
 
         node.drop_messages_above(MAX_LARGE_MESSAGE);
-        self.typed.take().iter().for_each(|typed| node.shorten_phases_of_down_coordinators(typed));
+        self.typed.take().iter().for_each(|typed| node.adapt_to_coordinators(typed));
         let begun = self.work.begin(node);
         self.check(begun);
     }

@@ -45,7 +45,7 @@ impl<P: Process> Instance<P> {
     /// Starts the pacemaker for a new round.
     #[inline(never)]
     pub(super) fn start_pacemaker(&mut self, turn: &mut Turn<'_, P>) {
-        let (timeout, begins_phase) = (self.round_timeout(turn.shared), self.k == 0);
+        let (timeout, begins_phase) = (self.round_timeout(turn.now, turn.shared), self.k == 0);
         self.pacemaker().enter(turn.now, timeout, begins_phase);
     }
 
@@ -71,7 +71,7 @@ impl<P: Process> Instance<P> {
             return Some(Why::Enough);
         }
         let (now, timeout, has_quorum) =
-            (turn.now, self.round_timeout(turn.shared), self.has_quorum(turn));
+            (turn.now, self.round_timeout(turn.now, turn.shared), self.has_quorum(turn));
         let position = Position {
             round: self.round,
             phase_length: P::Rounds::len() as u64,
@@ -130,7 +130,11 @@ impl<P: Process> Instance<P> {
     }
 
     /// Notes a message of an earlier round.
-    pub(super) fn late_among_liars(&mut self, from: Pid, behind: u64) {
+    pub(super) fn late_among_liars(&mut self, turn: &mut Turn<'_, P>, from: Pid, behind: u64) {
+        if self.pacemaker().has_expired(behind) {
+            self.note_missed_expiry(turn, from, self.round - behind);
+        }
+
         let faulty = usize::from(self.faulty);
         if self.pacemaker().late(from, behind, faulty) {
             self.clock.lengthen();

@@ -162,7 +162,7 @@ impl<P: Process> Instance<P> {
             SectionKind::Message if round < self.round => {
                 turn.shared.counters.messages_late += 1;
                 if self.has_pacemaker() {
-                    self.late_among_liars(from, self.round - round);
+                    self.late_among_liars(turn, from, self.round - round);
                 } else {
                     self.clock.late(self.round - round);
                     turn.shared

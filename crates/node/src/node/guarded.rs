@@ -140,7 +140,7 @@ impl<P: Process> Node<P> {
 
     fn note_down_peers(&mut self) {
         let Shared { coordinators, config, .. } = &mut self.shared;
-        if let Some(guard) = self.guard.as_ref().filter(|_| coordinators.shortens) {
+        if let Some(guard) = self.guard.as_ref().filter(|_| coordinators.adapts) {
             coordinators.set_down(config.n, |q| guard.is_down(q));
         }
     }

@@ -67,11 +67,12 @@ impl<P: Process> Node<P> {
     }
 
     /// Shortens the phases of coordinators that the [guard](Node::guard) finds unresponsive, so that
-    /// each takes about half a time-out. Has no effect if the rounds of the algorithm do not read
-    /// the coordinator, or if synchrony is assumed. **No stable API.**
+    /// each takes about half a time-out. Among liars, also lengthens a few phases of late
+    /// coordinators. Has no effect if the rounds of the algorithm do not read the coordinator, or if
+    /// synchrony is assumed. **No stable API.**
     #[doc(hidden)]
-    pub fn shorten_phases_of_down_coordinators(&mut self, typed: &Typed) {
-        self.shared.coordinators.shortens =
+    pub fn adapt_to_coordinators(&mut self, typed: &Typed) {
+        self.shared.coordinators.adapts =
             typed.visibly_has(typed.round_functions(), Effects::COORDINATOR);
     }
 
