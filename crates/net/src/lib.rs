@@ -18,6 +18,7 @@ mod certificates;
 pub mod clients;
 mod clock;
 pub mod cluster;
+mod digest;
 mod disk;
 mod driver;
 mod error;
@@ -50,6 +51,8 @@ pub use certificates::{issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::{Deadline, unix_time};
 pub use cluster::{Cluster, Recovery, TransportKind};
+#[doc(hidden)]
+pub use digest::sha256;
 #[doc(hidden)]
 pub use driver::Impairment;
 pub use driver::{

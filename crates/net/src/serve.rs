@@ -17,6 +17,7 @@ use crate::{
 use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_core::trace::{Header, Received};
+use heardof_node::disk::Packer;
 use heardof_node::storage::{Entry, Owner};
 use heardof_node::turn::{self, Durable, Io, LONGEST_SLEEP, Platform, TurnTimes};
 use heardof_node::{
@@ -242,6 +243,9 @@ pub struct Extensions {
     /// A digest of what the algorithm computes. Storage that was last used with the same digest is
     /// accepted whatever its fingerprint, which the node then keeps.
     pub behaviour: Option<u64>,
+    /// If processes may lie, a guarded node sends and stores each long value once, and its digest
+    /// after that.
+    pub packs_bodies: bool,
 }
 
 /// How a node is set up, besides what the cluster file says.
@@ -423,6 +427,7 @@ fn open<P: Process>(
         Host::open_with(cluster, &setup.identity, storage, setup.seed(), setup.truncation())?;
     // After a harmless edit of the algorithm, the node keeps the fingerprint of its file.
     setup.identity = host.identity.clone();
+    host.disk.iter_mut().for_each(|disk| disk.set_packer(setup.packer::<P>()));
 
     let is_long_lived = setup.extensions.long_lived.is_some();
     let recording = setup.extensions.recording.take().filter(|_| is_long_lived);
@@ -478,6 +483,16 @@ impl<'a> Setup<'a> {
         if self.extensions.checks_amnesia { Truncation::Refused } else { Truncation::Unnoticed }
     }
 
+    fn packs_bodies(&self) -> bool {
+        self.extensions.packs_bodies && self.extensions.is_guarded && self.identity.liars > 0
+    }
+
+    /// What packs the records in the node's file. A journal is not packed.
+    pub fn packer<P: Process>(&self) -> Option<Packer> {
+        let has_records = self.extensions.long_lived.is_none();
+        (self.packs_bodies() && has_records).then(|| Packer::new::<P>(crate::sha256))
+    }
+
     /// The node with the `entries` of its file, which are `None` if it has no file. `record` is
     /// [`Config::record`]. `incarnation` draws the number of a [guarded](Node::guard) node.
     ///
@@ -524,6 +539,9 @@ impl<'a> Setup<'a> {
         }
         if extensions.is_guarded {
             node.guard(incarnation());
+        }
+        if self.packs_bodies() {
+            node.pack_bodies(crate::sha256);
         }
 
         for (instance, entry) in entries.into_iter().flatten() {

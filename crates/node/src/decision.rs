@@ -5,9 +5,11 @@
 //! flags                   1: the sender wants no reply; 2: processes may lie, and the sender still takes part in rounds
 //! ```
 //!
-//! If the state is too long for a message, the sender empties its other fields.
+//! If the state is too long for a message, or may have [bodies](crate::bodies), the sender empties
+//! its other fields.
 
 use crate::InstanceId;
+use crate::bodies::{MIN_BODY, Role};
 use crate::injected_bug::{Bug, injected};
 use crate::shared::{Doing, Shared};
 use crate::validation::emptied;
@@ -78,7 +80,8 @@ impl<P: Process> Decision<'_, P> {
         payload
             .push(if self.wants_reply { 0 } else { NO_REPLY } | if self.helps { HELPS } else { 0 });
         self.outputs.encode(&mut payload);
-        if payload.len() > shared.send_queues.limit()
+        let packs = shared.values.bodies.is_some();
+        if payload.len() > if packs { MIN_BODY } else { shared.send_queues.limit() }
             && let Some(outputs) = with_backoff(&mut shared.send_queues.shortenings_to_skip, || {
                 only_outputs(self.outputs)
             })
@@ -87,7 +90,11 @@ impl<P: Process> Decision<'_, P> {
             outputs.encode(&mut payload);
         }
         shared.counters.decisions_out += 1;
-        shared.send(to, SectionKind::Decision, self.id, self.round, &payload);
+        let Decision { id: instance, round, .. } = *self;
+        let kind = SectionKind::Decision;
+        let section = Section { kind, instance, count: 1, round, payload: &payload };
+        let sent = shared.send_packed(to, &section, Role::Answers);
+        shared.counters.lane_full += u64::from(sent != Ok(true));
         shared.scratch = payload;
     }
 }

@@ -15,9 +15,11 @@ mod error;
 mod filled;
 mod fs;
 mod mark;
+mod packer;
 
 pub use error::DiskError;
 pub use fs::{File, FileSystem, Lock, Mode, is_full, parent_directory};
+pub use packer::Packer;
 
 use crate::InstanceId;
 use crate::injected_bug::{Bug, injected};
@@ -84,6 +86,8 @@ pub struct Disk {
     _lock: Lock,
     medium: Box<dyn Medium>,
     log: Log,
+    /// `None` if records are written whole.
+    packer: Option<Packer>,
     length: u64,
     /// How long it is when it is compacted.
     compact_at: u64,
@@ -136,6 +140,13 @@ fn failed(process: Pid, path: &Path) -> impl Fn(io::Error) -> DiskError {
     move |error| DiskError::Storage { process, path: path.to_path_buf(), error }
 }
 
+fn put(log: &mut Log, packer: Option<&mut Packer>, instance: InstanceId, entry: &Entry) {
+    match packer {
+        Some(packer) => packer.put(log, instance, entry),
+        None => log.put(instance, entry),
+    }
+}
+
 impl Disk {
     /// Opens the log of a process in this directory, or begins one.
     ///
@@ -173,7 +184,7 @@ impl Disk {
         }
 
         mark.iter_mut().try_for_each(Mark::clear).map_err(&fail)?;
-        let compacted = directory.compact(&path, owner, &found.entries).map_err(&fail)?;
+        let compacted = directory.compact(&path, owner, &found.entries, None).map_err(&fail)?;
         let was_full = compacted.is_none();
         let Written { file, log, length } = match compacted {
             Some(compacted) => compacted,
@@ -196,6 +207,7 @@ impl Disk {
             _lock: lock,
             medium: directory.medium(file, &path, mark.is_some()).map_err(&fail)?,
             log,
+            packer: None,
             length,
             compact_at: directory.next_compaction(length),
             keys: if was_full { Keys::Replaced } else { Keys::of(&found.entries) },
@@ -223,6 +235,11 @@ impl Disk {
         let fail = failed(self.owner.process, &self.path);
         self.mark.iter_mut().try_for_each(Mark::clear).map_err(&fail)?;
         self.directory.files.remove(&self.path).map_err(fail)
+    }
+
+    /// Writes each body of the records once from now on. 0.1.3 refuses a log that has one.
+    pub fn set_packer(&mut self, packer: Option<Packer>) {
+        self.packer = packer.as_ref().map(Packer::renewed);
     }
 
     pub fn path(&self) -> &Path {
@@ -288,12 +305,13 @@ impl Directory {
         path: &Path,
         owner: &Owner,
         entries: &BTreeMap<InstanceId, Entry>,
+        mut packer: Option<&mut Packer>,
     ) -> io::Result<Option<Written>> {
         let (mut bytes, mut log) = storage::create(owner);
         let mut batched = 0;
         for (instance, entry) in entries {
             let (Entry::State { bytes: content, .. } | Entry::Over { bytes: content }) = entry;
-            log.put(*instance, entry);
+            put(&mut log, packer.as_deref_mut(), *instance, entry);
             batched += content.len() as u64;
             if batched >= BATCH_BYTES / self.size_divisor {
                 bytes.extend(log.seal().unwrap_or_default());
@@ -320,7 +338,7 @@ impl Disk {
     /// Something is to be durable with the next [`commit`](Disk::commit); `waits`: the round that
     /// waits for it.
     pub fn put(&mut self, instance: InstanceId, entry: &Entry, waits: Option<u64>) {
-        self.log.put(instance, entry);
+        put(&mut self.log, self.packer.as_mut(), instance, entry);
         self.keys = match self.keys {
             // That record is small, and changes only a few times.
             keys if instance == NODE_KEY => keys,
@@ -428,7 +446,9 @@ impl Disk {
 
         self.due_mark = None;
         self.mark.iter_mut().try_for_each(Mark::clear).map_err(&fail)?;
-        let Some(compacted) = directory.compact(path, owner, &found.entries).map_err(&fail)? else {
+        let mut packer = self.packer.as_ref().map(Packer::renewed);
+        let compacted = directory.compact(path, owner, &found.entries, packer.as_mut());
+        let Some(compacted) = compacted.map_err(&fail)? else {
             self.full_count += 1;
             self.compact_at = self.length + directory.min_compacted_bytes();
             return Ok(());
@@ -440,6 +460,7 @@ impl Disk {
         }
         self.medium = directory.medium(compacted.file, path, self.mark.is_some()).map_err(&fail)?;
         self.log = compacted.log;
+        self.packer = packer;
         self.length = compacted.length;
         self.compact_at = directory.next_compaction(compacted.length);
         self.keys = Keys::of(&found.entries);

@@ -15,12 +15,14 @@
 //!
 //! Example: with n = 4 and f = 1, a `Certificate` takes 3 × 74 bytes besides its statement.
 
+use crate::bodies::{Hash, MIN_BODY};
 use crate::{Config, InstanceId};
 use heardof_core::context::is_quorum;
 use heardof_core::process::{Process, Rounds};
 use heardof_core::signatures::Claim;
 use heardof_core::value::{Value, take};
 use heardof_core::{Datum, Pid, Sort, canonical};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::panic::RefUnwindSafe;
@@ -162,8 +164,10 @@ pub struct Evidence {
     scope: Vec<u8>,
     n: usize,
     quorum: usize,
-    /// By the bytes of the statement.
+    /// By the [key](Evidence::key) of the statement.
     known: BTreeMap<Vec<u8>, Known>,
+    /// Shortens the keys of long statements, once memory matters more than time.
+    hash: Option<Hash>,
     /// How many statements the last collection has kept.
     kept: usize,
 }
@@ -190,6 +194,7 @@ impl Evidence {
             n,
             quorum,
             known: BTreeMap::new(),
+            hash: None,
             kept: 0,
         }
     }
@@ -230,7 +235,7 @@ impl Evidence {
             return Err(EvidenceError::Malformed);
         }
         for (statement, signatures) in verified {
-            let known = self.known.entry(statement).or_default();
+            let known = self.known.entry(self.key(&statement).into_owned()).or_default();
             signatures.into_iter().for_each(|(signer, dated)| known.insert(round, signer, dated));
         }
         Ok(())
@@ -272,7 +277,7 @@ impl Evidence {
             };
             for signer in signers {
                 if signatures.len() < self.needed(claim) {
-                    let all = || self.known.get(&statement).into_iter().chain(self.known.values());
+                    let all = || self.find(&statement).into_iter().chain(self.known.values());
                     let other = all().find_map(|known| known.get(signer)).or_else(|| {
                         all().find_map(|k| k.signatures.first().map(|(_, dated)| *dated))
                     });
@@ -294,12 +299,35 @@ impl Evidence {
     /// round or a later one.
     pub(crate) fn collect(&mut self, round: u64, state: &Datum) {
         for (_, statement) in self.claims(state) {
-            self.known
-                .entry(statement)
-                .and_modify(|known| known.used_in = known.used_in.max(round));
+            if let Some(known) = self.known.get_mut(&*self.key(&statement)) {
+                known.used_in = known.used_in.max(round);
+            }
         }
         self.known.retain(|_, known| known.used_in >= round);
         self.kept = self.known.len();
+    }
+
+    /// From now on it keeps the digests of long statements, and not their bytes.
+    pub(crate) fn shorten_with(&mut self, hash: Hash) {
+        if self.hash.replace(hash).is_none() {
+            let known = std::mem::take(&mut self.known).into_iter();
+            self.known = known.map(|(whole, it)| (self.key(&whole).into_owned(), it)).collect();
+        }
+    }
+
+    /// The bytes of a statement, or their digest. That is padded to a length that no other key has.
+    fn key<'a>(&self, statement: &'a [u8]) -> Cow<'a, [u8]> {
+        let Some(hash) = self.hash.filter(|_| statement.len() >= MIN_BODY) else {
+            return statement.into();
+        };
+
+        let mut key = hash(statement).to_vec();
+        key.resize(MIN_BODY, 0);
+        key.into()
+    }
+
+    fn find(&self, statement: &[u8]) -> Option<&Known> {
+        self.known.get(&*self.key(statement))
     }
 
     /// The claims of a value, each with the bytes of its statement.
@@ -334,7 +362,7 @@ impl Evidence {
         if dated.round > round {
             return Err(EvidenceError::FromTheFuture);
         }
-        let is_known = self.known.get(statement).and_then(|known| known.get(signer)) == Some(dated);
+        let is_known = self.find(statement).and_then(|known| known.get(signer)) == Some(dated);
         let is_valid = is_known
             || self.keys.verify(
                 signer,
@@ -346,11 +374,11 @@ impl Evidence {
 
     /// Signs as `signer`, if that is possible and no signature is known that counts in `round`.
     fn sign(&mut self, round: u64, signer: Pid, statement: &[u8]) {
-        let known = self.known.get(statement).and_then(|known| known.get(signer));
+        let known = self.find(statement).and_then(|known| known.get(signer));
         if known.is_none_or(|dated| dated.round > round)
             && let Some(signature) = self.keys.sign(signer, &self.text(round, signer, statement))
         {
-            self.known.entry(statement.to_vec()).or_default().insert(
+            self.known.entry(self.key(statement).into_owned()).or_default().insert(
                 round,
                 signer,
                 Dated { round, signature },
@@ -360,8 +388,7 @@ impl Evidence {
 
     /// The known signatures that support a claim in `round`, at most as many as it needs.
     fn signatures(&self, round: u64, claim: Claim<'_>, statement: &[u8]) -> Vec<(Pid, Dated)> {
-        let all =
-            self.known.get(statement).into_iter().flat_map(|known| &known.signatures).copied();
+        let all = self.find(statement).into_iter().flat_map(|known| &known.signatures).copied();
         let counts = |(by, dated): &(Pid, Dated)| {
             dated.round <= round && !matches!(claim, Claim::Signed(signer, _) if signer != *by)
         };

@@ -144,6 +144,11 @@ impl Guard {
         peer.is_refused() || matches!(peer.verdict(), Verdict::Outdated(_))
     }
 
+    /// The number of the current start of `q`, if it has sent a heartbeat.
+    pub(crate) fn incarnation_of(&self, q: Pid) -> Option<u64> {
+        self.peers[q.index()].incarnation.number
+    }
+
     pub(crate) fn may_have_heard(&self, q: Pid) -> bool {
         self.roster.life(q) != Life::Unheard
     }

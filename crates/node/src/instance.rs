@@ -12,6 +12,7 @@
 //! | [`recorded`], [`recovered`] | what it writes for a replay, and for a restart |
 //! | [`rotation`] | in which phase it begins |
 //! | [`phase_time`] | how long it waits if the coordinator is down or late |
+//! | [`screened`] | how it keeps out the proposals that the application rejects |
 //! | [`signed`] | what only an instance with signatures does |
 //! | [`paced`], [`journalled`], [`lag`] | what only a long-lived instance does |
 //!
@@ -34,6 +35,7 @@ mod recovered;
 mod retry;
 mod rotation;
 mod rounds;
+mod screened;
 mod signed;
 
 pub(crate) use journalled::INCONSISTENT;

@@ -27,7 +27,7 @@ const NANOS_PER_BYTE: u64 = 100;
 
 /// The time that a peer may need for a value, in nanoseconds. It is capped, because it also delays
 /// the reaction to a crash.
-fn handling(bytes: usize) -> u64 {
+pub(crate) fn handling(bytes: usize) -> u64 {
     (bytes as u64 * NANOS_PER_BYTE).min(6 * TRANSFER_STALL)
 }
 

@@ -47,6 +47,8 @@
 mod admission;
 mod app;
 mod archive;
+#[doc(hidden)]
+pub mod bodies;
 mod clock;
 mod config;
 mod coordinators;
@@ -60,6 +62,7 @@ pub mod faulty;
 mod flow;
 mod gather;
 mod guard;
+mod held;
 mod hosted;
 mod index;
 #[cfg(not(feature = "canaries"))]
@@ -86,6 +89,7 @@ pub mod proof;
 #[doc(hidden)]
 pub mod proposer;
 mod resources;
+mod screen;
 mod send_queues;
 mod shared;
 mod signal;
@@ -114,6 +118,9 @@ pub use monitor::{Monitor, Seen};
 pub use node::Node;
 pub use output::{Alarm, Output};
 pub use proof::{Cause as UnprovedCause, Unproved};
+#[doc(hidden)]
+pub use screen::Judge;
+pub use screen::Validity;
 pub use steady::Steady;
 pub use together::Together;
 

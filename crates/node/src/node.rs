@@ -8,6 +8,7 @@ mod query;
 mod recover;
 mod routes;
 mod settings;
+mod values;
 
 use crate::InstanceId;
 use crate::admission::Admission;
@@ -284,6 +285,9 @@ impl<P: Process> Node<P> {
         self.begin(now);
         if self.shared.is_extended() {
             self.expire_transfers();
+            if self.guard.is_some() {
+                self.retry_held_sections(now, app);
+            }
             self.tick_guard();
         }
         if now >= self.linger_until {
@@ -407,7 +411,10 @@ impl<P: Process> Node<P> {
             if self.gathering.lasts() { self.gathering.next(self.now) } else { self.wheel.next() };
         let at = at.min(self.linger_until);
         let at = at.min(self.flow_due_at());
-        let at = self.guard.as_ref().map_or(at, |guard| at.min(guard.tick_at));
+        let at = self
+            .guard
+            .as_ref()
+            .map_or(at, |guard| at.min(guard.tick_at).min(self.shared.values.due_at()));
         (at != u64::MAX).then_some(at)
     }
 

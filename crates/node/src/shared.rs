@@ -1,6 +1,7 @@
 //! What the instances of a node share.
 
 use crate::InstanceId;
+use crate::bodies::{Bodies, MIN_BODY, Role};
 use crate::clock::Pace;
 use crate::coordinators::Coordinators;
 use crate::early::Kept;
@@ -12,9 +13,10 @@ use crate::limits::ROUNDS_TO_SHARE;
 use crate::links::Links;
 use crate::pacing::Pacing;
 use crate::resources::Resources;
-use crate::send_queues::SendQueues;
-use crate::signal::{LinkReport, Signal};
-use crate::wire::{Header, SectionKind};
+use crate::screen::Screen;
+use crate::send_queues::{SendQueues, TooLarge};
+use crate::signal::{BodySignal, LinkReport, Signal};
+use crate::wire::{Header, Section, SectionKind};
 use crate::{Config, Counters, Output, validation};
 use heardof_core::context::Coin;
 use heardof_core::trace::Received;
@@ -61,6 +63,25 @@ pub(crate) struct Ending {
     pub(crate) before: Vec<(&'static str, Datum)>,
 }
 
+/// How a node treats the values inside messages.
+#[derive(Debug, Default)]
+pub(crate) struct Values {
+    /// The result of [`validation::most_blobs`], once it was needed.
+    most_blobs: Option<usize>,
+    /// `None` unless the node [packs](crate::Node::pack_bodies) them.
+    pub(crate) bodies: Option<Box<Bodies>>,
+    /// `None` unless the application [judges](crate::Node::screen_inputs) proposals.
+    pub(crate) screen: Option<Box<Screen>>,
+}
+
+impl Values {
+    /// When a held section is due.
+    pub(crate) fn due_at(&self) -> u64 {
+        let of_bodies = self.bodies.as_ref().map_or(u64::MAX, |bodies| bodies.due_at());
+        self.screen.as_ref().map_or(of_bodies, |screen| of_bodies.min(screen.due_at()))
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct Shared {
     pub(crate) config: Config,
@@ -81,8 +102,7 @@ pub(crate) struct Shared {
     /// The messages of completed rounds, once the driver has [asked for
     /// them](crate::Node::take_received).
     pub(crate) received: Option<Vec<Received>>,
-    /// The result of [`validation::most_blobs`], once it was needed.
-    most_blobs: Option<usize>,
+    pub(crate) values: Values,
     /// The part of coins that is the same for all instances.
     coins: u64,
     /// `None` unless large messages are allowed.
@@ -115,7 +135,7 @@ impl Shared {
             unheard: vec![],
             ending: Ending::default(),
             received: None,
-            most_blobs: None,
+            values: Values::default(),
             coins: Coin::scramble(config.seed),
             incoming: None,
             pacing: None,
@@ -142,7 +162,7 @@ impl Shared {
         let (n, value) = (self.config.n, message.to_datum());
         let limit = validation::blob_limit(
             self.send_queues.limit(),
-            *self.most_blobs.get_or_insert_with(|| validation::most_blobs::<P>(n)),
+            *self.values.most_blobs.get_or_insert_with(|| validation::most_blobs::<P>(n)),
         );
         // A margin, because the validation may count a few bytes more than the encoding has.
         validation::has_only_members(&value, n)
@@ -181,6 +201,28 @@ impl Shared {
         let sent =
             self.send_queues.send(to, kind, instance, round, |out| out.extend_from_slice(payload));
         self.counters.lane_full += u64::from(sent != Ok(true));
+    }
+
+    /// Queues a message or a decision for `to`, packed if possible. Returns false if the lane is
+    /// full.
+    pub(crate) fn send_packed(
+        &mut self,
+        to: Pid,
+        section: &Section<'_>,
+        role: Role,
+    ) -> Result<bool, TooLarge> {
+        let Section { kind, instance, round, payload, .. } = *section;
+        let may_pack = (MIN_BODY..=self.send_queues.limit()).contains(&payload.len());
+        let bodies = self.values.bodies.as_mut().filter(|_| may_pack);
+
+        match bodies.and_then(|bodies| bodies.pack(to, section, role)) {
+            Some(packed) => self.send_queues.send(to, SectionKind::Here, instance, round, |out| {
+                Signal::Body(BodySignal::Packed { kind, payload: &packed }).encode(out)
+            }),
+            None => self
+                .send_queues
+                .send(to, kind, instance, round, |out| out.extend_from_slice(payload)),
+        }
     }
 
     /// Queues a signal for `to`.

@@ -17,6 +17,9 @@
 //! mark     25 | number u64
 //! confirm  26 | number u64
 //! delay    27 | length u64 | lasts u64                 in nanoseconds
+//! reads    48
+//! packed   49 | is a decision u8 | packed payload
+//! want     50 | is a decision u8
 //! others    their number alone
 //! ```
 
@@ -72,6 +75,18 @@ pub(crate) enum Signal<'a> {
         length: u64,
     },
     Flow(FlowSignal),
+    Body(BodySignal<'a>),
+}
+
+/// The signals about [bodies](crate::bodies). A `kind` is `Message` or `Decision`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum BodySignal<'a> {
+    /// This incarnation of the sender accepts `Packed`.
+    ReadsPacked,
+    /// The payload of a section, with digests in the place of its bodies.
+    Packed { kind: SectionKind, payload: &'a [u8] },
+    /// The sender cannot expand a packed section, and asks for the whole one.
+    Want { kind: SectionKind },
 }
 
 /// The signals of the [flow control](crate::flow). They travel in frames of their own.
@@ -140,6 +155,14 @@ impl<'a> Signal<'a> {
             Signal::Flow(FlowSignal::Mark { number }) => (25_u8, number).encode(out),
             Signal::Flow(FlowSignal::Confirm { number }) => (26_u8, number).encode(out),
             Signal::Flow(FlowSignal::Delay { length, lasts }) => (27_u8, length, lasts).encode(out),
+            Signal::Body(BodySignal::ReadsPacked) => out.push(48),
+            Signal::Body(BodySignal::Packed { kind, payload }) => {
+                (49_u8, kind == SectionKind::Decision).encode(out);
+                out.extend_from_slice(payload);
+            }
+            Signal::Body(BodySignal::Want { kind }) => {
+                (50_u8, kind == SectionKind::Decision).encode(out)
+            }
             Signal::Ping(report) | Signal::Pong(report) => {
                 out.push(if matches!(self, Signal::Ping(_)) { 20 } else { 21 });
                 (report.pinged_at, report.longest_round_trip).encode(out);
@@ -206,6 +229,12 @@ impl<'a> Signal<'a> {
             [27, ..] => {
                 let (length, lasts) = decode_all(&payload[1..]).ok()?;
                 Signal::Flow(FlowSignal::Delay { length, lasts })
+            }
+            [48] => Signal::Body(BodySignal::ReadsPacked),
+            [tag @ (49 | 50), flag @ (0 | 1), ref payload @ ..] => {
+                let kind = if flag == 1 { SectionKind::Decision } else { SectionKind::Message };
+                let packed = BodySignal::Packed { kind, payload };
+                Signal::Body(if tag == 49 { packed } else { BodySignal::Want { kind } })
             }
             _ => return None,
         })

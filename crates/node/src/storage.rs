@@ -7,7 +7,10 @@
 //! log      magic "HRLG" | version u8 | cluster u64 | fingerprint u64 | process u16 | crc32 u32 | batch ..
 //! batch    magic "BTCH" | length u32 | number u64 | entry .. | crc32 u32            (crc32 over all before it)
 //! entry    kind u8 | instance u64 | round u64 | length u32 | bytes
+//! kind     0: state; 1: over; 8: SHA-256 and bytes of a body; 9, 10: packed state, packed over
 //! ```
+//!
+//! A packed entry names [bodies](crate::bodies) that precede it in the same file.
 //!
 //! Integers are little-endian; `length` of a batch is that of its entries. Batches are numbered 0,
 //! 1, 2, .. What can be wrong at the end of a log, and what that means:
@@ -22,6 +25,8 @@
 //!
 //! A process cannot detect by itself that its disk has rolled the log back by whole batches.
 
+use crate::bodies::Digest;
+use crate::bodies::packed::Packed;
 use crate::injected_bug::{Bug, injected};
 use crate::wire::{CHECKSUM, crc32};
 use heardof_core::Pid;
@@ -38,6 +43,13 @@ const BATCH: [u8; 4] = *b"BTCH";
 const AROUND: usize = 4 + 4 + 8 + 4;
 /// The overhead of an entry, in bytes.
 const ENTRY: usize = 1 + 8 + 8 + 4;
+
+/// The kinds of entries.
+const STATE: u8 = 0;
+const OVER: u8 = 1;
+const BODY: u8 = 8;
+const PACKED_STATE: u8 = 9;
+const PACKED_OVER: u8 = 10;
 
 /// The key of the record about the process itself, if its node [checks for lost
 /// state](crate::Node::check_amnesia) or is [guarded](crate::Node::guard).
@@ -107,13 +119,28 @@ impl Log {
     /// # Panics
     /// If the bytes are 4 GiB or more.
     pub fn put_parts(&mut self, instance: u64, round: Option<u64>, parts: &[&[u8]]) {
+        self.put_kind(if round.is_some() { STATE } else { OVER }, instance, round, parts);
+    }
+
+    pub(crate) fn put_body(&mut self, digest: &Digest, body: &[u8]) {
+        self.put_kind(BODY, 0, None, &[digest, body]);
+    }
+
+    /// Like [`put_parts`](Log::put_parts), for bytes whose bodies were put before.
+    pub(crate) fn put_packed(&mut self, instance: u64, round: Option<u64>, packed: &[u8]) {
+        let kind = if round.is_some() { PACKED_STATE } else { PACKED_OVER };
+        self.put_kind(kind, instance, round, &[packed]);
+    }
+
+    #[inline(always)]
+    fn put_kind(&mut self, kind: u8, instance: u64, round: Option<u64>, parts: &[&[u8]]) {
         if self.batch.is_empty() {
             self.batch.extend(BATCH);
             self.batch.extend([0; 4]);
             self.batch.extend(self.next.to_le_bytes());
         }
         let length: usize = parts.iter().map(|part| part.len()).sum();
-        self.batch.push(u8::from(round.is_none()));
+        self.batch.push(kind);
         self.batch.extend(instance.to_le_bytes());
         self.batch.extend(round.unwrap_or(0).to_le_bytes());
         self.batch
@@ -198,13 +225,14 @@ pub fn recover(owner: &Owner, bytes: &[u8]) -> Result<Recovered, Refusal> {
     }
     owned(owner, bytes)?;
     let mut found = Recovered { log, entries: BTreeMap::new(), whole: HEADER };
+    let mut bodies = BTreeMap::new();
     while found.whole < bytes.len() {
         let rest = &bytes[found.whole..];
         match batch(rest) {
             Some((number, entries)) if number == found.log.next => {
                 let length = AROUND + entries.len();
                 let unread = injected(Bug::LastBatchUnread) && length == rest.len();
-                apply(if unread { &[] } else { entries }, &mut found.entries)
+                apply(if unread { &[] } else { entries }, &mut bodies, &mut found.entries)
                     .ok_or(Refusal::Damaged { at: found.whole, why: "an entry is malformed" })?;
                 found.whole += length;
                 found.log.next += 1;
@@ -269,32 +297,41 @@ fn batch(bytes: &[u8]) -> Option<(u64, &[u8])> {
     })
 }
 
-fn apply(mut entries: &[u8], found: &mut BTreeMap<u64, Entry>) -> Option<()> {
+fn apply<'a>(
+    mut entries: &'a [u8],
+    bodies: &mut BTreeMap<Digest, &'a [u8]>,
+    found: &mut BTreeMap<u64, Entry>,
+) -> Option<()> {
     while !entries.is_empty() {
-        let (instance, round, bytes) = entry(&mut entries)?;
-        let bytes = bytes.to_vec();
-        let entry = match round {
-            Some(round) => Entry::State { round, bytes },
-            None => Entry::Over { bytes },
+        let (kind, instance, round, bytes) = entry(&mut entries)?;
+        let bytes = match kind {
+            STATE | OVER => bytes.to_vec(),
+            PACKED_STATE | PACKED_OVER => {
+                Packed::read(bytes)?.expand(usize::MAX, |digest| bodies.get(digest).copied())?
+            }
+            BODY => {
+                let (digest, body) = bytes.split_first_chunk()?;
+                bodies.insert(*digest, body);
+                continue;
+            }
+            _ => return None,
         };
+
+        let is_state = matches!(kind, STATE | PACKED_STATE);
+        let entry = if is_state { Entry::State { round, bytes } } else { Entry::Over { bytes } };
         found.insert(instance, entry);
     }
     Some(())
 }
 
-/// Takes the first entry: its instance, the round of a state, and its bytes.
-fn entry<'a>(entries: &mut &'a [u8]) -> Option<(u64, Option<u64>, &'a [u8])> {
+/// Takes the first entry: its kind, instance, round and bytes.
+fn entry<'a>(entries: &mut &'a [u8]) -> Option<(u8, u64, u64, &'a [u8])> {
     let head = take(entries, ENTRY).ok()?;
     let number =
         |part: std::ops::Range<usize>| Some(u64::from_le_bytes(head[part].try_into().ok()?));
     let (instance, round) = (number(1..9)?, number(9..17)?);
     let length = u32::from_le_bytes(head[17..21].try_into().ok()?) as usize;
-    let round = match head[0] {
-        0 => Some(round),
-        1 => None,
-        _ => return None,
-    };
-    Some((instance, round, take(entries, length).ok()?))
+    Some((head[0], instance, round, take(entries, length).ok()?))
 }
 
 /// The length of the batch that begins with `head`, or `None` if `head` begins no batch. For
@@ -317,8 +354,10 @@ pub fn visit_batch(bytes: &[u8], number: u64, visit: &mut VisitEntry<'_>) -> boo
         return false;
     };
     while !entries.is_empty() {
-        let Some((instance, round, bytes)) = entry(&mut entries) else { return false };
-        visit(instance, round, bytes);
+        let Some((kind @ (STATE | OVER), instance, round, bytes)) = entry(&mut entries) else {
+            return false;
+        };
+        visit(instance, (kind == STATE).then_some(round), bytes);
     }
     true
 }

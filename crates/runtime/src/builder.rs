@@ -5,7 +5,9 @@ use crate::commands::Feed;
 use crate::event::Event;
 use crate::handle::{self, Instances, Mode, Runtime};
 use crate::inbox::Inbox;
+use crate::payload::Payload;
 use crate::service::{Work, Worker};
+use crate::validator::{self, Validator};
 use crate::{instances, long_lived};
 use heardof_core::assumptions::{self, Assumption, Guarantee, Kind};
 use heardof_core::describe::{Described, describe};
@@ -17,7 +19,9 @@ use heardof_core::{Pid, Process, Value};
 use heardof_log::shared::{PROOFS, channel, known, panic_message, random_number, thread};
 use heardof_log::{Error, MAX_QUEUED, Pending};
 use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, behaviour, serve};
-use heardof_node::{LongLived, Node, Unproved, proof};
+use heardof_node::{Judge, LongLived, Node, Unproved, Validity, proof};
+use serde::{Serialize, de::DeserializeOwned};
+use std::any::Any;
 use std::fmt::Display;
 use std::marker::PhantomData;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -40,6 +44,8 @@ pub struct Builder<P> {
     proof: Option<Vec<u8>>,
     allows_unproved: bool,
     on_event: Box<dyn FnMut(&Event) + Send>,
+    /// A `Judge<P::Input>`. The type of a builder has no bound that could name it.
+    judge: Option<Box<dyn Any + Send>>,
     algorithm: PhantomData<fn() -> P>,
 }
 
@@ -64,6 +70,7 @@ impl<P: Described> Runtime<P> {
             proof: None,
             allows_unproved: false,
             on_event,
+            judge: None,
             algorithm: PhantomData,
         }
     }
@@ -133,6 +140,31 @@ impl<P: Described> Builder<P> {
         Builder { on_event: Box::new(on_event), ..self }
     }
 
+    /// Lets the application reject proposals for [instances](Builder::start_instances). `validate`
+    /// gets the instance and the content of a payload, and returns a [`Validity`] or a `bool`.
+    ///
+    /// The process does not hear a message that contains an invalid payload, and
+    /// [`propose`](Runtime::propose) refuses one. A payload is also invalid if it cannot be decoded,
+    /// or if `validate` panics. While the verdict is [unknown](Validity::Unknown), both wait.
+    ///
+    /// `validate` runs on the thread of the process, possibly several times for one payload, and
+    /// must not block. All correct members must reach the same verdict.
+    pub fn validate<T, V>(self, mut validate: impl FnMut(u64, &T) -> V + Send + 'static) -> Self
+    where
+        P: Process<Input = Payload<T>>,
+        T: Serialize + DeserializeOwned + 'static,
+        V: Into<Validity>,
+    {
+        let judge = validator::judge(move |instance, block: &T| validate(instance, block).into());
+        Builder { judge: Some(Box::new(judge)), ..self }
+    }
+
+    fn validator(&self) -> Validator<P::Input> {
+        let typed = |judge: &(dyn Any + Send)| judge.downcast_ref::<Judge<P::Input>>().cloned();
+        let judge = self.judge.as_deref().map(|judge| typed(judge).expect("it judges the inputs"));
+        Validator::new(judge)
+    }
+
     /// Starts an algorithm that runs for ever. `input` is that of `init`, and is ignored after a
     /// restart.
     ///
@@ -168,6 +200,10 @@ impl<P: Described> Builder<P> {
     }
 
     pub(crate) fn check_long_lived(&self) -> Result<Checked, Error> {
+        if self.judge.is_some() {
+            return Err(failed("`validate` needs instances: call `start_instances`"));
+        }
+
         let mut checked = self.check("long-lived")?;
         checked.extensions.long_lived =
             Some(LongLived::of_typed(&checked.typed).with_deferred_syncs());
@@ -219,7 +255,7 @@ impl<P: Described> Builder<P> {
         let me = self.cluster.process(self.id).map_err(failed)?;
         let parameters = self.cluster.parameters().map_err(failed)?;
         let rotates = self.rotates && checked.allows_rotation;
-        let driver = instances::Driver::new(parameters, join, rotates);
+        let driver = instances::Driver::new(parameters, join, rotates, self.validator());
         Ok(self.assemble(me, checked, seed, driver, Arc::default()))
     }
 
@@ -257,6 +293,7 @@ impl<P: Described> Builder<P> {
         let mut extensions = Extensions::default();
         extensions.checks_amnesia = true;
         extensions.is_guarded = true;
+        extensions.packs_bodies = true;
         extensions.behaviour = self.storage.is_some().then(|| in_mode(behaviour(&typed)));
 
         let mut unchecked = assumptions::marked(&typed);

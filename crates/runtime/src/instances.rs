@@ -3,6 +3,7 @@
 
 use crate::inbox::Ticket;
 use crate::service::Work;
+use crate::validator::Validator;
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
 use heardof_node::{Alarm, App, InstanceId, Join, Node, ProposeError};
@@ -21,6 +22,7 @@ pub(crate) struct Driver<P: Process> {
     parameters: P::Parameters,
     join_with: JoinWith<P>,
     rotates: bool,
+    validator: Validator<P::Input>,
     waiting: BTreeMap<InstanceId, Vec<Ticket<P>>>,
     /// The instances that must never start again, as inclusive ranges.
     finished: BTreeMap<InstanceId, InstanceId>,
@@ -33,11 +35,13 @@ impl<P: Process> Driver<P> {
         parameters: P::Parameters,
         join_with: JoinWith<P>,
         rotates: bool,
+        validator: Validator<P::Input>,
     ) -> Driver<P> {
         Driver {
             parameters,
             join_with,
             rotates,
+            validator,
             waiting: BTreeMap::new(),
             finished: BTreeMap::new(),
             halted: vec![],
@@ -59,6 +63,24 @@ impl<P: Process> Driver<P> {
         match self.finished.range_mut(..instance).next_back() {
             Some((_, before)) if *before + 1 == instance => *before = last,
             _ => _ = self.finished.insert(instance, last),
+        }
+    }
+
+    /// Starts an instance for which callers wait, once its input is valid.
+    fn enter(&mut self, instance: InstanceId, input: P::Input, node: &mut Node<P>, now: u64) {
+        if node.status(instance).is_some() {
+            return node.judge_again(instance);
+        }
+
+        let input = match self.validator.admit(instance, input) {
+            Ok(Some(input)) => input,
+            Ok(None) => return,
+            Err(error) => return self.answer(instance, || Err(error.clone())),
+        };
+        match node.handle_propose(now, instance, self.parameters.clone(), input, self) {
+            Ok(()) => node.invite(instance),
+            Err(ProposeError::Known { .. }) => {}
+            Err(error) => self.answer(instance, || Err(Error::Refused(error.to_string()))),
         }
     }
 
@@ -87,6 +109,7 @@ impl<P: Process> App<P> for Driver<P> {
             return Join::Finished;
         }
         (self.join_with)(instance)
+            .filter(|input| self.validator.is_valid(instance, input))
             .map_or(Join::No, |input| Join::Yes { parameters: self.parameters.clone(), input })
     }
     fn decided(&mut self, instance: InstanceId, outputs: &P, _: Option<Pid>) {
@@ -105,6 +128,7 @@ impl<P: Process> Work<P> for Driver<P> {
     fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error> {
         node.rotate_first_coordinator(self.rotates);
         node.keep_unjoined_messages();
+        self.validator.equip(node);
         Ok(())
     }
 
@@ -122,18 +146,19 @@ impl<P: Process> Work<P> for Driver<P> {
         }
         ticket.is_overdue(now);
         self.waiting.entry(instance).or_default().push(ticket);
-        match node.handle_propose(now, instance, self.parameters.clone(), input, self) {
-            Ok(()) => node.invite(instance),
-            Err(ProposeError::Known { .. }) => {}
-            Err(error) => self.answer(instance, || Err(Error::Refused(error.to_string()))),
-        }
+        self.enter(instance, input, node, now);
     }
 
-    fn advance(&mut self, node: &mut Node<P>, _: u64) -> Result<bool, Error> {
+    fn advance(&mut self, node: &mut Node<P>, now: u64) -> Result<bool, Error> {
+        let mut unjudged = self.validator.take_due(now);
+        unjudged.retain(|(instance, _)| self.waiting.contains_key(instance));
+        let has_retried = !unjudged.is_empty();
+        unjudged.into_iter().for_each(|(instance, input)| self.enter(instance, input, node, now));
+
         while let Some(instance) = self.halted.pop() {
             self.answer(instance, || outcome(node, instance));
         }
-        Ok(false)
+        Ok(has_retried)
     }
 
     fn expire(&mut self, now: u64) {

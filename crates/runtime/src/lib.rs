@@ -41,6 +41,7 @@ mod service;
 #[cfg(any(test, feature = "canaries"))]
 #[doc(hidden)]
 pub mod simulation;
+mod validator;
 
 pub use batch::Batch;
 pub use batcher::MAX_BATCH;
@@ -51,6 +52,6 @@ pub use handle::{Instances, LongLived, Mode, Runtime};
 pub use heardof_core::describe::Described;
 pub use heardof_log::{Error, MAX_PROPOSAL, MAX_QUEUED, Pending};
 pub use heardof_net::{Cluster, TransportKind};
-pub use heardof_node::{Health, Notice, Unproved, UnprovedCause};
+pub use heardof_node::{Health, Notice, Unproved, UnprovedCause, Validity};
 pub use outputs::Outputs;
 pub use payload::Payload;

@@ -4,12 +4,13 @@
 use heardof_core::value::{DecodeError, Value, take};
 use heardof_core::{Datum, Sort};
 use heardof_log::{Error, MAX_PROPOSAL, shared};
+use heardof_node::bodies::intern;
 use serde::{Serialize, de::DeserializeOwned};
 use std::marker::PhantomData;
 use std::sync::Arc;
 
 /// A serde value in its encoded form. Payloads are equal and ordered as their bytes are, and a
-/// clone copies no bytes.
+/// clone copies no bytes. Equal payloads of a kilobyte or more share their memory.
 pub struct Payload<T>(Bytes, PhantomData<fn() -> T>);
 
 impl<T: Serialize + DeserializeOwned> Payload<T> {
@@ -19,7 +20,7 @@ impl<T: Serialize + DeserializeOwned> Payload<T> {
     /// [`Error::Refused`] if it would not be read back unchanged, or is longer than
     /// [`MAX_PROPOSAL`].
     pub fn new(value: &T) -> Result<Payload<T>, Error> {
-        Ok(Payload(Bytes(Arc::new(encode(value)?)), PhantomData))
+        Ok(Payload(Bytes(intern(encode(value)?)), PhantomData))
     }
 
     /// Decodes the value.
@@ -29,6 +30,13 @@ impl<T: Serialize + DeserializeOwned> Payload<T> {
     pub fn get(&self) -> Result<T, Error> {
         shared::decode(&self.0.0)
             .map_err(|error| Error::Failed(format!("a payload cannot be decoded: {error}")))
+    }
+}
+
+impl<T> Payload<T> {
+    /// In bytes.
+    pub(crate) fn length(&self) -> usize {
+        self.0.0.len()
     }
 }
 
@@ -80,7 +88,7 @@ pub(crate) trait Content: Sized {
 
 impl Content for Bytes {
     fn parse(bytes: Vec<u8>) -> Option<Bytes> {
-        Some(Bytes(Arc::new(bytes)))
+        Some(Bytes(intern(bytes)))
     }
     fn bytes(&self) -> &[u8] {
         &self.0

@@ -1,6 +1,7 @@
 //! Runtimes on loopback.
 
 mod assumptions;
+mod blocks;
 mod byzantine;
 mod carry_over;
 mod instances;

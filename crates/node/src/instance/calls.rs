@@ -2,11 +2,12 @@
 
 use super::Extra;
 use crate::InstanceId;
+use crate::bodies::Role;
 use crate::injected_bug::{Bug, credited, injected};
 use crate::limits::HISTORY_ROUNDS;
 use crate::send_queues::TooLarge;
 use crate::shared::{Doing, Shared};
-use crate::wire::SectionKind;
+use crate::wire::{Section, SectionKind};
 use heardof_core::process::{PooledVisitor, Process, Progress, Round, Rounds, State};
 use heardof_core::trace::Received;
 use heardof_core::value::{Value, decode_all, digest_bytes, encoded};
@@ -140,8 +141,8 @@ impl<P: Process> Enter<'_, P> {
         mailbox.deliver(self.ctx.id(), message);
     }
 
-    /// Sends the messages of an instance with signatures, each with its evidence. They are kept if
-    /// the round may block.
+    /// Sends the messages of an instance with signatures or [bodies](crate::bodies), each with its
+    /// evidence. They are kept if the round may block.
     #[cold]
     #[inline(never)]
     fn send_signed<M: Value>(
@@ -151,16 +152,14 @@ impl<P: Process> Enter<'_, P> {
         mailbox: &mut Mailbox<M>,
         pool: &mut Pool<M>,
     ) -> Result<(), TooLarge> {
-        let Extra { evidence: Some(evidence), history, .. } =
-            &mut **self.extra.get_or_insert_default()
-        else {
-            return Ok(());
-        };
+        let Extra { evidence, history, .. } = &mut **self.extra.get_or_insert_default();
         let (evidence, round) = (RefCell::new(evidence), self.round);
         let sealed: Encoded = self.shared.run(Doing::Send, || {
             outbox.map(|message| {
                 let mut bytes = encoded(message);
-                evidence.borrow_mut().attach(round, &message.to_datum(), &mut bytes);
+                if let Some(evidence) = evidence.borrow_mut().as_mut() {
+                    evidence.attach(round, &message.to_datum(), &mut bytes);
+                }
                 bytes.into()
             })
         });
@@ -177,13 +176,13 @@ impl<P: Process> Enter<'_, P> {
             Asks::Nobody => {}
             _ => self.ask(outbox),
         }
+        let role = if self.ctx.is_coordinator() { Role::Leads } else { Role::Follows };
         for (to, payload) in
             self.shared.others().filter_map(|to| Some((to, sealed.message_to(to)?)))
         {
-            let sent =
-                self.shared.send_queues.send(to, SectionKind::Message, self.id, round, |out| {
-                    out.extend_from_slice(payload)
-                })?;
+            let kind = SectionKind::Message;
+            let section = Section { kind, instance: self.id, count: 1, round, payload };
+            let sent = self.shared.send_packed(to, &section, role)?;
             self.shared.counters.lane_full += u64::from(!sent);
         }
         Ok(())
@@ -221,7 +220,10 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
         pool: &mut Pool<R::Message>,
     ) -> Self::Output {
         let outbox = self.shared.run(Doing::Send, || R::send(self.state, self.ctx));
-        if self.has_liars && self.extra.as_ref().is_some_and(|extra| extra.evidence.is_some()) {
+        if self.has_liars
+            && (self.shared.values.bodies.is_some()
+                || self.extra.as_ref().is_some_and(|extra| extra.evidence.is_some()))
+        {
             self.send_signed(&outbox, R::may_block(), mailbox, pool)?;
             return Ok(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.shared));
         }

@@ -11,10 +11,10 @@ use crate::limits::MAX_BACK_OFF;
 use crate::output::Output;
 use crate::shared::Shared;
 use crate::wire::Section;
-use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_core::trace::{End, Record};
 use heardof_core::value::Value;
+use heardof_core::{Datum, Pid};
 
 impl<P: Process> Instance<P> {
     /// Retires the instance. It answers stragglers with the state that it adopted, or else with its
@@ -71,6 +71,7 @@ impl<P: Process> Instance<P> {
         if let Life::Decided(event) = self.life {
             self.life = Life::Helping(event);
             self.collect_all_signatures();
+            self.shorten_statements(turn.shared);
             if turn.shared.config.farewell {
                 self.says_farewell(turn);
             }
@@ -193,20 +194,17 @@ impl<P: Process> Instance<P> {
         *claims = vec![];
         if let Life::Running(event) = self.life {
             // Nobody vouches for the other fields of the sender's state.
-            let own =
-                claimed.into_iter().try_fold(self.state.to_datum(), |state, (field, value)| {
-                    state.with_field(field, value)
-                });
-            self.adopt(
-                turn,
-                from,
-                own.as_ref()
-                    .and_then(P::from_datum)
-                    .expect("the outputs of one state fit into another"),
-            );
+            self.adopt(turn, from, self.with_outputs(claimed));
             self.life = Life::Decided(event);
         }
         self.stay_to_help(turn);
+    }
+
+    /// Its state with the outputs of another one.
+    pub(super) fn with_outputs(&self, outputs: Vec<(&'static str, Datum)>) -> P {
+        let replace = |state: Datum, (field, value)| state.with_field(field, value);
+        let state = outputs.into_iter().try_fold(self.state.to_datum(), replace);
+        state.as_ref().and_then(P::from_datum).expect("the outputs of one state fit into another")
     }
 
     /// Reports the outputs of `theirs` as those of this instance.

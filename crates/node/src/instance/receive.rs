@@ -22,6 +22,9 @@ impl<P: Process> Instance<P> {
         from: Pid,
         section: &Section<'_>,
     ) -> bool {
+        if turn.shared.values.screen.is_some() && !self.passes_screen(turn, from, section) {
+            return true;
+        }
         if self.life.is_in_round()
             && section.kind == SectionKind::Message
             && section.round == self.round

@@ -105,6 +105,14 @@ impl<P: Process> Instance<P> {
         }
     }
 
+    /// Frees the copies of bodies in the evidence, for an instance that may never run again.
+    pub(super) fn shorten_statements(&mut self, shared: &Shared) {
+        let evidence = self.extra.as_mut().and_then(|extra| extra.evidence.as_mut());
+        if let Some((evidence, bodies)) = evidence.zip(shared.values.bodies.as_ref()) {
+            evidence.shorten_with(bodies.hash);
+        }
+    }
+
     fn evidence(&self) -> Option<&Evidence> {
         self.extra.as_ref()?.evidence.as_deref()
     }

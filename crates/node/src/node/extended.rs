@@ -356,7 +356,8 @@ impl<P: Process> Node<P> {
             None if section.kind == SectionKind::Here => {
                 self.shared.counters.messages_malformed += u64::from(!section.payload.is_empty())
             }
-            None => self.round_section(now, from, section, app),
+            None => self.whole_section(now, from, section, app),
+            Some(Signal::Body(signal)) => self.body_signal(now, from, section, signal, app),
             Some(Signal::Fragment(fragment)) => self.fragment(now, from, section, fragment, app),
             Some(Signal::More { offset }) => {
                 self.shared.links().into_iter().for_each(|links| links.note_transfer(from));
@@ -478,7 +479,7 @@ impl<P: Process> Node<P> {
         let Some(incoming) = &mut self.shared.incoming else { return };
         match incoming.receive(now, from, section.instance, section.round, fragment) {
             Received::Complete(payload) => {
-                self.round_section(
+                self.whole_section(
                     now,
                     from,
                     &Section { kind: fragment.kind, payload: &payload, ..*section },

@@ -101,7 +101,9 @@ impl Machine {
             path: "data".into(),
             size_divisor: self.size_divisor,
         };
-        let Opened { disk, entries } = Disk::open(&directory, &setup.owner(), setup.truncation())?;
+        let Opened { mut disk, entries } =
+            Disk::open(&directory, &setup.owner(), setup.truncation())?;
+        disk.set_packer(setup.packer::<P>());
         let incarnation = || self.network.borrow_mut().random.number();
         let node = setup.node::<P>(Some(entries), false, incarnation, worker)?;
 

@@ -1,0 +1,9 @@
+//! The cryptographic digest. For example, `sha256(b"abc")` begins with `ba 78`.
+
+use ring::digest::{SHA256, digest};
+
+/// The SHA-256 of these bytes. **No stable API.**
+#[doc(hidden)]
+pub fn sha256(bytes: &[u8]) -> [u8; 32] {
+    digest(&SHA256, bytes).as_ref().try_into().expect("SHA-256 has 32 bytes")
+}
