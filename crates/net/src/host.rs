@@ -165,6 +165,16 @@ impl Identity {
         me: Pid,
         fingerprint: u64,
     ) -> Result<Identity, NetError> {
+        Identity::with_signers::<P>(cluster, me, fingerprint, crate::keys::digest::<P>)
+    }
+
+    /// The same, where `signers` gives the digest of the public keys.
+    pub(crate) fn with_signers<P: Process>(
+        cluster: &Cluster,
+        me: Pid,
+        fingerprint: u64,
+        signers: fn(&Cluster) -> Result<Option<u64>, NetError>,
+    ) -> Result<Identity, NetError> {
         let parameters: P::Parameters = cluster.parameters()?;
         let liars =
             if let Faults::Byzantine { at_most } = P::faults(&parameters) { at_most } else { 0 };
@@ -180,8 +190,7 @@ impl Identity {
         }
         // Processes with different public keys would lose each other's messages, so they refuse
         // each other as for different parameters.
-        let keys = crate::keys::digest::<P>(cluster)?
-            .map(|digest| format!(" and signers.pem {digest:016x}"));
+        let keys = signers(cluster)?.map(|digest| format!(" and signers.pem {digest:016x}"));
         let parameters = format!("{}{}", parameters.to_datum(), keys.unwrap_or_default());
         let greeting = Greeting::of::<P>(&cluster.name, fingerprint, cluster.n(), &parameters);
         Ok(Identity {

@@ -70,7 +70,7 @@ fn read(path: &Path) -> Result<Vec<u8>, NetError> {
                       cluster, or run that command if there are none";
         return Err(fail(
             path,
-            format!("the algorithm has signatures, but this file is missing; {remedy}"),
+            format!("this process needs signing keys, but this file is missing; {remedy}"),
         ));
     }
     read_pem(path)
@@ -131,9 +131,16 @@ fn needs_keys<P: Process>(cluster: &Cluster) -> bool {
 
 /// A digest of the public keys, if they are needed.
 pub(crate) fn digest<P: Process>(cluster: &Cluster) -> Result<Option<u64>, NetError> {
-    needs_keys::<P>(cluster)
-        .then(|| Ok(digest_bytes(public_keys(cluster)?.as_flattened())))
-        .transpose()
+    needs_keys::<P>(cluster).then(|| signers_digest(cluster)).transpose()
+}
+
+/// A digest of the public keys. **No stable API.**
+///
+/// # Errors
+/// If their file is missing or has no such keys.
+#[doc(hidden)]
+pub fn signers_digest(cluster: &Cluster) -> Result<u64, NetError> {
+    Ok(digest_bytes(public_keys(cluster)?.as_flattened()))
 }
 
 /// Gives the node its keys, if they are needed.

@@ -61,7 +61,7 @@ pub use driver::{
 pub use driver::{FaultyOptions, run_faulty};
 pub use error::NetError;
 pub use host::frame_header;
-pub use keys::{SigningCost, signing_keys};
+pub use keys::{SigningCost, signers_digest, signing_keys};
 pub use load::{Load, Measured, Workload, load};
 #[allow(deprecated)]
 pub use local::free_addresses;

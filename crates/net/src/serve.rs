@@ -21,11 +21,12 @@ use heardof_node::disk::Packer;
 use heardof_node::storage::{Entry, Owner};
 use heardof_node::turn::{self, Durable, Io, LONGEST_SLEEP, Platform, TurnTimes};
 use heardof_node::{
-    Alarm, App, Config, Counters, Engine, InstanceId, LongLived, Node, Output, Timing,
+    Alarm, App, Config, Counters, Engine, InstanceId, Keys, LongLived, Node, Output, Timing,
 };
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The minimum sleep of a node, unless the network wakes it: one tick of the scheduler.
@@ -246,6 +247,9 @@ pub struct Extensions {
     /// If processes may lie, a guarded node sends and stores each long value once, and its digest
     /// after that.
     pub packs_bodies: bool,
+    /// The signing keys of a simulated process, in place of the files. **No stable API.**
+    #[doc(hidden)]
+    pub keys: Option<Arc<dyn Keys>>,
 }
 
 /// How a node is set up, besides what the cluster file says.
@@ -462,8 +466,11 @@ impl<'a> Setup<'a> {
         options: &'a ServeOptions,
         service: &mut impl Service<P>,
     ) -> Result<Setup<'a>, NetError> {
-        let mut identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
         let extensions = service.extensions();
+        let mut identity = match extensions.keys {
+            Some(_) => Identity::with_signers::<P>(cluster, me, options.fingerprint, |_| Ok(None))?,
+            None => Identity::of::<P>(cluster, me, options.fingerprint)?,
+        };
         identity.certificates = extensions.certificates.clone();
         identity.behaviour = extensions.behaviour;
         Ok(Setup { cluster, options, identity, extensions })
@@ -531,7 +538,10 @@ impl<'a> Setup<'a> {
             None => Node::new(config),
         };
         let mut node = node.map_err(NetError::Start)?;
-        crate::keys::equip(&mut node, cluster, me)?;
+        match &extensions.keys {
+            Some(keys) => node.set_keys(keys.clone()),
+            None => crate::keys::equip(&mut node, cluster, me)?,
+        }
         node.expect_liars(identity.liars);
         node.adapt_to_resources();
         if extensions.checks_amnesia {

@@ -15,9 +15,12 @@ mod history;
 mod peer;
 mod report;
 mod roster;
+mod signers;
+mod sponsors;
 
 pub use history::{agreed_stream, claims_append_only};
 pub use report::{Exclusion, Health, Notice};
+pub use signers::{KeySupport, Provenance};
 
 use crate::limits::{HEARTBEAT_INTERVAL, MISSED_HEARTBEATS};
 use crate::lineage::is_majority;
@@ -28,7 +31,12 @@ use heartbeat::Heartbeat;
 use history::History;
 use peer::{Incarnation, Peer, Verdict};
 use roster::{Life, Mismatch, Roster};
+use signers::{Signers, Stance};
+use sponsors::Sponsors;
 use std::collections::{BTreeSet, VecDeque};
+
+/// A peer that may lie is reported as refused at most once in so many heartbeat intervals.
+const REFUSAL_INTERVALS: u32 = 240;
 
 /// Whether the life of this process would survive a crash.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -71,6 +79,8 @@ pub(crate) struct Guard {
     is_disk_full: bool,
     is_reported_without_majority: bool,
     pub(crate) notices: VecDeque<Notice>,
+    pub(crate) signers: Signers,
+    pub(crate) sponsors: Sponsors,
 }
 
 impl Guard {
@@ -93,6 +103,8 @@ impl Guard {
             is_disk_full: false,
             is_reported_without_majority: false,
             notices: VecDeque::new(),
+            signers: Signers::new(n),
+            sponsors: Sponsors::new(n),
         }
     }
 
@@ -110,7 +122,9 @@ impl Guard {
     }
 
     pub(crate) fn recover_roster(&mut self, record: &[u8]) -> Result<(), DecodeError> {
-        self.roster = Roster::from_record(self.me, self.peers.len(), record)?;
+        let (roster, rest) = Roster::from_record(self.me, self.peers.len(), record)?;
+        self.signers.recover(rest)?;
+        self.roster = roster;
         self.is_changed = false;
         self.enrolment = Enrolment::Stored;
         Ok(())
@@ -119,6 +133,7 @@ impl Guard {
     /// Notes any other record. Without a roster it is that of an earlier release, which may have
     /// heard every peer.
     pub(crate) fn recover_other(&mut self) {
+        self.signers.note_data();
         if self.enrolment == Enrolment::Provisional {
             self.others().for_each(|q| _ = self.roster.learn(q, Life::Unnumbered));
         }
@@ -130,7 +145,11 @@ impl Guard {
             // The peers count this process for their majority from now on.
             self.due.extend(self.others());
         }
-        std::mem::take(&mut self.is_changed).then(|| self.roster.to_record())
+        std::mem::take(&mut self.is_changed).then(|| {
+            let mut record = self.roster.to_record();
+            self.signers.append_to_record(&mut record);
+            record
+        })
     }
 
     /// Notes that an accepted frame of `q` takes part in a round.
@@ -193,7 +212,17 @@ impl Guard {
         peer.unresponsive = 0;
 
         self.judge(from, if is_admitted { Verdict::Accepted } else { Verdict::EarlierRelease });
+        if is_admitted {
+            self.hear_stance(from, None);
+        }
         is_admitted
+    }
+
+    fn hear_stance(&mut self, from: Pid, stance: Option<Stance>) {
+        self.is_changed |= self.signers.hear(from, stance, self.faulty);
+        if self.signers.take_lack(from) {
+            self.notify(Notice::CannotVerify(from));
+        }
     }
 
     fn handle_heartbeat(&mut self, from: Pid, incarnation: u64, beat: &Heartbeat) {
@@ -228,6 +257,7 @@ impl Guard {
                     peer.note_responsive();
                 }
                 self.adopt_lives(from, &beat.roster);
+                self.hear_stance(from, beat.stance);
             }
             self.judge(from, verdict);
         }
@@ -253,7 +283,7 @@ impl Guard {
         if verdict != Verdict::Accepted {
             self.due.insert(q);
         }
-        self.notify(match verdict {
+        let notice = match verdict {
             Verdict::Mismatch(Mismatch::LostState(who)) if who == q => Notice::LostState(q),
             Verdict::Mismatch(Mismatch::OtherCluster) => Notice::OtherCluster(q),
             Verdict::EarlierRelease => Notice::EarlierRelease(q),
@@ -265,7 +295,14 @@ impl Guard {
             | Verdict::Mismatch(_) => {
                 return;
             }
-        });
+        };
+
+        // A liar could claim a restart in each heartbeat, and fill the operator's log.
+        let reports_from = &mut self.peers[q.index()].reports_refusal_from;
+        if self.faulty == 0 || self.ticks >= *reports_from {
+            *reports_from = self.ticks.saturating_add(REFUSAL_INTERVALS);
+            self.notify(notice);
+        }
     }
 
     fn update_standing(&mut self) {
@@ -416,6 +453,7 @@ impl Guard {
             whole: self.history.prefix(u64::MAX),
             common: self.history.prefix(peer.incarnation.length),
             roster: self.roster.clone(),
+            stance: self.signers.stance(),
         };
 
         frame.clear();

@@ -110,7 +110,7 @@ pub use counters::Counters;
 pub use evidence::{Evidence, EvidenceError, Keys, Signature, statement_sort};
 pub use guard::{Exclusion, Health, Notice};
 #[doc(hidden)]
-pub use guard::{agreed_stream, claims_append_only};
+pub use guard::{KeySupport, Provenance, agreed_stream, claims_append_only};
 pub use hosted::{Engine, Hosted};
 pub use instance::Status;
 pub use long_lived::{Attempt, LongLived, Offer};

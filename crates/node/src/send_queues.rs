@@ -305,6 +305,11 @@ impl SendQueues {
         self.outgoing.as_ref().is_some_and(|outgoing| outgoing.is_congested(to))
     }
 
+    /// Whether the lane of `to` may lack the room for a window of a large message.
+    pub(crate) fn is_saturated(&self, to: Pid) -> bool {
+        self.filling.own[to.index()].end > MAX_LANE_BYTES - WINDOW
+    }
+
     /// The length of the longest message.
     pub(crate) fn limit(&self) -> usize {
         self.outgoing.as_ref().map_or(MAX_MESSAGE, |outgoing| {

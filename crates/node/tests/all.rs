@@ -16,6 +16,7 @@ mod monitor;
 mod mutate;
 mod pace;
 mod proof;
+mod rations;
 #[path = "../examples/hostile/record.rs"]
 mod record;
 mod recovery;

@@ -1,8 +1,10 @@
 //! Commands that an algorithm orders as one request. For example, `Raft<Batch<Command>>` appends a
-//! batch in each term. This is `batch 1`:
+//! batch in each term. These are `batch 1`, and `batch 2` with the signature of a
+//! [notary](crate::notary):
 //!
 //! ```text
 //! batch    1 | origin u64 | first u64 | command ..
+//!          2 | origin u64 | first u64 | signer u16 | signature of 64 bytes | command ..
 //! command  length u32 | the command, encoded as for a log
 //! ```
 //!
@@ -17,12 +19,15 @@
 use crate::payload::{Content, opaque};
 use heardof_core::value::{DecodeError, Value, take};
 use heardof_core::{Datum, Pid, Sort};
+use heardof_node::Signature;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-const FORMAT: u8 = 1;
-/// The position of the first command.
-pub(crate) const HEADER: usize = 1 + 8 + 8;
+const UNSIGNED: u8 = 1;
+const SIGNED: u8 = 2;
+/// The position of the first command in each format.
+const HEADER: usize = 1 + 8 + 8;
+const SIGNED_HEADER: usize = HEADER + 2 + size_of::<Signature>();
 
 /// Commands of type `T`, as the request of a replicated log: see
 /// [`Runtime::submit`](crate::Runtime::submit). A clone copies no commands.
@@ -50,6 +55,8 @@ pub(crate) struct RawBatch {
     /// The numbers of its first command and of the one after its last.
     pub(crate) first: u64,
     pub(crate) end: u64,
+    /// The member that it names as its signer.
+    pub(crate) signer: Option<Pid>,
     bytes: Arc<Vec<u8>>,
 }
 
@@ -63,7 +70,7 @@ impl RawBatch {
             HEADER
                 + commands.clone().map(|command| size_of::<u32>() + command.len()).sum::<usize>(),
         );
-        (FORMAT, origin, first).encode(&mut bytes);
+        (UNSIGNED, origin, first).encode(&mut bytes);
         let mut end = first;
         for command in commands {
             u32::try_from(command.len())
@@ -72,7 +79,30 @@ impl RawBatch {
             bytes.extend_from_slice(command);
             end += 1;
         }
-        RawBatch { origin, first, end, bytes: Arc::new(bytes) }
+        RawBatch { origin, first, end, signer: None, bytes: Arc::new(bytes) }
+    }
+
+    /// The same commands with this signature.
+    pub(crate) fn signed(&self, signer: Pid, signature: &Signature) -> RawBatch {
+        let mut bytes = Vec::with_capacity(SIGNED_HEADER + self.body().len());
+        (SIGNED, self.origin, self.first, signer).encode(&mut bytes);
+        bytes.extend_from_slice(signature);
+        bytes.extend_from_slice(self.body());
+        RawBatch { signer: Some(signer), bytes: Arc::new(bytes), ..*self }
+    }
+
+    pub(crate) fn signature(&self) -> Option<&Signature> {
+        self.signer.and(self.bytes[..self.start()].last_chunk())
+    }
+
+    /// The position of the first command.
+    pub(crate) fn start(&self) -> usize {
+        if self.signer.is_some() { SIGNED_HEADER } else { HEADER }
+    }
+
+    /// The commands with their lengths.
+    pub(crate) fn body(&self) -> &[u8] {
+        &self.bytes[self.start()..]
     }
 
     pub(crate) fn seal(by: Pid) -> RawBatch {
@@ -100,13 +130,23 @@ fn next_command<'a>(rest: &mut &'a [u8]) -> Result<&'a [u8], DecodeError> {
 impl Content for RawBatch {
     fn parse(bytes: Vec<u8>) -> Option<RawBatch> {
         let rest = &mut &bytes[..];
-        let (FORMAT, origin, first) = <(u8, u64, u64)>::decode(rest).ok()? else { return None };
+        let (format, origin, first) = <(u8, u64, u64)>::decode(rest).ok()?;
+        let signer = match format {
+            UNSIGNED => None,
+            SIGNED => {
+                let signer = Pid::decode(rest).ok()?;
+                take(rest, size_of::<Signature>()).ok()?;
+                Some(signer)
+            }
+            _ => return None,
+        };
+
         let mut end = first;
         while !rest.is_empty() {
             next_command(rest).ok()?;
             end = end.checked_add(1)?;
         }
-        Some(RawBatch { origin, first, end, bytes: Arc::new(bytes) })
+        Some(RawBatch { origin, first, end, signer, bytes: Arc::new(bytes) })
     }
     fn bytes(&self) -> &[u8] {
         &self.bytes

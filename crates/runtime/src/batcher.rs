@@ -5,8 +5,10 @@ use crate::applier::Applier;
 use crate::batch::RawBatch;
 use crate::commands::{Feed, Run};
 use crate::inbox::{Ticket, timed_out};
+use crate::injected_bug::{Bug, injected};
 use crate::payload::Content;
 use crate::seal::Seal;
+use heardof_core::Pid;
 use heardof_core::value::{digest_bytes, encoded};
 use heardof_log::Error;
 use heardof_node::Attempt;
@@ -23,6 +25,8 @@ const REPEATED_AT_ONCE: usize = 64 << 10;
 
 pub(crate) struct Batcher {
     origin: u64,
+    /// This process, where members may lie.
+    signer: Option<Pid>,
     /// How many further origins were derived from it.
     derived_origins: u64,
     /// The commands that are not in the durable stream yet, and the number of the first.
@@ -39,8 +43,8 @@ pub(crate) struct Batcher {
     uncommitted: usize,
     /// An empty batch that has to reach the stream, and whether the algorithm has read it.
     barrier: Option<(RawBatch, Attempt)>,
-    /// For each origin, the number of its next new command in the stream.
-    next: BTreeMap<u64, u64>,
+    /// For each signer and origin with a command in the stream, the number of its next new one.
+    next: BTreeMap<(Option<Pid>, u64), u64>,
     /// The number of commands in the stream.
     count: u64,
     pub(crate) feed: Arc<Feed>,
@@ -53,6 +57,7 @@ impl Batcher {
         let (queue, next, feed) = (VecDeque::new(), BTreeMap::new(), Arc::default());
         Batcher {
             origin,
+            signer: None,
             derived_origins: 0,
             queue,
             first: 0,
@@ -67,6 +72,12 @@ impl Batcher {
             appliers: vec![],
             seal: Seal::default(),
         }
+    }
+
+    /// Makes it skip misnumbered batches. All batches have to pass the [notary](crate::notary).
+    pub(crate) fn expect_liars(&mut self, me: Pid) {
+        self.signer = Some(me);
+        self.feed.expect_liars();
     }
 
     /// Runs `applier` now, and after each commit.
@@ -115,7 +126,50 @@ impl Batcher {
     }
 
     fn is_barrier(&self, batch: &RawBatch) -> bool {
-        self.barrier.as_ref().is_some_and(|(barrier, _)| barrier.origin == batch.origin)
+        self.barrier.as_ref().is_some_and(|(barrier, _)| self.is_own(batch, barrier.origin))
+    }
+
+    /// Whether `batch` has this origin of this process. Another signer has origins of its own.
+    fn is_own(&self, batch: &RawBatch, origin: u64) -> bool {
+        batch.origin == origin && (batch.signer.is_none() || batch.signer == self.signer)
+    }
+
+    /// Whether the next unsigned batch has the origin of this process, and commands or numbers that
+    /// it has not offered. All earlier batches must be committed.
+    pub(crate) fn is_forged(&self, batch: &RawBatch) -> bool {
+        if batch.origin != self.origin || batch.is_seal() || batch.end <= self.first {
+            return false;
+        }
+
+        let mut position = batch.start();
+        let commands = std::iter::from_fn(|| batch.command(&mut position));
+        let new = commands.skip(self.first.saturating_sub(batch.first) as usize);
+        batch.first > self.first
+            || batch.end > self.offered
+            || new.zip(&self.queue).any(|(found, (own, _))| found != &own[..])
+    }
+
+    /// Continues under a new origin, because a forgery has taken numbers of this one. Nobody can
+    /// tell what becomes of the offered commands.
+    pub(crate) fn abandon_origin(&mut self) {
+        for (_, mut ticket) in self.queue.drain(..(self.offered - self.first) as usize) {
+            ticket.answer(Err(Error::Unknown));
+        }
+
+        self.origin = self.new_origin();
+        (self.first, self.streamed, self.offered, self.read) = (0, 0, 0, 0);
+        self.uncommitted = 0;
+    }
+
+    /// Whether nothing is left to offer of a batch that this process has made.
+    pub(crate) fn is_settled(&self, batch: &RawBatch) -> bool {
+        if batch.is_seal() {
+            self.seal.batch().is_none()
+        } else if batch.origin == self.origin {
+            batch.end <= self.streamed
+        } else {
+            !self.is_barrier(batch)
+        }
     }
 
     fn is_in_doubt(&self) -> bool {
@@ -187,7 +241,7 @@ impl Batcher {
     pub(crate) fn note_streamed(&mut self, batch: &RawBatch) {
         if batch.is_seal() {
             self.seal.note_streamed();
-        } else if batch.origin == self.origin {
+        } else if self.is_own(batch, self.origin) {
             self.uncommitted = 0;
             self.streamed = self.streamed.max(batch.end);
         } else if self.is_barrier(batch) {
@@ -220,18 +274,21 @@ impl Batcher {
     fn publish(&mut self, batches: Vec<RawBatch>) -> Result<(), Error> {
         let mut runs = vec![];
         for batch in batches {
-            let next = self.next.entry(batch.origin).or_default();
-            if batch.first > *next {
+            // A process keeps its numbers when it begins to sign.
+            let source = (batch.signer, batch.origin);
+            let initial = if batch.signer.is_some() { batch.first } else { 0 };
+            let next = self.next.get(&source).copied().unwrap_or(initial);
+            if batch.first > next {
+                if self.signer.is_some() && !injected(Bug::GapStops) {
+                    continue;
+                }
                 let why = "the stream lacks commands that another process has seen in it: the \
                            algorithm is no replicated log";
                 return Err(Error::Failed(why.into()));
             }
-            if batch.end > *next {
-                let run = Run {
-                    repeated: std::mem::replace(next, batch.end) - batch.first,
-                    index: self.count,
-                    batch,
-                };
+            if batch.end > next {
+                self.next.insert(source, batch.end);
+                let run = Run { repeated: next - batch.first, index: self.count, batch };
                 self.count = run.end();
                 runs.push(run);
             }
@@ -243,7 +300,8 @@ impl Batcher {
         self.appliers.retain_mut(Applier::run);
 
         let mut answers = vec![];
-        for run in runs.iter().filter(|run| run.batch.origin == self.origin) {
+        runs.retain(|run| self.is_own(&run.batch, self.origin));
+        for run in runs {
             answers.extend(
                 (run.index..run.end()).zip(self.queue.drain(..(run.end() - run.index) as usize)),
             );
@@ -290,7 +348,6 @@ impl Batcher {
 mod tests {
     use super::*;
     use crate::inbox::Inbox;
-    use heardof_core::Pid;
 
     fn with_command(bytes: usize) -> Batcher {
         let (mut batcher, inbox, mut tickets) = (Batcher::new(7), Inbox::new(1), vec![]);

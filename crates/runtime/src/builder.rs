@@ -5,6 +5,7 @@ use crate::commands::Feed;
 use crate::event::Event;
 use crate::handle::{self, Instances, Mode, Runtime};
 use crate::inbox::Inbox;
+use crate::notary::{Notary, Pen, Urgency};
 use crate::payload::Payload;
 use crate::service::{Work, Worker};
 use crate::validator::{self, Validator};
@@ -15,10 +16,11 @@ use heardof_core::ir::transfer::passes_on;
 use heardof_core::ir::typed::Typed;
 use heardof_core::trace::Header;
 use heardof_core::value::digest_bytes;
-use heardof_core::{Pid, Process, Value};
+use heardof_core::{Faults, Pid, Process, Value};
 use heardof_log::shared::{PROOFS, channel, known, panic_message, random_number, thread};
 use heardof_log::{Error, MAX_QUEUED, Pending};
 use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, behaviour, serve};
+use heardof_net::{signers_digest, signing_keys};
 use heardof_node::{Judge, LongLived, Node, Unproved, Validity, proof};
 use serde::{Serialize, de::DeserializeOwned};
 use std::any::Any;
@@ -43,6 +45,7 @@ pub struct Builder<P> {
     rotates: bool,
     proof: Option<Vec<u8>>,
     allows_unproved: bool,
+    urgency: Urgency,
     on_event: Box<dyn FnMut(&Event) + Send>,
     /// A `Judge<P::Input>`. The type of a builder has no bound that could name it.
     judge: Option<Box<dyn Any + Send>>,
@@ -69,6 +72,7 @@ impl<P: Described> Runtime<P> {
             rotates: true,
             proof: None,
             allows_unproved: false,
+            urgency: Urgency::None,
             on_event,
             judge: None,
             algorithm: PhantomData,
@@ -82,7 +86,7 @@ impl<P: Described> Runtime<P> {
 pub(crate) struct Checked {
     typed: Arc<Typed>,
     options: ServeOptions,
-    extensions: Extensions,
+    pub(crate) extensions: Extensions,
     allows_rotation: bool,
     /// What the proof assumes of the first states, and no process can check.
     unchecked: Vec<Assumption>,
@@ -91,6 +95,17 @@ pub(crate) struct Checked {
 
 fn failed(why: impl Display) -> Error {
     Error::Failed(why.to_string())
+}
+
+/// The keys for batches, or why they cannot be read.
+fn pen(cluster: &Cluster, me: Pid, extensions: &Extensions) -> Result<Pen, String> {
+    let (keys, digest) = match extensions.keys.clone() {
+        Some(simulated) => (simulated, 0),
+        None => signing_keys(cluster, me)
+            .and_then(|keys| Ok((keys, signers_digest(cluster)?)))
+            .map_err(|error| error.to_string())?,
+    };
+    Ok(Pen { cluster: cluster.name.clone(), keys, digest })
 }
 
 impl<P: Described> Builder<P> {
@@ -132,6 +147,14 @@ impl<P: Described> Builder<P> {
     /// together, but more slowly.
     pub fn without_rotation(self) -> Self {
         Builder { rotates: false, ..self }
+    }
+
+    /// Where members may lie: offers only signed batches, and does not start without signing keys.
+    /// A cluster of a release before 0.1.4 otherwise signs once all its members are upgraded, which
+    /// a faulty one can prevent. With this setting at one member, n − f upgraded ones suffice, and
+    /// the rest fall behind until they are upgraded.
+    pub fn require_signatures(self) -> Self {
+        Builder { urgency: Urgency::Required, ..self }
     }
 
     /// Reports events to this function, on the thread of the process. The default prints them to
@@ -240,7 +263,13 @@ impl<P: Described> Builder<P> {
             )
         });
 
-        let driver = long_lived::Driver::new(me, typed, parameters, input, random());
+        let notary = match P::faults(&parameters) {
+            Faults::Byzantine { at_most: faulty @ 1.. } => {
+                Some(Notary::new(me, faulty, pen(cluster, me, &checked.extensions), self.urgency))
+            }
+            _ => None,
+        };
+        let driver = long_lived::Driver::new(me, typed, parameters, input, random(), notary);
         let feed = driver.batcher.feed.clone();
         Ok(self.assemble(me, checked, random(), driver, feed))
     }

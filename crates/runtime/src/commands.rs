@@ -1,7 +1,8 @@
 //! The commands in a stream of batches, each once. For example, the batches 0..2 and 0..3 of one
 //! origin give three commands.
 
-use crate::batch::{HEADER, RawBatch};
+use crate::batch::RawBatch;
+use crate::injected_bug::{Bug, injected};
 use heardof_log::shared::{self, Waiters, known, lock};
 use heardof_log::{Error, Pending};
 use serde::{Serialize, de::DeserializeOwned};
@@ -19,6 +20,8 @@ struct State {
     end: Option<Error>,
     /// The number of commands before the seal, if there is one.
     sealed_at: Option<u64>,
+    /// A command may be any bytes that a faulty member has chosen.
+    has_liars: bool,
 }
 
 /// The new commands of a batch.
@@ -43,6 +46,10 @@ impl Feed {
         let mut state = lock(&self.0);
         state.runs.extend_from_slice(runs);
         Wakeup(std::mem::take(&mut state.readers))
+    }
+
+    pub(crate) fn expect_liars(&self) {
+        lock(&self.0).has_liars = true;
     }
 
     pub(crate) fn seal(&self, count: u64) {
@@ -125,8 +132,19 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
     ///
     /// # Errors
     /// After the last command of a process that has ended. Also if the command cannot be decoded as
-    /// `T`: it is never skipped.
+    /// `T`. Only where members may lie is such a command skipped, together with its index.
     pub fn try_next(&mut self) -> Result<Option<(u64, T)>, Error> {
+        loop {
+            match self.step()? {
+                Some((index, Some(command))) => return Ok(Some((index, command))),
+                Some((_, None)) => {}
+                None => return Ok(None),
+            }
+        }
+    }
+
+    /// Passes the next index, if this process has it. Its command is `None` if it is skipped.
+    fn step(&mut self) -> Result<Option<(u64, Option<T>)>, Error> {
         if self.current.as_ref().is_none_or(|(run, _)| run.end() <= self.index) {
             self.current = self.find()?;
         }
@@ -134,9 +152,13 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
         let (index, mut after) = (self.index, *position);
         let bytes =
             run.batch.command(&mut after).expect("a run has a command for each of its indices");
-        let command = shared::decode(bytes).map_err(|error| {
-            Error::Failed(format!("command {index} cannot be decoded: {error}"))
-        })?;
+        let command = match shared::decode(bytes) {
+            Ok(command) => Some(command),
+            Err(_) if lock(&self.feed.0).has_liars && !injected(Bug::GarbageStops) => None,
+            Err(error) => {
+                return Err(Error::Failed(format!("command {index} cannot be decoded: {error}")));
+            }
+        };
         (*position, self.index) = (after, index + 1);
         Ok(Some((index, command)))
     }
@@ -151,9 +173,9 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
         let end = lock(&self.feed.0).sealed_at.ok_or_else(|| {
             Error::Refused("this process knows of no seal; call `Runtime::seal` first".into())
         })?;
-        Ok((self.index..end).map(move |_| {
-            let (_, command) = self.try_next()?.expect("the feed has all commands before the seal");
-            Ok(command)
+        Ok((self.index..end).filter_map(move |_| {
+            let next = self.step().transpose().expect("the feed has all commands before the seal");
+            next.map(|(_, command)| command).transpose()
         }))
     }
 
@@ -165,7 +187,7 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
             return state.end.clone().map_or(Ok(None), Err);
         };
         drop(state);
-        let mut position = HEADER;
+        let mut position = run.batch.start();
         (0..run.repeated + (self.index - run.index))
             .for_each(|_| _ = run.batch.command(&mut position));
         Ok(Some((run, position)))

@@ -35,6 +35,9 @@ pub enum Event {
     Unchecked(Assumption),
     /// No [proof record](crate::Builder::proof) covers the algorithm. Reported at each start.
     Unproved(Unproved),
+    /// Members may lie, but this process cannot sign its batches, for this reason. Reported at each
+    /// start.
+    Unsigned(String),
 }
 
 impl fmt::Display for Event {
@@ -52,6 +55,10 @@ impl fmt::Display for Event {
                 write!(f, "not guaranteed: the proof assumes {assumption}, and nothing checks that")
             }
             Event::Unproved(why) => write!(f, "warning: {why}"),
+            Event::Unsigned(why) => write!(
+                f,
+                "warning: batches are not signed, so one faulty member can end this service: {why}"
+            ),
             Event::Notice(notice) => write!(f, "{notice}"),
             Event::Refused(refused) => write!(f, "{refused}"),
             Event::MessageDropped(bytes) => {

@@ -229,6 +229,9 @@ impl<T: Serialize + DeserializeOwned + 'static, P: Process<Request = Batch<T>>>
     /// It succeeds at one process only, so that only one creates the log. There it can be repeated,
     /// also after a restart.
     ///
+    /// If f members may lie, a call is a vote that cannot be withdrawn. Commands go on, and the call
+    /// waits, until f + 1 members have voted. It succeeds at the first of them.
+    ///
     /// # Errors
     /// [`Error::Refused`](crate::Error::Refused) names the process that has sealed first. After
     /// [`Error::Unknown`](crate::Error::Unknown), call it again.

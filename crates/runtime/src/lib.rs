@@ -32,8 +32,13 @@ mod commands;
 mod event;
 mod handle;
 mod inbox;
+#[cfg(not(feature = "canaries"))]
+mod injected_bug;
+#[cfg(feature = "canaries")]
+pub mod injected_bug;
 mod instances;
 mod long_lived;
+mod notary;
 mod outputs;
 mod payload;
 mod seal;

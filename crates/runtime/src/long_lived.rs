@@ -5,7 +5,9 @@
 use crate::applier::Applier;
 use crate::batch::{Batch, RawBatch};
 use crate::batcher::Batcher;
+use crate::event::Event;
 use crate::inbox::{Ticket, timed_out};
+use crate::notary::{Notary, Offers};
 use crate::payload::Content;
 use crate::service::Work;
 use heardof_core::ir::typed::Typed;
@@ -84,7 +86,10 @@ impl<P, T: Send, F: FnMut(&P) -> Option<T> + Send> Watch<P> for Watcher<F, T> {
 /// The request that the node has.
 enum Open {
     Request(Ticket<()>),
+    /// Without its signature.
     Batch(RawBatch),
+    /// See [`Offers::Introduction`].
+    Introduction,
 }
 
 pub(crate) struct Driver<P: Process> {
@@ -93,6 +98,9 @@ pub(crate) struct Driver<P: Process> {
     initial: Option<(Arc<Typed>, P::Parameters, P::Input)>,
     requests: VecDeque<(P::Request, Ticket<()>)>,
     pub(crate) batcher: Batcher,
+    /// `None` unless members may lie.
+    notary: Option<Notary>,
+    event: Option<Event>,
     wrap: Option<Wrap<P>>,
     proposer: Proposer<P::Request, Open, RawBatch>,
     watches: Vec<Box<dyn Watch<P>>>,
@@ -110,12 +118,15 @@ impl<P: Process> Driver<P> {
         parameters: P::Parameters,
         input: P::Input,
         origin: u64,
+        notary: Option<Notary>,
     ) -> Driver<P> {
         Driver {
             me,
             initial: Some((typed, parameters, input)),
             requests: VecDeque::new(),
             batcher: Batcher::new(origin),
+            notary,
+            event: None,
             wrap: Wrap::by_encoding(),
             proposer: Proposer::default(),
             watches: vec![],
@@ -139,10 +150,15 @@ impl<P: Process> Driver<P> {
                 stream.visit_element(index, &mut |part| {
                     let Some(batch) = part.downcast_ref::<RawBatch>() else { return };
                     self.scanned_bytes += batch.bytes().len();
-                    self.batcher.note_streamed(batch);
-                    has_own |=
-                        own.is_some_and(|(origin, end)| origin == batch.origin && end <= batch.end);
                     batches.push(batch.clone());
+
+                    // The notary judges a batch when it is durable.
+                    if self.notary.is_none() {
+                        self.batcher.note_streamed(batch);
+                        has_own |= own.is_some_and(|(origin, end)| {
+                            origin == batch.origin && end <= batch.end
+                        });
+                    }
                 });
             }
             stream.length()
@@ -164,13 +180,29 @@ impl<P: Process> Driver<P> {
         assert_eq!(self.proposer.unreported().len(), 0, "the whole stream is durable");
 
         node.note_state_size(self.scanned_bytes);
-        if self.wrap.is_some() {
-            batches.iter().for_each(|batch| node.extend_history(batch.origin, batch.end));
-        } else {
+        if self.wrap.is_none() {
             node.extend_history_from_stream();
+            return Ok(());
         }
 
-        self.batcher.commit(batches)
+        batches.iter().for_each(|batch| node.extend_history(batch.origin, batch.end));
+        self.commit(node, batches)
+    }
+
+    /// Commits the durable batches that count.
+    fn commit(&mut self, node: &Node<P>, batches: Vec<RawBatch>) -> Result<(), Error> {
+        let Some(notary) = &mut self.notary else { return self.batcher.commit(batches) };
+        let has_judged = notary.commit(node.provenance(), batches, &mut self.batcher)?;
+
+        let is_settled = match self.proposer.open() {
+            Some(Open::Batch(batch)) => has_judged && self.batcher.is_settled(batch),
+            Some(Open::Introduction) => notary.offers(&self.batcher) != Offers::Introduction,
+            Some(Open::Request(_)) | None => false,
+        };
+        if is_settled {
+            self.proposer.close();
+        }
+        Ok(())
     }
 
     /// Reports a durable state.
@@ -188,9 +220,30 @@ impl<P: Process> Driver<P> {
             (Progress::Delivered { .. }, Some(Open::Request(ticket))) => ticket.answer(Ok(())),
             (Progress::RetryDue, Some(Open::Batch(batch))) => self.batcher.was_read(batch),
             (Progress::Unread(_), Some(Open::Batch(batch))) if self.batcher.outdates(batch) => {}
+            (Progress::RetryDue, Some(Open::Introduction)) => {}
             _ => return,
         }
         self.proposer.close();
+    }
+
+    /// The next batch as the algorithm gets it, and what is remembered of it.
+    fn next_batch(&mut self) -> Option<(RawBatch, Open, Attempt)> {
+        let Some(notary) = &mut self.notary else {
+            let (batch, attempt) = self.batcher.batch()?;
+            return Some((batch.clone(), Open::Batch(batch), attempt));
+        };
+
+        match notary.offers(&self.batcher) {
+            Offers::Nothing => None,
+            Offers::Introduction => {
+                let (batch, attempt) = notary.introduction(&mut self.batcher);
+                Some((batch, Open::Introduction, attempt))
+            }
+            Offers::Unsigned | Offers::Signed => {
+                let (batch, attempt) = self.batcher.batch()?;
+                Some((notary.present(&batch), Open::Batch(batch), attempt))
+            }
+        }
     }
 
     /// Opens the next request. Returns whether there was one.
@@ -200,15 +253,10 @@ impl<P: Process> Driver<P> {
             let tag = Open::Request(ticket);
             Proposal { request, tag, bytes: 0, attempt: Attempt::First, retries: Retries::Never }
         } else if let Some(Wrap(wrap)) = self.wrap
-            && let Some((batch, attempt)) = self.batcher.batch()
+            && let Some((batch, tag, attempt)) = self.next_batch()
         {
-            Proposal {
-                request: wrap(batch.clone()),
-                bytes: batch.bytes().len(),
-                tag: Open::Batch(batch),
-                attempt,
-                retries: Retries::Always,
-            }
+            let bytes = batch.bytes().len();
+            Proposal { request: wrap(batch), bytes, tag, attempt, retries: Retries::Always }
         } else {
             self.proposer.withdraw(node, now);
             return false;
@@ -253,6 +301,13 @@ impl<P: Process> Work<P> for Driver<P> {
         {
             self.wrap = None;
         }
+
+        self.notary.take_if(|_| self.wrap.is_none());
+        if let Some(notary) = &self.notary {
+            self.batcher.expect_liars(self.me);
+            self.event = notary.begin(|keys| node.declare_signers(keys))?.map(Event::Unsigned);
+        }
+
         if node.status(INSTANCE).is_some() {
             // The first heartbeat has to show the recovered history.
             node.state(INSTANCE).map_or(Ok(()), |state| self.scan(node, state))?;
@@ -301,8 +356,16 @@ impl<P: Process> Work<P> for Driver<P> {
             self.report(node)?;
         } else if self.proposer.has_durable() {
             self.report_stream(node)?;
+        } else if self.notary.is_some() {
+            // A heartbeat may have changed the provenance.
+            self.commit(node, vec![])?;
         }
-        self.close_finished(node, now);
+
+        // A batch that the notary has yet to judge may be the open one, which needs no retry then.
+        let awaits_notary = self.notary.is_some() && self.proposer.unreported().len() > 0;
+        if !awaits_notary {
+            self.close_finished(node, now);
+        }
         if node.is_durable() && node.status(INSTANCE) == Some(Status::Retired) {
             self.abort_requests(&Error::Refused("the algorithm has halted".into()));
         }
@@ -333,6 +396,10 @@ impl<P: Process> Work<P> for Driver<P> {
         } else {
             self.batcher.drop_barrier();
         }
+    }
+
+    fn poll_event(&mut self) -> Option<Event> {
+        self.event.take()
     }
 
     fn expire(&mut self, now: u64) {

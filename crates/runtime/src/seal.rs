@@ -1,5 +1,6 @@
 //! The end of a stream of commands: see [`Runtime::seal`](crate::Runtime::seal). For example, the
-//! stream `a, seal of p1, b, seal of p0` has the one command `a`, and p1 has sealed it.
+//! stream `a, seal of p1, b, seal of p0` has the one command `a`, and p1 has sealed it. Where members
+//! may lie, the [notary](crate::notary) passes a seal on only after enough votes.
 
 use crate::batch::RawBatch;
 use crate::inbox::Ticket;
@@ -19,6 +20,8 @@ enum Stage {
     #[default]
     Open,
     Offered(Pid, Attempt),
+    /// The stream has the vote of this process, but too few others.
+    Voted,
     /// The stream has a seal, which is not durable yet.
     Streamed,
     Committed {
@@ -31,7 +34,7 @@ impl Seal {
         self.callers.push((me, ticket));
         match self.stage {
             Stage::Open => self.stage = Stage::Offered(me, Attempt::First),
-            Stage::Offered(..) | Stage::Streamed => {}
+            Stage::Offered(..) | Stage::Voted | Stage::Streamed => {}
             Stage::Committed { by } => self.commit(by),
         }
     }
@@ -46,6 +49,10 @@ impl Seal {
         if let Stage::Offered(_, attempt) = &mut self.stage {
             *attempt = Attempt::Retry;
         }
+    }
+
+    pub(crate) fn note_vote(&mut self) {
+        self.stage = Stage::Voted;
     }
 
     pub(crate) fn note_streamed(&mut self) {

@@ -40,6 +40,10 @@ pub(crate) trait Work<P: Process>: App<P> {
         false
     }
     fn notice(&mut self, _notice: &Notice) {}
+    /// The next event for the operator.
+    fn poll_event(&mut self) -> Option<Event> {
+        None
+    }
     fn expire(&mut self, now: u64);
     /// Whether requests are open that can still complete.
     fn is_busy(&self) -> bool;
@@ -226,6 +230,9 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
         if self.closes_at.is_some() {
             // The next start then has every command that this one has shown.
             node.request_sync();
+        }
+        while let Some(event) = self.work.poll_event() {
+            (self.on_event)(&event);
         }
         self.report(node, now);
         if now >= self.expires_at {

@@ -11,9 +11,15 @@
 //! | `program` | the algorithms, and the application around each |
 //! | `world` | the hosts, their clients and the virtual time |
 //! | `oracle` | what must hold |
-//! | `faults`, `resources` | the two kinds of runs |
+//! | `faults`, `resources`, `byzantine` | the three kinds of runs |
+//! | `liar`, `forgery` | what a faulty member does to frames, and the batches that it invents |
+//! | `echo_log` | a log that tolerates such a member |
 
+mod byzantine;
+mod echo_log;
 mod faults;
+mod forgery;
+mod liar;
 mod machine;
 mod oracle;
 mod program;
@@ -36,4 +42,12 @@ pub fn run(kind: Kind, seed: u64, traces: bool) -> Coverage {
         Kind::Faults => faults::run(seed, traces),
         Kind::Resources => resources::run(seed, traces),
     }
+}
+
+/// Executes one run of four members, of which one lies.
+///
+/// # Panics
+/// If a correct member disagrees, stops, acknowledges a lost command, or forgets a result.
+pub fn run_byzantine(seed: u64, traces: bool) -> Coverage {
+    byzantine::run(seed, traces)
 }

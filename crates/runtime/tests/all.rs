@@ -9,5 +9,6 @@ mod log;
 mod proofs;
 mod requests;
 mod safeguards;
+mod signed_log;
 mod stable_log;
 mod support;

@@ -22,7 +22,7 @@ impl Drop for Stop<'_> {
     }
 }
 
-fn site(name: &str) -> Site {
+pub fn site(name: &str) -> Site {
     let mut site = Site::new(name, 4);
     site.cluster = site.cluster.clone().with_parameter("f", "1");
     site.cluster.transport = TransportKind::Tls;

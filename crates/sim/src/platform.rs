@@ -9,6 +9,7 @@ mod random;
 mod resources;
 mod volume;
 
+pub use crate::keys::of as keys_of;
 pub use network::{Cut, End, Input, Network, Ports, Socket, Weather};
 pub use random::Random;
 pub use resources::{Conditions, Limits, Usage};

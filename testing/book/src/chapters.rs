@@ -61,6 +61,7 @@ chapters! {
     Sqlite = "../../../docs/book/src/sqlite.md";
     StableLog = "../../../docs/book/src/stable-log.md";
     Safeguards = "../../../docs/book/src/safeguards.md";
+    SignedBatches = "../../../docs/book/src/signed-batches.md";
     StateOnDisk = "../../../docs/book/src/state-on-disk.md";
     StoreAccess = "../../../docs/book/src/store-access.md";
     StoreBackup = "../../../docs/book/src/store-backup.md";

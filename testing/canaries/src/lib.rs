@@ -193,6 +193,10 @@ fn shows(bug: Bug) -> Canary {
 /// such limits, so `log-canaries` looks for these bugs.
 pub const OF_RESOURCES: [Bug; 2] = [Bug::StallsIgnored, Bug::FlowUncontrolled];
 
+/// The bugs of the node that only a runtime has. `runtime-canaries` looks for them beside a faulty
+/// member.
+pub const OF_RUNTIME: [Bug; 0] = [];
+
 /// All mistakes that `simulate` has to find.
 pub fn canaries() -> Vec<Canary> {
     let texts = [
@@ -213,7 +217,7 @@ pub fn canaries() -> Vec<Canary> {
             "The vote of the last phase is not reset.",
         ),
     ];
-    let bugs = Bug::ALL.iter().filter(|bug| !OF_RESOURCES.contains(bug));
+    let bugs = Bug::ALL.iter().filter(|bug| !OF_RESOURCES.contains(bug) && !OF_RUNTIME.contains(bug));
     bugs.map(|bug| Canary::injected(*bug)).chain(texts).collect()
 }
 

@@ -1,44 +1,90 @@
-//! Runs the simulation of the runtime: as it is, or with a bug that is injected into the node.
+//! Runs the simulation of the runtime: as it is, or with a bug that is injected into the node or the
+//! runtime.
 //!
 //! ```text
 //! runtime-canaries 500                        each bug has to be found within so many seeds, and none where nothing is injected
 //! runtime-canaries campaign 0 5000            these seeds without a bug, on all cores; prints what the runs have covered
 //! runtime-canaries trace 17                   one seed, with its events
-//! runtime-canaries bug rename-unsynced 500    only this bug of the node
+//! runtime-canaries bug rename-unsynced 500    only this bug
 //! ```
 //!
-//! `campaign` and `trace` take a kind of run as their last word: `faults` or `resources`. Without
-//! one they run both.
+//! `campaign` and `trace` take a kind of run as their last word: `faults`, `resources` or
+//! `byzantine`. Without one they run the first two.
 
 mod seeds;
 
-use heardof_node::injected_bug::{Bug, inject};
-use heardof_runtime::simulation::{Kind, run};
+use heardof_canaries::OF_RUNTIME;
+use heardof_node::injected_bug as node;
+use heardof_runtime::injected_bug as runtime;
+use heardof_runtime::simulation::{Kind, run, run_byzantine};
 use std::panic::set_hook;
 use std::process::ExitCode;
 
 const USAGE: &str = "usage: runtime-canaries [SEEDS] | bug NAME SEEDS | campaign FIRST COUNT [KIND] \
-                     | trace SEED [KIND], for example: runtime-canaries campaign 0 5000 faults";
+                     | trace SEED [KIND], for example: runtime-canaries campaign 0 5000 byzantine";
 
 /// The bugs of the node that lose a write of a runtime, or keep it from being committed.
 /// `StallsIgnored` is not among them: the pings of a runtime measure slow turns too.
-const BUGS: [Bug; 3] = [Bug::AckBeforeSync, Bug::RenameUnsynced, Bug::FlowUncontrolled];
+const OF_NODE: [node::Bug; 3] =
+    [node::Bug::AckBeforeSync, node::Bug::RenameUnsynced, node::Bug::FlowUncontrolled];
 
-fn is_found(bug: Option<Bug>, seeds: u64) -> bool {
-    inject(bug);
-    let name = bug.map_or("nothing", Bug::name);
-    let kind = bug.map_or(Kind::Faults, seeds::kind_for);
-    seeds::is_found(name, &|seed| run(kind, seed, false), seeds)
+#[derive(Clone, Copy)]
+enum Canary {
+    Node(node::Bug),
+    Runtime(runtime::Bug),
+}
+
+impl Canary {
+    /// These bugs of the node, and all of the runtime.
+    fn all(of_node: impl Iterator<Item = node::Bug>) -> impl Iterator<Item = Canary> {
+        of_node.map(Canary::Node).chain(runtime::Bug::ALL.iter().copied().map(Canary::Runtime))
+    }
+
+    fn is_named(self, name: &str) -> bool {
+        match self {
+            Canary::Node(bug) => bug.name() == name || format!("{bug:?}") == name,
+            Canary::Runtime(bug) => bug.name() == name || format!("{bug:?}") == name,
+        }
+    }
+
+    fn is_found(self, seeds: u64) -> bool {
+        let (name, kind) = match self {
+            Canary::Node(bug) => {
+                node::inject(Some(bug));
+                (bug.name(), (!OF_RUNTIME.contains(&bug)).then(|| seeds::kind_for(bug)))
+            }
+            Canary::Runtime(bug) => {
+                runtime::inject(Some(bug));
+                (bug.name(), None)
+            }
+        };
+
+        let is_found = fails(name, kind, seeds);
+        node::inject(None);
+        runtime::inject(None);
+        is_found
+    }
+}
+
+/// Whether one of the first runs fails. Without a kind they have a faulty member.
+fn fails(name: &str, kind: Option<Kind>, seeds: u64) -> bool {
+    let run = |seed| kind.map_or_else(|| run_byzantine(seed, false), |kind| run(kind, seed, false));
+    seeds::is_found(name, &run, seeds)
 }
 
 fn find_bugs(seeds: u64) -> bool {
-    let missed = BUGS.into_iter().filter(|bug| !is_found(Some(*bug), seeds)).count();
-    !is_found(None, seeds) && missed == 0
+    let canaries = Canary::all(OF_NODE.into_iter().chain(OF_RUNTIME));
+    let missed = canaries.filter(|canary| !canary.is_found(seeds)).count();
+    !fails("nothing", Some(Kind::Faults), seeds) && !fails("only lies", None, seeds) && missed == 0
 }
 
 /// Whether the result is as expected; `None` for wrong arguments.
 fn execute(words: &[&str]) -> Option<bool> {
     let (kinds, words) = seeds::split_kinds(words);
+    if let ["trace", seed, "byzantine"] = words {
+        run_byzantine(seed.parse().ok()?, true);
+        return Some(true);
+    }
     if let ["trace", seed] = words {
         let seed = seed.parse().ok()?;
         kinds.into_iter().for_each(|kind| _ = run(kind, seed, true));
@@ -51,12 +97,16 @@ fn execute(words: &[&str]) -> Option<bool> {
         [] => find_bugs(500),
         [seeds] => find_bugs(seeds.parse().ok()?),
         ["bug", name, seeds] => {
-            let is_named = |bug: &&Bug| bug.name() == *name || format!("{bug:?}") == *name;
-            is_found(Some(*Bug::ALL.iter().find(is_named)?), seeds.parse().ok()?)
+            let mut canaries = Canary::all(node::Bug::ALL.iter().copied());
+            canaries.find(|canary| canary.is_named(name))?.is_found(seeds.parse().ok()?)
         }
         ["campaign", first, count] => {
             let run = |kind, seed| run(kind, seed, false);
             seeds::campaign(&kinds, &run, first.parse().ok()?, count.parse().ok()?)
+        }
+        ["campaign", first, count, "byzantine"] => {
+            let run = |seed| run_byzantine(seed, false);
+            seeds::all_pass("byzantine", &run, first.parse().ok()?, count.parse().ok()?)
         }
         _ => return None,
     })

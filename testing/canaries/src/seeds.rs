@@ -74,15 +74,18 @@ pub fn campaign(
     first: u64,
     count: u64,
 ) -> bool {
-    let fails = |kind: &&Kind| {
-        println!("{}:", kind.name());
-        let (failures, coverage) = simulate(&|seed| run(**kind, seed), first..first + count, false);
-        coverage.iter().for_each(|(event, count)| println!("{count:>10} {event}"));
-        failures.iter().for_each(|(seed, why)| println!("seed {seed}: {why}"));
-        println!("{} of {count} runs failed", failures.len());
-        !failures.is_empty()
-    };
+    let fails = |kind: &&Kind| !all_pass(kind.name(), &|seed| run(**kind, seed), first, count);
     kinds.iter().filter(fails).count() == 0
+}
+
+/// The same for one kind of run, which has this name.
+pub fn all_pass(name: &str, run: Run<'_>, first: u64, count: u64) -> bool {
+    println!("{name}:");
+    let (failures, coverage) = simulate(run, first..first + count, false);
+    coverage.iter().for_each(|(event, count)| println!("{count:>10} {event}"));
+    failures.iter().for_each(|(seed, why)| println!("seed {seed}: {why}"));
+    println!("{} of {count} runs failed", failures.len());
+    failures.is_empty()
 }
 
 /// The kind that the last word of `campaign` or `trace` names, or else all; and the other words.

@@ -9,9 +9,12 @@
 //! heartbeat  32 | asks u8 | is responsive u8 | sees a mismatch u8 | option of the receiver's incarnation | prefix | prefix | roster
 //! prefix     length u64 | hash u64
 //! ```
+//!
+//! A process that signs batches appends its [stance](super::signers).
 
 use super::history::Prefix;
 use super::roster::Roster;
+use super::signers::Stance;
 use crate::wire::{Section, SectionKind};
 use heardof_core::Pid;
 use heardof_core::value::Value;
@@ -34,6 +37,7 @@ pub(super) struct Heartbeat {
     /// As much of it as that last heartbeat has reported.
     pub(super) common: Prefix,
     pub(super) roster: Roster,
+    pub(super) stance: Option<Stance>,
 }
 
 impl Heartbeat {
@@ -45,6 +49,7 @@ impl Heartbeat {
             (prefix.length, prefix.hash).encode(&mut out);
         }
         out.extend(self.roster.to_bytes());
+        self.stance.into_iter().for_each(|stance| stance.encode(&mut out));
         out
     }
 
@@ -58,7 +63,17 @@ impl Heartbeat {
         let whole = prefix()?;
         let common = prefix()?;
         let roster = Roster::decode(sender, n, input).ok()?;
-        Some(Heartbeat { asks, is_responsive, sees_mismatch, answers, whole, common, roster })
+        let stance = Stance::decode(input);
+        Some(Heartbeat {
+            asks,
+            is_responsive,
+            sees_mismatch,
+            answers,
+            whole,
+            common,
+            roster,
+            stance,
+        })
     }
 }
 

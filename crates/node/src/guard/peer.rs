@@ -83,6 +83,8 @@ pub(super) struct Peer {
     /// Another peer has restarted since the last heartbeat of this one.
     pub(super) has_missed_restart: bool,
     pub(super) is_reported_unresponsive: bool,
+    /// The first heartbeat interval in which another refusal is reported, if peers may lie.
+    pub(super) reports_refusal_from: u32,
 }
 
 impl Peer {
@@ -94,6 +96,7 @@ impl Peer {
             has_restarted: false,
             has_missed_restart: false,
             is_reported_unresponsive: false,
+            reports_refusal_from: 0,
         }
     }
 

@@ -55,6 +55,9 @@ pub enum Notice {
     Suspended,
     /// The process takes part again.
     Resumed,
+    /// The peer cannot verify the signed batches of this process: it runs an earlier release, or
+    /// lacks the same public keys. Reported once for each peer.
+    CannotVerify(Pid),
 }
 
 impl Notice {
@@ -73,6 +76,7 @@ impl Notice {
             Notice::Conflict(_) => "conflict",
             Notice::Suspended => "suspended",
             Notice::Resumed => "resumed",
+            Notice::CannotVerify(_) => "cannot_verify",
         }
     }
 }
@@ -108,6 +112,11 @@ impl fmt::Display for Notice {
                  with another log are stopped",
             ),
             Notice::Resumed => f.write_str("no longer suspended"),
+            Notice::CannotVerify(q) => write!(
+                f,
+                "{q} cannot verify signed batches: it runs a release before 0.1.4, lacks its \
+                 signing key, or has another signers.pem"
+            ),
         }
     }
 }

@@ -113,8 +113,14 @@ impl Roster {
         [RECORD_PREFIX, &self.to_bytes()].concat()
     }
 
-    pub(super) fn from_record(owner: Pid, n: usize, record: &[u8]) -> Result<Roster, DecodeError> {
-        Roster::decode(owner, n, &mut record.strip_prefix(RECORD_PREFIX).unwrap_or(record))
+    /// The roster at the start of a record, and the rest of the record.
+    pub(super) fn from_record(
+        owner: Pid,
+        n: usize,
+        record: &[u8],
+    ) -> Result<(Roster, &[u8]), DecodeError> {
+        let mut rest = record.strip_prefix(RECORD_PREFIX).unwrap_or(record);
+        Ok((Roster::decode(owner, n, &mut rest)?, rest))
     }
 
     pub(super) fn to_bytes(&self) -> Vec<u8> {
@@ -186,7 +192,10 @@ mod tests {
             assert_eq!(verdicts, [expected; 2], "{first} {second}");
 
             for record in [pair[1].to_record(), pair[1].to_bytes()] {
-                assert_eq!(Roster::from_record(Pid::new(1), 4, &record).as_ref(), Ok(&pair[1]));
+                assert_eq!(
+                    Roster::from_record(Pid::new(1), 4, &record),
+                    Ok((pair[1].clone(), &[][..]))
+                );
             }
         }
     }

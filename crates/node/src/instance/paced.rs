@@ -90,6 +90,9 @@ impl<P: Process> Instance<P> {
         {
             // `start_clock` begins the pause after the sync.
             u64::MAX
+        } else if self.has_liars() {
+            // A liar could claim to be busy for ever.
+            0
         } else {
             turn.shared.incoming.as_ref().map_or(0, |incoming| incoming.allowance(turn.now))
         };

@@ -290,13 +290,14 @@ impl<P: Process> Node<P> {
                 let mut instances = singles(section);
                 self.guarded(now, app, |node, app| {
                     let Some(instance) = instances.next() else { return false };
-                    node.extended_section(
-                        now,
-                        from,
-                        &Section { instance, count: 1, ..section },
-                        signal,
-                        app,
-                    );
+                    let section = &Section { instance, count: 1, ..section };
+                    let mut handle =
+                        |node: &mut Self| node.extended_section(now, from, section, signal, app);
+                    if node.gathering.faulty > 0 {
+                        node.ration(from, section, signal, handle);
+                    } else {
+                        handle(node);
+                    }
                     true
                 });
             }

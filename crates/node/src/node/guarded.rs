@@ -2,13 +2,13 @@
 //! life into the roster, which is stored before anything that follows from the message.
 
 use super::Node;
-use crate::guard::{Enrolment, Exclusion, Guard, Health, Notice};
+use crate::guard::{Enrolment, Exclusion, Guard, Health, Notice, Provenance};
 use crate::output::Output;
 use crate::shared::Shared;
 use crate::signal::Signal;
 use crate::storage::{Entry, NODE_KEY};
-use crate::wire::Sections;
-use crate::{InstanceId, RecoverError};
+use crate::wire::{Section, SectionKind, Sections};
+use crate::{InstanceId, RecoverError, Status};
 use heardof_core::process::Process;
 use heardof_core::value::digest_bytes;
 use heardof_core::{Datum, Pid};
@@ -53,6 +53,19 @@ impl<P: Process> Node<P> {
         for element in new.as_ref().and_then(Datum::as_sequence).unwrap_or_default() {
             self.extend_history(digest_bytes(element.to_string().as_bytes()), 0);
         }
+    }
+
+    /// Tells a guarded node, after recovery, the digest of the public keys with which its driver
+    /// verifies batches. Returns false if the cluster has confirmed other ones. **No stable API.**
+    #[doc(hidden)]
+    pub fn declare_signers(&mut self, digest: Option<u64>) -> bool {
+        self.guard.as_mut().is_none_or(|guard| guard.signers.declare(digest))
+    }
+
+    /// Whether the cluster has begun with signed batches. **No stable API.**
+    #[doc(hidden)]
+    pub fn provenance(&self) -> Provenance {
+        self.guard.as_ref().map_or(Provenance::Undecided, |guard| guard.signers.provenance())
     }
 
     /// Tells a guarded node whether its records wait for room on the disk.
@@ -143,6 +156,54 @@ impl<P: Process> Node<P> {
         if let Some(guard) = self.guard.as_ref().filter(|_| coordinators.adapts) {
             coordinators.set_down(config.n, |q| guard.is_down(q));
         }
+    }
+
+    /// Calls `handle` for a section of a peer that may lie, unless the section would take more
+    /// than that peer's share of the node.
+    pub(super) fn ration(
+        &mut self,
+        from: Pid,
+        section: &Section<'_>,
+        signal: Option<Signal<'_>>,
+        handle: impl FnOnce(&mut Self),
+    ) {
+        // The record of such an instance would replace the roster.
+        if section.instance == NODE_KEY {
+            return;
+        }
+
+        // A short request can cause a long answer, which is encoded even if it is dropped then.
+        let status = self.status(section.instance);
+        let is_request = matches!(section.kind, SectionKind::Ask | SectionKind::Pull)
+            || matches!(signal, Some(Signal::More { .. }))
+            || status == Some(Status::Retired);
+        if is_request && self.shared.send_queues.is_saturated(from) {
+            self.shared.counters.lane_full += 1;
+            return;
+        }
+
+        let is_of_rounds = matches!(signal, None | Some(Signal::Fragment(_)));
+        if status.is_none() && is_of_rounds && !self.has_place_for(from) {
+            self.shared.counters.refused_instance += 1;
+            return;
+        }
+
+        handle(self);
+        if status.is_none() && self.status(section.instance) == Some(Status::Running) {
+            self.guard.iter_mut().for_each(|guard| guard.sponsors.push(from, section.instance));
+        }
+    }
+
+    /// Whether `q` may make this process join another instance. It examines one earlier instance
+    /// in turn, so a flood costs constant time for each section.
+    fn has_place_for(&mut self, q: Pid) -> bool {
+        let places = self.shared.config.max_instances;
+        let oldest = self.guard.as_mut().and_then(|guard| guard.sponsors.pop_if_full(q, places));
+        let Some(running) = oldest.filter(|id| self.status(*id) == Some(Status::Running)) else {
+            return true;
+        };
+        self.guard.iter_mut().for_each(|guard| guard.sponsors.push(q, running));
+        false
     }
 
     #[inline(never)]

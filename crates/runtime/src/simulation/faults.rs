@@ -75,7 +75,7 @@ pub(super) fn run(seed: u64, traces: bool) -> Coverage {
 }
 
 /// Mostly a small part of `longest`.
-fn duration(random: &mut Random, longest: u64) -> u64 {
+pub(super) fn duration(random: &mut Random, longest: u64) -> u64 {
     let bound = longest >> (2 * random.below(4));
     random.below(bound)
 }
@@ -170,7 +170,8 @@ pub(super) fn recover(world: &mut World) {
     let mut instances = world.oracle.decided();
     instances.push(2 * STEPS);
     let mut ids = vec![];
-    for host in 0..world.hosts.len() {
+    let hosts: Vec<usize> = world.correct().map(|host| host.machine.host).collect();
+    for host in hosts {
         for instance in &instances {
             ids.push(world.request(host, 10, *instance, RECOVERY_TIME).expect("all have started"));
         }

@@ -1,6 +1,7 @@
 //! The platform of a simulated process. [`turn::serve`] runs the worker on it, and yields to the
 //! world where a real process waits for the network, the disk or its application.
 
+use super::liar::Liar;
 use crate::builder::Unstarted;
 use crate::service::{Work, Worker};
 use heardof_core::{Pid, Process};
@@ -35,6 +36,8 @@ pub(super) struct Machine {
     pub(super) applied: Arc<AtomicU64>,
     /// How often a running process has compacted its file.
     pub(super) compactions: Cell<u64>,
+    /// What a faulty member does to its frames.
+    pub(super) liar: RefCell<Option<Liar>>,
     /// The end of its sleep, and the time before which it does not run at all.
     wakes_at: Cell<u64>,
     blocked_until: Cell<u64>,
@@ -54,6 +57,7 @@ impl Machine {
             limits: Cell::default(),
             applied: Arc::default(),
             compactions: Cell::new(0),
+            liar: RefCell::new(None),
             wakes_at: Cell::new(0),
             blocked_until: Cell::new(0),
             is_woken: Cell::new(false),
@@ -110,7 +114,6 @@ impl Machine {
         self.network.borrow_mut().listen(self.host);
         let mut running = Running {
             machine: self,
-            me: *me,
             serving: Serving::start(node, worker),
             disk,
             has_entries: false,
@@ -118,6 +121,50 @@ impl Machine {
             started_at: self.now(),
         };
         turn::serve(&mut running).await
+    }
+
+    /// Runs a member that has neither a disk nor an application, for ever.
+    pub(super) async fn run_engine(&self, mut engine: impl Engine) {
+        self.network.borrow_mut().listen(self.host);
+        let started_at = self.now();
+        let mut frame = vec![];
+        engine.handle_start(0);
+        loop {
+            while let Some(to) = engine.poll_transmit(&mut frame) {
+                self.send(to, &frame);
+            }
+
+            let idle = turn::idle(&engine, self.now() - started_at, None);
+            let frames = self.receive(turn::bounded_sleep(idle)).await;
+            let now = self.now() - started_at;
+            frames.iter().for_each(|(from, frame)| engine.handle_frame(now, *from, frame));
+            turn::fire_timer(&mut engine, now);
+        }
+    }
+
+    fn send(&self, to: Pid, frame: &[u8]) {
+        let sender = (self.host, Pid::new(self.host));
+        let send = |frame: &[u8]| self.network.borrow_mut().send_frame(sender, to.index(), frame);
+        match &mut *self.liar.borrow_mut() {
+            Some(liar) => liar.rewrite(to, frame).iter().for_each(|frame| send(frame)),
+            None => send(frame),
+        }
+    }
+
+    /// Sleeps until input arrives, at most for `sleep`. Returns the frames with their senders.
+    async fn receive(&self, sleep: Duration) -> Vec<(Pid, Vec<u8>)> {
+        self.pause(1000 + self.below(TURN_TIME), sleep.as_nanos() as u64).await;
+        self.is_woken.set(false);
+
+        let inbox = std::mem::take(
+            &mut self.network.borrow_mut().ports.entry(self.host).or_default().inbox,
+        );
+        let frame = |input| {
+            let Input::Frame(from, frame) = input else { unreachable!("no client connects") };
+            self.liar.borrow_mut().iter_mut().for_each(|liar| liar.observe(&frame));
+            (from, frame)
+        };
+        inbox.into_iter().map(frame).collect()
     }
 
     fn now(&self) -> u64 {
@@ -159,7 +206,6 @@ impl Machine {
 /// One process on the virtual network, disk and clock.
 struct Running<'a, P: Process, W: Work<P>> {
     machine: &'a Machine,
-    me: Pid,
     serving: Serving<'a, P, Worker<W, W::Job>>,
     disk: Disk,
     /// Whether the disk has got entries since its last sync.
@@ -198,7 +244,7 @@ impl<'a, P: Process, W: Work<P>> Io for Running<'a, P, W> {
         let machine = self.machine;
         machine.spend_on_applying().await;
         for (to, frame) in self.outbox.drain(..) {
-            machine.network.borrow_mut().send_frame((machine.host, self.me), to.index(), &frame);
+            machine.send(to, &frame);
         }
 
         // The time of a batch's sync passes first, so that a crash meanwhile loses the batch.
@@ -246,16 +292,9 @@ impl<P: Process, W: Work<P>> Platform for Running<'_, P, W> {
     }
 
     async fn wait(&mut self, sleep: Duration) -> Result<u64, NetError> {
-        let machine = self.machine;
-        machine.pause(1000 + machine.below(TURN_TIME), sleep.as_nanos() as u64).await;
-        machine.is_woken.set(false);
-
+        let frames = self.machine.receive(sleep).await;
         let now = self.clock();
-        let inbox = std::mem::take(
-            &mut machine.network.borrow_mut().ports.entry(machine.host).or_default().inbox,
-        );
-        for input in inbox {
-            let Input::Frame(from, frame) = input else { unreachable!("no client connects") };
+        for (from, frame) in frames {
             self.serving.handle_frame(now, from, &frame);
         }
         Ok(now)

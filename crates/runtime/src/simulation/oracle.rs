@@ -3,7 +3,7 @@
 
 use super::program::{Applied, JOINED, Request};
 use crate::Error;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A request, and what is known of its fate.
 struct Sent {
@@ -20,8 +20,14 @@ struct Sent {
 pub(super) struct Oracle {
     /// By id.
     sent: Vec<Sent>,
-    /// The ids of the commands that any process has applied or acknowledged, by index.
-    history: Vec<u64>,
+    /// The indices and ids of the commands that any process has applied or acknowledged.
+    history: Vec<(u64, u64)>,
+    /// A faulty member may decide any value, and use up indices with commands that nobody can read.
+    pub(super) has_liar: bool,
+    /// For each host, the most commands that one of its processes has applied.
+    shown: BTreeMap<usize, u64>,
+    /// The hosts and the instances whose decisions they have reported.
+    reported: BTreeSet<(usize, u64)>,
     /// For each process, the id of its last command in the history.
     last_ids: BTreeMap<u64, u64>,
     /// By instance.
@@ -34,6 +40,23 @@ impl Oracle {
         let request = Request { id: self.sent.len() as u64, bytes, instance };
         self.sent.push(Sent { request, process, index: None, is_refused: false });
         request
+    }
+
+    /// Numbers a command of a faulty member. It may be executed once if it `is_valid`.
+    pub(super) fn invent(&mut self, is_valid: bool) -> u64 {
+        let id = self.send(u64::MAX - self.sent.len() as u64, 0, 0).id;
+        self.sent[id as usize].is_refused = !is_valid;
+        id
+    }
+
+    /// How many commands a host has shown, in any of its processes.
+    pub(super) fn shown(&self, host: usize) -> u64 {
+        self.shown.get(&host).copied().unwrap_or(0)
+    }
+
+    /// The instances whose decisions a host has reported.
+    pub(super) fn reported(&self, host: usize) -> Vec<u64> {
+        self.reported.range((host, 0)..(host + 1, 0)).map(|(_, instance)| *instance).collect()
     }
 
     /// The number of committed commands.
@@ -49,23 +72,26 @@ impl Oracle {
     /// A process that has applied `count` commands applies the next one.
     pub(super) fn applied(&mut self, host: usize, count: u64, applied: Applied) {
         let Applied { index, id, bytes } = applied;
-        assert_eq!(index, count, "p{host} skips or repeats an index");
+        assert!(index == count || self.has_liar, "p{host} skips or repeats an index");
+        self.shown.insert(host, self.shown(host).max(count + 1));
         let Some(sent) = self.sent.get_mut(id as usize) else {
             panic!("p{host} applies command {id}, which nobody has submitted")
         };
         assert_eq!(bytes, sent.request.bytes, "p{host} applies a changed command {id}");
 
-        if let Some(known) = self.history.get(index as usize) {
-            assert_eq!(id, *known, "p{host} has another command at the index {index}");
+        if let Some(known) = self.history.get(count as usize) {
+            assert_eq!((index, id), *known, "p{host} has another command at the index {index}");
             return;
         }
 
+        let last = self.history.last().map(|(index, _)| *index);
+        assert!(last < Some(index), "p{host} repeats the index {index}");
         assert_eq!(sent.index, None, "command {id} is repeated at the index {index}");
         assert!(!sent.is_refused, "command {id} is executed although it was refused");
         let overtaker = self.last_ids.insert(sent.process, id).filter(|last| *last > id);
         assert_eq!(overtaker, None, "command {id} follows a later one of its process");
         sent.index = Some(index);
-        self.history.push(id);
+        self.history.push((index, id));
     }
 
     /// A process has acknowledged a command. It has called `apply` for it before.
@@ -75,16 +101,19 @@ impl Oracle {
     }
 
     /// A process has answered a proposal.
-    pub(super) fn decided_as(&mut self, id: u64, decision: u64) {
+    pub(super) fn decided_as(&mut self, host: usize, id: u64, decision: u64) {
         let instance = self.sent[id as usize].request.instance;
         let is_proposed = |sent: &Sent| sent.request.instance == instance && !sent.is_refused;
         assert!(
-            decision == JOINED || self.sent.get(decision as usize).is_some_and(is_proposed),
+            self.has_liar
+                || decision == JOINED
+                || self.sent.get(decision as usize).is_some_and(is_proposed),
             "instance {instance} decides {decision}, which nobody has proposed for it"
         );
 
         let first = *self.decisions.entry(instance).or_insert(decision);
         assert_eq!(decision, first, "instance {instance} has two decisions");
+        self.reported.insert((host, instance));
     }
 
     /// A process has answered a request with an error.

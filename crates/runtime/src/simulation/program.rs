@@ -1,15 +1,23 @@
 //! The algorithms of the simulation, and the application that uses the handle of each. For example,
 //! the application of a log submits numbered commands, and notes the ones that it applies.
 
+use super::echo_log::EchoLog;
+use super::forgery::{CLUSTER, Command, Forgery};
 use super::machine::Machine;
 use crate::builder::{Checked, Prepared};
 use crate::service::Work;
 use crate::{
-    Batch, Builder, Cluster, Described, Error, Instances, Mode, Pending, Runtime, TransportKind,
+    Batch, Builder, Cluster, Described, Error, Instances, Mode, Payload, Pending, Runtime,
+    TransportKind,
 };
-use heardof_algorithms::{LastVoting, Raft, StableLog};
-use heardof_core::{Pid, Process};
+use heardof_algorithms::{Hotstuff, LastVoting, Raft, StableLog, Tendermint};
+use heardof_core::value::{digest_bytes, encoded};
+use heardof_core::{Pid, Process, Set};
 use heardof_log::shared::lock;
+use heardof_net::Setup;
+use heardof_node::faulty::{Behaviour, FaultyMember, Forger};
+use heardof_node::{Config, Health, Node};
+use heardof_sim::platform::keys_of;
 use std::any::TypeId;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -23,8 +31,12 @@ use std::time::Duration;
 /// The input of a process that joins an instance. No request has this id.
 pub(super) const JOINED: u64 = u64::MAX;
 
-/// The id of a request, and padding.
-type Command = (u64, String);
+/// Beside a faulty member, processes join only the instances below this one, and the last.
+pub(super) const HEIGHTS: u64 = 64;
+
+/// What Byzantine instances decide: the id of a request, and padding.
+type Block = Payload<Command>;
+type ByzantineLog = EchoLog<Batch<Command>>;
 
 pub(super) type Task<T> = Pin<Box<dyn Future<Output = T>>>;
 
@@ -34,6 +46,10 @@ pub(super) enum Algorithm {
     Raft,
     /// In the mode of instances.
     LastVoting,
+    /// These tolerate a faulty member: a log, and two in the mode of instances.
+    EchoLog,
+    Tendermint,
+    Hotstuff,
 }
 
 /// A command for a log, or a proposal of its id.
@@ -62,6 +78,11 @@ pub(super) trait Handle {
     fn leader(&self) -> Task<Option<Pid>> {
         Box::pin(async { None })
     }
+    /// Completes when the forgery is requested, if the algorithm is a log that tolerates it.
+    fn forge(&self, _forgery: Forgery) -> Option<Task<()>> {
+        None
+    }
+    fn health(&self) -> Health;
     fn close(&self);
     fn ended(&self) -> Pending<()>;
 }
@@ -77,34 +98,83 @@ pub(super) struct Launched {
 
 impl Algorithm {
     pub(super) fn is_log(self) -> bool {
-        self != Algorithm::LastVoting
+        matches!(self, Algorithm::StableLog | Algorithm::Raft | Algorithm::EchoLog)
+    }
+
+    /// Forges the messages of the algorithm, unless they need signatures.
+    pub(super) fn forger(self, n: usize, seed: u64) -> Option<Forger> {
+        (self == Algorithm::EchoLog).then(|| Forger::new::<ByzantineLog>(n, seed))
     }
 
     /// Launches the process of a machine in a cluster of `n`.
     pub(super) fn launch(self, machine: &Rc<Machine>, n: usize) -> Launched {
         // No socket is opened.
         let address = |host| SocketAddr::from((Ipv4Addr::LOCALHOST, 1000 + host as u16));
-        let cluster =
-            Cluster::local("simulated", TransportKind::Tcp, (0..n).map(address).collect());
+        let cluster = Cluster::local(CLUSTER, TransportKind::Tcp, (0..n).map(address).collect());
         match self {
-            Algorithm::StableLog => {
-                launch_log::<StableLog<Batch<Command>>>(machine, cluster, |state| state.leader)
+            Algorithm::StableLog => launch_log::<StableLog<Batch<Command>>>(
+                machine,
+                cluster,
+                |state| state.leader,
+                |_| &[],
+            ),
+            Algorithm::Raft => {
+                launch_log::<Raft<Batch<Command>>>(machine, cluster, |_| None, |_| &[])
             }
-            Algorithm::Raft => launch_log::<Raft<Batch<Command>>>(machine, cluster, |_| None),
-            Algorithm::LastVoting => launch_instances(machine, cluster),
+            Algorithm::LastVoting => {
+                let cluster =
+                    cluster.with_parameter("first", "p0").with_parameter("shortcut", "false");
+                let decision = |state: LastVoting<u64>| state.decision;
+                launch_instances(machine, cluster, |_| Some(JOINED), |it| it.id, decision)
+            }
+            Algorithm::EchoLog => launch_log::<ByzantineLog>(
+                machine,
+                with_liar(cluster),
+                |_| None,
+                |state| &state.log[..],
+            ),
+            Algorithm::Tendermint => {
+                launch_chain(machine, cluster, |state: Tendermint<Block>| id_of(state.decision))
+            }
+            Algorithm::Hotstuff => {
+                launch_chain(machine, cluster, |state: Hotstuff<Block>| id_of(state.decision))
+            }
         }
     }
+}
+
+fn with_liar(cluster: Cluster) -> Cluster {
+    let mut cluster = cluster.with_parameter("f", "1");
+    cluster.assume.push("authentic_links".into());
+    cluster
+}
+
+fn block(id: u64, bytes: u64) -> Block {
+    Payload::new(&(id, "x".repeat(bytes as usize))).expect("a block is short")
+}
+
+/// A faulty member may propose bytes that are no block. They get an id that no request has.
+fn id_of(decision: Option<Block>) -> Option<u64> {
+    let digest = |block: &Block| digest_bytes(&encoded(block));
+    decision.map(|block| block.get().map_or_else(|_| digest(&block), |(id, _)| id))
 }
 
 fn builder<P: Described>(machine: &Machine, cluster: Cluster) -> Builder<P> {
     Runtime::builder(cluster, machine.host).storage("data").on_event(|_| ())
 }
 
-/// The result of `check` for `P`. It is kept, because it takes longer than a whole run.
-fn checked<P: 'static>(check: impl FnOnce() -> Result<Checked, Error>) -> Checked {
+/// The result of `check` for `P`, with the keys of a machine. It is kept, because it takes longer
+/// than a whole run.
+fn checked<P: 'static>(
+    machine: &Machine,
+    check: impl FnOnce() -> Result<Checked, Error>,
+) -> Checked {
     thread_local!(static KEPT: RefCell<BTreeMap<TypeId, Checked>> = RefCell::default());
     let check = || check().expect("the cluster accepts the algorithm");
-    KEPT.with_borrow_mut(|kept| kept.entry(TypeId::of::<P>()).or_insert_with(check).clone())
+    let mut checked =
+        KEPT.with_borrow_mut(|kept| kept.entry(TypeId::of::<P>()).or_insert_with(check).clone());
+    checked.extensions.keys = Some(keys_of(Set::of([Pid::new(machine.host)])));
+    checked
 }
 
 fn launch<P: Process, W: Work<P> + 'static, M: Mode + 'static>(
@@ -126,10 +196,11 @@ fn launch_log<P: Described<Input = (), Request = Batch<Command>>>(
     machine: &Rc<Machine>,
     cluster: Cluster,
     leader: fn(&P) -> Option<Pid>,
+    stream: fn(&P) -> &[Batch<Command>],
 ) -> Launched {
     let mut random = || machine.network.borrow_mut().random.number();
     let builder = builder::<P>(machine, cluster);
-    let checked = checked::<P>(|| builder.check_long_lived());
+    let checked = checked::<P>(machine, || builder.check_long_lived());
     let prepared = builder.prepare(checked, (), &mut random);
 
     let applied = Arc::new(Mutex::new(vec![]));
@@ -142,22 +213,86 @@ fn launch_log<P: Described<Input = (), Request = Batch<Command>>>(
     launch(machine, prepared, applied, move |runtime: Runtime<P>| {
         // The oracle notices if the calls end early.
         drop(runtime.apply(0, apply));
-        Box::new(Log { runtime, leader })
+        Box::new(Log { runtime, leader, stream })
     })
 }
 
-fn launch_instances(machine: &Rc<Machine>, cluster: Cluster) -> Launched {
-    let cluster = cluster.with_parameter("first", "p0").with_parameter("shortcut", "false");
+fn launch_instances<P: Described>(
+    machine: &Rc<Machine>,
+    cluster: Cluster,
+    join: fn(u64) -> Option<P::Input>,
+    input: fn(Request) -> P::Input,
+    decision: fn(P) -> Option<u64>,
+) -> Launched {
     let seed = machine.network.borrow_mut().random.number();
-    let builder = builder::<LastVoting<u64>>(machine, cluster);
-    let checked = checked::<LastVoting<u64>>(|| builder.check_instances());
-    let prepared = builder.prepare_instances(checked, Box::new(|_| Some(JOINED)), seed);
-    launch(machine, prepared, Arc::default(), |runtime| Box::new(runtime))
+    let builder = builder::<P>(machine, cluster);
+    let checked = checked::<P>(machine, || builder.check_instances());
+    let prepared = builder.prepare_instances(checked, Box::new(join), seed);
+    launch(machine, prepared, Arc::default(), move |runtime| {
+        Box::new(Decider { runtime, input, decision })
+    })
+}
+
+/// Instances that decide blocks beside a faulty member.
+fn launch_chain<P: Described<Input = Block>>(
+    machine: &Rc<Machine>,
+    cluster: Cluster,
+    decision: fn(P) -> Option<u64>,
+) -> Launched {
+    let cluster = with_liar(cluster);
+    let behaviour = machine.liar.borrow().as_ref().and_then(|liar| liar.twins.clone());
+    if let Some(behaviour) = behaviour {
+        return launch_twins::<P>(machine, cluster, &behaviour);
+    }
+
+    let join = |height| (height < HEIGHTS || height == u64::MAX).then(|| block(JOINED, 0));
+    launch_instances(machine, cluster, join, |it| block(it.id, it.bytes), decision)
+}
+
+/// The faulty member of `heardof cluster`, which signs what it forges.
+fn launch_twins<P: Described<Input = Block>>(
+    machine: &Rc<Machine>,
+    cluster: Cluster,
+    behaviour: &Behaviour,
+) -> Launched {
+    const FITS: &str = "the settings fit the algorithm";
+    let builder = builder::<P>(machine, cluster);
+    let checked = checked::<P>(machine, || builder.check_instances());
+    let keys = checked.extensions.keys.clone().expect("a simulated process has keys");
+    let mut process =
+        builder.prepare_instances(checked, Box::new(|_| None), 0).expect(FITS).process;
+    let (cluster, me) = (&process.cluster, process.me);
+    let setup = Setup::new::<P>(cluster, me, &process.options, &mut process.worker).expect(FITS);
+
+    let start = |config| {
+        Node::<P>::new(config).map(|mut node| {
+            node.set_keys(keys.clone());
+            node.expect_liars(1);
+            node.check_amnesia();
+            node
+        })
+    };
+    let config = Config::new(CLUSTER, setup.owner().fingerprint, me, cluster.n());
+    let inputs =
+        Rc::new(|height, twin| (height < HEIGHTS).then(|| block(JOINED - 1 - twin as u64, 0)));
+    let parameters = cluster.parameters().expect(FITS);
+    let mut member =
+        FaultyMember::new(&config, behaviour, &parameters, inputs, &start).expect(FITS);
+    member.set_keys(keys);
+
+    let machine = machine.clone();
+    Launched {
+        thread: Box::pin(async move { machine.run_engine(member).await }),
+        started: Box::pin(std::future::pending()),
+        applied: Arc::default(),
+    }
 }
 
 struct Log<P: Process> {
     runtime: Runtime<P>,
     leader: fn(&P) -> Option<Pid>,
+    /// What a faulty member takes as templates.
+    stream: fn(&P) -> &[Batch<Command>],
 }
 
 impl<P: Process<Request = Batch<Command>>> Handle for Log<P> {
@@ -171,6 +306,20 @@ impl<P: Process<Request = Batch<Command>>> Handle for Log<P> {
         Box::pin(async { read.await.expect("a running process can be read") })
     }
 
+    fn forge(&self, forgery: Forgery) -> Option<Task<()>> {
+        let (runtime, stream) = (self.runtime.clone(), self.stream);
+        let forged = runtime.read(move |state| forgery.batch(stream(state)));
+        Some(Box::pin(async move {
+            let Ok(batch) = forged.await else { return };
+            // The algorithm may drop a request, and nothing repeats this one.
+            (0..3).for_each(|_| drop(runtime.request(batch.clone())));
+        }))
+    }
+
+    fn health(&self) -> Health {
+        self.runtime.health()
+    }
+
     fn close(&self) {
         drop(self.runtime.close());
     }
@@ -180,17 +329,31 @@ impl<P: Process<Request = Batch<Command>>> Handle for Log<P> {
     }
 }
 
-impl Handle for Runtime<LastVoting<u64>, Instances> {
+struct Decider<P: Process> {
+    runtime: Runtime<P, Instances>,
+    input: fn(Request) -> P::Input,
+    decision: fn(P) -> Option<u64>,
+}
+
+impl<P: Process> Handle for Decider<P> {
     fn request(&self, request: Request, timeout: Duration) -> Task<Result<u64, Error>> {
-        let proposed = self.with_timeout(timeout).propose(request.instance, request.id);
-        Box::pin(async { Ok(proposed.await?.decision.expect("an instance ends with a decision")) })
+        let proposed =
+            self.runtime.with_timeout(timeout).propose(request.instance, (self.input)(request));
+        let decision = self.decision;
+        Box::pin(
+            async move { Ok(decision(proposed.await?).expect("an instance ends with a decision")) },
+        )
+    }
+
+    fn health(&self) -> Health {
+        self.runtime.health()
     }
 
     fn close(&self) {
-        drop(Runtime::close(self));
+        drop(self.runtime.close());
     }
 
     fn ended(&self) -> Pending<()> {
-        Runtime::ended(self)
+        self.runtime.ended()
     }
 }

@@ -2,22 +2,30 @@
 
 use super::program::Algorithm;
 use super::world::{Crash, SECOND, World};
-use super::{Coverage, Kind, faults, run};
+use super::{Coverage, Kind, faults, run, run_byzantine};
 use heardof_log::shared::lock;
 use heardof_sim::platform::Random;
 use heardof_test_support::by_tier;
 use std::ops::Range;
-use std::panic::catch_unwind;
+use std::panic::{RefUnwindSafe, catch_unwind};
 
 /// Runs these seeds, and checks that they have covered these events.
 fn passes(kind: Kind, seeds: Range<u64>, events: &[&str]) {
+    all_pass(kind.name(), &|seed| run(kind, seed, false), seeds, events);
+}
+
+fn all_pass(
+    kind: &str,
+    run: &(dyn Fn(u64) -> Coverage + RefUnwindSafe),
+    seeds: Range<u64>,
+    events: &[&str],
+) {
     let mut total = Coverage::new();
     for seed in seeds {
-        let Ok(coverage) = catch_unwind(|| run(kind, seed, false)) else {
+        let Ok(coverage) = catch_unwind(|| run(seed)) else {
             panic!(
                 "to repeat: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin \
-                 runtime-canaries -- trace {seed} {}",
-                kind.name()
+                 runtime-canaries -- trace {seed} {kind}"
             )
         };
         coverage.into_iter().for_each(|(event, count)| *total.entry(event).or_default() += count);
@@ -54,6 +62,22 @@ fn no_acknowledged_command_is_lost_under_faults() {
 #[ignore = "slow"]
 fn commands_need_no_more_than_limited_resources_allow() {
     passes(Kind::Resources, 0..by_tier(20, 500), &["killed followers", "killed leaders"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn one_faulty_member_breaks_nothing() {
+    let events = [
+        "altered sections",
+        "forged batches",
+        "forged messages",
+        "invented signals",
+        "long absences",
+        "losses of power",
+        "restarts without peers",
+        "runs with twins",
+    ];
+    all_pass("byzantine", &|seed| run_byzantine(seed, false), 0..by_tier(20, 1000), &events);
 }
 
 /// The process of host 0 dies after so many file operations, from its first start to its eighth

@@ -1,6 +1,7 @@
 //! The hosts of a run, their clients and the virtual time. For example, `crash(0, Crash::Power, ..)`
 //! ends the process of host 0 and tears its files, and `run_until` restarts it later.
 
+use super::forgery::Forgery;
 use super::machine::Machine;
 use super::oracle::Oracle;
 use super::program::{Algorithm, Handle, Launched, Task};
@@ -39,6 +40,8 @@ struct Process {
     /// `None` until its start has completed.
     handle: Option<Box<dyn Handle>>,
     open: Vec<Open>,
+    /// The forgeries that it prepares.
+    chores: Vec<Task<()>>,
     /// How many commands it has applied.
     applied: u64,
     is_closing: bool,
@@ -53,6 +56,22 @@ pub(super) struct Host {
     pub(super) death: (Crash, u64),
 }
 
+impl Host {
+    pub(super) fn is_faulty(&self) -> bool {
+        self.machine.liar.borrow().is_some()
+    }
+
+    /// Whether it has a process that takes requests.
+    pub(super) fn is_started(&self) -> bool {
+        self.process.as_ref().is_some_and(|process| process.handle.is_some() && !process.is_closing)
+    }
+
+    /// How many commands its process has applied.
+    pub(super) fn applied(&self) -> u64 {
+        self.process.as_ref().map_or(0, |process| process.applied)
+    }
+}
+
 pub(super) struct World {
     pub(super) algorithm: Algorithm,
     pub(super) random: Random,
@@ -63,6 +82,8 @@ pub(super) struct World {
     pub(super) latencies: BTreeMap<u64, u64>,
     /// The host that has given the last successful answer.
     pub(super) last_answerer: usize,
+    /// The run fails when the processes have used these up.
+    pub(super) turns_left: u64,
     processes: u64,
     coverage: Coverage,
     traces: bool,
@@ -106,6 +127,7 @@ impl World {
             oracle: Oracle::default(),
             latencies: BTreeMap::new(),
             last_answerer: 0,
+            turns_left: u64::MAX,
             processes: 0,
             coverage: Coverage::new(),
             traces,
@@ -146,6 +168,10 @@ impl World {
             ("ms of virtual time", self.now() / MS),
         ];
         self.coverage.extend(totals);
+        for host in &self.hosts {
+            self.coverage
+                .extend(host.machine.liar.borrow().iter().flat_map(|liar| liar.told.clone()));
+        }
         self.coverage
     }
 
@@ -155,10 +181,9 @@ impl World {
         self.hosts[host].process.as_ref()?.handle.as_deref()
     }
 
-    /// Whether each host has a process that takes requests.
+    /// Whether each correct host has a process that takes requests.
     pub(super) fn are_all_started(&self) -> bool {
-        let is_started = |process: &Process| process.handle.is_some() && !process.is_closing;
-        self.hosts.iter().all(|host| host.process.as_ref().is_some_and(is_started))
+        self.correct().all(Host::is_started)
     }
 
     pub(super) fn has_open_requests(&self) -> bool {
@@ -170,8 +195,22 @@ impl World {
         self.running().all(|process| process.applied == self.oracle.length())
     }
 
+    pub(super) fn correct(&self) -> impl Iterator<Item = &Host> {
+        self.hosts.iter().filter(|host| !host.is_faulty())
+    }
+
     fn running(&self) -> impl Iterator<Item = &Process> {
-        self.hosts.iter().filter_map(|host| host.process.as_ref())
+        self.correct().filter_map(|host| host.process.as_ref())
+    }
+
+    /// Lets the faulty member of a log request a batch that it has invented.
+    pub(super) fn forge(&mut self, host: usize, forgery: Forgery) {
+        self.trace(format_args!("p{host} forges {forgery:?}"));
+        let Host { machine, process, .. } = &mut self.hosts[host];
+        if let Some(Process { handle: Some(handle), chores, .. }) = process {
+            chores.extend(handle.forge(forgery));
+            machine.wake();
+        }
     }
 
     /// Submits a command of so many bytes, or proposes for `instance`. Returns the id of the
@@ -267,6 +306,8 @@ impl World {
             network.deliver().into_iter().for_each(|host| self.hosts[host].machine.wake());
         } else {
             drop(network);
+            self.turns_left = self.turns_left.checked_sub(1).expect("the processes come to rest");
+            self.count("turns");
             self.run_process(host);
         }
         true
@@ -280,6 +321,7 @@ impl World {
             launched: self.algorithm.launch(&self.hosts[host].machine, self.hosts.len()),
             handle: None,
             open: vec![],
+            chores: vec![],
             applied: 0,
             is_closing: false,
         }
@@ -304,7 +346,16 @@ impl World {
             }
         }
 
-        for applied in std::mem::take(&mut *lock(&process.launched.applied)) {
+        let chores = process.chores.len();
+        process.chores.retain_mut(|chore| poll(chore).is_none());
+        if process.chores.len() < chores {
+            self.count("forged batches");
+            machine.wake();
+        }
+
+        let is_faulty = self.hosts[host].is_faulty();
+        let applied = std::mem::take(&mut *lock(&process.launched.applied));
+        for applied in applied.into_iter().filter(|_| !is_faulty) {
             self.trace(format_args!("p{host} applies {applied:?}"));
             self.oracle.applied(host, process.applied, applied);
             process.applied += 1;
@@ -317,6 +368,8 @@ impl World {
             self.count("deaths at a file operation");
             let (crash, down_for) = self.hosts[host].death;
             self.crash(host, crash, down_for);
+        } else if has_ended && is_faulty {
+            self.stop(host, SECOND);
         } else if has_ended {
             self.check_end(host, &process, start_error);
             self.stop(host, 50 * MS);
@@ -331,7 +384,7 @@ impl World {
         self.trace(format_args!("p{host} answers request {}: {answer:?}", open.id));
         match answer {
             Ok(index) if self.algorithm.is_log() => self.oracle.acknowledged(open.id, index),
-            Ok(decision) => self.oracle.decided_as(open.id, decision),
+            Ok(decision) => self.oracle.decided_as(host, open.id, decision),
             Err(error) => {
                 self.oracle.failed(open.id, &error);
                 self.count(if error.is_not_executed() { "refusals" } else { "unknown outcomes" });
