@@ -54,10 +54,13 @@ impl Keys for Ed25519Keys {
 
     fn verify(&self, signer: Pid, text: &[u8], signature: &Signature) -> bool {
         VERIFIED.fetch_add(1, Relaxed);
-        self.public.get(signer.index()).is_some_and(|key| {
-            UnparsedPublicKey::new(&ED25519, key).verify(text, signature).is_ok()
-        })
+        self.public.get(signer.index()).is_some_and(|key| verify_signature(key, text, signature))
     }
+}
+
+/// Whether the owner of an Ed25519 key has made this signature of `text`. **No stable API.**
+pub fn verify_signature(key: &[u8; 32], text: &[u8], signature: &Signature) -> bool {
+    UnparsedPublicKey::new(&ED25519, key).verify(text, signature).is_ok()
 }
 
 fn fail(path: &Path, why: String) -> NetError {
@@ -76,8 +79,8 @@ fn read(path: &Path) -> Result<Vec<u8>, NetError> {
     read_pem(path)
 }
 
-/// The public keys, by process.
-fn public_keys(cluster: &Cluster) -> Result<Vec<[u8; 32]>, NetError> {
+/// The public keys, by process. **No stable API.**
+pub fn public_keys(cluster: &Cluster) -> Result<Vec<[u8; 32]>, NetError> {
     let signers = cluster.certificates.join(SIGNERS);
     let key = |found: Result<SubjectPublicKeyInfoDer<'_>, _>| {
         let der = found.map_err(|error| unreadable(&signers, error, "public keys"))?;

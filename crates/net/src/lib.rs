@@ -54,6 +54,8 @@ pub use cluster::{Cluster, Recovery, TransportKind};
 #[doc(hidden)]
 pub use digest::sha256;
 #[doc(hidden)]
+pub use disk::directory;
+#[doc(hidden)]
 pub use driver::Impairment;
 pub use driver::{
     Application, Ending, Event, Options, Outcome, Report, Session, Summary, run, run_long_lived,
@@ -62,6 +64,8 @@ pub use driver::{FaultyOptions, run_faulty};
 pub use error::NetError;
 pub use host::frame_header;
 pub use keys::{SigningCost, signers_digest, signing_keys};
+#[doc(hidden)]
+pub use keys::{public_keys, verify_signature};
 pub use load::{Load, Measured, Workload, load};
 #[allow(deprecated)]
 pub use local::free_addresses;

@@ -1,6 +1,7 @@
 //! The application of a node: it chooses the instances to join, and receives their decisions.
 
 use crate::InstanceId;
+use crate::keeper::Keeper;
 use heardof_core::Pid;
 use heardof_core::process::Process;
 
@@ -39,6 +40,11 @@ pub trait App<P: Process> {
     /// [`Node::handle_durable`](crate::Node::handle_durable). Only then does the instance enter
     /// `round`.
     fn keep(&mut self, _instance: InstanceId, _round: u64, _state: &P) {}
+    /// The part of the application that keeps the finished instances. **No stable API.**
+    #[doc(hidden)]
+    fn keeper(&mut self) -> Option<&mut dyn Keeper> {
+        None
+    }
 }
 
 impl<P: Process, A: App<P> + ?Sized> App<P> for &mut A {
@@ -53,6 +59,9 @@ impl<P: Process, A: App<P> + ?Sized> App<P> for &mut A {
     }
     fn keep(&mut self, instance: InstanceId, round: u64, state: &P) {
         (**self).keep(instance, round, state);
+    }
+    fn keeper(&mut self) -> Option<&mut dyn Keeper> {
+        (**self).keeper()
     }
 }
 

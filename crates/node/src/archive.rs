@@ -22,11 +22,24 @@ pub(crate) struct Archive<P> {
     ring: Vec<Archived<P>>,
     /// The oldest, once the ring is full.
     oldest: usize,
+    /// A [keeper](crate::keeper) has the retired instances instead.
+    is_closed: bool,
 }
 
 impl<P: Process> Archive<P> {
     pub(crate) fn new() -> Self {
-        Archive { ring: vec![], oldest: 0 }
+        Archive { ring: vec![], oldest: 0, is_closed: false }
+    }
+
+    /// Empties the archive for good. Returns the instances that it had.
+    pub(crate) fn close(&mut self) -> impl Iterator<Item = InstanceId> + use<P> {
+        self.is_closed = true;
+        std::mem::take(&mut self.ring).into_iter().map(|archived| archived.id)
+    }
+
+    #[inline]
+    pub(crate) fn is_closed(&self) -> bool {
+        self.is_closed
     }
 
     pub(crate) fn len(&self) -> usize {

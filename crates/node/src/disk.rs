@@ -9,8 +9,10 @@
 //! The file grows with every round. It is compacted at the start, and when it has grown to several
 //! times its compacted length: a new file is written, synced and renamed over the old one. If there
 //! is no space for that, the old file stays in use. A journal that has only gained keys has nothing
-//! to drop, and is left alone.
+//! to drop, and is left alone. The entries of instances that have moved to the [`decisions`] are
+//! dropped, so the log of such a process stays short however many instances it has run.
 
+pub mod decisions;
 mod error;
 mod filled;
 mod fs;
@@ -37,6 +39,9 @@ pub const FULL_DISK_RETRY: u64 = 100_000_000;
 
 /// A log of fewer bytes is not compacted.
 const MIN_COMPACTED_BYTES: u64 = 16 * 1024 * 1024;
+
+/// The same for a log whose instances move to the [`decisions`]. It bounds what a start reads.
+const MIN_COMPACTED_BYTES_AFTER_MOVES: u64 = 1024 * 1024;
 
 /// A log is compacted when it is so many times as long as after its last compaction.
 const GROWTH: u64 = 4;
@@ -91,6 +96,8 @@ pub struct Disk {
     length: u64,
     /// How long it is when it is compacted.
     compact_at: u64,
+    /// After this many more moves, a log that was long at the start is compacted without growing.
+    moves_left: usize,
     keys: Keys,
     mark: Option<Mark>,
     /// The next value of the mark. The next commit writes it, so that it delays no frame.
@@ -134,6 +141,11 @@ struct Stuck {
 pub struct Opened {
     pub disk: Disk,
     pub entries: BTreeMap<InstanceId, Entry>,
+}
+
+/// How many instances have to move until half of these entries are gone.
+fn moves_to_halve(entries: &BTreeMap<InstanceId, Entry>) -> usize {
+    entries.values().filter(|entry| !entry.is_moved()).count() / 2 + 1
 }
 
 fn failed(process: Pid, path: &Path) -> impl Fn(io::Error) -> DiskError {
@@ -209,7 +221,8 @@ impl Disk {
             log,
             packer: None,
             length,
-            compact_at: directory.next_compaction(length),
+            compact_at: directory.next_compaction(&found.entries, length),
+            moves_left: moves_to_halve(&found.entries),
             keys: if was_full { Keys::Replaced } else { Keys::of(&found.entries) },
             mark,
             due_mark: Some(length),
@@ -278,9 +291,11 @@ impl Directory {
         MIN_COMPACTED_BYTES / self.size_divisor
     }
 
-    /// The length at which to compact a log whose compacted length is `length`.
-    fn next_compaction(&self, length: u64) -> u64 {
-        self.min_compacted_bytes().max(GROWTH * length)
+    /// The length at which to compact a log that has these entries in `length` bytes.
+    fn next_compaction(&self, entries: &BTreeMap<InstanceId, Entry>, length: u64) -> u64 {
+        let has_moves = entries.values().any(Entry::is_moved);
+        let least = if has_moves { MIN_COMPACTED_BYTES_AFTER_MOVES } else { MIN_COMPACTED_BYTES };
+        (least / self.size_divisor).max(GROWTH * length)
     }
 
     /// The medium for the log at `path`. Only a log with a mark is filled ahead: the mark tells its
@@ -309,7 +324,12 @@ impl Directory {
     ) -> io::Result<Option<Written>> {
         let (mut bytes, mut log) = storage::create(owner);
         let mut batched = 0;
+        // One marker stays, to show that the log is incomplete without the decisions.
+        let last_moved = entries.iter().rfind(|(_, entry)| entry.is_moved()).map(|(key, _)| key);
         for (instance, entry) in entries {
+            if entry.is_moved() && Some(instance) != last_moved {
+                continue;
+            }
             let (Entry::State { bytes: content, .. } | Entry::Over { bytes: content }) = entry;
             put(&mut log, packer.as_deref_mut(), *instance, entry);
             batched += content.len() as u64;
@@ -346,6 +366,17 @@ impl Disk {
             _ => Keys::Replaced,
         };
         self.waits.extend(waits.map(|round| (instance, round)));
+        if entry.is_moved() {
+            self.note_move();
+        }
+    }
+
+    fn note_move(&mut self) {
+        if self.moves_left == 1 {
+            let lowered = MIN_COMPACTED_BYTES_AFTER_MOVES / self.directory.size_divisor;
+            self.compact_at = self.compact_at.min(lowered);
+        }
+        self.moves_left = self.moves_left.saturating_sub(1);
     }
 
     /// The work of a turn: a [`commit`](Disk::commit), and a [compaction](Disk::tidy) if that
@@ -462,7 +493,8 @@ impl Disk {
         self.log = compacted.log;
         self.packer = packer;
         self.length = compacted.length;
-        self.compact_at = directory.next_compaction(compacted.length);
+        self.compact_at = directory.next_compaction(&found.entries, compacted.length);
+        self.moves_left = 0;
         self.keys = Keys::of(&found.entries);
         Ok(())
     }

@@ -105,6 +105,10 @@ heardof_core::bugs! {
     ReceiptAssumed "receipt-assumed",
     /// A request is acknowledged before the sync that makes its entry durable.
     AckBeforeSync "ack-before-sync",
+    /// A decision that was adopted from peers is reported, but stays in memory.
+    AdoptedVolatile "adopted-volatile",
+    /// The file of the decisions is not synced before their entries leave the log.
+    DecisionsUnsynced "decisions-unsynced",
 }
 
 /// The sender under which a message of `from` enters the mailbox.

@@ -71,6 +71,8 @@ mod injected_bug;
 pub mod injected_bug;
 mod instance;
 mod journal;
+#[doc(hidden)]
+pub mod keeper;
 mod large;
 pub mod limits;
 #[doc(hidden)]

@@ -2,6 +2,7 @@
 
 mod extended;
 mod guarded;
+mod handover;
 mod late_entry;
 mod metered;
 mod query;
@@ -598,6 +599,7 @@ impl<P: Process> Node<P> {
         self.shared.pace.learn(&self.shared.config.timing, instance.timeout());
         let (limit, id) = (self.shared.config.max_finished, instance.id());
         if limit > 0
+            && !self.archive.is_closed()
             && let Some((round, outputs)) = instance.for_archive(&self.shared)
         {
             let (archived, forgotten) = self.archive.put(limit, id, round, outputs);

@@ -2,8 +2,9 @@
 //! [`Here`](SectionKind::Here) section, which nodes without signals ignore. For example, `[3]` in
 //! round 15 claims the phase that begins there.
 //!
-//! `signals 1` has the numbers 1 to 9, `signals 2` adds 20 to 24, and `signals 3` 25 to 27. A node
-//! counts a signal with an unknown number as malformed, and handles the rest of the frame.
+//! `signals 1` has the numbers 1 to 9, `signals 2` adds 20 to 24, `signals 3` 25 to 27, and
+//! `signals 4` the rest. A node counts a signal with an unknown number as malformed, and handles the
+//! rest of the frame.
 //!
 //! ```text
 //! fragment  4 | kind u8 | total u32 | offset u32 | bytes
@@ -17,6 +18,7 @@
 //! mark     25 | number u64
 //! confirm  26 | number u64
 //! delay    27 | length u64 | lasts u64                 in nanoseconds
+//! keeper   33 | bytes                                  32 is the number of a heartbeat
 //! reads    48
 //! packed   49 | is a decision u8 | packed payload
 //! want     50 | is a decision u8
@@ -75,6 +77,8 @@ pub(crate) enum Signal<'a> {
         length: u64,
     },
     Flow(FlowSignal),
+    /// For the [keeper](crate::keeper) of the receiver's finished instances.
+    Keeper(&'a [u8]),
     Body(BodySignal<'a>),
 }
 
@@ -155,6 +159,10 @@ impl<'a> Signal<'a> {
             Signal::Flow(FlowSignal::Mark { number }) => (25_u8, number).encode(out),
             Signal::Flow(FlowSignal::Confirm { number }) => (26_u8, number).encode(out),
             Signal::Flow(FlowSignal::Delay { length, lasts }) => (27_u8, length, lasts).encode(out),
+            Signal::Keeper(bytes) => {
+                out.push(33);
+                out.extend_from_slice(bytes);
+            }
             Signal::Body(BodySignal::ReadsPacked) => out.push(48),
             Signal::Body(BodySignal::Packed { kind, payload }) => {
                 (49_u8, kind == SectionKind::Decision).encode(out);
@@ -230,6 +238,7 @@ impl<'a> Signal<'a> {
                 let (length, lasts) = decode_all(&payload[1..]).ok()?;
                 Signal::Flow(FlowSignal::Delay { length, lasts })
             }
+            [33, ..] => Signal::Keeper(&payload[1..]),
             [48] => Signal::Body(BodySignal::ReadsPacked),
             [tag @ (49 | 50), flag @ (0 | 1), ref payload @ ..] => {
                 let kind = if flag == 1 { SectionKind::Decision } else { SectionKind::Message };

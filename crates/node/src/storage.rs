@@ -83,6 +83,17 @@ pub enum Entry {
     },
 }
 
+/// The bytes of an [`Entry::Over`] whose instance is in the [decisions](crate::disk::decisions) of
+/// the process. Releases up to 0.1.3 cannot decode it. So they refuse the log, and do not run that
+/// instance again.
+pub(crate) const MOVED: &[u8] = b"moved to decisions 1";
+
+impl Entry {
+    pub(crate) fn is_moved(&self) -> bool {
+        matches!(self, Entry::Over { bytes } if bytes == MOVED)
+    }
+}
+
 /// The writing end of a log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Log {

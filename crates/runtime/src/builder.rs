@@ -2,6 +2,7 @@
 //! `Runtime::builder(cluster, 0).storage("data").start(())`.
 
 use crate::commands::Feed;
+use crate::decisions::{Members, Results};
 use crate::event::Event;
 use crate::handle::{self, Instances, Mode, Runtime};
 use crate::inbox::Inbox;
@@ -20,7 +21,7 @@ use heardof_core::{Faults, Pid, Process, Value};
 use heardof_log::shared::{PROOFS, channel, known, panic_message, random_number, thread};
 use heardof_log::{Error, MAX_QUEUED, Pending};
 use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, behaviour, serve};
-use heardof_net::{signers_digest, signing_keys};
+use heardof_net::{directory, signers_digest, signing_keys};
 use heardof_node::{Judge, LongLived, Node, Unproved, Validity, proof};
 use serde::{Serialize, de::DeserializeOwned};
 use std::any::Any;
@@ -97,7 +98,7 @@ fn failed(why: impl Display) -> Error {
     Error::Failed(why.to_string())
 }
 
-/// The keys for batches, or why they cannot be read.
+/// The keys for batches and for decisions, or why they cannot be read.
 fn pen(cluster: &Cluster, me: Pid, extensions: &Extensions) -> Result<Pen, String> {
     let (keys, digest) = match extensions.keys.clone() {
         Some(simulated) => (simulated, 0),
@@ -284,7 +285,12 @@ impl<P: Described> Builder<P> {
         let me = self.cluster.process(self.id).map_err(failed)?;
         let parameters = self.cluster.parameters().map_err(failed)?;
         let rotates = self.rotates && checked.allows_rotation;
-        let driver = instances::Driver::new(parameters, join, rotates, self.validator());
+        let keys = pen(&self.cluster, me, &checked.extensions).map(|pen| pen.keys);
+        let passes_on = P::transferable() && !checked.extensions.withholds_outputs;
+        let members = Members::new(me, self.cluster.n(), P::faults(&parameters), passes_on);
+        let directory = self.storage.as_deref().map(directory);
+        let results = Results::new(members, &self.cluster.name, keys, directory);
+        let driver = instances::Driver::new(parameters, join, rotates, results, self.validator());
         Ok(self.assemble(me, checked, seed, driver, Arc::default()))
     }
 

@@ -6,6 +6,7 @@ use heardof_net::Refused;
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
 use heardof_node::{Alarm, Notice, Unproved};
 use std::fmt;
+use std::path::PathBuf;
 
 /// An event for the operator.
 #[derive(Clone, PartialEq, Debug)]
@@ -38,6 +39,21 @@ pub enum Event {
     /// Members may lie, but this process cannot sign its batches, for this reason. Reported at each
     /// start.
     Unsigned(String),
+    /// The process lacks the decision of an instance, and cannot get it. It stays
+    /// [behind](crate::Health::is_behind) until it [releases](crate::Runtime::release) the instance.
+    Unobtainable {
+        /// The number of the instance.
+        instance: u64,
+        /// The peers that have released it.
+        released_by: Vec<Pid>,
+    },
+    /// The stored decision of an instance cannot be read. The process asks its peers for it.
+    DamagedDecision {
+        /// The number of the instance.
+        instance: u64,
+        /// The file with the damage.
+        file: PathBuf,
+    },
 }
 
 impl fmt::Display for Event {
@@ -59,6 +75,18 @@ impl fmt::Display for Event {
                 f,
                 "warning: batches are not signed, so one faulty member can end this service: {why}"
             ),
+            Event::Unobtainable { instance, released_by } => {
+                let peers: Vec<String> = released_by.iter().map(Pid::to_string).collect();
+                write!(
+                    f,
+                    "cannot catch up: instance {instance} was released by {}, and no peer supplies \
+                     its decision; take the application's state from a peer, and call `release`",
+                    peers.join(", ")
+                )
+            }
+            Event::DamagedDecision { instance, file } => {
+                write!(f, "{}: the result of instance {instance} is damaged", file.display())
+            }
             Event::Notice(notice) => write!(f, "{notice}"),
             Event::Refused(refused) => write!(f, "{refused}"),
             Event::MessageDropped(bytes) => {

@@ -2,9 +2,10 @@
 
 use crate::applier::Applier;
 use crate::batch::Batch;
+use crate::certificate::DecisionCertificate;
 use crate::commands::{Commands, Feed};
 use crate::inbox::{Inbox, Ticket};
-use crate::instances::Proposal;
+use crate::instances;
 use crate::long_lived::{Job, Watcher, Wrap};
 use crate::outputs::{ELEMENTS_PER_FETCH, Outputs};
 use crate::payload;
@@ -50,7 +51,7 @@ impl Mode for LongLived {
 }
 
 impl Mode for Instances {
-    type Job<P: Process> = Proposal<P>;
+    type Job<P: Process> = instances::Job<P>;
 }
 
 mod sealed {
@@ -260,8 +261,38 @@ impl<P: Process> Runtime<P, Instances> {
     /// with a state that has the outputs of the instance, or with its last state if it halts. Only
     /// the `#[output]` fields count, because the state may be that of a peer.
     ///
-    /// The results of the last 65 536 instances are kept. A proposal for an earlier one is refused.
+    /// With [storage](crate::Builder::storage), the result is durable when it is reported, also if
+    /// it comes from peers. Every later call has it again, until it is [released](Runtime::release).
+    /// Without storage, the results of the last 65 536 instances are kept.
+    ///
+    /// # Errors
+    /// [`Error::Refused`](crate::Error::Refused) if this process has released or forgotten the
+    /// result, or if it lacks the result and its peers have released it.
     pub fn propose(&self, instance: u64, input: P::Input) -> Pending<P> {
-        self.send(input, |input, ticket| Proposal { instance, input, ticket })
+        self.send(input, |input, ticket| instances::Job::Propose { instance, input, ticket })
+    }
+
+    /// A certificate of the decision of an instance, for a [`Verifier`](crate::Verifier). Completes
+    /// when this process has the decision and the signatures of f + 1 processes, durably. It does not
+    /// start the instance.
+    ///
+    /// # Errors
+    /// [`Error::Refused`](crate::Error::Refused) if the process has no signing key, the instance is
+    /// released or has halted without a decision, or the time-out passes.
+    pub fn certificate(&self, instance: u64) -> Pending<DecisionCertificate> {
+        self.send(instance, |instance, ticket| instances::Job::Certify { instance, ticket })
+    }
+
+    /// Deletes the results of all instances below this number, and ends those that are undecided.
+    /// None of them ever starts again at this process. Completes when that is durable, also on a
+    /// full disk.
+    ///
+    /// A peer that has missed these instances can get them only from the other processes.
+    pub fn release(&self, below: u64) -> Pending<()> {
+        // A job without content is never refused, and this one frees room.
+        let job = |ticket| instances::Job::Release { below, ticket };
+        let pending = self.owner.inbox.push(0, Some(self.timeout), job);
+        self.owner.inbox.wake();
+        pending
     }
 }

@@ -19,7 +19,7 @@
 //! |---|---|---|
 //! | runs for ever | [`Builder::start`] | [`request`](Runtime::request), [`outputs`](Runtime::outputs), [`read`](Runtime::read), [`wait_for`](Runtime::wait_for) |
 //! | is a log of [`Batch`]es | [`Builder::start`] | also [`submit`](Runtime::submit), [`commands`](Runtime::commands), [`apply`](Runtime::apply), [`seal`](Runtime::seal) |
-//! | decides once | [`Builder::start_instances`] | [`propose`](Runtime::propose) |
+//! | decides once | [`Builder::start_instances`] | [`propose`](Runtime::propose), [`certificate`](Runtime::certificate), [`release`](Runtime::release) |
 //!
 //! The process runs in a thread of its own. It reports only what is durable, if it has
 //! [storage](Builder::storage).
@@ -28,7 +28,9 @@ mod applier;
 mod batch;
 mod batcher;
 mod builder;
+mod certificate;
 mod commands;
+mod decisions;
 mod event;
 mod handle;
 mod inbox;
@@ -41,6 +43,7 @@ mod long_lived;
 mod notary;
 mod outputs;
 mod payload;
+mod projection;
 mod seal;
 mod service;
 #[cfg(any(test, feature = "canaries"))]
@@ -51,6 +54,7 @@ mod validator;
 pub use batch::Batch;
 pub use batcher::MAX_BATCH;
 pub use builder::{Builder, DEFAULT_TIMEOUT};
+pub use certificate::{CertificateError, DecisionCertificate, Verifier};
 pub use commands::Commands;
 pub use event::Event;
 pub use handle::{Instances, LongLived, Mode, Runtime};

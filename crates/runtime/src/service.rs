@@ -10,8 +10,9 @@ use heardof_core::{Pid, Process};
 use heardof_log::Error;
 use heardof_log::shared::Sender;
 use heardof_net::{Clients, Extensions, NetError, Refused, Service, Waker};
+use heardof_node::keeper::Keeper;
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
-use heardof_node::{Alarm, App, InstanceId, Join, Node, Notice, Unproved};
+use heardof_node::{Alarm, App, Health, InstanceId, Join, Node, Notice, Unproved};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -44,6 +45,13 @@ pub(crate) trait Work<P: Process>: App<P> {
     fn poll_event(&mut self) -> Option<Event> {
         None
     }
+    /// Adds what the node does not know.
+    fn amend_health(&self, _health: &mut Health) {}
+    /// Called in each turn after `close`.
+    fn prepare_to_close(&mut self) {}
+    /// Puts its own files into a simulated directory.
+    #[cfg(any(test, feature = "canaries"))]
+    fn mount(&mut self, _directory: &heardof_node::disk::Directory) {}
     fn expire(&mut self, now: u64);
     /// Whether requests are open that can still complete.
     fn is_busy(&self) -> bool;
@@ -71,7 +79,7 @@ impl<H: Send> Starter for (Sender<H>, H) {
 }
 
 pub(crate) struct Worker<W, J> {
-    work: W,
+    pub(crate) work: W,
     inbox: Arc<Inbox<J>>,
     extensions: Extensions,
     pub(crate) starter: Option<Box<dyn Starter>>,
@@ -139,8 +147,12 @@ impl<W, J> Worker<W, J> {
         })
     }
 
-    fn publish_health<P: Process>(&self, node: &Node<P>) {
+    fn publish_health<P: Process>(&self, node: &Node<P>)
+    where
+        W: Work<P>,
+    {
         let mut health = node.health().unwrap_or_default();
+        self.work.amend_health(&mut health);
         health.is_unproved = self.unproved.is_some();
         self.inbox.publish(health);
     }
@@ -161,7 +173,10 @@ impl<W, J> Worker<W, J> {
     }
 
     /// Follows the admission of a process without durable state.
-    fn admit<P: Process>(&mut self, node: &Node<P>, now: u64) -> Result<(), Error> {
+    fn admit<P: Process>(&mut self, node: &Node<P>, now: u64) -> Result<(), Error>
+    where
+        W: Work<P>,
+    {
         if node.unconfirmed_peers().is_empty() {
             self.publish_health(node);
             self.unchecked.drain(..).for_each(|each| (self.on_event)(&Event::Unchecked(each)));
@@ -185,6 +200,9 @@ impl<P: Process, W: Work<P>> App<P> for Worker<W, W::Job> {
     }
     fn halted(&mut self, instance: InstanceId) {
         self.work.halted(instance);
+    }
+    fn keeper(&mut self) -> Option<&mut dyn Keeper> {
+        self.work.keeper()
     }
 }
 
@@ -230,8 +248,10 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
         if self.closes_at.is_some() {
             // The next start then has every command that this one has shown.
             node.request_sync();
+            self.work.prepare_to_close();
         }
         while let Some(event) = self.work.poll_event() {
+            self.publish_health(node);
             (self.on_event)(&event);
         }
         self.report(node, now);

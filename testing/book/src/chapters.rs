@@ -50,6 +50,7 @@ chapters! {
     Replicate = "../../../docs/book/src/replicate.md";
     Retries = "../../../docs/book/src/retries.md";
     Run = "../../../docs/book/src/run.md";
+    RuntimeDecisions = "../../../docs/book/src/runtime-decisions.md";
     RustSubset = "../../../docs/book/src/rust-subset.md";
     Rustc = "../../../docs/book/src/rustc.md";
     Scenarios = "../../../docs/book/src/scenarios.md";

@@ -195,7 +195,7 @@ pub const OF_RESOURCES: [Bug; 2] = [Bug::StallsIgnored, Bug::FlowUncontrolled];
 
 /// The bugs of the node that only a runtime has. `runtime-canaries` looks for them beside a faulty
 /// member.
-pub const OF_RUNTIME: [Bug; 0] = [];
+pub const OF_RUNTIME: [Bug; 2] = [Bug::AdoptedVolatile, Bug::DecisionsUnsynced];
 
 /// All mistakes that `simulate` has to find.
 pub fn canaries() -> Vec<Canary> {

@@ -389,6 +389,9 @@ impl<P: Process> Node<P> {
             Some(Signal::Receipt { length }) => {
                 self.shared.pacing.iter_mut().for_each(|pacing| pacing.handle_receipt(length))
             }
+            Some(Signal::Keeper(bytes)) => {
+                app.keeper().into_iter().for_each(|keeper| keeper.handle_message(now, from, bytes))
+            }
             Some(Signal::Claim) => {
                 self.shared.pacing.iter_mut().for_each(|pacing| pacing.claim(from, round));
                 // The peer may wait for a lingering message before it begins its phase.
@@ -424,6 +427,9 @@ impl<P: Process> Node<P> {
         self.admission.iter_mut().for_each(|admission| admission.heard[from.index()] = true);
         self.guard.iter_mut().for_each(|guard| guard.heard_in_round(from));
         self.store_roster();
+        if self.is_intercepted(from, section, app) {
+            return;
+        }
         if let Some(place) = self.long_lived_place().filter(|_| section.instance == LONG_LIVED) {
             let instance = self.instances.get(place);
             if instance.ignores(&mut self.shared, from, section.round) {

@@ -41,6 +41,10 @@ impl<P: Process> Node<P> {
         if instance == NODE_KEY && (self.admission.is_some() || self.guard.is_some()) {
             return Ok(());
         }
+        if let Some(keeper) = app.keeper().filter(|_| entry.is_moved()) {
+            keeper.recover_moved(instance);
+            return Ok(());
+        }
         if self.shared.pacing.is_some() {
             self.recover_journal(instance, entry, app)
         } else {

@@ -108,6 +108,7 @@ impl Machine {
         let Opened { mut disk, entries } =
             Disk::open(&directory, &setup.owner(), setup.truncation())?;
         disk.set_packer(setup.packer::<P>());
+        worker.work.mount(&directory);
         let incarnation = || self.network.borrow_mut().random.number();
         let node = setup.node::<P>(Some(entries), false, incarnation, worker)?;
 
