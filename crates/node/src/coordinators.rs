@@ -1,21 +1,27 @@
 //! How a node treats the coordinators of its instances: whether they take turns as the first, and
 //! how long their phases wait. For example, all three rounds of a Tendermint phase whose proposer is
-//! down take half a time-out together.
+//! down take at most half a time-out together.
 //!
 //! Such a phase is shortened, not skipped: the other processes still exchange its messages, which
-//! the next coordinator may need. The short time-out is a part of the adaptive one, so it grows with
-//! the [patience](crate::clock::patience) of an undecided instance.
+//! the next coordinator may need. Only the first rotations of a single decision have short phases,
+//! so it terminates whenever it would without them.
 //!
 //! Among liars, the late messages of one process do not raise the time-out, so a single distant
 //! coordinator would never succeed. Instead, a few of its phases are long.
 
 use crate::InstanceId;
+use crate::injected_bug::{Bug, injected};
+use crate::limits::TIMER_RESOLUTION;
 use heardof_core::context::Coin;
 use heardof_core::{Phase, Pid};
 use std::collections::BTreeMap;
 
 /// The phase of a coordinator that is down waits for the round time-out divided by this.
 const SHORT_PHASE_DIVISOR: u64 = 2;
+
+/// A single decision has short phases only in so many rotations of the coordinators. It may skip the
+/// first.
+pub(crate) const SHORT_ROTATIONS: usize = 3;
 
 /// One in this many phases of a late coordinator is long,
 const LONG_PHASE_PERIOD: u64 = 8;
@@ -43,7 +49,7 @@ impl Coordinators {
     pub(crate) fn set_down(&mut self, n: usize, is_down: impl Fn(Pid) -> bool) {
         self.down.clear();
         self.down.extend(Pid::all(n).filter(|q| is_down(*q)));
-        if 2 * self.down.len() >= n {
+        if 2 * self.down.len() >= n || injected(Bug::DeadLeaderAwaited) {
             self.down.clear();
         }
     }
@@ -53,9 +59,8 @@ impl Coordinators {
         !self.down.is_empty()
     }
 
-    /// Whether a phase is short: its coordinator is down, and one of the `later` ones is not.
-    pub(crate) fn is_short(&self, coordinator: Pid, mut later: impl Iterator<Item = Pid>) -> bool {
-        self.down.contains(&coordinator) && later.any(|q| !self.down.contains(&q))
+    pub(crate) fn is_down(&self, q: Pid) -> bool {
+        self.down.contains(&q)
     }
 
     /// Notes that a round of this coordinator has expired before its message arrived.
@@ -73,9 +78,11 @@ impl Coordinators {
     }
 }
 
-/// The time-out of each round in a short phase.
+/// The time-out of each round in a short phase. It is 0 if a driver would overshoot it by far: the
+/// timers of the announcement and of the deadline each take at least one sleep.
 pub(crate) fn short_timeout(timeout: u64, phase_length: usize) -> u64 {
-    (timeout / (SHORT_PHASE_DIVISOR * phase_length as u64)).max(1)
+    let share = timeout / (SHORT_PHASE_DIVISOR * phase_length as u64);
+    if share < 2 * TIMER_RESOLUTION { 0 } else { share }
 }
 
 /// The time-out of each round in a long phase.

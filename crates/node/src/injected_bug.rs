@@ -109,6 +109,12 @@ heardof_core::bugs! {
     AdoptedVolatile "adopted-volatile",
     /// The file of the decisions is not synced before their entries leave the log.
     DecisionsUnsynced "decisions-unsynced",
+    /// Among liars, a process ignores peers that are more than 128 rounds ahead.
+    ReachLimited "reach-limited",
+    /// Messages of an instance that the application has not entered are dropped.
+    UnjoinedDropped "unjoined-dropped",
+    /// Each round waits a whole time-out for a coordinator that is known to be down.
+    DeadLeaderAwaited "dead-leader-awaited",
 }
 
 /// The sender under which a message of `from` enters the mailbox.

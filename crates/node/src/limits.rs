@@ -72,6 +72,9 @@ pub const MAX_ROOM: usize = 256 * 1024;
 /// How many requests of the application may wait at an instance.
 pub const MAX_REQUESTS: usize = 1024;
 
+/// The shortest time for which a driver sleeps, in nanoseconds. An earlier timer fires late.
+pub(crate) const TIMER_RESOLUTION: u64 = 10_000_000;
+
 /// How far round time-outs may grow, in multiples of the configured one.
 pub const MAX_BACK_OFF: u64 = 32;
 

@@ -14,6 +14,7 @@
 //! [`serve`] is the whole loop, and [`settle`] the part from `record` to `confirm`. Both are `async`
 //! because a simulated sync or sleep yields to the simulation. Real syncs block.
 
+use crate::limits::TIMER_RESOLUTION;
 use crate::storage::Entry;
 use crate::{Engine, InstanceId, Output};
 use std::pin::pin;
@@ -23,7 +24,7 @@ use std::time::Duration;
 /// The minimum sleep of a node, unless the network wakes it: one tick of the scheduler. Few rounds
 /// end at their deadline, and a shorter sleep makes the kernel reprogram its timer each time, which
 /// costs more than the rest of the turn.
-pub const SHORTEST_SLEEP: Duration = Duration::from_millis(10);
+pub const SHORTEST_SLEEP: Duration = Duration::from_nanos(TIMER_RESOLUTION);
 
 /// The maximum sleep of a node, so that its application can check its own deadlines.
 pub const LONGEST_SLEEP: Duration = Duration::from_millis(100);

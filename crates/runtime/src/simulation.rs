@@ -12,6 +12,7 @@
 //! | `world` | the hosts, their clients and the virtual time |
 //! | `oracle` | what must hold |
 //! | `faults`, `resources`, `byzantine` | the three kinds of runs |
+//! | `pace` | the Byzantine runs in which a member is far behind, late or down |
 //! | `liar`, `forgery` | what a faulty member does to frames, and the batches that it invents |
 //! | `echo_log` | a log that tolerates such a member |
 
@@ -22,6 +23,7 @@ mod forgery;
 mod liar;
 mod machine;
 mod oracle;
+mod pace;
 mod program;
 mod resources;
 #[cfg(test)]
@@ -47,7 +49,8 @@ pub fn run(kind: Kind, seed: u64, traces: bool) -> Coverage {
 /// Executes one run of four members, of which one lies.
 ///
 /// # Panics
-/// If a correct member disagrees, stops, acknowledges a lost command, or forgets a result.
+/// If a correct member disagrees, stops, acknowledges a lost command, forgets a result, does not
+/// catch up, or waits for a time-out without need.
 pub fn run_byzantine(seed: u64, traces: bool) -> Coverage {
-    byzantine::run(seed, traces)
+    if seed % 8 == 7 { pace::run(seed, traces) } else { byzantine::run(seed, traces) }
 }

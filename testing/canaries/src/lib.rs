@@ -195,7 +195,13 @@ pub const OF_RESOURCES: [Bug; 2] = [Bug::StallsIgnored, Bug::FlowUncontrolled];
 
 /// The bugs of the node that only a runtime has. `runtime-canaries` looks for them beside a faulty
 /// member.
-pub const OF_RUNTIME: [Bug; 2] = [Bug::AdoptedVolatile, Bug::DecisionsUnsynced];
+pub const OF_RUNTIME: [Bug; 5] = [
+    Bug::AdoptedVolatile,
+    Bug::DecisionsUnsynced,
+    Bug::ReachLimited,
+    Bug::UnjoinedDropped,
+    Bug::DeadLeaderAwaited,
+];
 
 /// All mistakes that `simulate` has to find.
 pub fn canaries() -> Vec<Canary> {
@@ -217,7 +223,8 @@ pub fn canaries() -> Vec<Canary> {
             "The vote of the last phase is not reset.",
         ),
     ];
-    let bugs = Bug::ALL.iter().filter(|bug| !OF_RESOURCES.contains(bug) && !OF_RUNTIME.contains(bug));
+    let bugs =
+        Bug::ALL.iter().filter(|bug| !OF_RESOURCES.contains(bug) && !OF_RUNTIME.contains(bug));
     bugs.map(|bug| Canary::injected(*bug)).chain(texts).collect()
 }
 

@@ -84,7 +84,9 @@ impl<P: Process> Instance<P> {
 
     /// Whether the instance would catch up to `round`.
     pub(super) fn is_within_reach(&self, shared: &Shared, round: u64) -> bool {
-        let limit = if shared.pacing.is_some() || self.has_pacemaker() {
+        let limit = if injected(Bug::ReachLimited) && self.has_liars() {
+            128
+        } else if shared.pacing.is_some() || self.has_pacemaker() {
             MAX_ROUNDS_BEHIND
         } else {
             MAX_ROUNDS_AHEAD
@@ -164,7 +166,9 @@ impl<P: Process> Instance<P> {
         match kind {
             SectionKind::Message if round < self.round => {
                 turn.shared.counters.messages_late += 1;
-                if self.has_pacemaker() {
+                if self.is_short(turn.shared, round) {
+                    // It is no sign that the usual time-out is too short.
+                } else if self.has_pacemaker() {
                     self.late_among_liars(turn, from, self.round - round);
                 } else {
                     self.clock.late(self.round - round);

@@ -306,7 +306,7 @@ impl<P: Process> Instance<P> {
         } else {
             self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
         }
-        self.time_round::<PACED>(turn);
+        self.time_round(turn);
         if self.extra.is_some() && self.k == 0 {
             self.take_early(turn);
         }

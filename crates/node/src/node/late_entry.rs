@@ -5,6 +5,7 @@ use super::Node;
 use crate::InstanceId;
 use crate::app::App;
 use crate::early::Unjoined;
+use crate::injected_bug::{Bug, injected};
 use crate::wire::Section;
 use heardof_core::Pid;
 use heardof_core::process::Process;
@@ -27,7 +28,9 @@ impl<P: Process> Node<P> {
     }
 
     pub(super) fn keep_unjoined(&mut self, from: Pid, instance: InstanceId, section: &Section<'_>) {
-        if let Some(unjoined) = &mut self.shared.early.unjoined {
+        if let Some(unjoined) = &mut self.shared.early.unjoined
+            && !injected(Bug::UnjoinedDropped)
+        {
             self.shared.counters.early_dropped += unjoined.insert(from, instance, section);
         }
     }

@@ -67,7 +67,7 @@ impl<P: Process> Node<P> {
     }
 
     /// Shortens the phases of coordinators that the [guard](Node::guard) finds unresponsive, so that
-    /// each takes about half a time-out. Among liars, also lengthens a few phases of late
+    /// each takes less than a time-out. Among liars, also lengthens a few phases of late
     /// coordinators. Has no effect if the rounds of the algorithm do not read the coordinator, or if
     /// synchrony is assumed. **No stable API.**
     #[doc(hidden)]

@@ -2,7 +2,7 @@
 
 use super::program::Algorithm;
 use super::world::{Crash, SECOND, World};
-use super::{Coverage, Kind, faults, run, run_byzantine};
+use super::{Coverage, Kind, faults, pace, run, run_byzantine};
 use heardof_log::shared::lock;
 use heardof_sim::platform::Random;
 use heardof_test_support::by_tier;
@@ -17,7 +17,7 @@ fn passes(kind: Kind, seeds: Range<u64>, events: &[&str]) {
 fn all_pass(
     kind: &str,
     run: &(dyn Fn(u64) -> Coverage + RefUnwindSafe),
-    seeds: Range<u64>,
+    seeds: impl Iterator<Item = u64>,
     events: &[&str],
 ) {
     let mut total = Coverage::new();
@@ -78,6 +78,15 @@ fn one_faulty_member_breaks_nothing() {
         "runs with twins",
     ];
     all_pass("byzantine", &|seed| run_byzantine(seed, false), 0..by_tier(20, 1000), &events);
+}
+
+#[test]
+#[ignore = "slow"]
+fn members_that_are_far_behind_late_or_down_hold_nobody_up() {
+    let events = ["absences of minutes", "dead leaders", "late entries"];
+    // These are seeds that `run_byzantine` passes on, so that the printed command repeats them.
+    let seeds = (0..by_tier(8, 200)).map(|k| 8 * k + 7);
+    all_pass("byzantine", &|seed| pace::run(seed, false), seeds, &events);
 }
 
 /// The process of host 0 dies after so many file operations, from its first start to its eighth
