@@ -105,6 +105,8 @@ pub(crate) struct Extra<P: Process> {
     called_to: u64,
     /// If processes may lie: those that claim to run no more rounds. No deadline waits for them.
     departed: Set<Pid>,
+    /// If a long-lived instance distrusts its messages: a copy of its state before this round.
+    shadow: Option<Box<(u64, P)>>,
 }
 
 impl<P: Process> Default for Extra<P> {
@@ -128,6 +130,7 @@ impl<P: Process> Default for Extra<P> {
             pacemaker: Pacemaker::default(),
             called_to: 0,
             departed: Set::new(),
+            shadow: None,
         }
     }
 }

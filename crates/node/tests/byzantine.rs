@@ -2,6 +2,7 @@
 //! millisecond.
 
 use heardof::core::Datum;
+use heardof::core::describe::describe;
 use heardof::core::process::Faults;
 use heardof::core::value::{digest_bytes, encoded};
 use heardof::prelude::*;
@@ -13,7 +14,7 @@ use heardof_node::limits::MAX_MESSAGE;
 use heardof_node::storage::Entry;
 use heardof_node::wire::SectionKind::{self, Ask, Decision, Here, Message, Pull};
 use heardof_node::wire::{self, Header, Section};
-use heardof_node::{Alarm, App, Config, Join, NoApp, Node, Output, Status, Timing};
+use heardof_node::{Alarm, App, Config, Join, LongLived, NoApp, Node, Output, Status, Timing};
 use std::collections::{BTreeMap, VecDeque};
 
 const MS: u64 = 1_000_000;
@@ -37,6 +38,7 @@ struct Cluster<P: Process> {
     n: usize,
     liar: usize,
     timing: Timing,
+    long_lived: Option<LongLived>,
     parameters: P::Parameters,
     now: u64,
     /// With the time of arrival.
@@ -57,6 +59,7 @@ impl<P: Process> Cluster<P> {
             n,
             liar,
             timing,
+            long_lived: None,
             parameters,
             now: 0,
             network: VecDeque::new(),
@@ -68,12 +71,16 @@ impl<P: Process> Cluster<P> {
     }
 
     fn start(&mut self, p: usize, input: P::Input) {
-        let mut node = Node::new(Config {
+        let config = Config {
             timing: self.timing,
             seed: p as u64,
             ..Config::single("c", 1, Pid::new(p), self.n)
-        })
-        .unwrap();
+        };
+        let node = match self.long_lived {
+            Some(settings) => Node::long_lived(config, settings),
+            None => Node::new(config),
+        };
+        let mut node = node.unwrap();
         node.expect_liars(1);
         node.handle_propose(self.now, 0, self.parameters.clone(), input, &mut NoApp).unwrap();
         node.handle_start(self.now, &mut NoApp);
@@ -453,6 +460,21 @@ fn a_message_with_a_stranger_or_with_a_number_that_overflows_is_lost() {
         cluster.assert_all_decide(true);
         assert_eq!(cluster.nodes[&1].counters().messages_malformed, lost, "{forged:?}");
     }
+}
+
+#[test]
+fn a_number_that_overflows_does_not_stop_a_long_lived_instance() {
+    let mut cluster = Cluster::<Adder>::new(4, 0, PARTIAL, Rule { sum: 3 });
+    cluster.long_lived =
+        Some(LongLived::of(&describe::<PbftNormal<u64>>().unwrap()).without_rest());
+    let mut cluster = cluster.with(&[(1, 0); 3]);
+    for round in [0, 4] {
+        cluster.lie(&[1, 2, 3], Message, round, &summand(u64::MAX, 0));
+    }
+
+    cluster.run(12);
+    cluster.assert_all_decide(true);
+    assert_eq!(cluster.nodes[&1].counters().panics, 2, "in rounds {:?}", cluster.rounds());
 }
 
 #[test]

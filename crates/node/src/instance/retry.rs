@@ -4,6 +4,9 @@
 //! The model lets any message be lost. So the instance restores its state, and treats the messages
 //! of the fewest senders as lost with which `update` succeeds. If no f senders explain the panic,
 //! it stops the instance like any other.
+//!
+//! A long-lived instance cannot afford a copy of its state in each round. It keeps a second state
+//! instead, and updates that one first.
 
 use super::calls::{ContextOf, Leave, Why};
 use super::{Instance, Turn};
@@ -63,6 +66,26 @@ impl<P: Process> PooledVisitor<P> for Excuse<'_, P> {
     }
 }
 
+/// Calls `update` on a copy of the state. Yields whether it has returned.
+struct Rehearse<'a, P: Process> {
+    shadow: &'a mut P,
+    ctx: &'a ContextOf<P>,
+}
+
+impl<P: Process> PooledVisitor<P> for Rehearse<'_, P> {
+    type Output = bool;
+
+    fn visit<R: Round<P>>(
+        self,
+        mailbox: &mut Mailbox<R::Message>,
+        _: &mut Pool<R::Message>,
+    ) -> bool {
+        // The context notes what `update` reads.
+        let ctx = self.ctx.clone();
+        catch_unwind(AssertUnwindSafe(|| R::update(self.shadow, mailbox, &ctx))).is_ok()
+    }
+}
+
 /// Whether messages may be dropped after their round has ended. A journal has them already, and
 /// assumed synchrony allows no loss.
 pub(super) fn may_drop_messages(shared: &Shared) -> bool {
@@ -70,6 +93,38 @@ pub(super) fn may_drop_messages(shared: &Shared) -> bool {
 }
 
 impl<P: Process> Instance<P> {
+    /// Before a long-lived instance journals a round: drops the messages that make `update` panic.
+    #[inline(never)]
+    pub(super) fn rehearse(&mut self, turn: &mut Turn<'_, P>) {
+        if turn.shared.assumes_synchrony() {
+            return;
+        }
+
+        // Cloning a context marks its request as read, so the instance continues with the clone.
+        let unmarked = self.ctx.clone();
+        let ctx = &std::mem::replace(&mut self.ctx, unmarked);
+
+        let kept = self.extra.get_or_insert_default().shadow.take();
+        let mut shadow = kept
+            .filter(|kept| kept.0 == self.round)
+            .unwrap_or_else(|| Box::new((self.round, self.state.clone())));
+        let rehearse = Rehearse { shadow: &mut shadow.1, ctx };
+        if P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, rehearse) {
+            shadow.0 += 1;
+            self.extra.get_or_insert_default().shadow = Some(shadow);
+            return;
+        }
+
+        // Without an excuse, the update of the real state panics too, and stops the instance.
+        let excuse = Excuse { state: &self.state, ctx, faulty: self.faulty.into() };
+        if let Some(lost) =
+            P::Rounds::visit_pooled(self.k.into(), &mut self.boxes, turn.pools, excuse)
+        {
+            turn.shared.counters.panics += 1;
+            turn.shared.counters.messages_malformed += lost as u64;
+        }
+    }
+
     /// Visits [`Leave`], and once more if `update` panics because of the messages of at most f
     /// senders.
     #[inline(never)]

@@ -168,6 +168,9 @@ impl<P: Process> Instance<P> {
     /// Ends a round of a long-lived instance.
     #[inline(never)]
     fn leave_paced(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
+        if self.distrusts() {
+            self.rehearse(turn);
+        }
         self.journal_round(turn);
         self.note_senders(turn, why);
         self.update(turn, why)?;
