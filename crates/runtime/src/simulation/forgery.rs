@@ -21,7 +21,7 @@ pub(super) enum Trick {
     Unsigned,
     /// The same under its own name, which is allowed.
     ForeignOrigin,
-    /// Its own batches have few origins, so their numbers repeat or leave gaps.
+    /// It continues its last batch, but repeats a number or leaves a gap.
     Misnumbered,
     Undecodable,
     Replay,
@@ -85,7 +85,12 @@ impl Forgery {
             Trick::Impersonation => next.signed(victim, signature),
             Trick::Unsigned => next,
             Trick::ForeignOrigin => own(next),
-            Trick::Misnumbered => own(with(0, random.pick(&[0, 0, 1, 5, u64::MAX - 1]))),
+            Trick::Misnumbered => {
+                let last = of(forger).rfind(|batch| batch.first < batch.end);
+                let (origin, end) = last.map_or((0, 1), |last| (last.origin, last.end));
+                let first = random.pick(&[end - 1, end.saturating_add(4), u64::MAX]);
+                own(with(origin, first.min(u64::MAX - 1)))
+            }
             Trick::Undecodable => own(RawBatch::new(seed, 0, std::iter::once(&[0xc1][..]))),
             Trick::Replay if stream.is_empty() => Batch::<Command>::default().0,
             Trick::Replay => random.pick(stream).0,

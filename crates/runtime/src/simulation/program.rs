@@ -82,6 +82,14 @@ pub(super) trait Handle {
     fn forge(&self, _forgery: Forgery) -> Option<Task<()>> {
         None
     }
+    /// Completes with the signers of a certificate, if the algorithm runs as instances.
+    fn certify(&self, _instance: u64) -> Option<Task<Result<Vec<Pid>, Error>>> {
+        None
+    }
+    /// Completes when the instances below this one are released, if the algorithm has any.
+    fn release(&self, _below: u64) -> Option<Task<Result<(), Error>>> {
+        None
+    }
     fn health(&self) -> Health;
     fn close(&self);
     fn ended(&self) -> Pending<()>;
@@ -336,6 +344,15 @@ struct Decider<P: Process> {
 }
 
 impl<P: Process> Handle for Decider<P> {
+    fn certify(&self, instance: u64) -> Option<Task<Result<Vec<Pid>, Error>>> {
+        let certificate = self.runtime.certificate(instance);
+        Some(Box::pin(async { Ok(certificate.await?.signers()) }))
+    }
+
+    fn release(&self, below: u64) -> Option<Task<Result<(), Error>>> {
+        Some(Box::pin(self.runtime.release(below)))
+    }
+
     fn request(&self, request: Request, timeout: Duration) -> Task<Result<u64, Error>> {
         let proposed =
             self.runtime.with_timeout(timeout).propose(request.instance, (self.input)(request));

@@ -69,11 +69,13 @@ fn commands_need_no_more_than_limited_resources_allow() {
 fn one_faulty_member_breaks_nothing() {
     let events = [
         "altered sections",
+        "certificates",
         "forged batches",
         "forged messages",
         "invented signals",
         "long absences",
         "losses of power",
+        "releases",
         "restarts without peers",
         "runs with twins",
     ];
