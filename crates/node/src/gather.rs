@@ -1,6 +1,7 @@
 //! Waiting for peers before the first round.
 
 use crate::Timing;
+use crate::limits::HEARTBEAT_INTERVAL;
 use heardof_core::{Pid, Set};
 
 #[derive(Debug)]
@@ -71,11 +72,12 @@ impl Gathering {
         due
     }
 
-    /// Whether the interval of hellos has passed. If so, begins the next one.
+    /// Whether the next introduction is due. If so, begins another interval. The first one is mostly
+    /// lost, because a guard drops it before the first heartbeat, so a long time-out must not apply.
     pub(crate) fn is_due(&mut self, now: u64) -> bool {
         let due = now >= self.hello_at;
         if due {
-            self.hello_at = now.saturating_add(self.hello_every);
+            self.hello_at = now.saturating_add(self.hello_every.min(HEARTBEAT_INTERVAL));
         }
         due
     }
