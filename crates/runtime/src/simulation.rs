@@ -13,6 +13,7 @@
 //! | `oracle` | what must hold |
 //! | `faults`, `resources`, `byzantine` | the three kinds of runs |
 //! | `pace` | the Byzantine runs in which a member is far behind, late or down |
+//! | `releases` | certificates and a release, at the end of a run with single decisions |
 //! | `liar`, `forgery` | what a faulty member does to frames, and the batches that it invents |
 //! | `echo_log` | a log that tolerates such a member |
 
@@ -25,6 +26,7 @@ mod machine;
 mod oracle;
 mod pace;
 mod program;
+mod releases;
 mod resources;
 #[cfg(test)]
 mod tests;

@@ -5,9 +5,9 @@
 use super::faults::{duration, recover};
 use super::forgery::{Forgery, Trick};
 use super::liar::Liar;
-use super::program::{Algorithm, Task};
-use super::world::{Coverage, Crash, SECOND, World, poll};
-use crate::Error;
+use super::program::Algorithm;
+use super::releases::certify_and_release;
+use super::world::{Coverage, Crash, SECOND, World};
 use heardof_core::Pid;
 use heardof_log::shared::lock;
 use heardof_node::faulty::{Behaviour, Lie};
@@ -55,8 +55,8 @@ pub(super) fn run(seed: u64, traces: bool) -> Coverage {
     recover(&mut run.world);
     run.await_health();
     let host = run.any_correct();
-    run.certify_and_release(host);
     run.restart_alone(host);
+    certify_and_release(&mut run.world, host);
     run.world.coverage()
 }
 
@@ -199,42 +199,6 @@ impl Run {
         assert_eq!(forgotten(world), None, "p{host} has forgotten a decision that it has reported");
         assert!(has_commands(world), "p{host} has forgotten commands that it has shown");
         world.network.borrow_mut().weather.cut = None;
-    }
-
-    /// A member gets the certificate of one of its decisions, and perhaps releases the earlier ones.
-    fn certify_and_release(&mut self, host: usize) {
-        let reported = self.world.oracle.reported(host);
-        if reported.is_empty() {
-            return;
-        }
-
-        let height = self.world.random.pick(&reported);
-        let certify = self.world.handle(host).and_then(|handle| handle.certify(height));
-        let signers = self.complete(certify, "certificates");
-        assert!(signers.len() > 1, "the certificate of instance {height} has only {signers:?}");
-
-        if self.world.random.one_in(2) {
-            self.world.oracle.release(host, height);
-            let release = self.world.handle(host).and_then(|handle| handle.release(height));
-            self.complete(release, "releases");
-        }
-    }
-
-    /// Runs until a call succeeds, and counts it as this event.
-    fn complete<T>(&mut self, call: Option<Task<Result<T, Error>>>, event: &'static str) -> T {
-        let mut call = call.expect("a member that reports decisions runs instances");
-        let mut answer = None;
-        self.world.run_until(PATIENCE, |_| {
-            answer = poll(&mut call);
-            answer.is_some()
-        });
-
-        self.world.count(event);
-        match answer {
-            Some(Ok(value)) => value,
-            Some(Err(error)) => panic!("{event} fail: {error}"),
-            None => panic!("{event} take too long"),
-        }
     }
 
     /// Whatever the faulty member claims, the correct ones become ready.

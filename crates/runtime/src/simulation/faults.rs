@@ -2,6 +2,7 @@
 //! the cluster has to recover. For example, all hosts lose power right after an acknowledgement.
 
 use super::program::Algorithm;
+use super::releases::certify_and_release;
 use super::world::{Coverage, Crash, SECOND, World};
 use heardof_log::shared::lock;
 use heardof_sim::platform::{Cut, MS, Random, Weather};
@@ -71,6 +72,8 @@ pub(super) fn run(seed: u64, traces: bool) -> Coverage {
     }
 
     recover(&mut world);
+    let host = world.any_host();
+    certify_and_release(&mut world, host);
     world.coverage()
 }
 

@@ -59,11 +59,6 @@ impl Oracle {
         self.reported.range((host, 0)..(host + 1, 0)).map(|(_, instance)| *instance).collect()
     }
 
-    /// A host need not know the decisions below this instance any more.
-    pub(super) fn release(&mut self, host: usize, below: u64) {
-        self.reported.retain(|(by, instance)| *by != host || *instance >= below);
-    }
-
     /// The number of committed commands.
     pub(super) fn length(&self) -> u64 {
         self.history.len() as u64

@@ -53,6 +53,7 @@ fn no_acknowledged_command_is_lost_under_faults() {
         "kills",
         "losses of power",
         "refusals",
+        "releases",
         "unknown outcomes",
     ];
     passes(Kind::Faults, 0..by_tier(40, 1000), &events);
