@@ -72,8 +72,9 @@ impl Gathering {
         due
     }
 
-    /// Whether the next introduction is due. If so, begins another interval. The first one is mostly
-    /// lost, because a guard drops it before the first heartbeat, so a long time-out must not apply.
+    /// Whether the next introduction is due. If so, begins another interval. The first one is
+    /// mostly lost, because a guard drops it before the first heartbeat, so a long time-out must
+    /// not apply.
     pub(crate) fn is_due(&mut self, now: u64) -> bool {
         let due = now >= self.hello_at;
         if due {

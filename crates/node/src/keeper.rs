@@ -1,6 +1,6 @@
 //! An application that keeps the finished instances in the place of its node. For example, the node
-//! passes a straggler's message to the keeper, which answers with a decision from its disk. **No stable
-//! API.**
+//! passes a straggler's message to the keeper, which answers with a decision from its disk. **No
+//! stable API.**
 //!
 //! [`Node::hand_over_finished`](crate::Node::hand_over_finished) turns this on.
 
@@ -13,8 +13,8 @@ pub trait Keeper {
     /// The recovered log says that the keeper has this instance, or has released it.
     fn recover_moved(&mut self, instance: InstanceId);
 
-    /// Sees a section before its instance does. `is_known` tells whether the node has that instance.
-    /// Returns true if the node is to drop the section.
+    /// Sees a section before its instance does. `is_known` tells whether the node has that
+    /// instance. Returns true if the node is to drop the section.
     fn intercept(&mut self, now: u64, from: Pid, section: &Section<'_>, is_known: bool) -> bool;
 
     /// Handles the bytes that the keeper of a peer has [sent](crate::Node::send_to_keeper).

@@ -3,8 +3,8 @@
 //! round 15 claims the phase that begins there.
 //!
 //! `signals 1` has the numbers 1 to 9, `signals 2` adds 20 to 24, `signals 3` 25 to 27, and
-//! `signals 4` the rest. A node counts a signal with an unknown number as malformed, and handles the
-//! rest of the frame.
+//! `signals 4` the rest. A node counts a signal with an unknown number as malformed, and handles
+//! the rest of the frame.
 //!
 //! ```text
 //! fragment  4 | kind u8 | total u32 | offset u32 | bytes

@@ -1,7 +1,8 @@
 //! Certificates of decisions, which a client verifies with public keys alone. For example, with
 //! f = 1 a certificate has the signatures of two processes, and one of them is correct.
 //!
-//! This is `decision certificate 1`. Integers are little-endian, and a text has its length as a `u32`:
+//! This is `decision certificate 1`. Integers are little-endian, and a text has its length as a
+//! `u32`:
 //!
 //! ```text
 //! certificate  "HODC" | 1 | instance u64 | signatures | a state that has the outputs

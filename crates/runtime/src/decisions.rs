@@ -56,7 +56,8 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use supplier::{Reply, Supplier};
 
-/// How long a decided instance may go on with its phase although no peer needs that, in nanoseconds.
+/// How long a decided instance may go on with its phase although no peer needs that, in
+/// nanoseconds.
 const LAST_PHASE_TIME: u64 = 1_000_000_000;
 /// A process that has fetched nothing for so long cannot get what its peers have released.
 const STALL_TIME: u64 = 3_000_000_000;
@@ -140,7 +141,7 @@ impl<P: Process> Results<P> {
         self.store.check_log(has_entries, &std::mem::take(&mut self.moved)).map_err(failed)
     }
 
-    /// Takes over the instances that the node has recovered. The `reported` ones are stored already.
+    /// Takes over the instances that the node has recovered.
     pub(crate) fn take_over(&mut self, node: &mut Node<P>) {
         node.hand_over_finished();
         for instance in node.known_instances() {
@@ -165,7 +166,8 @@ impl<P: Process> Results<P> {
         self.failure.is_some() || self.check(contains).unwrap_or(true)
     }
 
-    /// Stores the result of an instance of the node. `state` is `None` if the node has forgotten it.
+    /// Stores the result of an instance of the node. `state` is `None` if the node has forgotten
+    /// it.
     pub(crate) fn finish(
         &mut self,
         now: u64,
@@ -378,8 +380,8 @@ impl<P: Process> Results<P> {
         Some(event)
     }
 
-    /// Does what is due, and passes the messages to the node. `is_urgent`: the application waits for
-    /// a result. Returns whether the node has got anything to send or to write.
+    /// Does what is due, and passes the messages to the node. `is_urgent`: the application waits
+    /// for a result. Returns whether the node has got anything to send or to write.
     pub(crate) fn advance(
         &mut self,
         node: &mut Node<P>,
@@ -526,8 +528,8 @@ impl<P: Process> Results<P> {
         true
     }
 
-    /// The rounds whose messages are merely late for an instance that has finished in `round`: those
-    /// of its last phase. An instance that helps also enters the next one.
+    /// The rounds whose messages are merely late for an instance that has finished in `round`:
+    /// those of its last phase. An instance that helps also enters the next one.
     fn last_rounds(members: Members, round: u64) -> std::ops::Range<u64> {
         let length = P::Rounds::len() as u64;
         let helps = members.false_claims > 0 || !members.passes_on;

@@ -52,7 +52,8 @@ pub(crate) struct Driver<P: Process> {
     results: Results<P>,
     validator: Validator<P::Input>,
     waiting: BTreeMap<InstanceId, Waiting<P>>,
-    /// The inputs that wait until the process knows what its peers have released; `None` afterwards.
+    /// The inputs that wait until the process knows what its peers have released; `None`
+    /// afterwards.
     held: Option<BTreeMap<InstanceId, P::Input>>,
     /// When the node last waited for its peers.
     gathered_at: u64,
@@ -153,7 +154,8 @@ impl<P: Process> Driver<P> {
         }
     }
 
-    /// Starts the instances whose inputs have waited for their time. Returns whether there were any.
+    /// Starts the instances whose inputs have waited for their time. Returns whether there were
+    /// any.
     fn start_due(&mut self, node: &mut Node<P>, now: u64) -> bool {
         if node.is_gathering() {
             self.gathered_at = now;

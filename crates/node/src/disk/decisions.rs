@@ -111,8 +111,8 @@ impl Decisions {
         Decisions { backing, uncommitted: BTreeMap::new(), uncommitted_bytes: 0, floor }
     }
 
-    /// Checks that the store belongs to the log of the node. `has_entries` tells whether that log has
-    /// any, and `moved` are instances of which it says that they are here.
+    /// Checks that the store belongs to the log of the node. `has_entries` tells whether that log
+    /// has any, and `moved` are instances of which it says that they are here.
     pub fn check_log(&mut self, has_entries: bool, moved: &[InstanceId]) -> Result<(), DiskError> {
         let Backing::Files(files) = &mut self.backing else { return Ok(()) };
         if !has_entries && !files.is_empty() {

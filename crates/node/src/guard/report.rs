@@ -10,8 +10,8 @@ pub struct Health {
     /// The process takes part in rounds, has a majority and room on its disk, and is not behind.
     pub is_ready: bool,
     /// It lacks entries of the log that a peer had when they met, or a few seconds ago; or it still
-    /// has to execute more than 64 rounds that it has missed; or a runtime lacks single decisions that a
-    /// peer has. If f processes may lie, f + 1 must say so.
+    /// has to execute more than 64 rounds that it has missed; or a runtime lacks single decisions
+    /// that a peer has. If f processes may lie, f + 1 must say so.
     pub is_behind: bool,
     /// A majority responds, this process included. If f processes may lie: all but f.
     pub has_majority: bool,

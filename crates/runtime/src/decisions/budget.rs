@@ -1,5 +1,5 @@
-//! Limits the work that a peer can cause. For example, a peer that asks for the same block again and
-//! again gets 32 MB a second, and other peers get as much.
+//! Limits the work that a peer can cause. For example, a peer that asks for the same block again
+//! and again gets 32 MB a second, and other peers get as much.
 
 /// The time that a byte costs, in nanoseconds.
 const NANOS_PER_BYTE: u64 = 30;

@@ -8,8 +8,8 @@
 //!      └────────────┴────────────┘  nothing is missing, or the peer does not deliver it
 //! ```
 //!
-//! A process is behind only if more than f peers are ahead. A faulty peer can thus cause nothing but
-//! the paced steps of its own sweep. All times are nanoseconds.
+//! A process is behind only if more than f peers are ahead. A faulty peer can thus cause nothing
+//! but the paced steps of its own sweep. All times are nanoseconds.
 
 use super::members::Members;
 use super::message::{Holdings, MAX_INSTANCES, Message, Outbox};
@@ -35,13 +35,13 @@ const MAX_FETCH_TIMEOUT: u64 = 60_000 * MS;
 const FETCH_ATTEMPTS: u32 = 3;
 /// For this long, a fetch keeps those from other peers from starting.
 const EXCLUSIVE_FETCH: u64 = 250 * MS;
-/// The pause after the first fetch while the application waits for no result. Each fetch shortens it
-/// by an eighth. An application that has just started can thus release what it does not need.
+/// The pause after the first fetch while the application waits for no result. Each fetch shortens
+/// it by an eighth. An application that has just started can thus release what it does not need.
 const FIRST_FETCH_PAUSE: u64 = 1000 * MS;
 /// A process that has had no turn for so long may have missed anything.
 const ABSENCE: u64 = 2000 * MS;
-/// How long a process that has found a majority waits for the first answers before it is ready. Peers
-/// of earlier releases never answer.
+/// How long a process that has found a majority waits for the first answers before it is ready.
+/// Peers of earlier releases never answer.
 const COMPARISON_TIME: u64 = 1000 * MS;
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

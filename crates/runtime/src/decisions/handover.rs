@@ -1,5 +1,6 @@
 //! Finished instances that peers may still need in the node, or whose certificates are incomplete.
-//! For example, a Tendermint instance helps in rounds until three of four processes have attested it.
+//! For example, a Tendermint instance helps in rounds until three of four processes have attested
+//! it.
 
 use super::members::Members;
 use super::message::{MAX_INSTANCES, Message, Outbox};

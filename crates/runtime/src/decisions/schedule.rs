@@ -1,6 +1,6 @@
 //! When the store commits. For example, an adopted decision is committed at once, because the
-//! application waits for that. An own decision is in the log of the node already, and waits for others
-//! to share the syncs.
+//! application waits for that. An own decision is in the log of the node already, and waits for
+//! others to share the syncs.
 
 use heardof_node::disk::FULL_DISK_RETRY;
 use heardof_node::disk::decisions::Decisions;

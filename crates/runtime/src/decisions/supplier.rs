@@ -1,5 +1,5 @@
-//! Answers peers from the store, each within its [budget](super::budget). For example, a message for
-//! an instance that has left the node is answered with its attestation and its decision.
+//! Answers peers from the store, each within its [budget](super::budget). For example, a message
+//! for an instance that has left the node is answered with its attestation and its decision.
 
 use super::budget::Budget;
 use super::message::{Holdings, MAX_INSTANCES, Message};
@@ -66,7 +66,8 @@ impl Supplier {
         Ok(())
     }
 
-    /// The record of an instance, if the peer may look it up. It is told if the instance is released.
+    /// The record of an instance, if the peer may look it up. It is told if the instance is
+    /// released.
     fn look_up(
         &mut self,
         now: u64,

@@ -1,10 +1,10 @@
 //! Finds the decisions that a peer has and this process lacks, whatever their numbers. For example,
-//! if the peer has all instances up to 9 999 and this process those up to 19, the first answer shows
-//! that 20 to 275 are to be fetched next.
+//! if the peer has all instances up to 9 999 and this process those up to 19, the first answer
+//! shows that 20 to 275 are to be fetched next.
 //!
-//! A sweep moves a cursor from the floor upwards. The peer describes its decisions from the cursor on
-//! in spans of growing size. An equal span is skipped, and a dense one names its instances. At any
-//! other span the cursor stops, and the next answer describes its start in more detail.
+//! A sweep moves a cursor from the floor upwards. The peer describes its decisions from the cursor
+//! on in spans of growing size. An equal span is skipped, and a dense one names its instances. At
+//! any other span the cursor stops, and the next answer describes its start in more detail.
 
 use super::message::{Holdings, MAX_INSTANCES};
 use heardof_node::InstanceId;

@@ -17,7 +17,7 @@ fn members(me: usize) -> Members {
 
 /// A store in which the last three instances are not committed.
 fn store(instances: &BTreeSet<u64>, has_files: bool) -> Decisions {
-    let files = Arc::new(Mount::new(&Volume::default() as &Volume));
+    let files = Arc::new(Mount::new(&<Volume>::default()));
     let directory = Directory { files, path: "data".into(), size_divisor: 1 };
     let owner = Owner { cluster: 0, fingerprint: 0, process: Pid::new(0) };
     let mut store = if has_files {

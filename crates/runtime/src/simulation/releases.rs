@@ -1,5 +1,6 @@
-//! The end of a run with single decisions. For example, p1 certifies its ten decisions, releases the
-//! first four, and loses power. Cut off from its peers, it then refuses these and has the other six.
+//! The end of a run with single decisions. For example, p1 certifies its ten decisions, releases
+//! the first four, and loses power. Cut off from its peers, it then refuses these and has the other
+//! six.
 
 use super::program::Task;
 use super::world::{Crash, SECOND, World, poll};

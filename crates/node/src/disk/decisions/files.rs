@@ -1,6 +1,6 @@
 //! The committed records. A commit appends to the last segment, syncs it, and then replaces the
-//! head. So a crash leaves the old state or the new one, and a start reads only the head and one path
-//! of the index.
+//! head. So a crash leaves the old state or the new one, and a start reads only the head and one
+//! path of the index.
 //!
 //! A segment is removed when it has no record that is still needed. If the segments take more than
 //! twice the room of these records, each commit moves some out of the oldest one. For example, one

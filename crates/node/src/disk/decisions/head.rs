@@ -1,6 +1,7 @@
 //! The file that says what is committed, for example `p0.decisions`. It has two copies, 4 096 bytes
-//! apart, which are overwritten in place and synced together. A loss of power leaves each of them old
-//! or new, and the newer one counts. After the sync they are equal, so damage to one loses nothing.
+//! apart, which are overwritten in place and synced together. A loss of power leaves each of them
+//! old or new, and the newer one counts. After the sync they are equal, so damage to one loses
+//! nothing.
 //!
 //! ```text
 //! copy  crc32 u32 | length u32 | "decisions 1" | cluster u64 | fingerprint u64 | process u16 | sequence u64 | floor u64

@@ -94,7 +94,7 @@ pub(super) struct Link {
 }
 
 impl Link {
-    pub(super) fn to_record(instance: InstanceId, is_decided: bool, place: Place) -> Link {
+    pub(super) fn of_record(instance: InstanceId, is_decided: bool, place: Place) -> Link {
         let summary = if is_decided { Summary::of(instance) } else { Summary::default() };
         Link {
             span: Span { first: instance, last: instance, summary },
@@ -105,7 +105,7 @@ impl Link {
     }
 
     /// The link to a node with these `children`, of which there is at least one.
-    pub(super) fn to_node(children: &[Link], place: Place) -> Link {
+    pub(super) fn of_node(children: &[Link], place: Place) -> Link {
         let own = Usage { bytes: place.length.into(), oldest: place.segment };
         Link {
             span: children[1..].iter().fold(children[0].span, |all, next| all.with(next.span)),

@@ -1,5 +1,5 @@
-//! The files with the records and the nodes of the index. They only grow, and are removed whole. For
-//! example, `p0.decisions.1048600` has the bytes from the position 1 048 600 on.
+//! The files with the records and the nodes of the index. They only grow, and are removed whole.
+//! For example, `p0.decisions.1048600` has the bytes from the position 1 048 600 on.
 
 use super::link::Place;
 use crate::disk::{Directory, DiskError, File, Mode, is_full};

@@ -31,7 +31,8 @@ pub(super) struct Change<'a> {
 pub(super) struct Edit {
     pub(super) batch: Batch,
     pub(super) floor: InstanceId,
-    /// The records of this segment move into the batch, until it reaches the position `clean_until`.
+    /// The records of this segment move into the batch, until it reaches the position
+    /// `clean_until`.
     pub(super) cleaned: Option<u64>,
     pub(super) clean_until: u64,
 }
@@ -47,7 +48,7 @@ impl Edit {
         let node = |children: &[Link]| {
             let mut bytes = vec![];
             children.iter().for_each(|child| child.encode(&mut bytes));
-            Link::to_node(children, self.batch.push(&bytes))
+            Link::of_node(children, self.batch.push(&bytes))
         };
         links.chunks(size).map(node).collect()
     }
@@ -138,8 +139,8 @@ impl Tree {
         self.children(link)?.iter().try_for_each(|child| self.spans(child, from, out))
     }
 
-    /// Applies `changes`, which are sorted and not below the floor, and returns the new root. The old
-    /// root has a record that is not below the floor.
+    /// Applies `changes`, which are sorted and not below the floor, and returns the new root. The
+    /// old root has a record that is not below the floor.
     pub(super) fn update(
         &mut self,
         root: Option<Link>,
@@ -205,7 +206,7 @@ impl Tree {
                     // A damaged record stays damaged: no bytes have this checksum.
                     None => Place { checksum: 1, ..edit.batch.push(&[]) },
                 };
-                *record = Link::to_record(record.span.first, record.span.is_dense(), place);
+                *record = Link::of_record(record.span.first, record.span.is_dense(), place);
             }
         }
         Ok(records)
@@ -216,7 +217,7 @@ impl Tree {
 fn merged(records: &[Link], changes: &[Change<'_>], edit: &mut Edit) -> Vec<Link> {
     let mut all: BTreeMap<_, _> = records.iter().map(|link| (link.span.first, *link)).collect();
     for Change { instance, is_decided, bytes } in changes {
-        all.insert(*instance, Link::to_record(*instance, *is_decided, edit.batch.push(bytes)));
+        all.insert(*instance, Link::of_record(*instance, *is_decided, edit.batch.push(bytes)));
     }
     all.into_values().collect()
 }
