@@ -54,10 +54,13 @@ impl Keys for Ed25519Keys {
 
     fn verify(&self, signer: Pid, text: &[u8], signature: &Signature) -> bool {
         VERIFIED.fetch_add(1, Relaxed);
-        self.public.get(signer.index()).is_some_and(|key| {
-            UnparsedPublicKey::new(&ED25519, key).verify(text, signature).is_ok()
-        })
+        self.public.get(signer.index()).is_some_and(|key| verify_signature(key, text, signature))
     }
+}
+
+/// Whether the owner of an Ed25519 key has made this signature of `text`. **No stable API.**
+pub fn verify_signature(key: &[u8; 32], text: &[u8], signature: &Signature) -> bool {
+    UnparsedPublicKey::new(&ED25519, key).verify(text, signature).is_ok()
 }
 
 fn fail(path: &Path, why: String) -> NetError {
@@ -70,14 +73,14 @@ fn read(path: &Path) -> Result<Vec<u8>, NetError> {
                       cluster, or run that command if there are none";
         return Err(fail(
             path,
-            format!("the algorithm has signatures, but this file is missing; {remedy}"),
+            format!("this process needs signing keys, but this file is missing; {remedy}"),
         ));
     }
     read_pem(path)
 }
 
-/// The public keys, by process.
-fn public_keys(cluster: &Cluster) -> Result<Vec<[u8; 32]>, NetError> {
+/// The public keys, by process. **No stable API.**
+pub fn public_keys(cluster: &Cluster) -> Result<Vec<[u8; 32]>, NetError> {
     let signers = cluster.certificates.join(SIGNERS);
     let key = |found: Result<SubjectPublicKeyInfoDer<'_>, _>| {
         let der = found.map_err(|error| unreadable(&signers, error, "public keys"))?;
@@ -131,9 +134,16 @@ fn needs_keys<P: Process>(cluster: &Cluster) -> bool {
 
 /// A digest of the public keys, if they are needed.
 pub(crate) fn digest<P: Process>(cluster: &Cluster) -> Result<Option<u64>, NetError> {
-    needs_keys::<P>(cluster)
-        .then(|| Ok(digest_bytes(public_keys(cluster)?.as_flattened())))
-        .transpose()
+    needs_keys::<P>(cluster).then(|| signers_digest(cluster)).transpose()
+}
+
+/// A digest of the public keys. **No stable API.**
+///
+/// # Errors
+/// If their file is missing or has no such keys.
+#[doc(hidden)]
+pub fn signers_digest(cluster: &Cluster) -> Result<u64, NetError> {
+    Ok(digest_bytes(public_keys(cluster)?.as_flattened()))
 }
 
 /// Gives the node its keys, if they are needed.

@@ -18,6 +18,7 @@ mod certificates;
 pub mod clients;
 mod clock;
 pub mod cluster;
+mod digest;
 mod disk;
 mod driver;
 mod error;
@@ -51,6 +52,10 @@ pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::{Deadline, unix_time};
 pub use cluster::{Cluster, Recovery, TransportKind};
 #[doc(hidden)]
+pub use digest::sha256;
+#[doc(hidden)]
+pub use disk::directory;
+#[doc(hidden)]
 pub use driver::Impairment;
 pub use driver::{
     Application, Ending, Event, Options, Outcome, Report, Session, Summary, run, run_long_lived,
@@ -58,7 +63,9 @@ pub use driver::{
 pub use driver::{FaultyOptions, run_faulty};
 pub use error::NetError;
 pub use host::frame_header;
-pub use keys::{SigningCost, signing_keys};
+pub use keys::{SigningCost, signers_digest, signing_keys};
+#[doc(hidden)]
+pub use keys::{public_keys, verify_signature};
 pub use load::{Load, Measured, Workload, load};
 #[allow(deprecated)]
 pub use local::free_addresses;

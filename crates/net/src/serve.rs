@@ -17,14 +17,16 @@ use crate::{
 use heardof_core::Pid;
 use heardof_core::process::Process;
 use heardof_core::trace::{Header, Received};
+use heardof_node::disk::Packer;
 use heardof_node::storage::{Entry, Owner};
 use heardof_node::turn::{self, Durable, Io, LONGEST_SLEEP, Platform, TurnTimes};
 use heardof_node::{
-    Alarm, App, Config, Counters, Engine, InstanceId, LongLived, Node, Output, Timing,
+    Alarm, App, Config, Counters, Engine, InstanceId, Keys, LongLived, Node, Output, Timing,
 };
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The minimum sleep of a node, unless the network wakes it: one tick of the scheduler.
@@ -242,6 +244,12 @@ pub struct Extensions {
     /// A digest of what the algorithm computes. Storage that was last used with the same digest is
     /// accepted whatever its fingerprint, which the node then keeps.
     pub behaviour: Option<u64>,
+    /// If processes may lie, a guarded node sends and stores each long value once, and its digest
+    /// after that.
+    pub packs_bodies: bool,
+    /// The signing keys of a simulated process, in place of the files. **No stable API.**
+    #[doc(hidden)]
+    pub keys: Option<Arc<dyn Keys>>,
 }
 
 /// How a node is set up, besides what the cluster file says.
@@ -423,6 +431,7 @@ fn open<P: Process>(
         Host::open_with(cluster, &setup.identity, storage, setup.seed(), setup.truncation())?;
     // After a harmless edit of the algorithm, the node keeps the fingerprint of its file.
     setup.identity = host.identity.clone();
+    host.disk.iter_mut().for_each(|disk| disk.set_packer(setup.packer::<P>()));
 
     let is_long_lived = setup.extensions.long_lived.is_some();
     let recording = setup.extensions.recording.take().filter(|_| is_long_lived);
@@ -457,8 +466,11 @@ impl<'a> Setup<'a> {
         options: &'a ServeOptions,
         service: &mut impl Service<P>,
     ) -> Result<Setup<'a>, NetError> {
-        let mut identity = Identity::of::<P>(cluster, me, options.fingerprint)?;
         let extensions = service.extensions();
+        let mut identity = match extensions.keys {
+            Some(_) => Identity::with_signers::<P>(cluster, me, options.fingerprint, |_| Ok(None))?,
+            None => Identity::of::<P>(cluster, me, options.fingerprint)?,
+        };
         identity.certificates = extensions.certificates.clone();
         identity.behaviour = extensions.behaviour;
         Ok(Setup { cluster, options, identity, extensions })
@@ -476,6 +488,16 @@ impl<'a> Setup<'a> {
     /// Whether the node's file has a length mark.
     pub fn truncation(&self) -> Truncation {
         if self.extensions.checks_amnesia { Truncation::Refused } else { Truncation::Unnoticed }
+    }
+
+    fn packs_bodies(&self) -> bool {
+        self.extensions.packs_bodies && self.extensions.is_guarded && self.identity.liars > 0
+    }
+
+    /// What packs the records in the node's file. A journal is not packed.
+    pub fn packer<P: Process>(&self) -> Option<Packer> {
+        let has_records = self.extensions.long_lived.is_none();
+        (self.packs_bodies() && has_records).then(|| Packer::new::<P>(crate::sha256))
     }
 
     /// The node with the `entries` of its file, which are `None` if it has no file. `record` is
@@ -516,7 +538,10 @@ impl<'a> Setup<'a> {
             None => Node::new(config),
         };
         let mut node = node.map_err(NetError::Start)?;
-        crate::keys::equip(&mut node, cluster, me)?;
+        match &extensions.keys {
+            Some(keys) => node.set_keys(keys.clone()),
+            None => crate::keys::equip(&mut node, cluster, me)?,
+        }
         node.expect_liars(identity.liars);
         node.adapt_to_resources();
         if extensions.checks_amnesia {
@@ -524,6 +549,9 @@ impl<'a> Setup<'a> {
         }
         if extensions.is_guarded {
             node.guard(incarnation());
+        }
+        if self.packs_bodies() {
+            node.pack_bodies(crate::sha256);
         }
 
         for (instance, entry) in entries.into_iter().flatten() {

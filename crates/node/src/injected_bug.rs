@@ -105,6 +105,16 @@ heardof_core::bugs! {
     ReceiptAssumed "receipt-assumed",
     /// A request is acknowledged before the sync that makes its entry durable.
     AckBeforeSync "ack-before-sync",
+    /// A decision that was adopted from peers is reported, but stays in memory.
+    AdoptedVolatile "adopted-volatile",
+    /// The file of the decisions is not synced before their entries leave the log.
+    DecisionsUnsynced "decisions-unsynced",
+    /// Among liars, a process ignores peers that are more than 128 rounds ahead.
+    ReachLimited "reach-limited",
+    /// Messages of an instance that the application has not entered are dropped.
+    UnjoinedDropped "unjoined-dropped",
+    /// Each round waits a whole time-out for a coordinator that is known to be down.
+    DeadLeaderAwaited "dead-leader-awaited",
 }
 
 /// The sender under which a message of `from` enters the mailbox.

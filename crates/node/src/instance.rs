@@ -11,8 +11,10 @@
 //! | [`finish`] | how it retires, and how it adopts the decision of another process |
 //! | [`recorded`], [`recovered`] | what it writes for a replay, and for a restart |
 //! | [`rotation`] | in which phase it begins |
+//! | [`phase_time`] | how long it waits if the coordinator is down or late |
+//! | [`screened`] | how it keeps out the proposals that the application rejects |
 //! | [`signed`] | what only an instance with signatures does |
-//! | [`paced`], [`journalled`] | what only a long-lived instance does |
+//! | [`paced`], [`journalled`], [`lag`] | what only a long-lived instance does |
 //!
 //! A node may have tens of thousands of instances. [`Instance`] has the data that most of them
 //! need; [`Extra`] is allocated on first use. A message of the current phase is decoded once, into
@@ -23,14 +25,17 @@ mod byzantine;
 pub(crate) mod calls;
 mod finish;
 mod journalled;
+mod lag;
 mod life;
 mod paced;
+mod phase_time;
 mod receive;
 mod recorded;
 mod recovered;
 mod retry;
 mod rotation;
 mod rounds;
+mod screened;
 mod signed;
 
 pub(crate) use journalled::INCONSISTENT;
@@ -100,6 +105,8 @@ pub(crate) struct Extra<P: Process> {
     called_to: u64,
     /// If processes may lie: those that claim to run no more rounds. No deadline waits for them.
     departed: Set<Pid>,
+    /// If a long-lived instance distrusts its messages: a copy of its state before this round.
+    shadow: Option<Box<(u64, P)>>,
 }
 
 impl<P: Process> Default for Extra<P> {
@@ -123,6 +130,7 @@ impl<P: Process> Default for Extra<P> {
             pacemaker: Pacemaker::default(),
             called_to: 0,
             departed: Set::new(),
+            shadow: None,
         }
     }
 }
@@ -320,7 +328,7 @@ impl<P: Process> Instance<P> {
                 self.resume_paced(turn, false)
             }
             Some(Awaits::Peers) => {
-                if turn.shared.rotates {
+                if turn.shared.coordinators.rotates {
                     self.rotate(turn);
                 }
                 self.next(turn, false)

@@ -47,8 +47,11 @@
 mod admission;
 mod app;
 mod archive;
+#[doc(hidden)]
+pub mod bodies;
 mod clock;
 mod config;
+mod coordinators;
 mod counters;
 mod decision;
 #[doc(hidden)]
@@ -59,6 +62,7 @@ pub mod faulty;
 mod flow;
 mod gather;
 mod guard;
+mod held;
 mod hosted;
 mod index;
 #[cfg(not(feature = "canaries"))]
@@ -67,6 +71,8 @@ mod injected_bug;
 pub mod injected_bug;
 mod instance;
 mod journal;
+#[doc(hidden)]
+pub mod keeper;
 mod large;
 pub mod limits;
 #[doc(hidden)]
@@ -85,6 +91,7 @@ pub mod proof;
 #[doc(hidden)]
 pub mod proposer;
 mod resources;
+mod screen;
 mod send_queues;
 mod shared;
 mod signal;
@@ -105,7 +112,7 @@ pub use counters::Counters;
 pub use evidence::{Evidence, EvidenceError, Keys, Signature, statement_sort};
 pub use guard::{Exclusion, Health, Notice};
 #[doc(hidden)]
-pub use guard::{agreed_stream, claims_append_only};
+pub use guard::{KeySupport, Provenance, agreed_stream, claims_append_only};
 pub use hosted::{Engine, Hosted};
 pub use instance::Status;
 pub use long_lived::{Attempt, LongLived, Offer};
@@ -113,6 +120,9 @@ pub use monitor::{Monitor, Seen};
 pub use node::Node;
 pub use output::{Alarm, Output};
 pub use proof::{Cause as UnprovedCause, Unproved};
+#[doc(hidden)]
+pub use screen::Judge;
+pub use screen::Validity;
 pub use steady::Steady;
 pub use together::Together;
 

@@ -2,11 +2,14 @@
 
 mod extended;
 mod guarded;
+mod handover;
+mod late_entry;
 mod metered;
 mod query;
 mod recover;
 mod routes;
 mod settings;
+mod values;
 
 use crate::InstanceId;
 use crate::admission::Admission;
@@ -207,6 +210,7 @@ impl<P: Process> Node<P> {
             node.start(now, place, app);
             false
         });
+        self.deliver_unjoined(instance, app);
         match self.init_panic.take() {
             Some(what) => Err(ProposeError::Panic { what }),
             None => Ok(()),
@@ -282,6 +286,9 @@ impl<P: Process> Node<P> {
         self.begin(now);
         if self.shared.is_extended() {
             self.expire_transfers();
+            if self.guard.is_some() {
+                self.retry_held_sections(now, app);
+            }
             self.tick_guard();
         }
         if now >= self.linger_until {
@@ -405,7 +412,10 @@ impl<P: Process> Node<P> {
             if self.gathering.lasts() { self.gathering.next(self.now) } else { self.wheel.next() };
         let at = at.min(self.linger_until);
         let at = at.min(self.flow_due_at());
-        let at = self.guard.as_ref().map_or(at, |guard| at.min(guard.tick_at));
+        let at = self
+            .guard
+            .as_ref()
+            .map_or(at, |guard| at.min(guard.tick_at).min(self.shared.values.due_at()));
         (at != u64::MAX).then_some(at)
     }
 
@@ -503,7 +513,7 @@ impl<P: Process> Node<P> {
                 return;
             }
             None if section.kind == SectionKind::Here => return,
-            None => match self.join(now, instance, app) {
+            None => match self.join(now, from, instance, section, app) {
                 Some(place) => place,
                 None => return,
             },
@@ -523,11 +533,19 @@ impl<P: Process> Node<P> {
 
     /// Asks the application whether to join an unknown instance. Returns its place if it was
     /// started.
-    fn join(&mut self, now: u64, instance: InstanceId, app: &mut dyn App<P>) -> Option<u32> {
+    fn join(
+        &mut self,
+        now: u64,
+        from: Pid,
+        instance: InstanceId,
+        section: &Section<'_>,
+        app: &mut dyn App<P>,
+    ) -> Option<u32> {
         let (parameters, input) = match app.join(instance) {
             Join::Yes { parameters, input } => (parameters, input),
             Join::No => {
                 self.shared.counters.unknown_instance += 1;
+                self.keep_unjoined(from, instance, section);
                 return None;
             }
             Join::Finished => {
@@ -550,6 +568,7 @@ impl<P: Process> Node<P> {
             self.shared
                 .emit(instance, Output::Alarm(Alarm::Panic { round: 0, function: "init", what }));
         }
+        self.deliver_unjoined(instance, app);
         self.place_of(instance)
     }
 
@@ -580,6 +599,7 @@ impl<P: Process> Node<P> {
         self.shared.pace.learn(&self.shared.config.timing, instance.timeout());
         let (limit, id) = (self.shared.config.max_finished, instance.id());
         if limit > 0
+            && !self.archive.is_closed()
             && let Some((round, outputs)) = instance.for_archive(&self.shared)
         {
             let (archived, forgotten) = self.archive.put(limit, id, round, outputs);

@@ -14,7 +14,9 @@ mod many;
 mod monitor;
 #[path = "../examples/hostile/mutate.rs"]
 mod mutate;
+mod pace;
 mod proof;
+mod rations;
 #[path = "../examples/hostile/record.rs"]
 mod record;
 mod recovery;

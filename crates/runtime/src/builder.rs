@@ -2,10 +2,14 @@
 //! `Runtime::builder(cluster, 0).storage("data").start(())`.
 
 use crate::commands::Feed;
+use crate::decisions::{Members, Results};
 use crate::event::Event;
 use crate::handle::{self, Instances, Mode, Runtime};
 use crate::inbox::Inbox;
+use crate::notary::{Notary, Pen, Urgency};
+use crate::payload::Payload;
 use crate::service::{Work, Worker};
+use crate::validator::{self, Validator};
 use crate::{instances, long_lived};
 use heardof_core::assumptions::{self, Assumption, Guarantee, Kind};
 use heardof_core::describe::{Described, describe};
@@ -13,11 +17,14 @@ use heardof_core::ir::transfer::passes_on;
 use heardof_core::ir::typed::Typed;
 use heardof_core::trace::Header;
 use heardof_core::value::digest_bytes;
-use heardof_core::{Pid, Process, Value};
+use heardof_core::{Faults, Pid, Process, Value};
 use heardof_log::shared::{PROOFS, channel, known, panic_message, random_number, thread};
 use heardof_log::{Error, MAX_QUEUED, Pending};
 use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, behaviour, serve};
-use heardof_node::{LongLived, Node, Unproved, proof};
+use heardof_net::{directory, signers_digest, signing_keys};
+use heardof_node::{Judge, LongLived, Node, Unproved, Validity, proof};
+use serde::{Serialize, de::DeserializeOwned};
+use std::any::Any;
 use std::fmt::Display;
 use std::marker::PhantomData;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -39,7 +46,10 @@ pub struct Builder<P> {
     rotates: bool,
     proof: Option<Vec<u8>>,
     allows_unproved: bool,
+    urgency: Urgency,
     on_event: Box<dyn FnMut(&Event) + Send>,
+    /// A `Judge<P::Input>`. The type of a builder has no bound that could name it.
+    judge: Option<Box<dyn Any + Send>>,
     algorithm: PhantomData<fn() -> P>,
 }
 
@@ -63,7 +73,9 @@ impl<P: Described> Runtime<P> {
             rotates: true,
             proof: None,
             allows_unproved: false,
+            urgency: Urgency::None,
             on_event,
+            judge: None,
             algorithm: PhantomData,
         }
     }
@@ -75,7 +87,7 @@ impl<P: Described> Runtime<P> {
 pub(crate) struct Checked {
     typed: Arc<Typed>,
     options: ServeOptions,
-    extensions: Extensions,
+    pub(crate) extensions: Extensions,
     allows_rotation: bool,
     /// What the proof assumes of the first states, and no process can check.
     unchecked: Vec<Assumption>,
@@ -84,6 +96,17 @@ pub(crate) struct Checked {
 
 fn failed(why: impl Display) -> Error {
     Error::Failed(why.to_string())
+}
+
+/// The keys for batches and for decisions, or why they cannot be read.
+fn pen(cluster: &Cluster, me: Pid, extensions: &Extensions) -> Result<Pen, String> {
+    let (keys, digest) = match extensions.keys.clone() {
+        Some(simulated) => (simulated, 0),
+        None => signing_keys(cluster, me)
+            .and_then(|keys| Ok((keys, signers_digest(cluster)?)))
+            .map_err(|error| error.to_string())?,
+    };
+    Ok(Pen { cluster: cluster.name.clone(), keys, digest })
 }
 
 impl<P: Described> Builder<P> {
@@ -127,10 +150,43 @@ impl<P: Described> Builder<P> {
         Builder { rotates: false, ..self }
     }
 
+    /// Where members may lie: offers only signed batches, and does not start without signing keys.
+    /// A cluster of a release before 0.1.4 otherwise signs once all its members are upgraded, which
+    /// a faulty one can prevent. With this setting at one member, n − f upgraded ones suffice, and
+    /// the rest fall behind until they are upgraded.
+    pub fn require_signatures(self) -> Self {
+        Builder { urgency: Urgency::Required, ..self }
+    }
+
     /// Reports events to this function, on the thread of the process. The default prints them to
     /// standard error.
     pub fn on_event(self, on_event: impl FnMut(&Event) + Send + 'static) -> Self {
         Builder { on_event: Box::new(on_event), ..self }
+    }
+
+    /// Lets the application reject proposals for [instances](Builder::start_instances). `validate`
+    /// gets the instance and the content of a payload, and returns a [`Validity`] or a `bool`.
+    ///
+    /// The process does not hear a message that contains an invalid payload, and
+    /// [`propose`](Runtime::propose) refuses one. A payload is also invalid if it cannot be decoded,
+    /// or if `validate` panics. While the verdict is [unknown](Validity::Unknown), both wait.
+    ///
+    /// `validate` runs on the thread of the process, possibly several times for one payload, and
+    /// must not block. All correct members must reach the same verdict.
+    pub fn validate<T, V>(self, mut validate: impl FnMut(u64, &T) -> V + Send + 'static) -> Self
+    where
+        P: Process<Input = Payload<T>>,
+        T: Serialize + DeserializeOwned + 'static,
+        V: Into<Validity>,
+    {
+        let judge = validator::judge(move |instance, block: &T| validate(instance, block).into());
+        Builder { judge: Some(Box::new(judge)), ..self }
+    }
+
+    fn validator(&self) -> Validator<P::Input> {
+        let typed = |judge: &(dyn Any + Send)| judge.downcast_ref::<Judge<P::Input>>().cloned();
+        let judge = self.judge.as_deref().map(|judge| typed(judge).expect("it judges the inputs"));
+        Validator::new(judge)
     }
 
     /// Starts an algorithm that runs for ever. `input` is that of `init`, and is ignored after a
@@ -151,7 +207,7 @@ impl<P: Described> Builder<P> {
     /// [`start`](Builder::start).
     ///
     /// When a peer has started an instance, `join` gives the input of this process. With `None` it
-    /// stays out until its own [`propose`](Runtime::propose).
+    /// stays out until its own [`propose`](Runtime::propose), and keeps the messages until then.
     ///
     /// # Errors
     /// As for [`start`](Builder::start).
@@ -168,6 +224,10 @@ impl<P: Described> Builder<P> {
     }
 
     pub(crate) fn check_long_lived(&self) -> Result<Checked, Error> {
+        if self.judge.is_some() {
+            return Err(failed("`validate` needs instances: call `start_instances`"));
+        }
+
         let mut checked = self.check("long-lived")?;
         checked.extensions.long_lived =
             Some(LongLived::of_typed(&checked.typed).with_deferred_syncs());
@@ -204,7 +264,13 @@ impl<P: Described> Builder<P> {
             )
         });
 
-        let driver = long_lived::Driver::new(me, typed, parameters, input, random());
+        let notary = match P::faults(&parameters) {
+            Faults::Byzantine { at_most: faulty @ 1.. } => {
+                Some(Notary::new(me, faulty, pen(cluster, me, &checked.extensions), self.urgency))
+            }
+            _ => None,
+        };
+        let driver = long_lived::Driver::new(me, typed, parameters, input, random(), notary);
         let feed = driver.batcher.feed.clone();
         Ok(self.assemble(me, checked, random(), driver, feed))
     }
@@ -219,7 +285,12 @@ impl<P: Described> Builder<P> {
         let me = self.cluster.process(self.id).map_err(failed)?;
         let parameters = self.cluster.parameters().map_err(failed)?;
         let rotates = self.rotates && checked.allows_rotation;
-        let driver = instances::Driver::new(parameters, join, rotates);
+        let keys = pen(&self.cluster, me, &checked.extensions).map(|pen| pen.keys);
+        let passes_on = P::transferable() && !checked.extensions.withholds_outputs;
+        let members = Members::new(me, self.cluster.n(), P::faults(&parameters), passes_on);
+        let directory = self.storage.as_deref().map(directory);
+        let results = Results::new(members, &self.cluster.name, keys, directory);
+        let driver = instances::Driver::new(parameters, join, rotates, results, self.validator());
         Ok(self.assemble(me, checked, seed, driver, Arc::default()))
     }
 
@@ -257,6 +328,7 @@ impl<P: Described> Builder<P> {
         let mut extensions = Extensions::default();
         extensions.checks_amnesia = true;
         extensions.is_guarded = true;
+        extensions.packs_bodies = true;
         extensions.behaviour = self.storage.is_some().then(|| in_mode(behaviour(&typed)));
 
         let mut unchecked = assumptions::marked(&typed);
@@ -284,7 +356,7 @@ impl<P: Described> Builder<P> {
         W: Work<P, Job = M::Job<P>>,
     {
         let Builder { cluster, storage, queue_limit, on_event, .. } = self;
-        let Checked { options, extensions, unchecked, unproved, .. } = checked;
+        let Checked { typed, options, extensions, unchecked, unproved, .. } = checked;
         let options = ServeOptions { storage, seed, ..options };
 
         let inbox = Arc::new(Inbox::new(queue_limit));
@@ -293,6 +365,7 @@ impl<P: Described> Builder<P> {
         let mut worker = Worker::new(work, inbox, extensions, on_event);
         worker.unchecked = unchecked;
         worker.unproved = unproved;
+        worker.typed = Some(typed);
         worker.starter = Some(Box::new((sender, runtime)));
         Prepared { process: Unstarted { cluster, me, options, worker }, started: pending }
     }

@@ -19,7 +19,7 @@
 //! |---|---|---|
 //! | runs for ever | [`Builder::start`] | [`request`](Runtime::request), [`outputs`](Runtime::outputs), [`read`](Runtime::read), [`wait_for`](Runtime::wait_for) |
 //! | is a log of [`Batch`]es | [`Builder::start`] | also [`submit`](Runtime::submit), [`commands`](Runtime::commands), [`apply`](Runtime::apply), [`seal`](Runtime::seal) |
-//! | decides once | [`Builder::start_instances`] | [`propose`](Runtime::propose) |
+//! | decides once | [`Builder::start_instances`] | [`propose`](Runtime::propose), [`certificate`](Runtime::certificate), [`release`](Runtime::release) |
 //!
 //! The process runs in a thread of its own. It reports only what is durable, if it has
 //! [storage](Builder::storage).
@@ -28,29 +28,39 @@ mod applier;
 mod batch;
 mod batcher;
 mod builder;
+mod certificate;
 mod commands;
+mod decisions;
 mod event;
 mod handle;
 mod inbox;
+#[cfg(not(feature = "canaries"))]
+mod injected_bug;
+#[cfg(feature = "canaries")]
+pub mod injected_bug;
 mod instances;
 mod long_lived;
+mod notary;
 mod outputs;
 mod payload;
+mod projection;
 mod seal;
 mod service;
 #[cfg(any(test, feature = "canaries"))]
 #[doc(hidden)]
 pub mod simulation;
+mod validator;
 
 pub use batch::Batch;
 pub use batcher::MAX_BATCH;
 pub use builder::{Builder, DEFAULT_TIMEOUT};
+pub use certificate::{CertificateError, DecisionCertificate, Verifier};
 pub use commands::Commands;
 pub use event::Event;
 pub use handle::{Instances, LongLived, Mode, Runtime};
 pub use heardof_core::describe::Described;
 pub use heardof_log::{Error, MAX_PROPOSAL, MAX_QUEUED, Pending};
 pub use heardof_net::{Cluster, TransportKind};
-pub use heardof_node::{Health, Notice, Unproved, UnprovedCause};
+pub use heardof_node::{Health, Notice, Unproved, UnprovedCause, Validity};
 pub use outputs::Outputs;
 pub use payload::Payload;

@@ -11,12 +11,22 @@
 //! | `program` | the algorithms, and the application around each |
 //! | `world` | the hosts, their clients and the virtual time |
 //! | `oracle` | what must hold |
-//! | `faults`, `resources` | the two kinds of runs |
+//! | `faults`, `resources`, `byzantine` | the three kinds of runs |
+//! | `pace` | the Byzantine runs in which a member is far behind, late or down |
+//! | `releases` | certificates and a release, at the end of a run with single decisions |
+//! | `liar`, `forgery` | what a faulty member does to frames, and the batches that it invents |
+//! | `echo_log` | a log that tolerates such a member |
 
+mod byzantine;
+mod echo_log;
 mod faults;
+mod forgery;
+mod liar;
 mod machine;
 mod oracle;
+mod pace;
 mod program;
+mod releases;
 mod resources;
 #[cfg(test)]
 mod tests;
@@ -36,4 +46,13 @@ pub fn run(kind: Kind, seed: u64, traces: bool) -> Coverage {
         Kind::Faults => faults::run(seed, traces),
         Kind::Resources => resources::run(seed, traces),
     }
+}
+
+/// Executes one run of four members, of which one lies.
+///
+/// # Panics
+/// If a correct member disagrees, stops, acknowledges a lost command, forgets a result, does not
+/// catch up, or waits for a time-out without need.
+pub fn run_byzantine(seed: u64, traces: bool) -> Coverage {
+    if seed % 8 == 7 { pace::run(seed, traces) } else { byzantine::run(seed, traces) }
 }

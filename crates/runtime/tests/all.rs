@@ -1,12 +1,16 @@
 //! Runtimes on loopback.
 
 mod assumptions;
+mod blocks;
 mod byzantine;
 mod carry_over;
+mod decisions;
 mod instances;
 mod log;
 mod proofs;
 mod requests;
 mod safeguards;
+mod signed_log;
 mod stable_log;
+mod store;
 mod support;

@@ -51,6 +51,7 @@ chapters! {
     Replicate = "../../../docs/book/src/replicate.md";
     Retries = "../../../docs/book/src/retries.md";
     Run = "../../../docs/book/src/run.md";
+    RuntimeDecisions = "../../../docs/book/src/runtime-decisions.md";
     RustSubset = "../../../docs/book/src/rust-subset.md";
     Rustc = "../../../docs/book/src/rustc.md";
     Scenarios = "../../../docs/book/src/scenarios.md";
@@ -62,6 +63,7 @@ chapters! {
     Sqlite = "../../../docs/book/src/sqlite.md";
     StableLog = "../../../docs/book/src/stable-log.md";
     Safeguards = "../../../docs/book/src/safeguards.md";
+    SignedBatches = "../../../docs/book/src/signed-batches.md";
     StateOnDisk = "../../../docs/book/src/state-on-disk.md";
     StoreAccess = "../../../docs/book/src/store-access.md";
     StoreBackup = "../../../docs/book/src/store-backup.md";

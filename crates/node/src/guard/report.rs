@@ -9,7 +9,9 @@ use std::fmt;
 pub struct Health {
     /// The process takes part in rounds, has a majority and room on its disk, and is not behind.
     pub is_ready: bool,
-    /// It lacks entries of the log that a peer had when they met, or a few seconds ago.
+    /// It lacks entries of the log that a peer had when they met, or a few seconds ago; or it still
+    /// has to execute more than 64 rounds that it has missed; or a runtime lacks single decisions
+    /// that a peer has. If f processes may lie, f + 1 must say so.
     pub is_behind: bool,
     /// A majority responds, this process included. If f processes may lie: all but f.
     pub has_majority: bool,
@@ -53,6 +55,9 @@ pub enum Notice {
     Suspended,
     /// The process takes part again.
     Resumed,
+    /// The peer cannot verify the signed batches of this process: it runs an earlier release, or
+    /// lacks the same public keys. Reported once for each peer.
+    CannotVerify(Pid),
 }
 
 impl Notice {
@@ -71,6 +76,7 @@ impl Notice {
             Notice::Conflict(_) => "conflict",
             Notice::Suspended => "suspended",
             Notice::Resumed => "resumed",
+            Notice::CannotVerify(_) => "cannot_verify",
         }
     }
 }
@@ -106,6 +112,11 @@ impl fmt::Display for Notice {
                  with another log are stopped",
             ),
             Notice::Resumed => f.write_str("no longer suspended"),
+            Notice::CannotVerify(q) => write!(
+                f,
+                "{q} cannot verify signed batches: it runs a release before 0.1.4, lacks its \
+                 signing key, or has another signers.pem"
+            ),
         }
     }
 }

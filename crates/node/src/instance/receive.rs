@@ -22,6 +22,9 @@ impl<P: Process> Instance<P> {
         from: Pid,
         section: &Section<'_>,
     ) -> bool {
+        if turn.shared.values.screen.is_some() && !self.passes_screen(turn, from, section) {
+            return true;
+        }
         if self.life.is_in_round()
             && section.kind == SectionKind::Message
             && section.round == self.round
@@ -81,7 +84,9 @@ impl<P: Process> Instance<P> {
 
     /// Whether the instance would catch up to `round`.
     pub(super) fn is_within_reach(&self, shared: &Shared, round: u64) -> bool {
-        let limit = if shared.pacing.is_some() && self.faulty == 0 {
+        let limit = if injected(Bug::ReachLimited) && self.has_liars() {
+            128
+        } else if shared.pacing.is_some() || self.has_pacemaker() {
             MAX_ROUNDS_BEHIND
         } else {
             MAX_ROUNDS_AHEAD
@@ -161,8 +166,10 @@ impl<P: Process> Instance<P> {
         match kind {
             SectionKind::Message if round < self.round => {
                 turn.shared.counters.messages_late += 1;
-                if self.has_pacemaker() {
-                    self.late_among_liars(from, self.round - round);
+                if self.is_short(turn.shared, round) {
+                    // It is no sign that the usual time-out is too short.
+                } else if self.has_pacemaker() {
+                    self.late_among_liars(turn, from, self.round - round);
                 } else {
                     self.clock.late(self.round - round);
                     turn.shared

@@ -168,6 +168,9 @@ impl<P: Process> Instance<P> {
     /// Ends a round of a long-lived instance.
     #[inline(never)]
     fn leave_paced(&mut self, turn: &mut Turn<'_, P>, why: Why) -> Option<Asked> {
+        if self.distrusts() {
+            self.rehearse(turn);
+        }
         self.journal_round(turn);
         self.note_senders(turn, why);
         self.update(turn, why)?;
@@ -306,9 +309,7 @@ impl<P: Process> Instance<P> {
         } else {
             self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
         }
-        if self.has_pacemaker() {
-            self.start_pacemaker(turn);
-        }
+        self.time_round(turn);
         if self.extra.is_some() && self.k == 0 {
             self.take_early(turn);
         }

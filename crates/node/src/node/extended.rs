@@ -290,13 +290,14 @@ impl<P: Process> Node<P> {
                 let mut instances = singles(section);
                 self.guarded(now, app, |node, app| {
                     let Some(instance) = instances.next() else { return false };
-                    node.extended_section(
-                        now,
-                        from,
-                        &Section { instance, count: 1, ..section },
-                        signal,
-                        app,
-                    );
+                    let section = &Section { instance, count: 1, ..section };
+                    let mut handle =
+                        |node: &mut Self| node.extended_section(now, from, section, signal, app);
+                    if node.gathering.faulty > 0 {
+                        node.ration(from, section, signal, handle);
+                    } else {
+                        handle(node);
+                    }
                     true
                 });
             }
@@ -356,7 +357,8 @@ impl<P: Process> Node<P> {
             None if section.kind == SectionKind::Here => {
                 self.shared.counters.messages_malformed += u64::from(!section.payload.is_empty())
             }
-            None => self.round_section(now, from, section, app),
+            None => self.whole_section(now, from, section, app),
+            Some(Signal::Body(signal)) => self.body_signal(now, from, section, signal, app),
             Some(Signal::Fragment(fragment)) => self.fragment(now, from, section, fragment, app),
             Some(Signal::More { offset }) => {
                 self.shared.links().into_iter().for_each(|links| links.note_transfer(from));
@@ -387,6 +389,9 @@ impl<P: Process> Node<P> {
             Some(Signal::Receipt { length }) => {
                 self.shared.pacing.iter_mut().for_each(|pacing| pacing.handle_receipt(length))
             }
+            Some(Signal::Keeper(bytes)) => {
+                app.keeper().into_iter().for_each(|keeper| keeper.handle_message(now, from, bytes))
+            }
             Some(Signal::Claim) => {
                 self.shared.pacing.iter_mut().for_each(|pacing| pacing.claim(from, round));
                 // The peer may wait for a lingering message before it begins its phase.
@@ -412,10 +417,19 @@ impl<P: Process> Node<P> {
     }
 
     /// Passes a whole section to its instance.
-    fn round_section(&mut self, now: u64, from: Pid, section: &Section<'_>, app: &mut dyn App<P>) {
+    pub(super) fn round_section(
+        &mut self,
+        now: u64,
+        from: Pid,
+        section: &Section<'_>,
+        app: &mut dyn App<P>,
+    ) {
         self.admission.iter_mut().for_each(|admission| admission.heard[from.index()] = true);
         self.guard.iter_mut().for_each(|guard| guard.heard_in_round(from));
         self.store_roster();
+        if self.is_intercepted(from, section, app) {
+            return;
+        }
         if let Some(place) = self.long_lived_place().filter(|_| section.instance == LONG_LIVED) {
             let instance = self.instances.get(place);
             if instance.ignores(&mut self.shared, from, section.round) {
@@ -472,7 +486,7 @@ impl<P: Process> Node<P> {
         let Some(incoming) = &mut self.shared.incoming else { return };
         match incoming.receive(now, from, section.instance, section.round, fragment) {
             Received::Complete(payload) => {
-                self.round_section(
+                self.whole_section(
                     now,
                     from,
                     &Section { kind: fragment.kind, payload: &payload, ..*section },

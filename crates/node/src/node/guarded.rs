@@ -2,12 +2,13 @@
 //! life into the roster, which is stored before anything that follows from the message.
 
 use super::Node;
-use crate::guard::{Enrolment, Exclusion, Guard, Health, Notice};
+use crate::guard::{Enrolment, Exclusion, Guard, Health, Notice, Provenance};
 use crate::output::Output;
+use crate::shared::Shared;
 use crate::signal::Signal;
 use crate::storage::{Entry, NODE_KEY};
-use crate::wire::Sections;
-use crate::{InstanceId, RecoverError};
+use crate::wire::{Section, SectionKind, Sections};
+use crate::{InstanceId, RecoverError, Status};
 use heardof_core::process::Process;
 use heardof_core::value::digest_bytes;
 use heardof_core::{Datum, Pid};
@@ -54,6 +55,19 @@ impl<P: Process> Node<P> {
         }
     }
 
+    /// Tells a guarded node, after recovery, the digest of the public keys with which its driver
+    /// verifies batches. Returns false if the cluster has confirmed other ones. **No stable API.**
+    #[doc(hidden)]
+    pub fn declare_signers(&mut self, digest: Option<u64>) -> bool {
+        self.guard.as_mut().is_none_or(|guard| guard.signers.declare(digest))
+    }
+
+    /// Whether the cluster has begun with signed batches. **No stable API.**
+    #[doc(hidden)]
+    pub fn provenance(&self) -> Provenance {
+        self.guard.as_ref().map_or(Provenance::Undecided, |guard| guard.signers.provenance())
+    }
+
     /// Tells a guarded node whether its records wait for room on the disk.
     pub fn set_disk_full(&mut self, is_full: bool) {
         self.guard.iter_mut().for_each(|guard| guard.set_disk_full(is_full));
@@ -67,8 +81,14 @@ impl<P: Process> Node<P> {
     /// The health of a guarded node.
     pub fn health(&self) -> Option<Health> {
         let mut health = self.guard.as_ref()?.health();
-        // A long-lived instance that has halted takes no requests.
-        health.is_ready &= self.shared.pacing.is_none() || self.long_lived_place().is_some();
+        if let Some(place) = self.long_lived_place() {
+            let instance = self.instances.get(place);
+            health.is_behind |= instance.is_far_behind();
+            health.is_ready &= !health.is_behind && !instance.may_be_far_behind(&self.shared);
+        } else {
+            // A long-lived instance that has halted takes no requests.
+            health.is_ready &= self.shared.pacing.is_none();
+        }
         Some(health)
     }
 
@@ -125,7 +145,65 @@ impl<P: Process> Node<P> {
         if guard.enrolment != Enrolment::Provisional {
             self.store_roster();
         }
+        if self.shared.coordinators.is_any_down() {
+            self.note_down_peers();
+        }
         accepted
+    }
+
+    fn note_down_peers(&mut self) {
+        let Shared { coordinators, config, .. } = &mut self.shared;
+        if let Some(guard) = self.guard.as_ref().filter(|_| coordinators.adapts) {
+            coordinators.set_down(config.n, |q| guard.is_down(q));
+        }
+    }
+
+    /// Calls `handle` for a section of a peer that may lie, unless the section would take more
+    /// than that peer's share of the node.
+    pub(super) fn ration(
+        &mut self,
+        from: Pid,
+        section: &Section<'_>,
+        signal: Option<Signal<'_>>,
+        handle: impl FnOnce(&mut Self),
+    ) {
+        // The record of such an instance would replace the roster.
+        if section.instance == NODE_KEY {
+            return;
+        }
+
+        // A short request can cause a long answer, which is encoded even if it is dropped then.
+        let status = self.status(section.instance);
+        let is_request = matches!(section.kind, SectionKind::Ask | SectionKind::Pull)
+            || matches!(signal, Some(Signal::More { .. }))
+            || status == Some(Status::Retired);
+        if is_request && self.shared.send_queues.is_saturated(from) {
+            self.shared.counters.lane_full += 1;
+            return;
+        }
+
+        let is_of_rounds = matches!(signal, None | Some(Signal::Fragment(_)));
+        if status.is_none() && is_of_rounds && !self.has_place_for(from) {
+            self.shared.counters.refused_instance += 1;
+            return;
+        }
+
+        handle(self);
+        if status.is_none() && self.status(section.instance) == Some(Status::Running) {
+            self.guard.iter_mut().for_each(|guard| guard.sponsors.push(from, section.instance));
+        }
+    }
+
+    /// Whether `q` may make this process join another instance. It examines one earlier instance
+    /// in turn, so a flood costs constant time for each section.
+    fn has_place_for(&mut self, q: Pid) -> bool {
+        let places = self.shared.config.max_instances;
+        let oldest = self.guard.as_mut().and_then(|guard| guard.sponsors.pop_if_full(q, places));
+        let Some(running) = oldest.filter(|id| self.status(*id) == Some(Status::Running)) else {
+            return true;
+        };
+        self.guard.iter_mut().for_each(|guard| guard.sponsors.push(q, running));
+        false
     }
 
     #[inline(never)]
@@ -140,6 +218,11 @@ impl<P: Process> Node<P> {
             let stall =
                 self.shared.resources.as_ref().map_or(0, |all| all.stalls.estimate(self.now));
             guard.tick_at = guard.tick_at.max(self.now.saturating_add(stall / 2));
+
+            self.note_down_peers();
+            if let Some(place) = self.long_lived_place().filter(|_| !self.gathering.lasts()) {
+                self.instances.get(place).probe_unknown_rounds(&mut self.shared);
+            }
         }
     }
 

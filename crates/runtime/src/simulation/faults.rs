@@ -2,6 +2,7 @@
 //! the cluster has to recover. For example, all hosts lose power right after an acknowledgement.
 
 use super::program::Algorithm;
+use super::releases::certify_and_release;
 use super::world::{Coverage, Crash, SECOND, World};
 use heardof_log::shared::lock;
 use heardof_sim::platform::{Cut, MS, Random, Weather};
@@ -71,11 +72,13 @@ pub(super) fn run(seed: u64, traces: bool) -> Coverage {
     }
 
     recover(&mut world);
+    let host = world.any_host();
+    certify_and_release(&mut world, host);
     world.coverage()
 }
 
 /// Mostly a small part of `longest`.
-fn duration(random: &mut Random, longest: u64) -> u64 {
+pub(super) fn duration(random: &mut Random, longest: u64) -> u64 {
     let bound = longest >> (2 * random.below(4));
     random.below(bound)
 }
@@ -170,7 +173,8 @@ pub(super) fn recover(world: &mut World) {
     let mut instances = world.oracle.decided();
     instances.push(2 * STEPS);
     let mut ids = vec![];
-    for host in 0..world.hosts.len() {
+    let hosts: Vec<usize> = world.correct().map(|host| host.machine.host).collect();
+    for host in hosts {
         for instance in &instances {
             ids.push(world.request(host, 10, *instance, RECOVERY_TIME).expect("all have started"));
         }

@@ -2,22 +2,30 @@
 
 use super::program::Algorithm;
 use super::world::{Crash, SECOND, World};
-use super::{Coverage, Kind, faults, run};
+use super::{Coverage, Kind, faults, pace, run, run_byzantine};
 use heardof_log::shared::lock;
 use heardof_sim::platform::Random;
 use heardof_test_support::by_tier;
 use std::ops::Range;
-use std::panic::catch_unwind;
+use std::panic::{RefUnwindSafe, catch_unwind};
 
 /// Runs these seeds, and checks that they have covered these events.
 fn passes(kind: Kind, seeds: Range<u64>, events: &[&str]) {
+    all_pass(kind.name(), &|seed| run(kind, seed, false), seeds, events);
+}
+
+fn all_pass(
+    kind: &str,
+    run: &(dyn Fn(u64) -> Coverage + RefUnwindSafe),
+    seeds: impl Iterator<Item = u64>,
+    events: &[&str],
+) {
     let mut total = Coverage::new();
     for seed in seeds {
-        let Ok(coverage) = catch_unwind(|| run(kind, seed, false)) else {
+        let Ok(coverage) = catch_unwind(|| run(seed)) else {
             panic!(
                 "to repeat: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin \
-                 runtime-canaries -- trace {seed} {}",
-                kind.name()
+                 runtime-canaries -- trace {seed} {kind}"
             )
         };
         coverage.into_iter().for_each(|(event, count)| *total.entry(event).or_default() += count);
@@ -45,6 +53,7 @@ fn no_acknowledged_command_is_lost_under_faults() {
         "kills",
         "losses of power",
         "refusals",
+        "releases",
         "unknown outcomes",
     ];
     passes(Kind::Faults, 0..by_tier(40, 1000), &events);
@@ -54,6 +63,33 @@ fn no_acknowledged_command_is_lost_under_faults() {
 #[ignore = "slow"]
 fn commands_need_no_more_than_limited_resources_allow() {
     passes(Kind::Resources, 0..by_tier(20, 500), &["killed followers", "killed leaders"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn one_faulty_member_breaks_nothing() {
+    let events = [
+        "altered sections",
+        "certificates",
+        "forged batches",
+        "forged messages",
+        "invented signals",
+        "long absences",
+        "losses of power",
+        "releases",
+        "restarts without peers",
+        "runs with twins",
+    ];
+    all_pass("byzantine", &|seed| run_byzantine(seed, false), 0..by_tier(20, 1000), &events);
+}
+
+#[test]
+#[ignore = "slow"]
+fn members_that_are_far_behind_late_or_down_hold_nobody_up() {
+    let events = ["absences of minutes", "dead leaders", "late entries"];
+    // These are seeds that `run_byzantine` passes on, so that the printed command repeats them.
+    let seeds = (0..by_tier(8, 200)).map(|k| 8 * k + 7);
+    all_pass("byzantine", &|seed| pace::run(seed, false), seeds, &events);
 }
 
 /// The process of host 0 dies after so many file operations, from its first start to its eighth
