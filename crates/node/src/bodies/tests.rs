@@ -141,7 +141,7 @@ fn a_faulty_sender_reaches_its_own_limits_only() {
     assert_eq!(cached.count(), BODIES_PER_PROCESS);
 
     let expands = |_: &u8| matches!(receiver.unpack(P[3], &message(0, &vote)), Unpacked::Whole(_));
-    assert_eq!((0..u8::MAX).filter(expands).count(), USES_PER_COPY.into());
+    assert_eq!((0..u8::MAX).filter(expands).count(), usize::from(USES_PER_COPY));
     assert_eq!(receiver.unpack(P[1], &message(0, &vote)), Unpacked::Whole(whole));
 
     receiver.expire(2 * MIN_LIFETIME);
