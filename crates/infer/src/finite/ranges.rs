@@ -50,6 +50,8 @@ pub(crate) struct Dimensions {
     ordered: BTreeSet<Place>,
     /// The dimensions that the algorithm calculates with.
     calculated: BTreeSet<Place>,
+    /// The dimensions that are compared with a negative numeral.
+    negative: BTreeSet<Place>,
     /// Whether some numbers are keys, and whether these are compared with counts.
     has_keys: bool,
     /// The symbol of the round, if the phase has one too, and the rounds of a phase.
@@ -84,9 +86,17 @@ impl Dimensions {
             .round
             .filter(|_| open.symbols.phase.is_some())
             .map(|round| (round, open.rounds.len() as i64));
-        let (variables, numerals, ordered, calculated) = Default::default();
-        let mut dimensions =
-            Dimensions { classes, variables, numerals, ordered, calculated, has_keys, round };
+        let (variables, numerals, ordered, calculated, negative) = Default::default();
+        let mut dimensions = Dimensions {
+            classes,
+            variables,
+            numerals,
+            ordered,
+            calculated,
+            negative,
+            has_keys,
+            round,
+        };
         subterms(terms, &formulas).into_iter().for_each(|term| dimensions.note(terms, term));
         dimensions
     }
@@ -106,21 +116,19 @@ impl Dimensions {
                     self.calculated.insert(class);
                 }
 
-                let numeral = [a, b].into_iter().find_map(|side| {
-                    if let TermNode::Int(k) = terms.node(side) { Some(*k) } else { None }
-                });
-                match numeral {
-                    Some(k @ 1..=MAX_NUMERAL) => {
-                        _ = self
-                            .numerals
-                            .entry(class)
-                            .and_modify(|largest| *largest = k.max(*largest))
-                            .or_insert(k)
+                for numeral in [a, b].into_iter().flat_map(|side| numerals(terms, side)) {
+                    if numeral < 0 {
+                        self.negative.insert(class);
+                    } else if (1..=MAX_NUMERAL).contains(&numeral) {
+                        let largest = self.numerals.entry(class).or_default();
+                        *largest = numeral.max(*largest);
                     }
-                    None if !matches!(terms.node(term), TermNode::Eq(..)) => {
-                        _ = self.ordered.insert(class)
-                    }
-                    _ => {}
+                }
+
+                let is_numeral = |side: Term| matches!(terms.node(side), TermNode::Int(_));
+                if !is_numeral(a) && !is_numeral(b) && !matches!(terms.node(term), TermNode::Eq(..))
+                {
+                    self.ordered.insert(class);
                 }
             }
             _ => {}
@@ -255,9 +263,18 @@ impl Dimensions {
             Sort::Value if size.n > 4 => LARGEST - 1,
             _ => LARGEST,
         };
-        // -1 stands for `None` in an option of a count or a phase.
-        -i64::from(sort != Sort::Value)
+        // -1 stands for `None` in an option of a count, a phase or a numeral.
+        -i64::from(sort != Sort::Value || self.negative.contains(&class))
             ..=largest.max(self.numerals.get(&class).map_or(0, |numeral| numeral + 1))
+    }
+}
+
+/// The numerals that a number is, in some of its cases.
+fn numerals(terms: &Terms, number: Term) -> Vec<i64> {
+    match *terms.node(number) {
+        TermNode::Int(numeral) => vec![numeral],
+        TermNode::Ite(_, a, b) => [numerals(terms, a), numerals(terms, b)].concat(),
+        _ => vec![],
     }
 }
 

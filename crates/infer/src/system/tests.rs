@@ -3,6 +3,7 @@
 use super::System as Formulas;
 use crate::atoms::{Breadth, Scope, Span};
 use crate::budget::Budget;
+use crate::finite::Size;
 use crate::written;
 use heardof::prelude::*;
 use heardof_core::describe::describe;
@@ -16,6 +17,7 @@ struct Probe<V: Value + Ord> {
     value: V,
     seen: Set<V>,
     term: u64,
+    depth: Option<u64>,
     leader: Pid,
     voters: Set<Pid>,
 }
@@ -24,8 +26,9 @@ struct Probe<V: Value + Ord> {
 impl<V: Value + Ord> Process for Probe<V> {
     type Input = V;
     type Rounds = (Call,);
-    fn init(value: V, _: &Context) -> Self {
-        Self { value, seen: Set::new(), term: 0, leader: HUB, voters: Set::new() }
+    fn init(value: V, ctx: &Context) -> Self {
+        let depth = if ctx.id() == HUB { Some(7) } else { None };
+        Self { value, seen: Set::new(), term: 0, depth, leader: HUB, voters: Set::new() }
     }
 }
 
@@ -56,18 +59,18 @@ impl<V: Value + Ord> Probe<V> {
     }
 }
 
-fn atoms(breadth: Breadth) -> Vec<String> {
+fn formulas(breadth: Breadth) -> Formulas {
     let algorithm = describe::<Probe<u64>>().expect("the probe has a description");
     let properties = written::properties(&algorithm, &[include_str!("tests.rs")]);
     let scope = Scope { span: Span::State, breadth, properties: &properties };
     let budget = Budget::start(Duration::MAX, &|_| {}, &|| false);
 
-    let system = Formulas::new(&algorithm, scope, &budget).expect("the probe has formulas");
-    system.atoms.into_iter().map(|atom| atom.texts[1].replace(' ', "")).collect()
+    Formulas::new(&algorithm, scope, &budget).expect("the probe has formulas")
 }
 
 fn assert_has(breadth: Breadth, present: &[&str], absent: &[&str]) {
-    let atoms = atoms(breadth);
+    let atoms = formulas(breadth).atoms.into_iter();
+    let atoms: Vec<String> = atoms.map(|atom| atom.texts[1].replace(' ', "")).collect();
     for (texts, is_expected) in [(present, true), (absent, false)] {
         for text in texts {
             assert_eq!(atoms.contains(&text.replace(' ', "")), is_expected, "{text}: {atoms:#?}");
@@ -88,6 +91,13 @@ fn the_first_pass_has_named_processes_collections_and_properties() {
     let ill_typed =
         ["s[i].seen.contains(&s[i].term)", "s[i].value == 0", "s[i].value == s[i].term"];
     assert_has(Breadth::Types, &present, &ill_typed);
+}
+
+#[test]
+fn a_small_system_has_room_for_the_numerals_of_its_first_state() {
+    let system = formulas(Breadth::Types);
+    let mut instance = system.instance(Size { n: 2, longest: 1 }, &[]).expect("it is small");
+    assert!(instance.admits(system.open.correct));
 }
 
 #[test]
