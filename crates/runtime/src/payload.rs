@@ -4,10 +4,16 @@
 use heardof_core::value::{DecodeError, Value, take};
 use heardof_core::{Datum, Sort};
 use heardof_log::{Error, MAX_PROPOSAL, shared};
-use heardof_node::bodies::intern;
+use heardof_node::bodies::{MIN_BODY, intern};
 use serde::{Serialize, de::DeserializeOwned};
+use std::cell::RefCell;
 use std::marker::PhantomData;
-use std::sync::Arc;
+use std::ops::RangeInclusive;
+use std::sync::{Arc, Weak};
+
+/// A thread keeps the hexadecimal texts of its last payloads with these lengths in bytes.
+const CACHED_LENGTHS: RangeInclusive<usize> = MIN_BODY..=4 << 20;
+const CACHED_TEXTS: usize = 3;
 
 /// A serde value in its encoded form. Payloads are equal and ordered as their bytes are, and a
 /// clone copies no bytes. Equal payloads of a kilobyte or more share their memory.
@@ -65,7 +71,7 @@ pub(crate) trait Content: Sized {
     fn bytes(&self) -> &[u8];
 
     fn to_datum(&self) -> Datum {
-        Datum::Text(shared::to_hex(self.bytes()).into())
+        hex(self.bytes())
     }
 
     fn from_datum(datum: &Datum) -> Option<Self> {
@@ -93,6 +99,27 @@ impl Content for Bytes {
     fn bytes(&self) -> &[u8] {
         &self.0
     }
+
+    /// Where processes may lie, the node converts a block for each vote and each record.
+    fn to_datum(&self) -> Datum {
+        thread_local!(static RECENT: RefCell<Vec<(Weak<Vec<u8>>, Datum)>> = RefCell::default());
+        if !CACHED_LENGTHS.contains(&self.0.len()) {
+            return hex(&self.0);
+        }
+
+        let own = Arc::downgrade(&self.0);
+        RECENT.with_borrow_mut(|recent| {
+            let known = recent.iter().position(|(bytes, _)| bytes.ptr_eq(&own));
+            let datum = known.map_or_else(|| hex(&self.0), |k| recent.remove(k).1);
+            recent.truncate(CACHED_TEXTS - 1);
+            recent.insert(0, (own, datum.clone()));
+            datum
+        })
+    }
+}
+
+fn hex(bytes: &[u8]) -> Datum {
+    Datum::Text(shared::to_hex(bytes).into())
 }
 
 /// Implements [`Value`] and the standard traits for `$name<T>($content, PhantomData)`, without
