@@ -8,10 +8,9 @@ use crate::builder::{Checked, Prepared};
 use crate::service::Work;
 use crate::{
     Batch, Builder, Cluster, Described, Error, Instances, Mode, Payload, Pending, Runtime,
-    TransportKind,
+    TransportKind, Validity,
 };
 use heardof_algorithms::{Hotstuff, LastVoting, Raft, StableLog, Tendermint};
-use heardof_core::value::{digest_bytes, encoded};
 use heardof_core::{Pid, Process, Set};
 use heardof_log::shared::lock;
 use heardof_net::Setup;
@@ -30,6 +29,12 @@ use std::time::Duration;
 
 /// The input of a process that joins an instance. No request has this id.
 pub(super) const JOINED: u64 = u64::MAX;
+
+/// The id of a block that correct members reject.
+const INVALID: u64 = JOINED - 2;
+
+/// With this much padding, messages name a block by its digest.
+const LONG: u64 = 1100;
 
 /// Beside a faulty member, processes join only the instances below this one, and the last.
 pub(super) const HEIGHTS: u64 = 64;
@@ -133,7 +138,8 @@ impl Algorithm {
                 let cluster =
                     cluster.with_parameter("first", "p0").with_parameter("shortcut", "false");
                 let decision = |state: LastVoting<u64>| state.decision;
-                launch_instances(machine, cluster, |_| Some(JOINED), |it| it.id, decision)
+                let builder = builder(machine, cluster);
+                launch_instances(machine, builder, |_| Some(JOINED), |it| it.id, decision)
             }
             Algorithm::EchoLog => launch_log::<ByzantineLog>(
                 machine,
@@ -161,10 +167,22 @@ fn block(id: u64, bytes: u64) -> Block {
     Payload::new(&(id, "x".repeat(bytes as usize))).expect("a block is short")
 }
 
-/// A faulty member may propose bytes that are no block. They get an id that no request has.
+fn is_valid((id, padding): &Command) -> bool {
+    *id != INVALID && padding.bytes().all(|byte| byte == b'x')
+}
+
+/// The check of a correct member. Now and then it cannot tell yet.
+fn validator() -> impl FnMut(u64, &Command) -> Validity {
+    let mut calls = 0;
+    move |_, block| {
+        calls += 1;
+        if calls % 11 == 0 { Validity::Unknown } else { is_valid(block).into() }
+    }
+}
+
 fn id_of(decision: Option<Block>) -> Option<u64> {
-    let digest = |block: &Block| digest_bytes(&encoded(block));
-    decision.map(|block| block.get().map_or_else(|_| digest(&block), |(id, _)| id))
+    let block = decision?.get().ok().filter(is_valid);
+    Some(block.expect("a correct member reports only valid blocks").0)
 }
 
 fn builder<P: Described>(machine: &Machine, cluster: Cluster) -> Builder<P> {
@@ -227,13 +245,12 @@ fn launch_log<P: Described<Input = (), Request = Batch<Command>>>(
 
 fn launch_instances<P: Described>(
     machine: &Rc<Machine>,
-    cluster: Cluster,
+    builder: Builder<P>,
     join: fn(u64) -> Option<P::Input>,
     input: fn(Request) -> P::Input,
     decision: fn(P) -> Option<u64>,
 ) -> Launched {
     let seed = machine.network.borrow_mut().random.number();
-    let builder = builder::<P>(machine, cluster);
     let checked = checked::<P>(machine, || builder.check_instances());
     let prepared = builder.prepare_instances(checked, Box::new(join), seed);
     launch(machine, prepared, Arc::default(), move |runtime| {
@@ -253,8 +270,21 @@ fn launch_chain<P: Described<Input = Block>>(
         return launch_twins::<P>(machine, cluster, &behaviour);
     }
 
-    let join = |height| (height < HEIGHTS || height == u64::MAX).then(|| block(JOINED, 0));
-    launch_instances(machine, cluster, join, |it| block(it.id, it.bytes), decision)
+    let builder = builder::<P>(machine, cluster);
+    let input = |request: Request| block(request.id, request.bytes);
+    if machine.liar.borrow().is_some() {
+        let join = |height| joining([JOINED - 1, INVALID][(height / 4 % 2) as usize], height);
+        return launch_instances(machine, builder, join, input, decision);
+    }
+
+    let join = |height| joining(JOINED, height);
+    launch_instances(machine, builder.validate(validator()), join, input, decision)
+}
+
+/// The block with which a member joins a height. Two of three are long.
+fn joining(id: u64, height: u64) -> Option<Block> {
+    let bytes = if height % 3 == 2 { 0 } else { LONG + height % HEIGHTS };
+    (height < HEIGHTS || height == u64::MAX).then(|| block(id, bytes))
 }
 
 /// The faulty member of `heardof cluster`, which signs what it forges.
@@ -281,8 +311,10 @@ fn launch_twins<P: Described<Input = Block>>(
         })
     };
     let config = Config::new(CLUSTER, setup.owner().fingerprint, me, cluster.n());
-    let inputs =
-        Rc::new(|height, twin| (height < HEIGHTS).then(|| block(JOINED - 1 - twin as u64, 0)));
+    let inputs = Rc::new(|height, twin: usize| {
+        let second = if height % 2 == 0 { INVALID } else { JOINED - 3 };
+        joining([JOINED - 1, second][twin], height).filter(|_| height < HEIGHTS)
+    });
     let parameters = cluster.parameters().expect(FITS);
     let mut member =
         FaultyMember::new(&config, behaviour, &parameters, inputs, &start).expect(FITS);

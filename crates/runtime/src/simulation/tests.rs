@@ -92,6 +92,28 @@ fn members_that_are_far_behind_late_or_down_hold_nobody_up() {
     all_pass("byzantine", &|seed| pace::run(seed, false), seeds, &events);
 }
 
+#[test]
+fn a_block_is_not_repeated_in_the_votes() {
+    const BYTES: u64 = 30_000;
+    for algorithm in [Algorithm::Tendermint, Algorithm::Hotstuff] {
+        let mut world = World::new(Random::new(1), algorithm, 4, 1, false);
+        world.run_until(10 * SECOND, World::are_all_started);
+        let mut sent_for = |height| {
+            let before = world.network.borrow().sent_bytes;
+            (0..4).for_each(|host| _ = world.request(host, BYTES, height, SECOND));
+            world.run_for(SECOND / 2);
+            assert!(world.oracle.decided().contains(&height));
+            world.network.borrow().sent_bytes - before
+        };
+
+        // The members learn that their peers read digests when they first send them a block.
+        let sent = [0, 1, 2, 3, 4, 5].map(&mut sent_for);
+        // A member that is slow may get a second copy with a decision.
+        let is_few = |bytes: &u64| (3 * BYTES..6 * BYTES).contains(bytes);
+        assert!(sent[4..].iter().all(is_few), "{algorithm:?}: {sent:?}");
+    }
+}
+
 /// The process of host 0 dies after so many file operations, from its first start to its eighth
 /// request. Returns whether it got that far.
 fn dies_after(algorithm: Algorithm, n: usize, crash: Crash, operations: u64) -> bool {
