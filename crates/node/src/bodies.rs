@@ -15,6 +15,7 @@
 
 mod cache;
 mod interned;
+mod kept;
 mod layout;
 pub(crate) mod packed;
 #[cfg(test)]
@@ -22,7 +23,8 @@ mod tests;
 
 pub use interned::intern;
 pub(crate) use interned::with_digest;
-pub(crate) use layout::find;
+pub(crate) use kept::KeptMessage;
+pub(crate) use layout::{find, find_in_record};
 
 use crate::InstanceId;
 use crate::held::{Held, OwnedSection};
@@ -35,6 +37,7 @@ use heardof_core::{Pid, Sort};
 use packed::Packed;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::Arc;
 
 /// The SHA-256 of a body.
 pub type Digest = [u8; 32];
@@ -177,12 +180,19 @@ impl Bodies {
         self.peers[peer.index()].reads_packed = true;
     }
 
+    fn sort_in(&self, round: u64) -> &Sort {
+        &self.messages[(round % self.messages.len() as u64) as usize]
+    }
+
+    /// A message of this round in the form in which an instance keeps it.
+    pub(crate) fn keep(&self, round: u64, payload: &Arc<[u8]>) -> KeptMessage {
+        KeptMessage::split(self.sort_in(round), payload, self.hash)
+    }
+
     /// Caches the bodies of a whole section at the expense of `payer`, and returns their places.
     fn index(&mut self, section: &Section<'_>, payer: Pid, is_foreign: bool) -> Vec<Reference> {
         let sort = match section.kind {
-            SectionKind::Message => {
-                &self.messages[(section.round % self.messages.len() as u64) as usize]
-            }
+            SectionKind::Message => self.sort_in(section.round),
             SectionKind::Decision => &self.decision,
             SectionKind::Pull | SectionKind::Ask | SectionKind::Here => return vec![],
         };

@@ -103,7 +103,10 @@ impl<P: Process> Driver<P> {
             Outcome::Unfinished => return false,
             Outcome::Pending => {}
             Outcome::Ready(Err(_)) if *is_offered => self.answer(instance, &Err(Error::Unknown)),
-            Outcome::Ready(answer) => self.answer(instance, &answer),
+            Outcome::Ready(answer) => {
+                let answer = answer.and_then(|state| self.validator.confirm(instance, state));
+                self.answer(instance, &answer);
+            }
         }
         true
     }

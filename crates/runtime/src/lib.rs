@@ -21,6 +21,8 @@
 //! | is a log of [`Batch`]es | [`Builder::start`] | also [`submit`](Runtime::submit), [`commands`](Runtime::commands), [`apply`](Runtime::apply), [`seal`](Runtime::seal) |
 //! | decides once | [`Builder::start_instances`] | [`propose`](Runtime::propose), [`certificate`](Runtime::certificate), [`release`](Runtime::release) |
 //!
+//! The example `ledger` is a chain of blocks that tolerates a Byzantine member.
+//!
 //! The process runs in a thread of its own. It reports only what is durable, if it has
 //! [storage](Builder::storage).
 

@@ -3,7 +3,8 @@
 //! example, the proposal for height 8 waits until the application can judge it.
 
 use crate::payload::Payload;
-use heardof_core::Process;
+use heardof_core::value::decode_all;
+use heardof_core::{Process, Value};
 use heardof_log::shared::lock;
 use heardof_log::{Error, MAX_PROPOSAL};
 use heardof_node::{InstanceId, Judge, Node, Validity};
@@ -42,7 +43,7 @@ pub(crate) struct Validator<I> {
     retries_all_at: u64,
 }
 
-impl<I> Validator<I> {
+impl<I: Value> Validator<I> {
     pub(crate) fn new(judge: Option<Judge<I>>) -> Validator<I> {
         Validator { judge, waiting: BTreeMap::new(), retries_lowest_at: 0, retries_all_at: 0 }
     }
@@ -72,6 +73,25 @@ impl<I> Validator<I> {
                 "`validate` rejects this input for instance {instance}"
             ))),
         }
+    }
+
+    /// A stored result, unless it is invalid. Peers may have decided it without this process.
+    pub(crate) fn confirm<P: Value>(&self, instance: InstanceId, result: P) -> Result<P, Error> {
+        let Some(judge) = &self.judge else { return Ok(result) };
+
+        // The fields that are no outputs have empty payloads.
+        let empty = decode_all::<I>(&[0; 4]).ok();
+        let mut is_rejected = false;
+        result.visit(&mut |part| {
+            let payload = part.downcast_ref().filter(|payload| Some(*payload) != empty.as_ref());
+            is_rejected |= payload.is_some_and(|it| judge(instance, it) == Validity::Invalid);
+        });
+
+        if is_rejected {
+            let why = format!("instance {instance} has decided a payload that `validate` rejects");
+            return Err(Error::Failed(why));
+        }
+        Ok(result)
     }
 
     /// The waiting inputs that are to be judged again.

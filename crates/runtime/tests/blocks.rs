@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
 /// A round time-out with which no leader loses its turn on a busy machine, in milliseconds.
-const NO_TIME_OUT: u64 = 60_000;
+const NO_TIME_OUT: u64 = 5_000;
 
 /// The proposer, and the commands.
 type Content = (u64, String);
@@ -110,6 +110,19 @@ fn a_block_is_written_once_and_found_after_a_restart() {
     let restarted = site.all(start);
     let state = restarted[1].propose(0, block(1, 0)).wait().unwrap();
     assert_eq!([&state.decision, &states[1].decision], [&Some(block(0, BYTES)); 2]);
+}
+
+#[test]
+fn a_member_does_not_report_what_only_its_peers_accept() {
+    let site = site("stricter", NO_TIME_OUT);
+    let members: Vec<Member> = site.all(|id| {
+        let validate = move |_, (proposer, _): &Content| id != 3 || *proposer == 3;
+        site.in_memory(id).validate(validate).start_instances(|_| None)
+    });
+
+    all((0..3).map(|id| members[id].propose(0, block(id, 10))).collect());
+    members[3].certificate(0).wait().unwrap();
+    assert_says(members[3].propose(0, block(3, 10)), "has decided a payload that `validate`");
 }
 
 #[test]

@@ -14,6 +14,14 @@ pub(crate) fn find(sort: &Sort, bytes: &[u8]) -> Vec<Range<usize>> {
     reader.found
 }
 
+/// The same for the durable record of an instance: a value of the sort `head`, and then the kept
+/// messages. `messages` has their sorts, by round of the phase.
+pub(crate) fn find_in_record(head: &Sort, messages: &[Sort], bytes: &[u8]) -> Vec<Range<usize>> {
+    let mut reader = Reader { length: bytes.len(), rest: bytes, found: vec![] };
+    reader.value(head).and_then(|()| reader.history(messages));
+    reader.found
+}
+
 struct Reader<'a> {
     length: usize,
     rest: &'a [u8],
@@ -51,6 +59,29 @@ impl Reader<'_> {
                 None => self.elements(&[key, value]),
             },
         }
+    }
+
+    /// The format is that of `instance/recovered.rs`.
+    fn history(&mut self, messages: &[Sort]) -> Option<()> {
+        for _ in 0..self.read::<u8>()? {
+            let (round, kind) = self.read::<(u64, u8)>()?;
+            let (count, receiver_bytes) = match kind {
+                0 => (0, 0),
+                1 => (1, 0),
+                2 => (1, 2),
+                _ => (self.read::<u64>()?, 2),
+            };
+
+            for _ in 0..count {
+                self.skip(receiver_bytes)?;
+                let length = usize::try_from(self.read::<u64>()?).ok()?;
+                let later = self.rest.get(length..)?;
+                self.value(&messages[(round % messages.len() as u64) as usize])?;
+                // Signatures may follow the message.
+                self.skip(self.rest.len().checked_sub(later.len())?)?;
+            }
+        }
+        Some(())
     }
 
     fn fields(&mut self, fields: &[(&str, Sort)]) -> Option<()> {

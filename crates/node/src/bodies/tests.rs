@@ -76,6 +76,14 @@ fn equal_bodies_share_their_memory_and_are_freed() {
 }
 
 #[test]
+fn a_kept_message_has_no_copy_of_its_body() {
+    let body = intern(text(9001).into());
+    let payload: Arc<[u8]> = encoded(&(text(9001), 7_u8)).into();
+    let kept = process(0).keep(1, &payload);
+    assert_eq!((Arc::strong_count(&body), &*kept.payload()), (2, &*payload));
+}
+
+#[test]
 fn a_body_is_sent_whole_only_where_no_other_copy_is_likely() {
     let whole = encoded(&text(0));
     let packs =

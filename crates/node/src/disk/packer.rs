@@ -1,10 +1,10 @@
 //! Writes each [body](crate::bodies) once to a log. For example, the four records of an instance of
-//! Tendermint name its block up to nine times, and the log has one copy.
+//! Tendermint name its block more than ten times, and the log has one copy.
 
 use crate::InstanceId;
 use crate::bodies::{self, Digest, Hash, packed};
 use crate::storage::{Entry, Log};
-use heardof_core::process::Process;
+use heardof_core::process::{Process, Rounds};
 use heardof_core::{Sort, Value};
 use std::collections::BTreeSet;
 
@@ -18,6 +18,8 @@ pub struct Packer {
     /// The sorts with which an [`Entry::State`] and an [`Entry::Over`] begin.
     state: Sort,
     over: Sort,
+    /// Those of the messages that follow a state, by round of the phase.
+    messages: Vec<Sort>,
     /// Bodies that the file has, or gets before any later record.
     written: BTreeSet<Digest>,
 }
@@ -28,14 +30,14 @@ impl Packer {
             hash: sha256,
             state: <(P::Parameters, bool, Option<P::Request>, P)>::sort(),
             over: <(P::Parameters, P)>::sort(),
+            messages: P::Rounds::messages(),
             written: BTreeSet::new(),
         }
     }
 
     /// The same for an empty file.
     pub(super) fn renewed(&self) -> Packer {
-        let Packer { hash, state, over, .. } = self;
-        Packer { hash: *hash, state: state.clone(), over: over.clone(), written: BTreeSet::new() }
+        Packer { written: BTreeSet::new(), ..self.clone() }
     }
 
     /// Adds an entry to the batch, behind those of its bodies that the file lacks.
@@ -49,7 +51,7 @@ impl Packer {
         }
 
         let mut references = vec![];
-        for range in bodies::find(sort, bytes) {
+        for range in bodies::find_in_record(sort, &self.messages, bytes) {
             let (body, digest) = bodies::with_digest(&bytes[range.clone()], self.hash);
             if self.written.insert(digest) {
                 log.put_body(&digest, &body);

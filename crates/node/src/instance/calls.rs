@@ -2,7 +2,7 @@
 
 use super::Extra;
 use crate::InstanceId;
-use crate::bodies::Role;
+use crate::bodies::{KeptMessage, Role};
 use crate::injected_bug::{Bug, credited, injected};
 use crate::limits::HISTORY_ROUNDS;
 use crate::send_queues::TooLarge;
@@ -22,7 +22,7 @@ pub(crate) type Boxes<P> = <<P as Process>::Rounds as Rounds<P>>::Boxes;
 /// Their spare memory.
 pub(crate) type Pools<P> = <<P as Process>::Rounds as Rounds<P>>::Pools;
 /// An outbox with encoded messages.
-pub(crate) type Encoded = Outbox<Arc<[u8]>>;
+pub(crate) type Encoded = Outbox<KeptMessage>;
 
 /// The message of a panic.
 pub(crate) fn message(payload: &(dyn std::any::Any + Send)) -> String {
@@ -154,7 +154,7 @@ impl<P: Process> Enter<'_, P> {
     ) -> Result<(), TooLarge> {
         let Extra { evidence, history, .. } = &mut **self.extra.get_or_insert_default();
         let (evidence, round) = (RefCell::new(evidence), self.round);
-        let sealed: Encoded = self.shared.run(Doing::Send, || {
+        let sealed: Outbox<Arc<[u8]>> = self.shared.run(Doing::Send, || {
             outbox.map(|message| {
                 let mut bytes = encoded(message);
                 if let Some(evidence) = evidence.borrow_mut().as_mut() {
@@ -164,7 +164,11 @@ impl<P: Process> Enter<'_, P> {
             })
         });
         if keeps {
-            history.push_back((round, sealed.clone()));
+            let keep = |payload: &Arc<[u8]>| match &self.shared.values.bodies {
+                Some(bodies) => bodies.keep(round, payload),
+                None => KeptMessage::Whole(payload.clone()),
+            };
+            history.push_back((round, sealed.map(keep)));
             history.drain(..history.len().saturating_sub(HISTORY_ROUNDS));
         }
         outbox
@@ -234,7 +238,7 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
                 let mut bytes = memory.take();
                 bytes.clear();
                 message.encode(&mut bytes);
-                let kept = Arc::from(&*bytes);
+                let kept = KeptMessage::Whole(Arc::from(&*bytes));
                 memory.set(bytes);
                 kept
             };

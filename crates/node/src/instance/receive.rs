@@ -321,7 +321,13 @@ impl<P: Process> Instance<P> {
             Some((_, outbox)) => {
                 if let Some(message) = outbox.message_to(from) {
                     turn.shared.counters.pulls_answered += 1;
-                    turn.shared.send(from, SectionKind::Message, self.id, round, message);
+                    turn.shared.send(
+                        from,
+                        SectionKind::Message,
+                        self.id,
+                        round,
+                        &message.payload(),
+                    );
                 }
             }
             None if round < self.round => turn.shared.counters.pulls_too_old += 1,

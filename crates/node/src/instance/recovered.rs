@@ -16,6 +16,7 @@ use super::calls::Encoded;
 use super::life::{Awaits, Life};
 use super::{Initial, Instance, witnesses};
 use crate::app::App;
+use crate::bodies::KeptMessage;
 use crate::injected_bug::{Bug, injected};
 use crate::limits::HISTORY_ROUNDS;
 use crate::shared::{Doing, Shared};
@@ -70,9 +71,10 @@ impl<P: Process> Ended<P> {
 }
 
 fn write_outbox(outbox: &Encoded, out: &mut Vec<u8>) {
-    let bytes = |message: &[u8], out: &mut Vec<u8>| {
-        (message.len() as u64).encode(out);
-        out.extend_from_slice(message);
+    let bytes = |message: &KeptMessage, out: &mut Vec<u8>| {
+        let payload = message.payload();
+        (payload.len() as u64).encode(out);
+        out.extend_from_slice(&payload);
     };
     match outbox {
         Outbox::Silent => out.push(0),
@@ -100,7 +102,7 @@ fn outbox(input: &mut &[u8]) -> Result<Encoded, DecodeError> {
     let bytes = |input: &mut &[u8]| {
         // A length that overflows `usize` also exceeds the input, so `take` fails.
         let length = usize::try_from(u64::decode(input)?).unwrap_or(usize::MAX);
-        Ok(take(input, length)?.into())
+        Ok(KeptMessage::Whole(take(input, length)?.into()))
     };
     Ok(match u8::decode(input)? {
         0 => Outbox::Silent,
