@@ -6,6 +6,7 @@ mod byzantine;
 mod carry_over;
 mod decisions;
 mod instances;
+mod ledger;
 mod log;
 mod proofs;
 mod requests;

@@ -31,6 +31,7 @@ chapters! {
     Install = "../../../docs/book/src/install.md";
     Introduction = "../../../docs/book/src/introduction.md";
     Language = "../../../docs/book/src/language.md";
+    Ledger = "../../../docs/book/src/ledger.md";
     LogEventLoop = "../../../docs/book/src/log-event-loop.md";
     LogPerformance = "../../../docs/book/src/log-performance.md";
     LogProtocol = "../../../docs/book/src/log-protocol.md";

@@ -9,7 +9,7 @@ use std::time::Duration;
 pub struct Site {
     pub cluster: Cluster,
     pub directory: PathBuf,
-    _reserved: ReservedAddresses,
+    pub addresses: ReservedAddresses,
 }
 
 impl Site {
@@ -22,7 +22,7 @@ impl Site {
         let mut cluster = Cluster::local(name, TransportKind::Tcp, reserved.to_vec());
         (cluster.round_timeout, cluster.certificates) =
             (Duration::from_millis(20), directory.join("certificates"));
-        Site { cluster, directory, _reserved: reserved }
+        Site { cluster, directory, addresses: reserved }
     }
 
     pub fn in_memory<P: Described>(&self, id: usize) -> Builder<P> {
