@@ -43,6 +43,10 @@ const MIN_COMPACTED_BYTES: u64 = 16 * 1024 * 1024;
 /// The same for a log whose instances move to the [`decisions`]. It bounds what a start reads.
 const MIN_COMPACTED_BYTES_AFTER_MOVES: u64 = 1024 * 1024;
 
+/// So many bytes of bodies bring no compaction nearer. A restart reads them quickly, and otherwise
+/// a few blocks would cause a compaction that copies most of them.
+const UNCOUNTED_BODY_BYTES: u64 = 8 * 1024 * 1024;
+
 /// A log is compacted when it is so many times as long as after its last compaction.
 const GROWTH: u64 = 4;
 
@@ -459,7 +463,9 @@ impl Disk {
 
     /// Compacts the log if it has grown long. Call it after a [`commit`](Disk::commit).
     pub fn tidy(&mut self) -> Result<(), DiskError> {
-        if self.length < self.compact_at
+        let bodies = self.packer.as_ref().map_or(0, Packer::body_bytes);
+        let uncounted = bodies.min(UNCOUNTED_BODY_BYTES / self.directory.size_divisor);
+        if self.length < self.compact_at + uncounted
             || self.keys != Keys::Replaced
             || self.stuck.is_some()
             || !self.waits.is_empty()

@@ -22,6 +22,7 @@ pub struct Packer {
     messages: Vec<Sort>,
     /// Bodies that the file has, or gets before any later record.
     written: BTreeSet<Digest>,
+    body_bytes: u64,
 }
 
 impl Packer {
@@ -32,12 +33,18 @@ impl Packer {
             over: <(P::Parameters, P)>::sort(),
             messages: P::Rounds::messages(),
             written: BTreeSet::new(),
+            body_bytes: 0,
         }
     }
 
     /// The same for an empty file.
     pub(super) fn renewed(&self) -> Packer {
-        Packer { written: BTreeSet::new(), ..self.clone() }
+        Packer { written: BTreeSet::new(), body_bytes: 0, ..self.clone() }
+    }
+
+    /// The length of the bodies that it has written to the file.
+    pub(super) fn body_bytes(&self) -> u64 {
+        self.body_bytes
     }
 
     /// Adds an entry to the batch, behind those of its bodies that the file lacks.
@@ -55,6 +62,7 @@ impl Packer {
             let (body, digest) = bodies::with_digest(&bytes[range.clone()], self.hash);
             if self.written.insert(digest) {
                 log.put_body(&digest, &body);
+                self.body_bytes += body.len() as u64;
             }
             references.push((range, digest));
         }
