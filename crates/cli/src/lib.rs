@@ -82,7 +82,7 @@ pub fn main(mut registry: Registry) -> ExitCode {
     // message would only disturb it.
     std::panic::set_hook(Box::new(|info| {
         // The reader of our output, such as `head`, has closed the pipe.
-        if info.payload_as_str().is_some_and(|said| said.starts_with("failed printing to std")) {
+        if info.payload_as_str().is_some_and(|said| said.starts_with("failed printing to stdout")) {
             std::process::exit(UNREAD);
         }
         if std::env::var_os("RUST_BACKTRACE").is_some()

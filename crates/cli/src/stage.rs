@@ -1,8 +1,7 @@
 //! Gives each stage of `prove` and `certify` a progress display and an outer time limit.
 //!
 //! For example, while the result of `stage("raft", "searching for witnesses", work)` lives, a
-//! terminal shows a spinner. Standard error, also a pipe, gets `raft: searching for witnesses (12 s)`
-//! now and then.
+//! terminal shows a spinner, and a pipe gets `raft: searching for witnesses (12 s)` now and then.
 //!
 //! A stage has to end by itself, within the work that it declares. The outer limit is for what it
 //! cannot interrupt, such as one call of the algorithm: the process then exits as undecided.
@@ -31,7 +30,7 @@ const UNDECIDED: i32 = 3;
 /// How a command shows its progress.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Style {
-    /// A spinner on a terminal, and lines on standard error.
+    /// A spinner on a terminal, and lines on standard output.
     Lines,
     /// The same, with a line only after a long silence.
     Brief,
@@ -128,7 +127,7 @@ impl Watcher {
             }
             if elapsed >= next_line {
                 let line = format!("{} ({} s)", self.bar.message(), elapsed.as_secs());
-                self.bar.suspend(|| eprintln!("{line}"));
+                self.bar.suspend(|| println!("{line}"));
                 next_line = elapsed + MAX_SILENCE;
             }
         }
@@ -177,8 +176,7 @@ mod tests {
         let arguments = ["--ignored", "--nocapture", "a_stage_that_never_ends"];
         let output = Command::new(program).args(arguments).env(CHILD, "1").output().unwrap();
 
-        let printed =
-            String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        let printed = String::from_utf8_lossy(&output.stdout);
         assert_eq!(output.status.code(), Some(UNDECIDED), "{printed}");
         for end in [" (2 s)", " (12 s)", ": no result within 20 s"] {
             assert!(printed.contains(&format!("p: waiting: 1 of 2{end}")), "{end}: {printed}");

@@ -126,8 +126,8 @@ fn options_and_an_unusable_cache_prevent_reuse() {
 fn results_reach_a_pipe_before_the_search_ends_and_outlast_it() {
     let Some(project) = Project::new("progress") else { return };
     fs::write(project.0.join("p.rs"), include_str!("../../../src/raft.rs")).unwrap();
-    let mut child = project.command("--threads 1").stderr(Stdio::piped()).spawn().unwrap();
-    let lines = BufReader::new(child.stderr.take().unwrap()).lines();
+    let mut child = project.command("--threads 1").stdout(Stdio::piped()).spawn().unwrap();
+    let lines = BufReader::new(child.stdout.take().unwrap()).lines();
     let line = lines.map(Result::unwrap).find(|line| line.contains(" is valid"));
     // The next result goes to a closed pipe, which ends the program.
     assert_eq!(child.wait().unwrap().code(), Some(141));
@@ -204,10 +204,8 @@ fn a_slow_stage_shows_in_a_pipe_unless_progress_is_off() {
 
     let line = "p: cross-checking the formulas (2 s)";
     for (options, is_shown) in [("", true), ("--no-progress", false), ("--json", false)] {
-        let output = project.command(&format!("--timeout 1s {options}")).output().unwrap();
-        let has_line = |stream: &[u8]| String::from_utf8_lossy(stream).contains(line);
-        let found = (output.status.code(), has_line(&output.stdout), has_line(&output.stderr));
-        assert_eq!(found, (Some(3), false, is_shown), "{options}: {output:?}");
+        let printed = project.output(&format!("--timeout 1s {options}"), 3);
+        assert_eq!(printed.contains(line), is_shown, "{options}: {printed}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! Prints the results of a long search as they come, on standard error, also through a pipe.
+//! Prints the results of a long search as they come, on a terminal and through a pipe.
 //!
 //! For example, `[17/253] raft: inductive/Vote/terms is valid (0.08 s)`. A valid condition counts
 //! as proved only in the report, after the tests for vacuity.
@@ -95,7 +95,7 @@ impl<'a> Progress<'a> {
 
         let result = self.bar.suspend(|| {
             if screen.last_line.is_some() {
-                eprintln!();
+                println!();
             }
             report(screen.since)
         });
@@ -121,7 +121,7 @@ impl<'a> Progress<'a> {
             lines.push(status);
         }
         if !lines.is_empty() {
-            self.bar.suspend(|| eprintln!("{}", lines.join("\n")));
+            self.bar.suspend(|| println!("{}", lines.join("\n")));
             screen.last_line = Some(now());
         }
     }
