@@ -155,7 +155,7 @@ pub(crate) fn atoms(
     is_valid: &dyn Fn(&[String]) -> Vec<bool>,
 ) -> Vec<Atom> {
     let sorts = Sorts::of(typed);
-    let mut operands = vocabulary::operands(typed, &sorts, breadth);
+    let mut operands = vocabulary::operands(typed, &sorts, open, breadth);
     let probe = |operand: &Operand| {
         if operand.root == Root::Variable {
             "true".into()

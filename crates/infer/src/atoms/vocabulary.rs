@@ -13,9 +13,15 @@ use heardof_core::Sort;
 use heardof_core::typed::{
     Constructor, Effects, Expr, Function, Node, OptionOp, PhaseOp, Ty, Typed,
 };
+use heardof_prove::lower::open::Open;
 
 /// The operands in the order of preference: of two atoms with the same formula the first is kept.
-pub(super) fn operands(typed: &Typed, sorts: &Sorts, breadth: Breadth) -> Vec<Operand> {
+pub(super) fn operands(
+    typed: &Typed,
+    sorts: &Sorts,
+    open: &Open,
+    breadth: Breadth,
+) -> Vec<Operand> {
     let algorithm = &typed.source;
     let mut all = vec![];
     for field in &algorithm.fields {
@@ -72,11 +78,12 @@ pub(super) fn operands(typed: &Typed, sorts: &Sorts, breadth: Breadth) -> Vec<Op
         all.extend(predicates(typed));
         all.extend(phrases(typed, sorts));
     }
-    // A third variable can be any of these processes.
-    if breadth < Breadth::Triples {
+
+    // Only variables are known to be correct processes, and a third one can be any of these.
+    if !open.symbols.is_byzantine && breadth < Breadth::Triples {
         all.extend(processes::named(&all));
     }
-    if breadth == Breadth::Program {
+    if !open.symbols.is_byzantine && breadth == Breadth::Program {
         all.extend(stored);
     }
     all
