@@ -76,7 +76,7 @@ impl fmt::Debug for DecisionCertificate {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum CertificateError {
-    /// The bytes are no certificate of a decision of this algorithm.
+    /// The bytes are not a certificate of a decision of this algorithm.
     Malformed,
     /// It is for another instance.
     OtherInstance {
@@ -101,7 +101,7 @@ impl fmt::Display for CertificateError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             CertificateError::Malformed => {
-                f.write_str("the bytes are no certificate of a decision of this algorithm")
+                f.write_str("the bytes are not a certificate of a decision of this algorithm")
             }
             CertificateError::OtherInstance { found } => {
                 write!(f, "the certificate is for another instance, {found}")

@@ -4,7 +4,7 @@
 use crate::certificate::DecisionCertificate;
 use crate::decisions::{Outcome, Results};
 use crate::event::Event;
-use crate::inbox::{Ticket, timed_out};
+use crate::inbox::Ticket;
 use crate::service::Work;
 use crate::validator::Validator;
 use heardof_core::{Pid, Process};
@@ -215,6 +215,22 @@ impl<P: Process> Driver<P> {
     }
 }
 
+fn reserved(instance: InstanceId) -> Error {
+    Error::Refused(format!("instance {instance} is reserved"))
+}
+
+/// The answer to a request for a certificate whose time-out has passed.
+fn uncertified(instance: InstanceId, has_finished: bool) -> Error {
+    let why = if has_finished {
+        "too few peers have signed it; they may be down, or have released it"
+    } else {
+        "it is not decided here"
+    };
+    Error::Refused(format!(
+        "the time-out has passed without a certificate of instance {instance}: {why}"
+    ))
+}
+
 /// Fails the overdue ones among `tickets`, and drops those that nobody awaits. Returns whether any
 /// are left.
 fn expire<T>(tickets: &mut Vec<Ticket<T>>, now: u64, error: impl Fn() -> Error) -> bool {
@@ -270,7 +286,10 @@ impl<P: Process> Work<P> for Driver<P> {
         self.store_finished(node, now);
         match job {
             Job::Propose { instance: instance @ InstanceId::MAX, mut ticket, .. } => {
-                ticket.answer(Err(Error::Refused(format!("instance {instance} is reserved"))));
+                ticket.answer(Err(reserved(instance)));
+            }
+            Job::Certify { instance: instance @ InstanceId::MAX, mut ticket } => {
+                ticket.answer(Err(reserved(instance)));
             }
             Job::Propose { instance, input, mut ticket } => {
                 ticket.is_overdue(now);
@@ -333,7 +352,10 @@ impl<P: Process> Work<P> for Driver<P> {
     fn expire(&mut self, now: u64) {
         self.refuse_unobtainable(now);
         self.waiting.retain(|_, waiting| expire(&mut waiting.tickets, now, || Error::Unknown));
-        self.certifying.retain(|_, tickets| expire(tickets, now, timed_out));
+        self.certifying.retain(|instance, tickets| {
+            let has_finished = self.results.contains(*instance);
+            expire(tickets, now, || uncertified(*instance, has_finished))
+        });
         self.releasing.retain_mut(|(_, ticket)| {
             if ticket.is_overdue(now) {
                 ticket.answer(Err(Error::Unknown));

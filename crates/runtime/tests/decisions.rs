@@ -54,6 +54,16 @@ fn assert_certifies(site: &Site, member: &Member, instances: impl Iterator<Item 
     }
 }
 
+#[test]
+fn a_missing_certificate_has_its_reason() {
+    let site = site("uncertified");
+    let members = site.all(|id| start(&site, id));
+    let hasty = members[0].with_timeout(Duration::from_millis(50));
+
+    assert_says(hasty.certificate(7), "instance 7: it is not decided here");
+    assert_says(members[0].certificate(u64::MAX), "is reserved");
+}
+
 /// Three running members, and the directory of p3, which has missed these instances.
 fn without_p3(site: &Site, missed: impl Iterator<Item = u64> + Clone) -> Vec<Member> {
     let mut members = site.all(|id| start(site, id));
