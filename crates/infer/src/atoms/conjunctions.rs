@@ -25,7 +25,9 @@ struct Test<'a> {
 impl Generator {
     /// `of_q` are the operands of the counted process, and `subjects` what they are compared with.
     pub(super) fn conjunctions(&mut self, of_q: &[Operand], subjects: &[Operand]) {
-        let fields = of_q.iter().filter(|field| field.root == Root::State);
+        // The fields of processes with stored ids would crowd out those of q itself.
+        let is_own = |field: &&Operand| field.text.matches("s[").count() == 1;
+        let fields = of_q.iter().filter(|field| field.root == Root::State).filter(is_own);
         let tests: Vec<Test<'_>> =
             fields.flat_map(|field| self.tests_of(field, subjects)).collect();
 
@@ -70,7 +72,7 @@ impl Generator {
                 && subject.form != Form::Test
         };
         for subject in subjects.iter().filter(is_subject) {
-            let cost = u32::from(subject.name != *name);
+            let cost = u32::from(subject.name != *name && subject.root != Root::Variable);
             let texts = equal(field, subject, &self.sorts);
             tests.push(Test { field, texts, word: format!("same_{name}"), cost });
 

@@ -151,8 +151,11 @@ impl Dimensions {
                 [a, b].into_iter().for_each(|side| self.collect(terms, side, &mut classes));
                 let is_value = terms.sort(a) == Sort::Value;
                 let orders = is_value && !matches!(terms.node(term), TermNode::Eq(..));
-                let has_numeral =
-                    [a, b].iter().any(|side| matches!(terms.node(*side), TermNode::Int(_)));
+                let has_value = [a, b].iter().any(|side| terms.sort(*side) == Sort::Value);
+                let has_numeral = [a, b].iter().any(|side| {
+                    self.classes.of_term(terms, *side).is_none()
+                        && !numerals(terms, *side).is_empty()
+                });
                 let is_number =
                     |class| self.calculated.contains(class) || self.numerals.contains_key(class);
                 let is_ordered =
@@ -160,7 +163,7 @@ impl Dimensions {
 
                 classes.len() <= 1
                     && (!orders || classes.iter().all(is_ordered))
-                    && (!(is_value && has_numeral && is_generic) || classes.iter().all(is_number))
+                    && (!(has_value && has_numeral && is_generic) || classes.iter().all(is_number))
             }
             _ => self.lookups(terms, term).into_iter().all(|(dimension, key)| {
                 let mut classes = BTreeSet::new();

@@ -88,8 +88,12 @@ fn the_first_pass_has_named_processes_collections_and_properties() {
         "{ s.forall(|i_| s[i_].term <= s[HUB].term) }",
     ];
     // `V` is `u64` in the typed program, but rustc would refuse these.
-    let ill_typed =
-        ["s[i].seen.contains(&s[i].term)", "s[i].value == 0", "s[i].value == s[i].term"];
+    let ill_typed = [
+        "s[i].seen.contains(&s[i].term)",
+        "s[i].value == 0",
+        "s.initially(i).depth.is(&s[i].value)",
+        "s[i].value == s[i].term",
+    ];
     assert_has(Breadth::Types, &present, &ill_typed);
 }
 
