@@ -155,12 +155,17 @@ impl Inferred {
             let specs = functions.iter().filter_map(|function| algorithm.spec(&function.name));
             specs.filter(|spec| test(&spec.kind)).count()
         };
-        let lemmas = count(|kind| matches!(kind, SpecKind::Lemma { .. }));
-        let progress = count(|kind| matches!(kind, SpecKind::Progress { .. }));
+        let amounts = [
+            (count(|kind| matches!(kind, SpecKind::Invariant(_))), "invariant"),
+            (count(|kind| matches!(kind, SpecKind::Lemma { .. })), "lemma"),
+            (count(|kind| matches!(kind, SpecKind::Progress { .. })), "progress predicate"),
+        ];
 
-        let mut parts = vec![counted(functions.len() - lemmas - progress, "inferred invariant")];
-        parts.extend((lemmas > 0).then(|| counted(lemmas, "lemma")));
-        parts.extend((progress > 0).then(|| counted(progress, "progress predicate")));
+        let mut parts = vec![];
+        for (amount, noun) in amounts.into_iter().filter(|(amount, _)| *amount > 0) {
+            let adjective = if parts.is_empty() { "inferred " } else { "" };
+            parts.push(counted(amount, &format!("{adjective}{noun}")));
+        }
         parts.join(" and ")
     }
     /// What the last line of the proof ends with.
