@@ -5,7 +5,7 @@ use crate::atoms::{Breadth, Tier};
 use crate::budget::{Account, Budget};
 use crate::finite::Size;
 use crate::rows::Literal;
-use crate::search::{ClauseId, Item, Level, Search};
+use crate::search::{ClauseId, Failure, Item, Level, Search};
 use crate::system::{MAX_PROCESSES, System};
 use heardof_lean::{LeanCollect, LeanSort};
 use heardof_prove::condition::ConditionKind;
@@ -29,6 +29,7 @@ struct Group {
     conditions: Vec<usize>,
     /// The level that has proved it, or is to be tried next. `None` once it is given up.
     level: Option<Level>,
+    /// The levels that have no clauses for it.
     failed: Vec<Level>,
     work: u64,
 }
@@ -155,16 +156,17 @@ impl<'a> Conjecturer<'a> {
             return;
         }
         let limit = self.search.work() + group.work;
-        let is_proved = group.conditions.iter().all(|&condition| {
+        let outcome = group.conditions.iter().try_for_each(|&condition| {
             let name = &self.system.open.goals[condition].condition.name;
             let go_on = |search: &Search<'_>| {
                 let state = || format!("{name}: {} clauses tried", search.clauses().len());
                 self.account.goes_on(search.work(), state) && search.work() < limit
             };
-            self.search.prove(condition, level, &go_on).is_ok()
+            self.search.prove(condition, level, &go_on)
         });
-        if !is_proved {
-            group.failed.push(level);
+        if let Err(failure) = outcome {
+            // After a lack of work, a level with the same clauses continues the search.
+            group.failed.extend((failure == Failure::NoClauses).then_some(level));
             let is_new = |next: Level| {
                 !group.failed.iter().any(|failed| self.search.includes(*failed, next))
             };
