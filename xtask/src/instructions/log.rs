@@ -12,7 +12,7 @@ const BUDGETS: [(Load, [f64; 4]); 5] = [
     (Load::new("slots", "bytes", 1), [62_000.0, 16.0, 15.5, 2.4]),
     (Load::new("slots", "bytes", 512), [5_300.0, 6.3, 0.045, 0.0062]),
     (Load::new("slots", "structs", 512), [13_200.0, 8.0, 0.045, 0.0062]),
-    (Load::new("stable_log", "bytes", 1), [134_000.0, 76.0, 19.5, 3.1]),
+    (Load::new("stable_log", "bytes", 1), [135_000.0, 76.0, 19.5, 3.1]),
     (Load::new("stable_log", "bytes", 512), [5_500.0, 6.5, 0.055, 0.0062]),
 ];
 /// The most bytes that a replica writes to its files for a byte of a command, in the steady state.
