@@ -5,7 +5,7 @@
 
 use crate::host::{progress, session};
 use crate::source::Source;
-use heardof_check::coordinators::scheduled_machine;
+use heardof_check::coordinators::explored_machine;
 use heardof_check::run::search::{DEFAULT_BUDGET, Event};
 use heardof_check::{
     Assessment, CheckError, Monitor, Options, Search, Values, Violation, assess, assess_induction,
@@ -52,7 +52,7 @@ struct Finding {
 
 pub fn check(source: &Source, bounds: &Bounds) -> Result<Outcome, String> {
     let model = source.model()?;
-    let scheduled = scheduled_machine(model.plain()).map_err(|error| error.to_string())?;
+    let scheduled = explored_machine(model.plain()).map_err(|error| error.to_string())?;
     let machine: &dyn Machine = match &scheduled {
         Some(scheduled) => scheduled,
         None => model.plain(),

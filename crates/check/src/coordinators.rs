@@ -10,23 +10,32 @@
 use crate::error::CheckError;
 use crate::text::{Facts, named};
 use heardof_core::Machine;
-use heardof_core::ir::{Algorithm, schedule};
+use heardof_core::ir::{Algorithm, adversary, schedule};
 use heardof_core::machine::Interpreted;
 use heardof_core::{Datum, Pid};
 
 /// The most sequences for one number of processes and one value of the parameters.
 pub const MAX_SCHEDULES: usize = 4096;
 
-/// If the coordinator of `algorithm` is arbitrary: the machine that the checker explores instead.
-/// The runs of violations are runs of that machine.
+/// If the coordinator of `algorithm` is arbitrary, or if it has late messages or restarts: the
+/// machine that the checker explores instead. The runs of violations are runs of that machine.
 ///
 /// # Errors
 /// If such an algorithm has a `#[native]` function.
 pub fn scheduled(algorithm: &Algorithm) -> Result<Option<Interpreted>, CheckError> {
-    scheduled_machine(&Interpreted::new(algorithm.clone()))
+    explored_machine(&Interpreted::new(algorithm.clone()))
 }
 
 /// [`scheduled`] for the algorithm of a machine. **No stable API.**
+#[doc(hidden)]
+pub fn explored_machine(machine: &dyn Machine) -> Result<Option<Interpreted>, CheckError> {
+    let extended = adversary::extended(machine.algorithm())
+        .map_err(|error| CheckError::Unsupported { what: error.to_string() })?;
+    let Some(extended) = extended.map(Interpreted::new) else { return scheduled_machine(machine) };
+    Ok(Some(scheduled_machine(&extended)?.unwrap_or(extended)))
+}
+
+/// The same for the coordinators alone. **No stable API.**
 #[doc(hidden)]
 pub fn scheduled_machine(machine: &dyn Machine) -> Result<Option<Interpreted>, CheckError> {
     let algorithm = machine.algorithm();

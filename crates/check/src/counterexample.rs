@@ -8,12 +8,14 @@ mod causes;
 
 pub use causes::{Causes, Message, RoundCauses};
 
+use crate::fault::Heard;
 use crate::fault::signed::knowledge;
 use crate::hash::States;
 use crate::joint::Numbered;
 use crate::options::MAX_N;
 use crate::predicate::set_of;
 use crate::step::{Draw, Draws, Obstacle, Situation, Stepper, Viewed, sort_free};
+use heardof_core::ir::adversary::{Choices, Extension};
 use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::{Datum, Map, Phase, Pid, Set};
@@ -70,10 +72,10 @@ pub struct Round {
 impl Counterexample {
     /// Runs it again on `machine`; an error names the first state that comes out different.
     pub fn replay(&self, machine: &dyn Machine) -> Result<(), String> {
-        if let Some(scheduled) =
-            crate::coordinators::scheduled_machine(machine).map_err(|e| e.to_string())?
+        if let Some(explored) =
+            crate::coordinators::explored_machine(machine).map_err(|e| e.to_string())?
         {
-            return self.replay(&scheduled);
+            return self.replay(&explored);
         }
         for (k, round) in self.rounds.iter().enumerate() {
             let scene = Scene::new(machine, self, k)?;
@@ -184,6 +186,29 @@ impl<'a> Scene<'a> {
         Ok(outbox.message_to(to).cloned())
     }
 
+    /// What `from` sends to `to` now, whatever arrives in its place.
+    fn current(&self, from: Pid, to: Pid) -> Result<Option<Datum>, String> {
+        let mut choices = self.choices(from);
+        choices.late.clear();
+        let request = self.request(&choices);
+
+        let at = Moment { request: request.as_ref(), ..self.moment(from) };
+        let outbox = self.machine.send(self.position(), &self.before[from.index()], &at);
+        Ok(outbox.map_err(|e| e.to_string())?.message_to(to).cloned())
+    }
+
+    fn choices(&self, p: Pid) -> Choices {
+        Choices::in_round(self.position(), self.round.requests[p.index()].as_ref())
+    }
+
+    /// The request that makes these choices.
+    fn request(&self, choices: &Choices) -> Option<Datum> {
+        match Extension::of(self.machine.algorithm()) {
+            Some(extension) => extension.request(self.position(), choices),
+            None => choices.request.clone(),
+        }
+    }
+
     /// The messages that `p` receives, by sender.
     fn heard(&self, p: Pid) -> Result<Vec<(Pid, Datum)>, String> {
         let knowledge =
@@ -225,15 +250,26 @@ struct Act {
     coin: Option<bool>,
     proc: u32,
     local: u32,
+    /// The fewest late messages and restarts that it needs.
+    disturbances: usize,
+}
+
+/// How a process reaches a local state.
+struct Way {
+    mailbox: Vec<Heard>,
+    draw: Draw,
+    has_drawn: bool,
+    ties: Vec<usize>,
 }
 
 impl Act {
-    /// How little the adversary does here: an altered message weighs more than all that can be
-    /// lost.
+    /// How little the adversary does here: an altered or late message, or a restart, weighs more
+    /// than all that can be lost.
     fn calm(&self, byzantine: u64) -> i64 {
         const ALTERED: i64 = (MAX_N * MAX_N) as i64;
         let altered = self.mask & !self.safe & !byzantine;
-        i64::from(self.mask.count_ones()) - ALTERED * i64::from(altered.count_ones())
+        let faults = i64::from(altered.count_ones()) + self.disturbances as i64;
+        i64::from(self.mask.count_ones()) - ALTERED * faults
     }
 }
 
@@ -263,12 +299,14 @@ impl Stepper<'_> {
     ) -> Result<Option<Concrete>, Stuck> {
         let mut way = 0;
         loop {
-            let (s, ways) = self.situation(row, way).map_err(|obstacle| match obstacle {
-                Obstacle::Stuck(at) => at.why,
-                Obstacle::Forgeries(_) => {
-                    Stuck::Sort("a state of the run has too many forged messages".into())
-                }
-            })?;
+            let (s, ways) = self.situation(row, way, rule.rule.disturbance).map_err(
+                |obstacle| match obstacle {
+                    Obstacle::Stuck(at) => at.why,
+                    Obstacle::Forgeries(_) => {
+                        Stuck::Sort("a state of the run has too many forged messages".into())
+                    }
+                },
+            )?;
             let found = self.concrete_in(&s, row, firsts, rule, target, exact, good)?;
             way += 1;
             if found.is_some() || way == ways {
@@ -286,7 +324,8 @@ impl Stepper<'_> {
         rule: &Numbered,
         p: Pid,
     ) -> Option<Vec<(Pid, Datum)>> {
-        let (s, _) = self.situation(row, 0).ok().filter(|_| !self.set.fault.is_benign())?;
+        let situation = self.situation(row, 0, rule.rule.disturbance);
+        let (s, _) = situation.ok().filter(|_| !self.set.fault.is_benign())?;
         let system = self.system(row, firsts);
         let choices = self
             .choices(
@@ -346,14 +385,21 @@ impl Stepper<'_> {
             for choice in choices.iter() {
                 for local in choice.outcomes.iter().filter(|_| choice.stuck.is_none()) {
                     let proc = self.moved(row[*p], *local);
-                    mine.push(Act {
+                    let mut act = Act {
                         process: *p,
                         mask: choice.mask,
                         safe: choice.safe,
                         coin: choice.coin,
                         proc,
                         local: *local,
-                    });
+                        disturbances: 0,
+                    };
+                    if self.is_disturbed() {
+                        let way = self.way(row, s, &act)?;
+                        act.disturbances =
+                            way.map_or(0, |way| self.disturbances(s, *p, &way.mailbox, way.draw));
+                    }
+                    mine.push(act);
                 }
             }
             mine.lean_sort_by_key(|a| std::cmp::Reverse(a.calm(byzantine)));
@@ -387,6 +433,27 @@ impl Stepper<'_> {
         self.show(row, s, &chosen, good, next_round).map(Some)
     }
 
+    /// The first way to perform `act`, with as few late messages as possible.
+    fn way(&mut self, row: &[u32], s: &Situation, act: &Act) -> Result<Option<Way>, Stuck> {
+        let p = act.process;
+        let before = self.now(row[p]);
+        let draws = (0..=self.set.requests.len())
+            .flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
+        let fits =
+            |draw: &Draw| act.coin.is_none_or(|c| c == draw.coin) && s.draws[p].contains(*draw);
+        let draws: Vec<Draw> = draws.filter(fits).collect();
+
+        for mailbox in self.mailboxes(p, s, before, act.mask, act.safe) {
+            for draw in draws.iter().copied() {
+                let (runs, has_drawn) = self.runs(Pid::new(p), s, before, &mailbox, draw)?;
+                if let Some((_, ties)) = runs.into_iter().find(|(local, _)| *local == act.local) {
+                    return Ok(Some(Way { mailbox, draw, has_drawn, ties }));
+                }
+            }
+        }
+        Ok(None)
+    }
+
     fn show(
         &mut self,
         row: &[u32],
@@ -404,35 +471,32 @@ impl Stepper<'_> {
             (vec![Set::new(); n], vec![None; n], vec![vec![]; n]);
         let (mut forged, mut requests) = (vec![Map::new(); n], vec![None; n]);
         let mut kernel = s.kernel;
-        let draws = (0..=self.set.requests.len())
-            .flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
-        let draws: Vec<Draw> = draws.collect();
+        let mut mailboxes = vec![];
         for act in chosen {
             let p = act.process;
             next[p] = act.proc;
             kernel &= act.mask;
             heard[p] = set_of(act.mask);
-            let mailboxes = self.mailboxes(p, s, self.now(row[p]), act.mask, act.safe);
-            let fits =
-                |draw: &Draw| act.coin.is_none_or(|c| c == draw.coin) && s.draws[p].contains(*draw);
-            let ways = mailboxes
-                .iter()
-                .flat_map(|m| draws.iter().filter(|draw| fits(draw)).map(move |draw| (m, *draw)));
-            for (mailbox, draw) in ways {
-                let (runs, drew) = self.runs(Pid::new(p), s, self.now(row[p]), mailbox, draw)?;
-                if let Some((_, script)) = runs.into_iter().find(|(local, _)| *local == act.local) {
-                    ties[p] = script;
-                    // What is sent may depend on it, too.
-                    coins[p] = (drew || s.draws[p] != Draws::ALL).then_some(draw.coin);
-                    requests[p] = draw.request.checked_sub(1).map(|k| self.set.requests[k].clone());
-                    let instead = mailbox.iter().filter(|(q, _)| act.safe >> q & 1 == 0);
-                    forged[p] = instead
-                        .map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone()))
-                        .collect();
-                    break;
-                }
-            }
+            let Some(Way { mailbox, draw, has_drawn, ties: script }) = self.way(row, s, act)?
+            else {
+                continue;
+            };
+
+            ties[p] = script;
+            // What is sent may depend on it, too.
+            let is_fixed = !s.draws[p].contains(Draw { coin: !draw.coin, ..draw });
+            let may_matter = if self.is_disturbed() { is_fixed } else { s.draws[p] != Draws::ALL };
+            coins[p] = (has_drawn || may_matter).then_some(draw.coin);
+            requests[p] = draw.request.checked_sub(1).map(|k| self.set.requests[k].clone());
+            let instead = mailbox.iter().filter(|(q, _)| act.safe >> q & 1 == 0);
+            forged[p] =
+                instead.map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
+            mailboxes.push((p, mailbox));
         }
+        for (p, mailbox) in &mailboxes {
+            self.record_late(s, *p, mailbox, &mut requests);
+        }
+
         if self.set.facts.uses_kernel {
             next[n + 1] = kernel as u32;
         }

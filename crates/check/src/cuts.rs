@@ -7,6 +7,7 @@ use crate::limits::MAX_VALUES;
 use crate::options::{Options, open_fields};
 use crate::scope::{Scope, describe, ranges};
 use crate::text::Facts;
+use heardof_core::ir::adversary::given_request;
 use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::{Bounds, Datum, Sort};
 use heardof_lean::LeanCollect;
@@ -127,7 +128,7 @@ impl Largest<'_> {
         let enumerated = [
             (Domain::States, &a.state, self.has_states),
             (Domain::Inputs, &a.input, true),
-            (Domain::Requests, &a.request, facts.asks),
+            (Domain::Requests, given_request(a), facts.asks),
             (Domain::Forgeries, &messages, self.has_forgeries),
         ];
 

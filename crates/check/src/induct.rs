@@ -86,8 +86,8 @@ pub fn assess_induction(
     options: &Options,
     monitor: Monitor<'_>,
 ) -> Result<Assessment<InductionReport>, CheckError> {
-    if let Some(scheduled) = crate::coordinators::scheduled_machine(machine)? {
-        return assess_induction(&scheduled, options, monitor);
+    if let Some(explored) = crate::coordinators::explored_machine(machine)? {
+        return assess_induction(&explored, options, monitor);
     }
     options.validate()?;
     let a = machine.algorithm();

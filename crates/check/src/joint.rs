@@ -90,12 +90,41 @@ impl Stepper<'_> {
         emit: &mut dyn FnMut(&[u32], &[u32]),
     ) -> Result<Covered, Trouble> {
         if self.renames_ids() {
-            return self.with_renaming(|this, emit| this.sorted(row, firsts, rule, emit), emit);
+            return self.with_renaming(|this, emit| this.limited(row, firsts, rule, emit), emit);
         }
-        self.sorted(row, firsts, rule, emit)
+        self.limited(row, firsts, rule, emit)
     }
 
     /// The same, except that ids inside states are not renamed.
+    #[inline]
+    fn limited(
+        &mut self,
+        row: &[u32],
+        firsts: &[u32],
+        rule: &Numbered,
+        emit: &mut dyn FnMut(&[u32], &[u32]),
+    ) -> Result<Covered, Trouble> {
+        if !self.has_limits() {
+            return self.sorted(row, firsts, rule, emit);
+        }
+
+        let mut rows = vec![];
+        let covered = self.sorted(row, firsts, rule, &mut |next, sorted| {
+            rows.extend_from_slice(next);
+            rows.extend_from_slice(sorted);
+        })?;
+
+        // Each admitted assignment keeps a successor: the one without late messages and restarts.
+        for (next, sorted) in rows.chunks(2 * row.len()).map(|both| both.split_at(row.len())) {
+            self.signals.spend(work::LOOKUP);
+            if self.admits(next, firsts)? {
+                emit(next, sorted);
+            }
+        }
+        Ok(covered)
+    }
+
+    /// The same, with those that exceed the limits on late messages and restarts.
     fn sorted(
         &mut self,
         row: &[u32],
@@ -103,7 +132,7 @@ impl Stepper<'_> {
         rule: &Numbered,
         emit: &mut dyn FnMut(&[u32], &[u32]),
     ) -> Result<Covered, Trouble> {
-        let (inboxes, ways) = self.inboxes(row, 0)?;
+        let (inboxes, ways) = self.inboxes(row, 0, rule.rule.disturbance)?;
         if ways > MAX_SUCCESSORS {
             return Err(Trouble::Successors);
         }
@@ -115,7 +144,7 @@ impl Stepper<'_> {
         let mut covered = self.successors_in(&inboxes, row, rule, &view, emit)?;
         for way in 1..ways {
             self.signals.poll().map_err(at(Pid::new(0)))?;
-            let (inboxes, _) = self.inboxes(row, way)?;
+            let (inboxes, _) = self.inboxes(row, way, rule.rule.disturbance)?;
             let more = self.successors_in(&inboxes, row, rule, &view, emit)?;
             covered.assignments = covered.assignments.max(more.assignments);
             covered.products = covered.products.saturating_add(more.products);

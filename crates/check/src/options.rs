@@ -10,6 +10,7 @@ use crate::limits::{self, MAX_PHASES, MAX_VALUES};
 use crate::predicate::set_of;
 use crate::text::{Facts, named};
 use heardof_core::datum::Bounds;
+use heardof_core::ir::adversary::{Choices, Extension, given_request};
 use heardof_core::ir::{Algorithm, SpecKind, schedule};
 use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::{Datum, Phase, Pid, Sort};
@@ -191,11 +192,7 @@ pub fn parameters(
     n: usize,
 ) -> Result<Vec<Datum>, CheckError> {
     let a = machine.algorithm();
-    if facts.lacks_schedule {
-        return Err(CheckError::Unsupported {
-            what: "`any_process` here; pass the machine of `coordinators::scheduled`".into(),
-        });
-    }
+    facts.offer_all_choices()?;
     let (phases, given) = (options.phases(a, n), schedule::given_sort(a));
     for (name, _) in &options.parameters {
         let known: Vec<String> = match given {
@@ -360,16 +357,30 @@ fn class(
     Ok((leaders, renamed))
 }
 
-/// What the application may ask a process for; nothing where no process looks at that.
+/// What the application may ask a process for; nothing where no process looks at that. If processes
+/// may restart, each request and the lack of one also come with a restart.
 pub fn requests(a: &Algorithm, facts: &Facts, bounds: &Bounds) -> Result<Vec<Datum>, CheckError> {
+    let extension = Extension::of(a);
+    let may_restart = extension.as_ref().is_some_and(Extension::may_restart);
+    let most = if may_restart { MOST_REQUESTS / 2 } else { MOST_REQUESTS };
+
+    let mut given = vec![];
     if facts.asks {
-        let within_bounds = limits::values("requests", &a.request, bounds, MOST_REQUESTS)?;
-        let mut all = facts.widen(within_bounds, &a.request, bounds);
-        all.truncate(MOST_REQUESTS);
-        Ok(all)
-    } else {
-        Ok(vec![])
+        let sort = given_request(a);
+        given = facts.widen(limits::values("requests", sort, bounds, most)?, sort, bounds);
+        given.truncate(most);
     }
+    let Some(extension) = extension else { return Ok(given) };
+
+    let mut all = vec![];
+    for restarts in [false, true].into_iter().filter(|restarts| may_restart || !restarts) {
+        for request in [None].into_iter().chain(given.iter().cloned().map(Some)) {
+            let mut choices = Choices::default();
+            (choices.request, choices.restarts) = (request, restarts);
+            all.extend(extension.request(0, &choices));
+        }
+    }
+    Ok(all)
 }
 
 /// Every input vector, up to renaming of the processes outside `apart`. Byzantine processes have no

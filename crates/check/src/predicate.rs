@@ -10,6 +10,7 @@ use crate::hash::members;
 use crate::inline::{conjuncts, fresh, inlined, quantified};
 use crate::partial::may_panic;
 use heardof_core::heard_of::HeardOfData;
+use heardof_core::ir::adversary::is_calm;
 use heardof_core::ir::{Op, Speaks, SpecKind};
 use heardof_core::machine::{Interpreted, Stuck, Subject};
 use heardof_core::program::Fragment;
@@ -19,6 +20,18 @@ use heardof_core::typed::{
 };
 use heardof_core::{Pid, Program, Set};
 use std::rc::Rc;
+
+/// Which late messages and restarts a round may have.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]
+pub enum Disturbance {
+    /// Whatever the algorithm declares.
+    #[default]
+    Any,
+    /// The run has had all its late messages.
+    Restarts,
+    /// None: the round belongs to a good phase.
+    Calm,
+}
 
 /// What restricts the adversary in a round.
 #[derive(Clone, Default)]
@@ -37,6 +50,8 @@ pub struct Rule {
     pub whole: Vec<Part>,
     /// The predicates as they are written.
     written: Vec<Part>,
+    /// Whether messages may be late and processes may restart.
+    pub disturbance: Disturbance,
     /// Some condition reads a coin.
     pub coins: bool,
     /// Some condition reads the state.
@@ -79,8 +94,13 @@ impl Rule {
         program: &Program,
         specs: impl Iterator<Item = &'a Spec>,
     ) -> Result<Rule, Unsupported> {
-        let specs: Vec<&Spec> = specs.collect();
+        let (calm, specs): (Vec<&Spec>, Vec<&Spec>) =
+            specs.partition(|spec| is_calm(&spec.function.name));
         let mut rule = Rule::decomposed(program, &specs)?;
+        if !calm.is_empty() {
+            rule.disturbance = Disturbance::Calm;
+        }
+
         let at = rule.at.iter().flat_map(|(part, process)| [part, process]);
         let on_choices = rule
             .one
@@ -93,6 +113,7 @@ impl Rule {
         let reading_state = on_choices.filter(|part| part.reads_state).count();
         if rule.reads_state && reading_state == 0 {
             let mut rest = Rule { reads_state: false, ..Rule::decomposed(program, &specs)? };
+            rest.disturbance = rule.disturbance;
             rest.one.retain(|part| !part.reads_state);
             rule.unguarded = Some(Box::new(rest));
         }

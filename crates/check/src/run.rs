@@ -299,8 +299,8 @@ fn assess_with(
     monitor: Monitor<'_>,
     restrict: fn(Facts) -> Facts,
 ) -> Result<Assessment<Report>, CheckError> {
-    if let Some(scheduled) = crate::coordinators::scheduled_machine(machine)? {
-        return assess_with(&scheduled, options, monitor, restrict);
+    if let Some(explored) = crate::coordinators::explored_machine(machine)? {
+        return assess_with(&explored, options, monitor, restrict);
     }
     options.validate()?;
     let facts = restrict(facts(machine, options));
@@ -400,8 +400,8 @@ pub fn least_room_monitored(
     looked_at: usize,
     monitor: Monitor<'_>,
 ) -> Option<(usize, Vec<Violation>)> {
-    if let Some(scheduled) = crate::coordinators::scheduled_machine(machine).ok()? {
-        return least_room_monitored(&scheduled, looked_at, monitor);
+    if let Some(explored) = crate::coordinators::explored_machine(machine).ok()? {
+        return least_room_monitored(&explored, looked_at, monitor);
     }
     let options = &Options::default();
     let facts = &facts(machine, options);

@@ -42,8 +42,8 @@ pub fn sift_monitored(
     options: &Options,
     monitor: Monitor<'_>,
 ) -> Result<Sifted, CheckError> {
-    if let Some(scheduled) = crate::coordinators::scheduled_machine(machine)? {
-        return sift_monitored(&scheduled, options, monitor);
+    if let Some(explored) = crate::coordinators::explored_machine(machine)? {
+        return sift_monitored(&explored, options, monitor);
     }
     options.validate()?;
     let a = machine.algorithm();

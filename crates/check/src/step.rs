@@ -18,6 +18,7 @@
 mod classes;
 mod draw;
 mod forged;
+mod late;
 mod locals;
 mod observer;
 mod outcomes;
@@ -50,7 +51,6 @@ use heardof_core::system::SystemData;
 use heardof_core::typed::Effects;
 use heardof_core::{Bounds, Datum, Phase, Pid};
 use locals::Locals;
-use signed::SignedForgeries;
 use situation::Situations;
 use std::cell::Cell;
 use std::rc::Rc;
@@ -147,7 +147,7 @@ impl<'m> Stepper<'m> {
             forgeries: forged::Forgeries::new(&set),
             procs: Interner::default(),
             halted: vec![],
-            situations: Situations::new(set.n + 2, SignedForgeries::new(&set)),
+            situations: Situations::new(&set),
             updates: outcomes::Cache::default(),
             seats: Seats::default(),
             dependences: (0..rounds).map(dependence).collect(),

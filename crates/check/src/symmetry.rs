@@ -45,9 +45,9 @@ pub(crate) fn broken_by(typed: &Typed, roots: &[&Function], panics: Panics) -> O
             .iter()
             .zip(&typed.source.specs)
             .find(|(spec, _)| std::ptr::eq(&spec.function, *function));
-        let claimed = match spec.map(|(spec, text)| (&spec.kind, text.is_sometimes())) {
+        let claimed = match spec.map(|(spec, text)| (&spec.kind, text.is_callable())) {
             // A helper is looked at where it is called.
-            Some((SpecKind::Helper, false)) => return None,
+            Some((_, true)) => return None,
             Some((SpecKind::Property | SpecKind::Invariant(_) | SpecKind::Lemma { .. }, _)) => {
                 Some(true)
             }

@@ -13,12 +13,14 @@
 //! process is renamed.
 
 use crate::domain::{Constants, Widened, with_constants};
+use crate::error::CheckError;
 use crate::footprint::RoundDependence;
 use crate::injected_bug::{Bug, injected};
 use crate::inline::inlined;
 use crate::partial::{has_large_numbers, may_overflow, may_panic};
 use crate::symmetry::stored::{self, holds_pid};
 use crate::symmetry::{Panics, broken_by, without_idioms};
+use heardof_core::ir::adversary::{self, Extension};
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind};
 use heardof_core::machine::Stuck;
@@ -63,8 +65,8 @@ pub struct Facts {
     pub uses_round: bool,
     /// Some function reads the coordinator.
     pub uses_coordinator: bool,
-    /// The coordinator is arbitrary, and not yet a parameter: see [`crate::coordinators`].
-    pub(crate) lacks_schedule: bool,
+    /// The adversary has choices that the text does not offer yet: see [`crate::coordinators::scheduled`].
+    pub(crate) lacks_choices: bool,
     /// Some predicate or invariant reads the kernel of earlier rounds.
     pub uses_kernel: bool,
     /// Unless it is `None`, the key of a cache must contain the id of each process.
@@ -179,7 +181,8 @@ impl Facts {
             });
         let names_parameters = names_parameters(&typed);
         facts.renaming = RenamingLimits { constants, has_later_leaders, names_parameters };
-        facts.lacks_schedule = typed.has_arbitrary_coordinator();
+        facts.lacks_choices = typed.has_arbitrary_coordinator() || adversary::needs_extension(a);
+        facts.asks &= Extension::of(a).is_none_or(|extension| extension.has_requests());
         facts.leader_at_boundary = leader_at_boundary(&typed);
         facts.extreme_sorts = (0..typed.rounds.len()).map(|k| forged.extreme_sorts(k)).collect();
         facts.forges_neighbours = (0..a.fields.len())
@@ -211,7 +214,7 @@ impl Facts {
         Facts {
             uses_round: effects.intersects(Effects::ROUND | Effects::PHASE),
             uses_coordinator,
-            lacks_schedule: false,
+            lacks_choices: false,
             uses_kernel: effects.contains(Effects::PAST_KERNEL),
             asymmetric,
             renaming: RenamingLimits {
@@ -233,6 +236,16 @@ impl Facts {
             widened: Widened::Nothing,
             dependences: Arc::default(),
         }
+    }
+
+    /// Fails unless the machine is one that [`crate::coordinators::scheduled`] returns or leaves as it is.
+    pub(crate) fn offer_all_choices(&self) -> Result<(), CheckError> {
+        if !self.lacks_choices {
+            return Ok(());
+        }
+        let what = "`any_process`, late messages or restarts here; pass the machine of \
+                    `coordinators::scheduled`";
+        Err(CheckError::Unsupported { what: what.into() })
     }
 
     /// The same facts for a check that goes beyond its bounds in one domain.

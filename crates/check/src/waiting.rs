@@ -8,6 +8,7 @@
 //! majority.
 
 use crate::joint::{Numbered, Trouble};
+use crate::predicate::Disturbance;
 use crate::step::{Choice, STUCK, Situation, Stepper, StuckAt, Viewed};
 use heardof_core::Pid;
 use heardof_core::typed::Effects;
@@ -36,7 +37,7 @@ impl Stepper<'_> {
         let n = self.set.n;
         let (mut way, mut ways) = (0, 1);
         while way < ways {
-            let (s, count) = self.situation(row, way)?;
+            let (s, count) = self.situation(row, way, Disturbance::Any)?;
             if self.speaking(&s).count_ones() as usize != n {
                 return Ok(false);
             }
@@ -69,7 +70,7 @@ impl Stepper<'_> {
         }
         let (mut way, mut ways) = (0, 1);
         while way < ways {
-            let (s, count) = self.situation(row, way)?;
+            let (s, count) = self.situation(row, way, rule.rule.disturbance)?;
             if let Some(waiting) = self.waiting_in(&s, row, firsts, rule)? {
                 return Ok(Some(waiting));
             }

@@ -223,6 +223,13 @@ pub struct Check {
     #[arg(long = "param", value_name = "NAME=VALUE")]
     #[arg(brief = "Fixes a parameter, such as `f=1`")]
     pub parameters: Vec<String>,
+    /// Lets at most this many messages of a run arrive late or again: in place of a sender's current
+    /// message, a mailbox holds one that it sent in the same round of an earlier phase. Unless the
+    /// algorithm declares LATE_MESSAGES, only its properties are checked [default: none, or any
+    /// number if it declares them]
+    #[arg(long, value_name = "NUMBER", conflicts_with = "induction")]
+    #[arg(brief = "How many messages of a run may arrive late")]
+    pub late: Option<u8>,
     /// Starts from every state that satisfies the invariants, reachable or not, and takes each
     /// round once
     #[arg(long)]

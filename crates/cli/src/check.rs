@@ -2,6 +2,7 @@
 
 pub(crate) mod bounds;
 pub(crate) mod for_proof;
+mod late;
 mod requirements;
 mod search;
 pub(crate) mod watchdog;
@@ -188,6 +189,7 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
         Some(args::Values::N) => words.push("--values n".into()),
     }
     words.extend(phases.map(|p| format!("--phases {p}")));
+    words.extend(args.late.map(|count| format!("--late {count}")));
     words.extend(args.parameters.iter().map(|p| format!("--param {}", quoted(p))));
     words.extend(
         [
@@ -238,9 +240,11 @@ pub fn check(
         if let Some(why) = entry.missing_text() {
             return Err(Failure::usage(why));
         }
+        let confirmation = crate::rustc::before_check(registry, entry, args)?;
+        let late = late::entry(entry, args);
+        let entry = late.as_ref().unwrap_or(entry);
         let scheduled = entry.scheduled()?;
         let entry = scheduled.as_ref().unwrap_or(entry);
-        let confirmation = crate::rustc::before_check(registry, entry, args)?;
         let (one, mut figures) = if confirmation.verdict() != Verdict::Holds {
             (
                 Verdict::Undecided,

@@ -10,6 +10,7 @@ use crate::registry::Entry;
 use brief::{Brief, Shared};
 use heardof_check::{Counterexample, Requirement, Violation};
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::{Choices, visible};
 use heardof_core::ir::schedule;
 use heardof_core::typed::Effects;
 use heardof_core::{Datum, Phase, Pid};
@@ -168,16 +169,26 @@ pub fn run_json(run: &Counterexample) -> Value {
         .iter()
         .map(|r| {
             let heard: Vec<Vec<usize>> = r.heard.iter().map(|h| h.iter().map(|p| p.index()).collect()).collect();
-            let after: Vec<String> = r.after.iter().map(Datum::to_string).collect();
+            let after: Vec<String> = r.after.iter().map(|state| visible(state).to_string()).collect();
             let forged = r.forged.iter().enumerate().flat_map(|(to, of)| {
                 of.iter().map(move |(from, m)| json!({ "from": from.index(), "to": to, "message": m.to_string() }))
             });
             let forged: Vec<Value> = forged.collect();
-            let requests: Vec<Option<String>> = r.requests.iter().map(|request| request.as_ref().map(Datum::to_string)).collect();
-            json!({ "round": r.number, "name": r.name, "heard": heard, "forged": forged, "coins": r.coins, "requests": requests, "ties": r.ties, "good": r.good, "after": after })
+            let choices = Vec::from_iter(r.requests.iter().map(|request| Choices::of(request.as_ref())));
+            let requests: Vec<Option<String>> = choices.iter().map(|of| of.request.as_ref().map(Datum::to_string)).collect();
+            let late = choices.iter().enumerate().flat_map(|(from, of)| {
+                of.late.iter().map(move |(to, m)| json!({ "from": from, "to": to.index(), "message": m.to_string() }))
+            });
+            let restarts = Vec::from_iter((0..run.n).filter(|p| choices[*p].restarts));
+            json!({
+                "round": r.number, "name": r.name, "heard": heard, "forged": forged, "late": Vec::from_iter(late), "restarts": restarts,
+                "coins": r.coins, "requests": requests, "ties": r.ties, "good": r.good, "after": after,
+            })
         })
         .collect();
-    let texts = |values: &[Datum]| values.iter().map(Datum::to_string).collect::<Vec<_>>();
+    let texts = |values: &[Datum]| {
+        values.iter().map(|value| visible(value).to_string()).collect::<Vec<_>>()
+    };
     json!({
         "n": run.n, "parameters": run.parameters.to_string(), "byzantine": run.byzantine.iter().map(|p| p.index()).collect::<Vec<_>>(),
         "inputs": texts(&run.inputs), "before": texts(&run.before), "rounds": rounds,

@@ -4,6 +4,7 @@ use crate::Failure;
 use crate::text::{Lazy, Text};
 use crate::typed::{Benched, Unsimulated};
 use heardof_core::describe::DescribeError;
+use heardof_core::ir::adversary;
 use heardof_core::ir::components::Component;
 use heardof_core::ir::{Algorithm, Function, Pos, SpecKind, SpecText};
 use heardof_core::machine::Compiled;
@@ -134,7 +135,7 @@ impl Entry {
                 }),
             }
         };
-        self.components.get_or_init(|| Component::all(outer).iter().map(entry).collect())
+        self.components.get_or_init(|| Component::contracted(outer).iter().map(entry).collect())
     }
 
     /// Whether it is one of the texts of the program, as it stands there.
@@ -147,9 +148,15 @@ impl Entry {
         self.name.contains('@')
     }
 
-    /// What `check` explores instead if the coordinator is arbitrary.
+    /// The entry for runs with at most `count` late messages.
+    pub(crate) fn with_late_messages(&self, count: u8) -> Entry {
+        self.extended(adversary::with_late_messages(self.machine.algorithm(), count))
+    }
+
+    /// What `check` explores instead if the coordinator is arbitrary, or if the algorithm has late
+    /// messages or restarts.
     pub(crate) fn scheduled(&self) -> Result<Option<Entry>, Failure> {
-        let machine = heardof_check::coordinators::scheduled_machine(&*self.machine);
+        let machine = heardof_check::coordinators::explored_machine(&*self.machine);
         Ok(machine
             .map_err(|error| Failure::usage(format!("{}: {error}", self.name)))?
             .map(|machine| self.derive(machine, vec![])))

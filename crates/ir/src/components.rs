@@ -9,10 +9,10 @@
 mod contract;
 pub(crate) mod direct;
 mod generic;
-mod import;
+pub(crate) mod import;
 mod packing;
 pub(crate) mod rounds;
-mod substitution;
+pub(crate) mod substitution;
 
 pub use contract::{Clause, Contract, with_claimed_contracts, with_contracts};
 
@@ -110,11 +110,11 @@ pub fn expand_marks(algorithm: &mut Algorithm) {
 }
 
 /// Parses a generated function.
-fn function(text: &str) -> Function {
+pub(crate) fn function(text: &str) -> Function {
     parse_functions(text).expect("generated text parses").remove(0)
 }
 
-fn error_at(function: &Function, message: String) -> SortError {
+pub(crate) fn error_at(function: &Function, message: String) -> SortError {
     let at = function.body.as_ref().map_or(Pos::default(), |body| body.at);
     SortError { function: function.name.clone(), at, message }
 }

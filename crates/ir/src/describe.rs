@@ -11,6 +11,7 @@ mod references;
 #[doc(hidden)]
 pub use composed::Contained;
 
+use crate::adversary;
 use crate::components::Component;
 use crate::components::rounds::Declaration;
 use crate::sorts::{MissingMember, SortError, bodies, dropped, missing};
@@ -216,7 +217,7 @@ pub struct Texts {
     pub type_name: String,
     /// The documentation of the state type.
     pub doc: String,
-    /// `init`, `coordinator`, `halted`, `faults`, as far as they are written.
+    /// The functions of `impl Process`, as far as they are written.
     pub process: Passage,
     /// The rounds of a phase.
     pub rounds: Vec<RoundSource>,
@@ -284,6 +285,8 @@ pub fn assemble_composed(
     let imports = composed::add_stubs(&mut draft.algorithm, &contained.called)?;
     let mut algorithm = resolved(draft.algorithm, &draft.offered, declarations)?;
     composed::complete(&mut algorithm, &draft.components, imports, contained)?;
+    // What the extension refuses is an error of the source.
+    adversary::extended(&algorithm).map_err(DescribeError::Sort)?;
     Ok(algorithm)
 }
 
@@ -335,6 +338,8 @@ fn draft(
     let init =
         take("init").ok_or(DescribeError::Missing { of: type_name.clone(), function: "init" })?;
     let (halted, coordinator, faults) = (take("halted"), take("coordinator"), take("faults"));
+    let is_late = take("LATE_MESSAGES").is_some();
+    let restart = take("restart");
     let (rounds, declared) = phase(&mut reader, texts.rounds, &contained.components)?;
     for (k, source) in texts.sources.iter().enumerate() {
         let functions = reader.read(source)?;
@@ -380,6 +385,9 @@ fn draft(
         specs,
         problems: texts.problems,
     };
+
+    let restart = adversary::declare(&mut algorithm, is_late, restart, declarations);
+    reader.add(Vec::from_iter(restart))?;
 
     let mut components = vec![];
     for declaration in declared {

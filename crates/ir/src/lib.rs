@@ -5,6 +5,8 @@
 //! each round. The stable paths of these items are in `heardof-core`.
 
 #[doc(hidden)]
+pub mod adversary;
+#[doc(hidden)]
 pub mod components;
 pub mod describe;
 pub mod explain;

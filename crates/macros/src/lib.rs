@@ -124,7 +124,7 @@ pub fn data(item: TokenStream) -> TokenStream {
 /// `#[parameters(Q)]` and `#[requests(C)]` on the struct name what an instance is started with and
 /// what the application may ask for; `#[output]` on a field makes the node report its changes,
 /// `#[ghost]` keeps it for specifications only.
-#[proc_macro_derive(State, attributes(parameters, requests, output, ghost))]
+#[proc_macro_derive(State, attributes(parameters, requests, output, ghost, sent, restarts))]
 pub fn state(item: TokenStream) -> TokenStream {
     expand::state::expand(item.into()).into()
 }

@@ -10,6 +10,8 @@ pub struct Declarations {
     pub generic_fields: BTreeMap<String, BTreeMap<String, String>>,
     /// The types and the operations that they define themselves.
     own_operations: BTreeSet<(String, String)>,
+    /// The fields that the tools fill, by the names of the state and of the field, with their marks.
+    filled_fields: BTreeMap<(String, String), String>,
     /// The methods and the `default` of each type, by the names of the type and of the function.
     pub members: BTreeMap<(String, String), Vec<Member>>,
     /// Further structs and enums that the bodies of functions may use.
@@ -33,6 +35,19 @@ impl Declarations {
             .entry(of.to_string())
             .or_default()
             .insert(field.to_string(), written.to_string());
+    }
+
+    /// Records a field of a state that the tools fill. `mark` is `restarts`, or `sent` and a round.
+    #[doc(hidden)]
+    pub fn filled_field(&mut self, of: &str, field: &str, mark: &str) {
+        self.filled_fields.insert((of.to_string(), field.to_string()), mark.to_string());
+    }
+
+    /// These fields of a state, each with its mark.
+    #[doc(hidden)]
+    pub fn filled_fields(&self, of: &str) -> impl Iterator<Item = (&str, &str)> {
+        let own = self.filled_fields.iter().filter(move |((state, _), _)| state == of);
+        own.map(|((_, field), mark)| (field.as_str(), mark.as_str()))
     }
 
     /// Records that a type has an inherent method of this name, or for `*` that it implements

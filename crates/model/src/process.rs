@@ -60,6 +60,10 @@ pub trait Process: State {
     /// may differ, as in lattice agreement: a process that has decided then takes part until all
     /// have decided.
     const TRANSFERABLE: bool = true;
+    /// Whether the algorithm must tolerate late and repeated messages. In place of a sender's
+    /// current message, a mailbox may then hold one that it sent to this receiver in the same round
+    /// of an earlier phase. `check` and `prove` cover that; a node still drops late messages.
+    const LATE_MESSAGES: bool = false;
     /// For tools: the name of the type without its path. An algorithm that was read from a file has
     /// the name that it has there.
     fn type_name() -> &'static str {
@@ -73,6 +77,10 @@ pub trait Process: State {
     }
     /// The initial state.
     fn init(input: Self::Input, ctx: &Context<Self::Parameters, Self::Request>) -> Self;
+    /// What a restart leaves of `p`. The adversary of `check` and `prove` may apply it after any
+    /// round; ghost fields keep their values. A node never calls it, because it keeps the whole
+    /// state.
+    fn restart(_p: &mut Self, _ctx: &Context<Self::Parameters, Self::Request>) {}
     /// Whether the process has stopped: it is in no heard-of set any more and its state no longer
     /// changes.
     fn halted(&self) -> bool {

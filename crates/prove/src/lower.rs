@@ -139,8 +139,8 @@ use crate::term::Terms;
 use crate::ways::Ways;
 use conditions::Assembly;
 use heardof_core::Machine;
-use heardof_core::ir::Algorithm;
 use heardof_core::ir::sorts::SortError;
+use heardof_core::ir::{Algorithm, adversary};
 use heardof_core::typed::Typed;
 use record::Record;
 use sources::Revision;
@@ -246,6 +246,10 @@ fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String
 
 /// The conditions, in the extended encoding only if that closes a gap.
 fn in_revision(typed: &Typed, limits: Limits, revision: Revision) -> Result<Assembly<'_>, String> {
+    if adversary::needs_extension(&typed.source) {
+        return Err("the formulas would leave out its late messages or restarts".into());
+    }
+
     let basic = run_passes(typed, limits, Encoding::Basic, revision, PASSES)?;
     let gaps = &basic.coverage.gaps;
     if gaps.last().is_none_or(|(_, gap)| gap.starts_with(INTERRUPTED)) {

@@ -197,13 +197,14 @@ pub fn check(item: &Item, errors: &mut Errors) {
 
 /// Reports unknown attributes on the fields and variants of a type.
 pub fn of_members(input: &DeriveInput, ours: Option<Ours>, errors: &mut Errors) {
-    let of_state: &[&str] = if ours == Some(Ours::Data) { &[] } else { &["output", "ghost"] };
+    let of_state: &[&str] =
+        if ours == Some(Ours::Data) { &[] } else { &["output", "ghost", "sent", "restarts"] };
     let mut fields = |fields: &syn::Fields, ours: &[&str]| {
         for field in fields {
             known(
                 &field.attrs,
                 ours,
-                "a field of the state may have `#[output]` or `#[ghost]`",
+                "a field of the state may have `#[output]`, `#[ghost]`, `#[sent(..)]` or `#[restarts]`",
                 errors,
             );
             field

@@ -203,6 +203,9 @@ pub fn declarations(world: &World<'_>) -> Declarations {
         for (field, written) in item.shape().iter().flat_map(|shape| shape.generic_fields()) {
             declarations.generic_field(&name_of(world, id), &field, &written);
         }
+        for (field, mark) in &item.filled {
+            declarations.filled_field(&name_of(world, id), field, mark);
+        }
     }
     for module in (0..world.len()).filter(|m| world.is_users(*m)) {
         for item in &world.module(module).items.plain.impls {

@@ -95,6 +95,8 @@ pub struct Type {
     pub is_constructor: bool,
     /// The text of its `default`, if that is derived.
     pub default: Option<String>,
+    /// The fields that the tools fill, with their marks.
+    pub filled: Vec<(String, String)>,
 }
 
 /// What a type derives of the language.
@@ -519,6 +521,7 @@ impl Items {
             attributes::derives_default(&input).then(|| items::derived_default(&input)).flatten();
         let content = Content::Type(Type {
             default,
+            filled: items::filled_fields(&input),
             generics: input.generics,
             derived: derived.unwrap_or(Derived::Nothing),
             variants,

@@ -105,7 +105,14 @@ pub fn check(world: &World<'_>, module: usize) {
             Content::Process(p) => {
                 let members = Members::of(
                     &["Input", "Rounds", "init"],
-                    &["halted", "coordinator", "faults", "TRANSFERABLE"],
+                    &[
+                        "halted",
+                        "coordinator",
+                        "faults",
+                        "restart",
+                        "TRANSFERABLE",
+                        "LATE_MESSAGES",
+                    ],
                 );
                 of_impl(world, module, &p.item, &members);
                 calls(world, module, &p.functions);

@@ -297,7 +297,7 @@ fn passage(world: &World<'_>, module: usize, functions: &[Lowered]) -> Passage {
 
 fn marked(world: &World<'_>, module: usize, m: &Marked, problem: Option<&str>) -> SpecSource {
     SpecSource {
-        name: m.sig.ident.unraw().to_string(),
+        name: m.registered_name(),
         kind: kind(world, module, &m.mark),
         speaks: speaks(&m.sig),
         source: passage(world, module, std::slice::from_ref(&m.text)),
@@ -342,7 +342,7 @@ fn kind(world: &World<'_>, module: usize, mark: &Mark) -> ir::SpecKind {
         MarkKind::Initial => ir::SpecKind::Initial,
         MarkKind::Resilience => ir::SpecKind::Resilience,
         MarkKind::Safety => ir::SpecKind::Safety,
-        MarkKind::Property if mark.is_sometimes() => ir::SpecKind::Helper,
+        MarkKind::Property if mark.is_helper() => ir::SpecKind::Helper,
         MarkKind::Property => ir::SpecKind::Property,
         MarkKind::Lemma(rounds) => ir::SpecKind::Lemma { rounds: names(rounds) },
         MarkKind::Termination => ir::SpecKind::Termination,

@@ -175,6 +175,9 @@ fn of_process(definition: &Definition<'_, '_>) -> Vec<Body> {
                 vec![(Passing::Value, input.clone()), (Passing::Shared, Ty::Context)],
                 state.clone(),
             ),
+            "restart" => {
+                (vec![(Passing::Changing, state.clone()), (Passing::Shared, Ty::Context)], Ty::Unit)
+            }
             "halted" => (vec![(Passing::Shared, state.clone())], Ty::Bool),
             "coordinator" => (
                 vec![

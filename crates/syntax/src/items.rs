@@ -18,7 +18,7 @@ pub use pure::{Helper, Methods, Pure, pure};
 pub use round::{Round, round};
 pub use shape::{Field, Shape, Variant};
 pub use spec::{Marked, Problem, Spec, problem, spec, supertraits};
-pub use state::{State, StateField, state};
+pub use state::{State, StateField, filled_fields, state};
 
 use crate::errors::Errors;
 use crate::lower::{self, Lowered, Outer, Rules};

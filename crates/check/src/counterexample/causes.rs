@@ -5,10 +5,10 @@
 //! them, so all three are causes. It would adopt 0 with the message of p0, so that one is reported
 //! as lost.
 
-use super::{Counterexample, Scene};
+use super::{Counterexample, Round, Scene};
 use heardof_core::machine::{Machine, Moment};
 use heardof_core::mailbox::{Mailbox, Tape};
-use heardof_core::{Datum, Pid};
+use heardof_core::{Datum, Phase, Pid};
 use std::sync::Arc;
 
 /// The causes of all steps of a round.
@@ -36,6 +36,8 @@ pub struct Causes {
     pub coin: Option<bool>,
     /// The request, if the state would be another without it.
     pub request: Option<Datum>,
+    /// Whether the process restarts after its `update`.
+    pub restarts: bool,
     /// Whether the process could also reach another state by breaking a tie or making a choice
     /// differently.
     pub has_choice: bool,
@@ -56,6 +58,9 @@ pub struct Message {
     pub value: Datum,
     /// Whether it was altered, or its sender is Byzantine.
     pub is_forged: bool,
+    /// If it arrives late: the last phase in which it was sent. In a run that does not begin in an
+    /// initial state, it may be the phase before the run.
+    pub sent_in: Option<Phase>,
 }
 
 impl Counterexample {
@@ -64,10 +69,10 @@ impl Counterexample {
     /// # Errors
     /// If the run does not [replay](Counterexample::replay) on `machine`.
     pub fn causes(&self, machine: &dyn Machine) -> Result<Vec<RoundCauses>, String> {
-        if let Some(scheduled) =
-            crate::coordinators::scheduled_machine(machine).map_err(|e| e.to_string())?
+        if let Some(explored) =
+            crate::coordinators::explored_machine(machine).map_err(|e| e.to_string())?
         {
-            return self.causes(&scheduled);
+            return self.causes(&explored);
         }
         self.replay(machine)?;
         let of_round = |k: usize| {
@@ -102,21 +107,22 @@ impl Scene<'_> {
         };
         let has_choice = allows_another(&heard);
         let is_forged = |q: Pid| self.round.forged[i].get(&q).is_some();
+        let is_late = |q: Pid| self.choices(q).late.contains_key(&p);
 
         let mut needed = vec![];
         for (q, _) in &heard {
             let mut others = without(&heard, *q);
             let mut is_needed = !suffices(&others);
-            if is_forged(*q) && self.active.contains(q) {
-                // An altered message also matters by displacing the one that was sent.
-                others.extend(self.sent(*q, p)?.map(|original| (*q, original)));
+            if (is_forged(*q) || is_late(*q)) && self.active.contains(q) {
+                // An altered or late message also matters by displacing the one that was sent.
+                others.extend(self.current(*q, p)?.map(|original| (*q, original)));
                 is_needed |= !suffices(&others);
             }
             needed.extend(is_needed.then_some(*q));
         }
         let mut kept = heard.clone();
         if self.before[i] == *after {
-            kept.retain(|(q, _)| is_forged(*q) && needed.contains(q));
+            kept.retain(|(q, _)| (is_forged(*q) || is_late(*q)) && needed.contains(q));
         } else {
             // The messages among which the process chose are kept.
             let explains = |fewer: &Vec<(Pid, Datum)>| {
@@ -148,17 +154,22 @@ impl Scene<'_> {
             lost = missing;
         }
 
-        let message =
-            |(from, value): (Pid, Datum)| Message { from, value, is_forged: is_forged(from) };
+        let message = |(from, value): (Pid, Datum)| {
+            let sent_in = is_late(from).then(|| self.phase_of((from, p), &value));
+            Message { from, value, is_forged: is_forged(from), sent_in }
+        };
+        let mut choices = self.choices(p);
+        let request = choices.request.take();
+        let unasked = self.request(&choices);
         Ok(Causes {
             messages: kept.into_iter().map(message).collect(),
             lost: lost.into_iter().map(message).collect(),
             coin: self.round.coins[i]
                 .filter(|coin| !reaches(&heard, &Moment { coin: !coin, ..moment.clone() })),
-            request: moment
-                .request
-                .filter(|_| !reaches(&heard, &Moment { request: None, ..moment.clone() }))
-                .cloned(),
+            request: request.filter(|_| {
+                !reaches(&heard, &Moment { request: unasked.as_ref(), ..moment.clone() })
+            }),
+            restarts: choices.restarts,
             has_choice,
             chosen: self
                 .runs(&heard, &moment)
@@ -166,6 +177,21 @@ impl Scene<'_> {
                 .map_or(vec![], |(_, tape)| tape.chosen_elements()),
             halts: self.machine.halted(after) == Ok(true),
         })
+    }
+
+    /// The last earlier phase in whose round at this position `from` has sent `message` to `to`.
+    fn phase_of(&self, (from, to): (Pid, Pid), message: &Datum) -> Phase {
+        let length = self.machine.algorithm().rounds.len();
+        let has_sent = |(k, round): &(usize, &Round)| {
+            let sent = || Scene::new(self.machine, self.run, *k).ok()?.current(from, to).ok()?;
+            round.number < self.round.number
+                && round.number % length == self.position()
+                && sent().as_ref() == Some(message)
+        };
+
+        let found = self.run.rounds.iter().enumerate().rfind(has_sent);
+        let before = self.run.rounds[0].number.saturating_sub(length);
+        Phase::new(found.map_or(before, |(_, round)| round.number) / length)
     }
 
     /// The next state for each way to break ties; `None` where `update` is stuck.

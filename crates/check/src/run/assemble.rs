@@ -6,9 +6,11 @@ use super::{Figures, Report, Violation, smallest_of_each, stages};
 use crate::counterexample::Counterexample;
 use crate::live::marked;
 use crate::requirement::{Coverage, Reason};
+use crate::scope::counted;
 use crate::step::distinct;
 use crate::text::{Asymmetry, Facts};
 use heardof_core::Set;
+use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, SpecKind};
 
 /// The report and its coverage, from one outcome for each row. `found` are the violations of all
@@ -102,6 +104,7 @@ pub(super) fn assemble(
             .push("every sequence of coordinators was tried for the explored phases".into());
     }
     report.notes.extend(forged);
+    report.notes.extend(adversary_note(a));
     if report.figures.iter().any(|f| f.blocked > 0) {
         report.notes.push(
             "some processes terminate only because finished ones pass on their decision: too few \
@@ -117,6 +120,23 @@ pub(super) fn assemble(
         );
     }
     (report, coverage)
+}
+
+/// Which late messages and restarts were tried.
+fn adversary_note(a: &Algorithm) -> Option<String> {
+    let extension = Extension::of(a)?;
+    let of_halted = if a.halted.is_some() { " from processes that have not halted" } else { "" };
+    let late = extension.has_late_messages().then(|| match extension.max_late() {
+        Some(count) => format!("at most {}{of_halted}", counted(count.into(), "late message")),
+        None => "any number of late messages".into(),
+    });
+
+    let limits = extension.limits().iter().map(|spec| format!("`{}`", a.specs[*spec].name));
+    let restarts = extension.may_restart().then(|| match Vec::from_iter(limits).join(", ") {
+        limits if limits.is_empty() => "any number of restarts".into(),
+        limits => format!("the restarts that satisfy {limits}"),
+    });
+    Some(format!("a run has {}", Vec::from_iter(late.into_iter().chain(restarts)).join(", and ")))
 }
 
 /// Which symmetry reduction was used, or what prevents it.

@@ -61,11 +61,7 @@ pub fn search_from(
     options.validate()?;
     let facts = facts(machine, options);
     let text = Interpreted::of(machine);
-    if facts.lacks_schedule {
-        return Err(CheckError::Unsupported {
-            what: "`any_process` here; pass the machine of `coordinators::scheduled`".into(),
-        });
-    }
+    facts.offer_all_choices()?;
     let bounds = options.bounds(n, options.phases(a, n));
     let byzantine = state.byzantine.iter().fold(0, |mask, p| mask | 1 << p.index());
     let (fault, requests) = (

@@ -24,7 +24,7 @@ mod weights;
 
 use super::batch::Batch;
 use super::{LeftOut, Monitor, Report, Sweep, assessment, facts, smallest_of_each};
-use crate::coordinators::scheduled_machine;
+use crate::coordinators::explored_machine;
 use crate::limits::{Cause, Incomplete, Limit, Signals};
 use crate::options::{CheckError, Options};
 use crate::requirement::{Assessment, Requirement, Status};
@@ -222,8 +222,8 @@ pub fn search(
     search: Search<'_>,
     monitor: Monitor<'_>,
 ) -> Result<Searched, CheckError> {
-    if let Some(scheduled) = scheduled_machine(machine)? {
-        return self::search(&scheduled, options, search, monitor);
+    if let Some(explored) = explored_machine(machine)? {
+        return self::search(&explored, options, search, monitor);
     }
     options.validate()?;
     if options.phases.is_some() {
@@ -280,8 +280,8 @@ pub fn add_complete_part(
     monitor: Monitor<'_>,
 ) -> Result<(), CheckError> {
     let Some(Incomplete { n, .. }) = stopped.incomplete else { return Ok(()) };
-    if let Some(scheduled) = scheduled_machine(machine)? {
-        return add_complete_part(&scheduled, options, stopped, monitor);
+    if let Some(explored) = explored_machine(machine)? {
+        return add_complete_part(&explored, options, stopped, monitor);
     }
     let a = machine.algorithm();
     let max_phases =

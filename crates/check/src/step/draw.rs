@@ -42,6 +42,10 @@ impl Draws {
     fn insert(&mut self, draw: Draw) {
         self.0 |= 1 << (2 * draw.request + usize::from(draw.coin));
     }
+    /// The set without the draws of this request.
+    pub(super) fn without_request(self, request: usize) -> Draws {
+        Draws(self.0 & !(0b11 << (2 * request)))
+    }
     /// Whether the coin may have fallen so.
     pub fn tosses(self, coin: bool) -> bool {
         (0..=MOST_REQUESTS).any(|request| self.contains(Draw { coin, request }))
@@ -68,9 +72,13 @@ impl Stepper<'_> {
                     &moment,
                 )?;
                 let mut number = |m: &Datum| self.messages.number_of(m) + 1;
-                let sent: Rc<[u32]> = Pid::all(self.set.n)
+                let mut sent: Rc<[u32]> = Pid::all(self.set.n)
                     .map(|q| out.message_to(q).map_or(0, &mut number))
                     .collect();
+                if let Some(adversary) = &mut self.situations.adversary {
+                    let sender = (round % self.rounds, self.locals.value(local));
+                    adversary.offer(&mut self.messages, sender, Rc::make_mut(&mut sent));
+                }
                 let looked = moment.drew.get();
                 let known = all.iter().position(|(other, _)| *other == sent).unwrap_or_else(|| {
                     all.push((sent, Draws(0)));

@@ -38,7 +38,7 @@ impl Stepper<'_> {
     }
 
     /// What `p` may find in its mailbox when it hears `mask`, of it `safe` as sent: one mailbox,
-    /// or, where messages are forged, one for each way to do so. None where something is forged and
+    /// or, where messages are forged or late, one for each way to do so. None where something is forged and
     /// nothing differs from what was sent.
     pub fn mailboxes(
         &mut self,
@@ -49,6 +49,11 @@ impl Stepper<'_> {
         safe: u64,
     ) -> Vec<Vec<Heard>> {
         let incoming = s.incoming[p].clone();
+        // The extension refuses late messages together with forged ones.
+        if let Some(adversary) = self.situations.adversary.as_ref().filter(|_| mask == safe) {
+            return adversary.mailboxes(&incoming, mask, &|| self.signals.stopped());
+        }
+
         let mut all: Vec<Vec<Heard>> = vec![Vec::with_capacity(self.set.n)];
         for q in (0..self.set.n).filter(|q| mask >> q & 1 == 1) {
             if safe >> q & 1 == 1 {

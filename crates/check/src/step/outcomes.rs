@@ -11,7 +11,7 @@ use crate::hash::FastMap;
 use crate::injected_bug::{Bug, injected};
 use crate::predicate::Rule;
 use crate::work;
-use heardof_core::machine::Stuck;
+use heardof_core::machine::{Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Tape, Unread};
 use heardof_core::typed::Effects;
 use heardof_core::{Datum, Pid};
@@ -101,7 +101,10 @@ impl Stepper<'_> {
     ) -> Result<Updated, Stuck> {
         let dependence = self.dependences[s.round % self.rounds].update;
         let representative = self.locals.representative(dependence.fields, local);
-        let key = self.mailbox_key((p, representative), s, heard, coin, apart, dependence)?;
+        let mut key = self.mailbox_key((p, representative), s, heard, coin, apart, dependence)?;
+        if let Some(adversary) = &self.situations.adversary {
+            key.push(adversary.delayed(&s.incoming[p.index()], heard).into());
+        }
         let mut updated = match self.updates.by_mailbox.get(&key) {
             Some(found) => found.clone(),
             None => {
@@ -189,11 +192,18 @@ impl Stepper<'_> {
             (self.set.facts.shares_results, self.set.facts.shares_results);
         let mut mailbox: Mailbox<Datum> =
             heard.iter().map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect();
+        let counting = self.situations.adversary.as_ref().and_then(|adversary| {
+            let delayed = adversary.delayed(&s.incoming[p.index()], heard);
+            let request = draw.request.checked_sub(1).map(|k| &self.set.requests[k]);
+            (delayed > 0).then(|| adversary.counting(request, delayed))?
+        });
+
         let (mut results, mut drew, mut script) = (vec![], false, Some(vec![]));
         while let Some(next) = script {
             self.signals.poll()?;
             let tape = Tape::new(next);
             let moment = self.moment(p, s.round, draw)?;
+            let moment = Moment { request: counting.as_ref().or(moment.request), ..moment };
             mailbox = mailbox.with_ties(tape.clone());
             let state = self.set.machine.update(
                 s.round % self.rounds,

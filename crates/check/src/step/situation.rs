@@ -11,12 +11,13 @@
 //! others are.
 
 use super::draw::{Draws, Sent};
+use super::late::Adversary;
 use super::signed::SignedForgeries;
 use super::{Setting, Stepper, StuckAt};
 use crate::fault::signed::TooMany;
-use crate::hash::{Interner, States};
+use crate::hash::{FastMap, Interner, States};
 use crate::options::MAX_N;
-use crate::predicate::{View, set_of};
+use crate::predicate::{Disturbance, View, set_of};
 use crate::work;
 use heardof_core::Pid;
 use heardof_core::heard_of::HeardOfData;
@@ -59,7 +60,8 @@ pub struct Situation {
     pub active: u64,
     /// The kernel of earlier rounds.
     pub kernel: u64,
-    /// For each process, what each other sends it: message number + 1, or 0.
+    /// For each process, what each other sends it: message number + 1, or 0. With late
+    /// messages it may be an [offer](super::late).
     pub incoming: Vec<Rc<[u32]>>,
     /// For each process, a number that identifies its list together with `signed_forgeries`.
     pub incoming_numbers: Vec<u32>,
@@ -109,6 +111,10 @@ pub(super) struct Situations {
     key: Vec<u32>,
     limit: usize,
     pub(super) signed: SignedForgeries,
+    /// `None` unless messages may be late or processes may restart.
+    pub(super) adversary: Option<Adversary>,
+    /// By a word and a restriction of the adversary: the word of what remains.
+    restricted: FastMap<(u32, Disturbance), u32>,
 }
 
 /// The word of a process that sends nothing by the text: halted or Byzantine; what others send has
@@ -119,8 +125,10 @@ const HALTED: u32 = 1;
 const SEVERAL: u32 = 1 << 31;
 
 impl Situations {
-    /// None yet, for rows of `width` words.
-    pub(super) fn new(width: usize, signed: SignedForgeries) -> Self {
+    /// None yet.
+    pub(super) fn new(set: &Setting<'_>) -> Self {
+        let width = set.n + 2;
+        let signed = SignedForgeries::new(set);
         let key_width = width + usize::from(!signed.rounds.is_empty());
         Situations {
             sent: Interner::default(),
@@ -136,7 +144,22 @@ impl Situations {
             key: vec![0; key_width],
             limit: REMEMBERED,
             signed,
+            adversary: Adversary::new(set),
+            restricted: FastMap::default(),
         }
+    }
+
+    /// The word of a process without the late messages and restarts that `disturbance` excludes.
+    fn restrict(&mut self, word: u32, disturbance: Disturbance) -> u32 {
+        let Some(adversary) = self.adversary.as_ref().filter(|_| word != HALTED) else {
+            return word;
+        };
+        *self.restricted.entry((word, disturbance)).or_insert_with(|| {
+            let (messages, draws) = self.sent.value(word - 2);
+            let current = messages.iter().map(|message| adversary.current(*message)).collect();
+            let draws = adversary.allowed(*draws, disturbance);
+            2 + self.sent.number((current, draws))
+        })
     }
 
     /// What each of `n` processes sends to `p` in a situation, then its list of forgeries plus one.
@@ -255,16 +278,25 @@ impl Stepper<'_> {
         &mut self,
         row: &[u32],
         way: usize,
+        disturbance: Disturbance,
     ) -> Result<(Rc<Situation>, usize), Obstacle> {
-        let (at, ways) = self.inboxes(row, way)?;
+        let (at, ways) = self.inboxes(row, way, disturbance)?;
         Ok((self.listed(&at), ways))
     }
 
     /// The same as numbers.
     #[inline]
-    pub fn inboxes(&mut self, row: &[u32], way: usize) -> Result<(Inboxes, usize), Obstacle> {
+    pub fn inboxes(
+        &mut self,
+        row: &[u32],
+        way: usize,
+        disturbance: Disturbance,
+    ) -> Result<(Inboxes, usize), Obstacle> {
         let (round, n) = (self.round(row), self.set.n);
         self.told_apart(round).map_err(|why| StuckAt { process: Pid::new(0), why })?;
+
+        let restriction = self.is_disturbed().then(|| self.remaining(row, disturbance));
+        let restriction = restriction.filter(|left| *left != Disturbance::Any);
 
         let (mut ways, mut rest) = (1usize, way);
         let mut is_last = true;
@@ -289,6 +321,9 @@ impl Stepper<'_> {
                 let words = &self.situations.several[(word & !SEVERAL) as usize];
                 word = words[rest % words.len()];
                 (ways, rest) = (words.len().saturating_mul(ways), rest / words.len());
+            }
+            if let Some(left) = restriction {
+                word = self.situations.restrict(word, left);
             }
             put(&mut self.situations, p, word);
         }

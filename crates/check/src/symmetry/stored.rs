@@ -8,6 +8,7 @@
 
 use heardof_core::Sort;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::given_request;
 use heardof_core::typed::{Effects, Expr, Node, SystemOp, Typed};
 
 pub(crate) fn holds_pid(sort: &Sort) -> bool {
@@ -17,12 +18,12 @@ pub(crate) fn holds_pid(sort: &Sort) -> bool {
 /// Whether a state, a message, an input or a request can contain a process id.
 pub(crate) fn stores_ids(a: &Algorithm) -> bool {
     let messages = a.rounds.iter().map(|round| &round.message);
-    [&a.state, &a.input, &a.request].into_iter().chain(messages).any(holds_pid)
+    [&a.state, &a.input, given_request(a)].into_iter().chain(messages).any(holds_pid)
 }
 
 /// Why the values that the checker chooses prevent the renaming of stored ids.
 pub(crate) fn broken_by_domains(a: &Algorithm) -> Option<String> {
-    let given = [("input", &a.input), ("request", &a.request)];
+    let given = [("input", &a.input), ("request", given_request(a))];
     if let Some((what, _)) = given.into_iter().find(|(_, sort)| holds_pid(sort)) {
         return Some(format!("process ids occur in the {what}"));
     }

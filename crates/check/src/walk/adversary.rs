@@ -114,7 +114,9 @@ impl Adversary {
         let mut chosen =
             Move { way: random.below(u32::MAX as usize), acts: vec![Act::default(); self.n] };
         // `take` reports a `send` that is stuck.
-        let Ok((s, _)) = stepper.situation(row, chosen.way) else { return Some(chosen) };
+        let Ok((s, _)) = stepper.situation(row, chosen.way, rule.rule.disturbance) else {
+            return Some(chosen);
+        };
         let system = rule.rule.reads_state.then(|| stepper.system(row, firsts));
         let (speaking, byzantine) = (stepper.speaking(&s), stepper.set.fault.byzantine);
         let view = Viewed { system: system.as_ref() };

@@ -14,6 +14,7 @@ use super::round::unforged_runs;
 use crate::domain::number_of;
 use crate::explore::{Broken, Explored, Found, Halt};
 use crate::hash::FastMap;
+use crate::predicate::Disturbance;
 use crate::step::{Draw, StuckAt, subsets};
 use heardof_core::Datum;
 use std::collections::VecDeque;
@@ -168,7 +169,7 @@ impl Walker<'_, '_> {
     /// The active processes of `row` with their next states.
     fn uneventful(&mut self, frontier: &mut Frontier, row: &[u32]) -> Vec<(usize, Uneventful)> {
         let stepper = &mut *self.stepper;
-        let Ok((s, _)) = stepper.situation(row, 0) else { return vec![] };
+        let Ok((s, _)) = stepper.situation(row, 0, Disturbance::Calm) else { return vec![] };
         let tells_kinds_apart = frontier.prices.loss != frontier.prices.event;
 
         let active = (0..stepper.set.n).filter(|p| s.active >> p & 1 == 1);

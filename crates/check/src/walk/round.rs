@@ -38,7 +38,7 @@ pub(super) fn take(
 ) -> Result<Option<Vec<u32>>, Trouble> {
     let n = stepper.set.n;
     let at = |p: usize| move |why| Trouble::Stuck(StuckAt { process: Pid::new(p), why });
-    let (s, _) = stepper.situation(row, chosen.way)?;
+    let (s, _) = stepper.situation(row, chosen.way, rule.rule.disturbance)?;
     let system = rule.rule.reads_state.then(|| stepper.system(row, firsts));
     let view = Viewed { system: system.as_ref() };
     if !stepper.admits_silence(&s, rule, &view)? {
@@ -97,7 +97,8 @@ pub(super) fn take(
         next[n + 1] = kernel as u32;
     }
     // A stuck process counts only in a round that the rule admits.
-    stuck.map_or(Ok(Some(next)), Err)
+    stuck.map_or(Ok(()), Err)?;
+    Ok((!stepper.has_limits() || stepper.admits(&next, firsts)?).then_some(next))
 }
 
 /// The next local states of `p` if it hears `mask` as it was sent, in the order of its ties and
@@ -110,8 +111,7 @@ pub(super) fn unforged_runs(
     mask: u64,
     draw: Draw,
 ) -> Vec<u32> {
-    let sent = s.incoming[p].iter().copied().enumerate();
-    let heard: Vec<_> = sent.filter(|(q, message)| mask >> q & 1 == 1 && *message != 0).collect();
+    let heard = stepper.current_messages(s, p, mask);
     let runs = stepper.runs(Pid::new(p), s, local, &heard, draw);
     runs.map_or(vec![], |(runs, _)| runs.into_iter().map(|(local, _)| local).collect())
 }

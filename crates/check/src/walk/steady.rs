@@ -127,11 +127,13 @@ impl Steady {
         let requests = stepper.set.requests.len();
         let draws: Vec<Draw> = self.habits.iter().map(|it| it.draw(requests, random)).collect();
 
-        let (_, ways) = stepper.situation(row, 0).ok()?;
+        let disturbance = rule.rule.disturbance;
+        let (_, ways) = stepper.situation(row, 0, disturbance).ok()?;
         let fits = |s: &Situation| (0..n).filter(|p| s.draws[*p].contains(draws[*p])).count();
-        let way = (0..ways.min(MAX_WAYS))
-            .max_by_key(|way| stepper.situation(row, *way).map_or(0, |(s, _)| fits(&s)))?;
-        let (s, _) = stepper.situation(row, way).ok()?;
+        let way = (0..ways.min(MAX_WAYS)).max_by_key(|way| {
+            stepper.situation(row, *way, disturbance).map_or(0, |(s, _)| fits(&s))
+        })?;
+        let (s, _) = stepper.situation(row, way, disturbance).ok()?;
 
         let system = rule.rule.reads_state.then(|| stepper.system(row, firsts));
         let view = Viewed { system: system.as_ref() };

@@ -11,6 +11,7 @@ use super::changes::{changes, fields};
 use heardof_check::Counterexample;
 use heardof_check::counterexample::{Causes, Message, RoundCauses};
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::visible;
 use heardof_core::typed::{Effects, Typed};
 use heardof_core::{Datum, Pid};
 
@@ -159,7 +160,7 @@ impl Brief<'_> {
     /// them are shown once.
     fn states(self, label: &str, states: &[Datum]) -> Vec<Row> {
         let all: Vec<(Pid, Vec<String>)> =
-            self.correct().map(|p| (p, fields(&states[p.index()]))).collect();
+            self.correct().map(|p| (p, fields(&visible(&states[p.index()])))).collect();
         let is_long = all.iter().any(|(_, fields)| width(&fields.join(", ")) > WIDTH * 2 / 3);
         let is_common =
             |field: &String| is_long && all.iter().all(|(_, fields)| fields.contains(field));
@@ -190,10 +191,13 @@ impl Brief<'_> {
     fn steps(self, k: usize) -> Vec<Row> {
         let step = |p: Pid| {
             let mut fields = changes(
-                &self.run.states_before(k)[p.index()],
-                &self.run.rounds[k].after[p.index()],
+                &visible(&self.run.states_before(k)[p.index()]),
+                &visible(&self.run.rounds[k].after[p.index()]),
             );
             let step = &self.causes[k].processes[p.index()];
+            if step.restarts {
+                fields.insert(0, "restarts".into());
+            }
             fields.extend(step.halts.then(|| "halts".into()));
             let causes = self.causes_text(step);
             match (fields.is_empty(), causes.is_empty()) {
@@ -224,6 +228,9 @@ impl Brief<'_> {
                 message.is_forged,
                 self.run.byzantine.contains(&message.from),
             ) {
+                _ if let Some(phase) = message.sent_in => {
+                    format!("{prefix}late {} of φ{} from", message.value, phase.number())
+                }
                 (false, _) => format!("{prefix}{} from", message.value),
                 (true, false) => format!("altered {} from", message.value),
                 (true, true) => format!("{} from Byzantine", message.value),

@@ -3,6 +3,7 @@
 use crate::show::table;
 use heardof_check::Counterexample;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::{Choices, visible};
 use heardof_core::{Datum, Pid};
 
 /// A run: the states at the start, and a table for each round with heard-of sets and states after
@@ -29,16 +30,21 @@ pub fn text(a: &Algorithm, run: &Counterexample) -> String {
         let good = if round.good { ", good" } else { "" };
         out += &format!("  round {} ({}, phase {phase}{good})\n", round.number, a.rounds[k].name);
         let mut rows = vec![vec!["process".to_string(), "hears".into(), "afterwards".into()]];
+        let choices = |p: Pid| Choices::of(round.requests[p.index()].as_ref());
         for p in Pid::all(run.n).filter(|p| !byzantine(*p)) {
             let i = p.index();
             let heard: Vec<String> = round.heard[i]
                 .iter()
-                .map(|q| heard_text(*q, round.forged[i].get(q), byzantine(*q)))
+                .map(|q| match choices(*q).late.get(&p) {
+                    Some(message) => format!("{q} (late {message})"),
+                    None => heard_text(*q, round.forged[i].get(q), byzantine(*q)),
+                })
                 .collect();
             let coin = round.coins[i].map_or(String::new(), |c| format!("  coin {c}"));
-            let asked = round.requests[i]
-                .as_ref()
+            let asked = choices(p)
+                .request
                 .map_or(String::new(), |request| format!("  asked for {request}"));
+            let restarts = if choices(p).restarts { "  restarts" } else { "" };
             let ties = if round.ties[i].iter().any(|t| *t > 0) {
                 format!("  ties {:?}", round.ties[i])
             } else {
@@ -46,7 +52,7 @@ pub fn text(a: &Algorithm, run: &Counterexample) -> String {
             };
             rows.push(vec![
                 p.to_string(),
-                format!("{{{}}}{coin}{asked}{ties}", heard.join(", ")),
+                format!("{{{}}}{coin}{asked}{ties}{restarts}", heard.join(", ")),
                 state_text(&round.after[i], Some(&states[i])),
             ]);
         }
@@ -71,7 +77,7 @@ fn indented(text: &str) -> String {
 
 /// `x: 1, vote: Some(1)*`: fields that changed carry a star.
 fn state_text(state: &Datum, before: Option<&Datum>) -> String {
-    let Datum::Struct(_, names, values) = state else { return state.to_string() };
+    let Datum::Struct(_, names, values) = visible(state) else { return state.to_string() };
     let field = |(name, value): (&&str, &Datum)| {
         let changed = before.is_some_and(|b| b.field(name) != Some(value));
         format!("{name}: {value}{}", if changed { "*" } else { "" })

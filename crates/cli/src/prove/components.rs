@@ -7,7 +7,7 @@ use super::cross_check;
 use crate::registry::{Entry, Registry};
 use crate::{Failure, Verdict};
 use heardof_core::ir::components::{Contract, with_contracts};
-use heardof_core::ir::{Algorithm, SpecKind};
+use heardof_core::ir::{Algorithm, SpecKind, adversary};
 use heardof_prove::condition::Problem;
 use heardof_prove::origin::Origin;
 use heardof_prove::requirement::{Requirement, Status};
@@ -31,6 +31,10 @@ pub fn contracted(
     entry: &Entry,
     timeout: Duration,
 ) -> Result<Option<Entry>, Failure> {
+    let unsupported = |error| Failure::usage(format!("{} cannot be proved: {error}", entry.name));
+    if let Some(extended) = adversary::extended(entry.machine.algorithm()).map_err(unsupported)? {
+        return Ok(Some(entry.extended(extended)));
+    }
     if entry.components().is_empty() {
         return Ok(None);
     }

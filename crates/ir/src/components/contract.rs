@@ -74,7 +74,7 @@ impl Contract {
 /// If the outer algorithm cannot state an assumption of a component.
 pub fn with_contracts(outer: &Algorithm) -> Result<Algorithm, SortError> {
     let mut extended = outer.clone();
-    for component in &Component::all(outer) {
+    for component in &Component::contracted(outer) {
         let embedding = Embedding { outer, component, phase_length: outer.rounds.len() };
         let importer = Importer::new(&component.algorithm, Some(embedding))?;
         let mut writer = Writer { embedding, importer, specs: vec![] };
@@ -132,6 +132,12 @@ enum Coordinators {
 }
 
 impl Component {
+    /// The components whose contracts a proof of `outer` may use. Late messages and restarts of
+    /// `outer` also hit its components, whose proofs do not cover that.
+    pub fn contracted(outer: &Algorithm) -> Vec<Component> {
+        if outer.adversary().is_some() { vec![] } else { Component::all(outer) }
+    }
+
     /// The algorithm whose proof justifies the contract.
     ///
     /// # Errors

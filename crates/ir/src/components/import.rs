@@ -19,7 +19,7 @@ const KEY: &str = "$key";
 
 /// Where the copy of a component's function is evaluated.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Mode {
+pub(crate) enum Mode {
     /// In a round of the outer algorithm. In copies, a `Progress` is whether it is `GoAhead`.
     Round,
     /// The same, but an `Outbox` is the optional message for `$receiver`.
@@ -32,23 +32,23 @@ pub(super) enum Mode {
 
 /// A component and the algorithm around it.
 #[derive(Clone, Copy)]
-pub(super) struct Embedding<'a> {
+pub(crate) struct Embedding<'a> {
     pub(super) outer: &'a Algorithm,
     pub(super) component: &'a Component,
     /// The number of rounds in the flattened phase.
     pub(super) phase_length: usize,
 }
 
-pub(super) struct Importer<'a> {
+pub(crate) struct Importer<'a> {
     source: &'a Algorithm,
     resolution: Resolution<'a>,
     /// `None` for direct calls, which keep their meaning.
     embedding: Option<Embedding<'a>>,
-    pub(super) functions: Vec<Function>,
+    pub(crate) functions: Vec<Function>,
 }
 
 impl<'a> Importer<'a> {
-    pub(super) fn new(
+    pub(crate) fn new(
         source: &'a Algorithm,
         embedding: Option<Embedding<'a>>,
     ) -> Result<Self, SortError> {
@@ -56,7 +56,7 @@ impl<'a> Importer<'a> {
     }
 
     /// Copies a function of the source under a new name, unless that name is there already.
-    pub(super) fn import(
+    pub(crate) fn import(
         &mut self,
         function: &Function,
         name: &str,
@@ -140,6 +140,12 @@ impl<'a> Importer<'a> {
             _ if let Some(helper) = self.resolution.helper(original).map(String::from) => {
                 self.call(&helper, &operands, mode)?
             }
+            _ if mode == Mode::Receiver
+                && let Some(Builtin::Function(op)) = self.resolution.builtin(original)
+                && let Some(text) = for_receiver(op) =>
+            {
+                applied(&text, &operands)
+            }
             _ if let Some(embedding) = self.embedding
                 && let Some(text) = self.embedded(embedding, original, mode)? =>
             {
@@ -187,7 +193,7 @@ impl<'a> Importer<'a> {
         };
         let owner = self.embedding.map_or(&self.source.type_name, |e| &e.component.name);
         let group = match mode {
-            _ if self.embedding.is_none() => "called",
+            Mode::Round if self.embedding.is_none() => "called",
             Mode::Round => "helper",
             Mode::Receiver => "receiver",
             Mode::Spec => "spec",
@@ -251,7 +257,6 @@ impl<'a> Importer<'a> {
                      (op == (method of #0 $p) (method of #0 $q))))"
                         .into(),
                 ),
-                Builtin::Function(op) if mode == Mode::Receiver => for_receiver(op),
                 _ => None,
             },
         })
@@ -321,7 +326,7 @@ fn for_receiver(op: FunctionOp) -> Option<String> {
 }
 
 /// The first parameter of an `update`, which gets a name if it has none.
-pub(super) fn state_parameter(params: &mut [String]) -> Expr {
+pub(crate) fn state_parameter(params: &mut [String]) -> Expr {
     if params[0] == "_" {
         params[0] = "$state".into();
     }
@@ -329,7 +334,7 @@ pub(super) fn state_parameter(params: &mut [String]) -> Expr {
 }
 
 /// A type as an ascription has it.
-pub(super) fn written(ty: &Ty) -> String {
+pub(crate) fn written(ty: &Ty) -> String {
     match ty {
         Ty::Progress | Ty::Faults => "_".into(),
         _ => ty.to_string().replace('?', "_"),

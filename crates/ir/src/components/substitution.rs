@@ -7,7 +7,7 @@ use heardof_model::ir::text::parse_expr;
 use heardof_model::ir::{Expr, ExprNode, Pat};
 
 /// Parses `text`, and replaces each `#k` by a part. The parts may use the variables of `text`.
-pub(super) fn template(text: &str, parts: &[&Expr]) -> Expr {
+pub(crate) fn template(text: &str, parts: &[&Expr]) -> Expr {
     let mut e = parse_expr(text).expect("generated text parses");
     e.walk_mut(&mut |part| {
         if let Some(k) = placeholder(part) {

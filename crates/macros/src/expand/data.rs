@@ -6,7 +6,7 @@
 use super::derive::{Derive, Parts, part, standard};
 use super::members;
 use heardof_syntax::Errors;
-use heardof_syntax::items::{Shape, Variant};
+use heardof_syntax::items::{Shape, Variant, filled_fields};
 use proc_macro2::TokenStream;
 use quote::quote;
 use syn::DeriveInput;
@@ -28,7 +28,7 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
 pub fn implement(shape: &Shape, input: &DeriveInput) -> TokenStream {
     let (sort, to_datum, from_datum) = (sort(shape), to_datum(shape), from_datum(shape));
     let (visit, encode, decode) = (visit(shape), encode(shape), decode(shape));
-    let (declare, members) = (declare(shape), members::declare(shape, input));
+    let (declare, members) = (declare(shape, input), members::declare(shape, input));
     let value = shape.implement(
         &quote!(::heardof::__private::Value),
         &quote! {
@@ -73,11 +73,16 @@ fn sort(shape: &Shape) -> TokenStream {
     }
 }
 
-fn declare(shape: &Shape) -> TokenStream {
+fn declare(shape: &Shape, input: &DeriveInput) -> TokenStream {
     let name = shape.ident.unraw().to_string();
     let (fields, written): (Vec<String>, Vec<String>) = shape.generic_fields().into_iter().unzip();
     let parts = shape.variants.iter().flat_map(|v| &v.fields).map(|f| part(&f.ty, "declare_to"));
-    quote!(#(__declarations.generic_field(#name, #fields, #written);)* #(#parts(__declarations);)*)
+    let (filled, marks): (Vec<String>, Vec<String>) = filled_fields(input).into_iter().unzip();
+    quote! {
+        #(__declarations.generic_field(#name, #fields, #written);)*
+        #(__declarations.filled_field(#name, #filled, #marks);)*
+        #(#parts(__declarations);)*
+    }
 }
 
 fn to_datum(shape: &Shape) -> TokenStream {

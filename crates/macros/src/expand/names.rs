@@ -9,7 +9,7 @@ use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
 use std::collections::BTreeSet;
 use syn::ext::IdentExt;
-use syn::{ImplItem, ImplItemFn, ItemImpl, Path, PathArguments};
+use syn::{ImplItem, ItemImpl, Path, PathArguments};
 
 /// An item with the checks for the functions of `item`. It is empty if there are errors, so that
 /// one mistake shows once.
@@ -53,19 +53,24 @@ pub fn is_of_problem(problem: &Path, name: &Ident) -> TokenStream {
 /// Adds the provided methods that `item` does not have, if a macro in it may write members. The
 /// text assumes that they are not overridden, and a macro that writes one now causes a duplicate
 /// definition.
-pub fn reserve_provided(item: &mut ItemImpl, provided: impl IntoIterator<Item = ImplItemFn>) {
+pub fn reserve_provided(item: &mut ItemImpl, provided: impl IntoIterator<Item = ImplItem>) {
     let may_expand = |member: &ImplItem| match member {
         ImplItem::Fn(f) => !f.attrs.iter().all(is_inert),
+        ImplItem::Const(constant) => !constant.attrs.iter().all(is_inert),
         other => matches!(other, ImplItem::Macro(_)),
     };
     if item.attrs.iter().all(is_inert) && !item.items.iter().any(may_expand) {
         return;
     }
-    for method in provided {
-        if !item.items.iter().any(
-            |member| matches!(member, ImplItem::Fn(f) if f.sig.ident.unraw() == method.sig.ident),
-        ) {
-            item.items.push(ImplItem::Fn(method));
+
+    let name = |member: &ImplItem| match member {
+        ImplItem::Fn(f) => Some(f.sig.ident.unraw()),
+        ImplItem::Const(constant) => Some(constant.ident.unraw()),
+        _ => None,
+    };
+    for member in provided {
+        if item.items.iter().all(|written| name(written) != name(&member)) {
+            item.items.push(member);
         }
     }
 }

@@ -1,5 +1,4 @@
-//! `#[process] impl Process for P`: the text of `init`, `coordinator`, `halted` and `faults`, and
-//! the generic parameters.
+//! `#[process] impl Process for P`: the text of its functions, and the generic parameters.
 
 use super::{module, names, source, with_item};
 use heardof_syntax::items::component::{DirectCall, direct_calls};
@@ -62,11 +61,14 @@ fn visit_called(calls: Vec<DirectCall>) -> Option<TokenStream> {
     })
 }
 
-fn provided() -> [syn::ImplItemFn; 3] {
+fn provided() -> [syn::ImplItem; 5] {
     let private = quote!(::heardof::__private);
     let (primitive, parameters) =
         (quote!(#private::std::primitive), quote!(<Self as #private::State>::Parameters));
+    let context = quote!(#private::Context<#parameters, <Self as #private::State>::Request>);
     [
+        parse_quote!(const LATE_MESSAGES: #primitive::bool = false;),
+        parse_quote!(fn restart(_: &mut Self, _: &#context) {}),
         parse_quote!(fn halted(&self) -> #primitive::bool { #private::provided::HALTED }),
         parse_quote!(fn faults(_: &#parameters) -> #private::Faults { #private::provided::FAULTS }),
         parse_quote!(fn coordinator(__phase: #private::Phase, __n: #primitive::usize, _: &#parameters) -> #private::Pid {

@@ -7,7 +7,7 @@ use heardof_syntax::items;
 use heardof_syntax::mentions::Owner;
 use proc_macro2::TokenStream;
 use quote::quote;
-use syn::{ImplItemFn, Path, PathArguments, parse_quote};
+use syn::{ImplItem, Path, PathArguments, parse_quote};
 
 /// The expansion.
 pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
@@ -40,7 +40,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
 }
 
 /// The provided `ready` of `round`, which is `Round<P>`.
-fn provided_ready(round: &Path) -> Option<ImplItemFn> {
+fn provided_ready(round: &Path) -> Option<ImplItem> {
     let PathArguments::AngleBracketed(arguments) = &round.segments.last()?.arguments else {
         return None;
     };

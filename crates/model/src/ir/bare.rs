@@ -1,7 +1,7 @@
 //! When two texts are the same.
 
 use super::encoding::canonical;
-use super::local::COMPONENT;
+use super::local::{ADVERSARY, COMPONENT, RESTART};
 use super::{Algorithm, Expr, ExprNode, Function, Op, Pat, Pos, ascription};
 use crate::value::digest_bytes;
 
@@ -43,6 +43,9 @@ impl Algorithm {
         let mut running = Algorithm { specs: vec![], problems: vec![], ..self.bare() };
         // The code of a component is among the functions.
         running.generics.retain(|(name, ..)| name != COMPONENT);
+        // A node drops late messages, and keeps its whole state in a restart.
+        running.generics.retain(|(name, ..)| name != ADVERSARY);
+        running.functions.retain(|function| function.name != RESTART);
         for body in running.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
             body.walk_mut(&mut make_end_exclusive);
             body.walk_mut(&mut remove_checks);

@@ -9,12 +9,22 @@ use super::{Algorithm, Sort};
 pub const LOCAL: &str = "$local";
 /// The name of an entry that stores a component. The first line of its text is a digest.
 pub const COMPONENT: &str = "$component";
+/// The name of the entry that declares late messages and restarts.
+pub const ADVERSARY: &str = "$adversary";
+/// The name of [`Process::restart`](crate::Process::restart) among the helpers.
+pub const RESTART: &str = "$process::restart";
 
 impl Algorithm {
+    /// The text of the entry [`ADVERSARY`], if it declares late messages or restarts.
+    #[doc(hidden)]
+    pub fn adversary(&self) -> Option<&str> {
+        self.generics.iter().find(|(name, ..)| name == ADVERSARY).map(|(_, text, _)| text.as_str())
+    }
+
     /// The type parameters among `generics`.
     #[doc(hidden)]
     pub fn type_parameters(&self) -> impl Iterator<Item = &(String, String, Sort)> {
-        self.generics.iter().filter(|(name, ..)| name != LOCAL && name != COMPONENT)
+        self.generics.iter().filter(|(name, ..)| !name.starts_with('$'))
     }
 
     /// The local types.

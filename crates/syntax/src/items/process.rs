@@ -1,5 +1,4 @@
-//! `#[process] impl Process for P`: `init`, `coordinator`, `halted` and `faults`, and the type
-//! parameters.
+//! `#[process] impl Process for P`: its functions, `LATE_MESSAGES`, and the type parameters.
 
 use super::{Read, lower_impl, wrong_item};
 use crate::errors::Errors;
@@ -11,7 +10,10 @@ use proc_macro2::{Ident, TokenStream};
 use quote::ToTokens;
 use syn::ext::IdentExt;
 use syn::visit::Visit;
-use syn::{Generics, Item, ItemImpl, Type, TypeParam, TypeParamBound, WherePredicate};
+use syn::{
+    Expr, ExprLit, Generics, ImplItem, Item, ItemImpl, Lit, Type, TypeParam, TypeParamBound,
+    WherePredicate,
+};
 
 const HELP: &str = "write it above `impl Process for State { .. }`";
 
@@ -44,14 +46,32 @@ pub fn process(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Proc
     };
     let native = take_native(&mut item.attrs, errors);
     NoCfg(errors).visit_item_impl(&item);
-    let wanted = ["init", "coordinator", "halted", "faults"];
-    let functions =
+    let wanted = ["init", "coordinator", "halted", "faults", "restart"];
+    let mut functions =
         lower_impl(&mut item, &wanted, native.as_deref(), &Rules::of(Place::Process), errors);
+    functions.extend(late_messages(&item, errors));
     if valid::implements(&item, "Process", HELP, errors).is_none() {
         return Err(Box::new(Item::Impl(item)));
     }
     let parameters = type_parameters(&item.generics);
     Ok(Process { item, functions, parameters })
+}
+
+/// The text that stands for `const LATE_MESSAGES: bool = true`.
+fn late_messages(item: &ItemImpl, errors: &mut Errors) -> Option<Lowered> {
+    let value = item.items.iter().find_map(|member| match member {
+        ImplItem::Const(constant) if constant.ident.unraw() == "LATE_MESSAGES" => {
+            Some(&constant.expr)
+        }
+        _ => None,
+    })?;
+    let Expr::Lit(ExprLit { lit: Lit::Bool(is_late), .. }) = value else {
+        errors.add(value, "`LATE_MESSAGES` must be a literal", "write `true` or `false`");
+        return None;
+    };
+
+    let text = "(fn LATE_MESSAGES () true)".into();
+    is_late.value.then(|| Lowered { text, ..Lowered::default() })
 }
 
 /// The bounds of a type parameter, those behind `where` too.

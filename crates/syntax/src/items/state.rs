@@ -31,14 +31,14 @@ pub struct StateField {
     pub ty: Type,
     /// Marked `#[output]`.
     pub output: bool,
-    /// Marked `#[ghost]`.
+    /// Marked `#[ghost]`, `#[sent(..)]` or `#[restarts]`.
     pub ghost: bool,
 }
 
 /// Reads the type below `#[derive(State)]`; `None` if it is not even a value.
 pub fn state(input: &DeriveInput, errors: &mut Errors) -> Option<State> {
     let shape = Shape::new(input, errors)?;
-    misplaced(&input.attrs, ["output", "ghost"], "a field", errors);
+    misplaced(&input.attrs, &["output", "ghost", "sent", "restarts"], "a field", errors);
     let parameters = associated(&input.attrs, "parameters", "Thresholds", errors);
     let request = associated(&input.attrs, "requests", "Command", errors);
     Some(State {
@@ -55,7 +55,7 @@ fn is_called(attr: &Attribute, name: &str) -> bool {
 }
 
 /// Reports attributes of the derive that rustc accepts here, and that would have no effect.
-fn misplaced(attrs: &[Attribute], names: [&str; 2], place: &str, errors: &mut Errors) {
+fn misplaced(attrs: &[Attribute], names: &[&str], place: &str, errors: &mut Errors) {
     for attr in attrs.iter().filter(|attr| names.iter().any(|name| is_called(attr, name))) {
         errors.add(attr, format!("this attribute belongs on {place}"), "move it there");
     }
@@ -107,9 +107,9 @@ fn fields(input: &DeriveInput, errors: &mut Errors) -> Vec<StateField> {
     };
     let mut out = vec![];
     for field in fields {
-        misplaced(&field.attrs, ["parameters", "requests"], "the struct", errors);
+        misplaced(&field.attrs, &["parameters", "requests"], "the struct", errors);
         let output = marked(&field.attrs, "output", errors);
-        let ghost = marked(&field.attrs, "ghost", errors);
+        let ghost = marked(&field.attrs, "ghost", errors) | filling(&field.attrs, errors).is_some();
         if output && ghost {
             let help = "a node reports an output, but a ghost field is only for the \
                         specification: delete one of the two";
@@ -125,6 +125,35 @@ fn fields(input: &DeriveInput, errors: &mut Errors) -> Vec<StateField> {
         out.extend(field.ident.clone().map(named));
     }
     out
+}
+
+/// The fields that the tools fill, each with its mark: `restarts`, or `sent` and a round.
+#[doc(hidden)]
+pub fn filled_fields(input: &DeriveInput) -> Vec<(String, String)> {
+    let Data::Struct(data) = &input.data else { return vec![] };
+
+    // `state` reports the errors.
+    let filled = |field: &syn::Field| {
+        let name = field.ident.as_ref()?.unraw().to_string();
+        Some((name, filling(&field.attrs, &mut Errors::default())?))
+    };
+    data.fields.iter().filter_map(filled).collect()
+}
+
+fn filling(attrs: &[Attribute], errors: &mut Errors) -> Option<String> {
+    let mut mark = marked(attrs, "restarts", errors).then(|| "restarts".to_string());
+    for attr in attrs.iter().filter(|attr| is_called(attr, "sent")) {
+        if mark.is_some() {
+            errors.add(attr, "a field records one thing", "add a field for this mark");
+        }
+
+        let path = attr.parse_args::<syn::Path>().ok();
+        match path.as_ref().and_then(|path| path.segments.last()) {
+            Some(round) => mark = Some(format!("sent {}", round.ident.unraw())),
+            None => errors.add(attr, "`#[sent]` takes one round", "write `#[sent(Propose)]`"),
+        }
+    }
+    mark
 }
 
 fn marked(attrs: &[Attribute], name: &str, errors: &mut Errors) -> bool {

@@ -252,6 +252,7 @@ impl Lower<'_> {
                 Variable::Unknown
             }
             Item::Round | Item::Helper => Variable::Reference,
+            Item::Process if self.own == "restart" => Variable::Reference,
             _ => {
                 self.errors.add(
                     &typed.ty,

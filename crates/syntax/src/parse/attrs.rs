@@ -13,7 +13,7 @@ use syn::visit::Visit;
 use syn::{Attribute, Expr, ExprLit, Lit, LitStr, Meta};
 
 /// The names of the marks.
-pub(crate) const MARKS: [&str; 10] = [
+pub(crate) const MARKS: [&str; 11] = [
     "property",
     "invariant",
     "lemma",
@@ -24,6 +24,7 @@ pub(crate) const MARKS: [&str; 10] = [
     "resilience",
     "termination",
     "sometimes",
+    "restart_limit",
 ];
 
 /// The documentation: lines trimmed, joined by line breaks.

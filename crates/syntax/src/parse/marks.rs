@@ -19,7 +19,7 @@ pub enum MarkKind {
     Resilience,
     /// `#[safety]`
     Safety,
-    /// `#[property]`, or `#[sometimes]`, which has the same arguments: see [`Mark::is_sometimes`]
+    /// `#[property]`; also `#[sometimes]` and `#[restart_limit]`: see [`Mark::is_helper`]
     Property,
     /// `#[lemma(rounds(A, B))]`; no rounds: all
     Lemma(Vec<Path>),
@@ -63,6 +63,16 @@ impl Mark {
     /// Whether it is `#[sometimes]`. [`MarkKind`] is frozen and has no variant for it.
     pub fn is_sometimes(&self) -> bool {
         self.name == "sometimes"
+    }
+
+    /// Whether it is `#[restart_limit]`.
+    pub fn is_restart_limit(&self) -> bool {
+        self.name == "restart_limit"
+    }
+
+    /// Whether the IR has its function as a helper with a reserved name.
+    pub fn is_helper(&self) -> bool {
+        self.is_sometimes() || self.is_restart_limit()
     }
 }
 
@@ -271,7 +281,7 @@ fn assemble(name: &Ident, attr: &Attribute, words: Vec<Word>) -> syn::Result<Mar
                 "`progress` without a stage\nhelp: write `#[progress(stage = 1)]`",
             ));
         }
-        ("property" | "sometimes", ..) => MarkKind::Property,
+        ("property" | "sometimes" | "restart_limit", ..) => MarkKind::Property,
         ("lemma", ..) => MarkKind::Lemma(rounds),
         ("safety", ..) => MarkKind::Safety,
         ("initial", ..) => MarkKind::Initial,

@@ -13,6 +13,7 @@ use crate::run::cases::admissible;
 use crate::run::period::{folded_facts, period};
 use crate::run::{Monitor, Sweep, stages};
 use crate::work::{Meter, Metered};
+use heardof_core::ir::adversary::given_request;
 use heardof_core::{Program, Sort};
 
 /// The estimated work for a successor, where it is not measured.
@@ -32,7 +33,7 @@ pub(super) fn foldable(batch: Batch<'_>, n: usize) -> Option<usize> {
     let a = batch.machine.algorithm();
     // The values of these sorts are enumerated up to the number of phases.
     let forged = a.rounds.iter().map(|round| &round.message).filter(|_| a.faults.is_some());
-    let mut enumerated = [&a.input, &a.request, &a.parameters].into_iter().chain(forged);
+    let mut enumerated = [&a.input, given_request(a), &a.parameters].into_iter().chain(forged);
     let has_phase = enumerated.any(|sort| sort.any(&|sort| *sort == Sort::Phase));
     period(batch.text.program().ok()?.typed(), n).filter(|_| batch.facts.uses_round && !has_phase)
 }

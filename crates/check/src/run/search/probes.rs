@@ -19,6 +19,7 @@ use crate::run::{Monitor, Sweep};
 use crate::text::Facts;
 use crate::work::PER_SECOND;
 use heardof_core::Sort;
+use heardof_core::ir::adversary::given_request;
 use heardof_core::ir::schedule::given_sort;
 
 /// The probes of a search get this part of its budget, and so do the groups of its constants.
@@ -214,7 +215,9 @@ fn kinds(batch: Batch<'_>, search: Search<'_>) -> Vec<Beyond> {
 /// The inputs, and the requests if there are any.
 fn given_values(Batch { machine, facts, .. }: Batch<'_>) -> Sort {
     let a = machine.algorithm();
-    Sort::Tuple([&a.input].into_iter().chain(facts.asks.then_some(&a.request)).cloned().collect())
+    Sort::Tuple(
+        [&a.input].into_iter().chain(facts.asks.then_some(given_request(a))).cloned().collect(),
+    )
 }
 
 fn has_cut_parameters(Batch { machine, facts, options, .. }: Batch<'_>) -> bool {

@@ -12,6 +12,7 @@ use crate::quorums::{boundaries, tightest};
 use crate::run::batch::Batch;
 use crate::run::cases::admissible;
 use crate::run::{Sweep, default_sizes, stages};
+use heardof_core::ir::adversary::given_request;
 
 /// No majority of fewer processes can miss one.
 const LEAST_TOLERANT_N: usize = 3;
@@ -128,7 +129,7 @@ fn add_deep_tracks(batch: Batch<'_>, tracks: &mut Vec<Track>) -> Result<(), Chec
 fn is_smaller_with_one_value(Batch { machine, facts, options, .. }: Batch<'_>, n: usize) -> bool {
     let a = machine.algorithm();
     let forged = a.rounds.iter().map(|round| &round.message).filter(|_| a.faults.is_some());
-    let mut enumerated = forged.chain([&a.input]).chain(facts.asks.then_some(&a.request));
+    let mut enumerated = forged.chain([&a.input]).chain(facts.asks.then_some(given_request(a)));
     let parameters = |options: &Options| admissible(machine, facts, options, n).ok();
 
     options.values.count(n) > 1

@@ -9,7 +9,7 @@
 use super::schedule::Schedule;
 use super::walks::{Style, episode};
 use super::{MAX_ADDED_N, Search, Strategies, search_batch};
-use crate::coordinators::scheduled_machine;
+use crate::coordinators::explored_machine;
 use crate::domain::Widened;
 use crate::options::{CheckError, Options, Values};
 use crate::run::batch::Batch;
@@ -18,6 +18,7 @@ use crate::run::{Monitor, Violation, facts};
 use crate::text::Facts;
 use crate::walk::{Random, Regime};
 use heardof_core::Datum;
+use heardof_core::ir::adversary::given_request;
 use heardof_core::ir::schedule::given_sort;
 use heardof_core::machine::{Interpreted, Machine};
 use std::time::Duration;
@@ -74,9 +75,9 @@ const PARTS: [(Part, u32); 7] = [
 impl Trial {
     /// Runs it. The result does not depend on the clock.
     pub fn run(&self, machine: &dyn Machine) -> Tried {
-        match scheduled_machine(machine) {
+        match explored_machine(machine) {
             Ok(None) => {}
-            Ok(Some(scheduled)) => return self.run(&scheduled),
+            Ok(Some(explored)) => return self.run(&explored),
             Err(error) => return Tried { errors: vec![error], ..Tried::default() },
         }
 
@@ -123,7 +124,10 @@ impl Tried {
         let constants = &batch.facts.constants;
         let has_numbers = match widened {
             Widened::Parameters => constants.can_vary(given_sort(a)),
-            _ => constants.can_vary(&a.input) || batch.facts.asks && constants.can_vary(&a.request),
+            _ => {
+                constants.can_vary(&a.input)
+                    || batch.facts.asks && constants.can_vary(given_request(a))
+            }
         };
         if !has_numbers {
             return Ok(());

@@ -1,0 +1,273 @@
+//! Late messages and restarts, for an algorithm with an [`Extension`].
+//!
+//! A restart is a request, so it is a [`Draw`]. Late messages would be too many requests: each
+//! sender has one for every combination of its receivers. So they are chosen by receiver, as forged
+//! messages are. In a [`Situation`], what q sends to p is then the number of an *offer*: the current
+//! message, if there is one, and the earlier ones that differ from it.
+//!
+//! Example: p0 has sent 1 and 2 to p1, and now sends 2. If p1 hears p0, its mailbox has 2 or 1.
+
+use super::draw::{Draw, Draws};
+use super::{Setting, Situation, Stepper, StuckAt};
+use crate::fault::Heard;
+use crate::hash::{FastMap, Interner};
+use crate::predicate::Disturbance;
+use crate::work;
+use heardof_core::ir::adversary::{Choices, Extension};
+use heardof_core::machine::Subject;
+use heardof_core::{Datum, Pid};
+use std::rc::Rc;
+
+/// The name of an offer among the messages. No Rust type has it.
+const OFFER: &str = "$offer";
+
+/// Message numbers + 1. Without a current message, `current` is 0.
+struct Offer {
+    current: u32,
+    earlier: Rc<[u32]>,
+}
+
+/// What one stepper knows about the extension of its algorithm.
+pub(super) struct Adversary {
+    extension: Extension,
+    /// By message number + 1.
+    offers: FastMap<u32, Offer>,
+    /// The draws without a restart.
+    without_restart: Draws,
+    /// By local state: its late messages so far, and whether it has just restarted.
+    marks: Vec<(u64, bool)>,
+    /// By row: whether it satisfies the limits on restarts.
+    within_limits: FastMap<Vec<u32>, bool>,
+}
+
+/// The rows whose verdict on the limits is remembered. When there are more, all are forgotten.
+const MAX_LIMITED_ROWS: usize = 1 << 18;
+
+impl Adversary {
+    pub(super) fn new(set: &Setting<'_>) -> Option<Adversary> {
+        let extension = Extension::of(set.machine.algorithm())?;
+
+        let mut without_restart = Draws::ALL;
+        for (index, request) in set.requests.iter().enumerate() {
+            if Choices::of(Some(request)).restarts {
+                without_restart = without_restart.without_request(index + 1);
+            }
+        }
+
+        let (offers, within_limits) = Default::default();
+        Some(Adversary { extension, offers, without_restart, marks: vec![], within_limits })
+    }
+
+    /// Replaces each of the `sent` messages by an offer, if `state` has sent others in round `k`.
+    pub(super) fn offer(
+        &mut self,
+        messages: &mut Interner<Datum>,
+        (k, state): (usize, &Datum),
+        sent: &mut [u32],
+    ) {
+        let history = self.extension.sent(k, state);
+        for (receiver, number) in sent.iter_mut().enumerate() {
+            let current = number.checked_sub(1).map(|m| messages.value(m).clone());
+            let to_receiver = history.iter().filter(|(q, _)| q.index() == receiver);
+            let others = to_receiver.map(|(_, m)| *m).filter(|m| Some(*m) != current.as_ref());
+            let others = Vec::from_iter(others.cloned());
+            if others.is_empty() {
+                continue;
+            }
+
+            let earlier = others.iter().map(|m| messages.number_of(m) + 1).collect();
+            let parts = vec![current.map_or(Datum::NONE, Datum::some), Datum::set(others)];
+            let offer = messages.number(Datum::Struct(OFFER, &["0", "1"], parts.into())) + 1;
+            self.offers.insert(offer, Offer { current: *number, earlier });
+            *number = offer;
+        }
+    }
+
+    /// The message that is sent now, given an entry of [`Situation::incoming`].
+    pub(super) fn current(&self, incoming: u32) -> u32 {
+        self.offers.get(&incoming).map_or(incoming, |offer| offer.current)
+    }
+
+    /// Those of `draws` that `disturbance` allows.
+    pub(super) fn allowed(&self, draws: Draws, disturbance: Disturbance) -> Draws {
+        match disturbance {
+            Disturbance::Calm => Draws(draws.0 & self.without_restart.0),
+            Disturbance::Any | Disturbance::Restarts => draws,
+        }
+    }
+
+    /// The senders of the late messages among `heard`.
+    fn late<'a>(
+        &'a self,
+        incoming: &'a [u32],
+        heard: &'a [Heard],
+    ) -> impl Iterator<Item = &'a Heard> {
+        heard.iter().filter(|(q, message)| *message != self.current(incoming[*q]))
+    }
+
+    /// Every mailbox with the messages of the senders in `mask`, first the one without late ones.
+    pub(super) fn mailboxes(
+        &self,
+        incoming: &[u32],
+        mask: u64,
+        is_stopped: &dyn Fn() -> bool,
+    ) -> Vec<Vec<Heard>> {
+        let max_late = self.extension.max_late().map_or(usize::MAX, usize::from);
+        let mut all = vec![(0, vec![])];
+
+        for q in crate::hash::members(mask) {
+            let mut with_late = vec![];
+            let earlier = self.offers.get(&incoming[q]).map_or(&[][..], |offer| &offer.earlier);
+            for (late, mailbox) in all.iter().filter(|(late, _)| *late < max_late && !is_stopped())
+            {
+                let with = |m: &u32| (late + 1, [&mailbox[..], &[(q, *m)]].concat());
+                with_late.extend(earlier.iter().map(with));
+            }
+
+            let current = self.current(incoming[q]);
+            for (_, mailbox) in all.iter_mut().filter(|_| current != 0) {
+                mailbox.push((q, current));
+            }
+            all.append(&mut with_late);
+        }
+
+        all.sort_by_key(|(late, _)| *late);
+        all.into_iter().map(|(_, mailbox)| mailbox).collect()
+    }
+
+    /// How many of `heard` count against the bound on late messages; 0 without a bound.
+    pub(super) fn delayed(&self, incoming: &[u32], heard: &[Heard]) -> u8 {
+        // A mailbox has at most `MAX_N` messages.
+        self.extension.max_late().map_or(0, |_| self.late(incoming, heard).count() as u8)
+    }
+
+    /// `request` for a process that receives this many late messages.
+    pub(super) fn counting(&self, request: Option<&Datum>, delayed: u8) -> Option<Datum> {
+        let mut choices = Choices::of(request);
+        choices.delayed = delayed;
+        self.extension.request(0, &choices)
+    }
+
+    /// Makes the `requests` of a round say that `p` hears `heard`. The late messages are choices of
+    /// their senders.
+    pub(super) fn record(
+        &self,
+        messages: &Interner<Datum>,
+        (k, p): (usize, usize),
+        (incoming, heard): (&[u32], &[Heard]),
+        requests: &mut [Option<Datum>],
+    ) {
+        let mut change = |q: usize, apply: &dyn Fn(&mut Choices)| {
+            let mut choices = Choices::of(requests[q].as_ref());
+            apply(&mut choices);
+            requests[q] = self.extension.request(k, &choices);
+        };
+
+        change(p, &|choices| choices.delayed = self.delayed(incoming, heard));
+        for (q, message) in self.late(incoming, heard) {
+            let message = messages.value(message - 1);
+            change(*q, &|choices| drop(choices.late.insert(Pid::new(p), message.clone())));
+        }
+    }
+}
+
+impl Stepper<'_> {
+    /// The messages that the senders in `mask` send to `p` now.
+    pub fn current_messages(&self, s: &Situation, p: usize, mask: u64) -> Vec<Heard> {
+        let adversary = self.situations.adversary.as_ref();
+        let current = |m: u32| adversary.map_or(m, |adversary| adversary.current(m));
+        let sent = s.incoming[p].iter().map(|m| current(*m)).enumerate();
+        sent.filter(|(q, message)| mask >> q & 1 == 1 && *message != 0).collect()
+    }
+
+    /// Makes the `requests` of a round deliver the late messages among those that `p` hears.
+    pub fn record_late(
+        &self,
+        s: &Situation,
+        p: usize,
+        heard: &[Heard],
+        requests: &mut [Option<Datum>],
+    ) {
+        if let Some(adversary) = &self.situations.adversary {
+            let place = (s.round % self.rounds, p);
+            adversary.record(&self.messages, place, (&s.incoming[p], heard), requests);
+        }
+    }
+
+    /// The late messages that `p` hears, and whether it restarts with this draw.
+    pub fn disturbances(&self, s: &Situation, p: usize, heard: &[Heard], draw: Draw) -> usize {
+        self.situations.adversary.as_ref().map_or(0, |adversary| {
+            let restarts = !adversary.without_restart.contains(draw);
+            adversary.late(&s.incoming[p], heard).count() + usize::from(restarts)
+        })
+    }
+
+    /// Whether the algorithm has late messages or restarts.
+    pub fn is_disturbed(&self) -> bool {
+        self.situations.adversary.is_some()
+    }
+
+    /// Whether [`Stepper::admits`] can be false.
+    #[inline]
+    pub fn has_limits(&self) -> bool {
+        self.situations.adversary.as_ref().is_some_and(|Adversary { extension, .. }| {
+            extension.max_late().is_some() || !extension.limits().is_empty()
+        })
+    }
+
+    /// How many more late messages the run to `row` may have, and whether a process has just
+    /// restarted.
+    fn marks(&mut self, row: &[u32]) -> (Option<i64>, bool) {
+        let Some(Adversary { extension, marks, .. }) = &mut self.situations.adversary else {
+            return (None, false);
+        };
+        for local in marks.len()..self.locals.count() {
+            let state = self.locals.value(local as u32);
+            marks.push((extension.delayed(state), extension.is_limited(state)));
+        }
+
+        let own = row[..self.set.n].iter().map(|proc| marks[self.procs.value(*proc).1 as usize]);
+        let delayed: u64 = own.clone().map(|(delayed, _)| delayed).sum();
+        let left = extension.max_late().map(|max| i64::from(max) - delayed as i64);
+        (left, own.into_iter().any(|(_, has_restarted)| has_restarted))
+    }
+
+    /// `disturbance`, without late messages if the run to `row` has had all of them.
+    pub(super) fn remaining(&mut self, row: &[u32], disturbance: Disturbance) -> Disturbance {
+        let is_spent = disturbance == Disturbance::Any && self.marks(row).0 == Some(0);
+        if is_spent { Disturbance::Restarts } else { disturbance }
+    }
+
+    /// Whether the adversary stays within its limits in a step to `row`.
+    pub fn admits(&mut self, row: &[u32], firsts: &[u32]) -> Result<bool, StuckAt> {
+        let (left, has_restarted) = self.marks(row);
+        let is_within_bound = left.is_none_or(|left| left >= 0);
+        let Some(adversary) = self.situations.adversary.as_ref().filter(|_| has_restarted) else {
+            return Ok(is_within_bound);
+        };
+        if !is_within_bound {
+            return Ok(false);
+        }
+
+        let key = [row, firsts].concat();
+        if let Some(known) = adversary.within_limits.get(&key) {
+            return Ok(*known);
+        }
+
+        let system = self.system(row, firsts);
+        let mut holds = true;
+        for limit in adversary.extension.limits() {
+            self.signals.spend(work::FRAGMENT);
+            let result = self.set.machine.holds(*limit, Subject::State(&system));
+            holds &= result.map_err(|why| StuckAt { process: Pid::new(0), why })?;
+        }
+
+        if let Some(Adversary { within_limits, .. }) = &mut self.situations.adversary {
+            if within_limits.len() == MAX_LIMITED_ROWS {
+                within_limits.clear();
+            }
+            within_limits.insert(key, holds);
+        }
+        Ok(holds)
+    }
+}

@@ -1,0 +1,84 @@
+//! Late messages and restarts, as further choices of the adversary. **No stable API.**
+//!
+//! An algorithm only declares them, and a node runs it as it is written. [`extended`] returns the
+//! algorithm that checker, prover and explorer take instead. It is an ordinary one, in which the
+//! request of a process also carries the adversary's [`Choices`] for that process and round:
+//!
+//! ```text
+//! send:    to each q, the late message chosen for q if (q, message) is in the history,
+//!          else what the written `send` gives
+//! update:  adds what the written `send` gives to the history, runs the written `update`,
+//!          and then `restart`, if that was chosen
+//! ```
+//!
+//! Two rules cannot be written in the language, so each tool applies them itself: no step leads to a
+//! state that violates one of the [`Extension::limits`], and a round that [`is_calm`] constrains has
+//! neither late messages nor restarts. The reasons are in `docs/reasons/adversary.md`.
+
+mod declared;
+mod extension;
+mod rewrite;
+mod supported;
+
+pub(crate) use declared::declare;
+pub use extension::{Choices, Extension, given_request, is_calm, is_hidden, visible};
+pub use heardof_model::ir::local::RESTART;
+
+use crate::sorts::SortError;
+use crate::typed::Typed;
+use declared::Declared;
+use heardof_model::ir::{Algorithm, SpecKind};
+
+/// Whether `algorithm` declares late messages or restarts, and is not a result of [`extended`]. No
+/// verdict may come from such an algorithm.
+pub fn needs_extension(algorithm: &Algorithm) -> bool {
+    algorithm.adversary().is_some() && Extension::of(algorithm).is_none()
+}
+
+/// The algorithm with the adversary's choices; `None` if it needs none. Its components are flat,
+/// because their contracts were proved without these faults.
+///
+/// # Errors
+/// If it combines late messages or restarts with something that the tools do not support.
+pub fn extended(algorithm: &Algorithm) -> Result<Option<Algorithm>, SortError> {
+    if !needs_extension(algorithm) {
+        return Ok(None);
+    }
+
+    let declared = Declared::of(algorithm);
+    let typed = Typed::new(algorithm)?;
+    supported::check(&typed, &declared)?;
+    rewrite::extended(&typed, declared).map(Some)
+}
+
+/// The algorithm for runs with at most `count` late messages, still to be [`extended`].
+///
+/// If it does not declare late messages, its invariants and its termination were written for runs
+/// without them. Then it keeps only its properties, unless it has none.
+pub fn with_late_messages(algorithm: &Algorithm, count: u8) -> Algorithm {
+    let mut result = algorithm.clone();
+    let mut declared = Declared::of(algorithm);
+
+    if !declared.is_late {
+        let has_property = algorithm.specs.iter().any(|spec| spec.kind == SpecKind::Property);
+        result.specs.retain(|spec| match spec.kind {
+            SpecKind::Invariant(_) | SpecKind::Lemma { .. } => !has_property,
+            SpecKind::Liveness { .. } | SpecKind::Progress { .. } | SpecKind::Termination => false,
+            SpecKind::Initial
+            | SpecKind::Resilience
+            | SpecKind::Safety
+            | SpecKind::Property
+            | SpecKind::Helper => true,
+        });
+    }
+
+    declared.is_late = true;
+    declared.max_late = Some(count);
+    declared.store(&mut result);
+    result
+}
+
+/// Whether `algorithm` declares late messages.
+pub fn has_late_messages(algorithm: &Algorithm) -> bool {
+    Declared::of(algorithm).is_late
+}

@@ -1,0 +1,230 @@
+//! Refuses what the extension of an algorithm would give another meaning.
+//!
+//! Example: `old[i] == new[i]` would also compare the hidden history of messages.
+
+use super::declared::Declared;
+use crate::components::error_at;
+use crate::sorts::{SortError, Ty};
+use crate::typed::{
+    Builtin, Constructor, ConsumerOp, Effects, Expr, Function, Node, OptionOp, SystemOp, Typed,
+    names_field,
+};
+use heardof_model::ir::local::RESTART;
+use heardof_model::ir::{Algorithm, Sort, SpecKind};
+
+/// Fails at the first unsupported combination.
+pub(super) fn check(typed: &Typed, declared: &Declared) -> Result<(), SortError> {
+    let algorithm = &typed.source;
+    marks(algorithm, declared).map_err(|message| error_at(&algorithm.init, message))?;
+    fault_model(typed, declared)?;
+
+    if let Some(native) = algorithm.all_functions().find(|function| function.body.is_err()) {
+        let message = "late messages and restarts need the text of every function; write this one \
+                       without `#[native]`";
+        return Err(error_at(native, message.into()));
+    }
+    if declared.is_late || algorithm.restart_limits().next().is_some() {
+        whole_states(typed)?;
+    }
+    unread_histories(typed, declared)?;
+    kept_ghosts(typed)
+}
+
+fn marks(algorithm: &Algorithm, declared: &Declared) -> Result<(), String> {
+    let sort_of = |name: &str| algorithm.fields.iter().find(|f| f.name == name).map(|f| &f.sort);
+
+    for (k, (name, field)) in declared.histories.iter().enumerate() {
+        let rounds = Vec::from_iter(algorithm.rounds.iter().filter(|round| round.name == *name));
+        let [round] = rounds[..] else {
+            return Err(format!(
+                "`#[sent({name})]` does not identify a round; name one that occurs once in `Rounds`"
+            ));
+        };
+        if !declared.is_late {
+            return Err(format!(
+                "only late messages fill `{field}`; write `const LATE_MESSAGES: bool = true;` in \
+                 `impl Process`"
+            ));
+        }
+        if declared.histories[..k].iter().any(|(earlier, _)| earlier == name) {
+            return Err(format!("two fields have `#[sent({name})]`; delete one of them"));
+        }
+        if sort_of(field) != Some(&history_sort(&round.message)) {
+            return Err(format!(
+                "`{field}` holds the receivers and messages of {name}; give it the type \
+                 `Set<(Pid, {})>`",
+                Ty::of(&round.message)
+            ));
+        }
+    }
+
+    if let Some(field) = declared.counters.iter().find(|field| sort_of(field) != Some(&Sort::Nat)) {
+        return Err(format!("`{field}` counts restarts; give it the type `usize`"));
+    }
+    let limit = algorithm.restart_limits().map(|(_, spec)| &spec.name);
+    match declared.counters.iter().chain(limit).next().filter(|_| !declared.may_restart) {
+        Some(name) => Err(format!(
+            "`{name}` speaks of restarts, and there are none; write `fn restart` in `impl Process`"
+        )),
+        None => Ok(()),
+    }
+}
+
+pub(super) fn history_sort(message: &Sort) -> Sort {
+    Sort::Set(Box::new(Sort::Tuple(vec![Sort::Pid, message.clone()])))
+}
+
+fn fault_model(typed: &Typed, declared: &Declared) -> Result<(), SortError> {
+    let algorithm = &typed.source;
+
+    // A bounded check names what it leaves out, but a proof must leave out nothing.
+    let is_claimed = declared.may_restart || declared.max_late.is_none();
+    if let Some(halted) = algorithm.halted.as_ref().filter(|_| is_claimed) {
+        let message = "a halted process is never heard and never restarts, which would leave out \
+                       runs; delete `halted`, and test its condition in `send` and `update`";
+        return Err(error_at(halted, message.into()));
+    }
+
+    let forges = [Constructor::ValueFaults, Constructor::Byzantine]
+        .into_iter()
+        .any(|faults| typed.constructs(&typed.faults, faults));
+    if let Some(faults) = algorithm.faults.as_ref().filter(|_| forges && declared.is_late) {
+        let message = "late messages are not supported together with forged ones; use \
+                       `Faults::Benign`, or leave out the late messages";
+        return Err(error_at(faults, message.into()));
+    }
+
+    if algorithm.has_signatures() {
+        let message = "late messages and restarts are not supported together with signatures; \
+                       leave out one of them";
+        return Err(error_at(&algorithm.init, message.into()));
+    }
+    Ok(())
+}
+
+/// The first node in these functions and their callees that satisfies `test`, as an error.
+fn refuse<'a>(
+    typed: &'a Typed,
+    roots: impl IntoIterator<Item = &'a Function>,
+    test: &dyn Fn(&Expr) -> bool,
+    message: &str,
+) -> Result<(), SortError> {
+    let reachable = typed.reachable(roots);
+    for function in typed.all_functions() {
+        let Ok(body) = &function.body else { continue };
+        if reachable.iter().any(|other| std::ptr::eq(*other, body)) {
+            refuse_in(function, test, message)?;
+        }
+    }
+    Ok(())
+}
+
+/// The same without callees.
+fn refuse_in(
+    function: &Function,
+    test: &dyn Fn(&Expr) -> bool,
+    message: &str,
+) -> Result<(), SortError> {
+    let mut found = None;
+    if let Ok(body) = &function.body {
+        body.walk(&mut |e| found = found.or_else(|| test(e).then_some(e.at)));
+    }
+    found.map_or(Ok(()), |at| {
+        Err(SortError { function: function.name.clone(), at, message: message.into() })
+    })
+}
+
+/// The extension adds fields to the state, or fills some. So nothing may depend on a state as a
+/// whole, or on the values that occur in it.
+fn whole_states(typed: &Typed) -> Result<(), SortError> {
+    let algorithm = &typed.source;
+    let message = "with late messages or a limit on restarts, a whole state must not be sent, stored \
+                   or compared; use its fields";
+
+    let mut others = algorithm.declared_sorts().into_iter().skip(1);
+    if others.any(|sort| sort.any(&|part| *part == algorithm.state)) {
+        return Err(error_at(&algorithm.init, message.into()));
+    }
+
+    let has_state =
+        |e: &Expr| typed.sort(&e.ty).is_some_and(|sort| sort.any(&|part| *part == algorithm.state));
+    let compares = |e: &Expr| match &e.node {
+        Node::Op(_, left, _) => has_state(left),
+        Node::Builtin(op, args) => {
+            !only_passes(*op) && (has_state(e) || args.iter().any(has_state))
+        }
+        _ => false,
+    };
+    refuse(typed, typed.all_functions(), &compares, message)?;
+
+    let ranges = |e: &Expr| matches!(e.node, Node::Builtin(op, _) if op.effects().contains(Effects::OCCURRING_VALUES));
+    let message = "the values that occur would include those of earlier messages; quantify over \
+                   processes and their fields";
+    refuse(typed, claims_and_assumptions(typed), &ranges, message)
+}
+
+/// Whether an operation neither compares nor stores the values that it is given.
+fn only_passes(op: Builtin) -> bool {
+    use ConsumerOp::{All, Any, Count, Fold, Last, Next, ToVec};
+    match op {
+        Builtin::Option(op) => op != OptionOp::Is,
+        Builtin::Consumer(op) => matches!(op, All | Any | Count | Fold | Last | Next | ToVec),
+        Builtin::Source(_) | Builtin::Adapter(_) | Builtin::Panic(_) => true,
+        other => other == SystemOp::Initially.into(),
+    }
+}
+
+/// The marked functions that also speak of the runs of a node. The others only argue for them.
+fn claims_and_assumptions(typed: &Typed) -> impl Iterator<Item = &Function> {
+    let specs = typed.specs.iter().zip(&typed.source.specs);
+    let is_argument = |kind: &SpecKind| {
+        matches!(kind, SpecKind::Invariant(_) | SpecKind::Lemma { .. } | SpecKind::Progress { .. })
+    };
+    specs
+        .filter(move |(spec, text)| !is_argument(&spec.kind) && !text.is_callable())
+        .map(|(spec, _)| &spec.function)
+}
+
+/// Whether the node itself reads or assigns a field of the state whose name satisfies `test`.
+pub(super) fn mentions_field(typed: &Typed, e: &Expr, test: &dyn Fn(&str) -> bool) -> bool {
+    let state = Ty::of(&typed.source.state);
+    let in_pattern = |pattern| names_field(pattern, &state, test);
+    match &e.node {
+        Node::Field(of, member) => of.ty == state && test(&member.name),
+        Node::Let(pattern, _) | Node::LetCond(pattern, _) => in_pattern(pattern),
+        Node::For(repeated) => in_pattern(&repeated.pattern),
+        Node::Match(_, arms) => arms.iter().any(|arm| in_pattern(&arm.pat)),
+        Node::Lambda(closure) => closure.params.iter().any(|(pattern, _)| in_pattern(pattern)),
+        _ => false,
+    }
+}
+
+/// A node leaves the histories empty, so neither its rounds nor the claims about it may use them.
+fn unread_histories(typed: &Typed, declared: &Declared) -> Result<(), SortError> {
+    for (_, field) in &declared.histories {
+        let mentions = |e: &Expr| mentions_field(typed, e, &|name| name == field);
+        let message = format!(
+            "only the tools fill `{field}`, and a node leaves it empty; use it in an `#[invariant]`, \
+             a `#[lemma]` or a `#[progress]`"
+        );
+        let roots = typed.round_functions().chain(claims_and_assumptions(typed));
+        refuse(typed, roots, &mentions, &message)?;
+    }
+    Ok(())
+}
+
+/// An assignment to a ghost field in `restart` would have no effect.
+fn kept_ghosts(typed: &Typed) -> Result<(), SortError> {
+    let Some(restart) = typed.helpers.iter().find(|f| f.name == RESTART) else { return Ok(()) };
+    let is_ghost = |name: &str| typed.source.fields.iter().any(|f| f.ghost && f.name == name);
+    let in_ghost = |place: &Expr| place.any(&|e| mentions_field(typed, e, &is_ghost));
+
+    let assigns = |e: &Expr| match &e.node {
+        Node::Set(place, _) => in_ghost(place),
+        Node::Builtin(op, args) => op.effects().contains(Effects::ASSIGNS) && in_ghost(&args[0]),
+        _ => false,
+    };
+    let message = "a ghost field keeps its value in a restart; to count restarts, write \
+                   `#[restarts]` on a field";
+    refuse_in(restart, &assigns, message)
+}
