@@ -15,6 +15,7 @@
 
 mod inductive;
 mod minimal;
+mod screening;
 
 use crate::atoms::{Atom, Kind, Tier};
 use crate::finite::{Instance, Outcome, Question, Side, Size, Stage, Walker};
@@ -89,6 +90,8 @@ enum Settled {
 pub(crate) struct Search<'a> {
     system: &'a System,
     instances: Vec<Instance<'a>>,
+    /// How many of them the search has begun with. The others were added by [`Self::add_size`].
+    first_sizes: usize,
     influence: Influence,
     walker: Walker,
     /// By round, the rows of reachable states.
@@ -129,6 +132,7 @@ impl<'a> Search<'a> {
         let grammars = [grammar.clone(), grammar];
         let mut search = Search {
             system,
+            first_sizes: instances.len(),
             instances,
             walker,
             sampled,
@@ -263,7 +267,7 @@ impl<'a> Search<'a> {
         // Small systems refute most clauses, and cheaply.
         for sizes in 1..=self.instances.len() {
             items = loop {
-                if let Some(items) = self.close(condition, sizes, go_on)? {
+                if let Some(items) = self.close(vec![Goal::Condition(condition)], sizes, go_on)? {
                     break items;
                 }
             };
@@ -272,16 +276,16 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// The items that a condition needs in the first `sizes` instances, directly or not. `None` if
-    /// one of them was refuted on the way.
+    /// The items that the goals need in the first `sizes` instances, directly or not. `None` if a
+    /// clause was refuted on the way.
     fn close(
         &mut self,
-        condition: usize,
+        mut goals: Vec<Goal>,
         sizes: usize,
         go_on: &dyn Fn(&Self) -> bool,
     ) -> Result<Option<BTreeSet<Item>>, Failure> {
-        let (mut goals, mut items, mut next) =
-            (vec![Goal::Condition(condition)], BTreeSet::new(), 0);
+        let mut items = BTreeSet::new();
+        let mut next = 0;
         while let Some(&goal) = goals.get(next) {
             next += 1;
             match self.settle(goal, sizes, &items, go_on)? {
@@ -294,7 +298,9 @@ impl<'a> Search<'a> {
                             .flat_map(|clause| self.goals((round, clause))),
                     );
                 }
-                Settled::Fails if next == 1 => return Err(Failure::NoClauses),
+                Settled::Fails if matches!(goal, Goal::Condition(_)) => {
+                    return Err(Failure::NoClauses);
+                }
                 Settled::Fails => return Ok(None),
             }
         }
@@ -383,12 +389,12 @@ impl<'a> Search<'a> {
                         Outcome::Fails if !std::mem::replace(&mut self.is_sampled, true) => {
                             self.sample(go_on)
                         }
-                        Outcome::Fails
-                            if let Some(clause) = self.exclude(goal, instance, needed) =>
-                        {
-                            assumed.push(clause)
+                        Outcome::Fails => {
+                            let Some(clause) = self.screened(goal, instance, needed, go_on)? else {
+                                return Ok(self.refute(goal, instance));
+                            };
+                            assumed.push(clause);
                         }
-                        Outcome::Fails => return Ok(self.refute(goal, instance)),
                     }
                 };
                 self.shrink(goal, instance, core, &support)
@@ -437,14 +443,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// A clause that excludes the first state of the last counterexample.
-    fn exclude(
-        &mut self,
-        goal: Goal,
-        instance: usize,
-        needed: &BTreeSet<Item>,
-    ) -> Option<ClauseId> {
-        let rows = self.instances[instance].rows(Side::Before);
+    /// A clause that excludes the state with these rows.
+    fn exclude(&mut self, goal: Goal, rows: &[Row], needed: &BTreeSet<Item>) -> Option<ClauseId> {
         match goal {
             Goal::Initial(_) => None,
             // From counts, a property of one state may follow only by induction over n, which the
@@ -454,12 +454,12 @@ impl<'a> Search<'a> {
                 if matches!(self.stage(number), Stage::Before(_))
                     && !self.counting.contains(&number) =>
             {
-                self.cheapest(goal, &rows, needed, false).or_else(|| {
+                self.cheapest(goal, rows, needed, false).or_else(|| {
                     self.counting.insert(number);
-                    self.cheapest(goal, &rows, needed, true)
+                    self.cheapest(goal, rows, needed, true)
                 })
             }
-            _ => self.cheapest(goal, &rows, needed, true),
+            _ => self.cheapest(goal, rows, needed, true),
         }
     }
 
