@@ -102,16 +102,18 @@ impl Round<Replica> for DoViewChange {
     }
 }
 
-/// Also stands for StartView, and for the responses to a recovering replica.
+/// Also stands for StartView, and for the responses to a recovering replica. The phase is the nonce
+/// of its request, so it ignores responses that arrive late.
 pub struct Prepare;
 
 #[round]
 impl Round<Replica> for Prepare {
-    type Message = Memory;
-    fn send(p: &Replica, _: &Ctx) -> Outbox<Memory> {
-        broadcast_some(&(p.memory.status == Status::Normal).then_some(p.memory))
+    type Message = (Phase, Memory);
+    fn send(p: &Replica, ctx: &Ctx) -> Outbox<(Phase, Memory)> {
+        broadcast_some(&(p.memory.status == Status::Normal).then_some((ctx.phase(), p.memory)))
     }
-    fn update(p: &mut Replica, mailbox: &Mailbox<Memory>, ctx: &Ctx) {
+    fn update(p: &mut Replica, mailbox: &Mailbox<(Phase, Memory)>, ctx: &Ctx) {
+        let mailbox = mailbox.map(|&(nonce, memory)| (nonce == ctx.phase()).then_some(memory));
         if let Some(view) = mailbox.values().map(|m| m.view).max()
             && let Some(leader) = mailbox.get(primary(view, ctx.n()))
             && leader.view == view

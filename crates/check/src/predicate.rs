@@ -27,7 +27,7 @@ pub enum Disturbance {
     /// Whatever the algorithm declares.
     #[default]
     Any,
-    /// The run has had all its late messages.
+    /// Only restarts: the run has had all its late messages.
     Restarts,
     /// None: the round belongs to a good phase.
     Calm,

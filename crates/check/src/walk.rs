@@ -11,6 +11,7 @@
 
 mod adversary;
 mod deviations;
+mod histories;
 mod random;
 mod round;
 mod shapes;

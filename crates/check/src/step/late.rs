@@ -32,6 +32,8 @@ pub(super) struct Adversary {
     extension: Extension,
     /// By message number + 1.
     offers: FastMap<u32, Offer>,
+    /// A search leaves out the late messages of the present step.
+    is_punctual: bool,
     /// The draws without a restart.
     without_restart: Draws,
     /// By local state: its late messages so far, and whether it has just restarted.
@@ -55,7 +57,14 @@ impl Adversary {
         }
 
         let (offers, within_limits) = Default::default();
-        Some(Adversary { extension, offers, without_restart, marks: vec![], within_limits })
+        Some(Adversary {
+            extension,
+            offers,
+            is_punctual: false,
+            without_restart,
+            marks: vec![],
+            within_limits,
+        })
     }
 
     /// Replaces each of the `sent` messages by an offer, if `state` has sent others in round `k`.
@@ -207,6 +216,21 @@ impl Stepper<'_> {
         self.situations.adversary.is_some()
     }
 
+    /// Whether a message of the round that follows `row` may be late.
+    pub fn offers_late(&mut self, row: &[u32]) -> bool {
+        let mut inboxes =
+            |disturbance| self.inboxes(row, 0, disturbance).ok().map(|(at, _)| at.numbers);
+        inboxes(Disturbance::Any) != inboxes(Disturbance::Restarts)
+    }
+
+    /// Runs `work` without late messages unless `is_late`. No verdict may rest on such steps.
+    pub fn if_late<T>(&mut self, is_late: bool, work: impl FnOnce(&mut Self) -> T) -> T {
+        self.situations.adversary.iter_mut().for_each(|it| it.is_punctual = !is_late);
+        let result = work(self);
+        self.situations.adversary.iter_mut().for_each(|it| it.is_punctual = false);
+        result
+    }
+
     /// Whether [`Stepper::admits`] can be false.
     #[inline]
     pub fn has_limits(&self) -> bool {
@@ -234,8 +258,13 @@ impl Stepper<'_> {
 
     /// `disturbance`, without late messages if the run to `row` has had all of them.
     pub(super) fn remaining(&mut self, row: &[u32], disturbance: Disturbance) -> Disturbance {
-        let is_spent = disturbance == Disturbance::Any && self.marks(row).0 == Some(0);
-        if is_spent { Disturbance::Restarts } else { disturbance }
+        let is_punctual = self.situations.adversary.as_ref().is_some_and(|it| it.is_punctual);
+        let is_spent = is_punctual || self.marks(row).0 == Some(0);
+        if is_spent && disturbance == Disturbance::Any {
+            Disturbance::Restarts
+        } else {
+            disturbance
+        }
     }
 
     /// Whether the adversary stays within its limits in a step to `row`.

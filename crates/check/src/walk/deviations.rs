@@ -10,6 +10,7 @@
 //! Source: M. Emmi, S. Qadeer, Z. Rakamarić: Delay-bounded scheduling. POPL 2011.
 
 use super::Walker;
+use super::histories::Histories;
 use super::round::unforged_runs;
 use crate::domain::number_of;
 use crate::explore::{Broken, Explored, Found, Halt};
@@ -31,7 +32,7 @@ const WORK_PER_PROCESS: u64 = 100;
 pub(crate) struct Prices {
     /// Lost messages explain it.
     loss: u32,
-    /// It needs a request, a forged message, or another result of a coin, tie or choice.
+    /// It needs a request, a forged or late message, a restart, or another result of a coin, tie or choice.
     event: u32,
     /// A round creates a number or a length that no process had, such as a new term. These make
     /// states differ without end, although most bugs need few of them.
@@ -45,6 +46,9 @@ impl Prices {
         Prices { loss: 1, event: 1, novelty: 1 },
         Prices { loss: 1, event: 0, novelty: 1 },
     ];
+
+    /// Few new numbers, whatever else happens. Bugs of late messages and restarts need many events.
+    pub(crate) const FREE: Prices = Prices { loss: 0, event: 0, novelty: 1 };
 }
 
 /// The next local states of a process without an event. The first is the fault-free one.
@@ -58,10 +62,13 @@ struct Frontier {
     runs: Vec<(u32, u32)>,
     /// The states by deviations. An entry is outdated if its state has become cheaper.
     queues: Vec<VecDeque<u32>>,
+    /// The queues before this one are empty.
+    level: usize,
     /// By round, process, local state and incoming messages.
     uneventful: FastMap<[u32; 4], Uneventful>,
     /// The [`numbers`] of each local state so far.
     numbers: Vec<u64>,
+    histories: Option<Histories>,
 }
 
 impl Walker<'_, '_> {
@@ -73,33 +80,45 @@ impl Walker<'_, '_> {
         prices: Prices,
         until: u64,
     ) -> Result<Option<Explored>, Halt> {
-        let Some(explored) = self.start(inputs)? else { return Ok(None) };
-        if !explored.found.is_empty() {
-            return Ok(Some(explored));
-        }
-        let (runs, queues) = (vec![(0, 0)], vec![VecDeque::from([0])]);
-        let uneventful = FastMap::default();
-        let mut frontier = Frontier { prices, explored, runs, queues, uneventful, numbers: vec![] };
+        let mut histories = Histories::new(self.stepper, prices == Prices::FREE);
 
-        let mut deviations = 0;
-        while deviations < frontier.queues.len() && self.meter.spent() < until {
-            let Some(state) = frontier.queues[deviations].pop_front() else {
-                deviations += 1;
-                continue;
-            };
-            if frontier.runs[state as usize].0 as usize == deviations
-                && let Some(found) = self.expand(&mut frontier, state as usize)?
-            {
-                frontier.explored.found.push(found);
-                return Ok(Some(frontier.explored));
+        // Each round is closed and reopened at most once.
+        loop {
+            let Some(explored) = self.start(inputs)? else { return Ok(None) };
+            if !explored.found.is_empty() {
+                return Ok(Some(explored));
             }
+
+            let closed = histories.as_ref().map(Histories::closed_rounds);
+            let mut frontier = Frontier::new(prices, explored, histories);
+            let is_outdated = |frontier: &Frontier| {
+                frontier.histories.as_ref().map(Histories::closed_rounds) != closed
+            };
+            while self.meter.spent() < until && !is_outdated(&frontier) {
+                let Some(state) = frontier.pop() else { return Ok(None) };
+                if let Some(found) = self.expand(&mut frontier, state)? {
+                    frontier.explored.found.push(found);
+                    return Ok(Some(frontier.explored));
+                }
+            }
+
+            if self.meter.spent() >= until {
+                return Ok(None);
+            }
+            histories = frontier.histories.map(|all| all.unvisited(self.stepper.width()));
         }
-        Ok(None)
     }
 
     /// Judges a state and its steps, and queues its successors.
     fn expand(&mut self, frontier: &mut Frontier, state: usize) -> Result<Option<Found>, Halt> {
         let row = frontier.explored.states.row(state).to_vec();
+        if let Some(histories) = &mut frontier.histories {
+            if !histories.is_new(self.stepper, &row) {
+                return Ok(None);
+            }
+            histories.visit(self.stepper, &row);
+        }
+
         let firsts = frontier.explored.firsts.clone();
         let (deviations, depth) = frontier.runs[state];
         self.walks += 1;
@@ -114,11 +133,15 @@ impl Walker<'_, '_> {
         // Each successor has two rows: with the processes in the order of `row`, and canonical.
         let k = self.stepper.round(&row) % self.stepper.rounds;
         let mut rows = vec![];
-        let covered =
-            self.stepper.successors(&row, &firsts, &self.rules[k], &mut |next, sorted| {
+        let rule = &self.rules[k];
+        let histories = frontier.histories.as_mut();
+        let is_late = histories.is_none_or(|all| all.wants_late(self.stepper, &row, &firsts, rule));
+        let covered = self.stepper.if_late(is_late, |stepper| {
+            stepper.successors(&row, &firsts, rule, &mut |next, sorted| {
                 rows.extend_from_slice(next);
                 rows.extend_from_slice(sorted);
-            });
+            })
+        });
         // A signal unwinds a step as if it were stuck.
         Halt::poll(self.stepper)?;
         if let Err(trouble) = covered {
@@ -128,8 +151,10 @@ impl Walker<'_, '_> {
 
         let successors = || rows.chunks(2 * row.len()).map(|both| both.split_at(row.len()));
         let uneventful = self.uneventful(frontier, &row);
-        let unseen = frontier.numbers.len()..self.stepper.locals.count();
-        frontier.numbers.extend(unseen.map(|k| numbers(self.stepper.locals.value(k as u32))));
+        for local in frontier.numbers.len()..self.stepper.locals.count() {
+            let numbers = frontier.numbers_of(self.stepper.locals.value(local as u32));
+            frontier.numbers.push(numbers);
+        }
         let numbers_in = |row: &[u32]| {
             let locals = row[..self.stepper.set.n].iter().map(|proc| self.stepper.now(*proc));
             locals.fold(1, |all, local| all | frontier.numbers[local as usize])
@@ -159,7 +184,9 @@ impl Walker<'_, '_> {
             if let Some(what) = self.violated_by_step(&row, next, &firsts)? {
                 return Ok(Some(Found { what, state, step_to: Some(next.to_vec()) }));
             }
-            frontier.reach(canonical, state, (deviations + price - least, depth + 1));
+            if frontier.histories.as_mut().is_none_or(|all| all.is_new(self.stepper, canonical)) {
+                frontier.reach(canonical, state, (deviations + price - least, depth + 1));
+            }
         }
         self.meter.expanded(prices.len() as u64, frontier.runs.len() - known);
         self.meter.spend(WORK_PER_PROCESS * self.stepper.set.n as u64);
@@ -210,6 +237,42 @@ fn numbers(value: &Datum) -> u64 {
 }
 
 impl Frontier {
+    fn new(prices: Prices, explored: Explored, histories: Option<Histories>) -> Frontier {
+        Frontier {
+            prices,
+            explored,
+            runs: vec![(0, 0)],
+            queues: vec![VecDeque::from([0])],
+            level: 0,
+            uneventful: FastMap::default(),
+            numbers: vec![],
+            histories,
+        }
+    }
+
+    /// The cheapest state that was not expanded.
+    fn pop(&mut self) -> Option<usize> {
+        loop {
+            match self.queues.get_mut(self.level)?.pop_front() {
+                None => self.level += 1,
+                Some(state) if self.runs[state as usize].0 as usize == self.level => {
+                    return Some(state as usize);
+                }
+                Some(_) => {}
+            }
+        }
+    }
+
+    /// The [`numbers`] of a local state, apart from the histories that do not count.
+    fn numbers_of(&self, state: &Datum) -> u64 {
+        let (Some(histories), Datum::Struct(_, names, fields)) = (&self.histories, state) else {
+            return numbers(state);
+        };
+        let counted =
+            names.iter().zip(fields.iter()).filter(|(name, _)| !histories.is_ignored(name));
+        counted.fold(0, |all, (_, field)| all | numbers(field))
+    }
+
     /// Records a run to `row` whose last step is from `parent`.
     fn reach(&mut self, row: &[u32], parent: usize, run: (u32, u32)) {
         let (state, is_new) = self.explored.states.insert(row);

@@ -5,7 +5,7 @@
 //! for q in ctx.processes() { if let Some(m) = current(p, ctx, q) { sent.insert((q, m)); } }
 //! <the written update>
 //! p.$sent0 = sent;
-//! if <a restart was chosen> { let ghosts = ..; restart(p, ctx); <ghosts> = ghosts; }
+//! if <a restart was chosen> { let mut left = p; restart(&mut left, ctx); <no ghosts> = left.*; }
 //! ```
 //!
 //! Certificates of extended algorithms depend on these texts.
@@ -246,14 +246,27 @@ impl Rewriter<'_> {
         typed.reachable([&typed.rounds[k].update]).into_iter().any(|body| body.any(&changes))
     }
 
-    /// The statements that restart `p` if that was chosen.
+    /// The statements that restart `p` if that was chosen. `restart` gets a copy with empty
+    /// histories, so that the round does not depend on those of the other rounds.
     fn restart(&self, p: &str, ctx: &str) -> String {
-        let ghosts = self.typed.source.fields.iter().filter(|field| field.ghost);
-        let hidden = self.hidden().map(|field| field.name.as_str());
-        let kept = Vec::from_iter(ghosts.map(|field| field.name).chain(hidden));
+        let algorithm = &self.typed.source;
+        let is_copied = |name: &&str| {
+            self.filled.iter().all(|field| field.name != *name || field.sort == Sort::Nat)
+        };
+        let copied = algorithm.fields.iter().map(|field| field.name).filter(is_copied);
+        let mut fields: String =
+            copied.map(|name| format!("({name} (field {p} {name}))")).collect();
+        for Filled { name, initial, .. } in &self.filled {
+            if !is_copied(&name.as_str()) {
+                fields += &format!("({name} {initial})");
+            }
+        }
 
-        let mut restart = format!("{} (call {RESTART} {p} {ctx})", save(p, &kept));
-        restart += &restore(p, &kept);
+        let mut restart =
+            format!("(let $left (struct Self ({fields}))) (call {RESTART} $left {ctx})");
+        for Field { name, .. } in algorithm.fields.iter().filter(|field| !field.ghost) {
+            restart += &format!("(set (field {p} {name}) (field $left {name}))");
+        }
         for counter in &self.declared.counters {
             restart += &format!("(set (field {p} {counter}) (op + (field {p} {counter}) 1))");
         }

@@ -11,6 +11,7 @@ use crate::quorums::tightest;
 use crate::run::batch::Batch;
 use crate::walk::{Prices, Random};
 use crate::work::PER_SECOND;
+use heardof_core::ir::adversary::Extension;
 use std::ops::RangeInclusive;
 
 /// The least and the most work of an episode of walks.
@@ -66,6 +67,7 @@ impl Sampler {
         let tight = tightest(batch.machine);
         let weighted = weights::importance(batch);
         let timeouts = batch.facts.constants.quotients(&LONG_TIMEOUTS);
+        let is_disturbed = Extension::of(batch.machine.algorithm()).is_some();
 
         let mut sites = vec![];
         for n in sizes().filter(|_| search.strategies != Strategies::Levels) {
@@ -92,6 +94,9 @@ impl Sampler {
             add(Style::Steady, 2 + focus * if timeouts.is_empty() { 2 } else { 8 });
             add(Style::Weighted, weighted * focus.min(8));
             Prices::ALL.into_iter().for_each(|prices| add(Style::Deviating(prices), 2 * focus));
+            if is_disturbed {
+                add(Style::Deviating(Prices::FREE), 16 * focus);
+            }
         }
         sites.retain(|site| site.weight > 0);
 
