@@ -12,6 +12,7 @@ use heardof_check::{
 };
 use heardof_core::Machine;
 use heardof_core::ir::Algorithm;
+use heardof_explorer::scenario::adversary::unchecked_claims;
 use heardof_explorer::scenario::import;
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::{arguments, report};
@@ -27,6 +28,7 @@ pub struct Bounds {
     phases: Option<String>,
     /// Separated by spaces.
     param: Option<String>,
+    late: Option<String>,
     /// Present if the box is checked.
     induction: Option<String>,
 }
@@ -52,10 +54,16 @@ struct Finding {
 
 pub fn check(source: &Source, bounds: &Bounds) -> Result<Outcome, String> {
     let model = source.model()?;
-    let scheduled = explored_machine(model.plain()).map_err(|error| error.to_string())?;
+    let max_late = field("Late", &bounds.late, arguments::late_messages)?;
+    if max_late.is_some() && bounds.induction.is_some() {
+        return Err("Late: induction has no bound on late messages; leave this field empty".into());
+    }
+
+    let extended = model.extended(max_late).map_err(|error| error.to_string())?;
+    let scheduled = explored_machine(extended).map_err(|error| error.to_string())?;
     let machine: &dyn Machine = match &scheduled {
         Some(scheduled) => scheduled,
-        None => model.plain(),
+        None => extended,
     };
 
     let on_progress = |news| progress(&report::progress_text(&machine.algorithm().name, news));
@@ -63,11 +71,17 @@ pub fn check(source: &Source, bounds: &Bounds) -> Result<Outcome, String> {
         source,
         model: &model,
         machine,
+        max_late,
         options: bounds.options(machine.algorithm())?,
         monitor: Monitor::default().on_progress(&on_progress),
     };
     let outcome = if bounds.induction.is_some() { check.induction() } else { check.runs(bounds) };
-    outcome.map_err(|error| error.to_string())
+    let mut outcome = outcome.map_err(|error| error.to_string())?;
+
+    if let Some(unchecked) = unchecked_claims(model.algorithm(), machine.algorithm()) {
+        outcome.details.insert_str(0, &format!("note: {unchecked}\n"));
+    }
+    Ok(outcome)
 }
 
 impl Bounds {
@@ -98,6 +112,7 @@ struct Check<'a> {
     source: &'a Source,
     model: &'a Model<'a>,
     machine: &'a dyn Machine,
+    max_late: Option<u8>,
     options: Options,
     monitor: Monitor<'a>,
 }
@@ -157,7 +172,7 @@ impl Check<'_> {
             Err("it does not start from inputs".to_string())
         } else {
             let subject = self.source.subject(self.model);
-            import::counterexample(self.model, &subject, run).map_err(String::from)
+            import::counterexample(self.model, &subject, run, self.max_late).map_err(String::from)
         };
         match imported {
             Ok(run) => {

@@ -8,7 +8,7 @@
 export const MAX_LINK_CHARS = 1_000_000
 // The reader's limit.
 export const MAX_SOURCE_BYTES = 1 << 20
-export const BOUNDS = ['n', 'values', 'phases', 'param', 'induction']
+export const BOUNDS = ['n', 'values', 'phases', 'param', 'late', 'induction']
 const VERSION = '1.'
 // zlib expands by about 1000 at most, so one chunk exceeds the limit by little.
 const CHUNK_BYTES = 1024

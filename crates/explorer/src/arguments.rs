@@ -32,6 +32,11 @@ pub fn count(text: &str) -> Result<usize, String> {
         .ok_or_else(|| "expected a number of at least 1".into())
 }
 
+/// A bound on the late messages of a run.
+pub fn late_messages(text: &str) -> Result<u8, String> {
+    text.parse().map_err(|_| format!("expected a number from 0 to {}", u8::MAX))
+}
+
 /// `k=v` read as a value of the parameter's sort.
 pub fn parameters(a: &Algorithm, given: &[String]) -> Result<Vec<(String, Datum)>, String> {
     let fields = match schedule::given_sort(a) {

@@ -172,6 +172,11 @@ pub fn legend(run: &Run) -> String {
             "heard, but altered or forged",
         ),
         (
+            steps().any(|s| s.heard.iter().any(|m| m.late.is_some())),
+            head("late"),
+            "heard, but sent in an earlier phase",
+        ),
+        (
             run.rounds.iter().any(|r| r.coordinator.is_some()),
             "<path class=lead d=\"M18 1l6 6l-6 6l-6 -6z\"/>".into(),
             "coordinator",

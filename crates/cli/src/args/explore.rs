@@ -14,7 +14,8 @@ use std::time::Duration;
     epilogue = "Examples:\n  heardof explore raft.rs\n  heardof explore tendermint -n 4\n  heardof \
                 explore raft.rs figure8.scenario\n  heardof explore raft_figure8 --check -n 3 \
                 --phases 5 --values 1 --save figure8.scenario\n  heardof explore paxos.rs \
-                --prove\n  heardof explore last_voting traces/p0.trace traces/p1.trace \
+                --prove\n  heardof explore kafka.rs --check --late 1\n  \
+                heardof explore last_voting traces/p0.trace traces/p1.trace \
                 traces/p2.trace --itf run.itf.json\n\nThe command serves a page on this machine, \
                 and prints its address. When you save the algorithm's file, the page replays the \
                 same choices on the new source. With --save, --itf or --record, the command \
@@ -57,6 +58,12 @@ pub struct Explore {
     /// How many phases --check explores [default: as many as its search reaches]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER", requires = "check")]
     pub phases: Option<usize>,
+    /// Lets at most this many messages of the run arrive late, also in --check and in a search from
+    /// the page. Unless the algorithm declares LATE_MESSAGES, only its properties are evaluated
+    /// [default: as in the scenario; else none, or any number if it declares them]
+    #[arg(long, value_parser = parse::late_messages, value_name = "NUMBER", conflicts_with = "prove")]
+    #[arg(brief = "How many messages may arrive late")]
+    pub late: Option<u8>,
     /// How many values an input, a request or a forged message can have in --check and in a search
     /// from the page
     #[arg(long, value_parser = parse::count, default_value = "2", value_name = "NUMBER")]

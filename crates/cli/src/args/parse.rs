@@ -1,7 +1,7 @@
 //! Parsers for command-line values. An error states what was expected, and in which form.
 
 use super::{Sizes, Values};
-pub use heardof_explorer::arguments::{count, range};
+pub use heardof_explorer::arguments::{count, late_messages, range};
 use heardof_net::TransportKind;
 use heardof_node::faulty::Lie;
 use heardof_sim::Condition;

@@ -13,6 +13,7 @@ use crate::{Failure, args, scenario};
 use heardof_check::run::search::DEFAULT_BUDGET;
 use heardof_check::scope::describe;
 use heardof_check::{CheckError, Monitor, Options, Progress, Search, Values, assess, search};
+use heardof_core::Machine;
 use heardof_explorer::report::{caveat, first_to_open};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::recordings::Recorded;
@@ -51,11 +52,15 @@ pub fn open(
     } else if let Some(rounds) = args.rounds.filter(|rounds| *rounds > MAX_ROUNDS) {
         return Err(Failure::usage(format!("--rounds {rounds}: expected at most {MAX_ROUNDS}")));
     }
+    let machine = model.extended(args.late);
+    let machine = machine.map_err(|error| Failure::usage(format!("{}: {error}", entry.name)))?;
+
     let bar = spinner(false);
     bar.set_message(format!("{}: opening the run", entry.name));
     let opening = Opening {
         entry,
         model,
+        machine,
         subject,
         args,
         progress: &|text| bar.set_message(format!("{}: {text}", entry.name)),
@@ -71,12 +76,21 @@ pub fn open(
         _ => opening.recording(),
     };
     bar.finish_and_clear();
-    opened
+
+    let mut opened = opened?;
+    if args.late.is_some() {
+        let mut scenario = opened.run.scenario().clone();
+        scenario.setup.max_late = args.late;
+        opened.run.replace(model, scenario);
+    }
+    Ok(opened)
 }
 
 struct Opening<'a> {
     entry: &'a Entry,
     model: &'a Model<'a>,
+    /// With the late messages and restarts, for checker and prover.
+    machine: &'a dyn Machine,
     subject: &'a Subject,
     args: &'a args::Explore,
     progress: &'a (dyn Fn(String) + Sync),
@@ -158,8 +172,8 @@ impl Opening<'_> {
             let monitor = Monitor::default().on_progress(&on_progress).interrupted_by(interrupt);
             let budget = Search::new(args.time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3));
             match args.phases {
-                Some(_) => assess(model.plain(), &options, monitor),
-                None => search(model.plain(), &options, budget, monitor)
+                Some(_) => assess(self.machine, &options, monitor),
+                None => search(self.machine, &options, budget, monitor)
                     .map(|searched| searched.assessment),
             }
         });
@@ -186,8 +200,8 @@ impl Opening<'_> {
                 entry.name
             )));
         };
-        let run =
-            import::counterexample(model, self.subject, &found.run).map_err(Failure::usage)?;
+        let run = import::counterexample(model, self.subject, &found.run, args.late)
+            .map_err(Failure::usage)?;
         Ok(self.counterexample(run, format!("A counterexample of `check`: {}.", found.explanation)))
     }
 
@@ -212,7 +226,7 @@ impl Opening<'_> {
             timeout,
             threads: threads(None),
         };
-        let mut problem = lower_machine(model.plain(), timeout).problem;
+        let mut problem = lower_machine(self.machine, timeout).problem;
         // A helper's contract and `ready` are about no state of the system. Liveness is opened only
         // on request.
         let has_run = |kind| match kind {
@@ -242,7 +256,7 @@ impl Opening<'_> {
         for (condition, proof) in problem.conditions.iter().zip(&proofs) {
             let prove::Verdict::Refuted(refutation) = &proof.verdict else { continue };
             let (name, is_initial) = (&condition.name, condition.kind == ConditionKind::Initial);
-            let found = witness(&problem, model.plain(), condition, refutation);
+            let found = witness(&problem, self.machine, condition, refutation);
             match found
                 .and_then(|found| Ok(import::witness(model, self.subject, &found, is_initial)?))
             {

@@ -93,6 +93,16 @@ pub enum RoundEdit {
         to: usize,
         value: String,
     },
+    /// The value is the end of the statement `late`, such as `from phase 1`.
+    Late {
+        from: usize,
+        to: usize,
+        value: String,
+    },
+    /// Restarts `p` after this round, or takes that back.
+    Restart {
+        p: usize,
+    },
     Pick {
         p: usize,
         value: String,
@@ -104,11 +114,28 @@ pub enum RoundEdit {
 #[derive(Serialize, Deserialize, Clone, Debug)]
 #[serde(tag = "do", rename_all = "snake_case")]
 pub enum SetupEdit {
-    Size { value: String },
-    Parameter { name: String, value: String },
-    Input { p: usize, value: String },
-    Faulty { p: usize },
-    Coordinator { phase: usize, value: String },
+    Size {
+        value: String,
+    },
+    Parameter {
+        name: String,
+        value: String,
+    },
+    Input {
+        p: usize,
+        value: String,
+    },
+    Faulty {
+        p: usize,
+    },
+    Coordinator {
+        phase: usize,
+        value: String,
+    },
+    /// Bounds the late messages. With an empty value, the algorithm's declaration applies.
+    MaxLate {
+        value: String,
+    },
 }
 
 #[derive(Serialize, Default, Debug)]

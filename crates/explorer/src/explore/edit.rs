@@ -11,7 +11,8 @@ use crate::scenario::model::{Model, value};
 use crate::scenario::run::Run;
 use crate::scenario::start::suggested;
 use crate::scenario::step::{Frame, Round};
-use crate::scenario::{Choices, Link, MAX_PROCESSES, MAX_ROUNDS, Scenario};
+use crate::scenario::{Choices, Earlier, Link, MAX_PROCESSES, MAX_ROUNDS, Scenario};
+use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::{Pid, Sort};
 use std::collections::BTreeSet;
 
@@ -24,6 +25,19 @@ fn written(text: &str, sort: &Sort, n: usize) -> Result<String, String> {
     value(text.trim(), sort, n).map(|value| value.to_string())
 }
 
+/// Reads `from phase 1` or `= MESSAGE`. An empty text names no message.
+fn earlier(text: &str, sort: &Sort, n: usize) -> Result<Option<Earlier>, String> {
+    if text.is_empty() {
+        return Ok(None);
+    }
+    if let Some(message) = text.strip_prefix('=') {
+        return Ok(Some(Earlier::Message(written(message, sort, n)?)));
+    }
+
+    let phase = text.strip_prefix("from phase ").and_then(|number| number.parse().ok());
+    Ok(Some(Earlier::Phase(phase.ok_or("expected `from phase NUMBER` or `= MESSAGE`")?)))
+}
+
 fn toggle(set: &mut BTreeSet<Pid>, p: Pid) {
     if !set.insert(p) {
         set.remove(&p);
@@ -33,7 +47,7 @@ fn toggle(set: &mut BTreeSet<Pid>, p: Pid) {
 /// Cuts these links, or restores them if all are cut. A faulty process is heard only where a
 /// message is forged, so its links stay.
 fn toggle_all(choices: &mut Choices, links: &[(Pid, Pid)]) {
-    if links.iter().all(|link| matches!(choices.links.get(link), Some(Link::Cut | Link::Lost))) {
+    if links.iter().all(|link| choices.links.get(link).is_some_and(Link::is_loss)) {
         choices.links.retain(|link, _| !links.contains(link));
     } else {
         choices.links.extend(links.iter().map(|link| (*link, Link::Cut)));
@@ -48,7 +62,12 @@ pub fn round(model: &Model<'_>, run: &mut Run, at: usize, edit: &RoundEdit) -> R
     let choices = edited(model, taken, run.scenario().rounds[at - 1].clone(), edit)?;
     // Other edits may well make an expectation or an earlier choice inapplicable. The page then
     // shows that.
-    if let RoundEdit::Forge { .. } | RoundEdit::Request { .. } | RoundEdit::Pick { .. } = edit {
+    if let RoundEdit::Forge { .. }
+    | RoundEdit::Late { .. }
+    | RoundEdit::Restart { .. }
+    | RoundEdit::Request { .. }
+    | RoundEdit::Pick { .. } = edit
+    {
         let findings = run
             .attempt(model, at - 1, &Choices { expected: vec![], ..choices.clone() })
             .map(|frame| frame.findings);
@@ -113,6 +132,18 @@ fn edited(
                 choices.links.insert(link, Link::Forged(written(value, sort, n)?));
             }
         }
+        RoundEdit::Late { from, to, value } => {
+            let link = (process(*from, n)?, process(*to, n)?);
+            let earlier = earlier(value, &model.round(taken.sets.round).message, n)?;
+            choices.links.remove(&link);
+            choices.links.extend(earlier.map(|earlier| (link, Link::Late(earlier))));
+        }
+        RoundEdit::Restart { p } => {
+            let p = process(*p, n)?;
+            toggle(&mut choices.restarts, p);
+            // `restart` may have choices of its own.
+            choices.picks.remove(&p);
+        }
         RoundEdit::Pick { p, value } => {
             let script: Result<Vec<usize>, _> = value.split_whitespace().map(str::parse).collect();
             choices.pick(process(*p, n)?, &script.map_err(|_| "expected numbers")?);
@@ -132,12 +163,8 @@ fn edited(
 pub fn repeated(scenario: &Scenario, at: usize) -> Choices {
     let mut next = scenario.rounds.get(at).cloned().unwrap_or_default();
     let links = at.checked_sub(1).into_iter().flat_map(|index| &scenario.rounds[index].links);
-    next.links.retain(|_, link| matches!(link, Link::Forged(_)));
-    next.links.extend(
-        links
-            .filter(|(_, link)| !matches!(link, Link::Forged(_)))
-            .map(|(ends, _)| (*ends, Link::Cut)),
-    );
+    next.links.retain(|_, link| !link.is_loss());
+    next.links.extend(links.filter(|(_, link)| link.is_loss()).map(|(ends, _)| (*ends, Link::Cut)));
     next
 }
 
@@ -189,7 +216,20 @@ pub fn setup(
                 choices.coins.remove(&p);
                 choices.requests.remove(&p);
                 choices.picks.remove(&p);
+                choices.restarts.remove(&p);
             }
+        }
+        SetupEdit::MaxLate { value } if value.is_empty() => {
+            setup.max_late = None;
+            // In the text of the run, a remaining statement would allow its own late message.
+            for choices in scenario.rounds.iter_mut().filter(|_| !has_late_messages(algorithm)) {
+                choices.links.retain(|_, link| !matches!(link, Link::Late(_)));
+            }
+        }
+        SetupEdit::MaxLate { value } => {
+            let max_late = Some(crate::arguments::late_messages(value)?);
+            model.extended(max_late).map_err(|refusal| refusal.message.clone())?;
+            setup.max_late = max_late;
         }
         SetupEdit::Coordinator { phase, value } => {
             let index = value

@@ -2,9 +2,10 @@
 //!
 //! Example: `p.x == s[p0].x` has a value for each process, because it uses `p`.
 
-use crate::scenario::MAX_PROCESSES;
 use crate::scenario::model::Model;
 use crate::scenario::step::Frame;
+use crate::scenario::{MAX_PROCESSES, Setup, adversary};
+use heardof_core::ir::adversary::visible;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Speaks, schedule};
 use heardof_core::machine::{Stuck, Subject};
@@ -36,6 +37,10 @@ pub enum ExpressionError {
     TwoSubjects,
     #[error("the result is not a value of a known type; try `s.round()` or `ho.of(i)`")]
     NoValue,
+    #[error(
+        "with late messages or restarts, a result cannot contain whole states; use their fields"
+    )]
+    NestedState,
     #[error("there is no process {0}")]
     NoProcess(Pid),
 }
@@ -51,11 +56,10 @@ enum Argument {
 }
 
 impl Expression {
-    /// Compiles `text` for the runs of `machine` with `n` processes.
+    /// Compiles `text` for the runs that begin with `setup`.
     pub fn compile(
         model: &Model<'_>,
-        machine: &dyn Machine,
-        n: usize,
+        setup: &Setup,
         text: &str,
     ) -> Result<Expression, ExpressionError> {
         if text.chars().nth(MAX_CHARS).is_some() {
@@ -74,13 +78,25 @@ impl Expression {
 
         let mut algorithm = heardof_reader::expression::add(model.algorithm(), text, &variables)
             .map_err(ExpressionError::Unreadable)?;
-        if schedule::is_scheduled(machine.algorithm()) {
+        // The extension adds its helpers after this one.
+        let index = algorithm.functions.len() - 1;
+        if let Some(extended) = adversary::extended(&algorithm, setup.max_late)? {
+            algorithm = extended;
+        }
+        if schedule::is_scheduled(model.machine(setup).algorithm()) {
             algorithm = schedule::scheduled(&algorithm)?;
         }
         let program = Program::new(&algorithm)?;
-        let helper = &program.typed().helpers[algorithm.functions.len() - 1];
+        let helper = &program.typed().helpers[index];
         let body = helper.body.as_ref().expect("an expression is not native");
         let result = program.typed().sort(&body.ty).ok_or(ExpressionError::NoValue)?;
+
+        // `value` removes the hidden fields of a state only if it is the whole result.
+        let has_hidden_fields = algorithm.state != model.algorithm().state;
+        let is_state = |sort: &Sort| *sort == algorithm.state;
+        if has_hidden_fields && !is_state(&result) && result.any(&is_state) {
+            return Err(ExpressionError::NestedState);
+        }
 
         let is_used = |variable| body.any(&|e| e.variable() == Some(variable));
         let ([old, now, heard], others) =
@@ -97,7 +113,9 @@ impl Expression {
         for (argument, variable) in offered.into_iter().zip(others) {
             match argument {
                 _ if !is_used(variable) => continue,
-                Argument::Named(p) if p.index() >= n => return Err(ExpressionError::NoProcess(p)),
+                Argument::Named(p) if p.index() >= setup.n => {
+                    return Err(ExpressionError::NoProcess(p));
+                }
                 _ => arguments.push(argument),
             }
             values.push(variable.clone());
@@ -129,7 +147,8 @@ impl Expression {
             Argument::Named(q) => (Sort::Pid, &ids[q.index()]),
         };
         let values: Vec<_> = self.arguments.iter().map(value).collect();
-        Some(self.fragment.value(&self.program, subject, &values, &self.result))
+        let result = self.fragment.value(&self.program, subject, &values, &self.result);
+        Some(result.map(|value| visible(&value)))
     }
 }
 

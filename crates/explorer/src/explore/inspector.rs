@@ -27,6 +27,7 @@ pub type Compiled = Result<Expression, ExpressionError>;
 #[derive(Default, PartialEq)]
 struct Target {
     n: usize,
+    max_late: Option<u8>,
     is_scheduled: bool,
 }
 
@@ -60,15 +61,15 @@ impl Inspector {
 
     /// Compiles the expressions of the focus for `run`.
     pub fn compile(&mut self, model: &Model<'_>, run: &Run) {
-        let machine = run.machine(model);
-        let n = run.scenario().setup.n;
-        let target = Target { n, is_scheduled: schedule::is_scheduled(machine.algorithm()) };
+        let setup = &run.scenario().setup;
+        let is_scheduled = schedule::is_scheduled(run.machine(model).algorithm());
+        let target = Target { n: setup.n, max_late: setup.max_late, is_scheduled };
         self.compiled
             .retain(|text, _| target == self.target && self.focus.expressions.contains(text));
         self.target = target;
 
         for text in &self.focus.expressions {
-            let compile = || Expression::compile(model, machine, n, text);
+            let compile = || Expression::compile(model, setup, text);
             self.compiled.entry(text.clone()).or_insert_with(compile);
         }
     }

@@ -295,6 +295,13 @@ fn recovered(url: &str) -> String {
         .unwrap_or_default()
 }
 
+/// The sentence on the bound on late messages that a search from `run` has, if there is one.
+fn late_bound(run: &Run) -> String {
+    let sentence =
+        |count: u8| format!(" A run has at most {}.", counted(count.into(), "late message"));
+    run.scenario().setup.max_late.map(sentence).unwrap_or_default()
+}
+
 /// An action on the current run.
 struct Turn<'a> {
     model: &'a Model<'a>,
@@ -416,7 +423,7 @@ impl Turn<'_> {
             .map_err(|error| format!("the search failed: {error}"))?
         {
             Found::Nothing(_) if varies_setup => return self.search_setups(bounds),
-            Found::Nothing(covered) => return Ok(covered + schedule),
+            Found::Nothing(covered) => return Ok(covered + schedule + &late_bound(run)),
             Found::Violation(violation) => violation,
         };
         let old = run.scenario().clone();
@@ -443,13 +450,16 @@ impl Turn<'_> {
     /// Replaces the whole run by one from another setup to a violation. Returns what happened.
     fn search_setups(&mut self, bounds: Bounds) -> Result<String, String> {
         let run = &self.current.run;
-        let found = search_setups(self.model.plain(), &run.frames()[0].state, bounds, self.host);
+        let max_late = run.scenario().setup.max_late;
+        let machine = self.model.extended(max_late).map_err(ToString::to_string)?;
+        let found = search_setups(machine, &run.frames()[0].state, bounds, self.host);
         let violation = match found.map_err(|error| format!("the search failed: {error}"))? {
-            Found::Nothing(covered) => return Ok(covered),
+            Found::Nothing(covered) => return Ok(covered + &late_bound(run)),
             Found::Violation(violation) => violation,
         };
 
-        let run = import::counterexample(self.model, &run.scenario().subject, &violation.run)?;
+        let subject = &run.scenario().subject;
+        let run = import::counterexample(self.model, subject, &violation.run, max_late)?;
         let setup = &run.scenario().setup;
         let correct = setup.inputs.iter().filter(|(p, _)| !setup.faulty.contains(p));
         let inputs = correct.map(|(p, input)| format!(", input {p} = {input}"));

@@ -50,6 +50,8 @@ pub fn page(
     let mut facts = vec![format!("n = {}", scenario.setup.n)];
     facts.extend(scenario.setup.parameters.iter().map(|(name, value)| format!("{name} = {value}")));
     facts.extend(scenario.setup.faulty.iter().map(|p| format!("{p} is faulty")));
+    let late = scenario.setup.max_late.map(|count| counted(count.into(), "late message"));
+    facts.extend(late.map(|late| format!("at most {late}")));
     let files = [
         button(&Action::New, "New run", "", "Start again with another setup"),
         button(&Action::Text, "Edit as text", "t", "Show the scenario, edit it, or open a file"),
@@ -72,7 +74,7 @@ pub fn page(
     let main = if at == 0 { setup::form(model, run) } else { grid::round(model, run, at) };
     let rest = frame.map(|frame| {
         [
-            tables::specification(model, frame),
+            tables::specification(run.machine(model).algorithm(), frame),
             diagram(model, run, &report, at),
             expressions::panel(model, run, at, inspector),
             source::panel(model, run, at, inspector).unwrap_or_default(),

@@ -181,9 +181,14 @@ impl<'a> Cards<'a> {
             .map(|f| self.field(f, self.run.before(k, p).get(f), &step.after[f]))
             .collect();
         let crashes = step.is_down && (k == 0 || !self.run.rounds[k - 1].steps[p].is_down);
-        if crashes {
-            lines.insert(0, "✕ crashed".into());
-        }
+
+        // A long card loses its last lines, so the faults come first.
+        let late = |m: &Message| Some(format!("p{}, {}: {}", m.from, m.late?, m.text));
+        let mut faults = Vec::from_iter(crashes.then(|| "✕ crashed".to_string()));
+        faults.extend(step.restarts.then(|| "↻ restarts".into()));
+        faults.extend(step.heard.iter().filter_map(late));
+        lines.splice(..0, faults);
+
         lines.extend(step.coin.map(|coin| format!("coin: {coin}")));
         lines.extend(step.request.as_ref().map(|request| format!("request: {request}")));
         let forged = step.heard.iter().filter(|message| message.forged && !fits_arrow(message));

@@ -506,8 +506,11 @@ fn heard(out: &mut Drawing, from: (f64, f64), to: (f64, f64), p: usize, message:
     let (ux, uy) = (dx / length, dy / length);
     let side = |turn: f64| (to.0 - 8.0 * ux - turn * 3.5 * uy, to.1 - 8.0 * uy + turn * 3.5 * ux);
     let ((ax, ay), (bx, by)) = (side(1.0), side(-1.0));
-    let (class, what) =
-        if message.forged { ("f", ", which is not what was sent") } else { ("h", "") };
+    let (class, what) = match message.late {
+        Some(late) => ("late", format!(", {late}")),
+        None if message.forged => ("f", ", which is not what was sent".into()),
+        None => ("h", String::new()),
+    };
     out.add(format_args!(
         "<path class=\"{class} to{p}\" d=\"M{:.1} {:.1}L{:.1} {:.1}M{ax:.1} {ay:.1}L{:.1} \
          {:.1}L{bx:.1} {by:.1}\">{}</path>",
@@ -517,7 +520,7 @@ fn heard(out: &mut Drawing, from: (f64, f64), to: (f64, f64), p: usize, message:
         to.1,
         to.0,
         to.1,
-        title(p, message, what)
+        title(p, message, &what)
     ));
     if message.forged && fits_arrow(message) {
         let at = |share: f64| (from.0 + share * dx, from.1 + share * dy - 4.0);

@@ -5,8 +5,8 @@ use super::tell::{Given, Part, Teller, rounds_read, texts};
 use heardof_check::fault::size;
 use heardof_core::datum::Datum;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::{Algorithm, SpecKind};
-use heardof_core::machine::{Machine, Stuck, Subject};
+use heardof_core::ir::{Algorithm, SpecKind, adversary};
+use heardof_core::machine::{Interpreted, Machine, Stuck, Subject};
 use heardof_core::process::Faults;
 use heardof_core::system::SystemData;
 use heardof_core::typed::Effects;
@@ -58,6 +58,12 @@ pub fn terminates(a: &Algorithm) -> bool {
 /// A run that begins with `bad` rounds with as many faults as the predicates of every round allow;
 /// later rounds have none. It ends when all processes have decided.
 pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Result<Run, Stuck> {
+    // Only the extension fills the `#[sent]` fields.
+    let extended = adversary::extended(machine.algorithm());
+    if let Some(extended) = extended.map_err(|error| Stuck::Sort(error.to_string()))? {
+        return played(&Interpreted::new(extended), start, bad, seed);
+    }
+
     let (n, parameters) = (start.inputs.len(), &start.parameters);
     let mut teller = Teller::new(machine, n, parameters, vec![None; n]);
     let mut first = vec![];

@@ -51,6 +51,9 @@ fn cell(run: &Run, k: usize, p: usize, step: &Step) -> String {
     }
     let one = |message: &Message, is_heard: bool| match (is_heard, message.forged) {
         (false, _) => format!("<s>p{}</s>", message.from),
+        (true, _) if let Some(late) = message.late => {
+            format!("p{} <b>({late}: {})</b>", message.from, escaped(&message.text))
+        }
         (true, false) => format!("p{}", message.from),
         (true, true) => format!("p{} <b>({})</b>", message.from, escaped(&message.text)),
     };
@@ -69,6 +72,9 @@ fn cell(run: &Run, k: usize, p: usize, step: &Step) -> String {
     }
     if let Some(request) = &step.request {
         out += &format!("<div class=hears>request {}</div>", escaped(request));
+    }
+    if step.restarts {
+        out += "<div class=hears><b>restarts</b></div>";
     }
     out + &fields(run, &step.after, Some(run.before(k, p)))
 }

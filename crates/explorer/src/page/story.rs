@@ -112,6 +112,8 @@ pub struct Step {
     pub is_down: bool,
     /// It had crashed and came back into this round.
     pub came_back: bool,
+    /// It executes `restart` after its `update`.
+    pub restarts: bool,
     /// What it hears.
     pub heard: Vec<Message>,
     /// What was sent to it and not heard: lost, or too late.
@@ -136,6 +138,24 @@ pub struct Message {
     pub text: String,
     /// It is not what the text of the algorithm sends.
     pub forged: bool,
+    /// `None` unless it was sent in an earlier phase.
+    pub late: Option<Late>,
+}
+
+/// When a late message was sent.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Late {
+    /// `None`: before the start of the run.
+    pub phase: Option<usize>,
+}
+
+impl std::fmt::Display for Late {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.phase {
+            Some(phase) => write!(f, "late from phase {phase}"),
+            None => f.write_str("late"),
+        }
+    }
 }
 
 /// Something that is wrong.

@@ -3,16 +3,18 @@
 //! Counterexamples of the checker and traces of real or simulated processes contain the heard-of
 //! sets. The messages sent, the messages lost, and every state follow from them.
 
-use super::story::{End, Field, Mark, Message, Process, Round, Run, State, Step};
+use super::story::{End, Field, Late, Mark, Message, Process, Round, Run, State, Step};
 use heardof_check::Violation;
 use heardof_core::datum::Datum;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::{Choices, Extension, is_hidden, visible};
 use heardof_core::machine::{Compiled, Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Outbox, Tape};
 use heardof_core::trace::{self, Forgeries, Trace};
 use heardof_core::typed::Effects;
 use heardof_core::{Map, Phase, Pid, Set, Sort};
 use std::cell::Cell;
+use std::collections::BTreeMap;
 
 /// How far a process gets in a round.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -172,9 +174,9 @@ fn read(text: &str, sort: &Sort) -> Result<Datum, Stuck> {
         .map_err(|error| Stuck::Sort(format!("`{text}` is not a {sort}: {error}")))
 }
 
-/// The fields of a state as texts.
+/// The visible fields of a state as texts.
 pub fn texts(state: Option<&Datum>) -> State {
-    match state {
+    match state.map(visible) {
         None => vec![],
         Some(Datum::Struct(_, _, values)) => values.iter().map(Datum::to_string).collect(),
         Some(other) => vec![other.to_string()],
@@ -193,6 +195,9 @@ pub(super) struct Teller<'a> {
     n: usize,
     parameters: &'a Datum,
     led: bool,
+    /// By round of the phase, sender, receiver and message: the last phase in which it was sent.
+    /// It is empty without late messages.
+    last_sent: BTreeMap<(usize, Pid, Pid, Datum), usize>,
     /// `None`: nothing is known of it, and it is heard only where what it says is given.
     pub(super) states: Vec<Option<Datum>>,
     pub(super) run: Run,
@@ -206,7 +211,7 @@ impl<'a> Teller<'a> {
         states: Vec<Option<Datum>>,
     ) -> Teller<'a> {
         let a = machine.algorithm();
-        let fields = a.fields.iter().map(Field::from).collect();
+        let fields = a.fields.iter().filter(|f| !is_hidden(f.name)).map(Field::from).collect();
         let processes = states
             .iter()
             .map(|state| Process { start: texts(state.as_ref()), ..Process::default() })
@@ -218,6 +223,7 @@ impl<'a> Teller<'a> {
             n,
             parameters,
             led: rounds_read(machine, Effects::COORDINATOR),
+            last_sent: BTreeMap::new(),
             states,
             run,
         }
@@ -272,6 +278,41 @@ impl<'a> Teller<'a> {
         Pid::all(self.n).map(one).collect()
     }
 
+    /// Records the messages that are sent in a round, whatever arrives in their place.
+    fn remember(&mut self, number: usize, given: &[Given]) -> Result<(), Stuck> {
+        let a = self.machine.algorithm();
+        let Some(extension) = Extension::of(a).filter(Extension::has_late_messages) else {
+            return Ok(());
+        };
+
+        let (k, phase) = (number % a.rounds.len(), number / a.rounds.len());
+        let on_time = |mine: &Given| {
+            let mut choices = Choices::in_round(k, mine.request.as_ref());
+            choices.late.clear();
+            Given { request: extension.request(k, &choices), ..mine.clone() }
+        };
+        let outboxes = self.sent(number, &Vec::from_iter(given.iter().map(on_time)))?;
+
+        for (from, outbox) in Pid::all(self.n).zip(outboxes) {
+            let entry = |to: Pid| Some((k, from, to, outbox.as_ref()?.message_to(to)?.clone()));
+            self.last_sent.extend(Pid::all(self.n).filter_map(entry).map(|key| (key, phase)));
+        }
+        Ok(())
+    }
+
+    /// Whether the `request` of `from` makes `message` a late one in round `k` of the phase.
+    fn late(
+        &self,
+        k: usize,
+        (from, to): (Pid, Pid),
+        request: Option<&Datum>,
+        message: &Datum,
+    ) -> Option<Late> {
+        let is_late = Choices::in_round(k, request).late.get(&to) == Some(message);
+        is_late
+            .then(|| Late { phase: self.last_sent.get(&(k, from, to, message.clone())).copied() })
+    }
+
     pub(super) fn round(&mut self, number: usize, given: &[Given]) -> Result<(), Stuck> {
         let a = self.machine.algorithm();
         let (k, phase) = (number % a.rounds.len(), number / a.rounds.len());
@@ -298,6 +339,7 @@ impl<'a> Teller<'a> {
                         from: q.index(),
                         text: message.to_string(),
                         forged: heard && instead.is_some(),
+                        late: self.late(k, (q, p), given[q.index()].request.as_ref(), message),
                     };
                     if heard {
                         mailbox.deliver(q, message.clone());
@@ -319,7 +361,9 @@ impl<'a> Teller<'a> {
                     None => self.machine.update(k, state, &mailbox, &now)?,
                 };
                 (step.acts, step.coin, step.ties) = (true, mine.coin, mine.ties.clone());
-                step.request = mine.request.as_ref().map(Datum::to_string);
+                let choices = Choices::in_round(k, mine.request.as_ref());
+                step.request = choices.request.as_ref().map(Datum::to_string);
+                step.restarts = choices.restarts;
                 step.after = texts(Some(&after));
                 states[p.index()] = Some(after);
             }
@@ -338,6 +382,7 @@ impl<'a> Teller<'a> {
             good: false,
             steps,
         });
+        self.remember(number, given)?;
         self.states = states;
         Ok(())
     }

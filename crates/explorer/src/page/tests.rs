@@ -4,7 +4,7 @@ use super::story::{End, Field, Mark, Message, Process, Round, Run, Step, Story};
 use super::*;
 
 fn message(from: usize) -> Message {
-    Message { from, text: "<1>".into(), forged: false }
+    Message { from, text: "<1>".into(), forged: false, late: None }
 }
 
 /// Two processes; in each round p0 hears both and takes 1, and p1 hears only itself.

@@ -76,16 +76,19 @@ fn step(previous: &Frame, frame: &Frame, round: &Round, to: Pid) -> Step {
         from: from.index(),
         text: if round.is_forged(from, to) { terse(message) } else { message.to_string() },
         forged: round.is_forged(from, to),
+        late: round.late.get(&(from, to)).map(|(_, late)| *late),
     });
     let unheard = Pid::all(frame.state.now.len()).filter(|from| acts && !mailbox.has_heard(*from));
     let is_down = round.crashed.contains(&to);
     let missed = unheard.filter(|from| !round.crashed.contains(from)).filter_map(|from| {
-        Some(Message { from: from.index(), text: round.sent(from, to)?.to_string(), forged: false })
+        let text = round.sent(from, to)?.to_string();
+        Some(Message { from: from.index(), text, forged: false, late: None })
     });
     Step {
         acts,
         is_down,
         came_back: !is_down && previous.crashed().contains(&to),
+        restarts: round.restarted.contains(&to),
         heard: heard.collect(),
         missed: missed.collect(),
         coin: round.tossed[to.index()].then_some(round.sets.coins[to.index()]),

@@ -6,6 +6,7 @@
 use super::Expectation;
 use super::model::value;
 use heardof_core::heard_of::HeardOfData;
+use heardof_core::ir::adversary::{is_calm, is_hidden};
 use heardof_core::ir::{Algorithm, Boundary, Speaks, SpecKind, SpecText};
 use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::system::SystemData;
@@ -75,6 +76,7 @@ pub fn role(spec: &SpecText) -> Option<Role> {
         SpecKind::Liveness { .. } | SpecKind::Progress { .. } | SpecKind::Termination => {
             Some(Role::Observation)
         }
+        SpecKind::Helper if spec.is_restart_limit() => Some(Role::Assumption),
         SpecKind::Helper => spec.is_sometimes().then_some(Role::Observation),
     }
 }
@@ -98,7 +100,13 @@ pub enum Reached<'a> {
     /// The scenario gives the state.
     Assumed,
     /// By a round from `before`. `earlier` are the heard-of sets of the round before that one.
-    Round { before: &'a SystemData, heard: &'a HeardOfData, earlier: Option<&'a HeardOfData> },
+    Round {
+        before: &'a SystemData,
+        heard: &'a HeardOfData,
+        earlier: Option<&'a HeardOfData>,
+        /// The round has neither a late message nor a restart.
+        is_calm: bool,
+    },
 }
 
 impl<'a> Point<'a> {
@@ -130,7 +138,7 @@ impl<'a> Point<'a> {
             (Speaks::Step, Reached::Round { before, .. }) => {
                 Some(Subject::Step(before, self.state?))
             }
-            (speaks, Reached::Round { before, heard, earlier }) => {
+            (speaks, Reached::Round { before, heard, earlier, .. }) => {
                 Subject::of_round(speaks, Some(before), earlier, heard)
             }
             _ => None,
@@ -141,9 +149,15 @@ impl<'a> Point<'a> {
     pub fn judge(self, machine: &dyn Machine, expected: &[Expectation]) -> (Values, Vec<Finding>) {
         let algorithm = machine.algorithm();
         let specs = algorithm.specs.iter().enumerate();
-        let values: Values = specs
-            .map(|(k, spec)| self.subject(algorithm, spec).map(|of| machine.holds(k, of)))
-            .collect();
+        let evaluate = |(k, spec): (usize, &SpecText)| {
+            let subject = self.subject(algorithm, spec)?;
+            Some(match self.reached {
+                // The text of this predicate is `true`: the language cannot state it.
+                Reached::Round { is_calm: value, .. } if is_calm(&spec.function.name) => Ok(value),
+                _ => machine.holds(k, subject),
+            })
+        };
+        let values: Values = specs.map(evaluate).collect();
         let mut findings: Vec<Finding> = algorithm
             .specs
             .iter()
@@ -162,6 +176,10 @@ impl<'a> Point<'a> {
         let name = &spec.name;
         let finding = match (role(spec)?, value) {
             (Role::Observation, _) | (_, Ok(true)) => return None,
+            (Role::Assumption, Ok(false)) if spec.is_restart_limit() => Finding::new(
+                Kind::Outside,
+                format!("the `#[restart_limit]` `{name}` excludes a restart in this round"),
+            ),
             (Role::Assumption, Ok(false)) => {
                 Finding::new(Kind::Outside, format!("the assumption `{name}` does not hold"))
             }
@@ -215,7 +233,7 @@ impl<'a> Point<'a> {
                 let known = algorithm
                     .fields
                     .iter()
-                    .find(|known| known.name == field)
+                    .find(|known| known.name == field && !is_hidden(field))
                     .zip(state.now[process.index()].field(field));
                 let (known, found) = known
                     .ok_or_else(|| inapplicable(format!("the state has no field `{field}`")))?;

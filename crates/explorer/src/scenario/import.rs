@@ -8,20 +8,25 @@ use super::findings::Kind;
 use super::model::Model;
 use super::run::Run;
 use super::start::{examples, input_texts, parameter_texts};
-use super::step::Frame;
+use super::step::{Frame, earlier_messages};
 use super::{
-    Choices, Link, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario, Setup, Subject, Transition,
+    Choices, Earlier, Link, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario, Sent, Setup, Subject,
+    Transition,
 };
 use heardof_check::run::onward::forgeable;
 use heardof_check::{Counterexample, Values};
-use heardof_core::ir::schedule;
+use heardof_core::ir::adversary::{self, Extension, is_hidden, visible};
+use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Map, Phase, Pid, Set};
 use heardof_prove::refutation::Witness;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most rounds that are tried in search of the one in which a process is stuck.
 const MAX_ATTEMPTS: usize = 50_000;
+
+/// The most sets of late messages that are tried in that search.
+const MAX_LATE_SETS: usize = 1000;
 
 /// What a process is given in a round.
 #[derive(Clone, Default)]
@@ -31,6 +36,25 @@ pub struct Given {
     pub coin: bool,
     pub request: Option<Datum>,
     pub ties: Vec<usize>,
+    /// By sender: the earlier message that arrives if the sender is heard.
+    pub late: Map<Pid, Datum>,
+    pub restarts: bool,
+}
+
+/// Takes the late messages and the restarts out of the requests of an extended machine.
+fn unpacked(model: &Model<'_>, round: usize, mut given: Vec<Given>) -> Vec<Given> {
+    let place = round % model.algorithm().rounds.len();
+    for p in Pid::all(given.len()) {
+        let chosen = adversary::Choices::in_round(place, given[p.index()].request.as_ref());
+        given[p.index()].request = chosen.request;
+        given[p.index()].restarts = chosen.restarts;
+        for (to, message) in chosen.late {
+            if let Some(receiver) = given.get_mut(to.index()) {
+                receiver.late.insert(p, message);
+            }
+        }
+    }
+    given
 }
 
 /// A run without rounds.
@@ -60,6 +84,10 @@ pub fn choices(model: &Model<'_>, run: &Run, given: &[Given]) -> Option<(Choices
                 .iter()
                 .map(|(from, message)| ((*from, to), Link::Forged(message.to_string()))),
         );
+        for (from, message) in mine.late.iter().filter(|(from, _)| mine.heard.contains(from)) {
+            choices.links.insert((*from, to), Link::Late(Earlier::Message(message.to_string())));
+        }
+        choices.restarts.extend(mine.restarts.then_some(to));
         choices.coins.extend((mine.coin && model.reads_coin(number)).then_some(to));
         choices.requests.extend(
             mine.request
@@ -94,6 +122,16 @@ pub fn choices(model: &Model<'_>, run: &Run, given: &[Given]) -> Option<(Choices
         .coins
         .retain(|p| round.tossed[p.index()] || model.predicates_read_coins || round.is_stuck);
     choices.requests.retain(|p, _| is_active(p));
+    choices.restarts.retain(is_active);
+
+    // The prover may choose a message that was never sent, which the machine ignores.
+    choices
+        .links
+        .retain(|ends, link| !matches!(link, Link::Late(_)) || round.late.contains_key(ends));
+    // A phase still names the message after an edit has changed its text.
+    for (ends, (_, late)) in &round.late {
+        choices.links.extend(late.phase.map(|phase| (*ends, Link::Late(Earlier::Phase(phase)))));
+    }
     Some((choices, frame))
 }
 
@@ -137,8 +175,10 @@ pub fn extend(
             coin: round.coins[p] == Some(true),
             request: round.requests[p].clone(),
             ties: round.ties[p].clone(),
+            ..Given::default()
         };
-        let choices = choices(model, run, &(0..found.n).map(one).collect::<Vec<_>>());
+        let given = unpacked(model, round.number, (0..found.n).map(one).collect());
+        let choices = choices(model, run, &given);
         append(model, run, choices.map(|(choices, _)| choices))?;
         let now = &run.frames().last().expect("a round was appended").state.now;
         if let Some(p) = Pid::all(found.n)
@@ -181,7 +221,7 @@ fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<Choices> {
             .iter()
             .filter_map(|q| Some((*q, forgery.clone()?)))
             .collect();
-        Given { heard, forged, coin, request: request.clone(), ties: vec![] }
+        Given { heard, forged, coin, request: request.clone(), ..Given::default() }
     };
     let draws = forgeries.iter().flat_map(|forgery| {
         requests.iter().flat_map(move |request| coins.iter().map(move |c| (*c, request, forgery)))
@@ -196,6 +236,14 @@ fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<Choices> {
             ]
         })
     });
+    let rounds =
+        disturbances(machine.algorithm(), run, p).into_iter().flat_map(|(late, restarts)| {
+            rounds.clone().map(move |mut given: Vec<Given>| {
+                given[p.index()].late = late.clone();
+                given[p.index()].restarts = restarts;
+                given
+            })
+        });
     rounds.take(MAX_ATTEMPTS).find_map(|given: Vec<Given>| {
         let (mut choices, frame) =
             choices(model, run, &given).filter(|(_, frame)| !frame.is_outside())?;
@@ -214,15 +262,54 @@ fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<Choices> {
     })
 }
 
-/// A setup that starts in `state`.
-fn assuming(state: &SystemData) -> Setup {
+/// The late messages that `p` can get in the round after `run`, each set with and without a
+/// restart. The smallest sets come first.
+fn disturbances(algorithm: &Algorithm, run: &Run, p: Pid) -> Vec<(Map<Pid, Datum>, bool)> {
+    let mut sets = vec![Map::new()];
+    for from in Pid::all(run.scenario().setup.n) {
+        let without = sets.clone();
+        for (_, message) in earlier_messages(algorithm, run.frames(), (from, p), MAX_LATE_SETS) {
+            sets.extend(without.iter().cloned().map(|mut set| {
+                set.insert(from, message.clone());
+                set
+            }));
+            sets.sort_by_key(Map::len);
+            sets.truncate(MAX_LATE_SETS);
+        }
+    }
+
+    let may_restart = Extension::of(algorithm).is_some_and(|extension| extension.may_restart());
+    let restarts = if may_restart { &[false, true][..] } else { &[false] };
+    sets.iter().flat_map(|set| restarts.iter().map(|restarts| (set.clone(), *restarts))).collect()
+}
+
+/// The messages in the histories of `state` that no field of the written algorithm shows.
+fn hidden_messages(algorithm: &Algorithm, state: &SystemData) -> BTreeSet<Sent> {
+    let mut all = BTreeSet::new();
+    let Some(extension) = Extension::of(algorithm) else { return all };
+
+    let histories = extension.histories().iter().enumerate();
+    for (place, _) in histories.filter(|(_, field)| is_hidden(field)) {
+        for (from, local) in Pid::all(state.now.len()).zip(&state.now) {
+            let sent = extension.sent(place, local).into_iter();
+            all.extend(sent.map(|(to, m)| Sent { place, from, to, message: m.to_string() }));
+        }
+    }
+    all
+}
+
+/// A setup that starts in `state`, which is one of `algorithm`.
+fn assuming(algorithm: &Algorithm, state: &SystemData) -> Setup {
+    let now = |p: Pid| visible(&state.now[p.index()]);
+    let first = |p: Pid| visible(&state.first[p.index()]);
     let correct = || Pid::all(state.now.len()).filter(|p| !state.byzantine.contains(p));
-    let changed = correct().filter(|p| state.first[p.index()] != state.now[p.index()]);
+    let changed = correct().filter(|p| first(*p) != now(*p));
     let origin = Origin {
         round: state.round,
-        states: correct().map(|p| (p, state.now[p.index()].to_string())).collect(),
-        initially: changed.map(|p| (p, state.first[p.index()].to_string())).collect(),
+        states: correct().map(|p| (p, now(p).to_string())).collect(),
+        initially: changed.map(|p| (p, first(p).to_string())).collect(),
         missed: Pid::all(state.now.len()).filter(|p| !state.kernel.contains(p)).collect(),
+        sent: hidden_messages(algorithm, state),
     };
     Setup { origin: Some(origin), ..starting(state, &[]) }
 }
@@ -240,11 +327,13 @@ fn starting(state: &SystemData, inputs: &[Datum]) -> Setup {
     }
 }
 
-/// The run of a counterexample that the checker has found from the initial states.
+/// The run of a counterexample that the checker has found from the initial states, on the
+/// [extended](Model::extended) machine for `max_late`.
 pub fn counterexample(
     model: &Model<'_>,
     subject: &Subject,
     found: &Counterexample,
+    max_late: Option<u8>,
 ) -> Result<Run, ConversionError> {
     let (parameters, inputs) =
         (parameter_texts(&found.parameters), input_texts(found.inputs.iter().cloned()));
@@ -253,6 +342,7 @@ pub fn counterexample(
         parameters,
         inputs,
         faulty: found.byzantine.iter().copied().collect(),
+        max_late,
         ..Setup::default()
     };
     let machine = model.machine(&setup);
@@ -291,7 +381,8 @@ pub fn witness(
     let setup = if is_initial {
         starting(state, &witness.inputs)
     } else {
-        Setup { coordinators, ..assuming(state) }
+        let algorithm = model.machine(&Setup::default()).algorithm();
+        Setup { coordinators, ..assuming(algorithm, state) }
     };
     let mut run = begin(model, subject, setup)?;
     if !witness.round.is_empty() {
@@ -302,8 +393,9 @@ pub fn witness(
             coin: act.coin,
             request: act.request,
             ties: act.ties,
+            ..Given::default()
         });
-        let choices = choices(model, &run, &given.collect::<Vec<_>>());
+        let choices = choices(model, &run, &unpacked(model, state.round, given.collect()));
         append(model, &mut run, choices.map(|(choices, _)| choices))?;
     }
     Ok(run)

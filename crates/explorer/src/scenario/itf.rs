@@ -10,6 +10,7 @@ use super::model::Model;
 use super::run::Run;
 use super::step::Frame;
 use heardof_core::datum::shown_field;
+use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::{Datum, Pid};
 use serde_json::{Map, Value, json};
@@ -17,11 +18,16 @@ use serde_json::{Map, Value, json};
 /// The trace: the first state, and the state after each round that has a result.
 pub fn trace(model: &Model<'_>, run: &Run) -> String {
     let (algorithm, subject) = (model.algorithm(), &run.scenario().subject);
+    let is_extended = Extension::of(run.machine(model).algorithm()).is_some();
     let states: Vec<Map<String, Value>> = run
         .frames()
         .iter()
         .filter(|frame| !frame.is_stuck())
-        .map(|frame| state(algorithm, frame))
+        .map(|frame| {
+            let mut variables = state(algorithm, frame);
+            variables.extend(is_extended.then(|| disturbances(frame)).into_iter().flatten());
+            variables
+        })
         .collect();
     let variables: Vec<&String> = states.iter().take(1).flat_map(Map::keys).collect();
     let indexed = |(index, state): (usize, &Map<String, Value>)| {
@@ -82,6 +88,18 @@ fn state(algorithm: &Algorithm, Frame { state, round, .. }: &Frame) -> Map<Strin
     ];
     variables.extend(others.map(|(name, value)| (format!("ho::{name}"), value)));
     variables
+}
+
+/// The variables that only a run with late messages or restarts has.
+fn disturbances(Frame { round, .. }: &Frame) -> [(String, Value); 2] {
+    let late = round.iter().flat_map(|round| {
+        round.sets.active.iter().map(|p| {
+            let links = round.late.keys().filter(|(_, to)| to == p);
+            (process(*p), set(links.map(|(from, _)| process(*from))))
+        })
+    });
+    let restarted = round.iter().flat_map(|round| round.restarted.iter().copied());
+    [("ho::late".into(), map(late)), ("ho::restarted".into(), set(restarted.map(process)))]
 }
 
 fn integer(number: impl ToString) -> Value {

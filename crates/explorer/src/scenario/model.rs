@@ -3,7 +3,9 @@
 //! Example: only Raft's round `RequestVote` reads a request, so a scenario that gives one in `Vote`
 //! does not apply.
 
-use super::Setup;
+use super::{Setup, adversary};
+use heardof_core::ir::adversary::RESTART;
+use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Algorithm, SpecKind, schedule};
 use heardof_core::machine::{Compiled, Interpreted, Machine};
 use heardof_core::typed::{Effects, Typed};
@@ -13,8 +15,8 @@ use std::sync::OnceLock;
 
 pub struct Model<'a> {
     evaluator: Evaluator<'a>,
-    /// The machine that takes its coordinators from the parameters.
-    scheduled: OnceLock<Option<Interpreted>>,
+    /// For no bound on late messages, then for each bound from 0 on.
+    machines: Vec<OnceLock<Box<Machines>>>,
     /// For each round of the phase: what it may read.
     effects: Vec<Effects>,
     /// Whether some predicate reads the coins.
@@ -28,6 +30,14 @@ pub struct Model<'a> {
     pub evaluated: Cell<usize>,
     /// Whether the adversary chooses the coordinators.
     pub has_arbitrary_coordinator: bool,
+}
+
+/// The machines for one bound on late messages.
+struct Machines {
+    /// `None` without late messages and restarts.
+    extended: Result<Option<Interpreted>, SortError>,
+    /// The machine that also takes its coordinators from the parameters.
+    scheduled: OnceLock<Option<Interpreted>>,
 }
 
 enum Evaluator<'a> {
@@ -59,6 +69,8 @@ impl<'a> Model<'a> {
         let rounds = evaluator.machine().algorithm().rounds.len();
         // The first step of an ill-typed algorithm reports the error.
         let typed = evaluator.machine().typed_program().ok();
+        // A restart may follow every round.
+        let restart = typed.iter().flat_map(|typed| &typed.helpers).find(|f| f.name == RESTART);
         let of_round = |k: usize| {
             let Some(round) = typed.as_ref().map(|typed| &typed.rounds[k]) else {
                 return Effects::ALL;
@@ -66,6 +78,7 @@ impl<'a> Model<'a> {
             [&round.send, &round.update]
                 .into_iter()
                 .chain(&round.ready)
+                .chain(restart)
                 .map(|function| function.effects())
                 .collect()
         };
@@ -74,7 +87,7 @@ impl<'a> Model<'a> {
             .filter(|spec| matches!(spec.kind, SpecKind::Safety | SpecKind::Liveness { .. }));
         Model {
             evaluator,
-            scheduled: OnceLock::new(),
+            machines: (0..usize::from(u8::MAX) + 2).map(|_| OnceLock::new()).collect(),
             evaluated: Cell::new(0),
             effects: (0..rounds).map(of_round).collect(),
             predicates_read_coins: predicates
@@ -82,7 +95,7 @@ impl<'a> Model<'a> {
             has_safety_predicate: specs().any(|spec| spec.kind == SpecKind::Safety),
             assumes_crashes: typed.as_deref().is_some_and(Typed::models_crashes),
             has_coordinator: typed.as_ref().is_some_and(|typed| {
-                typed.visibly_has(typed.round_functions(), Effects::COORDINATOR)
+                typed.visibly_has(typed.round_functions().chain(restart), Effects::COORDINATOR)
             }),
             has_arbitrary_coordinator: typed
                 .as_deref()
@@ -99,18 +112,41 @@ impl<'a> Model<'a> {
         self.plain().algorithm()
     }
 
-    /// The machine of a run. Its parameters have a schedule if the adversary chooses coordinators,
-    /// and no function is native.
+    fn machines(&self, max_late: Option<u8>) -> &Machines {
+        self.machines[max_late.map_or(0, |count| usize::from(count) + 1)].get_or_init(|| {
+            let extended = adversary::extended(self.algorithm(), max_late);
+            let extended = extended.map(|algorithm| algorithm.map(Interpreted::new));
+            Box::new(Machines { extended, scheduled: OnceLock::new() })
+        })
+    }
+
+    /// The machine with the restarts of the algorithm, and with at most `max_late` late messages or
+    /// else those that it declares. Without any, it is the plain one.
+    pub fn extended(&self, max_late: Option<u8>) -> Result<&dyn Machine, &SortError> {
+        Ok(match self.machines(max_late).extended.as_ref()? {
+            Some(extended) => extended,
+            None => self.plain(),
+        })
+    }
+
+    /// The machine of a run: the [extended](Model::extended) one. Its parameters have a schedule if
+    /// the adversary chooses coordinators, and no function is native.
     pub fn machine(&self, setup: &Setup) -> &dyn Machine {
+        // If the extension is refused, the run has no first state, so nothing is evaluated.
+        let Ok(extended) = self.extended(setup.max_late) else { return self.plain() };
+
         let is_chosen = self.has_arbitrary_coordinator
             || setup.origin.is_some() && !setup.coordinators.is_empty();
         let schedule = || {
             let has_text = self.algorithm().all_functions().all(|function| function.body.is_ok());
-            schedule::scheduled(self.algorithm()).ok().filter(|_| has_text).map(Interpreted::new)
+            schedule::scheduled(extended.algorithm())
+                .ok()
+                .filter(|_| has_text)
+                .map(Interpreted::new)
         };
-        match is_chosen.then(|| self.scheduled.get_or_init(schedule)) {
+        match is_chosen.then(|| self.machines(setup.max_late).scheduled.get_or_init(schedule)) {
             Some(Some(scheduled)) => scheduled,
-            _ => self.plain(),
+            _ => extended,
         }
     }
 

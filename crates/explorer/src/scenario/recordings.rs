@@ -5,6 +5,7 @@
 //! hears from round 4 on, and its own messages are lost.
 
 use super::ConversionError;
+use super::adversary::as_on_node;
 use super::import::{Given, append, begin, choices};
 use super::model::{Model, value};
 use super::run::Run;
@@ -110,7 +111,7 @@ impl Recorded<'_> {
             heard,
             coin: coin == Some(true),
             request,
-            ties: vec![],
+            ..Given::default()
         })
     }
 
@@ -167,7 +168,7 @@ impl Recorded<'_> {
             .iter()
             .filter_map(|p| Some((*p, recorded(p).filter(|record| record.state != NO_DIGEST)?)))
         {
-            let is_recorded = |state: &Datum| model.plain().digest_state(state) == Ok(record.state);
+            let is_recorded = |state: &Datum| digest(model, run, state) == Ok(record.state);
             let mut outcomes = taken.outcomes(run.machine(model), before, p).take(MAX_OUTCOMES);
             let outcome = outcomes.find(|outcome| outcome.state.as_ref().is_ok_and(is_recorded));
             let differs = || {
@@ -206,6 +207,10 @@ pub fn recordings(model: &Model<'_>, run: &Run) -> Result<Vec<(Pid, String)>, Co
         round.sets.active.any(|from| Pid::all(setup.n).any(|to| round.is_forged(*from, to)))
     }) {
         return Err(refused("a message of a correct process is altered"));
+    } else if rounds().any(|(_, round)| !round.late.is_empty()) {
+        return Err(refused("a message is late, and real processes drop such messages"));
+    } else if rounds().any(|(_, round)| !round.restarted.is_empty()) {
+        return Err(refused("it has a `restart`, and real processes keep their whole state"));
     } else if run.scenario().rounds.iter().any(|choices| !choices.picks.is_empty()) {
         return Err(refused("it has a `pick`, and real processes resolve ties in their own way"));
     }
@@ -229,7 +234,7 @@ pub fn recordings(model: &Model<'_>, run: &Run) -> Result<Vec<(Pid, String)>, Co
         let mut text =
             header.lines_for_lies(machine.faults(parameters)?).unwrap_or_else(|| header.lines());
         for (frame, round) in rounds().filter(|(_, round)| round.sets.active.contains(&id)) {
-            text += &lines(model, frame, round, id)?;
+            text += &lines(model, round, id, digest(model, run, &frame.state.now[id.index()])?)?;
         }
         Ok((id, text))
     };
@@ -237,8 +242,13 @@ pub fn recordings(model: &Model<'_>, run: &Run) -> Result<Vec<(Pid, String)>, Co
     correct.map(recording).collect::<Result<_, _>>().map_err(|why| refused(&why.to_string()))
 }
 
-/// The lines of one process for one round.
-fn lines(model: &Model<'_>, frame: &Frame, round: &Round, p: Pid) -> Result<String, Stuck> {
+/// The digest that a real process records for a state of `run`.
+fn digest(model: &Model<'_>, run: &Run, state: &Datum) -> Result<u64, Stuck> {
+    model.plain().digest_state(&as_on_node(run.machine(model).algorithm(), state))
+}
+
+/// The lines of one process for one round, after which its state has the digest `state`.
+fn lines(model: &Model<'_>, round: &Round, p: Pid, state: u64) -> Result<String, Stuck> {
     let (machine, number, mailbox) = (model.plain(), round.sets.round, &round.mailboxes[p.index()]);
     let forged = mailbox.iter().filter(|(from, _)| round.is_forged(*from, p));
     let forged: String = forged
@@ -249,7 +259,7 @@ fn lines(model: &Model<'_>, frame: &Frame, round: &Round, p: Pid) -> Result<Stri
     };
     let record = RoundRecord {
         round: number,
-        state: machine.digest_state(&frame.state.now[p.index()])?,
+        state,
         coin: model.reads_coin(number).then_some(round.sets.coins[p.index()]),
         heard: mailbox.iter().map(digest).collect::<Result<_, Stuck>>()?,
         request: round.requests[p.index()].as_ref().map(Datum::to_string),

@@ -98,8 +98,8 @@ impl Run {
 
     /// The frame that `choices` would give after the first `index` rounds.
     pub fn attempt(&self, model: &Model<'_>, index: usize, choices: &Choices) -> Option<Frame> {
-        let previous = self.frames().get(index).filter(|frame| !frame.is_stuck())?;
-        Some(step(model, self.machine(model), previous, choices))
+        let earlier = self.frames().get(..=index).filter(|all| !all[index].is_stuck())?;
+        Some(step(model, self.machine(model), earlier, choices))
     }
 
     /// Computes the frames after the first `unchanged` rounds.
@@ -108,8 +108,10 @@ impl Run {
         let Ok(frames) = &mut self.frames else { return };
         frames.truncate(unchanged + 1);
         for choices in &self.scenario.rounds[frames.len() - 1..] {
-            let Some(previous) = frames.last().filter(|frame| !frame.is_stuck()) else { break };
-            frames.push(step(model, machine, previous, choices));
+            if frames.last().is_some_and(Frame::is_stuck) {
+                break;
+            }
+            frames.push(step(model, machine, frames, choices));
         }
     }
 
@@ -161,7 +163,7 @@ impl Run {
         let inapplicable = |why: String| {
             Some((None, Finding::inapplicable(format_args!("expect always {name}"), why)))
         };
-        let spec = match function(model.algorithm(), name) {
+        let spec = match function(self.machine(model).algorithm(), name) {
             Ok(spec) if self.is_evaluated(spec) => spec,
             Ok(_) => return inapplicable(format!("`{name}` is not evaluated in this run")),
             Err(why) => return inapplicable(why),
@@ -188,7 +190,7 @@ impl Run {
                 .filter(|_| self.frames.is_ok())
                 .filter_map(|name| self.always(model, name)),
         );
-        let specs = model.algorithm().specs.iter().enumerate();
+        let specs = self.machine(model).algorithm().specs.iter().enumerate();
         let claims = specs
             .filter(|(k, spec)| role(spec) == Some(Role::Claim) && self.is_evaluated(*k))
             .count();
@@ -227,7 +229,7 @@ impl Run {
     /// hold. If nothing is violated, it also expects the outputs at the end.
     pub fn as_test(&self, model: &Model<'_>) -> Scenario {
         let (mut scenario, report, algorithm) =
-            (self.scenario.clone(), self.report(model), model.algorithm());
+            (self.scenario.clone(), self.report(model), self.machine(model).algorithm());
         let is_violated = |name: &String| {
             report.findings.iter().any(|(_, found)| {
                 found.kind == Kind::Violation && found.function.as_ref() == Some(name)

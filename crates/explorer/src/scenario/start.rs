@@ -2,12 +2,15 @@
 //!
 //! Example: Tendermint starts with n = 4, because three processes tolerate no faulty member.
 
+use super::adversary::{having_sent, unchecked_claims, with_hidden_fields};
 use super::findings::{Finding, Kind, Point, Reached};
 use super::model::{Model, value};
 use super::step::Frame;
-use super::{MAX_PROCESSES, Origin, Setup};
+use super::text::sent_statement;
+use super::{MAX_PROCESSES, Origin, Sent, Setup};
 use heardof_core::datum::leak_names;
-use heardof_core::ir::schedule;
+use heardof_core::ir::adversary::Extension;
+use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::machine::Moment;
 use heardof_core::system::SystemData;
 use heardof_core::{Bounds, Datum, Faults, Phase, Pid, Sort};
@@ -26,6 +29,10 @@ const MAX_VALUES: u128 = 4096;
 
 /// The frame before the first round, or why there is none.
 pub fn start(model: &Model<'_>, setup: &Setup) -> Result<Frame, Finding> {
+    if let Err(refusal) = model.extended(setup.max_late) {
+        return Err(Finding::new(Kind::Inapplicable, refusal.to_string()));
+    }
+
     let (machine, given) = (model.machine(setup), parameters(model, setup)?);
     let faults = model.plain().faults(&given).map_err(|why| Finding::stuck("`faults`", &why))?;
     let tolerated =
@@ -67,6 +74,8 @@ pub fn start(model: &Model<'_>, setup: &Setup) -> Result<Frame, Finding> {
     let reached = if setup.origin.is_some() { Reached::Assumed } else { Reached::Initially };
     let (values, mut findings) =
         Point { state: Some(&state), reached }.judge(machine, &setup.expected);
+    let unchecked = unchecked_claims(model.algorithm(), machine.algorithm());
+    findings.extend(unchecked.map(|text| Finding::new(Kind::Note, text)));
     findings.sort_by_key(|finding| finding.kind);
     Ok(Frame { state, round: None, values, findings })
 }
@@ -185,6 +194,40 @@ fn assume(
         )
     })?;
     state.kernel.retain(|p| !origin.missed.contains(p));
+
+    let algorithm = model.machine(setup).algorithm();
+    for local in state.now.iter_mut().chain(&mut state.first) {
+        *local = with_hidden_fields(algorithm, local.clone());
+    }
+
+    add_histories(algorithm, origin, &mut state.now)
+}
+
+/// Puts the messages from before the start into the histories of their senders.
+fn add_histories(
+    algorithm: &Algorithm,
+    origin: &Origin,
+    states: &mut [Datum],
+) -> Result<(), Finding> {
+    let extension = Extension::of(algorithm);
+    let n = states.len();
+    let inapplicable =
+        |sent: &Sent, why: &str| Finding::inapplicable(sent_statement(algorithm, sent), why);
+    let read = |sent: &&Sent| {
+        let message = value(&sent.message, &algorithm.rounds[sent.place].message, n);
+        message.map(|message| (sent.to, message)).map_err(|why| inapplicable(sent, &why))
+    };
+
+    let all = Vec::from_iter(&origin.sent);
+    for history in all.chunk_by(|a, b| (a.place, a.from) == (b.place, b.from)) {
+        let messages = history.iter().map(read).collect::<Result<Vec<_>, _>>()?;
+        let first = history[0];
+        let sender = &mut states[first.from.index()];
+        *sender = extension
+            .as_ref()
+            .and_then(|extension| having_sent(extension, sender, first.place, &messages))
+            .ok_or_else(|| inapplicable(first, "the run allows no late message"))?;
+    }
     Ok(())
 }
 

@@ -4,11 +4,17 @@
 //! unless its link is cut, and a faulty process is heard only where a message is forged. Example:
 //! with `lose p1 to p0`, HO(p0) is every running process but p1.
 
+mod disturbances;
+
+pub use disturbances::earlier_messages;
+
 use super::findings::{Finding, Kind, Point, Reached, Values};
 use super::model::{Model, value};
 use super::text::{link_statement, pick_statement};
 use super::{Choices, Link, Transition};
+use crate::page::story::Late;
 use heardof_core::heard_of::HeardOfData;
+use heardof_core::ir::adversary::Extension;
 use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Tape};
 use heardof_core::signatures::Knowledge;
@@ -16,6 +22,7 @@ use heardof_core::system::SystemData;
 use heardof_core::trace::inadmissible;
 use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Set};
 use std::cell::Cell;
+use std::collections::BTreeMap;
 
 /// A point of a run: the start, or the end of a round.
 #[derive(Clone, Debug)]
@@ -35,7 +42,15 @@ pub struct Round {
     pub sets: HeardOfData,
     /// The processes that are down.
     pub crashed: Set<Pid>,
+    /// Those of the application.
     pub requests: Vec<Option<Datum>>,
+    /// By sender and receiver: the messages that arrive in place of the current ones.
+    pub late: BTreeMap<(Pid, Pid), (Datum, Late)>,
+    /// The processes that restart after their `update`.
+    pub restarted: Set<Pid>,
+    /// The requests that the machine gets. They also carry the late messages and the restarts.
+    passed: Vec<Option<Datum>>,
+    /// What is sent in this round, whatever arrives in its place.
     pub outboxes: Vec<Option<Outbox<Datum>>>,
     pub mailboxes: Vec<Mailbox<Datum>>,
     /// Whether the process has read its coin.
@@ -106,7 +121,7 @@ impl Round {
         let HeardOfData { round, parameters, coins, .. } = &self.sets;
         let (phase, request) = (
             Phase::new(round / machine.algorithm().rounds.len()),
-            self.requests[id.index()].as_ref(),
+            self.passed[id.index()].as_ref(),
         );
         let (n, coordinator, coin) = (coins.len(), self.coordinator, coins[id.index()]);
         Moment {
@@ -142,14 +157,15 @@ impl Round {
     }
 }
 
-/// The frame after one more round. A choice that does not apply is reported and left out, so the
-/// result is always a step of the machine.
+/// The frame that follows `frames`, which begin with the start. A choice that does not apply is
+/// reported and left out, so the result is always a step of the machine.
 pub fn step(
     model: &Model<'_>,
     machine: &dyn Machine,
-    previous: &Frame,
+    frames: &[Frame],
     choices: &Choices,
 ) -> Frame {
+    let previous = frames.last().expect("a run has a first frame");
     let (before, n) = (&previous.state, previous.state.now.len());
     model.evaluated.update(|rounds| rounds + 1);
     let sets = HeardOfData {
@@ -170,13 +186,18 @@ pub fn step(
         sets,
         crashed: previous.crashed(),
         requests,
+        late: BTreeMap::new(),
+        restarted: Set::new(),
+        passed: vec![None; n],
         outboxes,
         mailboxes,
         tossed,
         scripts,
         is_stuck: false,
     };
-    let mut step = Step { model, machine, before, choices, round, findings: vec![] };
+    let extension = Extension::of(machine.algorithm());
+    let mut step =
+        Step { model, machine, extension, frames, before, choices, round, findings: vec![] };
     let now = step.execute();
     let Step { round, mut findings, .. } = step;
     let kernel = before
@@ -187,6 +208,7 @@ pub fn step(
         before,
         heard: &round.sets,
         earlier: previous.round.as_ref().map(|earlier| &earlier.sets),
+        is_calm: round.late.is_empty() && round.restarted.is_empty(),
     };
     let (values, judged) = Point { state: (!round.is_stuck).then_some(&state), reached }
         .judge(machine, &choices.expected);
@@ -198,6 +220,9 @@ pub fn step(
 struct Step<'a> {
     model: &'a Model<'a>,
     machine: &'a dyn Machine,
+    extension: Option<Extension>,
+    /// The run so far.
+    frames: &'a [Frame],
     before: &'a SystemData,
     choices: &'a Choices,
     round: Round,
@@ -251,8 +276,14 @@ impl Step<'_> {
         }
         self.crash_and_recover();
         self.read_requests();
+        self.read_restarts();
+        self.pass_choices();
+
         let active = self.round.sets.active.clone();
         active.iter().for_each(|p| self.send(*p));
+        self.read_late_messages();
+        self.pass_choices();
+
         active.iter().for_each(|p| self.deliver(*p, faults));
         let mut now = before.now.clone();
         // Without all messages, the results of `update` would mean nothing.
@@ -320,9 +351,9 @@ impl Step<'_> {
                         .map_err(|why| self.findings.push(inapplicable(why)))
                         .ok()
                 }
-                None => None,
+                Some(Link::Late(_)) | None => None,
             };
-            let sent = self.round.sent(from, to).cloned();
+            let sent = self.arriving(from, to);
             let is_safe =
                 self.round.sets.active.contains(&from) && (forged.is_none() || forged == sent);
             if is_safe {

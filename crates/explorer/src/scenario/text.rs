@@ -5,26 +5,30 @@
 //! rounds of one type, the second is `phase 3 Vote 2`.
 
 use super::{
-    Choices, Expectation, Link, MAX_BYTES, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario, Setup,
-    Subject, Transition,
+    Choices, Earlier, Expectation, Link, MAX_BYTES, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario,
+    Sent, Setup, Subject, Transition,
 };
+use heardof_check::scope::counted;
 use heardof_core::Pid;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::has_late_messages;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// Each statement, with an example.
-const STATEMENTS: [(&str, &str); 21] = [
+const STATEMENTS: [(&str, &str); 25] = [
     ("algorithm", "algorithm raft from raft.rs"),
     ("processes", "processes 3"),
     ("parameter", "parameter f = 1"),
     ("input", "input p0 = 7"),
     ("faulty", "faulty p3"),
     ("coordinator", "coordinator p1 in phase 2"),
+    ("allow", "allow 2 late messages"),
     ("start", "start phase 2 Vote"),
     ("state", "state p0 = Paxos { vote: None }"),
     ("initially", "initially p0 = Paxos { vote: None }"),
     ("missed", "missed p1 p2"),
+    ("sent", "sent p0 to p1 in Vote = Some(7)"),
     ("phase", "phase 0 Vote"),
     ("lose", "lose p0 to p1 p2"),
     ("cut", "cut p0 to p1 p2"),
@@ -32,6 +36,8 @@ const STATEMENTS: [(&str, &str); 21] = [
     ("crash", "crash p0"),
     ("recover", "recover p0"),
     ("forge", "forge p3 to p0 p1 = Some(7)"),
+    ("late", "late p0 to p1 p2 from phase 1` or `late p0 to p1 = Some(7)"),
+    ("restart", "restart p0"),
     ("coin", "coin p0 = true"),
     ("request", "request p0 = 7"),
     ("pick", "pick p0 = 1 0 2"),
@@ -106,10 +112,10 @@ fn body(text: &str) -> Result<(Subject, impl Iterator<Item = (usize, &str)>), Ma
     };
     let first = lines.next();
     match first.map(|(_, line)| line.split_whitespace().collect::<Vec<_>>()).as_deref() {
-        Some(["heardof", "scenario", "1" | "2"]) => {}
+        Some(["heardof", "scenario", "1" | "2" | "3"]) => {}
         Some(["heardof", "scenario", version]) => {
             let problem = format!(
-                "the scenario has version {}, and this program reads version 1 or 2",
+                "the scenario has version {}, and this program reads version 1, 2 or 3",
                 shown(version)
             );
             return Err(Malformed { line: first.map(|(line, _)| line), problem });
@@ -147,7 +153,18 @@ pub fn parse(text: &str, algorithm: &Algorithm) -> Result<Scenario, Malformed> {
     if parser.scenario.setup.n == 0 {
         return Err(Malformed::whole("expected `processes NUMBER`, found the end"));
     }
-    Ok(parser.scenario)
+
+    // Without `allow`, an algorithm that declares no late messages gets those that are listed.
+    let mut scenario = parser.scenario;
+    let listed = scenario.late_messages();
+    if listed > 0 && scenario.setup.max_late.is_none() && !has_late_messages(algorithm) {
+        let problem = format!(
+            "a scenario has at most {} late messages, unless the algorithm declares `LATE_MESSAGES`",
+            u8::MAX
+        );
+        scenario.setup.max_late = Some(listed.try_into().map_err(|_| Malformed::whole(problem))?);
+    }
+    Ok(scenario)
 }
 
 /// A user's text in a message.
@@ -311,6 +328,20 @@ impl Parser<'_> {
                 }
                 once(&mut self.scenario.setup.coordinators, phase, p)?;
             }
+            (["allow", ..], _) if self.scenario.setup.max_late.is_some() => {
+                return Err("`allow` is given twice".into());
+            }
+            (["allow", count, "late", "message" | "messages"], None) => {
+                let bound = crate::arguments::late_messages(count);
+                let bound = bound.map_err(|why| format!("{why}, found {}", shown(count)))?;
+                self.scenario.setup.max_late = Some(bound);
+            }
+            (["sent", from, "to", to, "in", round @ ..], Some(message)) => {
+                let place = self.round_number(&[&["0"], round].concat())?;
+                let sent =
+                    Sent { place, from: self.process(from)?, to: self.process(to)?, message };
+                self.origin()?.sent.insert(sent);
+            }
             (["start", "phase", round @ ..], None) => {
                 self.scenario.setup.origin =
                     Some(Origin { round: self.round_number(round)?, ..Origin::default() });
@@ -339,10 +370,14 @@ impl Parser<'_> {
         let mut choices = std::mem::take(&mut self.scenario.rounds[round]);
         match (words, value) {
             ([keyword, from, "to", to @ ..], _) if !to.is_empty() => {
-                let link = match (*keyword, value) {
-                    ("lose", None) => Link::Lost,
-                    ("cut", None) => Link::Cut,
-                    ("forge", Some(value)) => Link::Forged(value.into()),
+                let (to, link) = match (*keyword, to, value) {
+                    ("lose", _, None) => (to, Link::Lost),
+                    ("cut", _, None) => (to, Link::Cut),
+                    ("forge", _, Some(value)) => (to, Link::Forged(value.into())),
+                    ("late", [to @ .., "from", "phase", phase], None) if !to.is_empty() => {
+                        (to, Link::Late(Earlier::Phase(number(phase)?)))
+                    }
+                    ("late", _, Some(value)) => (to, Link::Late(Earlier::Message(value.into()))),
                     _ => return Ok(false),
                 };
                 let from = self.process(from)?;
@@ -367,6 +402,13 @@ impl Parser<'_> {
                 for p in self.processes(all)? {
                     once(&mut choices.transitions, p, transition)?;
                 }
+            }
+            (["restart", all @ ..], None) if !all.is_empty() => {
+                let all = self.processes(all)?;
+                if !all.is_disjoint(&choices.restarts) {
+                    return Err("an earlier line makes this choice already".into());
+                }
+                choices.restarts.extend(all);
             }
             (["coin", all @ ..], Some(side @ ("true" | "false"))) if !all.is_empty() => {
                 let all = self.processes(all)?;
@@ -442,13 +484,27 @@ impl fmt::Display for Transition {
     }
 }
 
+impl fmt::Display for Earlier {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Earlier::Phase(phase) => write!(f, "from phase {phase}"),
+            Earlier::Message(message) => write!(f, "= {message}"),
+        }
+    }
+}
+
 /// `phase 3 Vote`
 pub fn address(algorithm: &Algorithm, round: usize) -> String {
     let (phase, place) = (round / algorithm.rounds.len(), round % algorithm.rounds.len());
+    format!("phase {phase} {}", round_name(algorithm, place))
+}
+
+/// `Vote`, or `Vote 2` for the second round of that type in the phase.
+fn round_name(algorithm: &Algorithm, place: usize) -> String {
     let name = &algorithm.rounds[place].name;
     match algorithm.rounds[..place].iter().filter(|earlier| earlier.name == *name).count() {
-        0 => format!("phase {phase} {name}"),
-        earlier => format!("phase {phase} {name} {}", earlier + 1),
+        0 => name.clone(),
+        earlier => format!("{name} {}", earlier + 1),
     }
 }
 
@@ -463,7 +519,13 @@ pub fn link_statement(from: Pid, to: &[Pid], link: &Link) -> String {
         Link::Lost => format!("lose {from} to {}", listed(to)),
         Link::Cut => format!("cut {from} to {}", listed(to)),
         Link::Forged(message) => format!("forge {from} to {} = {message}", listed(to)),
+        Link::Late(earlier) => format!("late {from} to {} {earlier}", listed(to)),
     }
+}
+
+/// `sent p0 to p1 in Vote = Some(7)`
+pub fn sent_statement(algorithm: &Algorithm, Sent { place, from, to, message }: &Sent) -> String {
+    format!("sent {from} to {to} in {} = {message}", round_name(algorithm, *place))
 }
 
 /// `pick p0 = 1 0 2`
@@ -471,21 +533,33 @@ pub fn pick_statement(p: Pid, script: &[usize]) -> String {
     format!("pick {p} = {}", script.iter().map(usize::to_string).collect::<Vec<_>>().join(" "))
 }
 
-/// The lines before the first round.
-pub fn head(
-    Scenario { subject, setup, always, rounds }: &Scenario,
-    algorithm: &Algorithm,
-) -> String {
-    // Version 2 adds crashes. Earlier releases can read a scenario that has none.
-    let version = if rounds.iter().all(|round| round.transitions.is_empty()) { 1 } else { 2 };
+/// The oldest version of the format that has all statements of `scenario`, so that as many releases
+/// as possible can read it. Version 2 adds crashes, and version 3 late messages and restarts.
+fn version(scenario: &Scenario) -> u32 {
+    let Scenario { setup, rounds, .. } = scenario;
+    let has_late_messages = setup.max_late.is_some()
+        || setup.origin.as_ref().is_some_and(|origin| !origin.sent.is_empty())
+        || scenario.late_messages() > 0;
 
-    let Setup { n, parameters, inputs, faulty, coordinators, origin, expected } = setup;
+    if has_late_messages || rounds.iter().any(|round| !round.restarts.is_empty()) {
+        3
+    } else if rounds.iter().any(|round| !round.transitions.is_empty()) {
+        2
+    } else {
+        1
+    }
+}
+
+/// The lines before the first round.
+pub fn head(scenario: &Scenario, algorithm: &Algorithm) -> String {
+    let Scenario { subject, setup, always, .. } = scenario;
+    let Setup { n, parameters, inputs, faulty, coordinators, max_late, origin, expected } = setup;
     let file = subject
         .file
         .as_ref()
         .map_or(String::new(), |file| format!(" from {}", file.replace(char::is_control, " ")));
     let mut lines = vec![
-        format!("heardof scenario {version}"),
+        format!("heardof scenario {}", version(scenario)),
         format!("algorithm {}{file}", subject.algorithm),
         format!("processes {n}"),
     ];
@@ -493,11 +567,13 @@ pub fn head(
     lines.extend(inputs.iter().map(|(p, value)| format!("input {p} = {value}")));
     lines.extend((!faulty.is_empty()).then(|| format!("faulty {}", listed(faulty))));
     lines.extend(coordinators.iter().map(|(phase, p)| format!("coordinator {p} in phase {phase}")));
-    if let Some(Origin { round, states, initially, missed }) = origin {
+    lines.extend(max_late.map(|count| format!("allow {}", counted(count.into(), "late message"))));
+    if let Some(Origin { round, states, initially, missed, sent }) = origin {
         lines.push(format!("start {}", address(algorithm, *round)));
         lines.extend(states.iter().map(|(p, value)| format!("state {p} = {value}")));
         lines.extend(initially.iter().map(|(p, value)| format!("initially {p} = {value}")));
         lines.extend((!missed.is_empty()).then(|| format!("missed {}", listed(missed))));
+        lines.extend(sent.iter().map(|sent| sent_statement(algorithm, sent)));
     }
     lines.extend(always.iter().map(|name| format!("expect always {name}")));
     lines.extend(expected.iter().map(Expectation::to_string));
@@ -530,6 +606,8 @@ pub fn section(scenario: &Scenario, algorithm: &Algorithm, index: usize) -> Stri
         }
     }
     lines.extend(groups.iter().map(|(from, link, to)| link_statement(*from, to, link)));
+    let restarts = &choices.restarts;
+    lines.extend((!restarts.is_empty()).then(|| format!("restart {}", listed(restarts))));
     lines.extend(choices.picks.iter().map(|(p, script)| pick_statement(*p, script)));
     lines.extend(choices.expected.iter().map(Expectation::to_string));
     let lines: String = lines.iter().map(|line| format!("  {line}\n")).collect();

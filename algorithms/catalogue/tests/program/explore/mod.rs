@@ -1,6 +1,7 @@
 //! `explore` and scenarios, through the program: its command line, its HTTP calls, and its page in
 //! a browser.
 
+mod adversary;
 mod calls;
 mod client;
 mod crashes;

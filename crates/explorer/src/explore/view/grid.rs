@@ -12,14 +12,18 @@ use crate::page::{added, cut, escaped, terse};
 use crate::scenario::model::{Model, fields};
 use crate::scenario::run::Run;
 use crate::scenario::start::examples;
-use crate::scenario::step::{Frame, Outcome, Round};
-use crate::scenario::{Choices, Link};
+use crate::scenario::step::{Frame, Outcome, Round, earlier_messages};
+use crate::scenario::{Choices, Earlier, Link};
+use heardof_core::ir::adversary::{Extension, visible};
 use heardof_core::ir::schedule;
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Faults, Machine, Pid};
 
 /// The most results of one `update` that are offered.
 const MAX_OUTCOMES: usize = 64;
+
+/// The most earlier messages that a cell offers.
+const MAX_LATE_OFFERS: usize = 32;
 
 /// The characters that the cells of a row have together in a narrow window, and those that a cell
 /// needs besides its message.
@@ -32,6 +36,8 @@ const MAX_OLD_CHARS: usize = 12;
 struct Grid<'a> {
     model: &'a Model<'a>,
     machine: &'a dyn Machine,
+    /// The run before this round.
+    earlier: &'a [Frame],
     before: &'a SystemData,
     frame: &'a Frame,
     round: &'a Round,
@@ -53,6 +59,7 @@ pub fn round(model: &Model<'_>, run: &Run, at: usize) -> String {
     let grid = Grid {
         model,
         machine: run.machine(model),
+        earlier: &run.frames()[..at],
         before,
         frame,
         round,
@@ -211,12 +218,14 @@ impl Grid<'_> {
         } else if !self.round.sets.active.contains(&from) {
             return String::new();
         }
+        let late = self.round.late.get(&(from, to)).map(|(message, _)| message);
         let (class, mark, fate) = match link {
-            None => ("heard", "✓", "heard"),
+            _ if late.is_some() => ("late", "↶", "late"),
+            None | Some(Link::Late(_)) => ("heard", "✓", "heard"),
             Some(Link::Forged(_)) => ("altered", "≠", "altered"),
             Some(Link::Lost | Link::Cut) => ("lost", "✗", "not heard"),
         };
-        let (class, text, says) = match self.round.sent(from, to) {
+        let (class, text, says) = match late.or(self.round.sent(from, to)) {
             Some(message) => (
                 class.to_string(),
                 format!("<i>{mark}</i> <span>{}</span>", self.label(message)),
@@ -239,11 +248,40 @@ impl Grid<'_> {
         };
         format!(
             "<button class=\"message {class}\" {action} title=\"{label}\" \
-             aria-label=\"{label}\">{text}</button>{altering}"
+             aria-label=\"{label}\">{text}</button>{altering}{}",
+            self.late_choice(from, to).unwrap_or_default()
         )
     }
 
-    /// The controls for the coin, the request and the ties of `p`.
+    /// A choice among the earlier messages of a link, if any differs from the current one.
+    fn late_choice(&self, from: Pid, to: Pid) -> Option<String> {
+        let algorithm = self.machine.algorithm();
+        let offers = earlier_messages(algorithm, self.earlier, (from, to), MAX_LATE_OFFERS);
+        let mut options = vec![(String::new(), "on time".to_string())];
+        for (earlier, message) in offers {
+            let label = match &earlier {
+                _ if Some(message) == self.round.sent(from, to) => continue,
+                Earlier::Phase(phase) => format!("late φ{phase}: {}", terse(message)),
+                Earlier::Message(_) => format!("late: {}", terse(message)),
+            };
+            options.push((earlier.to_string(), label));
+        }
+
+        // A scenario may name the message by another phase, or name one that was never sent.
+        let chosen = match self.choices.links.get(&(from, to)) {
+            Some(Link::Late(earlier)) => earlier.to_string(),
+            _ => String::new(),
+        };
+        if options.iter().all(|(value, _)| *value != chosen) {
+            options.push((chosen.clone(), format!("late {chosen}")));
+        }
+
+        let action = RoundEdit::Late { from: from.index(), to: to.index(), value: String::new() };
+        let label = format!("Late message from {from} to {to}");
+        (options.len() > 1).then(|| select(&action, &label, &chosen, options.into_iter()))
+    }
+
+    /// The controls for the coin, the request, the restart and the ties of `p`.
     fn given(&self, p: Pid) -> String {
         let (number, mut controls) = (self.before.round, String::new());
         if self.model.reads_request(number) {
@@ -263,6 +301,14 @@ impl Grid<'_> {
             controls += &format!(
                 "<label>coin <button {action} aria-pressed=\"{coin}\" title=\"Turn the coin of \
                  {p}\">{coin}</button></label>"
+            );
+        }
+        let restarts = self.choices.restarts.contains(&p);
+        if restarts || Extension::of(self.machine.algorithm()).is_some_and(|it| it.may_restart()) {
+            controls += &format!(
+                "<button {} aria-pressed=\"{restarts}\" title=\"Restart {p} after this \
+                 round\">restart</button>",
+                act(&RoundEdit::Restart { p: p.index() })
             );
         }
         controls += &self.outcomes(p).unwrap_or_default();
@@ -294,7 +340,9 @@ impl Grid<'_> {
         let written =
             |script: &[usize]| script.iter().map(usize::to_string).collect::<Vec<_>>().join(" ");
         let label = |outcome: &Outcome| match &outcome.state {
-            Ok(state) if *state == self.before.now[p.index()] => "no change".into(),
+            Ok(state) if visible(state) == visible(&self.before.now[p.index()]) => {
+                "no change".into()
+            }
             Ok(state) => self
                 .changed(p, state)
                 .map(|(name, _, new)| format!("{name} = {new}"))

@@ -11,8 +11,13 @@ use crate::scenario::MAX_PROCESSES;
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
 use crate::scenario::start::examples;
+use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::ir::schedule;
 use heardof_core::{Faults, Pid, Sort};
+use std::collections::BTreeSet;
+
+/// The bounds on late messages that are offered. The text of a scenario can set others.
+const LATE_BOUNDS: [u8; 5] = [1, 2, 3, 5, 10];
 
 pub fn form(model: &Model<'_>, run: &Run) -> String {
     let (setup, algorithm) = (&run.scenario().setup, model.algorithm());
@@ -90,8 +95,29 @@ pub fn form(model: &Model<'_>, run: &Run) -> String {
             faulty.unwrap_or_default()
         );
     }
+    // Late messages are not supported together with forged ones.
+    if setup.max_late.is_some() || matches!(faults, Some(Ok(Faults::Benign))) {
+        rows += &late_messages(has_late_messages(algorithm), setup.max_late);
+    }
     format!(
         "<section class=\"main\">{title}<table class=\"setup\">{rows}</table>{}</section>",
         suggestions("inputs", &examples(&algorithm.input, setup.n))
+    )
+}
+
+/// The row for the bound on late messages.
+fn late_messages(is_declared: bool, max_late: Option<u8>) -> String {
+    let unbounded = if is_declared { "any number" } else { "none" };
+    let bounds = BTreeSet::from_iter(LATE_BOUNDS.into_iter().chain(max_late));
+    let bounds = bounds.iter().map(|count| (count.to_string(), format!("at most {count}")));
+    let choice = select(
+        &SetupEdit::MaxLate { value: String::new() },
+        "Late messages",
+        &max_late.map(|count| count.to_string()).unwrap_or_default(),
+        [(String::new(), unbounded.into())].into_iter().chain(bounds),
+    );
+    format!(
+        "<tr><th scope=\"row\">late messages</th><td>{choice}</td><td class=\"idle\">a message of \
+         an earlier phase arrives in place of the current one</td></tr>"
     )
 }

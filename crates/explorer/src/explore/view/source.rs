@@ -12,6 +12,7 @@ use crate::scenario::model::Model;
 use crate::scenario::run::Run;
 use heardof_core::Pid;
 use heardof_core::ir::Pos;
+use heardof_core::ir::adversary::visible;
 use heardof_reader::{File, outline};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -30,7 +31,8 @@ pub fn panel(model: &Model<'_>, run: &Run, at: usize, inspector: &Inspector) -> 
     }
 
     let active = || round.sets.active.iter().copied();
-    let has_changed = |p: &Pid| before.now[p.index()] != frame.state.now[p.index()];
+    let has_changed =
+        |p: &Pid| visible(&before.now[p.index()]) != visible(&frame.state.now[p.index()]);
     let chosen = active().find(|p| Some(p.index()) == inspector.focus.process);
     let selected = chosen.or_else(|| active().find(has_changed)).or_else(|| active().next())?;
     let tab = |p: Pid| {
@@ -45,7 +47,10 @@ pub fn panel(model: &Model<'_>, run: &Run, at: usize, inspector: &Inspector) -> 
 
     let typed = run.machine(model).typed_program().ok()?;
     let mut listings = String::new();
-    for coverage in coverage::of_process(&typed, before, round, selected) {
+    let mut functions = coverage::of_process(&typed, before, round, selected);
+    // With late messages, the written `send` is a helper of a generated one.
+    functions.sort_by_key(|function| !function.name.starts_with("$adversary.current"));
+    for coverage in functions {
         if let Some((file, function)) = inspector.source(&coverage) {
             listings += &Listing::new(function, &coverage).html(file);
         }

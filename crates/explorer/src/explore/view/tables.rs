@@ -36,10 +36,10 @@ fn group(spec: &SpecText) -> Option<usize> {
     })
 }
 
-pub fn specification(model: &Model<'_>, frame: &Frame) -> String {
+/// `algorithm` is that of the machine which has computed `frame`.
+pub fn specification(algorithm: &Algorithm, frame: &Frame) -> String {
     let list = |(index, title): (usize, &&str)| {
-        let specs = model
-            .algorithm()
+        let specs = algorithm
             .specs
             .iter()
             .zip(&frame.values)

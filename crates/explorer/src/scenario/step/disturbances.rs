@@ -1,0 +1,185 @@
+//! The late messages and the restarts of a round. They reach the machine in the requests.
+//!
+//! Example: `late p0 to p1 from phase 1` looks up what p0 sent p1 in that phase, and the request of
+//! p0 makes its `send` repeat that message.
+
+use super::{Frame, Round, Step};
+use crate::page::story::Late;
+use crate::scenario::findings::Finding;
+use crate::scenario::model::value;
+use crate::scenario::text::link_statement;
+use crate::scenario::{Earlier, Link};
+use heardof_check::scope::counted;
+use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::{Choices, Extension};
+use heardof_core::{Datum, Pid};
+
+/// The rounds among `frames` that have the same place in their phase as the round after the last
+/// frame, each with its phase. The latest comes first.
+fn same_rounds<'a>(
+    algorithm: &Algorithm,
+    frames: &'a [Frame],
+) -> impl Iterator<Item = (usize, &'a Round)> + use<'a> {
+    let length = algorithm.rounds.len();
+    let rounds = frames.iter().rev().skip(length - 1).step_by(length);
+    rounds.flat_map(|frame| &frame.round).map(move |round| (round.sets.round / length, round))
+}
+
+/// At most `limit` different messages that can arrive late on a link in the round after `frames`,
+/// the latest first. `algorithm` is that of their machine.
+pub fn earlier_messages<'a>(
+    algorithm: &Algorithm,
+    frames: &'a [Frame],
+    (from, to): (Pid, Pid),
+    limit: usize,
+) -> Vec<(Earlier, &'a Datum)> {
+    let extension = Extension::of(algorithm).filter(Extension::has_late_messages);
+    let (Some(extension), [first, ..], [.., last]) = (extension, frames, frames) else {
+        return vec![];
+    };
+
+    let in_run = same_rounds(algorithm, frames)
+        .filter_map(|(phase, round)| Some((Earlier::Phase(phase), round.sent(from, to)?)));
+    let place = last.state.round % algorithm.rounds.len();
+    let history = extension.sent(place, &first.state.now[from.index()]).into_iter();
+    let before_run = history
+        .filter(|(receiver, _)| *receiver == to)
+        .map(|(_, message)| (Earlier::Message(message.to_string()), message));
+
+    let mut distinct: Vec<(Earlier, &Datum)> = vec![];
+    for (earlier, message) in in_run.chain(before_run) {
+        if distinct.len() == limit {
+            break;
+        }
+        if distinct.iter().all(|(_, known)| *known != message) {
+            distinct.push((earlier, message));
+        }
+    }
+    distinct
+}
+
+impl Step<'_> {
+    pub(super) fn read_restarts(&mut self) {
+        for p in &self.choices.restarts {
+            let statement = format!("restart {p}");
+            if !self.extension.as_ref().is_some_and(Extension::may_restart) {
+                let why = "the algorithm has no `fn restart` in `impl Process`";
+                self.findings.push(Finding::inapplicable(statement, why));
+            } else if self.round.sets.active.contains(p) {
+                self.round.restarted.insert(*p);
+            } else {
+                self.note(statement, format_args!("{p} takes no step"));
+            }
+        }
+    }
+
+    /// Needs the messages that are sent now.
+    pub(super) fn read_late_messages(&mut self) {
+        for (&(from, to), link) in &self.choices.links {
+            let Link::Late(earlier) = link else { continue };
+            let statement = link_statement(from, &[to], link);
+            let (message, late) = match self.earlier_message((from, to), earlier) {
+                Ok(found) => found,
+                Err(why) => {
+                    self.findings.push(Finding::inapplicable(statement, why));
+                    continue;
+                }
+            };
+
+            if let Some(p) = self.round.crashed_end(self.model, from, to) {
+                self.note(statement, format_args!("{p} is down"));
+            } else if !self.round.sets.active.contains(&to) {
+                self.note(statement, format_args!("{to} takes no step"));
+            } else if self.round.sent(from, to) == Some(&message) {
+                self.note(statement, format_args!("{from} sends the same message now"));
+            } else if let Some(bound) = self.exhausted_bound() {
+                let why = format!("the run allows only {}", counted(bound, "late message"));
+                self.findings.push(Finding::inapplicable(statement, why));
+            } else {
+                self.round.late.insert((from, to), (message, late));
+            }
+        }
+    }
+
+    /// The bound on late messages, if the run has reached it.
+    fn exhausted_bound(&self) -> Option<usize> {
+        let extension = self.extension.as_ref()?;
+        let bound = extension.max_late()?;
+        let earlier: u64 = self.before.now.iter().map(|state| extension.delayed(state)).sum();
+        (earlier + self.round.late.len() as u64 >= bound.into()).then_some(bound.into())
+    }
+
+    /// The message that a statement names, if the history of its sender has it.
+    fn earlier_message(
+        &self,
+        (from, to): (Pid, Pid),
+        earlier: &Earlier,
+    ) -> Result<(Datum, Late), String> {
+        let extension = self.extension.as_ref().filter(|it| it.has_late_messages());
+        let extension = extension.ok_or("the run allows no late message")?;
+        if !self.round.sets.active.contains(&from) {
+            return Err(format!("{from} has halted, and is not heard any more"));
+        }
+
+        let algorithm = self.machine.algorithm();
+        let code = &algorithm.rounds[self.place()];
+        let mut rounds = same_rounds(algorithm, self.frames);
+        match earlier {
+            Earlier::Phase(phase) if *phase >= self.before.round / algorithm.rounds.len() => {
+                Err(format!("phase {phase} is not an earlier phase"))
+            }
+            Earlier::Phase(phase) => {
+                let (_, round) = rounds.find(|(known, _)| known == phase).ok_or_else(|| {
+                    format!("the run starts later; write `late {from} to {to} = MESSAGE`")
+                })?;
+                let message = round.sent(from, to).ok_or_else(|| {
+                    format!("{from} sent {to} nothing in phase {phase} {}", code.name)
+                })?;
+                Ok((message.clone(), Late { phase: Some(*phase) }))
+            }
+            Earlier::Message(text) => {
+                let message = value(text, &code.message, self.n())?;
+                let history = extension.sent(self.place(), &self.before.now[from.index()]);
+                if !history.contains(&(to, &message)) {
+                    return Err(format!(
+                        "{from} sent {to} no such message in {} of an earlier phase",
+                        code.name
+                    ));
+                }
+
+                let found = rounds.find(|(_, round)| round.sent(from, to) == Some(&message));
+                Ok((message, Late { phase: found.map(|(phase, _)| phase) }))
+            }
+        }
+    }
+
+    /// Builds the requests that pass the machine all choices that have been read.
+    pub(super) fn pass_choices(&mut self) {
+        let round = &self.round;
+        let request = |p: Pid| {
+            let request = round.requests[p.index()].clone();
+            let Some(extension) = &self.extension else { return request };
+
+            let mut choices = Choices::default();
+            choices.request = request;
+            choices.restarts = round.restarted.contains(&p);
+            for (&(from, to), (message, _)) in &round.late {
+                choices.late.extend((from == p).then(|| (to, message.clone())));
+                choices.delayed += u8::from(to == p);
+            }
+            extension.request(self.place(), &choices)
+        };
+        self.round.passed = Pid::all(self.n()).map(request).collect();
+    }
+
+    /// What the machine sends on a link, with the late message that was chosen for it.
+    pub(super) fn arriving(&mut self, from: Pid, to: Pid) -> Option<Datum> {
+        if !self.round.late.contains_key(&(from, to)) {
+            return self.round.sent(from, to).cloned();
+        }
+
+        let at = self.round.moment(self.machine, from);
+        let outbox = self.machine.send(self.place(), &self.before.now[from.index()], &at);
+        self.unless_stuck(format_args!("`send` of {from}"), outbox)?.message_to(to).cloned()
+    }
+}
