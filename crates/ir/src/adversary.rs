@@ -24,10 +24,10 @@ pub(crate) use declared::declare;
 pub use extension::{Choices, Extension, given_request, is_calm, is_hidden, visible};
 pub use heardof_model::ir::local::RESTART;
 
-use crate::sorts::SortError;
+use crate::sorts::{SortError, Ty, spec_parameters};
 use crate::typed::Typed;
 use declared::Declared;
-use heardof_model::ir::{Algorithm, SpecKind};
+use heardof_model::ir::{Algorithm, SpecKind, SpecText};
 
 /// Whether `algorithm` declares late messages or restarts, and is not a result of [`extended`]. No
 /// verdict may come from such an algorithm.
@@ -61,7 +61,7 @@ pub fn with_late_messages(algorithm: &Algorithm, count: u8) -> Algorithm {
 
     if !declared.is_late {
         let has_property = algorithm.specs.iter().any(|spec| spec.kind == SpecKind::Property);
-        result.specs.retain(|spec| match spec.kind {
+        let is_kept = |spec: &SpecText| match spec.kind {
             SpecKind::Invariant(_) | SpecKind::Lemma { .. } => !has_property,
             SpecKind::Liveness { .. } | SpecKind::Progress { .. } | SpecKind::Termination => false,
             SpecKind::Initial
@@ -69,7 +69,20 @@ pub fn with_late_messages(algorithm: &Algorithm, count: u8) -> Algorithm {
             | SpecKind::Safety
             | SpecKind::Property
             | SpecKind::Helper => true,
-        });
+        };
+        result.specs.retain(is_kept);
+
+        // The types of helpers may depend on these functions, so they stay as helpers.
+        for spec in algorithm.specs.iter().filter(|spec| !is_kept(spec)) {
+            let types = spec_parameters(spec.speaks, &Ty::of(&algorithm.parameters));
+            let name = format!("$adversary.unchecked{}::{}", result.functions.len(), spec.name);
+            result.functions.push(rewrite::uncalled(
+                spec.function.clone(),
+                name,
+                &types,
+                &Ty::Bool,
+            ));
+        }
     }
 
     declared.is_late = true;

@@ -48,6 +48,7 @@ chapters! {
     ProofRecords = "../../../docs/book/src/proof-records.md";
     Prove = "../../../docs/book/src/prove.md";
     Raft = "../../../docs/book/src/raft.md";
+    RealSystems = "../../../docs/book/src/real-systems.md";
     Recovery = "../../../docs/book/src/recovery.md";
     Replicate = "../../../docs/book/src/replicate.md";
     Retries = "../../../docs/book/src/retries.md";

@@ -180,18 +180,11 @@ impl Rewriter<'_> {
 
         // The written function stays, because the types of its helpers may depend on it.
         let round = &mut algorithm.rounds[k];
-        let mut original = std::mem::replace(&mut round.send, extended);
-        let state = written(&Ty::of(&algorithm.state));
-        let outbox = written(&Ty::Outbox(Box::new(Ty::of(&round.message))));
-        original.name = format!("$adversary.written{k}::send");
-        wrap(
-            &mut original,
-            &format!(
-                "(ascribe-variable 0 \"{state}\" (ascribe-variable 1 \"Context\" \
-                 (ascribe \"{outbox}\" #0)))"
-            ),
-        );
-        algorithm.functions.push(original);
+        let original = std::mem::replace(&mut round.send, extended);
+        let params = [Ty::of(&algorithm.state), Ty::Context];
+        let outbox = Ty::Outbox(Box::new(Ty::of(&round.message)));
+        let name = format!("$adversary.written{k}::send");
+        algorithm.functions.push(uncalled(original, name, &params, &outbox));
     }
 
     fn update(&self, update: &mut Function, k: usize) {
@@ -286,6 +279,22 @@ fn save(p: &str, fields: &[&str]) -> String {
 
 fn restore(p: &str, fields: &[&str]) -> String {
     fields.iter().map(|field| format!("(set (field {p} {field}) $saved.{field})")).collect()
+}
+
+/// `function` as a helper that nothing calls, and that therefore states its own types.
+pub(super) fn uncalled(
+    mut function: Function,
+    name: String,
+    params: &[Ty],
+    result: &Ty,
+) -> Function {
+    let mut text = format!("(ascribe \"{}\" #0)", written(result));
+    for (position, ty) in params.iter().enumerate() {
+        text = format!("(ascribe-variable {position} \"{}\" {text})", written(ty));
+    }
+
+    wrap(&mut function, &text);
+    Function { name, ..function }
 }
 
 /// Puts the body of `function` into `text`, in the place of `#0`.

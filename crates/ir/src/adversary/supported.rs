@@ -155,7 +155,11 @@ fn whole_states(typed: &Typed) -> Result<(), SortError> {
         }
         _ => false,
     };
-    refuse(typed, typed.all_functions(), &compares, message)?;
+    let is_root = |function: &&Function| {
+        function.name == RESTART
+            || !typed.helpers.iter().any(|helper| std::ptr::eq(helper, *function))
+    };
+    refuse(typed, typed.all_functions().filter(is_root), &compares, message)?;
 
     let ranges = |e: &Expr| matches!(e.node, Node::Builtin(op, _) if op.effects().contains(Effects::OCCURRING_VALUES));
     let message = "the values that occur would include those of earlier messages; quantify over \
