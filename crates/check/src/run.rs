@@ -31,6 +31,7 @@ use assemble::assemble;
 use batch::{Batch, Outcome};
 use cases::{admissible, cases};
 use glance::glance;
+use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Datum, Pid, Set, Sort};
@@ -659,6 +660,11 @@ pub(crate) fn too_large(a: &Algorithm, n: usize, halt: Halt) -> CheckError {
             what,
             size: format!("more than {MAX_SUCCESSORS} successors of a single state"),
             advice: "lower -n or --values".into(),
+        },
+        Halt::Forgeries(count) if has_late_messages(a) => CheckError::TooLarge {
+            what,
+            size: format!("late messages give a process {count} mailboxes in a single state"),
+            advice: "lower -n or --phases, or bound them with --late".into(),
         },
         Halt::Forgeries(count) => CheckError::TooLarge {
             what,

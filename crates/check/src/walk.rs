@@ -107,6 +107,8 @@ impl<'w, 'm> Walker<'w, 'm> {
                 (judge.together(k, judge.due(k, wanted)), judge.step_properties(k, !goals_only))
             })
             .collect();
+        stepper.sample_late_messages();
+
         let past = stepper.set.origin.map_or(0, |state| state.round);
         let (horizon, adversary) =
             (stepper.set.phases * stepper.rounds - past, Adversary::new(stepper.set.n, quorums));

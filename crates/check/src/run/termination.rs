@@ -21,6 +21,7 @@ use crate::live::{self, Failed, Liveness, has_ladder, marked};
 use crate::options::CheckError;
 use crate::requirement::Reason;
 use heardof_core::ir::SpecKind;
+use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::ir::components::is_composed;
 use heardof_core::{Datum, Phase};
 
@@ -162,6 +163,8 @@ impl Batch<'_> {
             Ok(None) | Err(Halt::States(_) | Halt::Assignments(_) | Halt::Successors) => {
                 return Ok(Folded::TooLarge);
             }
+            // The histories of late messages grow with the counter.
+            Err(Halt::Forgeries(_)) if has_late_messages(a) => return Ok(Folded::TooLarge),
             Err(halt) => return Err(halted(halt)),
         };
         if !explored.found.is_empty() {

@@ -11,6 +11,7 @@ use super::draw::{Draw, Draws};
 use super::{Setting, Situation, Stepper, StuckAt};
 use crate::fault::Heard;
 use crate::hash::{FastMap, Interner};
+use crate::options::MAX_N;
 use crate::predicate::Disturbance;
 use crate::work;
 use heardof_core::ir::adversary::{Choices, Extension};
@@ -20,6 +21,15 @@ use std::rc::Rc;
 
 /// The name of an offer among the messages. No Rust type has it.
 const OFFER: &str = "$offer";
+
+/// The most earlier messages from one process to another, and the most mailboxes of one process with
+/// all senders, that are enumerated.
+const MAX_EARLIER: usize = 64;
+const MAX_MAILBOXES: u128 = 1 << 12;
+
+/// A sample takes so many earlier messages of each sender, and so many late ones in a mailbox.
+const SAMPLED_EARLIER: usize = 4;
+const SAMPLED_LATE: usize = 2;
 
 /// Message numbers + 1. Without a current message, `current` is 0.
 struct Offer {
@@ -32,6 +42,8 @@ pub(super) struct Adversary {
     extension: Extension,
     /// By message number + 1.
     offers: FastMap<u32, Offer>,
+    /// Whether only a sample of the late messages is offered.
+    is_sampled: bool,
     /// A search leaves out the late messages of the present step.
     is_punctual: bool,
     /// The draws without a restart.
@@ -60,6 +72,7 @@ impl Adversary {
         Some(Adversary {
             extension,
             offers,
+            is_sampled: false,
             is_punctual: false,
             without_restart,
             marks: vec![],
@@ -79,7 +92,13 @@ impl Adversary {
             let current = number.checked_sub(1).map(|m| messages.value(m).clone());
             let to_receiver = history.iter().filter(|(q, _)| q.index() == receiver);
             let others = to_receiver.map(|(_, m)| *m).filter(|m| Some(*m) != current.as_ref());
-            let others = Vec::from_iter(others.cloned());
+            let mut others = Vec::from_iter(others);
+            if self.is_sampled && others.len() > SAMPLED_EARLIER {
+                // The greatest messages are usually the newest.
+                let last = others.len() - 1;
+                others = vec![others[0], others[last / 2], others[last - 1], others[last]];
+            }
+            let others = Vec::from_iter(others.into_iter().cloned());
             if others.is_empty() {
                 continue;
             }
@@ -114,6 +133,30 @@ impl Adversary {
         heard.iter().filter(|(q, message)| *message != self.current(incoming[*q]))
     }
 
+    fn max_in_mailbox(&self) -> usize {
+        let of_run = self.extension.max_late().map_or(MAX_N, usize::from);
+        of_run.min(if self.is_sampled { SAMPLED_LATE } else { MAX_N })
+    }
+
+    /// The number of the mailboxes of a process that hears all of `incoming`, if they are too many.
+    pub(super) fn excess(&self, incoming: &[u32]) -> Option<u128> {
+        // By the number of late messages in them.
+        let mut mailboxes = [0u128; MAX_N + 1];
+        mailboxes[0] = 1;
+
+        let mut has_long_history = false;
+        for offer in incoming.iter().filter_map(|number| self.offers.get(number)) {
+            has_long_history |= offer.earlier.len() > MAX_EARLIER;
+            for late in (1..=self.max_in_mailbox()).rev() {
+                let more = mailboxes[late - 1].saturating_mul(offer.earlier.len() as u128);
+                mailboxes[late] = mailboxes[late].saturating_add(more);
+            }
+        }
+
+        let count = mailboxes.into_iter().fold(0, u128::saturating_add);
+        (has_long_history || count > MAX_MAILBOXES).then_some(count)
+    }
+
     /// Every mailbox with the messages of the senders in `mask`, first the one without late ones.
     pub(super) fn mailboxes(
         &self,
@@ -121,7 +164,7 @@ impl Adversary {
         mask: u64,
         is_stopped: &dyn Fn() -> bool,
     ) -> Vec<Vec<Heard>> {
-        let max_late = self.extension.max_late().map_or(usize::MAX, usize::from);
+        let max_late = self.max_in_mailbox();
         let mut all = vec![(0, vec![])];
 
         for q in crate::hash::members(mask) {
@@ -214,6 +257,12 @@ impl Stepper<'_> {
     /// Whether the algorithm has late messages or restarts.
     pub fn is_disturbed(&self) -> bool {
         self.situations.adversary.is_some()
+    }
+
+    /// Offers only a sample of the late messages. Call it before the first step. No verdict may rest
+    /// on the steps of such a stepper.
+    pub fn sample_late_messages(&mut self) {
+        self.situations.adversary.iter_mut().for_each(|adversary| adversary.is_sampled = true);
     }
 
     /// Whether a message of the round that follows `row` may be late.

@@ -76,7 +76,8 @@ pub struct Situation {
 pub enum Obstacle {
     /// A function of a process is stuck.
     Stuck(StuckAt),
-    /// The signatures that exist give too many forged messages or mailboxes: at least this many.
+    /// The signatures that exist, or late messages, give too many forged messages or mailboxes: at
+    /// least this many.
     Forgeries(u128),
 }
 
@@ -341,6 +342,14 @@ impl Stepper<'_> {
             Some(last) if is_last => last,
             _ => self.look_up(round, kernel, last.filter(|last| last.round == round)),
         };
+        if let Some(adversary) =
+            self.situations.adversary.as_ref().filter(|_| !is_last || last.is_none())
+        {
+            let excess =
+                |p| adversary.excess(&self.situations.messages_to(at.situation, n, p)[..n]);
+            (0..n).find_map(excess).map_or(Ok(()), |count| Err(Obstacle::Forgeries(count)))?;
+        }
+
         self.situations.last = Some(at);
         Ok((at, ways))
     }
