@@ -21,6 +21,7 @@ mod forged;
 mod late;
 mod locals;
 mod observer;
+mod offers;
 mod outcomes;
 mod ready;
 mod renaming;

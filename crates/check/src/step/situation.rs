@@ -11,7 +11,7 @@
 //! others are.
 
 use super::draw::{Draws, Sent};
-use super::late::Adversary;
+use super::offers::Adversary;
 use super::signed::SignedForgeries;
 use super::{Setting, Stepper, StuckAt};
 use crate::fault::signed::TooMany;
@@ -61,7 +61,7 @@ pub struct Situation {
     /// The kernel of earlier rounds.
     pub kernel: u64,
     /// For each process, what each other sends it: message number + 1, or 0. With late
-    /// messages it may be an [offer](super::late).
+    /// messages it may be an [offer](super::offers).
     pub incoming: Vec<Rc<[u32]>>,
     /// For each process, a number that identifies its list together with `signed_forgeries`.
     pub incoming_numbers: Vec<u32>,

@@ -228,7 +228,7 @@ fn kept_ghosts(typed: &Typed) -> Result<(), SortError> {
         Node::Builtin(op, args) => op.effects().contains(Effects::ASSIGNS) && in_ghost(&args[0]),
         _ => false,
     };
-    let message = "a ghost field keeps its value in a restart; to count restarts, write \
-                   `#[restarts]` on a field";
+    let message = "a ghost field keeps its value in a restart; delete this assignment: a field \
+                   with `#[restarts]` counts restarts by itself";
     refuse_in(restart, &assigns, message)
 }

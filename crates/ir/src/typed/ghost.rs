@@ -10,6 +10,7 @@
 
 use super::{Constructor, Effects, Expr, Function, Lambda, Node, Pattern, Ty, Typed};
 use heardof_lean::LeanCollect;
+use heardof_model::ir::local::RESTART;
 use heardof_model::ir::{Op, Pos};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -33,7 +34,7 @@ pub struct Leak {
 pub enum Target {
     /// What is sent in this round.
     Messages(String),
-    /// A field that is not a ghost, in `update` of a round.
+    /// A field that is not a ghost, in `update` of a round or in `restart`.
     Field {
         /// The field.
         field: &'static str,
@@ -93,6 +94,14 @@ pub fn leaks(typed: &Typed) -> Vec<Leak> {
             .ready
             .iter()
             .for_each(|ready| report(run(ready).0.all(), Target::Ready(round.name.clone())));
+    }
+    if let Some(restart) = typed.helpers.iter().find(|function| function.name == RESTART) {
+        // A helper returns its result, and then its `&mut` parameter.
+        let after = analysis.method(restart, &state).0.part(1);
+        for (k, field) in fields.iter().enumerate().filter(|(_, field)| !field.ghost) {
+            let round = "`restart`".into();
+            report(after.part(k).all(), Target::Field { field: field.name, round });
+        }
     }
     typed
         .halted
