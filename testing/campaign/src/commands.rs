@@ -1,9 +1,10 @@
-//! The subcommands `compile`, `rewrite`, `reduction`, `renaming` and `compose`: their loops and
-//! reports.
+//! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `compose` and `features`: their
+//! loops and reports.
 
 use clap::{Args, Subcommand};
 use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
 use heardof_campaign::composed::{Agreement, Composer};
+use heardof_campaign::features::{self, Case};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
 use heardof_campaign::{Source, ordinary, reduce, reduced, renamed, shrink};
 use heardof_prove::clock::Stopwatch;
@@ -92,6 +93,22 @@ pub enum Command {
         #[command(flatten)]
         common: Common,
     },
+    /// Compare late messages, restarts and roles with explicit encodings that use none of them.
+    ///
+    /// Both forms of an algorithm must violate the same claims after the same number of rounds,
+    /// also without reduction. Every counterexample must replay, and the prover must not prove its
+    /// last step.
+    Features {
+        /// The number of algorithms.
+        #[arg(long, default_value_t = 300)]
+        cases: u64,
+        /// For every seed that is a multiple of this number, the prover gets more violated claims,
+        /// and also some that hold.
+        #[arg(long, default_value_t = 8)]
+        prove_every: u64,
+        #[command(flatten)]
+        common: Common,
+    },
 }
 
 #[derive(Args, Debug)]
@@ -126,6 +143,9 @@ impl Command {
                 rewrite(Report::new(common), cases, prove_every)?
             }
             Command::Compose { cases, common } => compose(Report::new(common), cases)?,
+            Command::Features { cases, prove_every, common } => {
+                features(Report::new(common), cases, prove_every)?
+            }
             Command::Reduction { cases, common } => reduction(Report::new(common), cases)?,
             Command::Renaming { cases, common } => renaming(Report::new(common), cases)?,
         };
@@ -470,4 +490,60 @@ fn compose(mut report: Report, cases: u64) -> Result<Report, Failure> {
         report.progress(seed, cases);
     }
     Ok(report)
+}
+
+fn features(mut report: Report, cases: u64, prove_every: u64) -> Result<Report, Failure> {
+    let settings = features::prover_settings()?;
+    for seed in report.seeds(cases) {
+        let mut case = Case::new(seed);
+        let outcome = case.compare(&settings, seed.is_multiple_of(prove_every));
+        if report.options.print {
+            println!("// seed {seed}: {outcome:?}");
+            case.sources().iter().for_each(|(form, source)| println!("// {form}\n{source}"));
+        }
+
+        match outcome {
+            Ok(Some(compared)) => count_features(&mut report, &case, compared),
+            Ok(None) => report.count("not compared: too many states", 1),
+            Err(features::Disagreement { kind, details }) => {
+                if report.disagreement(&format!("seed {seed}"), kind, &details) {
+                    for (form, source) in case.sources() {
+                        report.show(&format!("features_{seed}_{form}.rs"), &source)?;
+                    }
+                    println!(
+                        "repeat: {COMMAND} features --seed {seed} --cases 1 --prove-every 1\n"
+                    );
+                }
+            }
+        }
+        report.progress(seed, cases);
+    }
+    Ok(report)
+}
+
+fn count_features(report: &mut Report, case: &Case, compared: features::Compared) {
+    for group in ["algorithms".into(), format!("algorithms with {}", case.features())] {
+        for (what, applies) in [
+            ("equal verdicts", true),
+            ("a claim holds", compared.holding > 0),
+            ("a claim holds only without the features", compared.broken > 0),
+            ("a claim is proved", compared.proved > 0),
+        ] {
+            report.count(format!("{group}: {what}"), usize::from(applies));
+        }
+    }
+
+    for (what, count) in [
+        ("algorithms: equal verdicts with n = 3", usize::from(compared.n == 3)),
+        ("algorithms: the prover got claims that hold", usize::from(compared.attempted > 0)),
+        ("claims: equal verdicts on safety", compared.safety),
+        ("claims: equal verdicts on liveness", compared.liveness),
+        ("claims: hold", compared.holding),
+        ("claims: hold only without the features", compared.broken),
+        ("claims: violated, given to the prover, and not proved", compared.not_proved),
+        ("claims: proved", compared.proved),
+        ("claims: proved, of `#[sent]` or `#[restarts]` fields", compared.proved_of_filled),
+    ] {
+        report.count(what, count);
+    }
 }

@@ -16,7 +16,8 @@
 //!
 //! The fourth, [`reduced`], compares the checker with and without its reductions, on sources of
 //! both kinds. The fifth, [`composed`], compares modular proofs with the checker. The sixth,
-//! [`renamed`], compares the checker with and without the renaming of stored process ids.
+//! [`renamed`], compares the checker with and without the renaming of stored process ids. The
+//! seventh, [`features`], compares late messages, restarts and roles with explicit encodings.
 //!
 //! Sources with collections, loops and methods come from a grammar ([`ordinary`]). The first, third
 //! and fourth campaign also use those.
@@ -30,7 +31,9 @@ pub mod cases;
 pub mod compiled;
 pub mod composed;
 pub mod dice;
+pub mod features;
 pub mod generate;
+mod grammar;
 mod mistake;
 mod mutate;
 pub mod oracle;

@@ -38,6 +38,8 @@ use std::time::Duration;
   cargo run --release -p heardof-campaign -- renaming --cases 5000    # the same for stored \
                   process ids
   cargo run --release -p heardof-campaign -- compose --cases 5000     # modular proofs
+  cargo run --release -p heardof-campaign -- features --cases 3000    # late messages, restarts \
+                  and roles
 
 Exit codes: 0 no fault; 1 a fault was found (and shown); 2 usage or environment."
 )]

@@ -11,12 +11,21 @@ const PROBLEMS: &str = include_str!("../../../crates/language/src/problems.rs");
 /// # Errors
 /// What the reader says of the text.
 pub fn read(text: &str) -> Result<Algorithm, String> {
+    read_with(text, PROBLEMS)
+}
+
+/// The same for a text that names no problem. It saves parsing them.
+pub(crate) fn read_without_problems(text: &str) -> Result<Algorithm, String> {
+    read_with(text, "")
+}
+
+fn read_with(text: &str, problems: &str) -> Result<Algorithm, String> {
     let path = Path::new("case.rs");
     let load = |wanted: &Path| match wanted == path {
         true => Ok(text.as_bytes().to_vec()),
         false => Err(std::io::Error::new(std::io::ErrorKind::NotFound, "a case is one file")),
     };
-    let reading = heardof_reader::read(path, &load, PROBLEMS).map_err(|error| error.to_string())?;
+    let reading = heardof_reader::read(path, &load, problems).map_err(|error| error.to_string())?;
     if let Some(error) = reading.errors.first() {
         return Err(format!("{}:{}: {}", error.from.line, error.from.column, error.message));
     }

@@ -7,7 +7,6 @@
 //!
 //! Example: `compare(&source(7))` checks the algorithm of seed 7 for two to four processes.
 
-mod grammar;
 mod parts;
 mod source;
 mod steps;

@@ -1,6 +1,7 @@
 //! The tests of the campaign.
 
 mod composed;
+mod features;
 mod ordinary;
 mod reductions;
 mod reference;

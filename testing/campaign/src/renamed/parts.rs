@@ -7,7 +7,7 @@
 //!
 //! Example: the field `vote` adds `p.vote = $0;` to `@put`.
 
-use super::grammar::Rule;
+use crate::grammar::Rule;
 
 /// A field with ids.
 pub(super) struct Field {

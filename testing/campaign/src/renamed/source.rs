@@ -2,11 +2,11 @@
 //!
 //! Example: each process votes for a sender, and a property says that no two vote for each other.
 
-use super::grammar::Grammar;
 use super::parts::{
     COMMON, CONSTANT, FIELDS, FLAWS, Field, MESSAGES, NAMES, SPECIAL, SPECIFICATION,
 };
 use crate::dice::Dice;
+use crate::grammar::Grammar;
 
 /// The algorithm of a seed.
 pub fn source(seed: u64) -> String {

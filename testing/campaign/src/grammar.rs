@@ -1,7 +1,7 @@
 //! Texts from rules with alternatives.
 //!
 //! `@name` stands for a random alternative of the rule `name`. Arguments follow in backticks,
-//! separated by `;`, and replace `$0` and `$1` in the alternative.
+//! separated by `;`, and replace `$0`, `$1` and so on in the alternative.
 //!
 //! Example: with the rule `("has", ["$0.vote == Some($1)"])`, the text ``@has`s[i];j` `` becomes
 //! `s[i].vote == Some(j)`.
@@ -10,24 +10,24 @@ use crate::dice::Dice;
 use std::collections::BTreeMap;
 
 /// A name and its alternatives.
-pub(super) type Rule = (&'static str, &'static [&'static str]);
+pub(crate) type Rule = (&'static str, &'static [&'static str]);
 
 /// Rules that are not recursive.
 #[derive(Default)]
-pub(super) struct Grammar {
+pub(crate) struct Grammar {
     rules: BTreeMap<&'static str, Vec<&'static str>>,
 }
 
 impl Grammar {
     /// Adds alternatives, also to rules that have some.
-    pub(super) fn add(&mut self, rules: &[Rule]) {
+    pub(crate) fn add(&mut self, rules: &[Rule]) {
         for (name, alternatives) in rules {
             self.rules.entry(name).or_default().extend_from_slice(alternatives);
         }
     }
 
     /// `text` with every reference replaced.
-    pub(super) fn expand(&self, text: &str, dice: &mut Dice) -> String {
+    pub(crate) fn expand(&self, text: &str, dice: &mut Dice) -> String {
         let Some((before, reference)) = text.split_once('@') else { return text.into() };
         let end = reference.find(|c: char| !c.is_ascii_lowercase() && c != '_');
         let (name, rest) = reference.split_at(end.unwrap_or(reference.len()));
