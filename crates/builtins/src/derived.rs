@@ -11,8 +11,11 @@ macro_rules! derived { (
     functions { $($functions:tt)* }
     of_vec { $($of_vec:tt)* }
     of_iterator { $($of_iterator:tt)* }
+    of_option { $($of_option:tt)* }
     of_value { $($of_value:tt)* }
     of_mailbox { $($of_mailbox:tt)* }
+    of_btree_set { $($of_btree_set:tt)* }
+    of_btree_map { $($of_btree_map:tt)* }
     groups { $($groups:tt)* }
 ) => {
 
@@ -116,6 +119,7 @@ table! {
         IntoIter "into_iter" () -> Iter(&A), [], [];
         Take "take" () -> Opt(&A), [], [ASSIGNS];
         Replace "replace" (Arg(A)) -> Opt(&A), [], [ASSIGNS];
+        $($of_option)*
     }
 
     /// A method or an operator of `bool`.
@@ -198,6 +202,7 @@ table! {
         Clear "clear" () -> Unit, [], [ASSIGNS];
         Retain "retain" (Closure(&[Ref(&A)], Bool)) -> Unit, [], [ASSIGNS];
         Extend "extend" (Arg(B)) -> Unit, [Iterable(B, A)], [ASSIGNS];
+        $($of_btree_set)*
     }
 
     /// A method of `BTreeMap`.
@@ -222,6 +227,7 @@ table! {
         Clear "clear" () -> Unit, [], [ASSIGNS];
         Retain "retain" (Closure(&[Ref(&A), Ref(&B)], Bool)) -> Unit, [], [ASSIGNS];
         Extend "extend" (Arg(C)) -> Unit, [Iterable(C, Pair(&A, &B))], [ASSIGNS];
+        $($of_btree_map)*
     }
 }
 
@@ -234,4 +240,7 @@ impl Derived {
 
 } }
 
-derived! { functions {} of_vec {} of_iterator {} of_value {} of_mailbox {} groups {} }
+derived! {
+    functions {} of_vec {} of_iterator {} of_option {} of_value {} of_mailbox {}
+    of_btree_set {} of_btree_map {} groups {}
+}

@@ -156,7 +156,7 @@ fn literal(value: &Datum, sort: &Sort) -> Option<Expr> {
             NewOp::Vec,
             items.iter().map(|item| literal(item, sort)).collect::<Option<Vec<_>>>()?,
         ),
-        (Datum::Struct(_, _, values), Sort::Struct(name, sorts)) if sort.as_btree().is_none() => {
+        (Datum::Struct(_, _, values), Sort::Struct(name, sorts)) if !sort.is_of_std() => {
             ExprNode::Struct(name.to_string(), fields(sorts, values)?, None)
         }
         (Datum::Variant(index, variant, _, values), Sort::Enum(name, variants)) => {

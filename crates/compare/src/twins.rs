@@ -168,7 +168,9 @@ impl<'a, 'c> Twins<'a, 'c> {
         for outcome in evaluated.ties.iter().chain([&evaluated.outcome]) {
             match outcome {
                 Err(Stuck::Native(_)) => tally.native += 1,
-                Err(stuck) if stuck.is_unspecified() => tally.unspecified += 1,
+                Err(stuck) if stuck.is_unspecified() || stuck.is_reversed_range() => {
+                    tally.unspecified += 1
+                }
                 Err(stuck) if Program::is_limit(stuck) => tally.excesses += 1,
                 _ => continue,
             }

@@ -24,6 +24,7 @@ mod ordinary_rust;
 mod signatures;
 #[path = "pass/signed.rs"]
 mod signed;
+mod standard;
 #[path = "pass/surface.rs"]
 mod surface;
 #[path = "pass/thresholds.rs"]

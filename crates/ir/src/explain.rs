@@ -338,6 +338,9 @@ fn sort(algorithm: &Algorithm, s: &Sort) -> String {
         }
         Sort::Struct(..) if let Some(contents) = s.as_btree() => sort(algorithm, contents),
         Sort::Map(k, v) => format!("{} ⇀ {}", inner(k), inner(v)),
+        _ if let Some([value, error]) = s.as_result() => {
+            format!("Result({}, {})", sort(algorithm, value), sort(algorithm, error))
+        }
         Sort::Struct(name, _) | Sort::Enum(name, _) => (*name).into(),
     }
 }

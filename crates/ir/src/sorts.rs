@@ -25,9 +25,10 @@ pub(crate) mod ordering;
 mod overridden;
 mod pending;
 pub(crate) mod resolution;
+pub(crate) mod standard;
 #[cfg(test)]
 mod tests;
-mod ty;
+pub(crate) mod ty;
 pub mod typing;
 mod written;
 
@@ -121,6 +122,7 @@ pub(crate) fn infer_lowered(
     let inference = solve(algorithm)?;
     inference.check_own_operations(algorithm, declarations)?;
     inference.check_generic_defaults(algorithm)?;
+    inference.check_assumed_types(algorithm)?;
     let resolution = inference.finish();
     overridden::check_changed_places(algorithm.all_functions(), &resolution)?;
     instances::check(algorithm, &resolution, declarations)?;
@@ -239,8 +241,12 @@ enum Arg {
 enum Demand {
     /// `<`, `min`, `most_often`, `max_by_key`, ..: an order.
     Order,
-    /// `+`, `-`, ..: a number.
+    /// `*`, `/`, ..: a number.
     Number,
+    /// `+`, `-`: a number or a duration.
+    Sum,
+    /// A number as a pattern: no `u128`.
+    Pattern,
     /// `join`, `leq`: a semilattice.
     Join,
     /// `Some(..)`, `Set::new()`, `(..)`: a value.
@@ -262,6 +268,8 @@ struct OwnTypes {
     state: Ty,
     parameters: Ty,
     request: Ty,
+    /// Whether a `*` or a `/` may have a `Duration` as an operand.
+    has_durations: bool,
 }
 
 struct Inference<'a> {
@@ -300,6 +308,8 @@ type Inferred<T> = Result<T, SortError>;
 fn collect(sort: &Sort, structs: &mut BTreeMap<String, Sort>) {
     match sort {
         _ if let Some(contents) = sort.as_btree() => collect(contents, structs),
+        _ if let Some(parts) = sort.as_result() => parts.iter().for_each(|s| collect(s, structs)),
+        _ if sort.is_duration() => {}
         Sort::Struct(name, fields) => {
             structs.insert(name.to_string(), sort.clone());
             fields.iter().for_each(|(_, s)| collect(s, structs));
@@ -365,6 +375,8 @@ impl<'a> Inference<'a> {
                 signatures,
             )
         };
+        inference.own.has_durations =
+            standard::mention_durations(sorts.iter().copied(), algorithm.all_functions());
         inference.array_elements =
             sorts.into_iter().flat_map(collections::array_elements).collect();
         inference.resolution.changing = callable(algorithm)
@@ -386,6 +398,7 @@ impl<'a> Inference<'a> {
             structs,
             generics: BTreeMap::new(),
             own: OwnTypes {
+                has_durations: false,
                 state: Ty::of(state),
                 parameters: Ty::of(parameters),
                 request: Ty::of(request),
@@ -696,13 +709,21 @@ impl<'a> Inference<'a> {
     }
 
     fn operator(&mut self, op: Op, a: Ty, b: Ty) -> Inferred<Ty> {
+        if matches!(op, Op::Mul | Op::Div) && self.own.has_durations {
+            return self.used(&a, Use::Product(op, b));
+        }
+
         self.unify(&a, &b)?;
         match op {
             Op::And | Op::Or => {
                 self.unify(&a, &Ty::Bool)?;
                 Ok(Ty::Bool)
             }
-            Op::Add | Op::Sub | Op::Mul | Op::Div | Op::Rem => {
+            Op::Add | Op::Sub => {
+                self.demand(Demand::Sum, &a);
+                Ok(a)
+            }
+            Op::Mul | Op::Div | Op::Rem => {
                 self.demand(Demand::Number, &a);
                 Ok(a)
             }

@@ -1,5 +1,6 @@
 //! What the attributes and derives write paths to. Not for use by hand; it changes without notice.
 
+mod durations;
 mod probes;
 
 use heardof_model::components::{Component, Copies};
@@ -9,6 +10,7 @@ use std::fmt::Debug;
 use std::hash::Hasher;
 
 pub use ::std;
+pub use durations::DurationTwins;
 pub use heardof_macros::{native, pure};
 pub use heardof_model::declarations::Declarations;
 pub use heardof_model::ir::{Algorithm, Boundary, Field, SpecKind};
@@ -123,7 +125,8 @@ pub fn same<F>(_ours: F, _written: F) {}
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a value of the language",
     note = "write `#[derive(Data)]` on it; the built-in values are bool, integers, String, Pid, \
-            Phase, (), tuples, Option, Vec, arrays, Set, Map, BTreeSet and BTreeMap"
+            Phase, (), tuples, Option, Result, Vec, arrays, Set, Map, BTreeSet, BTreeMap and \
+            Duration"
 )]
 pub trait Part: Sized {
     /// `Clone`

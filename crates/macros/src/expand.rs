@@ -77,6 +77,14 @@ fn source<'a>(functions: impl IntoIterator<Item = &'a Lowered>, errors: &Errors)
             helpers.push(path);
         }
     }
+    let is_of_duration =
+        |path: &&Path| path.segments.iter().any(|segment| segment.ident == "Duration");
+    let durations = helpers.iter().any(is_of_duration).then(|| {
+        quote!(
+            #[allow(unused_imports)]
+            use ::heardof::__private::DurationTwins as _;
+        )
+    });
     // The span of the call: a helper without `#[pure]` is reported there.
     let helpers = helpers.into_iter().map(|path| {
         let span = path.segments.last().map_or_else(Span::call_site, |s| s.ident.span());
@@ -88,7 +96,11 @@ fn source<'a>(functions: impl IntoIterator<Item = &'a Lowered>, errors: &Errors)
     builtins.dedup();
     let checks: Vec<TokenStream> =
         builtins.into_iter().filter_map(|(path, name)| names::is_ours(path, name)).collect();
-    if checks.is_empty() { source } else { quote!({ #(#checks)* #source }) }
+    if checks.is_empty() && durations.is_none() {
+        source
+    } else {
+        quote!({ #durations #(#checks)* #source })
+    }
 }
 
 /// The expression for `text`, in which rustc supplies what the plain names of types stand for.

@@ -70,7 +70,7 @@ pub fn width(word: &str) -> Option<usize> {
     match word {
         "u8" => Some(1),
         "u16" => Some(2),
-        "u32" | "i32" => Some(4),
+        "u32" | "i32" | crate::standard::NANOSECONDS => Some(4),
         "u64" | "i64" => Some(8),
         _ => None,
     }

@@ -286,6 +286,9 @@ impl fmt::Display for Sort {
         if let Some(contents) = self.as_btree() {
             return write!(f, "BTree{contents}");
         }
+        if let Some([value, error]) = self.as_result() {
+            return write!(f, "Result<{value}, {error}>");
+        }
         match self {
             Sort::Unit => f.write_str("()"),
             Sort::Bool => f.write_str("bool"),

@@ -40,6 +40,8 @@ pub mod set;
 #[doc(hidden)]
 pub mod signatures;
 pub mod spec;
+#[doc(hidden)]
+pub mod standard;
 mod stuck;
 pub mod system;
 pub mod value;

@@ -20,8 +20,8 @@ use std::sync::Arc;
     message = "`{Self}` is not a value of the language",
     note = "write `#[derive(Data)]` on it (messages, inputs, parameters) or `#[derive(State)]` \
             (the state of a process)",
-    note = "the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, Vec, \
-            arrays, Set, Map, BTreeSet and BTreeMap"
+    note = "the built-in values are bool, integers, String, Pid, Phase, (), tuples, Option, \
+            Result, Duration, Vec, arrays, Set, Map, BTreeSet and BTreeMap"
 )]
 pub trait Value: Clone + Eq + Hash + fmt::Debug + Send + Sync + 'static {
     /// The sort of the type.

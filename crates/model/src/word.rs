@@ -1,6 +1,7 @@
 //! Machine words: which numbers a sort has. `usize` has 64 bits, on every machine.
 
 use crate::datum::{Datum, Sort};
+use crate::standard::{NANOS_PER_SECOND, NANOSECONDS};
 use std::ops::RangeInclusive;
 
 /// The words other than `usize` that values can have.
@@ -18,6 +19,7 @@ impl Sort {
             Sort::Word("u8") => numbers(u8::MIN, u8::MAX),
             Sort::Word("u16") => numbers(u16::MIN, u16::MAX),
             Sort::Word("u32") => numbers(u32::MIN, u32::MAX),
+            Sort::Word(NANOSECONDS) => numbers(0, NANOS_PER_SECOND - 1),
             Sort::Word("i32") => numbers(i32::MIN, i32::MAX),
             Sort::Word("i64") => numbers(i64::MIN, i64::MAX),
             _ => return None,

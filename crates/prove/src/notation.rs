@@ -122,6 +122,7 @@ fn of_part(algorithm: &Algorithm, of: Whole, path: &[Selector], leaf: Leaf) -> O
         (Leaf::Length, _) => text += ".len()",
         (Leaf::OptionalNumber, _) => notation.is_optional = true,
         (Leaf::Tag, Data::Enum(name, variants)) => {
+            let name = if sort.as_result().is_some() { "Result" } else { name };
             for (variant, fields) in variants {
                 let fields = if fields.is_empty() { "" } else { "(..)" };
                 notation.variants.push(format!("{name}::{variant}{fields}"));

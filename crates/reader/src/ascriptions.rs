@@ -4,12 +4,12 @@
 //! Worked example: with `type Entry = (u8, Phase);`, `(ascribe "Entry?" e)` becomes
 //! `(ascribe "(u8, _)" e)`.
 
-use crate::imported;
 use crate::items::Content;
 use crate::names::name_of;
 use crate::paths::last_name;
 use crate::types::{Scope, arguments};
 use crate::world::{Found, MAX_NESTING, MAX_PARTS, Space, World};
+use crate::{durations, imported};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::types::{
     ANY, CLOSURE_PARAMETER, COLLECTIONS, CONTAINERS, INTEGERS, OTHER_NUMBERS, UNKNOWN, UNRESOLVED,
@@ -59,7 +59,8 @@ pub fn resolved(world: &World<'_>, module: usize, function: &Lowered) -> String 
             pieces[k] = text;
         }
     }
-    imported::qualified(world, module, &pieces.join("\""))
+    let text = imported::qualified(world, module, &pieces.join("\""));
+    durations::qualified(world, module, function, text)
 }
 
 /// Reports a written type that does not exist, or whose meaning the text cannot express.
@@ -182,8 +183,10 @@ impl<'w, 'l> Expansion<'w, 'l> {
                 return Err(Fault::Number(name));
             }
             (Some(name), _) if INTEGERS.contains(&name.as_str()) => name,
+            (Some(name), _) if name == "Duration" => "$duration".to_string(),
             (Some(name), given)
-                if COLLECTIONS.iter().any(|(known, _)| *known == name)
+                if name == "Result"
+                    || COLLECTIONS.iter().any(|(known, _)| *known == name)
                     || self.spells_all && CONTAINERS.contains(&&*name) =>
             {
                 let given = given.unwrap_or_else(|| vec![ANY.to_string(); arguments(path).len()]);

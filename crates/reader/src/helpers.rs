@@ -4,6 +4,7 @@
 //! `is_newer` of any type: inference selects.
 
 use crate::attributes::meant;
+use crate::durations;
 use crate::items::{Content, Entry, is_called};
 use crate::names::{
     everything, item_at, item_of, last, members, members_called, name_of, signature,
@@ -16,6 +17,9 @@ use heardof_syntax::lower::{builtins, visible_path};
 use std::collections::BTreeSet;
 use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Path};
+
+/// What [`helper`] finds for each member of std's `Duration`.
+pub const DURATION: &str = "time::Duration::*";
 
 /// The name of a helper in the text: `majority`, `Entry::new`.
 pub fn text_name(entry: &Entry) -> String {
@@ -37,6 +41,7 @@ pub fn type_before(path: &Path) -> Option<Path> {
 pub fn helper(world: &World<'_>, module: usize, hidden: &Path) -> (Path, Option<Found>) {
     let path = visible_path(hidden);
     let found = match type_before(&path) {
+        _ if durations::is_member(world, module, &path) => Some(Found::Standard(DURATION)),
         Some(ty) => {
             let (ty, name) = (item_at(world, module, &ty), last_name(&path));
             members_called(world, &|member| *member == name)
@@ -76,6 +81,14 @@ pub fn check_call(world: &World<'_>, module: usize, hidden: &Path) {
     let (path, found) = helper(world, module, hidden);
     let name = last_name(&path);
     let fault = match (type_before(&path), found) {
+        // `durations::check` reports these.
+        (_, Some(Found::Standard(DURATION))) => None,
+        (Some(ty), _)
+            if last_name(&ty) == "Duration"
+                && world.resolve(module, &ty, Space::Type).is_none() =>
+        {
+            return world.missing(module, &ty, "Duration", &[]);
+        }
         (Some(ty), _) => of_member(world, module, &ty, &name, found),
         (None, Some(Found::Item(id))) => of_item(world, id, &name),
         (None, Some(Found::Standard(found)))

@@ -5,6 +5,7 @@
 //! `(variant Role::Leader ())`, and after `use std::cmp::min;` the text `(call min a b)` becomes
 //! `(method min a b)`.
 
+use crate::globs;
 use crate::items::Content;
 use crate::names::name_of;
 use crate::paths::last_name;
@@ -25,19 +26,37 @@ pub fn enum_of(world: &World<'_>, module: usize, name: &str) -> Option<Id> {
         .then_some(id)
 }
 
+/// Whether `name` alone means the `Ok` or the `Err` of std, under its own name.
+pub fn is_of_result(world: &World<'_>, module: usize, name: &str) -> bool {
+    let is_standard = |space| match world.find(module, name, space) {
+        Some(Found::Standard(found)) => found.strip_prefix("result::Result::") == Some(name),
+        found => found.is_none(),
+    };
+    matches!(name, "Ok" | "Err") && is_standard(Space::Value) && is_standard(Space::Type)
+}
+
 /// The text with the meaning of each imported name.
 pub fn qualified(world: &World<'_>, module: usize, text: &str) -> String {
     let list = |list: &str| {
         let (head, rest) = list.split_once(' ')?;
         let (kind, place) = head.split_at(head.find('@').unwrap_or(head.len()));
-        let name = rest.split_once(' ')?.0;
+        let (name, tail) = rest.split_once(' ')?;
         match kind {
             "struct" | "ps" | "pv" if !name.contains("::") => {
-                let kind = if kind == "struct" { "variant" } else { "pv" };
-                Some(format!(
-                    "{kind}{place} {}::{rest}",
-                    name_of(world, enum_of(world, module, name)?)
-                ))
+                let name = globs::in_text(world, module, name);
+                let name = match enum_of(world, module, &name) {
+                    Some(of) => format!("{}::{name}", name_of(world, of)),
+                    None if kind != "pv" && is_of_result(world, module, &name) => {
+                        format!("$result::{name}")
+                    }
+                    None => name,
+                };
+                let kind = match kind {
+                    _ if !name.contains("::") => kind,
+                    "struct" => "variant",
+                    _ => "pv",
+                };
+                Some(format!("{kind}{place} {name} {tail}"))
             }
             "call"
                 if matches!(name, "min" | "max")
@@ -62,7 +81,8 @@ pub fn is_standard(world: &World<'_>, module: usize, path: &Path, wanted: &str, 
     let first =
         path.segments.first().map(|first| first.ident.unraw().to_string()).unwrap_or_default();
     match world.resolve(module, path, space) {
-        Some(Found::Standard(found)) if found == wanted => {}
+        Some(Found::Standard(found))
+            if found.replace("collections::Bound", "ops::Bound") == wanted => {}
         // The prelude has `Default`.
         _ if first == "Default" && world.find(module, &first, Space::Type).is_none() => {}
         _ if world.find(module, &first, Space::Type).is_none() => {

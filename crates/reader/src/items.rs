@@ -184,6 +184,8 @@ pub struct Items {
     pub globs: Vec<usize>,
     /// The aliases, which are expanded in every item that is translated.
     aliases: Vec<ItemType>,
+    /// The enums, whose variants a function may import by a glob.
+    enums: Vec<syn::ItemEnum>,
 }
 
 impl Items {
@@ -194,8 +196,11 @@ impl Items {
         });
         let alias =
             |item: &Item| if let Item::Type(alias) = item { Some(alias.clone()) } else { None };
-        let mut out =
-            Items { aliases: items.iter().filter_map(alias).collect(), ..Items::default() };
+        let mut out = Items {
+            aliases: items.iter().filter_map(alias).collect(),
+            enums: heardof_syntax::lower::imports::enums(&items),
+            ..Items::default()
+        };
 
         for mut item in items {
             match attributes::of(&mut item).and_then(attributes::take) {
@@ -400,6 +405,7 @@ impl Items {
         let args = &args.unwrap_or_default();
 
         aliases::expand(&mut item, &self.aliases);
+        heardof_syntax::lower::imports::name_variants(&mut item, &self.enums);
         if !matches!(item, Item::Mod(_)) {
             self.plain.add_nested(&item, errors);
         }

@@ -27,9 +27,11 @@ mod brackets;
 mod cfg;
 mod components;
 mod diagnostic;
+mod durations;
 #[doc(hidden)]
 pub mod expression;
 mod file;
+mod globs;
 mod heads;
 mod helpers;
 mod identifiers;

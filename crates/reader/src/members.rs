@@ -343,6 +343,7 @@ fn calls<'a>(world: &World<'_>, module: usize, functions: impl IntoIterator<Item
             }
         }
         function.helpers.iter().for_each(|hidden| helpers::check_call(world, module, hidden));
+        crate::durations::check(world, module, function);
     }
 }
 

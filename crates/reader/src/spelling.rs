@@ -11,7 +11,7 @@ use crate::paths::{last_name, owner};
 use crate::types::{Scope, arguments, named};
 use crate::view::Definition;
 use crate::world::{Found, Id, Space, World};
-use crate::{ascriptions, imported};
+use crate::{ascriptions, globs, imported};
 use heardof_core::Sort;
 use heardof_core::ir::Algorithm;
 use heardof_syntax::lower::types::{CONTAINERS, INTEGERS};
@@ -38,7 +38,15 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
     private_fields(world, module, mentions);
     imported::check(world, module, mentions);
     mistaken_items(world, module, mentions);
-    for name in &mentions.bare_patterns {
+    let mut bare_patterns: Vec<&syn::Ident> = mentions.bare_patterns.iter().collect();
+    for globbed in &mentions.internal.globbed {
+        let (path, meaning) = globs::resolved(world, module, globbed);
+        let is_of_module = matches!(meaning, Constructor::Struct(_));
+        bare_patterns.extend((globbed.is_bare_pattern && is_of_module).then_some(&globbed.name));
+        globbed.fields.iter().for_each(|count| has_all_fields(world, module, &path, *count));
+    }
+    mentions.internal.globs.iter().for_each(|glob| globs::check(world, module, glob));
+    for name in bare_patterns {
         if world.find(module, &name.unraw().to_string(), Space::Value).is_none()
             && world.resolve(module, &name.clone().into(), Space::Type).is_some()
         {
@@ -77,8 +85,7 @@ pub fn check(world: &World<'_>, module: usize, entry: &Entry) {
             world.report(module, name, message, "give the variable another name");
         }
     }
-    mentions
-        .constructors
+    globs::constructors(world, module, mentions)
         .iter()
         .for_each(|(path, meaning)| constructor(world, module, mentions, path, meaning));
     mentions
@@ -209,8 +216,7 @@ fn private_fields(world: &World<'_>, module: usize, mentions: &Mentions) {
     }) {
         world.report(module, field, format!("the field `{field}` is private here"), HELP);
     }
-    for (path, _) in mentions
-        .constructors
+    for (path, _) in globs::constructors(world, module, mentions)
         .iter()
         .filter(|(_, meaning)| matches!(meaning, Constructor::Struct(_)))
     {
@@ -290,6 +296,16 @@ fn constructor(
                 }
             }
         }
+        Constructor::Struct(name)
+            if path.segments.len() == 1 && imported::is_of_result(world, module, name) =>
+        {
+            true
+        }
+        Constructor::Variant(of, _)
+            if of == "Result" && is_of_standard_result(world, module, path) =>
+        {
+            matches!(name.as_str(), "Ok" | "Err")
+        }
         Constructor::Variant(of, _) if of == "Progress" || of == "Faults" => {
             let variants = heardof_syntax::lower::builtins::variants(of);
             if !variants.contains(&name.as_str()) {
@@ -345,14 +361,19 @@ fn constructor(
     }
 }
 
+/// Whether the path names a member of std's `Result`.
+fn is_of_standard_result(world: &World<'_>, module: usize, path: &Path) -> bool {
+    owner(path).and_then(|of| world.built_in_name(module, &of)).is_some_and(|of| of == "Result")
+}
+
 /// Whether inference takes this name for a type of `std::cmp`, unless the algorithm has it.
 fn is_of_cmp(name: &str) -> bool {
     matches!(name, "Ordering" | "Reverse")
 }
 
-/// Reports an `Ordering` or a `Reverse` of the user that inference takes for that of std, and the
-/// converse. `known` has the types of the algorithm.
-fn confusion_with_cmp(
+/// Reports an `Ordering`, a `Reverse` or a `Result` of the user that inference takes for that of
+/// std, and the converse. `known` has the types of the algorithm.
+fn confusion_with_std(
     world: &World<'_>,
     module: usize,
     path: &Path,
@@ -360,15 +381,16 @@ fn confusion_with_cmp(
     known: &BTreeMap<&str, &Sort>,
 ) {
     let (name, is_standard) = match declaration(world, module, path, meaning) {
+        _ if is_of_standard_result(world, module, path) => ("Result".to_string(), true),
         Some(Found::Item(id) | Found::Variant(id, _)) => (name_of(world, id), false),
         Some(Found::Standard(found)) => (found.trim_start_matches("cmp::").to_string(), true),
         _ => return,
     };
     let has_variant = |sort: &&Sort| matches!(sort, Sort::Enum(_, variants) if variants.iter().any(|(own, _)| *own == name));
 
-    let is_taken =
-        known.contains_key(name.as_str()) || is_standard && known.values().any(has_variant);
-    if is_of_cmp(&name) && is_taken == is_standard {
+    let is_taken = known.contains_key(name.as_str())
+        || is_standard && is_of_cmp(&name) && known.values().any(has_variant);
+    if (is_of_cmp(&name) || name == "Result") && is_taken == is_standard {
         let message = format!("the tools cannot distinguish your `{name}` from that of std");
         world.report(module, path, message, "give yours another name");
     }
@@ -425,8 +447,8 @@ fn declaration(
 }
 
 /// The path of the type of each constructor.
-fn constructed_types(mentions: &Mentions) -> impl Iterator<Item = Path> {
-    mentions.constructors.iter().filter_map(|(path, meaning)| match meaning {
+fn constructed_types(constructors: &[(Path, Constructor)]) -> impl Iterator<Item = Path> {
+    constructors.iter().filter_map(|(path, meaning)| match meaning {
         Constructor::Variant(..) => owner(path),
         _ => Some(path.clone()),
     })
@@ -436,9 +458,10 @@ fn constructed_types(mentions: &Mentions) -> impl Iterator<Item = Path> {
 /// arguments are left to inference.
 pub fn constructed(world: &World<'_>, id: Id) -> BTreeSet<Sort> {
     let (entry, scope) = (world.entry(id), Scope { module: id.0, ..Scope::default() });
-    let paths = constructed_types(&entry.mentions).chain(entry.mentions.defaulted.iter().cloned());
+    let constructors = globs::constructors(world, id.0, &entry.mentions);
+    let paths = constructed_types(&constructors).chain(entry.mentions.defaulted.iter().cloned());
     let paths = paths.filter(|path| !is_parameter(&entry.mentions, path));
-    let variants = entry.mentions.constructors.iter().filter_map(|(path, _)| {
+    let variants = constructors.iter().filter_map(|(path, _)| {
         imported::enum_of(world, id.0, &path.get_ident()?.unraw().to_string())
     });
     let enums: Vec<Sort> = variants.filter_map(|of| world.plain_sort(of)).collect();
@@ -476,8 +499,9 @@ pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
         parts.iter().copied().filter(|id| world.is_users(id.0)).map(|id| (id.0, world.entry(id)))
     {
         let mentions = &entry.mentions;
-        for (path, meaning) in &mentions.constructors {
-            confusion_with_cmp(world, module, path, meaning, &known);
+        let constructors = globs::constructors(world, module, mentions);
+        for (path, meaning) in &constructors {
+            confusion_with_std(world, module, path, meaning, &known);
             if let Some(Found::Item(id) | Found::Variant(id, _)) =
                 declaration(world, module, path, meaning)
                 && is_other(&name_of(world, id), id)
@@ -490,7 +514,7 @@ pub fn check_types(definition: &Definition<'_, '_>, algorithm: &Algorithm) {
             .iter()
             .chain(&mentions.defaulted)
             .cloned()
-            .chain(constructed_types(mentions))
+            .chain(constructed_types(&constructors))
             .filter(|path| !is_parameter(mentions, path))
         {
             let scope = Scope { module, ..Scope::default() };

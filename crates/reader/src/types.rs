@@ -22,8 +22,8 @@ use syn::{GenericArgument, Generics, Path, PathArguments, Type};
 
 /// The built-in values, as rustc names them where a type is none.
 const VALUES: &str = "write `#[derive(Data)]` on it; the built-in values are bool, integers, \
-                      String, Pid, Phase, (), tuples, Option, Vec, arrays, Set, Map, BTreeSet and \
-                      BTreeMap";
+                      String, Pid, Phase, (), tuples, Option, Result, Vec, arrays, Set, Map, \
+                      BTreeSet, BTreeMap and Duration";
 /// Types of the standard library, and what takes their place.
 const INSTEAD: [(&str, &str); 15] = [
     ("VecDeque", "write `Vec<T>`, with `push(x)` and `remove(0)`"),
@@ -43,7 +43,7 @@ const INSTEAD: [(&str, &str); 15] = [
     ("f64", "scale to natural numbers"),
     ("u128", "write `u64`, or a pair of them"),
     ("i128", "write `i64`, or a pair of them"),
-    ("Result", "write an `Option`, or an enum with `#[derive(Data)]`"),
+    ("Instant", "a round reads no clock: keep the time since the start as a `Duration`"),
 ];
 const WORDS: [&str; 6] = ["u8", "u16", "u32", "u64", "i32", "i64"];
 
@@ -64,7 +64,7 @@ pub fn parts(sort: &Sort) -> Vec<&Sort> {
 /// Collects the structs and enums in a sort.
 pub fn named<'a>(sort: &'a Sort, found: &mut BTreeMap<&'a str, &'a Sort>) {
     if let Sort::Struct(name, _) | Sort::Enum(name, _) = sort
-        && sort.as_btree().is_none()
+        && !sort.is_of_std()
     {
         found.insert(name, sort);
     }
@@ -211,7 +211,8 @@ impl World<'_> {
             let args = arguments(path);
             if args.len() != count {
                 let plural = if count == 1 { "" } else { "s" };
-                let example = ["", "<T>", "<K, V>"].get(count).copied().unwrap_or_default();
+                let pair = if name == "Result" { "<T, E>" } else { "<K, V>" };
+                let example = ["", "<T>", pair].get(count).copied().unwrap_or_default();
                 self.report(
                     scope.module,
                     path,
@@ -249,6 +250,11 @@ impl World<'_> {
             "usize" => given(0).map(|_| Sort::Nat),
             "String" => given(0).map(|_| Sort::Text),
             "Option" => Some(Sort::Option(given(1)?.remove(0))),
+            "Result" => {
+                let mut given = given(2)?;
+                Some(Sort::result(*given.remove(0), *given.remove(0)))
+            }
+            "Duration" => given(0).map(|_| Sort::duration()),
             "Vec" => Some(Sort::sequence(*given(1)?.remove(0))),
             word if WORDS.contains(&word) => given(0).map(|_| Sort::Word(interned(word))),
             "Pid" => given(0).map(|_| Sort::Pid),
@@ -292,6 +298,10 @@ impl World<'_> {
         if matches!(name, "Ordering" | "Reverse") {
             let help = format!("write `use std::cmp::{name};`");
             return self.report(module, path, format!("`{name}` is not in scope"), help);
+        }
+        if name == "Duration" {
+            let help = "write `use std::time::Duration;`";
+            return self.report(module, path, "`Duration` is not in scope", help);
         }
         if matches!(name, "BTreeSet" | "BTreeMap") {
             return self.report(

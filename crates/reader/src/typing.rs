@@ -369,6 +369,8 @@ fn helpers(world: &World<'_>, id: Id, text: &Lowered) -> Option<BTreeMap<String,
         match helper(world, id.0, path).1? {
             Found::Item(callee) => callees.push(callee),
             Found::Standard("cmp::min" | "cmp::max") => {}
+            Found::Standard(helpers::DURATION)
+                if crate::durations::is_known(&heardof_syntax::lower::visible_path(path)) => {}
             _ => return None,
         }
     }
@@ -447,9 +449,19 @@ fn way_out(message: &str) -> String {
     match types.as_slice() {
         [a, b] if message.ends_with("different types") => {
             match (a.starts_with("Option<"), b.starts_with("Option<")) {
+                (true, false) | (false, true)
+                    if a.starts_with("Result<") || b.starts_with("Result<") =>
+                {
+                    "convert with `ok()` or `ok_or(..)`; for a `?`, write `-> Result<..>` on the \
+                     function or closure"
+                        .into()
+                }
                 (true, false) | (false, true) => "write `Some(..)` around the value, `.is(..)` to \
                                                   compare, or `if let Some(x) = ..`"
                     .into(),
+                _ if a.starts_with("Result<") && b.starts_with("Result<") => {
+                    "convert with `map` or `map_err`: the tools' `?` does not call `From`".into()
+                }
                 _ if is_number(a) && is_number(b) => {
                     "declare both as one type: counts, rounds and indices are `usize`".into()
                 }

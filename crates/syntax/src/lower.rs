@@ -30,16 +30,17 @@
 //! | files | job |
 //! |---|---|
 //! | `signature`, `block`, `assign`, `expr`, `choice`, `sequence`, `macros` | parameters, statements and the kinds of expression |
-//! | `call`, `standard`, `method`, `replaced`, `closure` | calls and their arguments |
+//! | `call`, `standard`, `method`, `replaced`, `bounds`, `closure` | calls and their arguments |
 //! | `pattern`, `guard` | patterns and their guards |
 //! | `scope`, `constants`, `place`, `borrow`, `iteration` | variables, places and mutable references |
-//! | `flow`, `text`, `tree`, `exits`, `hygiene` | loops and exits, and the passes over the text that restructure them |
+//! | `flow`, `results`, `text`, `tree`, `exits`, `hygiene` | loops and exits, and the passes over the text that restructure them |
 //! | `dropped`, `order`, `captures` | what assembly needs to infer the types of dropped code, and to check the order of evaluation |
-//! | [`types`], `names`, `paths`, [`builtins`], `reject` | written types, what a name stands for, and the words for what is outside |
+//! | [`types`], `names`, `paths`, `imports`, [`builtins`], `reject` | written types, what a name stands for, and the words for what is outside |
 
 mod assign;
 mod block;
 mod borrow;
+pub(crate) mod bounds;
 pub mod builtins;
 mod call;
 mod captures;
@@ -52,6 +53,8 @@ mod expr;
 mod flow;
 mod guard;
 mod hygiene;
+#[doc(hidden)]
+pub mod imports;
 mod iteration;
 mod macros;
 mod method;
@@ -62,6 +65,7 @@ mod pattern;
 mod place;
 mod reject;
 mod replaced;
+mod results;
 mod scope;
 mod sequence;
 mod signature;
@@ -200,7 +204,10 @@ pub(crate) fn member(
         Some(reason) => {
             format!("(native {name} {} {})", sexp::names(&params), sexp::quoted(reason))
         }
-        None => format!("(fn {name} {} {})", sexp::names(&params), lower.body(sig, &params, body)),
+        None => {
+            let (body, _) = imports::expand(body, lower.errors);
+            format!("(fn {name} {} {})", sexp::names(&params), lower.body(sig, &params, &body))
+        }
     };
     let is_too_deep = lower.is_too_deep;
     let mut lowered = Lowered {
@@ -245,6 +252,8 @@ struct Lower<'a> {
     flow: flow::Flow,
     /// The constants of the enclosing blocks, innermost last.
     constants: Vec<constants::Constant>,
+    /// The enums that the enclosing blocks import by a glob, innermost last.
+    globs: Vec<Path>,
     helpers: Vec<Path>,
     builtins: Vec<(Path, String)>,
     calls: Vec<String>,
@@ -275,6 +284,7 @@ impl<'a> Lower<'a> {
             floor: 0,
             flow: flow::Flow::default(),
             constants: vec![],
+            globs: vec![],
             helpers: vec![],
             builtins: vec![],
             calls: vec![],

@@ -5,9 +5,11 @@
 //! meaning. The reader resolves each mention and compares; the macros generate code that makes
 //! rustc compare.
 
-use crate::lower::Lowered;
+use crate::errors::Errors;
+use crate::lower::imports::{self, Glob};
 use crate::lower::names::{self, Name, Standard, classify, constructor};
 use crate::lower::types::{CONTAINERS, DECIDED_BY_RESULT, INTEGERS, collection, has_name, single};
+use crate::lower::{Lowered, bounds};
 use quote::ToTokens;
 use syn::ext::IdentExt;
 use syn::parse::ParseStream;
@@ -61,8 +63,37 @@ pub struct Mentions {
     pub built_in_members: Vec<Path>,
     /// The macros that are called.
     pub macros: Vec<Path>,
+    #[doc(hidden)]
+    pub internal: Internal,
+}
+
+/// The mentions that only the reader and the macros need.
+#[doc(hidden)]
+#[derive(Default)]
+#[non_exhaustive]
+pub struct Internal {
+    /// The enums that a block imports by a glob.
+    pub globs: Vec<Glob>,
+    /// The names of structs and variants that these may provide. [`Mentions`] leaves them out.
+    pub globbed: Vec<Globbed>,
+    /// `Ok` and `Err` as expressions.
+    pub results: Vec<Ident>,
     /// Whether a function has an operation that takes its meaning from a written type.
     has_typed_operation: bool,
+}
+
+/// The name of a struct or a variant inside a block with `use Kind::*`.
+#[doc(hidden)]
+#[non_exhaustive]
+pub struct Globbed {
+    /// The enums to search, in order.
+    pub enums: Vec<Path>,
+    /// The name.
+    pub name: Ident,
+    /// The number of fields, in a pattern without `..`.
+    pub fields: Option<usize>,
+    /// Whether the name is a whole pattern.
+    pub is_bare_pattern: bool,
 }
 
 impl Mentions {
@@ -76,6 +107,7 @@ impl Mentions {
             lowered: lowered.collect(),
             parameters: vec![],
             const_parameters: vec![],
+            globs: vec![],
             is_refutable: false,
             found: Mentions::default(),
         };
@@ -105,7 +137,7 @@ impl Mentions {
         let is_relied_on = |path: &&Path| match single(path).as_deref() {
             Some(name) if self.type_parameters.iter().any(|p| p == name) => false,
             Some(name) if CONTAINERS.contains(&name) => {
-                self.has_typed_operation || has_name(path.to_token_stream(), &INTEGERS)
+                self.internal.has_typed_operation || has_name(path.to_token_stream(), &INTEGERS)
             }
             Some(name) => name == "bool" || INTEGERS.contains(&name),
             None => false,
@@ -138,6 +170,8 @@ struct Collector<'a> {
     /// The parameters of the current function, and whether each has a `&mut` type.
     parameters: Vec<Ident>,
     const_parameters: Vec<Ident>,
+    /// The enums that the enclosing blocks import by a glob, innermost last.
+    globs: Vec<Path>,
     is_refutable: bool,
     found: Mentions,
 }
@@ -154,8 +188,12 @@ impl Collector<'_> {
         if !self.lowered.iter().any(|name| sig.ident.unraw() == name) {
             return;
         }
+        let (body, globs) = imports::expand(body, &mut Errors::default());
+        self.found.internal.globs.extend(globs);
+
         self.type_parameters(&sig.generics);
-        self.found.has_typed_operation |= has_name(body.to_token_stream(), &DECIDED_BY_RESULT);
+        self.found.internal.has_typed_operation |=
+            has_name(body.to_token_stream(), &DECIDED_BY_RESULT);
         self.parameters.clear();
         for input in &sig.inputs {
             let FnArg::Typed(typed) = input else { continue };
@@ -168,7 +206,7 @@ impl Collector<'_> {
             }
         }
         self.visit_return_type(&sig.output);
-        self.visit_block(body);
+        self.visit_block(&body);
     }
 
     fn is_parameter(&self, path: &Path) -> bool {
@@ -176,12 +214,39 @@ impl Collector<'_> {
     }
 
     fn constructor(&mut self, path: &Path) {
-        self.found.constructors.push((path.clone(), constructor(path)));
+        self.pattern(path, None);
     }
 
     fn pattern(&mut self, path: &Path, all_fields: Option<usize>) {
-        self.constructor(path);
+        if let Some(globbed) = self.globbed(path) {
+            return self.found.internal.globbed.push(Globbed { fields: all_fields, ..globbed });
+        }
+        self.found.constructors.push((path.clone(), constructor(path)));
         self.found.complete_patterns.extend(all_fields.map(|count| (path.clone(), count)));
+    }
+
+    fn bare_pattern(&mut self, name: &Ident) {
+        let path = name.clone().into();
+        if let Some(globbed) = self.globbed(&path) {
+            return self.found.internal.globbed.push(Globbed {
+                fields: Some(0),
+                is_bare_pattern: true,
+                ..globbed
+            });
+        }
+        self.found.bare_patterns.push(name.clone());
+        self.pattern(&path, Some(0));
+    }
+
+    /// The mention of `path`, if a glob in the function may provide it.
+    fn globbed(&self, path: &Path) -> Option<Globbed> {
+        single(path).filter(|name| !self.globs.is_empty() && imports::may_be_variant(name))?;
+        Some(Globbed {
+            enums: self.globs.iter().rev().cloned().collect(),
+            name: path.segments[0].ident.clone(),
+            fields: None,
+            is_bare_pattern: false,
+        })
     }
 
     /// The integer type at the start of `u64::MAX` or `u64::from`.
@@ -208,6 +273,9 @@ impl Collector<'_> {
     /// A path that is a value or a function.
     fn path(&mut self, e: &syn::ExprPath) {
         self.indirect_path(e);
+        if single(&e.path).is_some_and(|name| names::is_result_variant(&name)) {
+            self.found.internal.results.push(e.path.segments[0].ident.clone());
+        }
         if let [.., owner, _] = names::segments(&e.path).as_slice()
             && names::STANDARD_OWNERS
                 .iter()
@@ -283,8 +351,26 @@ fn is_constant_pattern(name: &Ident) -> bool {
 impl<'ast> Visit<'ast> for Collector<'_> {
     fn visit_attribute(&mut self, _: &'ast syn::Attribute) {}
 
+    fn visit_block(&mut self, block: &'ast Block) {
+        let outer = self.globs.len();
+        self.globs.extend(imports::globs(block));
+        visit::visit_block(self, block);
+        self.globs.truncate(outer);
+    }
+
     fn visit_expr(&mut self, e: &'ast Expr) {
         match e {
+            Expr::MethodCall(call) if let Some((receiver, ends)) = bounds::of_range(e) => {
+                self.found.methods.push((call.method.clone(), 1));
+                self.visit_expr(receiver);
+                for end in ends {
+                    self.found
+                        .standard
+                        .extend(end.variant.map(|(path, name)| (path.clone(), name)));
+                    end.key.iter().for_each(|(key, _)| self.visit_expr(key));
+                }
+                return;
+            }
             Expr::Path(path) if !self.is_parameter(&path.path) => self.path(path),
             Expr::Call(syn::ExprCall { func, .. })
                 if let Expr::Path(f) = &**func
@@ -358,8 +444,7 @@ impl<'ast> Visit<'ast> for Collector<'_> {
             }
             Pat::Path(e) if matches!(classify(e), Name::Constant(_) | Name::Own(_)) => self.path(e),
             Pat::Ident(name) if name.ident.unraw().to_string().starts_with(char::is_uppercase) => {
-                self.found.bare_patterns.push(name.ident.clone());
-                self.pattern(&name.ident.clone().into(), Some(0));
+                self.bare_pattern(&name.ident);
             }
             Pat::Ident(name) if self.is_refutable => {
                 self.found.refutable_bindings.push(name.ident.clone())

@@ -4,7 +4,8 @@
 //! `BLESS=1 cargo test -p heardof-campaign reference` writes the page anew.
 
 use heardof_builtins::current::{
-    Bound, Builtin, Derived, DerivedOwner, Effects, ORDERING, Owner, Parameter, Signature, Type,
+    Bound, Builtin, DURATION, Derived, DerivedOwner, Effects, ORDERING, Owner, Parameter,
+    Signature, TIME, Type, U64, U128, as_result,
 };
 use heardof_campaign::reading::read;
 use std::fmt::Write;
@@ -16,11 +17,12 @@ const HEAD: &str = "# Operations
 These are the functions and methods of [the Rust subset](rust-subset.md). `check`, `simulate` and
 the node support all of them. `prove` covers a simple call of each, unless it is marked
 \"no formula\"; its [limits](prove.md#collections-and-loops) concern longer chains and loops. This
-page is generated from the table in `crates/builtins`.
+page is generated from the table in `crates/builtins`. It leaves out the operations that take a
+range, such as `drain` and [`range`](rust-subset.md#ranges-of-keys).
 ";
 
 /// The sections: their titles, and their groups of primitive and of derived operations.
-const SECTIONS: [(&str, &[Owner], &[DerivedOwner]); 18] = [
+const SECTIONS: [(&str, &[Owner], &[DerivedOwner]); 20] = [
     ("Functions", &[Owner::Function, Owner::New], &[DerivedOwner::Function]),
     ("`Context`", &[Owner::Context], &[]),
     ("`Mailbox<A>`", &[Owner::Mailbox], &[DerivedOwner::Mailbox]),
@@ -31,6 +33,8 @@ const SECTIONS: [(&str, &[Owner], &[DerivedOwner]); 18] = [
     ("`BTreeSet<A>`", &[], &[DerivedOwner::BTreeSet]),
     ("`BTreeMap<A, B>`", &[], &[DerivedOwner::BTreeMap]),
     ("`Option<A>`", &[Owner::Option], &[DerivedOwner::Option]),
+    ("`Result<A, B>`", &[], &[DerivedOwner::Result]),
+    ("`Duration`", &[], &[DerivedOwner::NewDuration, DerivedOwner::Duration]),
     ("`bool`", &[], &[DerivedOwner::Bool]),
     ("Integers `A`", &[Owner::Integer, Owner::Word], &[DerivedOwner::Integer]),
     ("Every ordered value or semilattice `A`", &[Owner::Value], &[DerivedOwner::Value]),
@@ -70,6 +74,12 @@ fn written(ty: &Type, generics: &[String; 3]) -> String {
         Type::Outbox(inner) => format!("Outbox<{}>", of(inner)),
         Type::Iter(inner) => format!("impl Iterator<Item = {}>", of(inner)),
         _ if *ty == ORDERING => "Ordering".into(),
+        _ if *ty == DURATION => "Duration".into(),
+        _ if *ty == U64 => "u64".into(),
+        _ if *ty == U128 => "u128".into(),
+        _ if let Some([value, error]) = as_result(ty) => {
+            format!("Result<{}, {}>", of(value), of(error))
+        }
         Type::Unsigned(inner) => format!("unsigned {}", of(inner)),
         Type::Pair(a, b) => format!("({}, {})", of(a), of(b)),
         Type::Map(key, value) => format!("Map<{}, {}>", of(key), of(value)),
@@ -119,7 +129,13 @@ fn signature(row: &Signature) -> String {
     } else {
         format!(" -> {}", written(&row.result, &generics))
     };
-    format!("{}({}){result}", row.name, parameters.join(", "))
+    format!("{}{result}", called(row, &parameters.join(", ")))
+}
+
+/// The name as users write it, with the arguments unless it is a constant.
+fn called(row: &Signature, arguments: &str) -> String {
+    let name = row.name.trim_start_matches(TIME);
+    if name.ends_with(char::is_uppercase) { name.into() } else { format!("{name}({arguments})") }
 }
 
 /// An algorithm that calls the operation on fields of its state. The reader erases references, so
@@ -171,11 +187,8 @@ fn sample(row: &Signature) -> String {
             format!("|{inputs}| {}", value(result))
         }
     };
-    let call = format!(
-        "{receiver}{}({})",
-        row.name,
-        row.parameters.iter().map(argument).collect::<Vec<_>>().join(", ")
-    );
+    let arguments: Vec<String> = row.parameters.iter().map(argument).collect();
+    let call = receiver + &called(row, &arguments.join(", "));
     let statement = match row.result {
         Type::Iter(_) => format!("let _ = {call}.any(|_| true);"),
         Type::Unit
@@ -215,6 +228,7 @@ fn sample(row: &Signature) -> String {
     let message = &generics[0];
     format!(
         "use heardof::prelude::*; use std::collections::{{BTreeMap, BTreeSet}};
+        use std::time::Duration;
         #[derive(Data)] pub struct Start {{ {declared} pub last: bool }}
         #[derive(State)] pub struct Case {{ {declared} pub last: bool }}
         #[process] impl Process for Case {{

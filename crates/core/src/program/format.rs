@@ -11,6 +11,7 @@ use crate::value::{
     DecodeError, Value, decode_sequence, decode_size, encode_len, encode_sequence, take,
 };
 use crate::{Phase, Pid};
+use heardof_model::standard::{NANOS_PER_SECOND, NANOSECONDS, decode_nanoseconds};
 use std::sync::Arc;
 
 type Names = &'static [&'static str];
@@ -26,6 +27,8 @@ pub(super) enum Format {
     Unsigned(usize),
     /// The same of a signed one.
     Signed(usize),
+    /// The fraction of a second in a `Duration`.
+    Nanoseconds,
     Text,
     Pid,
     Phase,
@@ -48,6 +51,7 @@ impl Format {
             Sort::Unit => Format::Unit,
             Sort::Bool => Format::Bool,
             Sort::Nat => Format::Unsigned(8),
+            Sort::Word(NANOSECONDS) => Format::Nanoseconds,
             Sort::Word(name) => {
                 let bytes = crate::canonical::width(name).unwrap_or(8);
                 if name.starts_with('i') { Format::Signed(bytes) } else { Format::Unsigned(bytes) }
@@ -96,6 +100,7 @@ impl Format {
             (Format::Unsigned(bytes), Bare::Nat(k)) => {
                 out.extend_from_slice(&k.to_le_bytes()[..*bytes])
             }
+            (Format::Nanoseconds, Bare::Nat(k)) => (*k as u32).encode(out),
             (Format::Signed(bytes), Bare::Int(k)) => {
                 out.extend_from_slice(&k.to_le_bytes()[..*bytes])
             }
@@ -139,6 +144,7 @@ impl Format {
             Format::Unit => Bare::Unit,
             Format::Bool => Bare::Bool(bool::decode(input)?),
             Format::Unsigned(bytes) => Bare::Nat(u64::from_le_bytes(word(input, *bytes)?)),
+            Format::Nanoseconds => Bare::Nat(decode_nanoseconds(input)?.into()),
             Format::Signed(4) => Bare::Int(i32::decode(input)?.into()),
             Format::Signed(_) => Bare::Int(i64::decode(input)?),
             Format::Text => Bare::Text(String::decode(input)?.into()),
@@ -200,6 +206,7 @@ impl Format {
             Format::Unit => Bare::Unit,
             Format::Bool => Bare::Bool(random & 1 == 1),
             Format::Unsigned(bytes) => Bare::Nat(random >> (64 - 8 * bytes)),
+            Format::Nanoseconds => Bare::Nat(random % u64::from(NANOS_PER_SECOND)),
             Format::Signed(bytes) => Bare::Int(random as i64 >> (64 - 8 * bytes)),
             Format::Text => Bare::Text(format!("{random:016x}").into()),
             // One that every system has.
@@ -239,6 +246,7 @@ impl Format {
             (Format::Unsigned(bytes), Datum::Nat(k)) => {
                 Bare::Nat(Some(*k).filter(|k| *bytes == 8 || k >> (8 * bytes) == 0)?)
             }
+            (Format::Nanoseconds, Datum::Nat(k)) if *k < NANOS_PER_SECOND.into() => Bare::Nat(*k),
             (Format::Signed(bytes), Datum::Int(k)) => {
                 Bare::Int(Some(*k).filter(|k| *bytes == 8 || i32::try_from(*k).is_ok())?)
             }

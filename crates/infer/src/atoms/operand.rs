@@ -159,7 +159,7 @@ impl Parts<'_> {
         let contents = whole.sort.as_btree().unwrap_or(&whole.sort);
         let inner: Vec<Operand> = match contents {
             Sort::Unit => return vec![],
-            _ if self.sorts.is_generic(&whole.sort) => vec![],
+            _ if self.sorts.is_generic(&whole.sort) || whole.sort.is_duration() => vec![],
             Sort::Option(content) => {
                 let option =
                     Operand { sort: (**content).clone(), form: Form::Optional, ..whole.clone() };
@@ -322,6 +322,7 @@ impl Parts<'_> {
         reach: Reach,
     ) -> Vec<Operand> {
         let name = heardof_core::describe::snake_case(variant);
+        let ty = if whole.sort.as_result().is_some() { "Result" } else { ty };
         let pattern = |bound: Option<&str>| match fields.first() {
             None => format!("{ty}::{variant}"),
             Some(("0", _)) => {

@@ -79,6 +79,7 @@ impl Sorts {
     pub fn is_copy(&self, sort: &Sort) -> bool {
         match sort {
             _ if self.is_generic(sort) => false,
+            _ if sort.is_duration() => true,
             Sort::Bool | Sort::Nat | Sort::Word(_) | Sort::Pid | Sort::Phase => true,
             Sort::Option(content) => self.is_copy(content),
             Sort::Tuple(items) => items.iter().all(|item| self.is_copy(item)),
@@ -96,6 +97,7 @@ impl Sorts {
             })
         };
         match sort {
+            _ if sort.is_duration() => true,
             Sort::Nat | Sort::Phase | Sort::Word(_) => true,
             Sort::Pid | Sort::Tuple(_) | Sort::Struct(..) | Sort::Enum(..) => {
                 self.inclusion(sort).is_none() && is_used()

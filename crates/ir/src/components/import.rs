@@ -210,7 +210,9 @@ impl<'a> Importer<'a> {
     /// `Default::default()`, without a call of a function that the outer algorithm may share.
     fn default(&mut self, ty: &Ty, mode: Mode) -> Result<Expr, SortError> {
         match ty {
-            Ty::Named(name) => self.call(&format!("{name}::default"), &[], mode),
+            _ if let Some(name) = ty.users_name() => {
+                self.call(&format!("{name}::default"), &[], mode)
+            }
             Ty::Tuple(parts) => {
                 let parts = parts.iter().map(|part| self.default(part, mode));
                 Ok(Expr::new(ExprNode::Tuple(parts.collect::<Result<_, _>>()?)))

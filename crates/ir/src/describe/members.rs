@@ -120,7 +120,7 @@ pub fn spell_out_sequences(algorithm: &mut Algorithm) -> Result<(), DescribeErro
 pub fn called(resolution: &Resolution<'_>, e: &Expr) -> Vec<String> {
     fn defaults(ty: &Ty) -> Vec<String> {
         match ty {
-            Ty::Named(name) => vec![format!("{name}::{DEFAULT}")],
+            _ if let Some(name) = ty.users_name() => vec![format!("{name}::{DEFAULT}")],
             Ty::Tuple(parts) => parts.iter().flat_map(defaults).collect(),
             _ => vec![],
         }

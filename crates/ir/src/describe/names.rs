@@ -70,7 +70,7 @@ pub fn types(algorithm: &Algorithm) -> Result<BTreeMap<&str, &Sort>, DescribeErr
             _ => {}
         }
         if let Sort::Struct(name, _) | Sort::Enum(name, _) = sort
-            && sort.as_btree().is_none()
+            && !sort.is_of_std()
             && known.insert(name, sort).is_some_and(|other| other != sort)
         {
             let help =

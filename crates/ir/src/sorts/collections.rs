@@ -18,6 +18,7 @@ pub(crate) fn item_of(ty: &Ty) -> Option<Ty> {
         return Some(item.clone());
     }
     match ty.as_btree().unwrap_or(ty) {
+        _ if let Some([value, _]) = ty.as_result() => Some(value.clone()),
         Ty::Option(item) | Ty::Set(item) => Some((**item).clone()),
         Ty::Map(key, value) => Some(Ty::Tuple(vec![(**key).clone(), (**value).clone()])),
         Ty::Mailbox(message) => Some(Ty::Tuple(vec![Ty::Pid, (**message).clone()])),
@@ -41,7 +42,7 @@ impl<'a> Inference<'a> {
         let (key, element) = match of.as_btree().unwrap_or(of) {
             Ty::System => (Ty::Pid, self.own.state.clone()),
             _ if let Some(element) = of.as_sequence() => (Ty::Nat, element.clone()),
-            Ty::Map(key, value) if of.as_iterator().is_none() => {
+            Ty::Map(key, value) if of.as_iterator().is_none() && of.as_result().is_none() => {
                 ((**key).clone(), (**value).clone())
             }
             Ty::Mailbox(_) => {
@@ -78,7 +79,8 @@ impl<'a> Inference<'a> {
 
     /// The type of the items that `collect` makes this collection of.
     pub(super) fn collected(&mut self, of: &Ty) -> Inferred<Ty> {
-        match item_of(of).filter(|_| of.is_value() && !matches!(of, Ty::Option(_))) {
+        let is_wrapper = matches!(of, Ty::Option(_)) || of.as_result().is_some();
+        match item_of(of).filter(|_| of.is_value() && !is_wrapper) {
             Some(item) => Ok(item),
             None => self.fail(format!(
                 "`collect` gives a `Vec`, a set or a map here, not `{}`",

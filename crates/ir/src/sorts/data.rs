@@ -1,11 +1,13 @@
 //! The sorts of data: fields, structs, variants, and the patterns that take them apart.
 
 use super::ordering::{ORDERING, REVERSE};
+use super::standard::result_variant;
 use super::ty::Ty;
 use super::{Demand, Inference, Inferred};
 use heardof_model::datum::Sort;
 use heardof_model::ir::reserved::variant_field;
 use heardof_model::ir::{Expr, Pat};
+use heardof_model::standard::RESULT_VARIANTS;
 
 const UNKNOWN_TYPE: &str = "if only bodies use the type, derive `Data`, avoid type parameters, \
                             and in a compiled crate use `#[pure] mod`";
@@ -13,6 +15,12 @@ const UNKNOWN_TYPE: &str = "if only bodies use the type, derive `Data`, avoid ty
 impl<'a> Inference<'a> {
     pub(super) fn field(&mut self, of: &Ty, name: &'a str) -> Inferred<Ty> {
         if let Some((variant, field)) = variant_field(name) {
+            if let Some(parts) = self.solver.resolve(of).as_result()
+                && let Some(index) = RESULT_VARIANTS.iter().position(|name| *name == variant)
+            {
+                return Ok(parts[index].clone());
+            }
+
             let is_enum = |name: &&str| matches!(self.structs.get(*name), Some(Sort::Enum(..)));
             let Some(owner) = self.solver.name(of).filter(is_enum) else {
                 return self.field(of, field);
@@ -29,7 +37,7 @@ impl<'a> Inference<'a> {
             return Ok(ty);
         }
         match self.solver.name(of).map_or_else(|| self.solver.resolve(of), Ty::Named) {
-            Ty::Named(of) => match self.structs.get(of) {
+            ty if let Some(of) = ty.users_name() => match self.structs.get(of) {
                 Some(Sort::Struct(_, fields)) if fields.iter().any(|(n, _)| *n == name) => {
                     Ok(fields
                         .iter()
@@ -106,6 +114,11 @@ impl<'a> Inference<'a> {
 
     /// The enum and the sorts of the fields of a variant such as `Kind::A`.
     fn variant_fields(&mut self, name: &str) -> Inferred<(Ty, Vec<(String, Ty)>)> {
+        if let Some(index) = result_variant(name, &self.structs) {
+            let (ty, content) = self.result_with(index);
+            return Ok((ty, vec![("0".to_string(), content)]));
+        }
+
         let (of, variant) = name.split_once("::").unwrap_or((name, ""));
         if of == ORDERING {
             self.declare_ordering();
@@ -173,6 +186,7 @@ impl<'a> Inference<'a> {
             }
             Pat::Nat(k) => {
                 let number = self.literal(*k);
+                self.demand(Demand::Pattern, &number);
                 self.unify(ty, &number)
             }
             Pat::Bool(_) => self.unify(ty, &Ty::Bool),

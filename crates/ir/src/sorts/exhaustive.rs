@@ -45,6 +45,9 @@ fn constructors(sort: &Sort) -> Vec<Constructor<'_>> {
             vec![Constructor { name: String::new(), fields }]
         }
         Sort::Struct(name, fields) => vec![of(name.to_string(), fields)],
+        Sort::Enum(_, variants) if sort.as_result().is_some() => {
+            variants.iter().map(|(variant, fields)| of(variant.to_string(), fields)).collect()
+        }
         Sort::Enum(name, variants) => variants
             .iter()
             .map(|(variant, fields)| of(format!("{name}::{variant}"), fields))
@@ -68,7 +71,12 @@ fn fields_of<'p>(pat: &'p Pat, constructor: &Constructor<'_>) -> Option<Vec<&'p 
         Pat::Bool(b) => (constructor.name == b.to_string()).then(Vec::new),
         Pat::Tuple(pats) => Some(pats.iter().collect()),
         Pat::Struct(_, fields) => Some(named(fields)),
-        Pat::Variant(name, fields) => (*name == constructor.name).then(|| named(fields)),
+        Pat::Variant(name, fields) => {
+            // The constructors of `Result` have no prefix.
+            let is_same =
+                [Some(name.as_str()), name.rsplit("::").next()].contains(&Some(&constructor.name));
+            is_same.then(|| named(fields))
+        }
         // A number is no constructor, and the others are taken apart before.
         Pat::Nat(_) | Pat::At(..) | Pat::Or(_) => None,
     }

@@ -2,12 +2,13 @@
 //! the table.
 
 use super::pending::Use;
+use super::standard::no_arithmetic;
 use super::typing::Signature;
 use super::{Arg, Callee, Demand, Inference, Inferred, MissingMember, ordering};
 use crate::sorts::ty::Ty;
 use heardof_builtins::current::{
-    Bound, Builtin, Derived, DerivedOwner, ITERATOR_METHODS_OF_SET, ORDERING, Owner, Parameter,
-    StdFunction, StdOption, Type,
+    Bound, Builtin, DURATION, Derived, DerivedOwner, ITERATOR_METHODS_OF_SET, ORDERING, Owner,
+    Parameter, StdFunction, StdOption, StdResult, Type, U64, U128, as_result,
 };
 use heardof_builtins::missing;
 use heardof_model::datum::interned;
@@ -22,6 +23,9 @@ fn owners(receiver: &Ty) -> (&'static [Owner], Option<DerivedOwner>) {
         }
         _ if let Some(Ty::Set(_)) = receiver.as_btree() => (&[], Some(DerivedOwner::BTreeSet)),
         _ if receiver.as_btree().is_some() => (&[], Some(DerivedOwner::BTreeMap)),
+        _ if receiver.as_result().is_some() => (&[], Some(DerivedOwner::Result)),
+        _ if *receiver == Ty::DURATION => (&[], Some(DerivedOwner::Duration)),
+        _ if *receiver == Ty::U128 => (&[], Some(DerivedOwner::Wide)),
         Ty::Context => (&[Owner::Context], None),
         Ty::System => (&[Owner::System], Some(DerivedOwner::System)),
         Ty::HeardOf => (&[Owner::HeardOf], Some(DerivedOwner::HeardOf)),
@@ -90,6 +94,10 @@ pub(crate) fn instance(ty: &Type, generics: &[Ty; 3], own: &dyn Fn(&Type) -> Ty)
         Type::Mailbox(ty) => Ty::Mailbox(boxed(ty)),
         Type::Outbox(ty) => Ty::Outbox(boxed(ty)),
         _ if *ty == ORDERING => Ty::Named(ordering::ORDERING),
+        _ if *ty == DURATION => Ty::DURATION,
+        _ if *ty == U64 => Ty::Word("u64"),
+        _ if *ty == U128 => Ty::U128,
+        _ if let Some([value, error]) = as_result(ty) => Ty::result(*boxed(value), *boxed(error)),
         Type::Unsigned(ty) => match *boxed(ty) {
             Ty::Word("i32") => Ty::Word("u32"),
             Ty::Word("i64") => Ty::Word("u64"),
@@ -118,6 +126,16 @@ fn no_method(receiver: &Ty, name: &str) -> String {
         _ if receiver.as_sequence().or(receiver.as_btree()).is_some() => {
             format!("`{receiver}` has")
         }
+        _ if receiver.as_result().is_some() => {
+            return format!("a `Result` has no `{name}` in the subset; write a `match`");
+        }
+        _ if *receiver == Ty::DURATION => {
+            return format!(
+                "a `Duration` has no `{name}` in the subset; calculate with integers, as in \
+                 `d * 3 / 2` or `d.as_millis() as u64`"
+            );
+        }
+        _ if let Some(message) = no_arithmetic(receiver) => return message,
         Ty::Named(of) => {
             return format!(
                 "{of} has no `{name}` that the tools can read; write it in a `#[pure] impl {of}`"
@@ -202,7 +220,7 @@ impl<'a> Inference<'a> {
             Some(op) => self.builtin(e, op, Some(receiver), args),
             None => {
                 let receiver = self.solver.settled(receiver);
-                if let Ty::Named(owner) = receiver {
+                if let Some(owner) = receiver.users_name() {
                     let member = MissingMember { owner: owner.into(), name: name.into() };
                     self.resolution.missing.push(member);
                 }
@@ -236,7 +254,9 @@ impl<'a> Inference<'a> {
             self.unify(receiver, &self.instance(expected, &generics))?;
         }
         if let Callee::Derived(
-            Derived::Function(StdFunction::Default) | Derived::Option(StdOption::UnwrapOrDefault),
+            Derived::Function(StdFunction::Default)
+            | Derived::Option(StdOption::UnwrapOrDefault)
+            | Derived::Result(StdResult::UnwrapOrDefault),
         ) = op
         {
             self.needs_default(&generics[0]);

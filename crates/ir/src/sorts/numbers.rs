@@ -4,7 +4,8 @@
 //! a `u8`, and so is the sum. `p.x + 300` is refused, as rustc does.
 
 use super::resolution::Resolution;
-use super::ty::Ty;
+use super::standard::no_arithmetic;
+use super::ty::{DURATION, Ty};
 use super::{Demand, Inference, Inferred, SortError};
 use heardof_builtins::IntegerOp;
 use heardof_model::ir::{Expr, ExprNode, Op};
@@ -40,7 +41,7 @@ impl Inference<'_> {
         let calculated = self
             .demands
             .iter()
-            .filter(|demand| demand.is == Demand::Number)
+            .filter(|demand| matches!(demand.is, Demand::Number | Demand::Sum))
             .map(|d| (&d.of, &d.function, d.at));
         let solver = &self.solver;
         let quantified = self.ranged.iter().flat_map(|(domain, function, at)| {
@@ -75,10 +76,16 @@ impl Inference<'_> {
             let message = match (demand.is, self.solver.settled(&demand.of)) {
                 (Demand::Order | Demand::Value | Demand::Default, _)
                 | (_, Ty::Var(_))
-                | (Demand::Number, Ty::Nat | Ty::Word(_)) => {
+                | (Demand::Number | Demand::Sum | Demand::Pattern, Ty::Nat | Ty::Word(_))
+                | (Demand::Sum, Ty::Named(DURATION)) => {
                     continue;
                 }
-                (Demand::Number, ty) => {
+                (Demand::Number | Demand::Sum | Demand::Pattern, ty)
+                    if let Some(message) = no_arithmetic(&ty) =>
+                {
+                    message
+                }
+                (Demand::Number | Demand::Sum | Demand::Pattern, ty) => {
                     format!("`{ty}` is not a number; write a `#[pure] fn` instead of the operator")
                 }
                 // A struct or an enum can implement `JoinSemilattice`. The tools that need its

@@ -2,7 +2,7 @@
 //! standard ones, and calls that change what may not change.
 
 use super::resolution::Resolution;
-use super::{Inference, Inferred, SortError, Ty};
+use super::{Inference, Inferred, SortError};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::ascription::{Erased, has_mark, is_changeable};
@@ -72,13 +72,7 @@ impl Inference<'_> {
         e: &'e Expr,
         declarations: &Declarations,
     ) -> Option<(&'static str, &'e str)> {
-        let named = |e: &Expr| {
-            if let Ty::Named(name) = self.solver.resolve(self.resolution.ty(e)?) {
-                Some(name)
-            } else {
-                None
-            }
-        };
+        let named = |e: &Expr| self.solver.resolve(self.resolution.ty(e)?).users_name();
         if let ExprNode::Method(name, receiver, _) = &e.node {
             let is_built_in = self.resolution.helper(e).is_none();
             return named(receiver)

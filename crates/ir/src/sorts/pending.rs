@@ -4,7 +4,7 @@
 use super::{Arg, Inference, Inferred, SortError, Ty};
 use heardof_builtins::current::{Builtin, Derived, DerivedOwner, Owner};
 use heardof_lean::LeanSort;
-use heardof_model::ir::Expr;
+use heardof_model::ir::{Expr, Op};
 
 /// What is done with a value.
 pub(super) enum Use<'a> {
@@ -13,6 +13,8 @@ pub(super) enum Use<'a> {
     /// With the type of the index.
     Index(Ty),
     Not,
+    /// `*` or `/`, with the type of the right operand.
+    Product(Op, Ty),
     /// `copied()` or `cloned()`
     Copied,
     /// The value is the argument of `u8::from`.
@@ -56,6 +58,7 @@ impl<'a> Inference<'a> {
             Use::Method(e, name, args) => self.method(e, name, receiver, &args),
             Use::Index(index) => self.element(receiver, &index),
             Use::Not => self.negation(receiver),
+            Use::Product(op, right) => self.product(receiver, op, &right),
             Use::Copied if let Ty::Set(element) = receiver => Ok(Ty::iterator((**element).clone())),
             Use::Copied => Ok(receiver.clone()),
             Use::ToByte if *receiver == Ty::Bool => Ok(Ty::Unit),
@@ -81,7 +84,12 @@ impl<'a> Inference<'a> {
             Use::Collection => "the result of `collect` has no known type; write it, as in \
                                 `collect::<Vec<_>>()`"
                 .to_string(),
-            Use::Index(_) | Use::Not | Use::Copied | Use::ToByte | Use::Iteration => {
+            Use::Index(_)
+            | Use::Not
+            | Use::Product(..)
+            | Use::Copied
+            | Use::ToByte
+            | Use::Iteration => {
                 "the type of this value is not known; write it on the variable".to_string()
             }
         };
@@ -105,10 +113,28 @@ impl<'a> Inference<'a> {
                     .and_then(|ty| self.unify(&ty, &pending.result));
                 self.pass_over(fits)?;
             }
-            if !has_progressed && !self.assume_no_set()? && !self.assume_receiver() {
+            if !has_progressed
+                && !self.assume_no_set()?
+                && !self.assume_receiver()
+                && !self.assume_numbers()?
+            {
                 return Ok(());
             }
         }
+    }
+
+    /// Takes a product whose operands stay unknown for one of numbers. False if none waits.
+    fn assume_numbers(&mut self) -> Inferred<bool> {
+        let is_product = |pending: &Pending<'_>| matches!(pending.what, Use::Product(..));
+        let Some(first) = self.pending.iter().position(is_product) else { return Ok(false) };
+        let pending = self.pending.remove(first);
+        self.function = pending.function;
+        self.at = pending.at;
+
+        let fits = self
+            .use_now(&pending.receiver, pending.what)
+            .and_then(|ty| self.unify(&ty, &pending.result));
+        self.pass_over(fits).map(|()| true)
     }
 
     /// Takes a `copied` whose receiver stays unknown for the identity. False if none waits. If the
@@ -153,6 +179,7 @@ impl<'a> Inference<'a> {
                     || Builtin::find(Owner::Value, name).is_some()
                     || Derived::find(DerivedOwner::Value, name).is_some()
             }
+            Use::Product(op, right) => return self.is_product_open(receiver, *op, right),
             Use::Field(_) => false,
             Use::Index(_)
             | Use::Not

@@ -2,6 +2,7 @@
 
 use heardof_model::collections::{BTREE, POSITION};
 use heardof_model::datum::Sort;
+use heardof_model::standard::{DURATION_FIELDS, RESULT};
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -57,6 +58,10 @@ impl Ty {
         match sort {
             _ if let Some(element) = sort.as_sequence() => Ty::sequence(Ty::of(element)),
             _ if let Some(contents) = sort.as_btree() => Ty::btree(Ty::of(contents)),
+            _ if let Some([value, error]) = sort.as_result() => {
+                Ty::result(Ty::of(value), Ty::of(error))
+            }
+            _ if sort.is_duration() => Ty::DURATION,
             Sort::Unit => Ty::Unit,
             Sort::Bool => Ty::Bool,
             Sort::Nat => Ty::Nat,
@@ -79,6 +84,14 @@ impl Ty {
         Some(match self {
             _ if let Some(contents) = self.as_btree() => Sort::btree(contents.sort(structs)?),
             _ if self.as_iterator().is_some() => return None,
+            _ if let Some([value, error]) = self.as_result() => {
+                Sort::result(value.sort(structs)?, error.sort(structs)?)
+            }
+            Ty::Named(DURATION) => Sort::duration(),
+            Ty::Named(U128) => {
+                let [high, low] = DURATION_FIELDS;
+                Sort::Struct(U128, vec![(high, Sort::Word("u64")), (low, Sort::Word("u32"))])
+            }
             Ty::Unit | Ty::Var(_) => Sort::Unit,
             Ty::Bool => Sort::Bool,
             Ty::Nat => Sort::Nat,
@@ -136,6 +149,36 @@ impl Ty {
 
 /// The key in the type of an iterator.
 const ITERATOR: &str = "$iterator";
+/// The name of the `Duration` of std in types, also in written ones.
+pub(crate) const DURATION: &str = "$duration";
+/// The name of `u128`.
+pub(crate) const U128: &str = "$u128";
+
+/// The types that [`heardof_model::standard`] describes.
+impl Ty {
+    pub(crate) const DURATION: Ty = Ty::Named(DURATION);
+    /// The result of `as_millis`. It is represented like the duration of so many nanoseconds.
+    pub(crate) const U128: Ty = Ty::Named(U128);
+
+    /// `Result<value, error>`
+    pub(crate) fn result(value: Ty, error: Ty) -> Ty {
+        Ty::keyed(RESULT, Ty::Tuple(vec![value, error]))
+    }
+
+    /// The types of the value and of the error, if it is a `Result`.
+    pub(crate) fn as_result(&self) -> Option<&[Ty; 2]> {
+        if let Ty::Tuple(parts) = self.as_keyed(RESULT)? { parts.as_array() } else { None }
+    }
+
+    /// The name, if it is a struct, an enum or a type parameter of the user.
+    pub(crate) fn users_name(&self) -> Option<&'static str> {
+        match self {
+            Ty::Named(DURATION | U128) => None,
+            Ty::Named(name) => Some(name),
+            _ => None,
+        }
+    }
+}
 
 /// The types that [`heardof_model::collections`] describes.
 impl Ty {
@@ -188,7 +231,7 @@ impl Ty {
 
     /// Whether it is the key of one of these types, and so no type of values.
     pub(crate) fn is_reserved(&self) -> bool {
-        matches!(self, Ty::Word(POSITION | ITERATOR | BTREE))
+        matches!(self, Ty::Word(POSITION | ITERATOR | BTREE | RESULT))
     }
 }
 
@@ -198,6 +241,11 @@ impl fmt::Display for Ty {
             _ if let Some(element) = self.as_sequence() => write!(f, "Vec<{element}>"),
             _ if let Some(item) = self.as_iterator() => write!(f, "impl Iterator<Item = {item}>"),
             _ if let Some(contents) = self.as_btree() => write!(f, "BTree{contents}"),
+            _ if let Some([value, error]) = self.as_result() => {
+                write!(f, "Result<{value}, {error}>")
+            }
+            Ty::Named(DURATION) => f.write_str("Duration"),
+            Ty::Named(U128) => f.write_str("u128"),
             Ty::Var(_) => f.write_str("?"),
             Ty::Unit => f.write_str("()"),
             Ty::Bool => f.write_str("bool"),
@@ -264,9 +312,8 @@ impl Solver {
     /// The name of the struct or enum, if it is known.
     pub(super) fn name(&self, ty: &Ty) -> Option<&'static str> {
         match self.resolve(ty) {
-            Ty::Named(name) => Some(name),
             Ty::Var(k) => Some(self.open.get(&k)?.name),
-            _ => None,
+            known => known.users_name(),
         }
     }
 
@@ -329,7 +376,7 @@ impl Solver {
                 // A `Map` with an unknown key is no `Vec`.
                 if ty.is_reserved()
                     || self.occurs(*k, ty)
-                    || (self.numbers[*k] && !matches!(ty, Ty::Nat | Ty::Word(_)))
+                    || (self.numbers[*k] && !matches!(ty, Ty::Nat | Ty::Word(_) | Ty::Named(U128)))
                 {
                     return false;
                 }

@@ -9,7 +9,8 @@
 //! parameter `V` is the type `Ty::Named("V")`. `min` demands an order of it, which the [`Bounds`]
 //! of `V` do not promise: write `V: Value + Ord`.
 
-use super::ty::Solver;
+use super::standard::{mention_durations, no_arithmetic};
+use super::ty::{DURATION, Solver};
 use super::{
     Callee, Demand, Inference, Inferred, MissingMember, SortError, Ty, collect, exhaustive,
 };
@@ -105,6 +106,10 @@ pub fn missing_methods(
     infer(function, params, result, written).0.resolution.missing
 }
 
+fn has_duration(ty: &Ty) -> bool {
+    *ty == Ty::DURATION || ty.children().into_iter().any(has_duration)
+}
+
 /// Infers one function, and passes over the errors of its statements.
 fn infer<'a>(
     function: &'a Function,
@@ -118,6 +123,11 @@ fn infer<'a>(
     let mut inference =
         Inference::around(around, Solver::default(), structs, written.functions.clone());
     inference.passed = Some(vec![]);
+
+    let results = written.functions.values().map(|signature| &signature.result);
+    inference.own.has_durations = params.iter().chain(results).any(has_duration)
+        || mention_durations(around.into_iter().chain(&written.types), std::iter::once(function));
+
     let end = inference.one(function, params, result).and_then(|()| {
         // A type does not carry its arguments, so the result of a generic type's method stays
         // unknown until the whole algorithm is inferred.
@@ -196,7 +206,8 @@ impl<'a> Inference<'a> {
             let message = match (demanded.is, &ty) {
                 (_, Ty::Var(_))
                 | (Demand::Default, _)
-                | (Demand::Number, Ty::Nat | Ty::Word(_)) => return None,
+                | (Demand::Number | Demand::Sum | Demand::Pattern, Ty::Nat | Ty::Word(_))
+                | (Demand::Sum, Ty::Named(DURATION)) => return None,
                 (Demand::Value, ty) if ty.is_value() => return None,
                 (Demand::Value, ty) if ty.as_iterator().is_some() => {
                     "an iterator cannot be stored; `collect` it into a `Vec`".to_string()
@@ -204,7 +215,9 @@ impl<'a> Inference<'a> {
                 (Demand::Value, _) => {
                     format!("a `{ty}` argument can be queried, but not used as a value")
                 }
-                (Demand::Number, _) => format!("`{ty}` is not a number"),
+                (Demand::Number | Demand::Sum | Demand::Pattern, _) => {
+                    no_arithmetic(&ty).unwrap_or_else(|| format!("`{ty}` is not a number"))
+                }
                 (Demand::Order, ty) if !ty.is_value() => format!("a `{ty}` argument has no order"),
                 (Demand::Order, _) => {
                     let name =

@@ -88,6 +88,8 @@ impl<'a> Inference<'a> {
             ("Vec", [ty]) => Ty::sequence(ty.clone()),
             ("BTreeSet", [ty]) => Ty::btree(Ty::Set(boxed(ty))),
             ("BTreeMap", [key, value]) => Ty::btree(Ty::Map(boxed(key), boxed(value))),
+            ("Result", [value, error]) => Ty::result(value.clone(), error.clone()),
+            (super::ty::DURATION, []) => Ty::DURATION,
             ("Mailbox", [ty]) => Ty::Mailbox(boxed(ty)),
             ("Outbox", [ty]) => Ty::Outbox(boxed(ty)),
             ("Context", _) => Ty::Context,

@@ -9,21 +9,26 @@
 
 mod build;
 mod crashes;
+mod durations;
 mod iterators;
 mod keyed;
 mod ordering;
 mod places;
+mod results;
 mod scalars;
 mod sequences;
 mod sort_keys;
 mod stored;
 
 pub(super) use build::Builder;
+pub(super) use results::result_constructor;
 pub(super) use sort_keys::REVERSED;
 pub(super) use stored::changes_capture;
 
 use super::{Builtin, Callee, Derived, Effects, Expr, Node, PanicOp, Pattern, Ty, WordOp};
-use super::{StdBTreeMap, StdFunction, StdHeardOf, StdMap, StdOption, StdSystem, StdValue, StdVec};
+use super::{
+    StdBTreeMap, StdFunction, StdHeardOf, StdMap, StdOption, StdResult, StdSystem, StdValue, StdVec,
+};
 use build::{Site, is_plain};
 
 /// An expansion, or the reason why there is none.
@@ -42,6 +47,20 @@ impl Site<'_> {
                 let key = self.simple(operands.remove(1));
                 self.of_map(StdMap::Element, &[operands.remove(0), key])?
             }
+            Derived::Result(own @ (StdResult::Unwrap | StdResult::UnwrapErr)) => {
+                self.of_result(own, &operands, ty)?
+            }
+            Derived::Result(own) => self
+                .with_operands(op, operands, |site, operands| site.of_result(own, operands, ty))?,
+            Derived::NewDuration(own) => self.with_operands(op, operands, |site, operands| {
+                Ok(site.new_duration(own, operands))
+            })?,
+            Derived::Duration(own) => self.with_operands(op, operands, |site, operands| {
+                Ok(site.of_duration(own, operands))
+            })?,
+            Derived::Wide(_) => self.with_operands(op, operands, |site, operands| {
+                Ok(site.narrowed(&operands[0], ty))
+            })?,
             Derived::Iterator(op) => self.of_iterator(op, operands, ty)?,
             Derived::Function(op) => self.of_function(op, operands, ty)?,
             Derived::Vec(own) => {
@@ -153,6 +172,11 @@ impl Site<'_> {
             }
             Node::Builtin(op, operands) if sort_keys::selects_by_reversed_key(op, &operands) => {
                 self.extreme_by_key(op, operands)?
+            }
+            Node::Nat(value) if ty == Ty::U128 => self.wide_literal(value),
+            Node::Op(op, left, right) if ty == Ty::DURATION => {
+                let operands = self.evaluated(vec![*left, *right], &[])?;
+                self.calculated_duration(&operands[0], op, &operands[1])
             }
             Node::Op(op, mut left, mut right) => {
                 sort_keys::cancel_reversals(&mut left, &mut right);

@@ -4,10 +4,11 @@ use super::expand::{self, Builder, Expanded};
 use super::tree::{Arm, Callee, Constructor, Expr, Lambda, Loop, Member, Node, Pattern, Variable};
 use super::{
     Derived, Function, Owner, Resolution, Round, Spec, StdFunction, StdHeardOf, StdOption,
-    StdSystem, Ty, Type, Typed,
+    StdResult, StdSystem, Ty, Type, Typed,
 };
 use crate::sorts::ordering::REVERSE;
 use crate::sorts::resolution::{self, Binder};
+use crate::sorts::standard::result_variant;
 use crate::sorts::{SortError, callable};
 use heardof_lean::{LeanCollect, LeanSort};
 use heardof_model::Sort;
@@ -113,6 +114,8 @@ pub(super) fn algorithm<'a>(
         .filter_map(|ty| resolution.sort(ty))
         .chain(resolution.ordered.iter().cloned());
     numbers.extend(this.builder.numbers);
+    // These are structs. Their expansions have noted the numbers inside.
+    numbers.retain(|ty| *ty != Ty::DURATION && *ty != Ty::U128);
     Ok(Typed {
         source: source.clone(),
         init,
@@ -283,6 +286,7 @@ impl<'a> Lowering<'a> {
                     op,
                     Derived::Function(StdFunction::Default)
                         | Derived::Option(StdOption::UnwrapOrDefault)
+                        | Derived::Result(StdResult::UnwrapOrDefault)
                 ) {
                     operands.push(self.default(&plain.ty)?);
                 }
@@ -583,6 +587,9 @@ impl<'a> Lowering<'a> {
     }
 
     fn variant(&self, path: &str) -> Lowered<Shape> {
+        if let Some(index) = result_variant(path, &self.resolution.structs) {
+            return Ok((expand::result_constructor(index), vec!["0"]));
+        }
         if let Some((of, variant)) = path.split_once("::")
             && let Some(Sort::Enum(of, variants)) = self.resolution.structs.get(of)
             && let Some(index) = variants.iter().position(|(name, _)| *name == variant)

@@ -36,6 +36,7 @@ pub enum Node {
     /// A call of a helper, or of a method of the state with the receiver first.
     Call(Callee, Vec<Expr>),
     /// A built-in operation. The arguments match its row, with the receiver first if it has one.
+    /// Only the assertion of `range` has a further one, `()`.
     Builtin(Builtin, Vec<Expr>),
     /// A binary operator.
     Op(Op, Box<Expr>, Box<Expr>),

@@ -189,6 +189,12 @@ fn spelled(sort: &Sort, is_exact: bool) -> Option<String> {
             format!("Vec<{element}>")
         });
     }
+    if let Some(parts) = sort.as_result() {
+        return Some(format!("Result<{}>", list(&parts, true)?));
+    }
+    if sort.is_duration() {
+        return Some("$duration".to_string());
+    }
     let (prefix, sort) = sort.as_btree().map_or(("", sort), |contents| ("BTree", contents));
     let is_needed = is_exact || !prefix.is_empty();
     match sort {

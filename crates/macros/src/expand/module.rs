@@ -6,6 +6,7 @@
 
 use heardof_syntax::items::{self, Members, Pure};
 use heardof_syntax::lower::Lowered;
+use heardof_syntax::lower::imports;
 use heardof_syntax::parse::attrs::{is, is_conditional};
 use heardof_syntax::{Errors, aliases};
 use proc_macro2::{Ident, TokenStream, TokenTree};
@@ -112,11 +113,13 @@ impl Usage {
                 _ => None,
             })
             .collect();
+        let enums = imports::enums(items);
         for item in items {
             match item {
                 Item::Mod(ItemMod { content: Some((_, inner)), .. }) => self.mark(inner),
                 _ if is_marked(item) => {
                     aliases::expand(item, &aliases);
+                    imports::name_variants(item, &enums);
                     add_names(item.to_token_stream(), &mut self.names);
                     translations(item)
                         .iter()

@@ -2,8 +2,9 @@
 //! assumes. The error is at the name.
 
 use heardof_syntax::Errors;
+use heardof_syntax::lower::imports::Glob;
 use heardof_syntax::lower::{Lowered, builtins};
-use heardof_syntax::mentions::{Constructor, Mentions, Owner};
+use heardof_syntax::mentions::{Constructor, Globbed, Mentions, Owner};
 use heardof_syntax::parse::attrs::is_inert;
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
@@ -41,8 +42,45 @@ pub fn checks<'a>(
         .chain(variants)
         .chain(collections);
     let checks = checks.chain(standard).chain(mentions.macros.iter().filter_map(standard_macro));
+    let checks = checks.chain(imported(&mentions));
     let checks: Vec<TokenStream> = checks.filter(|check| seen.insert(check.to_string())).collect();
     if checks.is_empty() { TokenStream::new() } else { quote!(const _: () = { #(#checks;)* };) }
+}
+
+/// The checks of `Ok`, `Err` and the globs inside functions. The reader resolves these names and
+/// accepts more, so they are arguments of `helpers!`, which the comparison with rustc drops.
+fn imported(mentions: &Mentions) -> Option<TokenStream> {
+    let result = quote!(::heardof::__private::std::result::Result::<(), ()>);
+    let results = mentions.internal.results.iter().map(|name| {
+        let other = if name.unraw() == "Ok" { quote!(Err) } else { quote!(Ok) };
+        quote!(match #result::Ok(()) { #name(()) | #result::#other(()) => () })
+    });
+
+    // rustc finds a name ambiguous if the enum has it too.
+    let globs = mentions.internal.globs.iter().map(|Glob { of, other_names, .. }| {
+        quote!({
+            mod __names { #(pub fn #other_names() {})* }
+            use __names::*;
+            use #of::*;
+            #(let _ = #other_names;)*
+        })
+    });
+
+    // Without a variant of its name in scope, a pattern would be a variable.
+    let patterns = mentions.internal.globbed.iter().filter(|globbed| globbed.is_bare_pattern);
+    let patterns = patterns.map(|Globbed { enums, name, .. }| {
+        enums.iter().fold(quote!({ use #name as _; }), |inner, of| quote!({ use #of::*; #inner }))
+    });
+
+    let checks: Vec<TokenStream> = results.chain(globs).chain(patterns).collect();
+    (!checks.is_empty()).then(|| {
+        quote! {
+            #[allow(unused, nonstandard_style, clippy::all)]
+            let _ = || -> ::heardof::__private::std::vec::Vec<fn()> {
+                ::heardof::__private::helpers![|| { #(#checks;)* }]
+            }
+        }
+    })
 }
 
 /// Checks that the state has no inherent function that hides this function of a problem.

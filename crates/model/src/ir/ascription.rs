@@ -20,6 +20,8 @@
 //! | `(ascribe ".read-later" e)` | `in .read-later` | the place `e` must not change here: the IR has read it, and Rust has not |
 //! | `(ascribe ".array" e)` | `in .array` | `e` is an array literal |
 //! | `(ascribe ".generic-default" e)` | `in .generic-default` | `e` may be the default of a type parameter |
+//! | `(ascribe ".?" e)` | `in .?` | `e` is the error that a `?` passes to `From::from` |
+//! | `(ascribe ".right-first" e)` | `in .right-first` | `e` is the result of a `+=` or the like whose right side runs first, as it does for integers only |
 //! | `(ascribe ".complete" (tuple e f))` | `in .complete` | the body `e`; `f` is the same with the code that `e` leaves out |
 //! | `(ascribe ".literal-1" e)` | `in .literal-1` | `e` is the first literal of both bodies |
 

@@ -71,6 +71,19 @@ fn is_in(content: &Content, name: &str, space: Space) -> bool {
     }
 }
 
+/// Whether a glob of this module or enum of std imports a name that the subset knows.
+fn is_in_standard(outer: &str, name: &str, space: Space) -> bool {
+    match (outer, name) {
+        ("collections", "BTreeSet" | "BTreeMap" | "Bound")
+        | ("time", "Duration")
+        | ("ops", "Bound") => space == Space::Type,
+        ("ops::Bound" | "collections::Bound", "Included" | "Excluded" | "Unbounded") => {
+            space != Space::Attribute
+        }
+        _ => false,
+    }
+}
+
 impl World<'_> {
     /// What `name` means in a module.
     pub fn find(&self, module: usize, name: &str, space: Space) -> Option<Found> {
@@ -96,6 +109,8 @@ impl World<'_> {
         match self.resolve(module, path, Space::Type) {
             Some(Found::Word(word)) => Some(word.to_string()),
             Some(Found::Standard("option::Option")) => Some("Option".to_string()),
+            Some(Found::Standard("result::Result")) => Some("Result".to_string()),
+            Some(Found::Standard("time::Duration")) => Some("Duration".to_string()),
             Some(Found::Standard("string::String")) => Some("String".to_string()),
             Some(Found::Standard("vec::Vec")) => Some("Vec".to_string()),
             Some(Found::Standard("collections::BTreeSet" | "collections::btree_set::BTreeSet")) => {
@@ -114,7 +129,8 @@ impl World<'_> {
             // A module does not shadow a primitive type.
             Some(Found::Module(_)) => (is_single && is_primitive(&name)).then_some(name),
             None => (is_single
-                && (is_primitive(&name) || matches!(name.as_str(), "Option" | "String" | "Vec")))
+                && (is_primitive(&name)
+                    || matches!(name.as_str(), "Option" | "Result" | "String" | "Vec")))
             .then_some(name),
             Some(_) => None,
         }
@@ -233,6 +249,9 @@ impl World<'_> {
                     (None, "Option") if !rest.is_empty() => {
                         Found::Standard("option::Option").into()
                     }
+                    (None, "Result") if !rest.is_empty() => {
+                        Found::Standard("result::Result").into()
+                    }
                     (None, _) if rest.is_empty() && !is_absolute => return None,
                     (None, _) => Found::Foreign.into(),
                 }
@@ -317,12 +336,8 @@ impl World<'_> {
                             None => pending.push((viewer, inside)),
                         }
                     }
-                    Some(Found::Standard("collections"))
-                        if space == Space::Type && matches!(name, "BTreeSet" | "BTreeMap") =>
-                    {
-                        found.push(
-                            Found::Standard(interned(&format!("collections::{name}"))).into(),
-                        );
+                    Some(Found::Standard(outer)) if is_in_standard(outer, name, space) => {
+                        found.push(Found::Standard(interned(&format!("{outer}::{name}"))).into());
                     }
                     Some(owner) if space != Space::Attribute => {
                         found.extend(self.variant(owner, name).map(Meaning::from))

@@ -7,7 +7,7 @@ use super::order::{before_reading, separate};
 use super::place::Used;
 use super::text::{Step, UNCHANGEABLE, has_effects, has_exit, is_fixed, preceded, unit};
 use super::tree::Tree;
-use super::types::has_name;
+use super::types::{erased, has_name};
 use super::{HOLE, Item, Lower, Variable};
 use crate::sexp::{list, plain, quoted};
 use proc_macro2::Span;
@@ -77,19 +77,19 @@ impl Lower<'_> {
         let (at, mut steps) = (e.op.span(), vec![]);
         let mut value = self.read(&e.right);
         let place = self.place(&e.left, Used::Repeatedly, &mut steps);
-        if !is_never_reference(&e.right) && !self.is_part_of_state(&e.right) {
+        let is_right_first = is_never_reference(&e.right) || self.is_part_of_state(&e.right);
+        if !is_right_first {
             self.in_either_order(e, &mut value, &place, &mut steps);
         }
+        let needs_integer = is_right_first && may_depend_on_order(&value, &place, &steps);
 
         let is_ordered = self.is_constant(&e.right)
             || steps.is_empty() && self.leaves_alone(&e.right, &mut value, &place);
         let value =
             if is_ordered { before_reading(&place, value) } else { self.first(value, &mut steps) };
-        preceded(
-            at,
-            &steps,
-            list("set", at, [place.clone(), operation(at, symbol, &place, &value)]),
-        )
+        let result = operation(at, symbol, &place, &value);
+        let result = if needs_integer { erased("right-first", false, at, result) } else { result };
+        preceded(at, &steps, list("set", at, [place, result]))
     }
 
     /// Whether `e` is a field or an element within the state, which holds no references.
@@ -177,6 +177,16 @@ impl Lower<'_> {
     fn is_parameter(&self, name: &str) -> bool {
         self.scope.iter().any(|(variable, kind)| variable == name && *kind == Variable::Reference)
     }
+}
+
+/// Whether it may matter if `value` runs before or after the `steps` that lead to `place`. For a
+/// `Duration` it runs after them.
+fn may_depend_on_order(value: &str, place: &str, steps: &[Step]) -> bool {
+    let interferes = |step: &Step| match step {
+        Step::Bind(_, operand) => has_effects(operand) || has_effects(value),
+        Step::Run(text) | Step::Test(text) => has_exit(text) && has_effects(value),
+    };
+    !is_fixed(place) && (has_exit(value) || steps.iter().any(interferes))
 }
 
 /// Whether the form of `e` shows that it is a number or a `bool` itself.

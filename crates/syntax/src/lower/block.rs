@@ -29,11 +29,14 @@ impl Lower<'_> {
     pub(super) fn block(&mut self, block: &Block) -> String {
         let at = block.brace_token.span.open();
         let outer = self.constants.len();
+        let outer_globs = self.globs.len();
+        self.globs.extend(super::imports::globs(block));
         self.declare_constants(block);
         let statements: Vec<Statement> = self.scoped(|lower| {
             block.stmts.iter().map(|statement| lower.statement(statement)).collect()
         });
         self.constants.truncate(outer);
+        self.globs.truncate(outer_globs);
 
         let mut reversed =
             if block.stmts.last().is_some_and(has_value) { vec![] } else { vec![unit(at)] };
@@ -60,7 +63,7 @@ impl Lower<'_> {
             Stmt::Expr(e, Some(_)) => self.discarded(e),
             Stmt::Expr(e, None) => self.value(e),
             Stmt::Macro(statement) => self.macro_call(&statement.mac),
-            Stmt::Item(syn::Item::Const(_)) => return Statement::Plain(vec![]),
+            Stmt::Item(syn::Item::Const(_) | syn::Item::Use(_)) => return Statement::Plain(vec![]),
             Stmt::Item(item) => self.refuse(
                 item,
                 "an item inside a function is outside the subset",

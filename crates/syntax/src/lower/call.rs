@@ -57,8 +57,15 @@ impl Lower<'_> {
                 let value = list("variant", at, ["Some".to_string(), self.positional(&e.args)]);
                 ascribed(&self.constructed("Option", &path.path), at, value)
             }
-            Name::Variant(name) => list("variant", at, [name, self.positional(&e.args)]),
-            Name::Struct(name) => list("struct", at, [name, self.positional(&e.args)]),
+            Name::Variant(name) => {
+                let value = list("variant", at, [name, self.positional(&e.args)]);
+                self.with_result_type(&path.path, at, value)
+            }
+            Name::Struct(name) => {
+                let value =
+                    list("struct", at, [self.globbed(&path.path, name), self.positional(&e.args)]);
+                self.with_result_type(&path.path, at, value)
+            }
             // A constant cannot be called.
             Name::Constant(name) if path.path.segments.len() == 1 => {
                 list("struct", at, [name, self.positional(&e.args)])

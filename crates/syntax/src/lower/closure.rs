@@ -9,6 +9,7 @@ use super::flow::{StoredClosure, StoredParameter};
 use super::hygiene::{resolve_aliases, untagged};
 use super::names::{STANDARD_OWNERS, segments};
 use super::order::INLINED;
+use super::results::{Returned, is_method_of_result};
 use super::scope::{Borrowed, Shape};
 use super::text::{Step, call, preceded};
 use super::tree::Tree;
@@ -140,8 +141,8 @@ impl Lower<'_> {
     }
 
     fn closure_body(&mut self, e: &ExprClosure, steps: &[Step]) -> String {
-        let body =
-            preceded(e.inputs_begin.span, steps, self.returning(|lower| lower.value(&e.body)));
+        let body = self.returning(Returned::of_closure(e), |lower| lower.value(&e.body));
+        let body = preceded(e.inputs_begin.span, steps, body);
         if let ReturnType::Type(arrow, ty) = &e.output {
             self.ascribe(ty, arrow.spans[0], body)
         } else {
@@ -367,7 +368,7 @@ fn calling(path: &ExprPath, arity: usize) -> ExprClosure {
     if let ([.., owner, function], [receiver, others @ ..], Some(last)) =
         (words.as_slice(), parameters.as_slice(), path.path.segments.last())
         && path.qself.is_none()
-        && STANDARD_OWNERS.contains(&owner.as_str())
+        && (STANDARD_OWNERS.contains(&owner.as_str()) || is_method_of_result(owner, function))
         && path.path.segments.iter().all(|segment| segment.arguments.is_none())
         && builtins::function(&format!("{owner}::{function}")).is_none()
         && (builtins::method(function).is_some() && function != "from"

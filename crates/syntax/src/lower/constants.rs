@@ -3,6 +3,7 @@
 //! Example: `{ const LIMIT: u8 = 3; x < LIMIT }` is `(op < x (ascribe "u8" 3))`.
 
 use super::closure::MAX_INLINED_BYTES;
+use super::results::Returned;
 use super::{Lower, names};
 use syn::{Block, ExprPath, Item, Stmt};
 
@@ -34,7 +35,8 @@ impl Lower<'_> {
         for (index, item) in (first..).zip(items) {
             // The value sees no variable of the function.
             let variables = std::mem::take(&mut self.scope);
-            let value = self.frozen(|lower| lower.returning(|lower| lower.value(&item.expr)));
+            let value = self
+                .frozen(|lower| lower.returning(Returned::Option, |lower| lower.value(&item.expr)));
             self.scope = variables;
             self.constants[index].text = Some(self.ascribe(&item.ty, item.ident.span(), value));
         }

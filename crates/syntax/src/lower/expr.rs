@@ -256,7 +256,8 @@ impl Lower<'_> {
         match &e.rest {
             Some(base) => {
                 let base = self.read(base);
-                list("struct", e.span(), [name, fields, base])
+                // A variant has no base.
+                list("struct", e.span(), [name.rsplit('|').next().unwrap_or(&name), &fields, &base])
             }
             None if name.contains("::") => list("variant", e.span(), [name, fields]),
             None => list("struct", e.span(), [name, fields]),

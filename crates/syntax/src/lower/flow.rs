@@ -4,6 +4,7 @@
 //! body `(scope L ..)`. [`Lower::finished`] then runs the passes that leave the forms of the IR.
 
 use super::exits::Exits;
+use super::results::Returned;
 use super::text::{ARRAY, Step, lambda, none, some_pattern, unit};
 use super::tree::Tree;
 use super::types::has_name;
@@ -61,7 +62,7 @@ pub(super) struct StoredParameter {
 #[derive(Clone)]
 enum Target {
     /// A function or a closure.
-    Body(String),
+    Body(String, Returned),
     Loop {
         name: Option<Lifetime>,
         whole: String,
@@ -74,7 +75,7 @@ impl Lower<'_> {
     /// The body of a function.
     pub(super) fn function_body(&mut self, sig: &Signature, body: &Block) -> String {
         self.finished(sig, |lower| {
-            lower.returning(|lower| {
+            lower.returning(Returned::of_function(sig, body), |lower| {
                 lower.flow.outbox = lower.body_label().filter(|_| returns_outbox(sig));
                 lower.block(body)
             })
@@ -115,9 +116,13 @@ impl Lower<'_> {
     }
 
     /// The body of a function or a closure, which `f` writes.
-    pub(super) fn returning(&mut self, f: impl FnOnce(&mut Self) -> String) -> String {
+    pub(super) fn returning(
+        &mut self,
+        returned: Returned,
+        f: impl FnOnce(&mut Self) -> String,
+    ) -> String {
         let label = self.fresh("body");
-        let body = self.within(Target::Body(label.clone()), f);
+        let body = self.within(Target::Body(label.clone(), returned), f);
         plain("scope", [label, body])
     }
 
@@ -128,10 +133,15 @@ impl Lower<'_> {
         text
     }
 
-    fn body_label(&self) -> Option<String> {
+    /// The label of the innermost function or closure, and what a `?` returns from it.
+    fn innermost_body(&self) -> Option<(&String, Returned)> {
         self.flow.targets.iter().rev().find_map(|target| {
-            if let Target::Body(label) = target { Some(label.clone()) } else { None }
+            if let Target::Body(label, returned) = target { Some((label, *returned)) } else { None }
         })
+    }
+
+    fn body_label(&self) -> Option<String> {
+        self.innermost_body().map(|(label, _)| label.clone())
     }
 
     /// Leaves the function or the closure with `value`.
@@ -153,8 +163,12 @@ impl Lower<'_> {
         self.leave(e.return_token, at, &value)
     }
 
-    /// `option?`
+    /// `option?`, or the same of a `Result`.
     pub(super) fn question(&mut self, mark: syn::Token![?], option: &str) -> String {
+        if matches!(self.innermost_body(), Some((_, Returned::Result))) {
+            return self.propagated(mark, option);
+        }
+
         let (at, value) = (mark.span, self.fresh("value"));
         let leave = self.leave(mark, at, &none(at));
         list(
@@ -229,15 +243,18 @@ impl Lower<'_> {
         let is_wanted = |name: &Lifetime| {
             wanted.is_some_and(|wanted| self.name(&wanted.ident) == self.name(&name.ident))
         };
-        self.flow.targets.iter().rev().take_while(|target| !matches!(target, Target::Body(_))).find(
-            |target| match target {
+        self.flow
+            .targets
+            .iter()
+            .rev()
+            .take_while(|target| !matches!(target, Target::Body(..)))
+            .find(|target| match target {
                 Target::Loop { name, .. } => {
                     wanted.is_none() || name.as_ref().is_some_and(is_wanted)
                 }
                 Target::Block(name, _) => is_wanted(name),
-                Target::Body(_) => false,
-            },
-        )
+                Target::Body(..) => false,
+            })
     }
 
     /// Reports an error, and returns what stands in its place.

@@ -4,7 +4,7 @@
 
 use super::Lower;
 use super::expr::member;
-use super::names::{Name, classify, constant, constructor};
+use super::names::{Name, classify, constant, constructor, is_result_variant, segments};
 use super::scope::Variable;
 use super::tree::Tree;
 use super::types::has_name;
@@ -108,7 +108,9 @@ fn disjoint(a: &Pat, b: &Pat) -> bool {
             alternatives.cases.iter().all(|case| disjoint(case, other))
         }
         (a, b) => match (split(a), split(b)) {
-            (Some((a, _)), Some((b, _))) if a != b => !a.is_empty() && !b.is_empty(),
+            (Some((a, _)), Some((b, _))) if a != b => {
+                !a.is_empty() && !b.is_empty() && a.rsplit("::").next() != b.rsplit("::").next()
+            }
             (Some((_, a)), Some((_, b))) => a
                 .iter()
                 .any(|(field, a)| b.iter().any(|(other, b)| field == other && disjoint(a, b))),
@@ -132,8 +134,14 @@ fn split(pattern: &Pat) -> Option<(String, Vec<(String, &Pat)>)> {
     fn numbered<'a>(fields: impl IntoIterator<Item = &'a Pat>) -> Vec<(String, &'a Pat)> {
         fields.into_iter().enumerate().map(|(k, field)| (k.to_string(), field)).collect()
     }
-    // The name is empty for a struct, and for a variant without its enum.
-    let variant = |path| constructor(path).variant().unwrap_or_default();
+    // The name is empty for a struct, and for a variant without its enum. `Ok` may be written with
+    // and without.
+    let variant = |path| match segments(path).pop() {
+        Some(name) if is_result_variant(&name) && path.segments.len() == 1 => {
+            format!("Result::{name}")
+        }
+        _ => constructor(path).variant().unwrap_or_default(),
+    };
     Some(match pattern {
         Pat::Lit(literal) => match &literal.lit {
             Lit::Bool(value) => (value.value.to_string(), vec![]),

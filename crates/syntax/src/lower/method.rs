@@ -6,7 +6,7 @@
 
 use super::call::Arguments;
 use super::expr::strip;
-use super::names::{camel, segments};
+use super::names::{camel, is_result_variant, segments};
 use super::order::before_reading;
 use super::place::{Used, is_text};
 use super::text::{NESTED, Step, UNCHANGEABLE, changeable, has_exit, method, preceded};
@@ -30,6 +30,9 @@ impl Lower<'_> {
             || name == "expect" && e.args.len() == 1 && is_text(&e.args[0])
         {
             return method(at, "unwrap", &[&self.read(&e.receiver)]);
+        }
+        if name == "expect_err" && e.args.len() == 1 && is_text(&e.args[0]) {
+            return method(at, "unwrap_err", &[&self.read(&e.receiver)]);
         }
         if let Some(text) = self.standard_method(e, &name) {
             return text;
@@ -166,8 +169,9 @@ impl Lower<'_> {
     fn names_function(&self, e: &Expr, name: &str) -> bool {
         let Expr::Path(path) = strip(e) else { return false };
         let last = segments(&path.path).pop().unwrap_or_default();
-        let is_constructor =
-            last == "Some" || name.starts_with("map") && camel(&last) && last != "None";
+        let is_constructor = last == "Some"
+            || is_result_variant(&last)
+            || name.starts_with("map") && camel(&last) && last != "None";
         self.root(strip(e)).is_none() && (is_constructor || !last.starts_with(char::is_uppercase))
     }
 

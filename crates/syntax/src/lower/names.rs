@@ -5,7 +5,7 @@
 //! |---|---|
 //! | `Some`, `None`, `Option::None` | the variants of `Option` |
 //! | `Progress::Block`, `a::Progress::Block` | a variant |
-//! | `Leader`, `a::Leader` | a struct, or an imported variant |
+//! | `Leader`, `a::Leader` | a struct, or an imported variant such as `Ok` |
 //! | `broadcast`, `Set::new` | of the language |
 //! | `majority`, `quorum::majority` | a `#[pure]` helper |
 //! | `Entry::new` | a function of a `#[pure] impl` |
@@ -40,8 +40,6 @@ pub enum Name {
     Constant(String),
     /// A function of the standard library.
     Standard(String),
-    /// `Ok`, `Err`
-    Result(String),
     /// `<T as Trait>::f`
     Qualified,
 }
@@ -49,6 +47,15 @@ pub enum Name {
 /// The types and traits of the standard library whose methods a path can name.
 pub const STANDARD_OWNERS: [&str; 10] =
     ["Option", "Vec", "Set", "Map", "BTreeSet", "BTreeMap", "Pid", "Phase", "Clone", "Ord"];
+
+/// The functions of this type of std are called like those of the user's types, which may have the
+/// same name. Assembly tells them apart.
+pub const DURATION: &str = "Duration";
+
+/// Whether `name` is spelled like a variant of `Result`.
+pub fn is_result_variant(name: &str) -> bool {
+    matches!(name, "Ok" | "Err")
+}
 
 const PRIMITIVE: &[&str] = &[
     "std", "core", "alloc", "bool", "usize", "u8", "u16", "u32", "u64", "u128", "isize", "i8",
@@ -240,6 +247,7 @@ pub fn classify(e: &ExprPath) -> Name {
         }
         [.., name] if constant(name) => Name::Constant(names.join("::")),
         [.., module, name] if module == "cmp" && name == "Reverse" => Name::Struct(name.clone()),
+        [.., owner, name] if owner == DURATION => Name::Associated(owner.clone(), name.clone()),
         [first, ..] if PRIMITIVE.contains(&first.as_str()) => Name::Standard(names.join("::")),
         [.., owner, name] if owner.starts_with(char::is_uppercase) => {
             Name::Associated(owner.clone(), name.clone())
@@ -253,7 +261,6 @@ fn single(name: &str) -> Name {
     match name {
         "Some" => Name::Some,
         "None" => Name::None,
-        "Ok" | "Err" => Name::Result(name.to_string()),
         _ if builtins::function(name).is_some() => Name::Builtin(name.to_string()),
         _ if constant(name) => Name::Constant(name.to_string()),
         _ if camel(name) => Name::Struct(name.to_string()),

@@ -1,8 +1,9 @@
 //! Paths that name an item: a constant, a variant or a struct.
 
-use super::names::{Constructor, Name, classify, constant, constructor, segments};
+use super::imports::candidates;
+use super::names::{Constructor, DURATION, Name, classify, constant, constructor, segments};
 use super::standard::integer_constant;
-use super::types::{INTEGERS, OTHER_NUMBERS, ascribed};
+use super::types::{INTEGERS, OTHER_NUMBERS, ascribed, single};
 use super::{HOLE, Lower, reject};
 use crate::sexp::list;
 use syn::spanned::Spanned;
@@ -21,7 +22,7 @@ impl Lower<'_> {
                 list("variant", e.span(), ["None", "()"]),
             ),
             Name::Variant(name) => list("variant", e.span(), [name.as_str(), "()"]),
-            Name::Struct(name) => list("struct", e.span(), [name.as_str(), "()"]),
+            Name::Struct(name) => list("struct", e.span(), [&self.globbed(&e.path, name), "()"]),
             other => {
                 let (message, help) = reject::path(&other);
                 self.errors.add(e, message, help);
@@ -38,6 +39,7 @@ impl Lower<'_> {
                 return integer_constant(integer, name, at);
             }
             (Name::Own(name), _) => constant(&name) && self.owner.is_some(),
+            (Name::Constant(_), [.., owner, _]) if owner == DURATION => self.is_users(owner),
             (Name::Constant(_), [first, ..]) if first == "std" || first == "core" => false,
             (Name::Constant(_), [.., owner, _]) => {
                 self.is_users(owner) && !OTHER_NUMBERS.contains(&owner.as_str())
@@ -45,6 +47,11 @@ impl Lower<'_> {
             (name, _) => matches!(name, Name::Constant(_)),
         };
         is_users.then(|| list("call", at, [self.helper(&e.path)]))
+    }
+
+    /// The text of `name`, which ends `path`. A glob in the function may have imported it.
+    pub(super) fn globbed(&self, path: &Path, name: String) -> String {
+        if single(path).is_some() { candidates(&self.globs, &name) } else { name }
     }
 
     /// The name of a struct or a variant in the IR: `Leader`, `Self`, `Faults::Value`, `Some`.
@@ -57,7 +64,7 @@ impl Lower<'_> {
             );
         }
         match constructor(path) {
-            Constructor::Struct(name) => name,
+            Constructor::Struct(name) => self.globbed(path, name),
             variant => {
                 if matches!(&variant, Constructor::Variant(owner, _) if owner == "Self") {
                     self.errors.add(

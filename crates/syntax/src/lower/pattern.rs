@@ -120,7 +120,7 @@ impl Lower<'_> {
             return if is_constant(&path) {
                 self.compared(&Expr::Path(path), context)
             } else {
-                plain("pv", [&name, "()"])
+                plain("pv", [&self.globbed(&path.path, name), "()"])
             };
         }
         let variable = tagged(&name, context.id);
@@ -350,7 +350,15 @@ impl Lower<'_> {
         whole: &Shape,
         context: &mut Context<'_>,
     ) -> (String, String) {
+        let owner = owner.rsplit('|').next().unwrap_or(owner);
         let shape = match whole {
+            // Only `as_mut` of a `Result` has this variant. The place begins with its `unwrap`.
+            Shape::Optional(content)
+                if owner.rsplit("::").next() == Some("Err")
+                    && let Shape::Reference(Borrowed { place: Some(place), .. }) = &**content =>
+            {
+                Shape::reference(place.replacen(" unwrap ", " unwrap_err ", 1))
+            }
             Shape::Optional(content) => (**content).clone(),
             _ if owner == "Some" => {
                 whole.part(|place| Some(method(pat.span(), "unwrap", &[place])))

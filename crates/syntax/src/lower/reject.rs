@@ -147,7 +147,6 @@ pub fn path(name: &Name) -> Words {
             "write the number, or declare it as a `#[pure] const`",
         ),
         Name::Some
-        | Name::Result(_)
         | Name::Builtin(_)
         | Name::Own(_)
         | Name::Associated(..)
@@ -188,9 +187,6 @@ pub fn callee(name: &Name) -> Words {
             &format!("`{name}` is"),
             "write the method form, such as `a.max(b)`, or the statements that it stands for",
         ),
-        Name::Result(name) => {
-            outside(&format!("`{name}` is"), "write an `Option`, or an enum with `#[derive(Data)]`")
-        }
         Name::Constant(name) => outside(
             &format!("a call of `{name}` is"),
             "a name without a lower-case letter is taken for a constant; \

@@ -74,6 +74,7 @@ impl Lower<'_> {
                 self.for_each(e)
             }
             ("append", Some(other)) if self.is_mutable_reference(other) => self.append(e, other),
+            ("range", Some(_)) => self.keys_in_range(e)?,
             ("get", Some(Expr::Range(range))) => {
                 let sequence = self.read(&e.receiver);
                 // `get(..=usize::MAX)` is `None`, so the end must not be incremented first.

@@ -67,7 +67,7 @@ impl Lower<'_> {
             return self.refuse(
                 e,
                 "a range without both bounds is outside the subset here",
-                "write both, `a..b`, or compare with `<=`; for `range`, write `iter().filter(..)`",
+                "write both, `a..b`, or compare with `<=`",
             );
         };
         let name =

@@ -7,7 +7,7 @@
 //! | `usize::max(a, b)`, `std::cmp::max(a, b)` | `(method max a b)` |
 //! | `u8::MAX` | `(ascribe "u8" 255)` |
 
-use super::names::{Standard, segments};
+use super::names::{DURATION, Standard, segments};
 use super::types::{ANY, BYTE_OR_BOOL, INTEGERS, ascribed};
 use super::{HOLE, Lower, builtins};
 use crate::sexp::list;
@@ -106,6 +106,9 @@ impl Lower<'_> {
         let name = self.name(&last.ident);
         if name == "Default" || self.type_parameters.contains(&name) {
             ANY.to_string()
+        } else if name == DURATION {
+            // The name alone would stand for a type of the user.
+            self.written(&syn::parse_quote!(#owner))
         } else {
             self.container(&owner).unwrap_or(name)
         }

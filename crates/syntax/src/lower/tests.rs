@@ -420,7 +420,11 @@ fn outside_the_subset() {
     refused("Detector::halted(1)", "this use of an algorithm is outside the subset");
     refused("Vec::from_iter(1)", "the associated function `Vec::from_iter` is outside the subset");
     refused("<V as Ord>::max(1, 2)", "`<T as Trait>::f(..)` is outside the subset");
-    refused("Ok(1)", "`Ok` is outside the subset");
+    refused("use quorum::*; 1", "inside a function, `*` can import only the variants of an enum");
+    refused(
+        "use std::cmp::max; let max = max(1, 2);",
+        "`max` is imported here, and is also a name in a pattern",
+    );
     refused("Self::token(1)", "`Self::token` is not known here");
     refused("Self { x: 1 }", "`Self` is not the state here");
     refused("unknown", "`unknown` is not a variable of this function");

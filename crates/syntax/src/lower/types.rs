@@ -238,6 +238,14 @@ impl Lower<'_> {
             self.errors.add(path, message, help);
             return ANY.to_string();
         }
+        if last == "Result"
+            && let Some(&[value, error]) =
+                path.segments.last().map(|last| arguments(&last.arguments)).as_deref()
+            && path.segments.len() == 1
+        {
+            return format!("Result<{}, {}>", self.written(value), self.written(error));
+        }
+
         let has_array = path.to_token_stream().to_string().contains(';');
         let is_spelled = (self.spells_containers || has_array)
             && path.segments.len() == 1

@@ -28,6 +28,9 @@ impl<'a> Resolver<'a> {
     pub(super) fn of_panic(&mut self, e: &'a Expr, op: PanicOp, args: &'a [Expr]) -> Term {
         let meaning: Partial = match op {
             PanicOp::Reached => |_| Ok(Err("`panic!` or `unreachable!` is reached".into())),
+            PanicOp::Assertion if !args.is_empty() => {
+                |_| Ok(Err(heardof_model::Stuck::REVERSED_RANGE.into()))
+            }
             PanicOp::Assertion => |_| Ok(Err("an assertion fails".into())),
             PanicOp::Unwrap => |args| {
                 Ok(args[0]

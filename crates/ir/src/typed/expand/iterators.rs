@@ -22,6 +22,10 @@ impl Site<'_> {
         let source = match &e.ty {
             ty if ty.as_iterator().is_some() => return Ok(e),
             ty if ty.as_sequence().is_some() => SourceOp::Vec,
+            ty if ty.as_result().is_some() => {
+                let value = self.ok(e);
+                return self.iterate(value);
+            }
             Ty::Option(_) => SourceOp::Option,
             Ty::Set(_) => SourceOp::Set,
             Ty::Map(..) => SourceOp::Map,

@@ -7,7 +7,8 @@ use crate::typed::{
     AdapterOp, Builtin, ConsumerOp, Expr, MapOp, OptionOp, Pattern, SetOp, StdBTreeMap,
     StdBTreeSet, StdMap, StdSet,
 };
-use crate::typed::{Derived, Parameter, Type};
+use crate::typed::{Derived, Node, PanicOp, Parameter, Ty, Type};
+use heardof_model::ir::Op;
 
 impl Site<'_> {
     pub(super) fn of_set(&mut self, op: StdSet, operands: &[Expr]) -> Expanded {
@@ -91,6 +92,9 @@ impl Site<'_> {
             StdBTreeSet::Union => iterated(self, SetOp::Union),
             StdBTreeSet::Intersection => iterated(self, SetOp::Intersection),
             StdBTreeSet::Difference => iterated(self, SetOp::Difference),
+            StdBTreeSet::Between => self.range(&operands, &[Op::Ge, Op::Le]),
+            StdBTreeSet::From => self.range(&operands, &[Op::Ge]),
+            StdBTreeSet::Until => self.range(&operands, &[Op::Le]),
             StdBTreeSet::Last => self.of_set(StdSet::Last, &operands),
             StdBTreeSet::Iter | StdBTreeSet::IntoIter => self.of_set(StdSet::Iter, &operands),
             StdBTreeSet::IsSuperset => self.of_set(StdSet::IsSuperset, &operands),
@@ -123,6 +127,9 @@ impl Site<'_> {
             StdBTreeMap::Len => Ok(primitive(self, MapOp::Len)),
             StdBTreeMap::IsEmpty => Ok(primitive(self, MapOp::IsEmpty)),
             StdBTreeMap::Get => Ok(primitive(self, MapOp::Get)),
+            StdBTreeMap::Between => self.range(&operands, &[Op::Ge, Op::Le]),
+            StdBTreeMap::From => self.range(&operands, &[Op::Ge]),
+            StdBTreeMap::Until => self.range(&operands, &[Op::Le]),
             StdBTreeMap::ContainsKey => self.of_map(StdMap::ContainsKey, &operands),
             StdBTreeMap::FirstKeyValue => self.of_map(StdMap::FirstKeyValue, &operands),
             StdBTreeMap::LastKeyValue => self.of_map(StdMap::LastKeyValue, &operands),
@@ -153,6 +160,43 @@ impl Site<'_> {
                 }))
             }
         }
+    }
+
+    /// `range`, as a filter. `sides` has the comparison of a key with each bound, if that is
+    /// included.
+    fn range(&mut self, operands: &[Expr], sides: &[Op]) -> Expanded {
+        let mut tests = vec![];
+        for (side, bound) in sides.iter().zip(operands[1..].chunks(2)) {
+            let op = match (side, &bound[1].node) {
+                (_, Node::Bool(true)) => *side,
+                (Op::Ge, Node::Bool(false)) => Op::Gt,
+                (_, Node::Bool(false)) => Op::Lt,
+                _ => return Err("the kind of a bound must be written in the call".into()),
+            };
+            // The filter runs later, and the code in between may change a variable in the bound.
+            tests.push((op, self.bind(bound[0].clone())));
+        }
+
+        if let [(after, start), (before, end)] = tests.as_slice() {
+            let order = if (*after, *before) == (Op::Gt, Op::Lt) { Op::Lt } else { Op::Le };
+            let is_ordered = self.op(start.clone(), order, end.clone());
+            // The operand tells this assertion from those of the user.
+            let failure = self.call(PanicOp::Assertion, [self.unit()]);
+            self.run(self.choice(is_ordered, self.unit(), failure));
+        }
+
+        let is_map = matches!(operands[0].ty, Ty::Map(..));
+        let items = self.iterate(operands[0].clone())?;
+        let is_inside = self.closure("item", &item(&items), |site, item| {
+            let key = if is_map { site.item(item, 0) } else { item };
+            let mut parts = vec![];
+            for (op, bound) in tests {
+                parts.push(site.op(key.clone(), op, bound));
+            }
+            let all = parts.into_iter().reduce(|first, second| site.op(first, Op::And, second));
+            all.expect("each row of `range` has a bound")
+        });
+        Ok(self.call(AdapterOp::Filter, [items, is_inside]))
     }
 
     /// The operands with the contents of the receiver, and with those of the argument if it is a

@@ -29,7 +29,9 @@ impl<'e> Step<'e> {
             Node::Field(of, _) => Step::Field(of),
             Node::Match(of, arms) => match &arms.first()?.pat {
                 Pattern::Construct(variant @ Constructor::Variant { .. }, fields)
-                    if place.at == Pos::default() =>
+                    if place.at == Pos::default()
+                        && arms.last()?.body.call_of(PanicOp::Reached).is_some()
+                        && arms.last()?.pat == Pattern::Wild =>
                 {
                     Step::Variant(of, *variant, &fields.first()?.0)
                 }
@@ -88,7 +90,7 @@ impl Site<'_> {
     }
 
     /// `match of { pat => body, _ => unreachable!() }`
-    fn of_variant(&mut self, of: Expr, pat: Pattern, body: Expr) -> Node {
+    pub(super) fn of_variant(&mut self, of: Expr, pat: Pattern, body: Expr) -> Node {
         let other = Arm {
             pat: Pattern::Wild,
             guard: None,

@@ -5,8 +5,8 @@ use super::build::{Site, parts};
 use super::iterators::item;
 use crate::typed::forged::CAPACITY;
 use crate::typed::{
-    Expr, FunctionOp, NewOp, Node, OptionOp, PanicOp, StdBool, StdFunction, StdInteger, StdOption,
-    StdValue, Ty, ValueOp,
+    Expr, FunctionOp, NewOp, Node, OptionOp, PanicOp, StdBool, StdFunction, StdInteger,
+    StdNewDuration, StdOption, StdValue, Ty, ValueOp,
 };
 use heardof_model::ir::Op;
 
@@ -20,6 +20,8 @@ impl Site<'_> {
                 let contents = self.empty(contents)?;
                 self.btree(contents)
             }
+            _ if ty.as_result().is_some() => return None,
+            _ if *ty == Ty::DURATION => self.new_duration(StdNewDuration::Zero, &[]),
             Ty::Unit => self.unit(),
             Ty::Bool => self.node(Node::Bool(false), Ty::Bool),
             Ty::Nat | Ty::Word(_) => self.number(0, ty),
@@ -98,6 +100,9 @@ impl Site<'_> {
                 self.if_some(option(), pattern, both, self.none(ty))
             }
             StdOption::Flatten => self.if_some(option(), pattern, value, self.none(ty)),
+            StdOption::OkOr => self.ok_or(option(), arg(1), ty),
+            StdOption::OkOrElse => self.ok_or(option(), body(1), ty),
+            StdOption::Transpose => self.transposed_option(option(), ty),
             StdOption::Iter | StdOption::IntoIter => self.iterate(option())?,
             StdOption::Take => self.exchange(option(), option(), self.none(ty)),
             StdOption::Replace => self.exchange(option(), option(), self.some(arg(1))),

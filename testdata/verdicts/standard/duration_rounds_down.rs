@@ -1,0 +1,25 @@
+// expect: prove --no-infer => exit 1
+// `as_millis` drops the rest.
+use heardof::prelude::*;
+use std::time::Duration;
+
+#[derive(State)]
+pub struct P { pub bad: bool, pub d: Duration }
+#[process]
+impl Process for P {
+    type Input = ();
+    type Rounds = (Step,);
+    fn init(_: (), _: &Context) -> Self { Self { bad: false, d: Duration::from_micros(1500) } }
+}
+pub struct Step;
+#[round]
+impl Round<P> for Step {
+    type Message = ();
+    fn send(_: &P, _: &Context) -> Outbox<()> { silent() }
+    fn update(p: &mut P, _: &Mailbox<()>, _: &Context) { p.bad = Duration::from_millis(p.d.as_millis() as u64) != p.d; }
+}
+#[spec]
+impl P {
+    #[invariant(always)]
+    pub fn claim(s: &System<Self>) -> bool { s.forall(|i| !s[i].bad) }
+}

@@ -1,0 +1,25 @@
+// expect: prove --no-infer => exit 1
+// `None` is the last variant of `Vote` here.
+use heardof::prelude::*;
+#[derive(Data)] pub enum Vote { Some(u8), None }
+
+#[derive(State)]
+pub struct P { pub bad: bool }
+#[process]
+impl Process for P {
+    type Input = ();
+    type Rounds = (Step,);
+    fn init(_: (), _: &Context) -> Self { Self { bad: false } }
+}
+pub struct Step;
+#[round]
+impl Round<P> for Step {
+    type Message = ();
+    fn send(_: &P, _: &Context) -> Outbox<()> { silent() }
+    fn update(p: &mut P, _: &Mailbox<()>, _: &Context) { use Vote::*; p.bad = None > Some(1); }
+}
+#[spec]
+impl P {
+    #[invariant(always)]
+    pub fn claim(s: &System<Self>) -> bool { s.forall(|i| !s[i].bad) }
+}

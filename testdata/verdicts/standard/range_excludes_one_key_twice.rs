@@ -1,0 +1,25 @@
+// expect: check => exit 1
+// Equal bounds must not both be excluded.
+use heardof::prelude::*;
+use std::collections::BTreeMap;
+
+#[derive(State)]
+pub struct P { pub bad: bool, pub m: BTreeMap<u64, u64> }
+#[process]
+impl Process for P {
+    type Input = ();
+    type Rounds = (Step,);
+    fn init(_: (), _: &Context) -> Self { Self { bad: false, m: BTreeMap::from([(1, 1), (3, 3)]) } }
+}
+pub struct Step;
+#[round]
+impl Round<P> for Step {
+    type Message = ();
+    fn send(_: &P, _: &Context) -> Outbox<()> { silent() }
+    fn update(p: &mut P, _: &Mailbox<()>, _: &Context) { use std::ops::Bound::Excluded; p.bad = p.m.range((Excluded(1), Excluded(1))).count() > 0; }
+}
+#[spec]
+impl P {
+    #[invariant(always)]
+    pub fn claim(s: &System<Self>) -> bool { s.forall(|i| !s[i].bad) }
+}
