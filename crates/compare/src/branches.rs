@@ -3,7 +3,7 @@
 //! For example, `if a && b { .. }` has three branches: `b`, the block, and the missing `else`.
 
 use crate::functions::Function;
-use heardof_core::ir::{Op, Pos};
+use heardof_core::ir::{Op, Pos, adversary};
 use heardof_core::program::branches::{Mark, Marks, only_panics};
 use heardof_core::typed::{Expr, Node, PanicOp, Pattern, Ty, Typed};
 use std::collections::{BTreeMap, BTreeSet};
@@ -117,6 +117,7 @@ impl<'a> Branches<'a> {
             .chain(old.specs.iter().map(|spec| &spec.function));
 
         let mut new = old.clone();
+        adversary::forget_declaration(&mut new.source);
         let of_rounds = new.rounds.iter_mut().flat_map(|round| {
             [&mut round.send, &mut round.update].into_iter().chain(&mut round.ready)
         });

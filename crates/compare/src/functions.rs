@@ -2,7 +2,7 @@
 
 use heardof_core::Machine;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::Algorithm;
+use heardof_core::ir::{Algorithm, adversary};
 use heardof_core::machine::Subject;
 use heardof_core::system::SystemData;
 use heardof_core::typed::{self, Expr, Typed};
@@ -52,7 +52,14 @@ impl<'a> Function<'a> {
         for (k, spec) in typed.specs.iter().enumerate() {
             add(&spec.name, Some(&spec.function), Kind::System(Call::Spec(k)));
         }
+        add("restart", adversary::restart(typed), Kind::Process(Call::Restart));
         all
+    }
+
+    /// Whether it is a `restart` that the reader has not found. Reports do not count that.
+    pub(crate) fn is_absent_restart(&self) -> bool {
+        self.body.is_none()
+            && matches!(self.kind, Kind::Process(call) if call(0) == Call::Restart(0))
     }
 
     pub(crate) fn is_spec(&self) -> bool {
@@ -96,6 +103,9 @@ pub(crate) fn answer(machine: &dyn Machine, scene: &Scene, call: Call) -> Answer
         Call::Update(k) => Answer::update(&actors[k].mailbox, &scene.moment(k), &|mailbox, at| {
             machine.update(*position, scene.state(k), mailbox, at)
         }),
+        Call::Restart(k) => Answer::restart(&scene.moment(k), &|choices, at| {
+            machine.restart(scene.state(k), choices, at)
+        }),
         Call::Spec(k) => {
             Answer::plain(machine.holds(k, scene.subject(machine.algorithm().specs[k].speaks)))
         }
@@ -122,7 +132,7 @@ pub(crate) fn arguments(algorithm: &Algorithm, scene: &Scene, call: Call) -> Vec
         Call::Faults | Call::Coordinator => vec![],
         Call::Init(k) => vec![context(k), format!("input: {}", scene.actors[k].input)],
         Call::Halted(k) => vec![state(k)],
-        Call::Send(k) => vec![context(k), state(k)],
+        Call::Send(k) | Call::Restart(k) => vec![context(k), state(k)],
         Call::Ready(k) | Call::Update(k) => vec![context(k), state(k), mailbox(k)],
         Call::Spec(k) => match scene.subject(algorithm.specs[k].speaks) {
             Subject::State(now) => vec![states(now)],

@@ -205,6 +205,11 @@ impl<'a, 'c> Twins<'a, 'c> {
                 let mailbox = &scene.actors[k].mailbox;
                 _ = self.marking.update(scene.position, scene.state(k), mailbox, &scene.moment(k));
             }
+            Call::Restart(k)
+                if evaluated.ties.len() < 2 || evaluated.ties.iter().any(Result::is_err) =>
+            {
+                _ = self.marking.restart(scene.state(k), None, &scene.moment(k));
+            }
             _ => _ = answer(&self.marking, scene, call),
         }
 
@@ -233,7 +238,8 @@ impl<'a, 'c> Twins<'a, 'c> {
             }
         }
 
-        for (function, tally) in self.functions.iter().zip(&self.tallies) {
+        let functions = self.functions.iter().zip(&self.tallies);
+        for (function, tally) in functions.filter(|(function, _)| !function.is_absent_restart()) {
             report.calls += tally.compared;
             report.panics += tally.panics;
             report.skipped += tally.native + tally.excesses + tally.unspecified;

@@ -41,7 +41,7 @@ pub use step::{Given, TextInput, TextParameters, TextProcess, TextRequest};
 pub use value::AnyValue;
 
 use crate::ir::sorts::SortError;
-use crate::ir::{Algorithm, Speaks};
+use crate::ir::{Algorithm, Speaks, adversary};
 use crate::process::{Faults, Progress, provided};
 use crate::semantics::Stuck;
 use crate::typed::{Effects, Typed};
@@ -67,6 +67,7 @@ pub struct Program {
     halted: Option<Routine>,
     coordinator: Option<Routine>,
     faults: Option<Routine>,
+    restart: Option<Routine>,
     rounds: Vec<RoundProgram>,
     specs: Vec<Routine>,
     helpers: Vec<Routine>,
@@ -114,6 +115,8 @@ impl Program {
         let halted =
             typed.halted.as_ref().map(|f| resolver.function(f, std::slice::from_ref(&process)));
         let faults = typed.faults.as_ref().map(|f| resolver.function(f, &[PARAMETERS]));
+        let restart = adversary::restart(&typed)
+            .map(|f| resolver.function(f, &[Param::Value, context.clone()]));
         let mut rounds = vec![];
         for round in &typed.rounds {
             rounds.push(RoundProgram {
@@ -145,6 +148,7 @@ impl Program {
             halted,
             coordinator,
             faults,
+            restart,
             rounds,
             specs,
             helpers: resolver.helpers,

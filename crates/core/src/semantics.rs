@@ -5,7 +5,7 @@ pub(crate) mod arithmetic;
 use crate::datum::Datum;
 use crate::ir::Algorithm;
 use crate::ir::sorts::SortError;
-use crate::mailbox::{Mailbox, Outbox};
+use crate::mailbox::{Mailbox, Outbox, Tape};
 use crate::process::{Faults, Progress};
 use crate::typed::Typed;
 use crate::{Phase, Pid};
@@ -47,6 +47,17 @@ pub trait Machine: Send + Sync {
         mailbox: &Mailbox<Datum>,
         at: &Moment<'_>,
     ) -> Result<Datum, Stuck>;
+    /// What [`Process::restart`](crate::Process::restart) leaves of a state, for the comparison
+    /// with compiled code. `choices` resolves `choose_from`. **No stable API.**
+    #[doc(hidden)]
+    fn restart(
+        &self,
+        state: &Datum,
+        _choices: Option<&Arc<Tape>>,
+        _at: &Moment<'_>,
+    ) -> Result<Datum, Stuck> {
+        Ok(state.clone())
+    }
     /// When round `k` of the phase may be left.
     fn ready(
         &self,

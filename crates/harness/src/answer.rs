@@ -5,6 +5,7 @@
 use heardof_model::mailbox::Tape;
 use heardof_model::{Datum, MAX_PROCESSES, Mailbox, Moment, Outbox, Progress, Stuck};
 use std::fmt;
+use std::sync::Arc;
 
 /// With more ways to break the ties of one call, only the node's way is compared.
 const MAX_TIE_SCRIPTS: usize = 32;
@@ -13,6 +14,7 @@ const MAX_TIE_SCRIPTS: usize = 32;
 pub type Outcome = Result<String, Stuck>;
 
 type Update<'a> = &'a dyn Fn(&Mailbox<Datum>, &Moment<'_>) -> Result<Datum, Stuck>;
+type Restart<'a> = &'a dyn Fn(Option<&Arc<Tape>>, &Moment<'_>) -> Result<Datum, Stuck>;
 
 /// What a call has done.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -79,6 +81,11 @@ impl Answer {
             script = next;
         }
         answer
+    }
+
+    /// The answer of `restart`, which makes choices like an `update` without messages.
+    pub fn restart(at: &Moment<'_>, restart: Restart<'_>) -> Answer {
+        Answer::update(&Mailbox::default(), at, &|mailbox, at| restart(mailbox.tape(), at))
     }
 
     /// The checker tries the other side of a coin only if it was read.

@@ -17,8 +17,15 @@ impl Outline {
         let Algorithm { fields, parameters, request, input, specs, transferable, .. } = algorithm;
         let names = algorithm.rounds.iter().map(|round| round.name.as_str()).collect();
         let messages = algorithm.rounds.iter().map(|round| round.message.clone()).collect();
-        let specs = specs.iter().map(|spec| marked(&spec.name, &spec.kind, spec.speaks)).collect();
-        Outline::new(fields, [parameters, request, input], (names, messages), specs, *transferable)
+        let specs = specs.iter().map(|spec| {
+            // A limit is registered under the reserved name of its function.
+            let name = if spec.is_restart_limit() { &spec.function.name } else { &spec.name };
+            marked(name, &spec.kind, spec.speaks)
+        });
+
+        let is_late = algorithm.adversary().is_some_and(|text| text.lines().any(|l| l == "late"));
+        let given = [parameters, request, input];
+        Outline::new(fields, given, (names, messages), specs.collect(), [*transferable, is_late])
     }
 
     /// The first line of each outline at which the two differ.
@@ -32,7 +39,13 @@ impl Outline {
         let specs = specs.iter().map(|spec| marked(spec.name, &spec.kind, spec.run.speaks()));
         let given = [&P::Parameters::sort(), &P::Request::sort(), &P::Input::sort()];
         let rounds = (P::Rounds::names(), P::Rounds::messages());
-        Outline::new(&P::fields(), given, rounds, specs.collect(), P::transferable())
+        Outline::new(
+            &P::fields(),
+            given,
+            rounds,
+            specs.collect(),
+            [P::transferable(), P::LATE_MESSAGES],
+        )
     }
 
     fn new(
@@ -40,13 +53,14 @@ impl Outline {
         [parameters, request, input]: [&Sort; 3],
         (rounds, messages): (Vec<&str>, Vec<Sort>),
         specs: Vec<String>,
-        transferable: bool,
+        [transferable, late_messages]: [bool; 2],
     ) -> Outline {
         let mut lines = vec![
             format!("parameters: {parameters:?}"),
             format!("request: {request:?}"),
             format!("input: {input:?}"),
             format!("transferable: {transferable}"),
+            format!("late messages: {late_messages}"),
         ];
         lines.extend(fields.iter().map(|field| format!("{field:?}")));
         lines.extend(

@@ -3,11 +3,14 @@
 
 use crate::wire::{self, Decoder, Decoders, Request};
 use crate::{Answer, Call, Outline, Scene};
+use heardof_model::mailbox::Tape;
 use heardof_model::spec::{Spec, Specified};
 use heardof_model::value::DecodeError;
-use heardof_model::{Datum, Mailbox, Process, Round, RoundVisitor, Rounds, Value, native};
+use heardof_model::{
+    Datum, Mailbox, Moment, Process, Round, RoundVisitor, Rounds, Stuck, Value, native,
+};
 use std::io;
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 
 /// Writes the outline of `P` to standard output, then answers calls until standard input is closed.
 pub fn serve<P: Specified>() {
@@ -78,10 +81,26 @@ fn answer<P: Process>(specs: &[Spec<P>], scene: &Scene, call: Call) -> Answer {
         Call::Update(k) => Answer::update(&actors[k].mailbox, &scene.moment(k), &|mailbox, at| {
             native::update::<P>(*position, scene.state(k), mailbox, at)
         }),
+        Call::Restart(k) => Answer::restart(&scene.moment(k), &|choices, at| {
+            restart::<P>(scene.state(k), choices, at)
+        }),
         Call::Spec(k) => {
             Answer::plain(native::holds(&specs[k], scene.subject(specs[k].run.speaks())))
         }
     }
+}
+
+/// Calls the compiled `restart`. `choices` resolves `choose_from`.
+fn restart<P: Process>(
+    state: &Datum,
+    choices: Option<&Arc<Tape>>,
+    at: &Moment<'_>,
+) -> Result<Datum, Stuck> {
+    let mut state = native::typed::<P>(state)?;
+    let context = native::context::<P>(at)?.with_choices(choices.cloned());
+    native::caught(|| P::restart(&mut state, &context))?;
+    at.drew.set(at.drew.get() || context.drew_coin());
+    Ok(state.to_datum())
 }
 
 fn decode<T: Value>(input: &mut &[u8]) -> Result<Datum, DecodeError> {

@@ -46,6 +46,7 @@ impl Client {
             Call::Ready(k) => (6, k),
             Call::Update(k) => (7, k),
             Call::Spec(k) => (8, k),
+            Call::Restart(k) => (9, k),
         };
         write_frame(&mut self.requests, &encoded(&request))?;
 
@@ -89,6 +90,7 @@ impl Decoders {
             6 => Call::Ready(k),
             7 => Call::Update(k),
             8 => Call::Spec(k),
+            9 => Call::Restart(k),
             found => return Err(DecodeError::BadTag { of: "Call", found }),
         }))
     }

@@ -25,8 +25,9 @@ pub use extension::{Choices, Extension, given_request, is_calm, is_hidden, visib
 pub use heardof_model::ir::local::RESTART;
 
 use crate::sorts::{SortError, Ty, spec_parameters};
-use crate::typed::Typed;
+use crate::typed::{Function, Spec, Typed};
 use declared::Declared;
+use heardof_model::ir::local::ADVERSARY;
 use heardof_model::ir::{Algorithm, SpecKind, SpecText};
 
 /// Whether `algorithm` declares late messages or restarts, and is not a result of [`extended`]. No
@@ -94,4 +95,31 @@ pub fn with_late_messages(algorithm: &Algorithm, count: u8) -> Algorithm {
 /// Whether `algorithm` declares late messages.
 pub fn has_late_messages(algorithm: &Algorithm) -> bool {
     Declared::of(algorithm).is_late
+}
+
+/// The function `restart`, if it is written. It returns `()` and the new state.
+pub fn restart(typed: &Typed) -> Option<&Function> {
+    typed.helpers.iter().find(|helper| helper.name == RESTART)
+}
+
+/// Makes the tools take `algorithm` as a node runs it. That serves to compare its functions with
+/// compiled code, and never gives a verdict.
+pub fn forget_declaration(algorithm: &mut Algorithm) {
+    algorithm.generics.retain(|(name, ..)| name != ADVERSARY);
+}
+
+/// The names of the marked functions that read a `#[sent]` field. A node leaves it empty, so they
+/// need not hold of its runs.
+pub fn about_histories(typed: &Typed) -> Vec<String> {
+    let declared = Declared::of(&typed.source);
+    if declared.histories.is_empty() {
+        return vec![];
+    }
+
+    let is_history = |name: &str| declared.histories.iter().any(|(_, field)| field == name);
+    let reads_history = |spec: &&Spec| {
+        let bodies = typed.reachable([&spec.function]);
+        bodies.iter().any(|body| body.any(&|e| supported::mentions_field(typed, e, &is_history)))
+    };
+    typed.specs.iter().filter(reads_history).map(|spec| spec.name.clone()).collect()
 }

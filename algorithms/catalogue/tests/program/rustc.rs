@@ -65,8 +65,13 @@ impl Project {
 
     /// Writes `p.rs` with this body of `update`. rustc sees it after the sed script `edit`.
     fn misread(&mut self, body: &str, edit: &str) {
+        self.misread_file(&SOURCE.replace("// BODY", body), edit);
+    }
+
+    /// The same with the whole text of the file.
+    fn misread_file(&mut self, text: &str, edit: &str) {
         // The cache does not know the script.
-        self.write("p.rs", &format!("{}// {edit}", SOURCE.replace("// BODY", body)));
+        self.write("p.rs", &format!("{text}// {edit}"));
         self.write("editor", EDITOR);
         let executable = fs::Permissions::from_mode(0o755);
         fs::set_permissions(self.directory.join("editor"), executable).expect("it exists");
@@ -158,6 +163,27 @@ fn a_mismatch_is_never_proved() {
     project.expect("prove p.rs --certificates .", 3, &["UNKNOWN: rustc did not", "NOT PROVED"]);
     project.status("certify . p.rs --complete", 3, "mismatch");
     project.status("check p.rs -n 1 --rustc", 3, "mismatch");
+}
+
+#[test]
+#[ignore = "slow"]
+fn restarts_their_limits_and_late_messages_are_compared() {
+    let Some(mut project) = Project::new("restart") else { return };
+    let limited = include_str!("../../../../testdata/verdicts/restart_inferred.rs");
+    project.write("p.rs", limited);
+    project.status("prove p.rs", 0, "confirmed");
+
+    let hidden = SOURCE.replace("type Rounds = (A,);", "type Rounds = (A,); /* HIDDEN */");
+    let restart = "s/.. HIDDEN ../fn restart(p: \\&mut Self, _: \\&Context) { p.bad = true; }/";
+    for (text, edit, subject) in [
+        (limited, "s/p.cache = 0;//", "`restart`"),
+        (limited, "s/s.exists/s.forall/", "`some_keep`"),
+        (limited, "s/bool = true/bool = false/", "the declarations"),
+        (&hidden, restart, "`restart`"),
+    ] {
+        project.misread_file(text, edit);
+        assert_eq!(project.status("prove p.rs", 3, "mismatch")["mismatch"]["subject"], subject);
+    }
 }
 
 #[test]

@@ -6,6 +6,7 @@ use crate::ir::ascription::Ascription;
 use crate::ir::sorts::SortError;
 use crate::ir::{Algorithm, Expr, Function, Speaks, widths};
 use crate::machine::{Compiled, Machine, Moment, Stuck, Subject};
+use crate::mailbox::Tape;
 use crate::mailbox::{Mailbox, Outbox};
 use crate::process::{Faults, Progress};
 use crate::program::{Fragment, Program};
@@ -91,6 +92,14 @@ impl Machine for Interpreted {
         at: &Moment<'_>,
     ) -> Result<Datum, Stuck> {
         self.program()?.update(k, state, mailbox, at)
+    }
+    fn restart(
+        &self,
+        state: &Datum,
+        choices: Option<&Arc<Tape>>,
+        at: &Moment<'_>,
+    ) -> Result<Datum, Stuck> {
+        self.program()?.restart(state, choices, at)
     }
     fn ready(
         &self,

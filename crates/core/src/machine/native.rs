@@ -4,6 +4,7 @@ use crate::datum::Datum;
 use crate::describe::{DescribeError, Described, describe, outline};
 use crate::ir::Algorithm;
 use crate::ir::sorts::SortError;
+use crate::mailbox::Tape;
 use crate::mailbox::{Mailbox, Outbox};
 use crate::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds};
 use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject};
@@ -83,6 +84,18 @@ impl<P: Process> Machine for Native<P> {
         at: &Moment<'_>,
     ) -> Result<Datum, Stuck> {
         native::update::<P>(k, state, mailbox, at)
+    }
+    fn restart(
+        &self,
+        state: &Datum,
+        choices: Option<&Arc<Tape>>,
+        at: &Moment<'_>,
+    ) -> Result<Datum, Stuck> {
+        let mut state = native::typed::<P>(state)?;
+        let context = native::context::<P>(at)?.with_choices(choices.cloned());
+        native::caught(|| P::restart(&mut state, &context))?;
+        at.drew.set(at.drew.get() || context.drew_coin());
+        Ok(state.to_datum())
     }
     fn ready(
         &self,

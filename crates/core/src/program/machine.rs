@@ -10,6 +10,7 @@ use super::{AnyValue, Program, parts};
 use crate::datum::Datum;
 use crate::ir::Algorithm;
 use crate::ir::sorts::SortError;
+use crate::mailbox::Tape;
 use crate::process::{Faults, Progress};
 use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject};
 use crate::system::SystemData;
@@ -194,6 +195,22 @@ impl Machine for Program {
         plain(self.update_in(k, &mut new, &self.mailbox(k, mailbox)?, &ctx))?;
         at.drew.set(at.drew.get() || ctx.drew_coin());
         Ok(self.changed_state((state, &old), &new))
+    }
+    fn restart(
+        &self,
+        state: &Datum,
+        choices: Option<&Arc<Tape>>,
+        at: &Moment<'_>,
+    ) -> Result<Datum, Stuck> {
+        let Some(restart) = &self.restart else { return Ok(state.clone()) };
+        let old = self.state_of(state)?;
+        let ctx = self.surroundings(at)?.with_choices(choices.cloned());
+        let returned = plain(Frame::run(self, Sight::of(None, None, &ctx), |frame| {
+            frame.start(restart, [old.clone()])
+        }))?;
+
+        at.drew.set(at.drew.get() || ctx.drew_coin());
+        Ok(self.changed_state((state, &old), &plain(parts::fields(&returned))?[1]))
     }
     fn ready(
         &self,
