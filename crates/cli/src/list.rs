@@ -9,10 +9,10 @@ use crate::show::{dash, json, now, table};
 use crate::{Failure, Verdict};
 use heardof_core::Sort;
 use heardof_core::assumptions::network_predicates;
-use heardof_core::ir::SpecKind;
 use heardof_core::ir::explain::explain as in_papers_notation;
 use heardof_core::ir::text::print_function;
 use heardof_core::ir::transfer::Transfer;
+use heardof_core::ir::{SpecKind, adversary};
 use heardof_core::typed::{Constructor, Effects, Typed};
 use heardof_explorer::parameters::constraint;
 use serde_json::json;
@@ -86,7 +86,7 @@ fn facts(typed: &Typed) -> Facts {
     };
     Facts {
         problems: a.problems.join(", "),
-        faults: fault_model(typed).into(),
+        faults: faults(typed),
         rounds: a.rounds.len(),
         parameters,
         constraint: constraint(a),
@@ -98,6 +98,14 @@ fn facts(typed: &Typed) -> Facts {
             .filter_map(|f| f.body.as_ref().err().map(|why| format!("{}: {why}", f.name)))
             .collect(),
     }
+}
+
+/// The fault model, and what else the adversary may do.
+fn faults(typed: &Typed) -> String {
+    let mut faults = vec![fault_model(typed)];
+    faults.extend(adversary::has_late_messages(&typed.source).then_some("late messages"));
+    faults.extend(adversary::restart(typed).map(|_| "restarts"));
+    faults.join(", ")
 }
 
 /// The worst faults that `faults` can return.

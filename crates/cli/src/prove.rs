@@ -1,5 +1,6 @@
 //! `prove`: every verification condition, for all n.
 
+mod adversary;
 pub(crate) mod assumptions;
 pub mod certificates;
 pub(crate) mod components;
@@ -488,6 +489,12 @@ fn print_report(
     inductions.iter().for_each(|induction| print!("\n{}", induction.text()));
     diagnose::print_hints(&judgement.conditions);
     output::print_growth_advice(entry, &judgement.conditions);
+    if judgement.runs.is_none()
+        && judgement.conditions.iter().any(|judged| !judged.is_proved())
+        && let Some(advice) = adversary::history_advice(entry)
+    {
+        println!("{advice}");
+    }
     if args.only.is_none() {
         output::print_requirements(judgement);
     }

@@ -243,7 +243,9 @@ fn runs(
         runs.cuts.without_runs.extend(cuts.without_runs);
         runs.scope.extend(scope);
         let generated: u64 = report.figures.iter().map(|f| f.generated).sum();
-        let is_known_wrong = has_collections && runs.find(|kind, _| kind == "property").is_some();
+        // The adversary's choices make each further process much more expensive.
+        let is_known_wrong = has_collections && runs.find(|kind, _| kind == "property").is_some()
+            || machine.algorithm().adversary().is_some() && runs.real().next().is_some();
         if is_known_wrong || generated > if n < largest { ENOUGH.0 } else { ENOUGH.1 } {
             break;
         }

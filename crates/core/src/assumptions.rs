@@ -7,6 +7,7 @@
 mod waiting;
 
 use crate::ir::SpecKind;
+use crate::ir::adversary::Extension;
 use crate::ir::growth::{Growth, Sizes};
 use crate::spec::{Spec, Specified};
 use crate::typed::{Effects, Typed};
@@ -47,6 +48,8 @@ pub enum Kind {
     Liveness,
     /// The sizes within which numbers of 64 bits do not overflow.
     Numbers,
+    /// A `#[restart_limit]` function. It is no assumption about a node, which never calls `restart`.
+    RestartLimit,
 }
 
 /// Who makes an assumption true.
@@ -87,16 +90,30 @@ pub fn of_typed(typed: &Typed) -> Vec<Assumption> {
         guarantee,
         statement: statement.into(),
     };
-    let faults = match typed.may_forge() {
-        true => "no more faults than `faults` allows",
-        false => "no process lies or forgets its state",
+    let extension = Extension::of(&typed.source);
+    let rounds = match extension.as_ref().is_some_and(Extension::has_late_messages) {
+        true => "a late message arrives only in the same round of a later phase",
+        false => "late messages are discarded",
+    };
+    let faults = match (typed.may_forge(), extension.as_ref().is_some_and(Extension::may_restart)) {
+        (true, true) => "no more faults than `faults` and `restart` allow",
+        (true, false) => "no more faults than `faults` allows",
+        (false, true) => "no process lies, or forgets more than in `restart`",
+        (false, false) => "no process lies or forgets its state",
     };
     let mut all = vec![
-        general(Kind::Rounds, Guarantee::Enforced, "late messages are discarded"),
+        general(Kind::Rounds, Guarantee::Enforced, rounds),
         general(Kind::Faults, Guarantee::NotGuaranteed, faults),
     ];
 
     all.extend(marked(typed));
+    for limit in extension.iter().flat_map(Extension::limits) {
+        let name = &typed.specs[*limit].name;
+        let statement = format!("`{name}` after every restart");
+        let unnamed = general(Kind::RestartLimit, Guarantee::NotGuaranteed, &statement);
+        all.push(Assumption { function: Some(name.clone()), ..unnamed });
+    }
+
     let numbers = numbers(&Growth::of(typed));
     all.extend(numbers.map(|text| general(Kind::Numbers, Guarantee::NotGuaranteed, &text)));
     all
@@ -212,6 +229,7 @@ impl fmt::Display for Kind {
             Kind::Safety => "safety",
             Kind::Liveness => "liveness",
             Kind::Numbers => "numbers",
+            Kind::RestartLimit => "restart_limit",
         })
     }
 }

@@ -27,6 +27,7 @@ mod sequences;
 mod steps;
 mod synthesized;
 
+use crate::adversary;
 use crate::components::Component;
 use crate::sorts::SortError;
 use crate::typed::{self, Constructor, Effects, Function, Node, Resolution, Ty, Typed};
@@ -65,6 +66,7 @@ pub fn explain(algorithm: &Algorithm) -> String {
             Some(_) => {}
         }
     }
+    restart(&mut listing, typed);
     sections::specification(&mut listing, typed);
     sections::definitions(&mut listing, typed);
     sections::legend(&mut listing);
@@ -257,6 +259,13 @@ fn header(listing: &mut Listing, typed: &Typed) {
         listing.line(0, cat([text("Coordinator: Coord(φ) = "), coordinator(typed)]));
     }
     listing.line(0, cat([text("Faults: "), faults(typed)]));
+    if adversary::has_late_messages(algorithm) {
+        listing.prose(
+            0,
+            "Late messages: in place of a sender's current message, a mailbox may hold one that it \
+             sent to this receiver in the same round of an earlier phase.",
+        );
+    }
     if algorithm.request != Sort::Unit {
         listing.line(
             0,
@@ -424,6 +433,16 @@ fn round(listing: &mut Listing, typed: &Typed, k: usize) {
     }
     if let Some(f) = &round.ready {
         listing.line(1, of_update(typed, round, f).advancing(f));
+    }
+    listing.blank();
+}
+
+fn restart(listing: &mut Listing, typed: &Typed) {
+    let Some(function) = adversary::restart(typed) else { return };
+    listing.line(0, text("Restart of p, after any round; ghost variables stay:"));
+    match &function.body {
+        Ok(body) => Notation::inside(typed, function, [process()]).changes(listing, 1, body),
+        Err(reason) => listing.prose(1, &format!("native code: {reason}")),
     }
     listing.blank();
 }

@@ -47,6 +47,7 @@ mod owners;
 mod tests;
 mod trend;
 
+use crate::adversary::about_histories;
 use crate::typed::{
     Builtin, Effects, Expr, Function, Node, Pattern, Spec, SystemOp, Ty, Typed, Variable,
 };
@@ -144,10 +145,16 @@ impl Typed {
     /// See [`transfers`].
     pub fn transfers(&self) -> Vec<(&SpecText, Transfer)> {
         let reading = Reading::new(self);
+        let about_histories = about_histories(self);
+        let transfer = |spec: &Spec| match about_histories.contains(&spec.name) {
+            true => Transfer::LockStep { reason: "a node leaves `#[sent]` fields empty".into() },
+            false => reading.transfer(spec),
+        };
+
         let specs = self.source.specs.iter().zip(&self.specs);
         specs
             .filter(|(text, _)| is_claim(&text.kind))
-            .map(|(text, spec)| (text, reading.transfer(spec)))
+            .map(|(text, spec)| (text, transfer(spec)))
             .collect()
     }
 

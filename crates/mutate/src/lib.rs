@@ -15,6 +15,7 @@ pub use surface::surface;
 #[doc(hidden)]
 pub use surface::with_references;
 
+use heardof_core::ir::adversary::RESTART;
 use heardof_core::ir::components::is_generated;
 use heardof_core::ir::sorts::infer;
 use heardof_core::ir::text::print;
@@ -95,6 +96,8 @@ fn parts(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Vec<(Part, Strin
         parts.push((Part::Send(k), format!("{}.send", round.name)));
         parts.push((Part::Update(k), format!("{}.update", round.name)));
     }
+    let restart = algorithm.functions.iter().position(|function| function.name == RESTART);
+    parts.extend(restart.map(|k| (Part::Helper(k), "restart".to_string())));
     let helpers = called(
         algorithm,
         resolution,

@@ -61,6 +61,7 @@
 //!   see `system`.
 //! * Ties of `pick` and `max_by_key` are resolved by the adversary, and so is each call of
 //!   `choose_from`.
+//! * Late messages and restarts are requests of an extended algorithm: see `adversary`.
 //! * Numbers of 64 bits are unbounded. Those that grow slowly fit for the sizes that the verdict
 //!   states. Those that may be forged or grow fast have conditions: see `ranges`.
 //!
@@ -78,6 +79,7 @@
 //! exceeding these is an error like any other. The lowering as a whole runs under [`crate::limit`].
 //! When that stops it, the conditions of the completed passes remain, and no claim is covered.
 
+mod adversary;
 mod arithmetic;
 mod bits;
 mod blocking;
@@ -139,8 +141,9 @@ use crate::term::Terms;
 use crate::ways::Ways;
 use conditions::Assembly;
 use heardof_core::Machine;
+use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::needs_extension;
 use heardof_core::ir::sorts::SortError;
-use heardof_core::ir::{Algorithm, adversary};
 use heardof_core::typed::Typed;
 use record::Record;
 use sources::Revision;
@@ -171,7 +174,8 @@ pub struct Lowering {
 }
 
 /// The verification conditions of an algorithm whose sorts are inferred, as
-/// [`describe`](heardof_core::describe()) gives it.
+/// [`describe`](heardof_core::describe()) gives it. If it declares late messages or restarts, pass
+/// its [extension](heardof_core::ir::adversary::extended); otherwise nothing is covered.
 pub fn lower(algorithm: &Algorithm) -> Problem {
     lower_within(algorithm, Duration::MAX).problem
 }
@@ -246,7 +250,7 @@ fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String
 
 /// The conditions, in the extended encoding only if that closes a gap.
 fn in_revision(typed: &Typed, limits: Limits, revision: Revision) -> Result<Assembly<'_>, String> {
-    if adversary::needs_extension(&typed.source) {
+    if needs_extension(&typed.source) {
         return Err("the formulas would leave out its late messages or restarts".into());
     }
 
@@ -283,6 +287,7 @@ const PASSES: &[Pass] = &[
     |all| all.halted(),
     |all| all.component_inputs(),
     |all| all.defined(),
+    |all| all.defined_limits(),
     |all| all.enforced(),
     |all| all.coordinated(),
     |all| all.good_rounds_end(),

@@ -10,6 +10,7 @@ use crate::origin::Origin;
 use crate::term::{Fun, Notation, Term, TermNode, Terms};
 use heardof_core::Sort as Data;
 use heardof_core::datum::shown_field;
+use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Function};
 
 /// Sets the notation of every symbol that is a part of a value of the algorithm, or a constant
@@ -93,7 +94,7 @@ fn of_part(algorithm: &Algorithm, of: Whole, path: &[Selector], leaf: Leaf) -> O
     let (mut text, mut sort, path) = match (of, path, &algorithm.parameters) {
         (Whole::State { copy }, [Selector::Field(k), rest @ ..], _) => {
             let field = algorithm.fields.get(*k)?;
-            (applied(field.name, copy, 1), &field.sort, rest)
+            (applied(&field_label(algorithm, field.name), copy, 1), &field.sort, rest)
         }
         (Whole::Parameters, [Selector::Field(k), rest @ ..], Data::Struct(_, fields)) => {
             let (name, sort) = fields.get(*k)?;
@@ -102,6 +103,10 @@ fn of_part(algorithm: &Algorithm, of: Whole, path: &[Selector], leaf: Leaf) -> O
         }
         (Whole::Parameters, _, sort) => ("parameters".into(), sort, path),
         (Whole::Input, ..) => (applied("input", 0, 1), &algorithm.input, path),
+        (Whole::Request { step }, ..) if Extension::of(algorithm).is_some() => {
+            let (name, sort, rest) = choice(algorithm, path)?;
+            (applied(&name, step, 1), sort, rest)
+        }
         (Whole::Request { step }, ..) => (applied("request", step, 1), &request, path),
         (Whole::Forged { round, step }, ..) => {
             (applied("forged", step, 2), &algorithm.rounds.get(round)?.message, path)
@@ -132,6 +137,35 @@ fn of_part(algorithm: &Algorithm, of: Whole, path: &[Selector], leaf: Leaf) -> O
     }
     notation.template = text;
     Some(notation)
+}
+
+/// What reports call a field. A hidden history is named after its round.
+pub(crate) fn field_label(algorithm: &Algorithm, field: &str) -> String {
+    let Some(hidden) = field.strip_prefix('$') else { return field.into() };
+    let position = |extension: Extension| extension.histories().iter().position(|h| h == field);
+    match Extension::of(algorithm).and_then(position) {
+        Some(k) => format!("sent_in_{}", algorithm.rounds[k].name),
+        None => hidden.into(),
+    }
+}
+
+/// The name and the sort of the adversary's choice that `path` leads into, and the rest of the path.
+fn choice<'a, 'p>(
+    algorithm: &'a Algorithm,
+    path: &'p [Selector],
+) -> Option<(String, &'a Data, &'p [Selector])> {
+    let (Data::Struct(_, parts), [Selector::Content, Selector::Field(k), rest @ ..]) =
+        (&algorithm.request, path)
+    else {
+        return Some(("choices".into(), &algorithm.request, path));
+    };
+
+    Some(match (parts.get(*k)?, rest) {
+        (("late", Data::Tuple(rounds)), [Selector::Field(round), rest @ ..]) => {
+            (format!("late_in_{}", algorithm.rounds.get(*round)?.name), rounds.get(*round)?, rest)
+        }
+        ((name, sort), _) => ((*name).into(), sort, rest),
+    })
 }
 
 /// The text that selects a part of a value, and the sort of the part. With `is_test`, the text

@@ -45,6 +45,8 @@ pub enum Origin<'a> {
     Definition(&'a str),
     /// How the iterations of a loop follow each other. Few proofs need it.
     Iterations(&'a str),
+    /// A limit on restarts, of the state after a round.
+    RestartLimit(&'a str),
 }
 
 impl<'a> Origin<'a> {
@@ -64,6 +66,7 @@ impl<'a> Origin<'a> {
             Origin::Axiom,
             Origin::Definition,
             Origin::Iterations,
+            Origin::RestartLimit,
             Origin::Initial,
         ];
         let whole = [Origin::InitialStates, Origin::Kernel, Origin::Faults]
@@ -93,6 +96,7 @@ impl<'a> Origin<'a> {
             Origin::Axiom(name) => ("axiom ", name),
             Origin::Definition(name) => ("definition of ", name),
             Origin::Iterations(name) => ("iterations of ", name),
+            Origin::RestartLimit(name) => ("restart limit ", name),
             Origin::InitialStates => ("initial states", ""),
             Origin::Initial(name) => ("initial ", name),
             Origin::Kernel => ("round kernel", ""),

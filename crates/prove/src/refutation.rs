@@ -12,6 +12,7 @@
 //!
 //! A field that no formula of the condition mentions can be anything, and is not shown.
 
+mod choices;
 mod given;
 mod numbered;
 mod read;
@@ -26,12 +27,15 @@ use crate::finite::Model;
 use crate::finite::broken::{self, Broken};
 use crate::limit;
 use crate::lower::record::{LARGE, Nested, Reserved};
+use crate::notation::field_label;
 use crate::origin::Origin;
 use crate::pieces::goals;
 use crate::prove::limits;
 use crate::term::{Role, Sort, Term, Wording};
+use choices::Chosen;
 use given::Given;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::{Extension, is_hidden};
 use read::Reader;
 use scale::Scale;
 use std::collections::BTreeSet;
@@ -130,7 +134,9 @@ fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)>
     let wording = Wording { primes: true, ..Wording::default() };
     let mut out = vec![("n".to_string(), reader.model.n.to_string())];
     let given = Given::all(reader, algorithm);
-    let of_given: BTreeSet<String> = given.iter().flat_map(Given::symbols).collect();
+    let mut of_given: BTreeSet<String> = given.iter().flat_map(Given::symbols).collect();
+    let extension = Extension::of(algorithm);
+    of_given.extend(chosen(reader, algorithm, extension.as_ref()).flat_map(|step| step.symbols()));
     out.extend(given.iter().flat_map(|given| given.constants(reader)));
     for (fun, table) in &reader.model.tables {
         let symbol = reader.terms.symbol(*fun);
@@ -168,6 +174,16 @@ fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)>
 /// How often a name is primed in a condition over several rounds.
 const MOST_COPIES: usize = 17;
 
+/// What the adversary chooses in each step, if the algorithm is extended.
+fn chosen<'a>(
+    reader: Reader<'a>,
+    algorithm: &'a Algorithm,
+    extension: Option<&'a Extension>,
+) -> impl Iterator<Item = Chosen<'a>> {
+    let of_step = move |step| Some(Chosen { reader, algorithm, extension: extension?, step });
+    (0..MOST_COPIES).filter_map(of_step)
+}
+
 /// A row for each process: fields from copy to copy, then its heard-of set, then its other symbols.
 fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
     let mut rows = vec![vec!["process".to_string()]];
@@ -188,7 +204,7 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
         }
         // A goal about the state after the round alone says nothing of the one before.
         let first = copies[0].len();
-        rows[0].push(format!("{}{}", field.name, "′".repeat(first)));
+        rows[0].push(format!("{}{}", field_label(algorithm, field.name), "′".repeat(first)));
         for (p, row) in rows[1..].iter_mut().enumerate() {
             let mut values: Vec<String> = copies
                 .iter()
@@ -211,6 +227,13 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
         shown.extend(given.symbols());
         (0..).zip(&mut rows[1..]).for_each(|(p, row)| row.push(given.text(reader, &[p])));
         rows[0].push(given.name);
+    }
+    let extension = Extension::of(algorithm);
+    for step in chosen(reader, algorithm, extension.as_ref()) {
+        shown.extend(step.symbols());
+        for column in step.columns() {
+            rows.iter_mut().zip(column).for_each(|(row, cell)| row.push(cell));
+        }
     }
     let wording = Wording { primes: true, ..Wording::default() };
     for (fun, table) in &reader.model.tables {
@@ -261,7 +284,8 @@ impl Uses {
             let found = algorithm.fields.iter().filter(|f| {
                 Reader::symbols(f.name, &f.sort).iter().any(|name| names.contains(name))
             });
-            found.map(|field| field.name.to_string()).collect()
+            // No invariant can mention a hidden field.
+            found.map(|field| field.name.to_string()).filter(|name| !is_hidden(name)).collect()
         };
         // A goal before the round is about what the invariants say; one after it, about what the
         // round reads.

@@ -24,6 +24,7 @@ use crate::liveness::{promises_outputs, terminates};
 use crate::task::is_true;
 use choices::may_choose;
 use heardof_core::heard_of::HeardOfData;
+use heardof_core::ir::adversary::about_histories;
 use heardof_core::ir::{Speaks, SpecKind};
 use heardof_core::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds};
 use heardof_core::spec::{Spec, Specified};
@@ -163,8 +164,14 @@ impl<P: Specified> Default for Oracle<P> {
             of(SpecKind::Safety),
             (0..P::Rounds::len()).all(may_block::<P>),
         );
+        // An algorithm whose IR cannot be read is refused when it is registered.
+        let text = Typed::of::<P>();
         let properties = if properties.is_empty() {
-            Spec::of(&|kind| matches!(kind, SpecKind::Invariant(_)))
+            // A node leaves the `#[sent]` fields empty.
+            let unjudged = text.as_ref().map(about_histories).unwrap_or_default();
+            let mut invariants = Spec::<P>::of(&|kind| matches!(kind, SpecKind::Invariant(_)));
+            invariants.retain(|spec| unjudged.iter().all(|name| name != spec.name));
+            invariants
         } else {
             properties
         };
@@ -175,8 +182,6 @@ impl<P: Specified> Default for Oracle<P> {
         };
         let stages = if terminates::<P>() { stages.iter().fold(0, stage) } else { 0 };
         let mut told = of(SpecKind::Property);
-        // An algorithm whose IR cannot be read is refused when it is registered.
-        let text = Typed::of::<P>();
         let of_outputs = text.as_ref().map_or_else(Vec::new, Typed::properties_of_outputs);
         told.retain(|property| of_outputs.iter().any(|name| name == property.name));
         let (termination, promises_outputs) =

@@ -9,6 +9,7 @@ mod documents;
 mod edits;
 mod evidence;
 mod explore;
+mod faults_proved;
 mod faulty;
 mod files;
 mod ghosts;

@@ -9,10 +9,11 @@
 //! and another correct algorithm may need different ones. Only a proof of all conditions is a
 //! verdict on the mutant itself.
 
+use crate::prove::components::contracts;
 use crate::prove::cross_check;
 use heardof_check::mutants::Mutant;
 use heardof_core::ir::Algorithm;
-use heardof_core::ir::components::{Component, with_contracts};
+use heardof_core::ir::components::Component;
 use heardof_prove::canonical;
 use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::crosscheck::Disagreement;
@@ -87,7 +88,7 @@ impl<'a> Prover<'a> {
         let proved = proofs.iter().filter(|p| matches!(p.verdict, Verdict::Proved(_))).count();
 
         let mut prover = Prover { settings, known: Mutex::new(known), open_component: None };
-        for component in Component::all(original) {
+        for component in Component::contracted(original) {
             let inner = component.standalone(original).expect("assembly has checked its types");
             if Prover::new(&inner, settings)?.0.mutant(&inner)? != Proved::InFull {
                 prover.open_component = Some(format!("the component `{}`", component.name));
@@ -195,9 +196,10 @@ impl<'a> Prover<'a> {
     }
 }
 
-/// The algorithm with the contracts of its components. Without them its proof assumes nothing.
+/// The algorithm for the prover. Without the contracts of its components its proof assumes nothing,
+/// and without its late messages and restarts it has no conditions.
 fn modular(algorithm: &Algorithm) -> Algorithm {
-    with_contracts(algorithm).unwrap_or_else(|_| algorithm.clone())
+    contracts(algorithm).unwrap_or_else(|_| algorithm.clone())
 }
 
 fn known(verdict: &Verdict) -> Known {

@@ -5,6 +5,7 @@
 use crate::derived::FIXED_PARAMETERS;
 use crate::registry::Entry;
 use heardof_core::assumptions::{self, Assumption, Guarantee, Kind};
+use heardof_core::ir::adversary::is_calm;
 use heardof_core::ir::growth::{Growth, Place};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -14,6 +15,8 @@ pub struct Assumptions {
     list: Vec<Assumption>,
     /// The calculations that fit for the stated sizes.
     slow: BTreeSet<Place>,
+    /// The generated predicate that good phases have no late message and no restart.
+    calm: Option<String>,
 }
 
 impl Assumptions {
@@ -27,7 +30,10 @@ impl Assumptions {
                 assumption.guarantee = Guarantee::NotGuaranteed;
             }
         }
-        Assumptions { list, slow: Growth::of(&typed).slow_places() }
+
+        let calm = typed.specs.iter().find(|spec| is_calm(&spec.function.name));
+        let calm = calm.map(|spec| spec.name.clone());
+        Assumptions { list, slow: Growth::of(&typed).slow_places(), calm }
     }
 
     /// A line for each guarantee, and one for the numbers.
@@ -52,7 +58,13 @@ impl Assumptions {
             let statement = text.split("; in ").next().unwrap_or_default();
             format!("{statement} ({})", assumption.guarantee)
         };
-        self.list.iter().map(one).collect()
+
+        // A node drops late messages, and never calls `restart`.
+        let is_about_node = |assumption: &&Assumption| {
+            assumption.kind != Kind::RestartLimit
+                && (self.calm.is_none() || assumption.function != self.calm)
+        };
+        self.list.iter().filter(is_about_node).map(one).collect()
     }
 
     /// The field `assumptions` of `--json`.

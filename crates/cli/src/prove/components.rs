@@ -25,15 +25,15 @@ pub fn with_components<'a>(entries: &[&'a Entry]) -> Vec<&'a Entry> {
     all
 }
 
-/// The entry with the contracts of its components, if it has some.
+/// The entry for the prover, if it has components, late messages or restarts.
 pub fn contracted(
     registry: &Registry,
     entry: &Entry,
     timeout: Duration,
 ) -> Result<Option<Entry>, Failure> {
-    let unsupported = |error| Failure::usage(format!("{} cannot be proved: {error}", entry.name));
-    if let Some(extended) = adversary::extended(entry.machine.algorithm()).map_err(unsupported)? {
-        return Ok(Some(entry.extended(extended)));
+    if adversary::needs_extension(entry.machine.algorithm()) {
+        super::adversary::compare_compiled(registry, entry)?;
+        return Ok(Some(entry.extended(contracts(entry.machine.algorithm())?)));
     }
     if entry.components().is_empty() {
         return Ok(None);
@@ -48,8 +48,11 @@ pub fn contracted(
     Ok(Some(entry.extended(contracts(entry.machine.algorithm())?)))
 }
 
+/// The algorithm for the prover: with its late messages and restarts, or else with the contracts of
+/// its components. Those were proved without these faults.
 pub fn contracts(algorithm: &Algorithm) -> Result<Algorithm, Failure> {
-    with_contracts(algorithm)
+    adversary::extended(algorithm)
+        .and_then(|extended| extended.map_or_else(|| with_contracts(algorithm), Ok))
         .map_err(|error| Failure::usage(format!("{} cannot be proved: {error}", algorithm.name)))
 }
 

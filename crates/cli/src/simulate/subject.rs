@@ -10,6 +10,8 @@ use crate::show::grouped;
 use crate::typed::{Campaign, Typed};
 use crate::{Failure, Verdict};
 use heardof_core::ir::SpecKind;
+use heardof_core::ir::SpecText;
+use heardof_core::ir::adversary::about_histories;
 use heardof_core::ir::lifetime::Lifetime;
 use heardof_node::faulty::Lie;
 use heardof_sim::campaign::DEFAULT_ROUNDS;
@@ -164,6 +166,11 @@ impl<'a> Subject<'a> {
             .specs
             .iter()
             .filter(|spec| spec.kind == SpecKind::Termination && !promises_outputs && !has_bound);
+        let about_histories = about_histories(&entry.program());
+        let is_judged = |spec: &SpecText| {
+            matches!(spec.kind, SpecKind::Property | SpecKind::Invariant(_))
+                && !about_histories.contains(&spec.name)
+        };
         Ok(Subject {
             entry,
             lifetime,
@@ -171,9 +178,7 @@ impl<'a> Subject<'a> {
             lies: lies::of_model(entry, &allowed.lies),
             adjusted,
             reads_requests: entry.program().reads_requests(),
-            has_properties: has(&|kind| {
-                matches!(kind, SpecKind::Property | SpecKind::Invariant(_))
-            }),
+            has_properties: a.specs.iter().any(is_judged),
             has_termination: has(&|kind| *kind == SpecKind::Termination),
             promises_outputs,
             has_bound,
@@ -182,6 +187,7 @@ impl<'a> Subject<'a> {
                 .map(|(_, spec)| spec)
                 .chain(unjudged)
                 .map(|spec| spec.name.clone())
+                .chain(about_histories)
                 .collect(),
         })
     }

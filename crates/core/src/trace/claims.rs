@@ -6,7 +6,9 @@
 
 use super::model::Model;
 use super::report::Claim;
+use crate::ir::adversary::about_histories;
 use crate::ir::{Algorithm, Boundary, Speaks, SpecKind};
+use crate::typed::Typed;
 use std::fmt;
 
 /// How much time a replay may spend on properties and invariants.
@@ -67,10 +69,14 @@ pub(super) struct Claims<'a> {
 
 impl<'a> Claims<'a> {
     pub(super) fn new(algorithm: &Algorithm, budget: Budget<'a>, rounds: usize) -> Claims<'a> {
-        let specs =
-            algorithm.specs.iter().enumerate().filter(|(_, text)| {
-                matches!(text.kind, SpecKind::Property | SpecKind::Invariant(_))
-            });
+        // A node leaves the `#[sent]` fields empty.
+        let typed = algorithm.adversary().and_then(|_| Typed::new(algorithm).ok());
+        let unjudged = typed.as_ref().map(about_histories).unwrap_or_default();
+
+        let specs = algorithm.specs.iter().enumerate().filter(|(_, text)| {
+            matches!(text.kind, SpecKind::Property | SpecKind::Invariant(_))
+                && !unjudged.contains(&text.name)
+        });
         let accounts = specs.map(|(spec, text)| {
             let applies = |(k, round): (usize, &crate::ir::Round)| match &text.kind {
                 SpecKind::Invariant(Boundary::Phase) => k == 0,

@@ -13,6 +13,7 @@ use crate::rust;
 use heardof_core::Sort;
 use heardof_core::describe::snake_case;
 use heardof_core::ir::Op;
+use heardof_core::ir::adversary::is_hidden;
 use heardof_core::typed::{
     Builtin, Constructor, ContextOp, Effects, Expr, Function, NewOp, Node, Parameter, Pattern,
     SystemOp, Ty, Type, Typed, VecOp,
@@ -193,7 +194,9 @@ impl Writer<'_> {
             Node::Field(of, member) => {
                 // The fields of collections and signatures are private.
                 let sort = typed.sort(&of.ty)?;
-                let is_public = sort.as_btree().is_none() && sort.as_sequence().is_none();
+                let is_public = sort.as_btree().is_none()
+                    && sort.as_sequence().is_none()
+                    && !is_hidden(&member.name);
                 let name = rust::member(&member.name);
                 let of = self.within(of, TIGHT)?;
                 (is_public && !name.starts_with("heardof_")).then(|| format!("{of}.{name}"))?

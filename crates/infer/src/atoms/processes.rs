@@ -10,6 +10,7 @@ use super::sorts::Sorts;
 use crate::rust::{self, mentions};
 use heardof_core::Sort;
 use heardof_core::ir::Op;
+use heardof_core::ir::adversary::is_hidden;
 use heardof_core::typed::{Expr, Function, NewOp, Node, PidOp, Ty, Typed};
 use std::collections::BTreeMap;
 
@@ -89,7 +90,7 @@ pub(super) fn stored(typed: &Typed, sorts: &Sorts, operands: &[Operand]) -> Vec<
 
     let mut found = vec![];
     for id in operands.iter().filter(is_stored) {
-        for field in &typed.source.fields {
+        for field in typed.source.fields.iter().filter(|field| !is_hidden(field.name)) {
             let member = rust::member(field.name);
             let name = format!("{}_{}", id.name, field.name);
             let whole = |text| Operand::new(text, &name, field.sort.clone(), Root::State);

@@ -10,8 +10,9 @@ use super::sorts::Sorts;
 use super::{Breadth, processes};
 use crate::rust;
 use heardof_core::Sort;
+use heardof_core::ir::adversary::is_hidden;
 use heardof_core::typed::{
-    Constructor, Effects, Expr, Function, Node, OptionOp, PhaseOp, Ty, Typed,
+    Constructor, Effects, Expr, Function, Node, OptionOp, Pattern, PhaseOp, Ty, Typed,
 };
 use heardof_prove::lower::open::Open;
 
@@ -24,7 +25,8 @@ pub(super) fn operands(
 ) -> Vec<Operand> {
     let algorithm = &typed.source;
     let mut all = vec![];
-    for field in &algorithm.fields {
+    let fields = || algorithm.fields.iter().filter(|field| !is_hidden(field.name));
+    for field in fields() {
         all.extend(parts(
             Operand::new(
                 format!("s[@].{}", rust::member(field.name)),
@@ -49,7 +51,7 @@ pub(super) fn operands(
             )
             .collect::<Vec<_>>(),
     );
-    for field in algorithm.fields.iter().filter(|field| !is_constant_at_first(typed, field.name)) {
+    for field in fields().filter(|field| !is_constant_at_first(typed, field.name)) {
         let text = format!("s.initially(@).{}", rust::member(field.name));
         all.extend(parts(
             Operand::new(
@@ -153,7 +155,11 @@ pub(super) const KERNEL_SIZE: &str = "s.kernel().len()";
 /// A method of the state that computes a `Copy` value from it, or a condition from it and another
 /// state.
 fn method(typed: &Typed, function: &Function, sorts: &Sorts) -> Option<Operand> {
-    let body = function.body.as_ref().ok().filter(|_| function.is_method())?;
+    let body = function
+        .body
+        .as_ref()
+        .ok()
+        .filter(|_| function.is_method() && !is_hidden(&function.name))?;
     let sort = typed.sort(&body.ty).filter(|sort| sorts.is_copy(sort))?;
     let is_state = |variable| {
         body.any(&|e| e.variable() == Some(variable) && e.ty == Ty::of(&typed.source.state))
@@ -187,10 +193,19 @@ fn is_access(e: &Expr) -> bool {
 
 /// Whether `init` evidently sets a field without regard to the input.
 fn is_constant_at_first(typed: &Typed, field: &str) -> bool {
-    let Ok(body) = typed.init.body.as_ref().map(result) else { return false };
+    let Ok(body) = typed.init.body.as_ref().map(written_init).map(result) else { return false };
     let Node::Construct(Constructor::Struct(_), fields, _) = &body.node else { return false };
     let is_local = |e: &Expr| e.variable().is_some() && e.ty != Ty::Context;
     fields.iter().any(|(member, value)| member.name == field && !value.any(&is_local))
+}
+
+/// The body of `init` without the generated code that resets the fields which the tools fill.
+fn written_init(body: &Expr) -> &Expr {
+    let Node::Block(items) = &body.node else { return body };
+    match items.first().map(|first| &first.node) {
+        Some(Node::Let(Pattern::Bind(state), written)) if &*state.name == "$p" => written,
+        _ => body,
+    }
 }
 
 /// That `process` has halted, as the text of an atom, if `halted` tests one field.

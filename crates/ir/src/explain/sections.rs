@@ -50,6 +50,7 @@ fn joined(names: &[String]) -> String {
 }
 
 pub(super) fn specification(listing: &mut Listing, typed: &Typed) {
+    restart_limits(listing, typed);
     predicates(listing, typed);
     good_phases(listing, typed);
     properties(listing, typed);
@@ -61,6 +62,14 @@ pub(super) fn specification(listing: &mut Listing, typed: &Typed) {
 
 fn of_kind(typed: &Typed, test: impl Fn(&SpecKind) -> bool) -> Vec<&SpecText> {
     typed.source.specs.iter().filter(|s| test(&s.kind)).collect()
+}
+
+fn restart_limits(listing: &mut Listing, typed: &Typed) {
+    if typed.source.restart_limits().next().is_some() {
+        listing.line(0, text("Limits on restarts, in the state after each restart:"));
+        typed.source.restart_limits().for_each(|(_, spec)| entry(listing, 1, typed, spec));
+        listing.blank();
+    }
 }
 
 fn predicates(listing: &mut Listing, typed: &Typed) {

@@ -381,6 +381,18 @@ impl<'a> Notation<'a> {
         }
     }
 
+    /// Prints the body of a helper that only changes its parameters, without their return.
+    pub(super) fn changes(&mut self, listing: &mut Listing, indent: usize, e: &Expr) {
+        match &e.node {
+            Node::Block(es) if let Some((last, first)) = es.split_last() => {
+                self.statements(listing, indent, es, first.len());
+                self.changes(listing, indent, last);
+            }
+            Node::Tuple(parts) => self.statement(listing, indent, &parts[0]),
+            _ => self.statement(listing, indent, e),
+        }
+    }
+
     /// An operation that changes a set or a map, as an assignment.
     pub(super) fn mutation(&self, op: Builtin, args: &[Expr]) -> Option<Doc> {
         let (place, args) =

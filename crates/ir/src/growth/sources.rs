@@ -4,6 +4,7 @@
 //! number of processes. The field is its first value, or the result of this sum.
 
 use super::graph::Quantity;
+use crate::adversary::Extension;
 use crate::typed::flow::{self, Flow, Rules};
 use crate::typed::{
     AdapterOp, Builtin, ConsumerOp, ContextOp, Expr, FunctionOp, HeardOfOp, MailboxOp, MapOp,
@@ -43,6 +44,7 @@ pub(super) struct Sources {
     pub(super) operators: BTreeMap<usize, Op>,
     /// By the index of a helper.
     pub(super) results: Vec<Origins>,
+    request: Taint,
 }
 
 pub(super) fn address(e: &Expr) -> usize {
@@ -76,6 +78,21 @@ fn given(quantity: Quantity) -> Taint {
     Taint::of(Origin::Given(quantity))
 }
 
+/// A late message travels in a request, but it is no input. The extended `send` passes it on only
+/// if the written one has returned it before, and so it has the origins of that result.
+fn request(typed: &Typed) -> Taint {
+    if Extension::of(&typed.source).is_none() {
+        return given(Quantity::Inputs);
+    }
+
+    let Sort::Struct(_, parts) = &typed.source.request else { unreachable!("it is extended") };
+    let origins = parts.iter().map(|(name, _)| match *name {
+        "late" => Taint::default(),
+        _ => given(Quantity::Inputs),
+    });
+    Taint::record(origins.enumerate())
+}
+
 impl Sources {
     pub(super) fn of(typed: &Typed) -> Sources {
         let mut stored = vec![];
@@ -83,7 +100,8 @@ impl Sources {
             stored.push((ceiling(sort), Origins::new()));
             Origin::Stored(stored.len() - 1)
         });
-        let sources = Sources { state: state.clone(), stored, ..Sources::default() };
+        let request = request(typed);
+        let sources = Sources { state: state.clone(), stored, request, ..Sources::default() };
         let mut flow = Flow::new(typed, sources);
 
         let [first, _] = flow.run(&typed.init, vec![given(Quantity::Inputs)]);
@@ -146,7 +164,8 @@ impl Rules for Sources {
     fn provided(&self, ty: &Type) -> Taint {
         match ty {
             Type::Phase => given(Quantity::Rounds),
-            Type::Parameters | Type::Request => given(Quantity::Inputs),
+            Type::Parameters => given(Quantity::Inputs),
+            Type::Request => self.request.clone(),
             // `result` knows the operations that give a small number.
             Type::Usize | Type::U32 => self.literal(u64::MAX),
             _ => Taint::default(),

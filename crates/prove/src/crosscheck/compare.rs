@@ -10,6 +10,7 @@ use super::{Disagreement, Mismatch, Obstacle};
 use crate::lower::record::{Carrier, Place, Source, Waiting, When};
 use crate::term::{Sort, Term, TermNode};
 use heardof_core::ir::Speaks;
+use heardof_core::ir::adversary::{Choices, is_calm};
 use heardof_core::machine::{Stuck, Subject};
 use heardof_core::{Datum, Pid, Progress};
 use std::collections::BTreeMap;
@@ -329,6 +330,15 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         if !(self.is_at(window, first)? && self.is_at(window, last)?) {
             return Err(Obstacle::NotReached.into());
         }
+        // The function of this predicate cannot read the requests that it stands for.
+        if is_calm(&self.plan.algorithm.specs[spec].function.name) {
+            let step = window.step(first.copy)?;
+            let mut all =
+                Pid::all(self.run.n).map(|p| Choices::of(self.run.moment(step, p).request));
+            let holds = all.all(|choices| !choices.restarts && choices.late.is_empty());
+            return self.predicate(item, window, Ok(holds));
+        }
+
         let subject = match self.plan.algorithm.specs[spec].speaks {
             Speaks::State => Subject::State(window.system(first.copy)?),
             Speaks::Step => Subject::Step(window.system(first.copy)?, window.system(last.copy)?),

@@ -163,6 +163,7 @@ impl<'a> Plan<'a> {
             // clauses of a contract.
             Source::Spec { spec, .. }
                 if self.algorithm.specs[spec].kind == SpecKind::Helper
+                    && !self.algorithm.specs[spec].is_restart_limit()
                     && !is_generated(&self.algorithm.specs[spec].name) =>
             {
                 return None;

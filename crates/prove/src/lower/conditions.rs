@@ -18,6 +18,7 @@ use crate::pieces::goals;
 use crate::requirement::{Coverage, Subject};
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use crate::ways::Ways;
+use heardof_core::ir::adversary::is_calm;
 use heardof_core::ir::{Boundary, Pos, Speaks, SpecKind};
 use heardof_core::typed::Typed;
 use std::collections::btree_map::Entry;
@@ -175,6 +176,12 @@ impl<'a> Assembly<'a> {
     }
     fn made(&mut self, number: usize, when: When) -> (Lowered<Term>, Vec<Obligation>) {
         let spec = &self.algorithm.specs[number];
+        if let When::At(place) = when
+            && is_calm(&spec.function.name)
+        {
+            return (self.calm(place.copy), vec![]);
+        }
+
         let mut eval = Eval::new(&mut self.world);
         let hearing = |place: Place| Hearing { step: place.copy, place };
         let arguments = match (spec.speaks, when) {
@@ -334,6 +341,18 @@ impl<'a> Assembly<'a> {
     }
     /// The same without the guarantees of a component.
     pub(super) fn assume_relation(
+        &mut self,
+        draft: &mut Draft,
+        k: usize,
+        step: usize,
+        good: &[usize],
+    ) -> Lowered<()> {
+        self.assume_unlimited(draft, k, step, good)?;
+        self.assume_limits(draft, k, step);
+        Ok(())
+    }
+    /// The same without the limits on restarts.
+    pub(super) fn assume_unlimited(
         &mut self,
         draft: &mut Draft,
         k: usize,

@@ -17,6 +17,8 @@ pub(super) enum Conclusion {
     Send(usize),
     Ready(usize),
     Update(usize),
+    /// The limits on restarts are defined after the round.
+    Limits(usize),
     /// A lemma or an invariant holds of the round, or of the state after it.
     Claim {
         spec: usize,

@@ -122,7 +122,7 @@ pub(super) fn element_sort(data: &Data) -> Option<Sort> {
 /// The name of a field of the struct `of`, which is called `name`.
 pub(crate) fn field_name(name: &str, of: &Data, field: &str) -> String {
     match name {
-        "" => field.into(),
+        "" => field.replace('$', "adversary_"),
         _ if of.as_btree().is_some() => name.into(),
         _ => format!("{name}_{}", shown_field(field)),
     }
@@ -370,6 +370,12 @@ impl Symbols {
             }
             _ => None,
         }
+    }
+
+    /// The field of this name, if these are the symbols of a struct.
+    pub(super) fn part(&self, name: &str) -> Option<&Symbols> {
+        let Symbols::Struct(_, fields) = self else { return None };
+        fields.iter().find(|(field, _)| *field == name).map(|(_, symbols)| symbols)
     }
 
     /// Why a part of the value has no symbols, if one has none.

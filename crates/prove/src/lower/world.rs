@@ -22,6 +22,7 @@ use crate::origin::Origin;
 use crate::term::{self, Fun, Role, Sort, Term, TermNode, Terms, Var};
 use heardof_core::Sort as Data;
 use heardof_core::ir::Pos;
+use heardof_core::ir::adversary::{Extension, given_request};
 use heardof_core::ir::components::Contract;
 use heardof_core::typed::forged::ForgedNumbers;
 use heardof_core::typed::{Effects, Round, Typed};
@@ -367,7 +368,7 @@ impl<'a> World<'a> {
                 sort => {
                     let sort = Data::Option(Box::new(self.abstracted(sort)));
                     let symbols = Symbols::declare(&mut self.terms, ("request", &prime), &sort, of);
-                    self.ranges(&symbols, &sort, of.arguments, Provenance::Trusted);
+                    self.request_ranges(&symbols, &sort, of.arguments);
                     Some(symbols)
                 }
             };
@@ -378,6 +379,22 @@ impl<'a> World<'a> {
             self.chances.push(Chance { heard, coin, request });
         }
         Ok(self.chances[step].clone())
+    }
+    /// A late message travels in a request, but it is no input: it may have any number that its
+    /// sender has computed.
+    fn request_ranges(&mut self, symbols: &Symbols, sort: &Data, arguments: &[Sort]) {
+        let source = &self.algorithm.source;
+        if Extension::of(source).is_none() {
+            return self.ranges(symbols, sort, arguments, Provenance::Trusted);
+        }
+
+        self.ranges(symbols, sort, arguments, Provenance::Forged);
+        if let Symbols::Option(_, choices) = symbols
+            && let Some(given) = choices.part("request").filter(|given| **given != Symbols::Unit)
+        {
+            let sort = Data::Option(Box::new(self.abstracted(given_request(source))));
+            self.wide_ranges(given, &sort, arguments, Provenance::Trusted);
+        }
     }
     /// The position of a round in the phase.
     pub(super) fn index_of(&self, round: &Round) -> usize {

@@ -9,6 +9,7 @@ use crate::finite::Element;
 use crate::term::Role;
 use heardof_core::Sort;
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::Extension;
 
 /// Something that processes are given.
 pub(super) struct Given {
@@ -37,7 +38,10 @@ impl Given {
                 _ => all.push(given(name, sort, processes)),
             }
         }
-        all.push(given("request", &Sort::Option(Box::new(algorithm.request.clone())), 1));
+        // The requests of an extended algorithm are shown as the choices that they make.
+        if Extension::of(algorithm).is_none() {
+            all.push(given("request", &Sort::Option(Box::new(algorithm.request.clone())), 1));
+        }
         all.extend(
             algorithm
                 .rounds

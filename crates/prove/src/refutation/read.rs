@@ -57,6 +57,7 @@ impl Reader<'_> {
 
     /// The symbols that a thing of a sort consists of, without primes.
     pub(super) fn symbols(name: &str, sort: &Sort) -> Vec<String> {
+        let name = &*field_name("", sort, name);
         match sort {
             Sort::Unit => vec![],
             Sort::Option(inner) if matches!(**inner, Sort::Phase | Sort::Nat) => {
@@ -103,6 +104,7 @@ impl Reader<'_> {
     /// A thing of a sort, `prime` behind the names of its symbols. What no formula mentions can be
     /// anything, and is the least there is.
     pub(super) fn text(&self, name: &str, prime: &str, sort: &Sort, at: &[Element]) -> String {
+        let name = &*field_name("", sort, name);
         let element = |name: &str| self.element(&format!("{name}{prime}"), at);
         let number = |name: &str, otherwise: i64| {
             if let Some(Element::Number(k)) = element(name) { *k } else { otherwise }

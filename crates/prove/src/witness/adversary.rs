@@ -6,6 +6,7 @@
 use super::model::{Model, Point};
 use crate::crosscheck::Sampler;
 use heardof_core::heard_of::HeardOfData;
+use heardof_core::ir::adversary::{Choices, Extension, given_request};
 use heardof_core::{Datum, Faults, Pid, Set};
 
 /// The choices of the adversary in one round.
@@ -104,6 +105,7 @@ impl Tactic {
         ho
     }
 
+    /// They choose no late message and no restart, so they satisfy every limit and are calm.
     pub(super) fn requests(
         self,
         model: &Model<'_>,
@@ -114,8 +116,18 @@ impl Tactic {
             Tactic::Busy => 100,
             Tactic::Random(_) => *sampler.one_of(&[0, 50, 100]),
         };
-        let sort = &model.typed.source.request;
-        (0..sampler.n).map(|_| sampler.percent(share).then(|| sampler.value(sort))).collect()
+        let n = sampler.n;
+        let algorithm = &model.typed.source;
+        let extension = Extension::of(algorithm);
+
+        let draw = |_| {
+            let request = sampler.percent(share).then(|| sampler.value(given_request(algorithm)));
+            let Some(extension) = &extension else { return request };
+            let mut choices = Choices::default();
+            choices.request = request;
+            extension.request(0, &choices)
+        };
+        (0..n).map(draw).collect()
     }
 }
 

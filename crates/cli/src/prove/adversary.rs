@@ -1,0 +1,43 @@
+//! What `prove` adds for an algorithm with late messages or restarts.
+//!
+//! Example: a failed proof suggests `#[sent(Ask)]` if no invariant can restrict the late messages of
+//! `Ask`.
+
+use crate::Failure;
+use crate::registry::{Entry, Registry};
+use heardof_compare::{Counterpart, Options, Panics, compare};
+use heardof_core::ir::adversary::{Extension, is_hidden};
+use heardof_core::ir::components::is_generated;
+
+/// See [`Options::samples`].
+const SAMPLES: usize = 168;
+
+/// The extension runs on the evaluator, so the written functions are compared with compiled code
+/// first. Code without overflow checks has no defined result to compare with.
+pub fn compare_compiled(registry: &Registry, entry: &Entry) -> Result<(), Failure> {
+    if !entry.is_compiled || registry.wraps() {
+        return Ok(());
+    }
+
+    let options = Options { samples: SAMPLES, panics: Panics::Any, solver: None };
+    match compare(&entry.program(), Counterpart::Linked(&*entry.machine), &options) {
+        Ok(_) => Ok(()),
+        Err(error) => Err(Failure::usage(format!("{} cannot be proved: {error}", entry.name))),
+    }
+}
+
+/// The advice after a failed proof, if the history of some round has no name.
+pub fn history_advice(entry: &Entry) -> Option<String> {
+    let algorithm = entry.machine.algorithm();
+    let extension = Extension::of(algorithm)?;
+    let rounds = algorithm.rounds.iter().zip(extension.histories());
+    let unnamed = rounds.filter(|(round, field)| is_hidden(field) && !is_generated(&round.name));
+    let unnamed = Vec::from_iter(unnamed.map(|(round, _)| round.name.as_str()));
+
+    let first = unnamed.first()?;
+    Some(format!(
+        "help: the proof must allow any late message in `{}`; to restrict them, add a field such as \
+         `#[sent({first})] pub sent: Set<(Pid, Message)>`, and state in an invariant what it holds",
+        unnamed.join("`, `")
+    ))
+}

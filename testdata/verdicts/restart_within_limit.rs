@@ -1,0 +1,45 @@
+// expect: prove --no-infer => exit 0
+// The limit is assumed of the state after a restart.
+use heardof::prelude::*;
+
+#[derive(State)]
+pub struct P {
+    pub has_copy: bool,
+}
+
+#[process]
+impl Process for P {
+    type Input = ();
+    type Rounds = (A,);
+    fn init(_: (), _: &Context) -> Self {
+        Self { has_copy: true }
+    }
+    fn restart(p: &mut Self, _: &Context) {
+        p.has_copy = false;
+    }
+}
+
+pub struct A;
+
+#[round]
+impl Round<P> for A {
+    type Message = bool;
+    fn send(p: &P, _ctx: &Context) -> Outbox<bool> {
+        broadcast(p.has_copy)
+    }
+    fn update(p: &mut P, mailbox: &Mailbox<bool>, ctx: &Context) {
+        p.has_copy |= mailbox.get(ctx.coordinator()) == Some(&true);
+    }
+}
+
+#[spec]
+impl P {
+    #[restart_limit]
+    pub fn minority(s: &System<Self>) -> bool {
+        2 * s.count(|i| !s[i].has_copy) < s.n()
+    }
+    #[invariant(always)]
+    pub fn survives(s: &System<Self>) -> bool {
+        s.exists(|i| s[i].has_copy)
+    }
+}
