@@ -143,6 +143,12 @@ impl Node {
     pub fn broker_stays(old: &System<Self>, new: &System<Self>) -> bool {
         new[BROKER].epoch == old[BROKER].epoch && new[BROKER].open == old[BROKER].open
     }
+    /// The producer takes nothing back.
+    #[lemma(rounds(Answer))]
+    pub fn producer_advances(old: &System<Self>, new: &System<Self>) -> bool {
+        new[PRODUCER].epoch >= old[PRODUCER].epoch
+            && new[PRODUCER].outcomes.starts_with(&old[PRODUCER].outcomes)
+    }
     fn has_issued(&self, call: Call) -> bool {
         match call {
             Call::Produce { epoch, sequence } => epoch <= self.epoch && sequence == epoch as usize,
