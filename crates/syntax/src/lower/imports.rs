@@ -267,9 +267,10 @@ impl Expander<'_> {
                 Some(name) if name == "_" => {}
                 Some(name) => {
                     let is_module = is_prefix(block.to_token_stream(), name);
-                    self.check_name(name, is_module, block, &scope);
-                    scope.modules.extend(is_module.then(|| name.unraw()));
-                    scope.named.push(import);
+                    if self.check_name(name, is_module, block, &scope) {
+                        scope.modules.extend(is_module.then(|| name.unraw()));
+                        scope.named.push(import);
+                    }
                 }
             }
         }
@@ -311,8 +312,8 @@ impl Expander<'_> {
         known.iter().map(variant).collect()
     }
 
-    /// Reports an imported name that has a further meaning in its block.
-    fn check_name(&mut self, name: &Ident, is_module: bool, block: &Block, scope: &Scope) {
+    /// Whether an imported name has no further meaning in its block. Reports it otherwise.
+    fn check_name(&mut self, name: &Ident, is_module: bool, block: &Block, scope: &Scope) -> bool {
         struct Finder(Ident, bool);
         impl<'ast> Visit<'ast> for Finder {
             fn visit_pat_ident(&mut self, pattern: &'ast syn::PatIdent) {
@@ -325,9 +326,13 @@ impl Expander<'_> {
         finder.visit_block(block);
         if scope.named.iter().any(|other| other.is_called(name)) {
             self.errors.add(name, format!("`{name}` is imported twice"), "delete one of the two");
+            false
         } else if finder.1 && !is_module && !finder.0.to_string().starts_with(char::is_uppercase) {
             let message = format!("`{name}` is imported here, and is also a name in a pattern");
             self.errors.add(name, message, "give the variable another name");
+            false
+        } else {
+            true
         }
     }
 
