@@ -3,6 +3,7 @@
 //! Example: under no-split, a move in which p0 hears {p0} and p1 hears {p1} is excluded.
 
 use crate::joint::{Numbered, Trouble};
+use crate::predicate::Disturbance;
 use crate::step::{Draw, Situation, Stepper, StuckAt, Viewed};
 use heardof_core::Pid;
 
@@ -36,9 +37,28 @@ pub(super) fn take(
     rule: &Numbered,
     chosen: &Move,
 ) -> Result<Option<Vec<u32>>, Trouble> {
+    let Some(next) = unlimited(stepper, row, firsts, (rule, rule.rule.disturbance), chosen)? else {
+        return Ok(None);
+    };
+    if !stepper.has_limits() || stepper.admits(&next, firsts)? {
+        return Ok(Some(next));
+    }
+
+    // A round without late messages and restarts is within every limit, so the walk can go on.
+    unlimited(stepper, row, firsts, (rule, Disturbance::Calm), chosen)
+}
+
+/// The same without the limits on late messages and restarts.
+fn unlimited(
+    stepper: &mut Stepper<'_>,
+    row: &[u32],
+    firsts: &[u32],
+    (rule, disturbance): (&Numbered, Disturbance),
+    chosen: &Move,
+) -> Result<Option<Vec<u32>>, Trouble> {
     let n = stepper.set.n;
     let at = |p: usize| move |why| Trouble::Stuck(StuckAt { process: Pid::new(p), why });
-    let (s, _) = stepper.situation(row, chosen.way, rule.rule.disturbance)?;
+    let (s, _) = stepper.situation(row, chosen.way, disturbance)?;
     let system = rule.rule.reads_state.then(|| stepper.system(row, firsts));
     let view = Viewed { system: system.as_ref() };
     if !stepper.admits_silence(&s, rule, &view)? {
@@ -97,8 +117,7 @@ pub(super) fn take(
         next[n + 1] = kernel as u32;
     }
     // A stuck process counts only in a round that the rule admits.
-    stuck.map_or(Ok(()), Err)?;
-    Ok((!stepper.has_limits() || stepper.admits(&next, firsts)?).then_some(next))
+    stuck.map_or(Ok(Some(next)), Err)
 }
 
 /// The next local states of `p` if it hears `mask` as it was sent, in the order of its ties and
