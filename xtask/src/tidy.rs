@@ -234,6 +234,7 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
             code == "use heardof::prelude::*;"
                 || [
                     "use crate::",
+                    "use heardof::roles::",
                     "use heardof::signatures::",
                     "use heardof::components::",
                     "use heardof_algorithms::",
@@ -245,7 +246,7 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
             report(
                 k + 1,
                 "an algorithm imports `heardof::prelude::*`, `heardof::signatures`, \
-                 `heardof::components`, other algorithms, and nothing else"
+                 `heardof::roles`, `heardof::components`, other algorithms, and nothing else"
                     .into(),
             );
         }

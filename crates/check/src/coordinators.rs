@@ -8,6 +8,7 @@
 //! 000, 001, 010, 011 and 012.
 
 use crate::error::CheckError;
+use crate::roles::Groups;
 use crate::text::{Facts, named};
 use heardof_core::Machine;
 use heardof_core::ir::{Algorithm, adversary, schedule};
@@ -75,7 +76,8 @@ pub(crate) fn schedules(
     named(given, &mut |p| {
         distinguished.iter_mut().skip(p.index()).take(1).for_each(|is| *is = true)
     });
-    let Some(all) = sequences(&distinguished, facts.coordinated_phases(phases)) else {
+    let groups = &Groups::of(given, n);
+    let Some(all) = sequences(&distinguished, groups, facts.coordinated_phases(phases)) else {
         let (what, size) = (
             format!("{} with n = {n} and {phases} phases", a.name),
             format!("more than {MAX_SCHEDULES} sequences of coordinators"),
@@ -85,17 +87,18 @@ pub(crate) fn schedules(
     Ok(all.iter().map(|coordinators| schedule::with_schedule(given, coordinators)).collect())
 }
 
-/// The sequences of this length in which the processes that are not `distinguished` first occur in
-/// their order; `None` if they are too many.
-fn sequences(distinguished: &[bool], length: usize) -> Option<Vec<Vec<Pid>>> {
+/// The sequences of this length in which the processes of a group that are not `distinguished`
+/// first occur in their order; `None` if they are too many.
+fn sequences(distinguished: &[bool], groups: &Groups, length: usize) -> Option<Vec<Vec<Pid>>> {
     let mut all: Vec<Vec<Pid>> = vec![vec![]];
     for _ in 0..length {
         let extend = |start: &Vec<Pid>| {
             let (known, new): (Vec<Pid>, Vec<Pid>) = Pid::all(distinguished.len())
                 .partition(|p| distinguished[p.index()] || start.contains(p));
+            let first_new = |group: u64| new.iter().find(|p| group >> p.index() & 1 == 1);
             known
                 .iter()
-                .chain(new.first())
+                .chain(groups.masks().filter_map(first_new))
                 .map(|p| [start.as_slice(), &[*p]].concat())
                 .collect::<Vec<_>>()
         };
@@ -111,8 +114,9 @@ mod tests {
 
     #[test]
     fn sequences_are_counted_up_to_renaming() {
-        let count =
-            |distinguished: &[bool], length| sequences(distinguished, length).map(|all| all.len());
+        let count = |distinguished: &[bool], length| {
+            sequences(distinguished, &Groups::one(distinguished.len()), length).map(|all| all.len())
+        };
         // Partitions of the phases into at most three classes.
         assert_eq!(
             [1, 2, 3, 4, 5].map(|length| count(&[false; 3], length)),

@@ -211,6 +211,7 @@ impl fmt::Display for Domain {
             Domain::Inputs => f.write_str("inputs"),
             Domain::Requests => f.write_str("requests"),
             Domain::Parameter("") => f.write_str("parameters"),
+            Domain::Parameter(heardof_core::roles::SIZES) => f.write_str("role sizes"),
             Domain::Parameter(name) => write!(f, "parameter {name}"),
             Domain::Forgeries => f.write_str("forged messages"),
         }

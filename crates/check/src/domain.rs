@@ -35,7 +35,7 @@ pub(crate) fn depends_on_values(sort: &Sort) -> bool {
 
 /// Whether the enumeration of a sort leaves values out.
 pub(crate) fn is_cut(sort: &Sort) -> bool {
-    sort.any(&|part| {
+    sort.any_besides_roles(&|part| {
         matches!(part, Sort::Nat | Sort::Word(_) | Sort::Phase | Sort::Text)
             || matches!(part, Sort::Map(..)) && part.array_len().is_none()
     })

@@ -26,6 +26,7 @@ pub(crate) mod signed;
 use crate::error::CheckError;
 use crate::limits::{MAX_SUCCESSORS, too_many};
 use crate::predicate::set_of;
+use crate::roles::Groups;
 use crate::text::Facts;
 use heardof_core::datum::{Bounds, EnumerationError};
 use heardof_core::heard_of::HeardOfData;
@@ -61,8 +62,9 @@ impl Fault {
     }
 }
 
-/// Every choice of Byzantine processes, up to renaming of those outside `apart`; the empty set
-/// first. With value faults or benign faults there is one choice.
+/// Every choice of Byzantine processes, up to renaming of those outside `apart` within their
+/// roles; the empty set first.
+/// With value faults or benign faults there is one choice.
 pub fn faults(
     machine: &dyn Machine,
     facts: &Facts,
@@ -78,17 +80,21 @@ pub fn faults(
         }
         Faults::Byzantine { at_most } => {
             let told = apart | facts.never_renamed(n);
-            let free: Vec<usize> = (0..n).filter(|p| told >> p & 1 == 0).collect();
+            let is_small = |set: &u64| set.count_ones() as usize <= at_most;
+            let mut sets: Vec<u64> = subsets(told).filter(is_small).collect();
+            for free in Groups::of(parameters, n).masks().map(|group| group & !told) {
+                // Of interchangeable processes, the last ones are faulty.
+                let last = || crate::hash::members(free).map(|p| free >> p << p).chain([0]);
+                let larger = sets.iter().flat_map(|set| last().map(move |others| set | others));
+                sets = larger.filter(is_small).collect();
+            }
+
             let mut all = vec![Fault::default()];
-            for named in subsets(told).filter(|set| set.count_ones() as usize <= at_most) {
-                for others in 0..=free.len().min(at_most - named.count_ones() as usize) {
-                    let byzantine =
-                        free[free.len() - others..].iter().fold(named, |set, p| set | 1 << p);
-                    // Of a system without a process that follows the text nothing is said.
-                    if byzantine != 0 && byzantine.count_ones() < n as u32 {
-                        all.push(with_byzantine(machine, facts, parameters, bounds, byzantine)?);
-                    }
-                }
+            // Of a system without a process that follows the text nothing is said.
+            for byzantine in
+                sets.into_iter().filter(|set| (1..n as u32).contains(&set.count_ones()))
+            {
+                all.push(with_byzantine(machine, facts, parameters, bounds, byzantine)?);
             }
             all.lean_sort_by_key(|fault| (fault.byzantine.count_ones(), fault.byzantine));
             Ok(all)

@@ -19,6 +19,7 @@ use crate::inputs::{Inputs, values_of, within_limit};
 use crate::limits::{Cause, Incomplete, Signals};
 use crate::options::{CheckError, Options, parameters, requests};
 use crate::requirement::{Assessment, Coverage, Reason, is_liveness};
+use crate::roles::Groups;
 use crate::run::{LeftOut, Monitor, Progress, Violation, facts};
 use crate::scope::Scope;
 use crate::text::Facts;
@@ -254,7 +255,9 @@ fn tasks(
                 }
                 for fault in faults(machine, facts, d, &bounds, apart)? {
                     let fault = Arc::new(fault);
-                    for inputs in first_states(a, facts, &bounds, fault.byzantine)? {
+                    for inputs in
+                        first_states(a, facts, &bounds, &Groups::of(d, n), fault.byzantine)?
+                    {
                         let (parameters, fault, requests) =
                             (d.clone(), fault.clone(), requests.clone());
                         tasks.push(Task {
@@ -292,20 +295,22 @@ fn first_states(
     a: &Algorithm,
     facts: &Facts,
     bounds: &Bounds,
+    groups: &Groups,
     byzantine: u64,
 ) -> Result<Vec<Vec<Datum>>, CheckError> {
     if !facts.split {
         // First states belong to their processes and are enumerated with them.
         return Ok(vec![vec![values_of("inputs", &a.input, bounds)?.swap_remove(0); bounds.n]]);
     }
-    let all = Inputs::new(&a.input, bounds, 0, byzantine)?;
+    let all = Inputs::new(&a.input, bounds, groups, 0, byzantine)?;
     let mut seen = BTreeSet::new();
-    let of_followers = |inputs: &[Datum]| -> BTreeSet<Datum> {
+    let of_followers = |inputs: &[Datum]| -> BTreeSet<(u64, Datum)> {
         inputs
             .iter()
             .enumerate()
             .filter(|(p, _)| byzantine >> p & 1 == 0)
-            .map(|(_, input)| input.clone())
+            // `init` may read the role.
+            .map(|(p, input)| (groups.peers(p), input.clone()))
             .collect()
     };
     Ok(all

@@ -4,6 +4,7 @@
 
 use crate::error::CheckError;
 use crate::limits::{self, MAX_CONFIGURATIONS, MAX_VALUES, multisets, too_many};
+use crate::roles::Groups;
 use heardof_core::datum::Bounds;
 use heardof_core::{Datum, Sort};
 
@@ -11,36 +12,46 @@ use heardof_core::{Datum, Sort};
 pub(crate) struct Inputs {
     values: Vec<Datum>,
     n: usize,
-    /// The interchangeable processes, as a mask. Their inputs are sorted.
-    free: u64,
+    /// For each process: the last one before it with which it is interchangeable. Its input is at
+    /// least as large.
+    previous: Vec<Option<usize>>,
     /// These processes have no input: the first value stands for it.
     byzantine: u64,
     count: usize,
 }
 
 impl Inputs {
-    /// The vectors of `sort` up to renaming of the processes outside `apart`.
+    /// The vectors of `sort` up to renaming of the processes outside `apart`, within their groups.
     pub(crate) fn new(
         sort: &Sort,
         bounds: &Bounds,
+        groups: &Groups,
         apart: u64,
         byzantine: u64,
     ) -> Result<Inputs, CheckError> {
-        Inputs::of(values_of("inputs", sort, bounds)?, bounds.n, apart, byzantine)
+        Inputs::of(values_of("inputs", sort, bounds)?, groups, apart, byzantine)
     }
 
-    /// The same for `n` processes with these values, of which there is at least one.
+    /// The same with these values, of which there is at least one.
     pub(crate) fn of(
         values: Vec<Datum>,
-        n: usize,
+        groups: &Groups,
         apart: u64,
         byzantine: u64,
     ) -> Result<Inputs, CheckError> {
+        let n = groups.n();
         let following = (0..n).fold(0u64, |mask, p| mask | 1 << p) & !byzantine;
         let free = following & !apart;
         let named = (values.len() as u128).saturating_pow((following & apart).count_ones());
-        let count = named.saturating_mul(multisets(values.len(), free.count_ones() as usize));
-        Ok(Inputs { values, n, free, byzantine, count: within_limit(count, n)? })
+        let sorted = |group: u64| multisets(values.len(), (free & group).count_ones() as usize);
+        let count = groups.masks().map(sorted).fold(named, u128::saturating_mul);
+
+        let previous = |p: usize| {
+            let earlier = free & groups.peers(p) & ((1 << p) - 1);
+            earlier.checked_ilog2().map(|q| q as usize).filter(|_| free >> p & 1 == 1)
+        };
+        let previous = (0..n).map(previous).collect();
+        Ok(Inputs { values, n, previous, byzantine, count: within_limit(count, n)? })
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -58,9 +69,8 @@ impl Inputs {
             .rfind(|p| self.byzantine >> p & 1 == 0 && current[*p] + 1 < self.values.len())?;
         let mut next = current.to_vec();
         next[changed] += 1;
-        let least_free = (0..=changed).rfind(|p| self.free >> p & 1 == 1).map_or(0, |p| next[p]);
-        for (p, index) in next.iter_mut().enumerate().skip(changed + 1) {
-            *index = if self.free >> p & 1 == 1 { least_free } else { 0 };
+        for p in changed + 1..self.n {
+            next[p] = self.previous[p].map_or(0, |q| next[q]);
         }
         Some(next)
     }
@@ -113,7 +123,7 @@ mod tests {
                     && of(v, byzantine).iter().all(|d| *d == Datum::Nat(0))
             };
             let expected: Vec<Vec<Datum>> = all.iter().filter(is_listed).cloned().collect();
-            let inputs = Inputs::new(&sort, &bounds, apart, byzantine)
+            let inputs = Inputs::new(&sort, &bounds, &Groups::one(4), apart, byzantine)
                 .expect("81 vectors are within the limit");
             assert_eq!(
                 (inputs.len(), inputs.iter().collect()),

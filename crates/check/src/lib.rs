@@ -51,6 +51,7 @@ mod partial;
 mod predicate;
 mod quorums;
 pub mod requirement;
+mod roles;
 pub mod run;
 pub mod scope;
 pub mod sift;

@@ -4,16 +4,17 @@ pub use crate::error::CheckError;
 
 use crate::domain::{self, Widened};
 use crate::fault::possible;
-use crate::hash::FastMap;
+use crate::hash::{FastMap, members};
 use crate::inputs::Inputs;
 use crate::limits::{self, MAX_PHASES, MAX_VALUES};
 use crate::predicate::set_of;
+use crate::roles::{Groups, arrangements, has_sizes};
 use crate::text::{Facts, named};
 use heardof_core::datum::Bounds;
 use heardof_core::ir::adversary::{Choices, Extension, given_request};
 use heardof_core::ir::{Algorithm, SpecKind, schedule};
 use heardof_core::machine::{Machine, Stuck, Subject};
-use heardof_core::{Datum, Phase, Pid, Sort};
+use heardof_core::{Datum, Phase, Pid, Sort, roles};
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::ops::RangeInclusive;
 
@@ -194,7 +195,7 @@ pub fn parameters(
     let a = machine.algorithm();
     facts.offer_all_choices()?;
     let (phases, given) = (options.phases(a, n), schedule::given_sort(a));
-    for (name, _) in &options.parameters {
+    for (name, _) in options.parameters.iter().filter(|(name, _)| name != roles::SIZES) {
         let known: Vec<String> = match given {
             Sort::Struct(_, fields) => fields.iter().map(|(f, _)| f.to_string()).collect(),
             _ => vec![],
@@ -230,16 +231,24 @@ fn candidates(
     let a = machine.algorithm();
     let open = &open_fields(schedule::given_sort(a), fixed);
     let within_bounds = limits::values("parameters", open, bounds, MAX_VALUES)?;
+    let orders_roles = open.has_roles() && facts.orders_roles(a, bounds.n);
     let admitted = |candidate: &Datum| {
-        let Some(mut d) = with_fields(candidate.clone(), fixed) else { return Ok(None) };
-        if schedule::is_scheduled(a) {
-            d = schedule::with_schedule(&d, &[]);
+        let Some(given) = with_fields(candidate.clone(), fixed, bounds.n) else {
+            return Ok(vec![]);
+        };
+        let mut admitted = vec![];
+        for mut d in if orders_roles { arrangements(&given)? } else { vec![given] } {
+            if schedule::is_scheduled(a) {
+                d = schedule::with_schedule(&d, &[]);
+            }
+            match is_admissible(machine, &d, bounds.n) {
+                // A constraint such as `n - f > f` does not admit the large values for which it
+                // panics.
+                Err(_) if within_bounds.binary_search(candidate).is_err() => {}
+                is_admissible => admitted.extend(is_admissible?.then_some(d)),
+            }
         }
-        match is_admissible(machine, &d, bounds.n) {
-            // A constraint such as `n - f > f` does not admit the large values for which it panics.
-            Err(_) if within_bounds.binary_search(candidate).is_err() => Ok(None),
-            result => result.map(|is_admissible| is_admissible.then_some(d)),
-        }
+        Ok::<_, CheckError>(admitted)
     };
 
     let mut verdicts: BTreeMap<Datum, bool> = BTreeMap::new();
@@ -260,7 +269,7 @@ fn candidates(
         for candidate in candidates {
             if let Entry::Vacant(verdict) = verdicts.entry(candidate) {
                 let parameters = admitted(verdict.key())?;
-                verdict.insert(parameters.is_some());
+                verdict.insert(!parameters.is_empty());
                 found.extend(parameters);
             }
         }
@@ -289,8 +298,11 @@ pub(crate) fn is_admissible(
     Ok(admissible)
 }
 
-fn with_fields(parameters: Datum, fixed: &[(String, Datum)]) -> Option<Datum> {
-    fixed.iter().try_fold(parameters, |d, (name, value)| d.with_field(name, value.clone()))
+/// `parameters` with the `fixed` fields, unless their roles do not fit `n` or the fixed sizes.
+fn with_fields(parameters: Datum, fixed: &[(String, Datum)], n: usize) -> Option<Datum> {
+    let mut fields = fixed.iter().filter(|(name, _)| name != roles::SIZES);
+    let all = fields.try_fold(parameters, |d, (name, value)| d.with_field(name, value.clone()))?;
+    (roles::misfit(&all, n).is_none() && has_sizes(&all, fixed)).then_some(all)
 }
 
 /// Every value of the parameters within `bounds` that has the `fixed` fields. A fixed value may lie
@@ -303,7 +315,7 @@ pub fn parameter_values(
     let open = open_fields(sort, fixed);
     Ok(limits::values("parameters", &open, bounds, MAX_VALUES)?
         .into_iter()
-        .filter_map(|d| with_fields(d, fixed))
+        .filter_map(|d| with_fields(d, fixed, bounds.n))
         .collect())
 }
 
@@ -353,6 +365,10 @@ fn class(
     named(d, &mut |p| {
         number(p, &mut names);
     });
+    // The others are known only by their roles.
+    for p in Groups::of(d, n).masks().flat_map(members) {
+        number(Pid::new(p), &mut names);
+    }
     let renamed = d.rename(&|p| Pid::new(names.iter().position(|q| *q == p).unwrap_or(p.index())));
     Ok((leaders, renamed))
 }
@@ -391,7 +407,7 @@ pub fn configurations(
     apart: u64,
     byzantine: u64,
 ) -> Result<Vec<Vec<Datum>>, CheckError> {
-    Ok(Inputs::new(sort, bounds, apart, byzantine)?.iter().collect())
+    Ok(Inputs::new(sort, bounds, &Groups::one(bounds.n), apart, byzantine)?.iter().collect())
 }
 
 #[cfg(test)]

@@ -6,8 +6,8 @@
 //! [`Facts::told_apart`] at round r names the coordinators of the phases from r on, and only the
 //! others are renamed.
 //!
-//! If values hold process ids, the caches tell all processes apart, and only whole states are
-//! renamed: see [`Asymmetry::StoredIds`].
+//! If values hold process ids, or processes have roles, the caches tell all processes apart, and
+//! only whole states are renamed: see [`Asymmetry::StoredIds`].
 //!
 //! A `#[native]` function has no IR and may read anything: then rounds are distinguished and no
 //! process is renamed.
@@ -22,7 +22,7 @@ use crate::symmetry::stored::{self, holds_pid};
 use crate::symmetry::{Panics, broken_by, without_idioms};
 use heardof_core::ir::adversary::{self, Extension};
 use heardof_core::ir::sorts::SortError;
-use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind};
+use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind, schedule};
 use heardof_core::machine::Stuck;
 use heardof_core::typed::forged::ForgedNumbers;
 use heardof_core::typed::{
@@ -34,8 +34,8 @@ use std::sync::Arc;
 /// Why a process cannot be known by its local state alone.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Asymmetry {
-    /// Values hold process ids, but nothing depends on their order or their numbers. Processes may
-    /// be renamed together with these ids.
+    /// Values hold process ids or processes have roles, but nothing depends on the order or the
+    /// numbers of ids. Processes of one role may be renamed together with these ids.
     StoredIds,
     /// No process may be renamed, for this reason.
     Broken(String),
@@ -286,6 +286,14 @@ impl Facts {
         }
     }
 
+    /// Whether two assignments of roles with the same sizes may differ by more than a renaming.
+    pub(crate) fn orders_roles(&self, a: &Algorithm, n: usize) -> bool {
+        // Every sequence of arbitrary coordinators is explored with each assignment.
+        self.never_renamed(n) != 0
+            || self.uses_coordinator && !schedule::is_scheduled(a)
+            || holds_pid(schedule::given_sort(a))
+    }
+
     /// The values of inputs or requests, given those within the bounds.
     pub(crate) fn widen(&self, values: Vec<Datum>, sort: &Sort, bounds: &Bounds) -> Vec<Datum> {
         match self.widened {
@@ -383,9 +391,10 @@ impl Facts {
     }
 }
 
-/// Calls `f` on every process id in a value.
+/// Calls `f` on every process id in a value, except on those in an assignment of roles.
 pub fn named(d: &Datum, f: &mut dyn FnMut(Pid)) {
     match d {
+        _ if d.as_roles().is_some() => {}
         Datum::Pid(p) => f(*p),
         Datum::Tuple(items) | Datum::Struct(_, _, items) | Datum::Variant(_, _, _, items) => {
             items.iter().for_each(|d| named(d, f))
@@ -461,7 +470,8 @@ fn symmetry(typed: &Typed, overflows: bool) -> Result<Option<u64>, String> {
         let panics = Panics { overflows, lookups: has_ids && typed.faults.is_some() };
         broken_by(typed, &roots(typed).collect::<Vec<_>>(), panics)
     };
-    let stores_ids = stored::stores_ids(&typed.source);
+    // A local state does not tell the role of its process, so the caches need its id.
+    let stores_ids = stored::stores_ids(&typed.source) || typed.source.parameters.has_roles();
     if !stores_ids && reason(typed, false).is_none() {
         return Ok(None);
     }

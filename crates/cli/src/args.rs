@@ -4,11 +4,13 @@ mod aids;
 mod explore;
 mod help;
 pub mod parse;
+mod roles;
 mod runs;
 mod rustc;
 
 pub use aids::Aids;
 pub use explore::{Explore, Exports};
+pub use roles::{GivenRoles, Roles};
 pub use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};
 pub use rustc::Rustc;
 
@@ -230,6 +232,9 @@ pub struct Check {
     #[arg(long, value_name = "NUMBER", conflicts_with = "induction")]
     #[arg(brief = "How many messages of a run may arrive late")]
     pub late: Option<u8>,
+    /// The roles of the processes
+    #[command(flatten)]
+    pub roles: Roles,
     /// Starts from every state that satisfies the invariants, reachable or not, and takes each
     /// round once
     #[arg(long)]
@@ -519,6 +524,9 @@ pub struct Simulate {
     #[arg(long = "param", value_name = "NAME=VALUE", conflicts_with = "all")]
     #[arg(brief = "Fixes a parameter, such as `f=1`")]
     pub parameters: Vec<String>,
+    /// The roles of the processes
+    #[command(flatten)]
+    pub roles: Roles,
     /// How many instances each run has [default: 20]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..=100_000))]
     pub instances: Option<u64>,

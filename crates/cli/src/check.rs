@@ -45,6 +45,11 @@ const MAX_THREADS: usize = 256;
 /// What the checker refuses, with what the user can do about it.
 fn refused(entry: &Entry, args: &args::Check, error: CheckError) -> Failure {
     match error {
+        CheckError::NoParameters { .. } if let Some(roles) = &args.roles.roles => {
+            let (name, constraint) = (&entry.name, constraint(entry.machine.algorithm()));
+            let text = &roles.text;
+            Failure::usage(format!("{name} --roles {text}: expected parameters with {constraint}"))
+        }
         CheckError::NoParameters { n } => no_parameters(entry, n, &args.parameters),
         other => Failure::usage(format!("{}: {other}", entry.name)),
     }
@@ -55,6 +60,9 @@ pub fn no_parameters(entry: &Entry, n: usize, given: &[String]) -> Failure {
     let fixed = parameters(&*entry.machine, given).unwrap_or_default();
     let given: Vec<String> = given.iter().map(|p| format!(" --param {p}")).collect();
     let a = entry.machine.algorithm();
+    if let Some(why) = fixed.iter().find_map(|(_, value)| heardof_core::roles::misfit(value, n)) {
+        return Failure::usage(format!("{} -n {n}{}: {why}", entry.name, given.concat()));
+    }
     if let Err(error) = parameter_values(
         heardof_core::ir::schedule::given_sort(a),
         &Bounds { n, values: n, phases: 1, nat: n },
@@ -90,6 +98,10 @@ pub fn threads(given: Option<usize>) -> usize {
 }
 
 fn options(entry: &Entry, args: &args::Check) -> Result<Options, Failure> {
+    let mut parameters = parameters(&*entry.machine, &args.parameters)?;
+    if let Some(given) = &args.roles.roles {
+        parameters.push(crate::roles::fixed_sizes(entry.machine.algorithm(), given)?);
+    }
     Ok(Options {
         n: args.n.clone(),
         values: match args.values {
@@ -98,7 +110,7 @@ fn options(entry: &Entry, args: &args::Check) -> Result<Options, Failure> {
             Some(args::Values::N) => Values::N,
         },
         phases: args.phases,
-        parameters: parameters(&*entry.machine, &args.parameters)?,
+        parameters,
         reduce: !args.no_reduction,
         liveness: !args.no_liveness,
         threads: threads(args.threads),
@@ -191,6 +203,7 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
     words.extend(phases.map(|p| format!("--phases {p}")));
     words.extend(args.late.map(|count| format!("--late {count}")));
     words.extend(args.parameters.iter().map(|p| format!("--param {}", quoted(p))));
+    words.extend(args.roles.roles.iter().map(|roles| format!("--roles {}", quoted(&roles.text))));
     words.extend(
         [
             (args.induction, "--induction"),

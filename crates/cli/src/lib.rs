@@ -31,6 +31,7 @@ mod prove;
 mod refuted;
 pub mod registry;
 mod replay;
+mod roles;
 mod run;
 mod rustc;
 mod scenario;
@@ -135,7 +136,8 @@ fn is_users(file: &str) -> bool {
     .any(|ours| file.contains(ours))
 }
 
-fn dispatch(registry: &Registry, command: args::Command) -> Result<Verdict, Failure> {
+fn dispatch(registry: &Registry, mut command: args::Command) -> Result<Verdict, Failure> {
+    roles::resolve(registry, &mut command)?;
     warnings::print(registry, &command);
     match command {
         args::Command::New(a) => new::new(&a),

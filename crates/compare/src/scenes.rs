@@ -160,13 +160,16 @@ impl<'a> Generator<'a> {
     }
 
     fn vary(&mut self, sort: &Sort, value: &mut Datum) {
-        let is_product = matches!(sort, Sort::Struct(..) | Sort::Tuple(_));
+        // Roles are drawn as a whole, so that every process keeps one.
+        let is_product =
+            matches!(sort, Sort::Struct(..) | Sort::Tuple(_)) && sort.as_roles().is_none();
         if !is_product && self.sampler.percent(VARIED_PERCENT) {
             *value = self.sampler.value(sort);
             return;
         }
 
         let (sorts, parts): (Vec<&Sort>, _) = match (sort, value) {
+            _ if sort.as_roles().is_some() => return,
             (Sort::Option(sort), Datum::Option(Some(content))) => {
                 return self.vary(sort, Arc::make_mut(content));
             }

@@ -50,6 +50,8 @@ pub enum Kind {
     Numbers,
     /// A `#[restart_limit]` function. It is no assumption about a node, which never calls `restart`.
     RestartLimit,
+    /// The `Roles` among the parameters have a role for each process.
+    Roles,
 }
 
 /// Who makes an assumption true.
@@ -64,7 +66,8 @@ pub enum Guarantee {
     NotGuaranteed,
 }
 
-/// A `#[resilience]` or `#[initial]` function that is false for a system, or panics.
+/// A `#[resilience]` or `#[initial]` function that is false for a system, or panics; or `Roles` for
+/// another number of processes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Violation {
@@ -167,6 +170,9 @@ pub fn check<P: Specified>(n: usize, parameters: &P::Parameters) -> Result<(), V
         violated.map_or(Ok(()), |spec| Err(Violation { function: spec.name, kind, n }))
     };
 
+    if crate::roles::misfit(&parameters.to_datum(), n).is_some() {
+        return Err(Violation { function: "Roles", kind: Kind::Roles, n });
+    }
     require(SpecKind::Resilience, Kind::Resilience, &|spec| spec.run.of_size(n, parameters))?;
     if P::Input::sort() != Sort::Unit {
         return Ok(());
@@ -230,6 +236,7 @@ impl fmt::Display for Kind {
             Kind::Liveness => "liveness",
             Kind::Numbers => "numbers",
             Kind::RestartLimit => "restart_limit",
+            Kind::Roles => "roles",
         })
     }
 }
@@ -248,6 +255,9 @@ impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Violation { function, kind, n } = self;
         let members = if *n == 1 { "member" } else { "members" };
+        if *kind == Kind::Roles {
+            return write!(f, "its `Roles` are not those of {n} {members}");
+        }
         write!(
             f,
             "its `#[{kind}]` function `{function}` excludes {n} {members} with these parameters"

@@ -43,6 +43,6 @@ pub use heardof_model::{
     canonical, context, datum, heard_of, mailbox, process, spec, system, value,
 };
 #[doc(hidden)]
-pub use heardof_model::{collections, declarations, signatures, signatures_library};
+pub use heardof_model::{collections, declarations, roles, signatures, signatures_library};
 pub use machine::{Interpreted, Machine, Native};
 pub use program::{Program, TextProcess};

@@ -115,6 +115,7 @@
 //!
 //! * [`prelude`]: everything that an algorithm imports
 //! * [`problems`]: specifications to take over by `#[spec(Consensus)]`
+//! * [`roles`]: a fixed role for each process
 //! * [`signatures`]: signed values and quorum certificates
 //! * [`core`]: the semantics, for authors of tools
 
@@ -126,7 +127,7 @@ pub mod __private;
 // Hidden, so that the errors of rustc name the prelude.
 #[doc(hidden)]
 pub use heardof_language::language;
-pub use heardof_language::{components, prelude, problems, signatures};
+pub use heardof_language::{components, prelude, problems, roles, signatures};
 
 // This follows the prelude, because the errors of rustc name the first path to an item.
 pub use heardof_core as core;

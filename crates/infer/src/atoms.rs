@@ -23,6 +23,7 @@ mod operand;
 mod phrases;
 mod processes;
 mod relation;
+mod roles;
 mod sorts;
 mod threshold;
 mod vocabulary;

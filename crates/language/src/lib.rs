@@ -14,6 +14,7 @@ extern crate self as heardof;
 pub mod language;
 pub mod prelude;
 pub mod problems;
+pub mod roles;
 pub mod signatures;
 
 pub use heardof_model::components;

@@ -1,7 +1,7 @@
 //! Untyped values and their sorts: what the IR interpreter computes with, and how tools read and
 //! write any user type.
 
-use crate::{Phase, Pid};
+use crate::{Phase, Pid, roles};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -252,6 +252,7 @@ impl fmt::Display for Datum {
             Datum::Tuple(items) => list(f, "(", items, ")"),
             Datum::Option(None) => f.write_str("None"),
             Datum::Option(Some(d)) => write!(f, "Some({d})"),
+            Datum::Struct(_, _, contents) if self.as_roles().is_some() => contents[0].fmt(f),
             Datum::Struct(name, names, values) | Datum::Variant(_, name, names, values) => {
                 match names {
                     [] => f.write_str(name),
@@ -288,6 +289,9 @@ impl fmt::Display for Sort {
         }
         if let Some([value, error]) = self.as_result() {
             return write!(f, "Result<{value}, {error}>");
+        }
+        if let Some(role) = self.as_roles() {
+            return write!(f, "Roles<{role}>");
         }
         match self {
             Sort::Unit => f.write_str("()"),
@@ -326,7 +330,9 @@ impl Sort {
     /// Whether it has a string or a map inside. Their values are not enumerated.
     #[doc(hidden)]
     pub fn has_text_or_map(&self) -> bool {
-        self.any(&|sort| matches!(sort, Sort::Text | Sort::Map(..)) && sort.as_sequence().is_none())
+        self.any_besides_roles(&|sort| {
+            matches!(sort, Sort::Text | Sort::Map(..)) && sort.as_sequence().is_none()
+        })
     }
     /// Whether it has a `Vec` inside. Its values are enumerated up to a length: see
     /// [`Bounds::length`].
@@ -347,7 +353,7 @@ impl Sort {
         Enumeration { bounds, set_elements: 1..=LARGEST_POWER_SET as u128 }.count(self)
     }
     /// Every value of this sort within `bounds`, in order. No value is left out, and sets may have
-    /// any number of elements.
+    /// any number of elements. Only `Roles` has one value for each choice of sizes: the sorted one.
     ///
     /// # Errors
     /// If the sort contains a string or a map, or has more than `limit` values. Nothing is
@@ -422,6 +428,9 @@ impl Enumeration<'_> {
                 |len| self.count(element).saturating_pow(u32::try_from(len).unwrap_or(u32::MAX));
             return self.lengths(sort).map(of_length).fold(0, u128::saturating_add);
         }
+        if let Some(role) = sort.as_roles() {
+            return roles::count_sorted_lists(self.count(role), self.bounds.n);
+        }
         match sort {
             Sort::Unit => 1,
             Sort::Bool => 2,
@@ -469,6 +478,10 @@ impl Enumeration<'_> {
                 .collect();
             all.sort();
             return all.into_iter().map(Datum::sequence).collect();
+        }
+        if let Some(role) = sort.as_roles() {
+            let lists = roles::sorted_lists(&self.values(role), bounds.n);
+            return lists.iter().map(|list| sort.assigning(list)).collect();
         }
         match sort {
             Sort::Unit => vec![Datum::Unit],

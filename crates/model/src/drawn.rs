@@ -21,6 +21,9 @@ impl Sort {
             let len = self.array_len().unwrap_or_else(|| below(SMALL) as usize);
             return draw_each(std::iter::repeat_n(element, len), n, below).map(Datum::sequence);
         }
+        if let Some(role) = self.as_roles() {
+            return Some(self.assigning(&crate::roles::draw(role, n, below)?));
+        }
         Some(match self {
             Sort::Unit => Datum::Unit,
             Sort::Bool => Datum::Bool(below(2) == 1),

@@ -36,6 +36,8 @@ mod pid;
 pub mod process;
 pub mod registration;
 #[doc(hidden)]
+pub mod roles;
+#[doc(hidden)]
 pub mod set;
 #[doc(hidden)]
 pub mod signatures;

@@ -147,7 +147,37 @@ impl<'a> Parser<'a> {
         }
     }
 
+    /// `[A, B]` or `{p0: A, p1: B}`, as a value of `sort`.
+    fn roles(&mut self, sort: &Sort, role: &Sort) -> Result<Datum, ParseError> {
+        let is_list = self.rest().starts_with('[');
+        let (open, close) = if is_list { ("[", "]") } else { ("{", "}") };
+        let mut assignment = crate::roles::Assignment::new();
+        self.list(open, close, |parser, k| {
+            let process = match is_list {
+                true if k >= MAX_PROCESSES => return parser.fail("`]`"),
+                true => Datum::Pid(Pid::new(k)),
+                false => parser.value(&Sort::Pid)?,
+            };
+            if assignment.contains_key(&process) {
+                return parser.fail(format!("one role for {process}"));
+            }
+            if !is_list {
+                parser.expect(":")?;
+            }
+            assignment.insert(process, parser.value(role)?);
+            Ok(())
+        })?;
+        Ok(sort.around_roles(Datum::Map(Arc::new(assignment))))
+    }
+
     fn value(&mut self, sort: &Sort) -> Result<Datum, ParseError> {
+        if let Some(role) = sort.as_roles() {
+            self.space();
+            // `Roles { roles: .. }` is read like any struct.
+            if !self.rest().starts_with("Roles") {
+                return self.roles(sort, role);
+            }
+        }
         if let Some(element) = sort.as_sequence() {
             return self.sequence(element, sort.array_len());
         }

@@ -103,11 +103,14 @@ fn parts(algorithm: &Algorithm, resolution: &Resolution<'_>) -> Vec<(Part, Strin
         resolution,
         parts.iter().filter_map(|(part, _)| function(algorithm, *part)).collect(),
     );
-    // The library of signatures is a part of the model, not of the algorithm.
+    // The libraries of signatures and roles are a part of the model, not of the algorithm.
     let types = || algorithm.rounds.iter().map(|round| &round.message).chain([&algorithm.state]);
     let helpers = helpers
         .into_iter()
-        .filter(|k| !signatures::is_library(&algorithm.functions[*k].name, types()));
+        .filter(|k| !signatures::is_library(&algorithm.functions[*k].name, types()))
+        .filter(|k| {
+            !heardof_core::roles::is_library(&algorithm.functions[*k].name, &algorithm.parameters)
+        });
     parts.extend(helpers.map(|k| (Part::Helper(k), algorithm.functions[k].name.clone())));
 
     // The proof of a mutant assumes the properties of its components, so their code must stay.

@@ -16,7 +16,10 @@
 //! [[process]]
 //! id = 0
 //! address = "127.0.0.1:7000"         # or a host name: "db1.example:7000"
+//! role = "Store"                     # if the algorithm has roles
 //! ```
+
+mod roles;
 
 use crate::{Address, Endpoint, NetError};
 use heardof_core::assumptions::network_predicates;
@@ -24,6 +27,7 @@ use heardof_core::ir::typed::Typed;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::value::Value;
 use heardof_core::{Datum, MAX_PROCESSES, Pid, Sort};
+use roles::WrittenRoles;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -116,6 +120,7 @@ pub struct Cluster {
     /// UDP looks names up only at the start, and shares no ports.
     pub endpoints: Vec<Endpoint>,
     parameters: BTreeMap<String, toml::Value>,
+    roles: WrittenRoles,
 }
 
 #[derive(Deserialize)]
@@ -141,6 +146,7 @@ struct File {
 struct ProcessEntry {
     id: Spanned<i64>,
     address: Spanned<String>,
+    role: Option<String>,
 }
 
 /// What is wrong, and where in the text.
@@ -186,6 +192,7 @@ impl Cluster {
             addresses,
             endpoints: vec![],
             parameters: BTreeMap::new(),
+            roles: WrittenRoles::default(),
         }
     }
 
@@ -228,6 +235,8 @@ impl Cluster {
         };
         let recovery = recovery(parsed.recovery.as_ref())?;
         let addresses = addresses(&parsed.process)?;
+        // `addresses` has checked the ids.
+        let role = |entry: ProcessEntry| Some((*entry.id.get_ref() as usize, entry.role?));
         let has_names = addresses.iter().any(|address| address.plain().is_none());
         let folder = Path::new(file).parent().unwrap_or(Path::new(""));
         Ok(Cluster {
@@ -244,6 +253,7 @@ impl Cluster {
             addresses: addresses.iter().map(Address::unresolved).collect(),
             endpoints: addresses.iter().filter(|_| has_names).map(Endpoint::at).collect(),
             parameters: parsed.parameters,
+            roles: parsed.process.into_iter().filter_map(role).collect(),
         })
     }
 
@@ -327,7 +337,8 @@ impl Cluster {
         }
     }
 
-    /// The parameters of an algorithm, from `[parameters]`; other entries there are refused.
+    /// The parameters of an algorithm, from `[parameters]` and the roles of the processes; other
+    /// entries are refused.
     pub fn parameters<Q: Value>(&self) -> Result<Q, NetError> {
         let sort = Q::sort();
         let fields: &[(&str, Sort)] = match &sort {
@@ -352,9 +363,23 @@ impl Cluster {
                 self.problem(format!("[parameters]: expected {expected}, found `{unknown}`"))
             );
         }
+        match heardof_core::roles::parameter(&sort) {
+            None => self.roles.refuse("the algorithm has no roles"),
+            Some((name, _)) if self.parameters.contains_key(name) => {
+                self.roles.refuse(&format!("[parameters] has `{name}`"))
+            }
+            Some(_) => Ok(()),
+        }
+        .map_err(|why| self.problem(why))?;
+
         let mut values = vec![];
         for (name, sort) in fields {
             let value = self.parameters.get(*name);
+            if value.is_none() && sort.as_roles().is_some() {
+                let roles = self.roles.value(sort, self.n()).map_err(|why| self.problem(why))?;
+                values.push(format!("{name}: {roles}"));
+                continue;
+            }
             let value = value.ok_or_else(|| {
                 self.problem(format!("[parameters]: expected `{name}`, a {sort}, found none"))
             })?;
@@ -366,6 +391,9 @@ impl Cluster {
             let datum = datum.map_err(|e| {
                 self.problem(format!("[parameters] {name}: expected a {sort}, found {value}: {e}"))
             })?;
+            if let Some(why) = heardof_core::roles::misfit(&datum, self.n()) {
+                return Err(self.problem(format!("[parameters] {name}: {why}")));
+            }
             values.push(format!("{name}: {datum}"));
         }
         let text = match &sort {
@@ -414,7 +442,7 @@ fn addresses(entries: &[ProcessEntry]) -> Result<Vec<Address>, Problem> {
         ));
     }
     let mut by_id: BTreeMap<usize, Address> = BTreeMap::new();
-    for ProcessEntry { id, address } in entries {
+    for ProcessEntry { id, address, .. } in entries {
         let number = usize::try_from(*id.get_ref()).ok().filter(|k| *k < n);
         let number = number.ok_or_else(|| {
             wrong(

@@ -177,6 +177,9 @@ fn select<'a>(sort: &'a Data, selector: &Selector, is_test: bool) -> Option<(Str
     };
     Some(match (selector, sort) {
         (Selector::Field(_), _) if let Some(inner) = sort.as_btree() => (String::new(), inner),
+        (Selector::Field(_), Data::Struct(_, fields)) if sort.as_roles().is_some() => {
+            (String::new(), &fields.first()?.1)
+        }
         (Selector::Field(k), Data::Tuple(sorts)) => (format!(".{k}"), sorts.get(*k)?),
         (Selector::Field(k), Data::Struct(_, fields)) => {
             let (name, inner) = fields.get(*k)?;

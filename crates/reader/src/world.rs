@@ -26,14 +26,15 @@ pub const MAX_NESTING: usize = 64;
 pub const MAX_PARTS: usize = 10_000;
 
 /// The modules `heardof`, `heardof::prelude`, `heardof::problems`, `heardof::language`,
-/// `heardof::signatures`, `heardof::components` and `heardof_algorithms`.
+/// `heardof::signatures`, `heardof::components`, `heardof::roles` and `heardof_algorithms`.
 pub const HEARDOF: usize = 0;
 const PRELUDE: usize = 1;
 const PROBLEMS: usize = 2;
 const OF_WORDS: usize = 3;
 const SIGNATURES: usize = 4;
 const COMPONENTS: usize = 5;
-pub const ALGORITHMS: usize = 6;
+const ROLES: usize = 6;
+pub const ALGORITHMS: usize = 7;
 
 /// What `heardof::prelude` has besides the problems.
 pub const WORDS: [&str; 32] = [
@@ -237,9 +238,9 @@ impl<'l> World<'l> {
         let problems = syn::parse_file(problems)
             .map(|file| Items::of_problems(file.items))
             .unwrap_or_default();
-        let signatures = Items::default();
+        let (signatures, roles) = (Items::default(), Items::default());
         let components = words(&["Chain", "Component", "Copies", "CopiesOf", "RoundsOf"]);
-        let inside = [prelude, problems, words(&WORDS), signatures, components]
+        let inside = [prelude, problems, words(&WORDS), signatures, components, roles]
             .map(|items| (items, Home::Inside(HEARDOF)));
         for (items, home) in [(words(&["cli"]), Home::Root)].into_iter().chain(inside) {
             self.add(Module::new(LANGUAGE, items, home));
@@ -255,17 +256,23 @@ impl<'l> World<'l> {
             ("prelude", PRELUDE),
             ("problems", PROBLEMS),
             ("language", OF_WORDS),
+            ("roles", ROLES),
             ("signatures", SIGNATURES),
         ];
         let children = children.map(|(name, k)| (name.to_string(), Some(k)));
         self.module(HEARDOF).children.borrow_mut().extend(children);
     }
 
-    /// Fills the module `heardof::signatures`, which is empty until a path leads to it.
-    fn read_signatures(&self) {
-        if self.module(SIGNATURES).items.entries.is_empty() {
-            self.edit(SIGNATURES, |items, _| {
-                *items = Items::read(signatures(), &mut Errors::default())
+    /// Fills the module `heardof::name` if it is a library, which is empty until a path leads to it.
+    fn read_library(&self, name: &str) {
+        let (module, source) = match name {
+            "roles" => (ROLES, heardof_core::roles::LIBRARY),
+            "signatures" => (SIGNATURES, heardof_core::signatures::LIBRARY),
+            _ => return,
+        };
+        if self.module(module).items.entries.is_empty() {
+            self.edit(module, |items, _| {
+                *items = Items::read(library(source), &mut Errors::default())
             });
         }
     }
@@ -398,10 +405,9 @@ impl<'l> World<'l> {
     }
 }
 
-/// The items of `heardof::signatures`: the body of the only macro in their file.
-fn signatures() -> Vec<syn::Item> {
-    let file =
-        syn::parse_file(heardof_core::signatures::LIBRARY).expect("rustc has parsed the library");
+/// The items of a library: the body of the only macro in its file.
+fn library(source: &str) -> Vec<syn::Item> {
+    let file = syn::parse_file(source).expect("rustc has parsed the library");
     let [syn::Item::Macro(item)] = file.items.as_slice() else {
         unreachable!("the library is one macro")
     };

@@ -294,9 +294,13 @@ pub fn open_parameters(sort: &Sort, fixed: &[(String, Datum)]) -> Sort {
     open
 }
 
-/// Each of `open` with the fixed fields; none if these name a process beyond `n`.
+/// Each of `open` with the fixed fields; none if these name a process beyond `n`, or leave one
+/// without a role.
 fn with_fixed(open: Vec<Datum>, fixed: &[(String, Datum)], n: usize) -> Vec<Datum> {
-    let exists = |value: &Datum| value.rename(&|p| Pid::new(p.index() % n.max(1))) == *value;
+    let exists = |value: &Datum| {
+        value.rename(&|p| Pid::new(p.index() % n.max(1))) == *value
+            && heardof_core::roles::misfit(value, n).is_none()
+    };
     let set = |d: Datum| {
         fixed.iter().try_fold(d, |d, (name, value)| {
             d.with_field(name, value.clone()).filter(|_| exists(value))

@@ -26,6 +26,7 @@ mod prover_verdicts;
 mod records;
 mod releases;
 mod restarts;
+mod roles;
 mod rustc;
 mod simulated;
 mod simulated_services;

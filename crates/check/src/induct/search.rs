@@ -522,7 +522,9 @@ impl Search<'_, '_> {
         let mut has_inputs = false;
         let n = task.n;
         let bounds = Bounds { n, values: task.values, phases: task.phases, nat: n };
-        for inputs in Inputs::new(&self.a.input, &bounds, self.apart, task.fault.byzantine)?.iter()
+        let groups = &crate::roles::Groups::of(&task.parameters, bounds.n);
+        for inputs in
+            Inputs::new(&self.a.input, &bounds, groups, self.apart, task.fault.byzantine)?.iter()
         {
             self.poll()?;
             let mut row = vec![0; self.stepper.width()];

@@ -97,7 +97,7 @@ pub(super) fn assemble(
         }
     }
     report.violations = smallest_of_each(report.violations);
-    report.notes.push(symmetry_note(facts));
+    report.notes.push(symmetry_note(a, facts));
     if heardof_core::ir::schedule::is_scheduled(a) {
         report
             .notes
@@ -140,9 +140,12 @@ fn adversary_note(a: &Algorithm) -> Option<String> {
 }
 
 /// Which symmetry reduction was used, or what prevents it.
-fn symmetry_note(facts: &Facts) -> String {
+fn symmetry_note(a: &Algorithm, facts: &Facts) -> String {
     let (phases, ids) = match &facts.asymmetric {
         Some(Asymmetry::Broken(why)) => return format!("no symmetry reduction: {why}"),
+        Some(Asymmetry::StoredIds) if a.parameters.has_roles() => {
+            ("explored", ", within each role")
+        }
         Some(Asymmetry::StoredIds) => ("explored", ", by renaming the stored process ids"),
         None => ("remaining", ""),
     };

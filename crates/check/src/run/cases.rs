@@ -9,6 +9,7 @@ use crate::domain::Widened;
 use crate::fault::{Fault, faults};
 use crate::inputs::{Inputs, values_of, within_limit};
 use crate::options::{CheckError, Options, parameters, requests};
+use crate::roles::Groups;
 use crate::text::Facts;
 use heardof_core::{Bounds, Datum, Machine};
 
@@ -107,7 +108,8 @@ pub(crate) fn cases(
         let apart = apart(machine, facts, n, parameters, phases)?;
         for size in systems(machine, facts, options, n, parameters)? {
             let values = input_values(machine, facts, &size.bounds)?;
-            let inputs = Inputs::of(values, n, apart, size.fault.byzantine)?;
+            let inputs =
+                Inputs::of(values, &Groups::of(parameters, n), apart, size.fault.byzantine)?;
             total = within_limit((total + inputs.len()) as u128, n)?;
             cases.push(Case { size, inputs });
         }

@@ -17,6 +17,7 @@ use super::{NOBODY, Setting, Stepper};
 use crate::hash::{FastMap, Interner, States};
 use crate::limits::Signals;
 use crate::options::MAX_N;
+use crate::roles::Groups;
 use crate::text::Asymmetry;
 use crate::work;
 use heardof_core::{Datum, Pid};
@@ -42,6 +43,8 @@ pub(super) struct Renaming {
     n: usize,
     /// At least two processes that may be exchanged.
     free: Vec<usize>,
+    /// By rank: the processes with the same role, as a mask. Only these are exchanged.
+    groups: [u64; MAX_RENAMED],
     /// For each process: its rank, if it is free.
     ranks: [Option<u8>; MAX_N],
     /// By process number.
@@ -58,8 +61,8 @@ pub(super) struct Renaming {
 #[derive(Clone, Copy, Default)]
 struct Profile {
     /// A hash of the current state, in which the other free processes have no names.
-    roles: [u32; MAX_RENAMED],
-    /// The first state, with the ids of this rank and of rank 0 exchanged.
+    views: [u32; MAX_RENAMED],
+    /// The first state, with the ids of this rank and of the first rank of its group exchanged.
     classes: [u32; MAX_RENAMED],
 }
 
@@ -69,7 +72,15 @@ struct Key {
     /// Only processes of one class are exchanged. So every row of an exploration has the same first
     /// states, which the caches of the judge rely on.
     class: u32,
+    /// The group of the process.
+    group: u64,
     signature: u64,
+}
+
+impl Key {
+    fn is_exchangeable(&self, other: &Key) -> bool {
+        self.class == other.class && self.group == other.group
+    }
 }
 
 /// The tables, together with the numbers that they refer to.
@@ -88,16 +99,22 @@ impl Renaming {
         }
 
         let fixed = set.facts.fixed_in_states(set.machine, set.n, set.parameters, set.phases);
-        let is_free = |p: &usize| (fixed | set.fault.byzantine) >> p & 1 == 0;
+        let movable = !(fixed | set.fault.byzantine);
+        let all_groups = Groups::of(set.parameters, set.n);
+        let is_free =
+            |p: &usize| movable >> p & 1 == 1 && (all_groups.peers(*p) & movable).count_ones() > 1;
         let free: Vec<usize> = (0..set.n).filter(is_free).take(MAX_RENAMED).collect();
         let mut ranks = [None; MAX_N];
+        let mut groups = [0; MAX_RENAMED];
         for (rank, p) in free.iter().enumerate() {
+            groups[rank] = all_groups.peers(*p);
             ranks[*p] = Some(rank as u8);
         }
 
         (free.len() >= 2).then(|| Renaming {
             n: set.n,
             free,
+            groups,
             ranks,
             profiles: vec![],
             exchanged: vec![],
@@ -106,12 +123,17 @@ impl Renaming {
         })
     }
 
+    /// The ranks below `rank` that are in its group.
+    fn earlier_peers(&self, rank: usize) -> impl Iterator<Item = usize> {
+        (0..rank).filter(move |other| self.groups[*other] == self.groups[rank])
+    }
+
     /// A hash of `value` in which the process of `rank` is marked, and the other free ones look
     /// alike.
-    fn role(&self, value: &Datum, rank: usize) -> u64 {
-        let role = |part: &Datum| self.role(part, rank);
+    fn view(&self, value: &Datum, rank: usize) -> u64 {
+        let view = |part: &Datum| self.view(part, rank);
         let in_order = |start: u64, parts: &[Datum]| {
-            parts.iter().fold(start, |sum, part| mix(sum, role(part)))
+            parts.iter().fold(start, |sum, part| mix(sum, view(part)))
         };
         match value {
             Datum::Pid(p) => match self.ranks.get(p.index()).copied().flatten() {
@@ -124,16 +146,16 @@ impl Renaming {
             Datum::Int(number) => *number as u64,
             Datum::Phase(phase) => phase.number() as u64,
             Datum::Text(text) => text.bytes().fold(2, |sum, byte| mix(sum, byte.into())),
-            Datum::Option(Some(part)) => mix(3, role(part)),
+            Datum::Option(Some(part)) => mix(3, view(part)),
             Datum::Tuple(parts) | Datum::Struct(_, _, parts) => in_order(4, parts),
             Datum::Variant(variant, _, _, parts) => in_order(mix(5, (*variant).into()), parts),
             // A renaming changes the order of elements, but not the sum.
             Datum::Set(elements) => {
-                elements.iter().fold(0, |sum, element| mix(6, role(element)).wrapping_add(sum))
+                elements.iter().fold(0, |sum, element| mix(6, view(element)).wrapping_add(sum))
             }
             Datum::Map(entries) => entries
                 .iter()
-                .fold(0, |sum, (key, part)| mix(mix(7, role(key)), role(part)).wrapping_add(sum)),
+                .fold(0, |sum, (key, part)| mix(mix(7, view(key)), view(part)).wrapping_add(sum)),
         }
     }
 }
@@ -198,8 +220,9 @@ impl Stepper<'_> {
         let mut next = 0;
         while next < all.len() {
             for rank in 1..renamer.tables.free.len() {
+                let Some(previous) = renamer.tables.earlier_peers(rank).last() else { continue };
                 let mut renamed = all.row(next).to_vec();
-                renamer.exchange(&mut renamed, rank - 1, rank);
+                renamer.exchange(&mut renamed, previous, rank);
                 all.insert(&renamed);
             }
             next += 1;
@@ -216,7 +239,7 @@ impl Renamer<'_> {
         let mut has_ties = false;
         for rank in 0..keys.len() - 1 {
             let mut least = rank;
-            for other in (rank + 1..keys.len()).filter(|k| keys[*k].class == keys[rank].class) {
+            for other in (rank + 1..keys.len()).filter(|k| keys[*k].is_exchangeable(&keys[rank])) {
                 has_ties |= keys[other].signature == keys[least].signature;
                 if keys[other].signature < keys[least].signature {
                     least = other;
@@ -261,14 +284,15 @@ impl Renamer<'_> {
         let n = self.tables.n;
         let mut keys = [Key::default(); MAX_RENAMED];
         for (p, proc) in row[..n].iter().enumerate() {
-            let Profile { roles, classes } = self.profile(*proc);
+            let Profile { views, classes } = self.profile(*proc);
             let own = self.tables.ranks[p].map(usize::from);
-            // A fixed process is known by its id, and a free one by its own role in its state.
-            let viewer = own.map_or(p as u64, |rank| u64::from(roles[rank]) << 8 | 0xff);
+            // A fixed process is known by its id, and a free one by its own place in its state.
+            let viewer = own.map_or(p as u64, |rank| u64::from(views[rank]) << 8 | 0xff);
             for (rank, key) in keys[..self.tables.free.len()].iter_mut().enumerate() {
-                let mut view = u64::from(roles[rank]);
+                let mut view = u64::from(views[rank]);
                 if own == Some(rank) {
                     key.class = classes[rank];
+                    key.group = self.tables.groups[rank];
                     let is_in_kernel = u64::from(row[n + 1] >> p & 1);
                     view |= (1 + is_in_kernel) << 32;
                 }
@@ -292,8 +316,9 @@ impl Renamer<'_> {
         let (first, now) = *self.procs.value(proc);
         let mut profile = Profile::default();
         for rank in 0..self.tables.free.len() {
-            profile.roles[rank] = self.tables.role(self.locals.value(now), rank) as u32;
-            profile.classes[rank] = self.exchanged_first(first, 0, rank);
+            profile.views[rank] = self.tables.view(self.locals.value(now), rank) as u32;
+            let first_peer = self.tables.earlier_peers(rank).next().unwrap_or(rank);
+            profile.classes[rank] = self.exchanged_first(first, first_peer, rank);
         }
 
         let profiles = &mut self.tables.profiles;

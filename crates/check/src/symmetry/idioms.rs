@@ -8,9 +8,10 @@
 
 use crate::limits::MAX_PROCESSES;
 use heardof_core::ir::Op;
+use heardof_core::roles;
 use heardof_core::typed::{
-    AdapterOp, Builtin, ConsumerOp, ContextOp, Expr, FunctionOp, HeardOfOp, Lambda, NewOp, Node,
-    Pattern, PidOp, SourceOp, SystemOp, Ty, Typed, Variable, VecOp,
+    AdapterOp, Builtin, ConsumerOp, ContextOp, Expr, Function, FunctionOp, HeardOfOp, Lambda,
+    NewOp, Node, Pattern, PidOp, SetOp, SourceOp, SystemOp, Ty, Typed, Variable, VecOp,
 };
 
 /// `typed` with its idioms replaced, and the mask of the processes that these name by a constant.
@@ -34,7 +35,28 @@ pub(crate) fn without_idioms(typed: &Typed) -> (Typed, u64) {
             *body = body.clone().rewritten(&mut replaced);
         }
     }
+    for helper in &mut plain.helpers {
+        if roles::is_library(&helper.name, &typed.source.parameters) {
+            replace_role_lookup(helper);
+        }
+    }
     (plain, named)
+}
+
+/// `Roles::of` panics for no process that a renaming moves. `Roles::only` takes the first element
+/// of a set that has no other.
+fn replace_role_lookup(helper: &mut Function) {
+    let Ok(body) = &mut helper.body else { return };
+    let opaque = |e: &Expr| Expr::new(Node::Unit, e.ty.clone(), e.at);
+    match helper.name.as_str() {
+        "Roles::of" => *body = opaque(body),
+        "Roles::only" => {
+            let mut unordered =
+                |e: Expr| if e.call_of(SetOp::First).is_some() { opaque(&e) } else { e };
+            *body = body.clone().rewritten(&mut unordered);
+        }
+        _ => {}
+    }
 }
 
 /// Replaces `Pid::new(1)`, `id.index() == 1` or `id.index() < 2`. Returns the processes that must

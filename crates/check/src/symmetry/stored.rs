@@ -11,8 +11,9 @@ use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::given_request;
 use heardof_core::typed::{Effects, Expr, Node, SystemOp, Typed};
 
+/// Whether a value can name a process. Roles name none: every renaming keeps them.
 pub(crate) fn holds_pid(sort: &Sort) -> bool {
-    sort.any(&|sort| *sort == Sort::Pid)
+    sort.any_besides_roles(&|sort| *sort == Sort::Pid)
 }
 
 /// Whether a state, a message, an input or a request can contain a process id.

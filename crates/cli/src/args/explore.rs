@@ -51,6 +51,9 @@ pub struct Explore {
     #[arg(long = "param", value_name = "NAME=VALUE")]
     #[arg(brief = "Fixes a parameter, such as `f=1`")]
     pub parameters: Vec<String>,
+    /// The roles of the processes
+    #[command(flatten)]
+    pub roles: super::Roles,
     /// How many rounds to open: of a new run, without faults [default: 1], or of traces [default:
     /// at most 500]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER", conflicts_with = "counterexample")]

@@ -134,7 +134,7 @@ pub struct Cluster {
     pub algorithm: String,
     /// How many processes, 1 to 64
     #[arg(short, value_parser = parse::count, default_value = "4", value_name = "NUMBER")]
-    #[arg(brief = "How many processes")]
+    #[arg(brief = "How many processes", conflicts_with = "roles")]
     pub n: usize,
     /// The inputs, one per process [default: distinct values, if the type has enough]
     #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
@@ -168,6 +168,9 @@ pub struct Cluster {
     /// the most faulty members]
     #[arg(long = "param", value_name = "NAME=VALUE")]
     pub parameters: Vec<String>,
+    /// The roles of the processes
+    #[command(flatten)]
+    pub roles: super::Roles,
     /// The deadline of a round: a process that has not heard enough by then continues, unless the
     /// algorithm blocks
     #[arg(long, value_parser = parse::duration, default_value = "20ms", value_name = "TIME")]

@@ -16,7 +16,9 @@ pub fn text(a: &Algorithm, run: &Counterexample) -> String {
     ]];
     let byzantine = |p: Pid| run.byzantine.contains(&p);
     let at_start = |(p, s): (Pid, &Datum)| {
-        vec![p.to_string(), if byzantine(p) { "Byzantine".into() } else { state_text(s, None) }]
+        let role = heardof_core::roles::role_of(&run.parameters, p);
+        let name = role.map_or_else(|| p.to_string(), |role| format!("{p} {role}"));
+        vec![name, if byzantine(p) { "Byzantine".into() } else { state_text(s, None) }]
     };
     rows.extend(Pid::all(run.n).zip(&states).map(at_start));
     if run.inputs.is_empty() && run.initially != run.before {

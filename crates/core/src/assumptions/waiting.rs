@@ -66,6 +66,8 @@ fn least(sort: &Sort) -> Option<Datum> {
         fields.iter().map(|(_, sort)| least(sort)).collect::<Option<Vec<_>>>()
     };
     Some(match sort {
+        // Roles have no value that suits every number of processes.
+        _ if sort.as_roles().is_some() => return None,
         Sort::Unit => Datum::Unit,
         Sort::Bool => Datum::Bool(false),
         Sort::Nat | Sort::Word(_) => sort.number(0)?,

@@ -115,7 +115,7 @@ pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Re
             Pid::all(n).zip(round.heard.into_iter().zip(round.forged)).map(given).collect();
         teller.round(number, &given)?;
     }
-    Ok(teller.run)
+    Ok(teller.run.with_roles(parameters))
 }
 
 impl Play<'_> {

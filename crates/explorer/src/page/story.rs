@@ -8,7 +8,7 @@
 //!
 //! States are strings, one for each field.
 
-use heardof_core::{Sort, ir};
+use heardof_core::{Datum, Pid, Sort, ir, roles};
 
 /// A run with what is said about it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -170,6 +170,23 @@ pub struct Mark {
 }
 
 impl Run {
+    /// Shows the role of each process as the last field of its states, if `parameters` have roles.
+    pub(crate) fn with_roles(mut self, parameters: &Datum) -> Run {
+        if roles::assignment(parameters).is_none() {
+            return self;
+        }
+
+        // No field of a state has this name.
+        self.fields.push(Field { name: "(role)".into(), output: false, sort: None });
+        let starts = self.processes.iter_mut().map(|process| &mut process.start).enumerate();
+        let steps = self.rounds.iter_mut().map(|round| round.steps.iter_mut());
+        let later = steps.flat_map(|steps| steps.map(|step| &mut step.after).enumerate());
+        for (p, state) in starts.chain(later).filter(|(_, state)| !state.is_empty()) {
+            state.extend(roles::role_of(parameters, Pid::new(p)).map(Datum::to_string));
+        }
+        self
+    }
+
     /// The state of process `p` before the `k`-th round shown.
     pub fn before(&self, k: usize, p: usize) -> &State {
         if k == 0 { &self.processes[p].start } else { &self.rounds[k - 1].steps[p].after }

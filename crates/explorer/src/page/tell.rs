@@ -76,7 +76,7 @@ pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, St
         },
         None => Mark { after, process: None, says: format!("✗ {}", violation.property) },
     });
-    Ok(teller.run)
+    Ok(teller.run.with_roles(&found.parameters))
 }
 
 /// The run of these traces, which can be replayed. A process without a trace is faulty or took no
@@ -115,7 +115,7 @@ pub fn traces(
         process.byzantine = forgeries.faulty().contains(&Pid::new(p));
         process.end = end(of(p), alive(p)).filter(|_| !process.byzantine);
     }
-    Ok(teller.run)
+    Ok(teller.run.with_roles(&parameters))
 }
 
 fn given(

@@ -64,6 +64,7 @@ pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>
         rounds: rounds().map(round).collect(),
         marks,
     }
+    .with_roles(&first.state.parameters)
 }
 
 fn state(frame: &Frame, p: Pid) -> State {

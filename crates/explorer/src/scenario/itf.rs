@@ -157,6 +157,7 @@ fn value(datum: &Datum) -> Value {
         Datum::Phase(phase) => integer(phase.to_u64()),
         Datum::Tuple(values) => tuple(values),
         Datum::Option(content) => option(content.as_deref().map(value)),
+        Datum::Struct(_, _, values) if datum.as_roles().is_some() => value(&values[0]),
         Datum::Struct(_, names, values) => contents(names, values),
         Datum::Variant(_, tag, names, values) => variant(tag, contents(names, values)),
         Datum::Set(elements) => set(elements.iter().map(value)),

@@ -177,6 +177,10 @@ impl<'a> Model<'a> {
 pub fn value(text: &str, sort: &Sort, n: usize) -> Result<Datum, String> {
     let value =
         Datum::parse(text, sort).map_err(|error| format!("the value is not a {sort}: {error}"))?;
+    if let Some(misfit) = heardof_core::roles::misfit(&value, n) {
+        return Err(misfit);
+    }
+
     let mut outside: Option<Pid> = None;
     value.occurrences(sort, &Sort::Pid, &mut |id| match id {
         Datum::Pid(p) if p.index() >= n => outside = Some(*p),

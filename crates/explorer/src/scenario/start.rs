@@ -280,6 +280,7 @@ pub fn suggested(model: &Model<'_>, n: Option<usize>, fixed: &[(String, Datum)])
                 .into_iter()
                 .filter(|_| sort.has_text_or_map())
                 .filter_map(with_fixed)
+                .filter(|all| heardof_core::roles::misfit(all, n).is_none())
                 .collect()
         };
         if admissible.is_empty() { drawn() } else { admissible }

@@ -144,8 +144,10 @@ fn globals(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
                 Root::Global,
             )
         };
-        all.extend(fields.iter().flat_map(|field| parts(parameter(field), sorts)));
+        let plain = fields.iter().filter(|(_, sort)| sort.as_roles().is_none());
+        all.extend(plain.flat_map(|field| parts(parameter(field), sorts)));
     }
+    all.extend(super::roles::operands(typed));
     all
 }
 

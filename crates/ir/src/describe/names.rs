@@ -30,15 +30,16 @@ pub fn anywhere(f: &Function) -> Function {
     f
 }
 
-/// Removes the places from the functions of `heardof::signatures`, because they are not in the
-/// user's file.
+/// Removes the places from the functions of `heardof::signatures` and `heardof::roles`, because
+/// they are not in the user's file.
 pub fn unplace_library(algorithm: &mut Algorithm) {
-    let Algorithm { functions, rounds, state, .. } = algorithm;
+    let Algorithm { functions, rounds, state, parameters, .. } = algorithm;
     for function in functions {
         if heardof_model::signatures::is_library(
             &function.name,
             rounds.iter().map(|round| &round.message).chain([&*state]),
-        ) {
+        ) || heardof_model::roles::is_library(&function.name, parameters)
+        {
             *function = anywhere(function);
         }
     }

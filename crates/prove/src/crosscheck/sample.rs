@@ -87,6 +87,10 @@ impl<'a> Sampler<'a> {
 
     pub fn value(&mut self, sort: &Sort) -> Datum {
         match sort {
+            _ if sort.as_roles().is_some() => {
+                let roles = sort.draw(self.n, &mut |bound| self.bits() % bound);
+                roles.expect("the enum of roles has a variant")
+            }
             Sort::Unit => Datum::Unit,
             Sort::Bool => Datum::Bool(self.percent(50)),
             Sort::Nat | Sort::Word(_) => self.number(sort),

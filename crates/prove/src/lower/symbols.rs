@@ -17,6 +17,7 @@ use super::value::{Fit, Map, Sequence, Value, is_place, keys};
 use crate::term::{Fun, Role, Sort, Term, Terms, Var};
 use heardof_core::Sort as Data;
 use heardof_core::datum::shown_field;
+use heardof_core::roles::MAP_FIELD;
 
 /// The symbols of one thing, in the shape of its sort.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -123,7 +124,7 @@ pub(super) fn element_sort(data: &Data) -> Option<Sort> {
 pub(crate) fn field_name(name: &str, of: &Data, field: &str) -> String {
     match name {
         "" => field.replace('$', "adversary_"),
-        _ if of.as_btree().is_some() => name.into(),
+        _ if of.as_btree().is_some() || of.as_roles().is_some() => name.into(),
         _ => format!("{name}_{}", shown_field(field)),
     }
 }
@@ -295,9 +296,27 @@ impl Symbols {
         })
     }
 
+    /// The variables and the payload of the map, if these are the symbols of an assignment of roles.
+    /// That map has every process as a key, so no formula uses its symbol `has`.
+    fn as_roles(&self) -> Option<(&[Var], &Symbols)> {
+        let Symbols::Struct(_, fields) = self else { return None };
+        match fields.as_slice() {
+            [(MAP_FIELD, Symbols::Map { sort: Data::Pid, variables, payload, .. })] => {
+                Some((variables, payload))
+            }
+            _ => None,
+        }
+    }
+
     /// The value at some arguments.
     pub(super) fn at(&self, terms: &mut Terms, arguments: &[Term]) -> Value {
         match self {
+            Symbols::Struct(name, _) if let Some((variables, role)) = self.as_roles() => {
+                let inner = [arguments, &as_terms(terms, variables)].concat();
+                let role = role.at(terms, &inner);
+                let map = Map::new(Data::Pid, variables.to_vec(), terms.bool(true), role);
+                Value::Struct(name, vec![(MAP_FIELD, Value::Map(map))])
+            }
             Symbols::Unit => Value::Unit,
             Symbols::Nothing => Value::none(terms),
             Symbols::Scalar(fun) => Value::Scalar(terms.app(*fun, arguments)),
@@ -441,6 +460,10 @@ impl Symbols {
             out.push((fun, terms.implies(given, bounds)));
         };
         match self {
+            _ if let Some((variables, role)) = self.as_roles() => {
+                let inner = [arguments, &as_terms(terms, variables)].concat();
+                role.ranges(terms, &inner, given, out);
+            }
             Symbols::Scalar(fun) if matches!(terms.symbol(*fun).result, Sort::Int | Sort::Time) => {
                 within(terms, *fun, 0, None)
             }

@@ -129,6 +129,14 @@ impl Reader<'_> {
                     .map(|(k, sort)| self.text(&format!("{name}_{k}"), prime, sort, at));
                 format!("({})", parts.collect::<Vec<_>>().join(", "))
             }
+            _ if let Some(role) = sort.as_roles() => {
+                let name = if name.is_empty() { heardof_core::roles::PARAMETER } else { name };
+                let entry = |p: u32| {
+                    let at = [at, &[Element::Member(p)]].concat();
+                    format!("p{p}: {}", self.text(&format!("{name}_at"), prime, role, &at))
+                };
+                format!("{{{}}}", Vec::from_iter((0..self.model.n).map(entry)).join(", "))
+            }
             _ if let Some(contents) = sort.as_btree() => self.text(name, prime, contents, at),
             Sort::Map(_, entry) if sort.as_sequence().is_some() => {
                 let len = sort

@@ -140,6 +140,7 @@ fn sampler<'m>(model: &'m Model<'_>, n: usize, draw: usize) -> Sampler<'m> {
 /// A value whose numbers and lengths are often related to n or to a literal.
 fn parameter(sort: &Sort, sampler: &mut Sampler<'_>) -> Datum {
     match sort {
+        _ if sort.as_roles().is_some() => sampler.value(sort),
         Sort::Struct(name, fields) => {
             let values = Vec::from_iter(fields.iter().map(|(_, field)| parameter(field, sampler)));
             Datum::Struct(name, leak_names(fields), values.into())

@@ -109,8 +109,8 @@ impl World<'_> {
 
     /// The module called `name` inside this one.
     pub fn child(&self, module: usize, name: &str) -> Option<usize> {
-        if (module, name) == (HEARDOF, "signatures") {
-            self.read_signatures();
+        if module == HEARDOF {
+            self.read_library(name);
         }
 
         let parent = self.module(module);

@@ -129,8 +129,10 @@ impl Grid<'_> {
     }
 
     fn name(&self, p: Pid) -> String {
+        let role = heardof_core::roles::role_of(&self.before.parameters, p);
         format!(
-            "{p}{}",
+            "{p}{}{}",
+            role.map(|role| format!(" {role}")).unwrap_or_default(),
             if self.model.has_coordinator && self.round.coordinator == p { " ◆" } else { "" }
         )
     }

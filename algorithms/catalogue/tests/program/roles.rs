@@ -1,0 +1,83 @@
+//! Roles in cluster files, scenarios and pictures, and the reduction within a role. The verdicts are
+//! in `testdata/modelling/cases.txt`.
+
+use crate::files::{folder, run};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+const PUBLISH: &str = include_str!("../../../../testdata/modelling/roles.rs");
+const WAL_FENCE_BUG: &str = include_str!("../../../../testdata/systems/wal_fence_bug.rs");
+
+fn project(name: &str, source: &str) -> PathBuf {
+    let here = folder(&format!("roles_{name}"));
+    fs::write(here.join("p.rs"), source).expect("the folder is writable");
+    here
+}
+
+#[track_caller]
+fn expect(here: &Path, line: &str, code: i32, text: &str) {
+    let (found, printed) = run(here, line, "");
+    let command = format!("cd {} && heardof {line}", here.display());
+    assert!(found == Some(code) && printed.contains(text), "{command}: {found:?}\n{printed}");
+}
+
+#[test]
+fn a_cluster_file_gives_each_process_a_known_role() {
+    let here = project("cluster", PUBLISH);
+    let (store, reader) = ("role = 'Store'", "role = 'Reader'");
+    let expected = "process 1: expected role = \"Store\" or \"Reader\", found";
+    let cases = [
+        ("p.rs", "", [store, ""], format!("{expected} none")),
+        ("p.rs", "", [store, "role = 'Writer'"], format!("{expected} \"Writer\"")),
+        ("p.rs", "roles = '[Store]'", ["", ""], "roles: p1 has no role".into()),
+        ("p.rs", "roles = '[Store, Reader]'", [store, reader], "[parameters] has `roles`".into()),
+        ("one_third_rule", "", [store, reader], "the algorithm has no roles".into()),
+    ];
+
+    for (algorithm, parameters, roles, message) in cases {
+        let mut file = format!("cluster = 'roles'\n[parameters]\n{parameters}\n");
+        for (id, role) in roles.iter().enumerate() {
+            file += &format!("[[process]]\nid = {id}\naddress = '127.0.0.1:700{id}'\n{role}\n");
+        }
+        fs::write(here.join("c.toml"), file).expect("the folder is writable");
+        expect(&here, &format!("run {algorithm} --cluster c.toml --id 0"), 2, &message);
+    }
+}
+
+#[test]
+fn a_scenario_gives_each_process_a_role() {
+    let here = project("scenario", PUBLISH);
+    let replay = |roles: &str, code, text| {
+        let scenario = format!(
+            "heardof scenario 1\nalgorithm node from p.rs\nprocesses 2\nparameter roles = {roles}\n\
+             input p0 = true\ninput p1 = false\nphase 0 Publish\n"
+        );
+        fs::write(here.join("a.scenario"), scenario).expect("the folder is writable");
+        expect(&here, "replay a.scenario --html a.html", code, text);
+    };
+
+    replay("[Store]", 3, "p1 has no role");
+    replay("[Store, Store]", 3, "sizes");
+    replay("[Reader, Store]", 0, "a.scenario");
+    let page = fs::read_to_string(here.join("a.html")).expect("the page was written");
+    assert!(page.contains("(role)") && page.contains("Reader"), "{page}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_processes_of_a_role_are_interchangeable() {
+    let here = project("reduction", WAL_FENCE_BUG);
+    let states = |flags: &str| {
+        let line =
+            format!("check p.rs --roles Store,Writer,Writer,Writer --phases 3 --json{flags}");
+        let (code, printed) = run(&here, &line, "");
+        assert_eq!(code, Some(0), "{printed}");
+
+        let report: serde_json::Value = printed.parse().expect("it prints JSON");
+        report["algorithms"][0]["figures"][0]["states"].as_u64().expect("a number of states")
+    };
+
+    // Three writers have six orders.
+    let (reduced, all) = (states(""), states(" --no-reduction"));
+    assert!(4 * reduced < all && all <= 6 * reduced, "{reduced} of {all} states");
+}
