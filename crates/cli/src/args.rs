@@ -1,6 +1,7 @@
 //! The arguments of every command, with examples and exit codes in its help.
 
 mod aids;
+mod engine;
 mod explore;
 mod help;
 pub mod parse;
@@ -9,6 +10,7 @@ mod runs;
 mod rustc;
 
 pub use aids::Aids;
+pub use engine::Engine;
 pub use explore::{Explore, Exports};
 pub use roles::{GivenRoles, Roles};
 pub use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};
@@ -239,17 +241,12 @@ pub struct Check {
     /// round once
     #[arg(long)]
     pub induction: bool,
-    /// Disables symmetry reduction and the sharing of results between states: slower, with the same
-    /// verdict
-    #[arg(long)]
-    pub no_reduction: bool,
+    /// How states are computed
+    #[command(flatten)]
+    pub engine: Engine,
     /// Skips liveness: checks only safety and invariants
     #[arg(long)]
     pub no_liveness: bool,
-    /// Interprets the algorithm instead of running the compiled functions: slower, with the same
-    /// verdict
-    #[arg(long)]
-    pub interpret: bool,
     /// Time for each algorithm. Without --phases and --all, it is spent on a search, also with -n;
     /// what was finished by then is reported [default: a search of about 20s; 60s with --all or
     /// --phases; no limit with -n]

@@ -111,7 +111,7 @@ fn options(entry: &Entry, args: &args::Check) -> Result<Options, Failure> {
         },
         phases: args.phases,
         parameters,
-        reduce: !args.no_reduction,
+        reduce: !args.engine.no_reduction,
         liveness: !args.no_liveness,
         threads: threads(args.threads),
         ..Options::default()
@@ -207,8 +207,8 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
     words.extend(
         [
             (args.induction, "--induction"),
-            (args.interpret, "--interpret"),
-            (args.no_reduction, "--no-reduction"),
+            (args.engine.interpret, "--interpret"),
+            (args.engine.no_reduction, "--no-reduction"),
             (args.no_liveness || is_safety, "--no-liveness"),
         ]
         .iter()
@@ -234,7 +234,7 @@ pub fn check(
     let start = now();
     let entries: Vec<&Entry> =
         if args.all { registry.right().collect() } else { registry.named(&args.algorithms)? };
-    if registry.wraps() && !args.interpret {
+    if registry.wraps() && !args.engine.interpret {
         return Err(Failure::usage(
             "this program was built without overflow checks, so that a subtraction below zero \
              would go unnoticed: set `overflow-checks = true` in [profile.release] of Cargo.toml, \
@@ -331,7 +331,7 @@ fn check_one(
         }
     };
     let (start, cpu) = (now(), cpu_seconds());
-    let recorder = Recorder::new(entry, args.interpret)?;
+    let recorder = Recorder::new(entry, args.engine.interpret)?;
     let machine = recorder.machine();
     let result = if search::is_requested(args)
         && (unbounded == Unbounded::Search || args.time_limit.is_some())

@@ -140,7 +140,7 @@ fn admitted<'a>(registry: &'a Registry, args: &args::Cluster) -> Result<&'a Entr
             args.n - 1
         )));
     }
-    if (args.restarts.is_some() || args.storage.is_some())
+    if (args.restarts.is_some() || args.folders.storage.is_some())
         && let Some(predicate) = assumed(entry).first()
     {
         return Err(Failure::usage(format!(
@@ -150,7 +150,7 @@ fn admitted<'a>(registry: &'a Registry, args: &args::Cluster) -> Result<&'a Entr
     }
     if args.lasting.condition == Some(Condition::SlowSyncs)
         && args.restarts.is_none()
-        && args.storage.is_none()
+        && args.folders.storage.is_none()
     {
         return Err(Failure::usage("--condition slow-syncs needs disks: add --storage FOLDER"));
     }
@@ -169,7 +169,7 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
     let mut page = Page::new(&format!("{} cluster", program()));
     for number in 0..args.repeat {
         let seed = first_seed.wrapping_add(number as u64);
-        let base = args.keep.clone().unwrap_or_else(|| {
+        let base = args.folders.keep.clone().unwrap_or_else(|| {
             std::env::temp_dir().join(format!("heardof-{}-{seed}", std::process::id()))
         });
         let folder =
@@ -194,7 +194,7 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
         } else if !args.json {
             println!("run {number}: {}", plan.one_line(&ran));
         }
-        if holds && args.keep.is_none() {
+        if holds && args.folders.keep.is_none() {
             // Only a courtesy: a folder that stays is no failure of the run.
             let _ = std::fs::remove_dir_all(&base);
             let _ = plan.storage().map(std::fs::remove_dir_all);
@@ -377,6 +377,7 @@ impl Plan<'_> {
     fn storage(&self) -> Option<PathBuf> {
         let own = || self.args.restarts.map(|_| self.folder.join("storage"));
         self.args
+            .folders
             .storage
             .as_ref()
             .map(|folder| folder.join(format!("local-{}", self.seed)))

@@ -7,6 +7,7 @@ mod members;
 mod names;
 mod pool;
 mod references;
+mod roles;
 
 #[doc(hidden)]
 pub use composed::Contained;
@@ -446,6 +447,7 @@ fn resolved(
 fn resolve_names(algorithm: &mut Algorithm) -> Result<(), DescribeError> {
     pool::no_cycles(&algorithm.functions, &pool::by_name)?;
     names::check(algorithm)?;
+    roles::check(algorithm)?;
     imported::qualify(algorithm)?;
     members::spell_out_sequences(algorithm)
 }

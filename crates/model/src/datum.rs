@@ -1,7 +1,7 @@
 //! Untyped values and their sorts: what the IR interpreter computes with, and how tools read and
 //! write any user type.
 
-use crate::{Phase, Pid, roles};
+use crate::{Phase, Pid};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -429,7 +429,7 @@ impl Enumeration<'_> {
             return self.lengths(sort).map(of_length).fold(0, u128::saturating_add);
         }
         if let Some(role) = sort.as_roles() {
-            return roles::count_sorted_lists(self.count(role), self.bounds.n);
+            return Sort::count_assignments(self.count(role), self.bounds.n);
         }
         match sort {
             Sort::Unit => 1,
@@ -480,8 +480,7 @@ impl Enumeration<'_> {
             return all.into_iter().map(Datum::sequence).collect();
         }
         if let Some(role) = sort.as_roles() {
-            let lists = roles::sorted_lists(&self.values(role), bounds.n);
-            return lists.iter().map(|list| sort.assigning(list)).collect();
+            return sort.sorted_assignments(&self.values(role), bounds.n);
         }
         match sort {
             Sort::Unit => vec![Datum::Unit],

@@ -134,6 +134,21 @@ impl Sort {
         self.around_roles(map_of(roles))
     }
 
+    /// One value of this sort of roles for each choice of their sizes.
+    pub(crate) fn sorted_assignments(&self, roles: &[Datum], n: usize) -> Vec<Datum> {
+        sorted_lists(roles, n).iter().map(|list| self.assigning(list)).collect()
+    }
+
+    /// The length of [`Sort::sorted_assignments`] for so many roles. It saturates.
+    pub(crate) fn count_assignments(roles: u128, n: usize) -> u128 {
+        if roles == 0 {
+            return 0;
+        }
+        // C(n + roles - 1, n), in which every partial product is a binomial coefficient.
+        let longer = |count: u128, k: u128| Some(count.checked_mul(roles.checked_add(k - 1)?)? / k);
+        (1..=n as u128).try_fold(1, longer).unwrap_or(u128::MAX)
+    }
+
     /// The value of this sort of roles that has `map`.
     pub(crate) fn around_roles(&self, map: Datum) -> Datum {
         let Sort::Struct(name, fields) = self else { return map };
@@ -155,18 +170,8 @@ impl Datum {
     }
 }
 
-/// The length of [`sorted_lists`] for so many roles. It saturates.
-pub(crate) fn count_sorted_lists(roles: u128, n: usize) -> u128 {
-    if roles == 0 {
-        return 0;
-    }
-    // C(n + roles - 1, n), in which every partial product is a binomial coefficient.
-    let longer = |count: u128, k: u128| Some(count.checked_mul(roles.checked_add(k - 1)?)? / k);
-    (1..=n as u128).try_fold(1, longer).unwrap_or(u128::MAX)
-}
-
 /// One list of `n` of these `roles` for each choice of their sizes: the sorted one.
-pub(crate) fn sorted_lists(roles: &[Datum], n: usize) -> Vec<Vec<Datum>> {
+fn sorted_lists(roles: &[Datum], n: usize) -> Vec<Vec<Datum>> {
     match roles {
         [] => vec![],
         [only] => vec![vec![only.clone(); n]],

@@ -114,6 +114,7 @@ mod patterns;
 mod ranges;
 pub(crate) mod record;
 mod reserved;
+mod roles;
 mod rotations;
 mod rounds;
 mod sequences;

@@ -223,7 +223,10 @@ fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
             row.push(if faulty { "–".into() } else { values.join(" → ") });
         }
     }
-    for given in Given::all(reader, algorithm).into_iter().filter(|given| given.processes == 1) {
+    let all_given = Given::all(reader, algorithm);
+    // The roles are listed among the constants.
+    shown.extend(all_given.iter().filter(|given| given.is_roles()).flat_map(Given::symbols));
+    for given in all_given.into_iter().filter(|given| given.processes == 1) {
         shown.extend(given.symbols());
         (0..).zip(&mut rows[1..]).for_each(|(p, row)| row.push(given.text(reader, &[p])));
         rows[0].push(given.name);

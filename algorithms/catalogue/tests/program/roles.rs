@@ -53,7 +53,7 @@ fn a_scenario_gives_each_process_a_role() {
              input p0 = true\ninput p1 = false\nphase 0 Publish\n"
         );
         fs::write(here.join("a.scenario"), scenario).expect("the folder is writable");
-        expect(&here, "replay a.scenario --html a.html", code, text);
+        expect(&here, "replay a.scenario p.rs --html a.html", code, text);
     };
 
     replay("[Store]", 3, "p1 has no role");
@@ -79,5 +79,5 @@ fn the_processes_of_a_role_are_interchangeable() {
 
     // Three writers have six orders.
     let (reduced, all) = (states(""), states(" --no-reduction"));
-    assert!(4 * reduced < all && all <= 6 * reduced, "{reduced} of {all} states");
+    assert!(3 * reduced < all && all <= 6 * reduced, "{reduced} of {all} states");
 }

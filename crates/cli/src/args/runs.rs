@@ -160,10 +160,6 @@ pub struct Cluster {
     pub restarts: Option<usize>,
     #[command(flatten)]
     pub liars: Liars,
-    /// Stores the state of the processes in a new folder inside this one, removed after a
-    /// successful run [default with --restarts: next to the traces]
-    #[arg(long, value_name = "FOLDER")]
-    pub storage: Option<PathBuf>,
     /// Fixes a parameter, such as `--param f=1` [default: the first admissible value that tolerates
     /// the most faulty members]
     #[arg(long = "param", value_name = "NAME=VALUE")]
@@ -194,10 +190,9 @@ pub struct Cluster {
     /// Seed of coins and injected loss [default: random, and printed]
     #[arg(long, value_parser = parse::seed, value_name = "NUMBER")]
     pub seed: Option<u64>,
-    /// Saves the cluster file and the traces in this folder [default: a temporary folder, removed
-    /// after a successful run]
-    #[arg(long, value_name = "FOLDER")]
-    pub keep: Option<PathBuf>,
+    /// Where the files of a run are
+    #[command(flatten)]
+    pub folders: Folders,
     /// Where to draw what was found
     #[command(flatten)]
     pub pictures: Pictures,
@@ -349,4 +344,17 @@ pub struct Bench {
     /// Its cluster file
     #[arg(long, hide = true)]
     pub cluster: Option<PathBuf>,
+}
+
+/// Where `cluster` writes its files.
+#[derive(Arguments, Debug)]
+pub struct Folders {
+    /// Stores the state of the processes in a new folder inside this one, removed after a
+    /// successful run [default with --restarts: next to the traces]
+    #[arg(long, value_name = "FOLDER")]
+    pub storage: Option<PathBuf>,
+    /// Saves the cluster file and the traces in this folder [default: a temporary folder, removed
+    /// after a successful run]
+    #[arg(long, value_name = "FOLDER")]
+    pub keep: Option<PathBuf>,
 }

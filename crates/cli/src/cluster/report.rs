@@ -112,7 +112,9 @@ impl Plan<'_> {
         words.extend(args.restarts.map(|restarts| format!("--restarts {restarts}")));
         words.extend(args.rounds.map(|rounds| format!("--rounds {rounds}")));
         words.extend(args.lasts.map(|lasts| format!("--lasts {}ms", lasts.as_millis())));
-        words.extend(args.storage.as_ref().map(|folder| format!("--storage {}", folder.display())));
+        words.extend(
+            args.folders.storage.as_ref().map(|folder| format!("--storage {}", folder.display())),
+        );
         words.extend(args.parameters.iter().map(|p| format!("--param {}", quoted(p))));
         words.push(format!(
             "--round-timeout {}ms --seed {}",

@@ -358,11 +358,12 @@ impl<'w, 'a> Eval<'w, 'a> {
                 format!("`{}` takes {} arguments", function.name, function.params.len()),
             );
         }
+        let member = self.only_member(function, &arguments)?;
         let parameters =
             function.params.iter().map(|variable| variable.id).zip(arguments).collect();
         let outer = std::mem::replace(&mut self.vars, parameters);
         let read_only = std::mem::take(&mut self.read_only);
-        let result = self.eval(body);
+        let result = self.eval(body).map(|value| member.unwrap_or(value));
         self.read_only = read_only;
         let inner = std::mem::replace(&mut self.vars, outer);
         Ok((result?, inner.into_iter().take(function.params.len()).map(|(_, v)| v).collect()))

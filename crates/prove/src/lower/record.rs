@@ -189,7 +189,7 @@ impl World<'_> {
                     _ = meanings.insert(fun, Meaning::Operation(operation))
                 }
                 // An axiom defines each of these.
-                Helper::PhaseOf | Helper::Process(_) | Helper::Zero => {}
+                Helper::PhaseOf | Helper::Process(_) | Helper::Member(_) | Helper::Zero => {}
             }
         }
         Record {

@@ -308,6 +308,13 @@ impl Symbols {
         }
     }
 
+    /// The symbols of the role of a process, if these parameters have roles.
+    pub(super) fn role(&self) -> Option<&Symbols> {
+        let Symbols::Struct(_, fields) = self else { return None };
+        let own = self.as_roles().map(|(_, role)| role);
+        own.or_else(|| fields.iter().find_map(|(_, field)| field.role()))
+    }
+
     /// The value at some arguments.
     pub(super) fn at(&self, terms: &mut Terms, arguments: &[Term]) -> Value {
         match self {

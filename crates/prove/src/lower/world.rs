@@ -57,6 +57,8 @@ pub(super) enum Helper {
     PhaseOf,
     /// The process with this index, which is the same throughout an execution.
     Process(Term),
+    /// The only process of the role with this index.
+    Member(Term),
     Zero,
     /// With the sorts of its first and its last operand.
     Operation(Operation, [Sort; 2]),

@@ -58,6 +58,10 @@ impl Given {
         all
     }
 
+    pub(super) fn is_roles(&self) -> bool {
+        self.sort.as_roles().is_some()
+    }
+
     pub(super) fn symbols(&self) -> Vec<String> {
         Reader::symbols(&self.name, &self.sort)
     }

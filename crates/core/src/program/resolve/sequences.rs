@@ -28,6 +28,14 @@ impl<'a> Resolver<'a> {
     pub(super) fn of_panic(&mut self, e: &'a Expr, op: PanicOp, args: &'a [Expr]) -> Term {
         let meaning: Partial = match op {
             PanicOp::Reached => |_| Ok(Err("`panic!` or `unreachable!` is reached".into())),
+            // The library of roles has one assertion, and no places.
+            PanicOp::Assertion
+                if args.is_empty()
+                    && e.at.line == 0
+                    && self.typed.source.parameters.has_roles() =>
+            {
+                |_| Ok(Err("`Roles::only` needs a role with exactly one process".into()))
+            }
             PanicOp::Assertion if !args.is_empty() => {
                 |_| Ok(Err(heardof_model::Stuck::REVERSED_RANGE.into()))
             }

@@ -138,7 +138,9 @@ impl<'a> Frame<'a> {
                 for (value, arg) in values.iter_mut().zip(args) {
                     *value = self.eval(arg)?;
                 }
-                meaning(&values)?.map_err(|what| Stuck::Panic(format!("{what} ({at})")))?
+                meaning(&values)?.map_err(|what| {
+                    Stuck::Panic(if at.line == 0 { what } else { format!("{what} ({at})") })
+                })?
             }
             Method::Word(op, [sort, result], args) => {
                 let a = self.look(&args[0], integer)?;

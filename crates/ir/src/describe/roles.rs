@@ -3,17 +3,15 @@
 //!
 //! Example: a message of type `Roles<Role>` is refused, because a forged one could lack an entry.
 
-use crate::sorts::SortError;
+use super::DescribeError;
+use super::names::error;
 use heardof_model::Sort;
-use heardof_model::ir::{Algorithm, Pos};
+use heardof_model::ir::Algorithm;
 use heardof_model::roles;
 
 /// Fails if the algorithm has `Roles` in another place than one parameter, or of a wrong type.
-pub(super) fn check(algorithm: &Algorithm) -> Result<(), SortError> {
-    let Some(message) = misplaced(algorithm) else { return Ok(()) };
-    let init = &algorithm.init;
-    let at = init.body.as_ref().map_or(Pos::default(), |body| body.at);
-    Err(SortError { function: init.name.clone(), at, message: message.into() })
+pub(super) fn check(algorithm: &Algorithm) -> Result<(), DescribeError> {
+    misplaced(algorithm).map_or(Ok(()), |message| Err(error(&algorithm.init, message.into())))
 }
 
 fn misplaced(a: &Algorithm) -> Option<&'static str> {
@@ -25,7 +23,7 @@ fn misplaced(a: &Algorithm) -> Option<&'static str> {
         );
     }
 
-    let parameters = crate::schedule::given_sort(a);
+    let parameters = &a.parameters;
     if !parameters.has_roles() {
         return None;
     }
