@@ -1,0 +1,43 @@
+// expect: prove => exit 0
+// A late sender is in the heard-of set, which the predicate bounds.
+use heardof::prelude::*;
+
+#[derive(State, Default)]
+pub struct Node {
+    pub bad: bool,
+}
+
+#[process]
+impl Process for Node {
+    type Input = ();
+    type Rounds = (First,);
+    const LATE_MESSAGES: bool = true;
+    fn init(_: (), _: &Context) -> Self {
+        Self::default()
+    }
+}
+
+pub struct First;
+
+#[round]
+impl Round<Node> for First {
+    type Message = ();
+    fn send(_: &Node, ctx: &Context) -> Outbox<()> {
+        if ctx.phase().is_first() { broadcast(()) } else { silent() }
+    }
+    fn update(p: &mut Node, m: &Mailbox<()>, ctx: &Context) {
+        p.bad |= m.senders().any(|q| *q != ctx.id());
+    }
+}
+
+#[spec]
+impl Node {
+    #[invariant(always)]
+    pub fn invariant_0(s: &System<Self>) -> bool {
+        s.forall(|i| !s[i].bad)
+    }
+    #[safety]
+    pub fn safety_1(ho: &HeardOf<Self>) -> bool {
+        ho.forall(|i| ho.of(i).all(|q| *q == i))
+    }
+}
