@@ -1,4 +1,4 @@
-// expect: prove --no-infer => exit 1 2
+// expect: prove --no-infer => exit 1
 // A restart of the outer algorithm also hits its component, so the contract of that does not apply.
 use heardof::components::*;
 use heardof::prelude::*;

@@ -4,6 +4,7 @@
 use crate::args;
 use crate::check::for_proof::Violations;
 use crate::check::threads;
+use crate::prove::adversary::vacuity_timeout;
 use crate::prove::assumptions::Assumptions;
 use crate::prove::certificates::{LIMIT, candidates, file_names, with_inferred, with_steps};
 use crate::prove::components::{self, Usage, Verdicts};
@@ -258,7 +259,8 @@ impl<'e> Demanded<'e> {
     /// The conditions whose hypotheses contradict each other. Their certificates are valid and show
     /// nothing.
     fn vacuous(&self, program: &Path) -> Result<Vec<&str>, Failure> {
-        let settings = settings(Choice::At(program.into()));
+        let mut settings = settings(Choice::At(program.into()));
+        settings.timeout = vacuity_timeout(self.entry, settings.timeout);
         let problem = &self.lowering.problem;
         let found = test_vacuity(self.entry, problem, &settings)?;
         let vacuous = problem

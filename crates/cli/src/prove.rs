@@ -1,6 +1,6 @@
 //! `prove`: every verification condition, for all n.
 
-mod adversary;
+pub(crate) mod adversary;
 pub(crate) mod assumptions;
 pub mod certificates;
 pub(crate) mod components;

@@ -81,7 +81,7 @@ fn a_limit_is_assumed_by_the_proof_but_not_of_a_node() {
     let Some(here) = with_source("restart_record", "verdicts/restart_within_limit.rs") else {
         return;
     };
-    expect(&here, "prove a.rs --record -v", 0, &["`minority` after every restart", "recorded"]);
+    expect(&here, "prove a.rs --record", 0, &["`minority` after every restart", "recorded"]);
     let record = fs::read_to_string(here.join("a.proof")).expect("it was written");
     assert!(record.contains("proved survives") && !record.contains("minority"), "{record}");
 
@@ -103,6 +103,6 @@ fn a_simulation_does_not_judge_the_history() {
     let Some(here) = with_source("late_simulated", "verdicts/late_history_is_filled.rs") else {
         return;
     };
-    expect(&here, "simulate a.rs --runs 5", 0, &["left to check: recorded"]);
+    expect(&here, "simulate a.rs --seeds 5", 0, &["left to check: recorded"]);
     expect(&here, "explain a.rs", 0, &["Late messages:", "recorded: in lock-step only"]);
 }

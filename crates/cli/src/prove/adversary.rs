@@ -6,11 +6,14 @@
 use crate::Failure;
 use crate::registry::{Entry, Registry};
 use heardof_compare::{Counterpart, Options, Panics, compare};
-use heardof_core::ir::adversary::{Extension, is_hidden};
+use heardof_core::ir::adversary::{Extension, has_late_messages, is_hidden};
 use heardof_core::ir::components::is_generated;
+use std::time::Duration;
 
 /// See [`Options::samples`].
 const SAMPLES: usize = 168;
+/// See [`vacuity_timeout`].
+const VACUITY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The extension runs on the evaluator, so the written functions are compared with compiled code
 /// first. Code without overflow checks has no defined result to compare with.
@@ -40,4 +43,14 @@ pub fn history_advice(entry: &Entry) -> Option<String> {
          `#[sent({first})] pub sent: Set<(Pid, Message)>`, and state in an invariant what it holds",
         unnamed.join("`, `")
     ))
+}
+
+/// The timeout of the test for vacuity. The model of a history is a table over all parts of a
+/// message, so a search that does not succeed at once uses all its time for each set of hypotheses.
+pub fn vacuity_timeout(entry: &Entry, timeout: Duration) -> Duration {
+    if has_late_messages(entry.machine.algorithm()) {
+        timeout.min(VACUITY_TIMEOUT)
+    } else {
+        timeout
+    }
 }

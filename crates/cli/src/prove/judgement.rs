@@ -1,6 +1,7 @@
 //! From the solver's answers to the verdict on an algorithm. Every "proved" of `prove` comes from
 //! [`judge`].
 
+use super::adversary::vacuity_timeout;
 use super::assumptions::Assumptions;
 use super::components::{Usage, Verdicts};
 use super::execution::Execution;
@@ -186,6 +187,9 @@ fn consistency(
         .map(|(c, _)| c.clone())
         .collect();
     let mut settings = settings.clone();
+    if !args.vacuity {
+        settings.timeout = vacuity_timeout(entry, settings.timeout);
+    }
     if !args.vacuity && !proofs.iter().all(|p| matches!(p.verdict, prove::Verdict::Proved(_))) {
         settings.timeout = settings.timeout.min(TIMEOUT_AFTER_FAILURE);
     }

@@ -313,8 +313,10 @@ fn limit_only_restarts(algorithm: &mut Algorithm) {
         }
 
         let s = &params[0];
+        // Reports show this variable.
+        let i = if s == "i" { "j" } else { "i" };
         let none =
-            format!("(method forall {s} (lam ($i) (not (field (index {s} $i) {RESTARTED}))))");
+            format!("(method forall {s} (lam ({i}) (not (field (index {s} {i}) {RESTARTED}))))");
         wrap(&mut spec.function, &format!("(op || {none} #0)"));
     }
 }

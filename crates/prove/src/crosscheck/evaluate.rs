@@ -17,6 +17,7 @@
 mod recursion;
 
 mod nested;
+mod partial;
 
 use super::Obstacle;
 use super::interval::{Interval, Sum};
@@ -574,6 +575,10 @@ impl<'a> Evaluator<'a> {
         body: Term,
         wanted: bool,
     ) -> Evaluated<bool> {
+        if self.plan.has_histories {
+            return self.exists_pruned(window, variables, body, wanted);
+        }
+
         match variables.split_first() {
             Some((first, later)) => {
                 self.search(window, *first, Body { later, formula: body, wanted }, |this, _| {

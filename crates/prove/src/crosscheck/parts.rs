@@ -76,6 +76,29 @@ fn payload<'d>(
     Ok(None)
 }
 
+/// Whether some key of a collection has these parts. `None` stands for any.
+pub(super) fn has_key_like(
+    collection: &Datum,
+    sort: &Sort,
+    pattern: &[Option<i64>],
+    codes: &Codes,
+) -> Result<bool, Obstacle> {
+    let keys: Vec<&Datum> = match collection {
+        Datum::Map(entries) => entries.keys().collect(),
+        Datum::Set(elements) => elements.iter().collect(),
+        _ => return Err(Obstacle::Unsupported),
+    };
+
+    for key in keys {
+        let mut parts = vec![];
+        encode(Some(key), sort, codes, &mut parts)?;
+        if parts.iter().zip(pattern).all(|(part, known)| known.is_none_or(|k| k == *part)) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 fn width(sort: &Sort) -> Result<usize, Obstacle> {
     key_parts(sort).map(|parts| parts.len()).map_err(|_| Obstacle::Unsupported)
 }

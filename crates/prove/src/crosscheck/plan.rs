@@ -9,6 +9,7 @@ use crate::lower::record::{
 use crate::origin::Origin;
 use crate::term::{Fun, Term, TermNode, Terms, Var};
 use heardof_core::Machine;
+use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::ir::components::is_generated;
 use heardof_core::ir::sorts::Ty;
 use heardof_core::ir::{Algorithm, SpecKind};
@@ -67,6 +68,8 @@ pub(super) struct Plan<'a> {
     pub(super) has_rings: bool,
     /// Whether formulas may quantify over places, keys or ranges, or choose from them.
     pub(super) has_collections: bool,
+    /// Whether the state has the messages that were sent so far.
+    pub(super) has_histories: bool,
 }
 
 impl<'a> Plan<'a> {
@@ -101,6 +104,7 @@ impl<'a> Plan<'a> {
                 .any(|meaning| matches!(meaning, Meaning::Rotation { has_ring: true, .. }))
                 || has(&|e| e.call_of(NewOp::Pid).is_some()),
             has_collections: has(&is_collection) || record.meanings.values().any(is_in_collection),
+            has_histories: has_late_messages(algorithm),
             max_processes: MAX_ITERATIONS.powf(1.0 / depth.max(1) as f64) as usize,
         };
         for fact in record.facts.iter().filter(|fact| !record.meanings.contains_key(&fact.about)) {

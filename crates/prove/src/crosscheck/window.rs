@@ -5,7 +5,7 @@
 
 use super::Obstacle;
 use super::codes::Codes;
-use super::parts::{Found, find, scalar};
+use super::parts::{Found, find, has_key_like, scalar};
 use super::run::{Run, Step, scalars};
 use crate::lower::record::{
     LEAST_LARGE, Leaf, Meaning, Reserved, Rotation, Selector, Whole, lattices,
@@ -202,6 +202,29 @@ impl<'a> Window<'a> {
                 return self.part((fun, sort), (of, path, leaf), arguments);
             }
         }))
+    }
+
+    /// Whether the symbol tests for a key in a field, and no key has the `known` arguments.
+    pub(super) fn lacks_key(
+        &self,
+        meaning: &Meaning,
+        known: &[Option<i64>],
+    ) -> Result<bool, Obstacle> {
+        let Meaning::Part { of: of @ Whole::State { .. }, path, leaf: Leaf::IsPresent } = meaning
+        else {
+            return Ok(false);
+        };
+        let ([Selector::Field(_), Selector::Key(sort)], [Some(process), pattern @ ..]) =
+            (&path[..], known)
+        else {
+            return Ok(false);
+        };
+
+        let codes = &self.universe.codes;
+        match find(self.whole(*of, &[*process])?, &path[..1], &[], codes)? {
+            Found::Part(collection) => Ok(!has_key_like(collection, sort, pattern, codes)?),
+            Found::LastAbsent | Found::Absent => Ok(false),
+        }
     }
 
     fn part(
