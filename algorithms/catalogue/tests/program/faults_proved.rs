@@ -81,7 +81,8 @@ fn a_limit_is_assumed_by_the_proof_but_not_of_a_node() {
     let Some(here) = with_source("restart_record", "verdicts/restart_within_limit.rs") else {
         return;
     };
-    expect(&here, "prove a.rs --record", 0, &["`minority` after every restart", "recorded"]);
+    let words = ["`minority` after every restart", "up to 300 rounds", "recorded"];
+    expect(&here, "prove a.rs --record", 0, &words);
     let record = fs::read_to_string(here.join("a.proof")).expect("it was written");
     assert!(record.contains("proved survives") && !record.contains("minority"), "{record}");
 

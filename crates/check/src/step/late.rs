@@ -80,6 +80,12 @@ impl Stepper<'_> {
         })
     }
 
+    /// Whether a process in the state `local` has just restarted, so that the limits apply.
+    pub fn is_limited(&self, local: u32) -> bool {
+        let adversary = self.situations.adversary.as_ref().filter(|_| local != super::STUCK);
+        adversary.is_some_and(|adversary| adversary.extension.is_limited(self.locals.value(local)))
+    }
+
     /// How many more late messages the run to `row` may have, and whether a process has just
     /// restarted.
     fn marks(&mut self, row: &[u32]) -> (Option<i64>, bool) {

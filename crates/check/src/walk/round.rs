@@ -62,6 +62,7 @@ pub(super) fn take(
         .map(|act| Act { mask: act.mask & speaking, safe: act.safe & act.mask & s.active, ..*act })
         .collect();
     let (mut next, mut kernel, mut stuck) = (row.to_vec(), s.kernel, None);
+    let mut without_restart = vec![];
     for p in active() {
         let Act { mask, safe, coin, local } = acts[p];
         let is_altered_too_much =
@@ -84,8 +85,12 @@ pub(super) fn take(
         let Some(other) = choice.outcomes.get(local as usize % choice.outcomes.len().max(1)) else {
             return Ok(None);
         };
-        next[p] =
-            stepper.moved(row[p], if choice.outcomes.contains(&local) { local } else { *other });
+        let local = if choice.outcomes.contains(&local) { local } else { *other };
+        next[p] = stepper.moved(row[p], local);
+        if stepper.is_limited(local) {
+            let kept = choice.outcomes.iter().find(|outcome| !stepper.is_limited(**outcome));
+            without_restart.extend(kept.map(|kept| (p, *kept)));
+        }
         kernel &= mask;
         stuck = stuck.or(choice.stuck.map(at(p)));
     }
@@ -98,6 +103,13 @@ pub(super) fn take(
     }
     // A stuck process counts only in a round that the rule admits.
     stuck.map_or(Ok(()), Err)?;
+
+    // A limit may exclude nearly all restarts. The run then continues without them.
+    if !without_restart.is_empty() && !stepper.admits(&next, firsts)? {
+        for (p, local) in without_restart {
+            next[p] = stepper.moved(row[p], local);
+        }
+    }
     Ok((!stepper.has_limits() || stepper.admits(&next, firsts)?).then_some(next))
 }
 
