@@ -11,6 +11,7 @@ use heardof_core::ir::Algorithm;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::machine::{Interpreted, Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::Mailbox;
+use heardof_core::mailbox::Tape;
 use heardof_core::typed::{Builtin, Effects, Expr, Function, Node, Typed};
 use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Program, Progress};
 use std::sync::Arc;
@@ -159,6 +160,15 @@ impl Machine for Metered<'_> {
     fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
         self.call([input]);
         self.machine.init(input, at)
+    }
+    fn restart(
+        &self,
+        state: &Datum,
+        choices: Option<&Arc<Tape>>,
+        at: &Moment<'_>,
+    ) -> Result<Datum, Stuck> {
+        self.call([state]);
+        self.machine.restart(state, choices, at)
     }
     fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
         self.call([]);
