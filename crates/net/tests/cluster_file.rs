@@ -130,7 +130,7 @@ fn bad_files_are_refused_with_line_and_what_was_expected() {
     refused(
         "id = 0",
         "id = 0\nport = 1",
-        "c.toml:16: unknown field `port`, expected `id` or `address`",
+        "c.toml:16: unknown field `port`, expected one of `id`, `address`, `role`",
     );
     refused("cluster = \"demo\"", "", "c.toml:1: missing field `cluster`");
     let many: String = (0..1025)
