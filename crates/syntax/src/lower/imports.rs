@@ -4,7 +4,7 @@
 //! Example: `{ use Role::Leader as Head; p.role = Head }` becomes `{ p.role = Role::Leader }`.
 //!
 //! A macro does not know the variants that `use Role::*` imports. So the glob stays, and a name in
-//! camel case gets the enums to search: see [`candidates`]. Every other name must not be a variant
+//! camel case gets the enums to search: see `candidates`. Every other name must not be a variant
 //! of these enums, which reader and rustc check.
 
 use super::types::has_name;
