@@ -27,6 +27,15 @@ enum Kind {
     Process(fn(usize) -> Call),
     /// Of the round at this position.
     Round(usize, fn(usize) -> Call),
+    Restart,
+}
+
+/// A call of one function in a scene.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Invocation {
+    Call(Call),
+    /// `restart` of an actor.
+    Restart(usize),
 }
 
 impl<'a> Function<'a> {
@@ -52,14 +61,13 @@ impl<'a> Function<'a> {
         for (k, spec) in typed.specs.iter().enumerate() {
             add(&spec.name, Some(&spec.function), Kind::System(Call::Spec(k)));
         }
-        add("restart", adversary::restart(typed), Kind::Process(Call::Restart));
+        add("restart", adversary::restart(typed), Kind::Restart);
         all
     }
 
     /// Whether it is a `restart` that the reader has not found. Reports do not count that.
     pub(crate) fn is_absent_restart(&self) -> bool {
-        self.body.is_none()
-            && matches!(self.kind, Kind::Process(call) if call(0) == Call::Restart(0))
+        self.body.is_none() && matches!(self.kind, Kind::Restart)
     }
 
     pub(crate) fn is_spec(&self) -> bool {
@@ -70,19 +78,30 @@ impl<'a> Function<'a> {
         n <= self.max_processes
     }
 
-    pub(crate) fn calls(&self, scene: &Scene) -> Vec<Call> {
+    pub(crate) fn calls(&self, scene: &Scene) -> Vec<Invocation> {
+        let actors = 0..scene.actors.len();
         match self.kind {
             _ if !self.is_affordable(scene.n()) => vec![],
-            Kind::System(call) => vec![call],
+            Kind::System(call) => vec![Invocation::Call(call)],
             Kind::Round(position, _) if position != scene.position => vec![],
             Kind::Process(call) | Kind::Round(_, call) => {
-                (0..scene.actors.len()).map(call).collect()
+                actors.map(call).map(Invocation::Call).collect()
             }
+            Kind::Restart => actors.map(Invocation::Restart).collect(),
         }
     }
 }
 
-pub(crate) fn answer(machine: &dyn Machine, scene: &Scene, call: Call) -> Answer {
+pub(crate) fn answer(machine: &dyn Machine, scene: &Scene, invocation: Invocation) -> Answer {
+    match invocation {
+        Invocation::Call(call) => answer_call(machine, scene, call),
+        Invocation::Restart(k) => Answer::restart(&scene.moment(k), &|choices, at| {
+            machine.restart(scene.state(k), choices, at)
+        }),
+    }
+}
+
+fn answer_call(machine: &dyn Machine, scene: &Scene, call: Call) -> Answer {
     let Scene { position, phase, actors, .. } = scene;
     match call {
         Call::Faults => Answer::plain(machine.faults(scene.parameters())),
@@ -103,9 +122,6 @@ pub(crate) fn answer(machine: &dyn Machine, scene: &Scene, call: Call) -> Answer
         Call::Update(k) => Answer::update(&actors[k].mailbox, &scene.moment(k), &|mailbox, at| {
             machine.update(*position, scene.state(k), mailbox, at)
         }),
-        Call::Restart(k) => Answer::restart(&scene.moment(k), &|choices, at| {
-            machine.restart(scene.state(k), choices, at)
-        }),
         Call::Spec(k) => {
             Answer::plain(machine.holds(k, scene.subject(machine.algorithm().specs[k].speaks)))
         }
@@ -113,7 +129,7 @@ pub(crate) fn answer(machine: &dyn Machine, scene: &Scene, call: Call) -> Answer
 }
 
 /// The arguments of a call, as the lines of a report.
-pub(crate) fn arguments(algorithm: &Algorithm, scene: &Scene, call: Call) -> Vec<String> {
+pub(crate) fn arguments(algorithm: &Algorithm, scene: &Scene, call: Invocation) -> Vec<String> {
     let context = |k: usize| {
         let at = scene.moment(k);
         let request = at.request.map_or(String::new(), |request| format!(", request {request}"));
@@ -129,12 +145,16 @@ pub(crate) fn arguments(algorithm: &Algorithm, scene: &Scene, call: Call) -> Vec
     let SystemData { round, parameters, .. } = &scene.systems[0];
     let mut lines = vec![format!("n = {}, round {round}, parameters {parameters}", scene.n())];
     lines.extend(match call {
-        Call::Faults | Call::Coordinator => vec![],
-        Call::Init(k) => vec![context(k), format!("input: {}", scene.actors[k].input)],
-        Call::Halted(k) => vec![state(k)],
-        Call::Send(k) | Call::Restart(k) => vec![context(k), state(k)],
-        Call::Ready(k) | Call::Update(k) => vec![context(k), state(k), mailbox(k)],
-        Call::Spec(k) => match scene.subject(algorithm.specs[k].speaks) {
+        Invocation::Call(Call::Faults | Call::Coordinator) => vec![],
+        Invocation::Call(Call::Init(k)) => {
+            vec![context(k), format!("input: {}", scene.actors[k].input)]
+        }
+        Invocation::Call(Call::Halted(k)) => vec![state(k)],
+        Invocation::Call(Call::Send(k)) | Invocation::Restart(k) => vec![context(k), state(k)],
+        Invocation::Call(Call::Ready(k) | Call::Update(k)) => {
+            vec![context(k), state(k), mailbox(k)]
+        }
+        Invocation::Call(Call::Spec(k)) => match scene.subject(algorithm.specs[k].speaks) {
             Subject::State(now) => vec![states(now)],
             Subject::Step(old, new) => vec![states(old), format!("next {}", states(new))],
             Subject::Heard(sets) => vec![heard(sets)],

@@ -54,8 +54,6 @@ pub enum Call {
     Ready(usize),
     /// `update` of an actor.
     Update(usize),
-    /// `restart` of an actor.
-    Restart(usize),
     /// The function of the specification with this index.
     Spec(usize),
 }

@@ -1,7 +1,7 @@
 //! The main loop of a compiled algorithm: for example, `serve::<Raft>()` answers the calls on
 //! standard input.
 
-use crate::wire::{self, Decoder, Decoders, Request};
+use crate::wire::{self, Decoder, Decoders, Invocation, Request};
 use crate::{Answer, Call, Outline, Scene};
 use heardof_model::mailbox::Tape;
 use heardof_model::spec::{Spec, Specified};
@@ -22,7 +22,12 @@ pub fn serve<P: Specified>() {
         input: decode::<P::Input>,
         message: |position| P::Rounds::visit(position, &mut Default::default(), MessageDecoder),
     };
-    let answer = |scene: &Scene, call| answer(&specs, scene, call);
+    let answer = |scene: &Scene, invocation| match invocation {
+        Invocation::Call(call) => answer(&specs, scene, call),
+        Invocation::Restart(k) => Answer::restart(&scene.moment(k), &|choices, at| {
+            restart::<P>(scene.state(k), choices, at)
+        }),
+    };
     if let Err(error) = run(&Outline::compiled(&specs), &decoders, &answer) {
         eprintln!("{error}");
     }
@@ -32,7 +37,7 @@ pub fn serve<P: Specified>() {
 fn run(
     outline: &Outline,
     decoders: &Decoders,
-    answer: &dyn Fn(&Scene, Call) -> Answer,
+    answer: &dyn Fn(&Scene, Invocation) -> Answer,
 ) -> io::Result<()> {
     // The panics of an algorithm are answers.
     std::panic::set_hook(Box::new(|_| {}));
@@ -49,9 +54,9 @@ fn run(
     for frame in frames {
         match decoders.request(&mut frame.as_slice()).map_err(io::Error::other)? {
             Request::Enter(scene) => current = Some(scene),
-            Request::Call(call) => {
+            Request::Invoke(invocation) => {
                 let scene = current.as_ref().ok_or(io::ErrorKind::InvalidData)?;
-                wire::write_answer(&mut io::stdout(), &answer(scene, call))?;
+                wire::write_answer(&mut io::stdout(), &answer(scene, invocation))?;
             }
         }
     }
@@ -80,9 +85,6 @@ fn answer<P: Process>(specs: &[Spec<P>], scene: &Scene, call: Call) -> Answer {
         )),
         Call::Update(k) => Answer::update(&actors[k].mailbox, &scene.moment(k), &|mailbox, at| {
             native::update::<P>(*position, scene.state(k), mailbox, at)
-        }),
-        Call::Restart(k) => Answer::restart(&scene.moment(k), &|choices, at| {
-            restart::<P>(scene.state(k), choices, at)
         }),
         Call::Spec(k) => {
             Answer::plain(native::holds(&specs[k], scene.subject(specs[k].run.speaks())))
