@@ -172,7 +172,8 @@ impl Check<'_> {
             Err("it does not start from inputs".to_string())
         } else {
             let subject = self.source.subject(self.model);
-            import::counterexample(self.model, &subject, run, self.max_late).map_err(String::from)
+            import::counterexample_extended(self.model, &subject, run, self.max_late)
+                .map_err(String::from)
         };
         match imported {
             Ok(run) => {

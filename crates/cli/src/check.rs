@@ -425,15 +425,16 @@ fn draw(
         };
         let undrawn =
             |why| Failure::usage(format!("{}: the counterexample cannot be drawn: {why}", a.name));
-        let run = tell::violation(machine, v).map_err(undrawn)?;
-        page.story(Story {
+        let (run, disturbances) = tell::violation_extended(machine, v).map_err(undrawn)?;
+        let story = Story {
             of: format!("{}, n = {}{parameters}", a.name, v.run.n),
             verdict: v.explanation.clone(),
             holds: false,
             remarks: meant(a, v).into_iter().collect(),
             reproduce: reproduce(v),
             run,
-        });
+        };
+        page.story_extended(story, &disturbances);
     }
     if violations.is_empty() {
         page.verdict(&a.name, summary, verdict == Verdict::Holds, figures);

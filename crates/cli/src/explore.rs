@@ -74,7 +74,10 @@ fn export(
                  regression test",
             ));
         }
-        files.push((path.clone(), text::print(&run.as_test(model), model.algorithm())));
+        files.push((
+            path.clone(),
+            text::print_extended(&run.as_test_extended(model), model.algorithm()),
+        ));
     }
     if let Some(path) = &exports.itf {
         run.frames().first().ok_or_else(|| Failure::usage("--itf: the run has no first state"))?;

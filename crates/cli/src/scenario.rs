@@ -10,7 +10,7 @@ use heardof_check::scope::counted;
 use heardof_core::{Described, Native};
 use heardof_explorer::page::Page;
 use heardof_explorer::page::story::Story;
-use heardof_explorer::scenario::drawn::drawn;
+use heardof_explorer::scenario::drawn::drawn_extended;
 use heardof_explorer::scenario::findings::Kind;
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::{Placed, Report, Run};
@@ -76,9 +76,9 @@ pub fn read(path: &Path) -> Result<String, Failure> {
 
 /// The run of the file at `path`, which has this text.
 pub fn open(model: &Model<'_>, path: &Path, text: &str) -> Result<Run, Failure> {
-    Ok(Run::new(
+    Ok(Run::new_extended(
         model,
-        text::parse(text, model.algorithm()).map_err(|error| malformed(path, &error))?,
+        text::parse_extended(text, model.algorithm()).map_err(|error| malformed(path, &error))?,
     ))
 }
 
@@ -155,7 +155,9 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
             print!("{}", described(&model, &run, &report, &name));
         }
         if args.pictures.any() {
-            page.story(Story {
+            let (picture, disturbances) =
+                drawn_extended(&model, &run, &report, 0..run.frames().len());
+            let story = Story {
                 of: format!("{}, {name}", entry.name),
                 verdict: summary(&model, &run, &report),
                 holds: report.verdict == Verdict::Holds,
@@ -169,8 +171,9 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
                     .chain(args.algorithms())
                     .collect::<Vec<_>>()
                     .join(" "),
-                run: drawn(&model, &run, &report, 0..run.frames().len()),
-            });
+                run: picture,
+            };
+            page.story_extended(story, &disturbances);
         }
     }
     args.pictures.write(&page, args.json)?;
@@ -204,7 +207,7 @@ fn summary(model: &Model<'_>, run: &Run, report: &Report) -> String {
     let (rounds, name, n) = (
         counted(run.frames().len().saturating_sub(1), "round"),
         &model.algorithm().name,
-        run.scenario().setup.n,
+        run.extended().setup.n,
     );
     format!(
         "{word}: {rounds} of {name} with n = {n}, {}, {}",
@@ -229,7 +232,7 @@ pub fn described(model: &Model<'_>, run: &Run, report: &Report, name: &str) -> S
 }
 
 fn to_json(model: &Model<'_>, run: &Run, report: &Report, file: &str) -> Value {
-    let first = run.scenario().setup.first_round();
+    let first = run.extended().setup.first_round();
     let findings = report.findings.iter().map(|(frame, finding)| {
         let after = frame.map(|frame| first + frame);
         json!({ "kind": labels(finding.kind).1, "after_rounds": after, "function": finding.function, "text": finding.text })

@@ -19,7 +19,8 @@ pub mod tell;
 mod terse;
 
 pub use diagram::playable;
-use story::{Run, Story};
+pub(crate) use diagram::playable_extended;
+use story::{Disturbances, Run, Story};
 use svg::{DECISIONS, Drawing, PALETTE};
 pub use svg::{STYLE as PICTURE_STYLE, cut, escaped, grouped};
 pub use terse::{added, terse};
@@ -48,6 +49,11 @@ impl Page {
 
     /// Adds a run with what is said of it.
     pub fn story(&mut self, story: Story) {
+        self.story_extended(story, &Disturbances::default());
+    }
+
+    /// The same for a run that may have late messages and restarts.
+    pub fn story_extended(&mut self, story: Story, disturbances: &Disturbances) {
         let Story { of, verdict, holds, remarks, reproduce, run } = story;
         let (number, rounds) = (self.stories.len(), run.rounds.len());
         let run = run.shortened(MOST_ROUNDS);
@@ -68,17 +74,19 @@ impl Page {
                 run.processes.len()
             );
             self.add("<figure>\n");
-            diagram::draw(&run).iter().for_each(|row| self.add(&row.inline(&title)));
-            let caption = legend(&run) + &decisions_legend(&run) + &squares_legend(&run);
+            diagram::draw(&run, disturbances).iter().for_each(|row| self.add(&row.inline(&title)));
+            let caption = legend_extended(&run, disturbances)
+                + &decisions_legend(&run)
+                + &squares_legend(&run);
             self.add(&format!("<figcaption>{caption}</figcaption>\n</figure>\n"));
-            self.pictures.push((title, diagram::drawn(&run)));
+            self.pictures.push((title, diagram::drawn(&run, disturbances)));
         }
         self.add(&format!(
             "<p class=reproduce><span>reproduce</span> <code>{}</code></p>\n",
             escaped(&reproduce)
         ));
         if !run.processes.is_empty() {
-            self.add(&states::table(&run));
+            self.add(&states::table(&run, disturbances));
         }
         self.add("</section>\n");
     }
@@ -155,6 +163,12 @@ pub fn prose(text: &str) -> String {
 
 /// What the signs of a diagram mean, of those that are there.
 pub fn legend(run: &Run) -> String {
+    legend_extended(run, &Disturbances::default())
+}
+
+/// The same for a run that may have late messages.
+pub(crate) fn legend_extended(run: &Run, disturbances: &Disturbances) -> String {
+    let is_shown = |number: usize| run.rounds.iter().any(|round| round.number == number);
     let steps = || run.rounds.iter().flat_map(|round| &round.steps);
     let mut out = String::new();
     let line = |class: &str| format!("<path class={class} d=\"M2 7H34\"/>");
@@ -172,7 +186,7 @@ pub fn legend(run: &Run) -> String {
             "heard, but altered or forged",
         ),
         (
-            steps().any(|s| s.heard.iter().any(|m| m.late.is_some())),
+            disturbances.late.keys().any(|(round, ..)| is_shown(*round)),
             head("late"),
             "heard, but sent in an earlier phase",
         ),

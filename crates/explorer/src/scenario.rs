@@ -20,6 +20,7 @@
 
 pub mod adversary;
 pub mod drawn;
+pub mod extended;
 pub mod findings;
 pub mod import;
 pub mod itf;
@@ -28,6 +29,8 @@ pub mod recordings;
 pub mod run;
 pub mod start;
 pub mod step;
+#[cfg(test)]
+mod tests;
 pub mod text;
 
 use heardof_core::Pid;
@@ -53,7 +56,8 @@ impl From<ConversionError> for String {
 /// The most bytes of a scenario.
 pub const MAX_BYTES: usize = 2 << 20;
 
-/// A run as the adversary chooses it.
+/// A run as the adversary chooses it. Late messages and restarts need an
+/// [`ExtendedScenario`](extended::ExtendedScenario).
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Scenario {
     pub subject: Subject,
@@ -82,8 +86,6 @@ pub struct Setup {
     pub faulty: BTreeSet<Pid>,
     /// By phase, where the adversary chooses them.
     pub coordinators: BTreeMap<usize, Pid>,
-    /// The most late messages in the run. `None`: as the algorithm declares, none or any number.
-    pub max_late: Option<u8>,
     pub origin: Option<Origin>,
     /// Of the first state.
     pub expected: Vec<Expectation>,
@@ -99,18 +101,6 @@ pub struct Origin {
     pub initially: BTreeMap<Pid, String>,
     /// The processes that are not in the kernel of the earlier rounds.
     pub missed: BTreeSet<Pid>,
-    /// The messages that can arrive late, besides those in the `#[sent]` fields of the states.
-    pub sent: BTreeSet<Sent>,
-}
-
-/// A message from before the start of a run.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Sent {
-    /// The index of its round in the phase.
-    pub place: usize,
-    pub from: Pid,
-    pub to: Pid,
-    pub message: String,
 }
 
 /// What is chosen in a round.
@@ -126,8 +116,6 @@ pub struct Choices {
     /// How a process resolves ties and `choose_from`: the script of a tape, which does not end
     /// in 0.
     pub picks: BTreeMap<Pid, Vec<usize>>,
-    /// The processes that execute `restart` after their `update`.
-    pub restarts: BTreeSet<Pid>,
     /// Of the round, and of the state after it.
     pub expected: Vec<Expectation>,
 }
@@ -149,17 +137,6 @@ pub enum Link {
     Cut,
     /// The receiver gets this message instead.
     Forged(String),
-    /// The receiver gets a message that was sent to it in the same round of an earlier phase.
-    Late(Earlier),
-}
-
-/// How a scenario names a late message.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Earlier {
-    /// By the phase in which it was sent.
-    Phase(usize),
-    /// By its text. A message from before the start of the run has no phase.
-    Message(String),
 }
 
 /// What has to be true at one point of a run.
@@ -173,17 +150,9 @@ pub enum Expectation {
     Field { process: Pid, field: String, value: String },
 }
 
-impl Scenario {
-    /// How many messages its statements deliver late.
-    pub fn late_messages(&self) -> usize {
-        let links = self.rounds.iter().flat_map(|round| round.links.values());
-        links.filter(|link| matches!(link, Link::Late(_))).count()
-    }
-}
-
 impl Link {
     /// Whether the receiver does not hear the sender.
-    pub fn is_loss(&self) -> bool {
+    pub(crate) fn is_loss(&self) -> bool {
         matches!(self, Link::Lost | Link::Cut)
     }
 }

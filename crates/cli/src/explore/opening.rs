@@ -78,10 +78,8 @@ pub fn open(
     bar.finish_and_clear();
 
     let mut opened = opened?;
-    if args.late.is_some() {
-        let mut scenario = opened.run.scenario().clone();
-        scenario.setup.max_late = args.late;
-        opened.run.replace(model, scenario);
+    if let Some(count) = args.late {
+        opened.run.allow_late_messages(model, count);
     }
     Ok(opened)
 }
@@ -200,7 +198,7 @@ impl Opening<'_> {
                 entry.name
             )));
         };
-        let run = import::counterexample(model, self.subject, &found.run, args.late)
+        let run = import::counterexample_extended(model, self.subject, &found.run, args.late)
             .map_err(Failure::usage)?;
         Ok(self.counterexample(run, format!("A counterexample of `check`: {}.", found.explanation)))
     }
@@ -257,9 +255,9 @@ impl Opening<'_> {
             let prove::Verdict::Refuted(refutation) = &proof.verdict else { continue };
             let (name, is_initial) = (&condition.name, condition.kind == ConditionKind::Initial);
             let found = witness(&problem, self.machine, condition, refutation);
-            match found
-                .and_then(|found| Ok(import::witness(model, self.subject, &found, is_initial)?))
-            {
+            match found.and_then(|found| {
+                Ok(import::witness_extended(model, self.subject, &found, is_initial)?)
+            }) {
                 Ok(run) => {
                     return Ok(self.counterexample(
                         run,

@@ -2,9 +2,10 @@
 //!
 //! Example: `p.x == s[p0].x` has a value for each process, because it uses `p`.
 
+use crate::scenario::extended::ExtendedScenario;
 use crate::scenario::model::Model;
 use crate::scenario::step::Frame;
-use crate::scenario::{MAX_PROCESSES, Setup, adversary};
+use crate::scenario::{MAX_PROCESSES, adversary};
 use heardof_core::ir::adversary::visible;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Speaks, schedule};
@@ -56,10 +57,10 @@ enum Argument {
 }
 
 impl Expression {
-    /// Compiles `text` for the runs that begin with `setup`.
+    /// Compiles `text` for the runs that begin like `scenario`.
     pub fn compile(
         model: &Model<'_>,
-        setup: &Setup,
+        scenario: &ExtendedScenario,
         text: &str,
     ) -> Result<Expression, ExpressionError> {
         if text.chars().nth(MAX_CHARS).is_some() {
@@ -76,14 +77,15 @@ impl Expression {
             Argument::Named(p) => (p.to_string(), "Pid"),
         }));
 
+        let ExtendedScenario { setup, late, .. } = scenario;
         let mut algorithm = heardof_reader::expression::add(model.algorithm(), text, &variables)
             .map_err(ExpressionError::Unreadable)?;
         // The extension adds its helpers after this one.
         let index = algorithm.functions.len() - 1;
-        if let Some(extended) = adversary::extended(&algorithm, setup.max_late)? {
+        if let Some(extended) = adversary::extended(&algorithm, late.bound)? {
             algorithm = extended;
         }
-        if schedule::is_scheduled(model.machine(setup).algorithm()) {
+        if schedule::is_scheduled(model.machine_extended(setup, late.bound).algorithm()) {
             algorithm = schedule::scheduled(&algorithm)?;
         }
         let program = Program::new(&algorithm)?;

@@ -61,15 +61,15 @@ impl Inspector {
 
     /// Compiles the expressions of the focus for `run`.
     pub fn compile(&mut self, model: &Model<'_>, run: &Run) {
-        let setup = &run.scenario().setup;
+        let scenario = run.extended();
         let is_scheduled = schedule::is_scheduled(run.machine(model).algorithm());
-        let target = Target { n: setup.n, max_late: setup.max_late, is_scheduled };
+        let target = Target { n: scenario.setup.n, max_late: scenario.late.bound, is_scheduled };
         self.compiled
             .retain(|text, _| target == self.target && self.focus.expressions.contains(text));
         self.target = target;
 
         for text in &self.focus.expressions {
-            let compile = || Expression::compile(model, setup, text);
+            let compile = || Expression::compile(model, scenario, text);
             self.compiled.entry(text.clone()).or_insert_with(compile);
         }
     }

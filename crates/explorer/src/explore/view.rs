@@ -14,12 +14,13 @@ mod tables;
 use super::action::Action;
 use super::inspector::Inspector;
 use crate::Verdict;
-use crate::page::{escaped, legend, playable, prose, sign};
-use crate::scenario::drawn::drawn;
+use crate::page::{escaped, legend_extended, playable_extended, prose, sign};
+use crate::scenario::Subject;
+use crate::scenario::drawn::drawn_extended;
+use crate::scenario::extended::ExtendedChoices;
 use crate::scenario::findings::Kind;
 use crate::scenario::model::Model;
 use crate::scenario::run::{Placed, Report, Run};
-use crate::scenario::{Choices, Subject};
 use heardof_check::scope::counted;
 use markup::{act, button};
 
@@ -46,11 +47,11 @@ pub fn page(
     inspector: &Inspector,
     notices: &[Notice],
 ) -> String {
-    let (report, scenario) = (run.report(model), run.scenario());
+    let (report, scenario) = (run.report(model), run.extended());
     let mut facts = vec![format!("n = {}", scenario.setup.n)];
     facts.extend(scenario.setup.parameters.iter().map(|(name, value)| format!("{name} = {value}")));
     facts.extend(scenario.setup.faulty.iter().map(|p| format!("{p} is faulty")));
-    let late = scenario.setup.max_late.map(|count| counted(count.into(), "late message"));
+    let late = scenario.late.bound.map(|count| counted(count.into(), "late message"));
     facts.extend(late.map(|late| format!("at most {late}")));
     let files = [
         button(&Action::New, "New run", "", "Start again with another setup"),
@@ -136,7 +137,7 @@ fn header(subject: &Subject, facts: &str, buttons: &str) -> String {
 }
 
 fn toolbar(run: &Run, at: usize) -> String {
-    let is_last = at >= run.scenario().rounds.len();
+    let is_last = at >= run.extended().rounds.len();
     let has_state = run.frames().get(at).is_some_and(|frame| !frame.is_stuck());
     let only_if = |is_enabled: bool, button: String| {
         if is_enabled {
@@ -202,7 +203,7 @@ fn toolbar(run: &Run, at: usize) -> String {
 
 /// A button for each round near the current one, grouped by phase.
 fn timeline(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
-    let (scenario, last) = (run.scenario(), run.frames().len().saturating_sub(1));
+    let (scenario, last) = (run.extended(), run.frames().len().saturating_sub(1));
     let (shown, length) = (
         at.saturating_sub(TIMELINE_ROUNDS).max(1)..=last.min(at + TIMELINE_ROUNDS),
         model.algorithm().rounds.len(),
@@ -215,7 +216,7 @@ fn timeline(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String 
             .filter(|(place, _)| *place == Some(frame))
             .map(|(_, found)| found.kind.verdict());
         let class = worst.fold(Verdict::Holds, Verdict::and).word();
-        let chosen = if frame > 0 && scenario.rounds[frame - 1] != Choices::default() {
+        let chosen = if frame > 0 && scenario.rounds[frame - 1] != ExtendedChoices::default() {
             " chosen"
         } else {
             ""
@@ -306,12 +307,14 @@ fn verdict(model: &Model<'_>, run: &Run, report: &Report) -> String {
 
 fn diagram(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
     // The frame before the first round that is drawn tells what that round changes.
-    let (before, first) = (at.saturating_sub(DIAGRAM_ROUNDS), run.scenario().setup.first_round());
-    let picture = drawn(model, run, report, before..run.frames().len().min(at + DIAGRAM_ROUNDS));
-    let drawing = playable(&picture, (before > 0).then_some(first + before));
+    let (before, first) = (at.saturating_sub(DIAGRAM_ROUNDS), run.extended().setup.first_round());
+    let (picture, disturbances) =
+        drawn_extended(model, run, report, before..run.frames().len().min(at + DIAGRAM_ROUNDS));
+    let drawing =
+        playable_extended(&picture, &disturbances, (before > 0).then_some(first + before));
 
     let card = "<g class=card><rect x=6 y=1 width=24 height=12 rx=3 /></g>";
-    let mut signs = legend(&picture) + &sign(card, "what a round changes");
+    let mut signs = legend_extended(&picture, &disturbances) + &sign(card, "what a round changes");
     if !picture.decisions().is_empty() {
         let line = "<path class=\"life decided d0\" d=\"M2 7H34\"/>";
         signs += &sign(line, "output, coloured by value");

@@ -1,6 +1,6 @@
 //! The labels on the line of a process: what a round changed, or how the process ended.
 
-use super::story::{End, Message, Run, State, brief};
+use super::story::{Disturbances, End, Message, Run, State, brief};
 use super::svg::{DECISIONS, Drawing, cut, escaped};
 use super::terse::{added, terse};
 use heardof_core::Datum;
@@ -92,13 +92,14 @@ impl Card {
 /// The cards of a run.
 pub struct Cards<'a> {
     run: &'a Run,
+    disturbances: &'a Disturbances,
     decisions: Vec<&'a str>,
 }
 
 impl<'a> Cards<'a> {
     /// Those of this run.
-    pub fn new(run: &'a Run) -> Cards<'a> {
-        Cards { run, decisions: run.decisions() }
+    pub fn new(run: &'a Run, disturbances: &'a Disturbances) -> Cards<'a> {
+        Cards { run, disturbances, decisions: run.decisions() }
     }
 
     fn number(&self, decision: &str) -> Option<usize> {
@@ -183,9 +184,12 @@ impl<'a> Cards<'a> {
         let crashes = step.is_down && (k == 0 || !self.run.rounds[k - 1].steps[p].is_down);
 
         // A long card loses its last lines, so the faults come first.
-        let late = |m: &Message| Some(format!("p{}, {}: {}", m.from, m.late?, m.text));
+        let late = |message: &Message| {
+            let late = self.disturbances.lateness(round, p, message)?;
+            Some(format!("p{}, {late}: {}", message.from, message.text))
+        };
         let mut faults = Vec::from_iter(crashes.then(|| "✕ crashed".to_string()));
-        faults.extend(step.restarts.then(|| "↻ restarts".into()));
+        faults.extend(self.disturbances.has_restart(round, p).then(|| "↻ restarts".into()));
         faults.extend(step.heard.iter().filter_map(late));
         lines.splice(..0, faults);
 

@@ -13,7 +13,7 @@
 //! Rounds that do not fit in one row continue in the next.
 
 use super::card::{Card, Cards, fits_arrow};
-use super::story::{Message, Run, Step};
+use super::story::{Disturbances, Late, Message, Run, Step};
 use super::svg::{DECISIONS, Drawing, cut, escaped};
 use std::fmt::Write as _;
 
@@ -73,8 +73,8 @@ impl Frame {
 }
 
 /// Draws a run: pictures to put below each other.
-pub fn draw(run: &Run) -> Vec<Drawing> {
-    let artist = Artist { run, cards: Cards::new(run), purpose: Purpose::Reading };
+pub fn draw(run: &Run, disturbances: &Disturbances) -> Vec<Drawing> {
+    let artist = Artist::new(run, disturbances, Purpose::Reading);
     let columns = artist.columns();
     let widest = rows(&columns, WIDTH);
     // As many rows as it takes, and all about as long.
@@ -91,7 +91,12 @@ pub fn draw(run: &Run) -> Vec<Drawing> {
 /// Draws one row for `explore`: from the round `first` on, or from the start. Each message has a
 /// target for the pointer.
 pub fn playable(run: &Run, first: Option<usize>) -> Drawing {
-    let artist = Artist { run, cards: Cards::new(run), purpose: Purpose::Playing };
+    playable_extended(run, &Disturbances::default(), first)
+}
+
+/// The same for a run that may have late messages and restarts.
+pub fn playable_extended(run: &Run, disturbances: &Disturbances, first: Option<usize>) -> Drawing {
+    let artist = Artist::new(run, disturbances, Purpose::Playing);
     let mut columns = artist.columns();
     columns.retain(|column| match column.what {
         What::Start => first.is_none(),
@@ -122,9 +127,9 @@ fn rows(columns: &[Column], width: f64) -> Vec<&[Column]> {
 }
 
 /// The same as one picture.
-pub fn drawn(run: &Run) -> Drawing {
+pub fn drawn(run: &Run, disturbances: &Disturbances) -> Drawing {
     let mut all = Drawing::default();
-    for row in draw(run) {
+    for row in draw(run, disturbances) {
         let at = if all.height > 0.0 { all.height + 20.0 } else { 0.0 };
         all.add(format_args!("<g transform=\"translate(0 {at:.0})\">{}</g>", row.body));
         (all.width, all.height) = (all.width.max(row.width), at + row.height);
@@ -134,6 +139,7 @@ pub fn drawn(run: &Run) -> Drawing {
 
 struct Artist<'a> {
     run: &'a Run,
+    disturbances: &'a Disturbances,
     cards: Cards<'a>,
     purpose: Purpose,
 }
@@ -146,7 +152,11 @@ enum Purpose {
     Playing,
 }
 
-impl Artist<'_> {
+impl<'a> Artist<'a> {
+    fn new(run: &'a Run, disturbances: &'a Disturbances, purpose: Purpose) -> Artist<'a> {
+        Artist { run, disturbances, cards: Cards::new(run, disturbances), purpose }
+    }
+
     fn n(&self) -> usize {
         self.run.processes.len()
     }
@@ -379,9 +389,10 @@ impl Artist<'_> {
                     .for_each(|m| missed(out, (from, frame.y(m.from)), (to, frame.y(p)), p, m));
             }
             for (p, step) in round.steps.iter().enumerate() {
-                step.heard
-                    .iter()
-                    .for_each(|m| heard(out, (from, frame.y(m.from)), (to, frame.y(p)), p, m));
+                for m in &step.heard {
+                    let late = self.disturbances.lateness(round, p, m);
+                    heard(out, (from, frame.y(m.from)), (to, frame.y(p)), p, m, late);
+                }
             }
             if let Some(p) = round.coordinator {
                 let y = frame.y(p);
@@ -500,13 +511,20 @@ fn title(to: usize, message: &Message, what: &str) -> String {
 }
 
 /// An arrow whose head is part of the line, so that it has its colour.
-fn heard(out: &mut Drawing, from: (f64, f64), to: (f64, f64), p: usize, message: &Message) {
+fn heard(
+    out: &mut Drawing,
+    from: (f64, f64),
+    to: (f64, f64),
+    p: usize,
+    message: &Message,
+    late: Option<Late>,
+) {
     let (dx, dy) = (to.0 - from.0, to.1 - from.1);
     let length = dx.hypot(dy);
     let (ux, uy) = (dx / length, dy / length);
     let side = |turn: f64| (to.0 - 8.0 * ux - turn * 3.5 * uy, to.1 - 8.0 * uy + turn * 3.5 * ux);
     let ((ax, ay), (bx, by)) = (side(1.0), side(-1.0));
-    let (class, what) = match message.late {
+    let (class, what) = match late {
         Some(late) => ("late", format!(", {late}")),
         None if message.forged => ("f", ", which is not what was sent".into()),
         None => ("h", String::new()),

@@ -9,6 +9,7 @@
 //! States are strings, one for each field.
 
 use heardof_core::{Datum, Pid, Sort, ir, roles};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A run with what is said about it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -112,8 +113,6 @@ pub struct Step {
     pub is_down: bool,
     /// It had crashed and came back into this round.
     pub came_back: bool,
-    /// It executes `restart` after its `update`.
-    pub restarts: bool,
     /// What it hears.
     pub heard: Vec<Message>,
     /// What was sent to it and not heard: lost, or too late.
@@ -138,15 +137,39 @@ pub struct Message {
     pub text: String,
     /// It is not what the text of the algorithm sends.
     pub forged: bool,
-    /// `None` unless it was sent in an earlier phase.
-    pub late: Option<Late>,
+}
+
+/// The late messages and the restarts of a [`Run`]. They are filed under the numbers of their
+/// rounds, so they also fit the [shortened](Run::shortened) run.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Disturbances {
+    /// By round, sender and receiver: the heard messages that were sent in an earlier phase.
+    pub(crate) late: BTreeMap<(usize, usize, usize), Late>,
+    /// Each round, with each process that executes `restart` after its `update`.
+    pub(crate) restarts: BTreeSet<(usize, usize)>,
 }
 
 /// When a late message was sent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Late {
+pub(crate) struct Late {
     /// `None`: before the start of the run.
-    pub phase: Option<usize>,
+    pub(crate) phase: Option<usize>,
+}
+
+impl Disturbances {
+    /// Whether no message is late, and no process restarts.
+    pub fn is_empty(&self) -> bool {
+        self.late.is_empty() && self.restarts.is_empty()
+    }
+
+    /// `None` unless `message`, which `p` hears in `round`, was sent in an earlier phase.
+    pub(crate) fn lateness(&self, round: &Round, p: usize, message: &Message) -> Option<Late> {
+        self.late.get(&(round.number, message.from, p)).copied()
+    }
+
+    pub(crate) fn has_restart(&self, round: &Round, p: usize) -> bool {
+        self.restarts.contains(&(round.number, p))
+    }
 }
 
 impl std::fmt::Display for Late {

@@ -3,7 +3,9 @@
 //! Counterexamples of the checker and traces of real or simulated processes contain the heard-of
 //! sets. The messages sent, the messages lost, and every state follow from them.
 
-use super::story::{End, Field, Late, Mark, Message, Process, Round, Run, State, Step};
+use super::story::{
+    Disturbances, End, Field, Late, Mark, Message, Process, Round, Run, State, Step,
+};
 use heardof_check::Violation;
 use heardof_core::datum::Datum;
 use heardof_core::ir::Algorithm;
@@ -43,8 +45,17 @@ pub(super) struct Given {
     pub(super) request: Option<Datum>,
 }
 
-/// The run that shows a violation.
+/// The run that shows a violation. One with late messages or restarts is an error: it needs
+/// [`violation_extended`].
 pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, Stuck> {
+    plain(violation_extended(machine, violation)?)
+}
+
+/// The run that shows a violation, with its late messages and restarts.
+pub fn violation_extended(
+    machine: &dyn Machine,
+    violation: &Violation,
+) -> Result<(Run, Disturbances), Stuck> {
     let found = &violation.run;
     let states = Pid::all(found.n)
         .zip(&found.before)
@@ -76,7 +87,18 @@ pub fn violation(machine: &dyn Machine, violation: &Violation) -> Result<Run, St
         },
         None => Mark { after, process: None, says: format!("✗ {}", violation.property) },
     });
-    Ok(teller.run.with_roles(&found.parameters))
+    Ok(teller.finish())
+}
+
+/// The run alone, unless its picture would then be misleading.
+pub(super) fn plain((run, disturbances): (Run, Disturbances)) -> Result<Run, Stuck> {
+    if disturbances.is_empty() {
+        Ok(run)
+    } else {
+        Err(Stuck::Sort(
+            "the run has late messages or restarts, which a plain picture lacks".into(),
+        ))
+    }
 }
 
 /// The run of these traces, which can be replayed. A process without a trace is faulty or took no
@@ -115,7 +137,7 @@ pub fn traces(
         process.byzantine = forgeries.faulty().contains(&Pid::new(p));
         process.end = end(of(p), alive(p)).filter(|_| !process.byzantine);
     }
-    Ok(teller.run.with_roles(&parameters))
+    plain(teller.finish())
 }
 
 fn given(
@@ -201,6 +223,7 @@ pub(super) struct Teller<'a> {
     /// `None`: nothing is known of it, and it is heard only where what it says is given.
     pub(super) states: Vec<Option<Datum>>,
     pub(super) run: Run,
+    disturbances: Disturbances,
 }
 
 impl<'a> Teller<'a> {
@@ -226,7 +249,12 @@ impl<'a> Teller<'a> {
             last_sent: BTreeMap::new(),
             states,
             run,
+            disturbances: Disturbances::default(),
         }
+    }
+
+    pub(super) fn finish(self) -> (Run, Disturbances) {
+        (self.run.with_roles(self.parameters), self.disturbances)
     }
 
     pub(super) fn moment<'m>(
@@ -339,11 +367,14 @@ impl<'a> Teller<'a> {
                         from: q.index(),
                         text: message.to_string(),
                         forged: heard && instead.is_some(),
-                        late: self.late(k, (q, p), given[q.index()].request.as_ref(), message),
                     };
                     if heard {
                         mailbox.deliver(q, message.clone());
                         step.heard.push(said);
+
+                        let late = self.late(k, (q, p), given[q.index()].request.as_ref(), message);
+                        let key = (number, q.index(), p.index());
+                        self.disturbances.late.extend(late.map(|late| (key, late)));
                     } else if given[q.index()].part == Part::Acts {
                         step.missed.push(said);
                     }
@@ -363,7 +394,7 @@ impl<'a> Teller<'a> {
                 (step.acts, step.coin, step.ties) = (true, mine.coin, mine.ties.clone());
                 let choices = Choices::in_round(k, mine.request.as_ref());
                 step.request = choices.request.as_ref().map(Datum::to_string);
-                step.restarts = choices.restarts;
+                self.disturbances.restarts.extend(choices.restarts.then_some((number, p.index())));
                 step.after = texts(Some(&after));
                 states[p.index()] = Some(after);
             }

@@ -3,18 +3,62 @@
 //! Example: `drawn(model, run, 10..20)` has the rounds that lead to the frames 10 to 19, and the
 //! violations in them.
 
+use super::extended::Earlier;
 use super::findings::Kind;
 use super::model::Model;
 use super::run::{Report, Run};
-use super::step::{Frame, Round};
-use crate::page::story::{self, End, Field, Mark, Message, Process, State, Step};
+use super::step::{Frame, Round, last_sent};
+use crate::page::story::{
+    self, Disturbances, End, Field, Late, Mark, Message, Process, State, Step,
+};
 use crate::page::tell::texts;
 use crate::page::terse;
 use heardof_core::Pid;
 use std::ops::Range;
 
 /// The rounds that lead to these frames.
+///
+/// # Panics
+/// If they have late messages or restarts, which need [`drawn_extended`]. [`Run::scenario`] tells
+/// where such a run comes from.
 pub fn drawn(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>) -> story::Run {
+    let (picture, disturbances) = drawn_extended(model, run, report, frames);
+    assert!(disturbances.is_empty(), "late messages and restarts are drawn by `drawn_extended`");
+    picture
+}
+
+/// The rounds that lead to these frames, with their late messages and restarts.
+pub fn drawn_extended(
+    model: &Model<'_>,
+    run: &Run,
+    report: &Report,
+    frames: Range<usize>,
+) -> (story::Run, Disturbances) {
+    (picture(model, run, report, frames.clone()), disturbances(model, run, frames))
+}
+
+fn disturbances(model: &Model<'_>, run: &Run, frames: Range<usize>) -> Disturbances {
+    let mut all = Disturbances::default();
+    let rounds = frames.filter_map(|at| Some((at, run.frames().get(at)?.round.as_ref()?)));
+    for (at, round) in rounds {
+        let number = round.sets.round;
+        all.restarts.extend(round.restarted().iter().map(|p| (number, p.index())));
+
+        let is_heard = |(from, to): (Pid, Pid)| round.mailboxes[to.index()].has_heard(from);
+        for (ends, message) in round.late().into_iter().filter(|(ends, _)| is_heard(*ends)) {
+            let phase = match run.extended().rounds[at - 1].late[&ends] {
+                Earlier::Phase(phase) => Some(phase),
+                Earlier::Message(_) => {
+                    last_sent(model.algorithm(), &run.frames()[..at], ends, &message)
+                }
+            };
+            all.late.insert((number, ends.0.index(), ends.1.index()), Late { phase });
+        }
+    }
+    all
+}
+
+fn picture(model: &Model<'_>, run: &Run, report: &Report, frames: Range<usize>) -> story::Run {
     let (algorithm, Some(first)) = (model.algorithm(), run.frames().first()) else {
         return story::Run::default();
     };
@@ -77,24 +121,22 @@ fn step(previous: &Frame, frame: &Frame, round: &Round, to: Pid) -> Step {
         from: from.index(),
         text: if round.is_forged(from, to) { terse(message) } else { message.to_string() },
         forged: round.is_forged(from, to),
-        late: round.late.get(&(from, to)).map(|(_, late)| *late),
     });
     let unheard = Pid::all(frame.state.now.len()).filter(|from| acts && !mailbox.has_heard(*from));
     let is_down = round.crashed.contains(&to);
     let missed = unheard.filter(|from| !round.crashed.contains(from)).filter_map(|from| {
         let text = round.sent(from, to)?.to_string();
-        Some(Message { from: from.index(), text, forged: false, late: None })
+        Some(Message { from: from.index(), text, forged: false })
     });
     Step {
         acts,
         is_down,
         came_back: !is_down && previous.crashed().contains(&to),
-        restarts: round.restarted.contains(&to),
         heard: heard.collect(),
         missed: missed.collect(),
         coin: round.tossed[to.index()].then_some(round.sets.coins[to.index()]),
         ties: round.scripts[to.index()].clone(),
-        request: round.requests[to.index()].as_ref().map(ToString::to_string),
+        request: round.request(to).as_ref().map(ToString::to_string),
         after: state(frame, to),
     }
 }

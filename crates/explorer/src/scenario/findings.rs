@@ -100,13 +100,7 @@ pub enum Reached<'a> {
     /// The scenario gives the state.
     Assumed,
     /// By a round from `before`. `earlier` are the heard-of sets of the round before that one.
-    Round {
-        before: &'a SystemData,
-        heard: &'a HeardOfData,
-        earlier: Option<&'a HeardOfData>,
-        /// The round has neither a late message nor a restart.
-        is_calm: bool,
-    },
+    Round { before: &'a SystemData, heard: &'a HeardOfData, earlier: Option<&'a HeardOfData> },
 }
 
 impl<'a> Point<'a> {
@@ -138,22 +132,35 @@ impl<'a> Point<'a> {
             (Speaks::Step, Reached::Round { before, .. }) => {
                 Some(Subject::Step(before, self.state?))
             }
-            (speaks, Reached::Round { before, heard, earlier, .. }) => {
+            (speaks, Reached::Round { before, heard, earlier }) => {
                 Subject::of_round(speaks, Some(before), earlier, heard)
             }
             _ => None,
         }
     }
 
-    /// Evaluates every function that applies here, and compares the expectations.
+    /// Evaluates every function that applies here, and compares the expectations. A point does not
+    /// know the late messages and restarts of its round, so the predicate that excludes them has no
+    /// result.
     pub fn judge(self, machine: &dyn Machine, expected: &[Expectation]) -> (Values, Vec<Finding>) {
+        let unknown = Stuck::Sort("the late messages and restarts of the round are unknown".into());
+        self.judge_extended(machine, expected, &Err(unknown))
+    }
+
+    /// The same, where `calm` is the value of that predicate.
+    pub(super) fn judge_extended(
+        self,
+        machine: &dyn Machine,
+        expected: &[Expectation],
+        calm: &Result<bool, Stuck>,
+    ) -> (Values, Vec<Finding>) {
         let algorithm = machine.algorithm();
         let specs = algorithm.specs.iter().enumerate();
         let evaluate = |(k, spec): (usize, &SpecText)| {
             let subject = self.subject(algorithm, spec)?;
             Some(match self.reached {
                 // The text of this predicate is `true`: the language cannot state it.
-                Reached::Round { is_calm: value, .. } if is_calm(&spec.function.name) => Ok(value),
+                Reached::Round { .. } if is_calm(&spec.function.name) => calm.clone(),
                 _ => machine.holds(k, subject),
             })
         };

@@ -4,15 +4,13 @@
 //! `cut p1 to p0` if p1 sends it nothing.
 
 use super::ConversionError;
+use super::extended::{Earlier, ExtendedChoices, ExtendedLink, ExtendedScenario, LateSetup, Sent};
 use super::findings::Kind;
 use super::model::Model;
 use super::run::Run;
 use super::start::{examples, input_texts, parameter_texts};
-use super::step::{Frame, earlier_messages};
-use super::{
-    Choices, Earlier, Link, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario, Sent, Setup, Subject,
-    Transition,
-};
+use super::step::{Frame, earlier_messages, last_sent};
+use super::{Choices, Link, MAX_PROCESSES, MAX_ROUNDS, Origin, Setup, Subject, Transition};
 use heardof_check::run::onward::forgeable;
 use heardof_check::{Counterexample, Values};
 use heardof_core::ir::adversary::{self, Extension, is_hidden, visible};
@@ -36,17 +34,30 @@ pub struct Given {
     pub coin: bool,
     pub request: Option<Datum>,
     pub ties: Vec<usize>,
+}
+
+/// The same, with the late messages and the restart.
+#[derive(Clone)]
+struct ExtendedGiven {
+    base: Given,
     /// By sender: the earlier message that arrives if the sender is heard.
-    pub late: Map<Pid, Datum>,
-    pub restarts: bool,
+    late: Map<Pid, Datum>,
+    restarts: bool,
+}
+
+impl From<Given> for ExtendedGiven {
+    fn from(base: Given) -> ExtendedGiven {
+        ExtendedGiven { base, late: Map::new(), restarts: false }
+    }
 }
 
 /// Takes the late messages and the restarts out of the requests of an extended machine.
-fn unpacked(model: &Model<'_>, round: usize, mut given: Vec<Given>) -> Vec<Given> {
+fn unpacked(model: &Model<'_>, round: usize, given: Vec<Given>) -> Vec<ExtendedGiven> {
     let place = round % model.algorithm().rounds.len();
+    let mut given = Vec::from_iter(given.into_iter().map(ExtendedGiven::from));
     for p in Pid::all(given.len()) {
-        let chosen = adversary::Choices::in_round(place, given[p.index()].request.as_ref());
-        given[p.index()].request = chosen.request;
+        let chosen = adversary::Choices::in_round(place, given[p.index()].base.request.as_ref());
+        given[p.index()].base.request = chosen.request;
         given[p.index()].restarts = chosen.restarts;
         for (to, message) in chosen.late {
             if let Some(receiver) = given.get_mut(to.index()) {
@@ -57,23 +68,54 @@ fn unpacked(model: &Model<'_>, round: usize, mut given: Vec<Given>) -> Vec<Given
     given
 }
 
+/// The error of the functions whose callers expect a run with a plain scenario.
+fn not_plain() -> ConversionError {
+    ConversionError("the run has late messages or restarts, which a plain scenario lacks".into())
+}
+
+fn plain(run: Run) -> Result<Run, ConversionError> {
+    if run.extended().is_plain() { Ok(run) } else { Err(not_plain()) }
+}
+
 /// A run without rounds.
 pub fn begin(model: &Model<'_>, subject: &Subject, setup: Setup) -> Result<Run, ConversionError> {
+    begin_extended(model, subject, setup, LateSetup::default())
+}
+
+fn begin_extended(
+    model: &Model<'_>,
+    subject: &Subject,
+    setup: Setup,
+    late: LateSetup,
+) -> Result<Run, ConversionError> {
     if setup.n > MAX_PROCESSES {
         return Err(ConversionError(format!(
             "the run has {} processes, and a scenario has at most {MAX_PROCESSES}",
             setup.n
         )));
     }
-    Ok(Run::new(model, Scenario { subject: subject.clone(), setup, ..Scenario::default() }))
+
+    let subject = subject.clone();
+    Ok(Run::new_extended(model, ExtendedScenario { subject, setup, late, ..Default::default() }))
 }
 
 /// The choices that give each process `given` in the round after `run`, and their frame. They have
 /// no statement without an effect.
 pub fn choices(model: &Model<'_>, run: &Run, given: &[Given]) -> Option<(Choices, Frame)> {
-    let (mut choices, index) = (Choices::default(), run.scenario().rounds.len());
-    let number = run.scenario().setup.first_round() + index;
-    for (to, mine) in Pid::all(given.len()).zip(given) {
+    let given = Vec::from_iter(given.iter().cloned().map(ExtendedGiven::from));
+    choices_extended(model, run, &given).map(|(choices, frame)| (choices.base, frame))
+}
+
+fn choices_extended(
+    model: &Model<'_>,
+    run: &Run,
+    given: &[ExtendedGiven],
+) -> Option<(ExtendedChoices, Frame)> {
+    let mut extended = ExtendedChoices::default();
+    let index = run.extended().rounds.len();
+    let number = run.extended().setup.first_round() + index;
+    for (to, ExtendedGiven { base: mine, late, restarts }) in Pid::all(given.len()).zip(given) {
+        let choices = &mut extended.base;
         choices.links.extend(
             Pid::all(given.len())
                 .filter(|from| !mine.heard.contains(from))
@@ -84,10 +126,6 @@ pub fn choices(model: &Model<'_>, run: &Run, given: &[Given]) -> Option<(Choices
                 .iter()
                 .map(|(from, message)| ((*from, to), Link::Forged(message.to_string()))),
         );
-        for (from, message) in mine.late.iter().filter(|(from, _)| mine.heard.contains(from)) {
-            choices.links.insert((*from, to), Link::Late(Earlier::Message(message.to_string())));
-        }
-        choices.restarts.extend(mine.restarts.then_some(to));
         choices.coins.extend((mine.coin && model.reads_coin(number)).then_some(to));
         choices.requests.extend(
             mine.request
@@ -96,20 +134,28 @@ pub fn choices(model: &Model<'_>, run: &Run, given: &[Given]) -> Option<(Choices
                 .map(|request| (to, request.to_string())),
         );
         choices.pick(to, &mine.ties);
+
+        for (from, message) in late.iter().filter(|(from, _)| mine.heard.contains(from)) {
+            let earlier = Earlier::Message(message.to_string());
+            extended.set_link((*from, to), ExtendedLink::Late(earlier));
+        }
+        extended.restarts.extend(restarts.then_some(to));
     }
 
     // The checker knows only heard-of sets, so it may use the links of a crashed process.
     for p in run.frames().get(index)?.crashed().iter() {
-        let is_heard = given.iter().any(|other| other.heard.contains(p));
-        let listens_again = !model.has_safety_predicate && !given[p.index()].heard.is_empty();
-        choices
+        let is_heard = given.iter().any(|other| other.base.heard.contains(p));
+        let listens_again = !model.has_safety_predicate && !given[p.index()].base.heard.is_empty();
+        extended
+            .base
             .transitions
             .extend((is_heard || listens_again).then_some((*p, Transition::Recover)));
     }
 
-    let frame = run.attempt(model, index, &choices)?;
+    let frame = run.attempt_extended(model, index, &extended)?;
     let round = frame.round.as_ref()?;
     let is_active = |p: &Pid| round.sets.active.contains(p);
+    let choices = &mut extended.base;
     choices
         .links
         .retain(|(from, to), link| is_active(to) && (is_active(from) || *link != Link::Cut));
@@ -122,17 +168,18 @@ pub fn choices(model: &Model<'_>, run: &Run, given: &[Given]) -> Option<(Choices
         .coins
         .retain(|p| round.tossed[p.index()] || model.predicates_read_coins || round.is_stuck);
     choices.requests.retain(|p, _| is_active(p));
-    choices.restarts.retain(is_active);
+    extended.restarts.retain(is_active);
 
     // The prover may choose a message that was never sent, which the machine ignores.
-    choices
-        .links
-        .retain(|ends, link| !matches!(link, Link::Late(_)) || round.late.contains_key(ends));
+    let late = round.late();
+    extended.late.retain(|ends, _| late.contains_key(ends));
+
     // A phase still names the message after an edit has changed its text.
-    for (ends, (_, late)) in &round.late {
-        choices.links.extend(late.phase.map(|phase| (*ends, Link::Late(Earlier::Phase(phase)))));
+    for (ends, message) in &late {
+        let phase = last_sent(model.algorithm(), &run.frames()[..=index], *ends, message);
+        extended.late.extend(phase.map(|phase| (*ends, Earlier::Phase(phase))));
     }
-    Some((choices, frame))
+    Some((extended, frame))
 }
 
 /// Appends a round to `run`.
@@ -141,8 +188,16 @@ pub fn append(
     run: &mut Run,
     choices: Option<Choices>,
 ) -> Result<(), ConversionError> {
-    let index = run.scenario().rounds.len();
-    if run.scenario().setup.first_round() + index >= MAX_ROUNDS {
+    append_extended(model, run, choices.map(ExtendedChoices::from))
+}
+
+fn append_extended(
+    model: &Model<'_>,
+    run: &mut Run,
+    choices: Option<ExtendedChoices>,
+) -> Result<(), ConversionError> {
+    let index = run.extended().rounds.len();
+    if run.extended().setup.first_round() + index >= MAX_ROUNDS {
         return Err(ConversionError(format!("a scenario has at most {MAX_ROUNDS} rounds")));
     }
     let Some(choices) =
@@ -158,12 +213,29 @@ pub fn append(
             last.map_or(String::new(), |last| run.sentence(model, last))
         )));
     };
-    run.set(model, index, choices);
+    run.set_extended(model, index, choices);
     Ok(())
 }
 
-/// Appends the rounds of a run of the checker, and compares their states with the checker's.
+/// Appends the rounds of a run of the checker, and compares their states with the checker's. Late
+/// messages and restarts are an error, after which `run` is as before.
 pub fn extend(
+    model: &Model<'_>,
+    run: &mut Run,
+    found: &Counterexample,
+) -> Result<(), ConversionError> {
+    let before = run.extended().rounds.len();
+    let result = extend_extended(model, run, found);
+    if run.extended().rounds[before..].iter().all(ExtendedChoices::is_plain) {
+        return result;
+    }
+
+    run.truncate(before);
+    Err(not_plain())
+}
+
+/// The same for rounds that may have late messages and restarts.
+pub(crate) fn extend_extended(
     model: &Model<'_>,
     run: &mut Run,
     found: &Counterexample,
@@ -175,11 +247,10 @@ pub fn extend(
             coin: round.coins[p] == Some(true),
             request: round.requests[p].clone(),
             ties: round.ties[p].clone(),
-            ..Given::default()
         };
         let given = unpacked(model, round.number, (0..found.n).map(one).collect());
-        let choices = choices(model, run, &given);
-        append(model, run, choices.map(|(choices, _)| choices))?;
+        let choices = choices_extended(model, run, &given);
+        append_extended(model, run, choices.map(|(choices, _)| choices))?;
         let now = &run.frames().last().expect("a round was appended").state.now;
         if let Some(p) = Pid::all(found.n)
             .find(|p| !found.byzantine.contains(p) && now[p.index()] != round.after[p.index()])
@@ -191,14 +262,14 @@ pub fn extend(
         }
     }
     match found.stuck.as_ref().and_then(|(p, _)| stopping(model, run, *p)) {
-        Some(choices) => append(model, run, Some(choices)),
+        Some(choices) => append_extended(model, run, Some(choices)),
         None => Ok(()),
     }
 }
 
 /// A next round within the assumptions in which a process is stuck. The checker's run ends before
 /// it, and names only the process.
-fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<Choices> {
+fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<ExtendedChoices> {
     let (state, machine) = (&run.frames().last()?.state, run.machine(model));
     let (n, or_none) = (state.now.len(), |values: Vec<Datum>| {
         [None].into_iter().chain(values.into_iter().map(Some)).collect::<Vec<_>>()
@@ -221,7 +292,7 @@ fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<Choices> {
             .iter()
             .filter_map(|q| Some((*q, forgery.clone()?)))
             .collect();
-        Given { heard, forged, coin, request: request.clone(), ..Given::default() }
+        Given { heard, forged, coin, request: request.clone(), ties: vec![] }
     };
     let draws = forgeries.iter().flat_map(|forgery| {
         requests.iter().flat_map(move |request| coins.iter().map(move |c| (*c, request, forgery)))
@@ -238,18 +309,19 @@ fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<Choices> {
     });
     let rounds =
         disturbances(machine.algorithm(), run, p).into_iter().flat_map(|(late, restarts)| {
-            rounds.clone().map(move |mut given: Vec<Given>| {
+            rounds.clone().map(move |given: Vec<Given>| {
+                let mut given = Vec::from_iter(given.into_iter().map(ExtendedGiven::from));
                 given[p.index()].late = late.clone();
                 given[p.index()].restarts = restarts;
                 given
             })
         });
-    rounds.take(MAX_ATTEMPTS).find_map(|given: Vec<Given>| {
+    rounds.take(MAX_ATTEMPTS).find_map(|given| {
         let (mut choices, frame) =
-            choices(model, run, &given).filter(|(_, frame)| !frame.is_outside())?;
+            choices_extended(model, run, &given).filter(|(_, frame)| !frame.is_outside())?;
         let round = frame.round.as_ref()?;
         if !round.is_stuck {
-            choices.pick(
+            choices.base.pick(
                 p,
                 &round
                     .outcomes(machine, state, p)
@@ -266,7 +338,7 @@ fn stopping(model: &Model<'_>, run: &Run, p: Pid) -> Option<Choices> {
 /// restart. The smallest sets come first.
 fn disturbances(algorithm: &Algorithm, run: &Run, p: Pid) -> Vec<(Map<Pid, Datum>, bool)> {
     let mut sets = vec![Map::new()];
-    for from in Pid::all(run.scenario().setup.n) {
+    for from in Pid::all(run.extended().setup.n) {
         let without = sets.clone();
         for (_, message) in earlier_messages(algorithm, run.frames(), (from, p), MAX_LATE_SETS) {
             sets.extend(without.iter().cloned().map(|mut set| {
@@ -298,8 +370,8 @@ fn hidden_messages(algorithm: &Algorithm, state: &SystemData) -> BTreeSet<Sent> 
     all
 }
 
-/// A setup that starts in `state`, which is one of `algorithm`.
-fn assuming(algorithm: &Algorithm, state: &SystemData) -> Setup {
+/// A setup that starts in `state`.
+fn assuming(state: &SystemData) -> Setup {
     let now = |p: Pid| visible(&state.now[p.index()]);
     let first = |p: Pid| visible(&state.first[p.index()]);
     let correct = || Pid::all(state.now.len()).filter(|p| !state.byzantine.contains(p));
@@ -309,7 +381,6 @@ fn assuming(algorithm: &Algorithm, state: &SystemData) -> Setup {
         states: correct().map(|p| (p, now(p).to_string())).collect(),
         initially: changed.map(|p| (p, first(p).to_string())).collect(),
         missed: Pid::all(state.now.len()).filter(|p| !state.kernel.contains(p)).collect(),
-        sent: hidden_messages(algorithm, state),
     };
     Setup { origin: Some(origin), ..starting(state, &[]) }
 }
@@ -327,9 +398,18 @@ fn starting(state: &SystemData, inputs: &[Datum]) -> Setup {
     }
 }
 
-/// The run of a counterexample that the checker has found from the initial states, on the
-/// [extended](Model::extended) machine for `max_late`.
+/// The run of a counterexample that the checker has found from the initial states. Late messages
+/// and restarts are an error: they need [`counterexample_extended`].
 pub fn counterexample(
+    model: &Model<'_>,
+    subject: &Subject,
+    found: &Counterexample,
+) -> Result<Run, ConversionError> {
+    plain(counterexample_extended(model, subject, found, None)?)
+}
+
+/// The same for a counterexample on the [extended](Model::extended) machine for `max_late`.
+pub fn counterexample_extended(
     model: &Model<'_>,
     subject: &Subject,
     found: &Counterexample,
@@ -342,10 +422,9 @@ pub fn counterexample(
         parameters,
         inputs,
         faulty: found.byzantine.iter().copied().collect(),
-        max_late,
         ..Setup::default()
     };
-    let machine = model.machine(&setup);
+    let machine = model.machine_extended(&setup, max_late);
     if schedule::is_scheduled(machine.algorithm()) {
         let phases = 0..=found.rounds.len() / machine.algorithm().rounds.len();
         let coordinator = |phase| {
@@ -353,14 +432,26 @@ pub fn counterexample(
         };
         setup.coordinators = phases.filter_map(coordinator).collect();
     }
-    let mut run = begin(model, subject, setup)?;
-    extend(model, &mut run, found)?;
+
+    let late = LateSetup { bound: max_late, ..LateSetup::default() };
+    let mut run = begin_extended(model, subject, setup, late)?;
+    extend_extended(model, &mut run, found)?;
     Ok(run)
 }
 
 /// The run of a counterexample to induction. If `is_initial`, its state is the first one of its
-/// inputs.
+/// inputs. Late messages and restarts are an error: they need [`witness_extended`].
 pub fn witness(
+    model: &Model<'_>,
+    subject: &Subject,
+    witness: &Witness,
+    is_initial: bool,
+) -> Result<Run, ConversionError> {
+    plain(witness_extended(model, subject, witness, is_initial)?)
+}
+
+/// The same for a counterexample that may have late messages and restarts.
+pub fn witness_extended(
     model: &Model<'_>,
     subject: &Subject,
     witness: &Witness,
@@ -378,13 +469,13 @@ pub fn witness(
     };
     let coordinators: BTreeMap<usize, Pid> =
         witness.coordinators.iter().filter(|named| !is_own(named)).copied().collect();
-    let setup = if is_initial {
-        starting(state, &witness.inputs)
+    let mut run = if is_initial {
+        begin(model, subject, starting(state, &witness.inputs))?
     } else {
-        let algorithm = model.machine(&Setup::default()).algorithm();
-        Setup { coordinators, ..assuming(algorithm, state) }
+        let sent = hidden_messages(model.machine(&Setup::default()).algorithm(), state);
+        let setup = Setup { coordinators, ..assuming(state) };
+        begin_extended(model, subject, setup, LateSetup { bound: None, sent })?
     };
-    let mut run = begin(model, subject, setup)?;
     if !witness.round.is_empty() {
         let given = witness.round.iter().cloned();
         let given = given.map(|act| Given {
@@ -393,10 +484,9 @@ pub fn witness(
             coin: act.coin,
             request: act.request,
             ties: act.ties,
-            ..Given::default()
         });
-        let choices = choices(model, &run, &unpacked(model, state.round, given.collect()));
-        append(model, &mut run, choices.map(|(choices, _)| choices))?;
+        let choices = choices_extended(model, &run, &unpacked(model, state.round, given.collect()));
+        append_extended(model, &mut run, choices.map(|(choices, _)| choices))?;
     }
     Ok(run)
 }

@@ -17,7 +17,7 @@ use serde_json::{Map, Value, json};
 
 /// The trace: the first state, and the state after each round that has a result.
 pub fn trace(model: &Model<'_>, run: &Run) -> String {
-    let (algorithm, subject) = (model.algorithm(), &run.scenario().subject);
+    let (algorithm, subject) = (model.algorithm(), &run.extended().subject);
     let is_extended = Extension::of(run.machine(model).algorithm()).is_some();
     let states: Vec<Map<String, Value>> = run
         .frames()
@@ -83,7 +83,7 @@ fn state(algorithm: &Algorithm, Frame { state, round, .. }: &Frame) -> Map<Strin
             "coin",
             each(&|round, p| round.tossed[p.index()].then(|| json!(round.sets.coins[p.index()]))),
         ),
-        ("request", each(&|round, p| round.requests[p.index()].as_ref().map(value))),
+        ("request", each(&|round, p| round.request(p).as_ref().map(value))),
         ("picks", each(&|round, p| Some(round.scripts[p.index()].iter().map(integer).collect()))),
     ];
     variables.extend(others.map(|(name, value)| (format!("ho::{name}"), value)));
@@ -93,12 +93,13 @@ fn state(algorithm: &Algorithm, Frame { state, round, .. }: &Frame) -> Map<Strin
 /// The variables that only a run with late messages or restarts has.
 fn disturbances(Frame { round, .. }: &Frame) -> [(String, Value); 2] {
     let late = round.iter().flat_map(|round| {
-        round.sets.active.iter().map(|p| {
-            let links = round.late.keys().filter(|(_, to)| to == p);
+        let late = round.late();
+        round.sets.active.iter().map(move |p| {
+            let links = late.keys().filter(|(_, to)| to == p);
             (process(*p), set(links.map(|(from, _)| process(*from))))
         })
     });
-    let restarted = round.iter().flat_map(|round| round.restarted.iter().copied());
+    let restarted = round.iter().flat_map(|round| round.restarted());
     [("ho::late".into(), map(late)), ("ho::restarted".into(), set(restarted.map(process)))]
 }
 

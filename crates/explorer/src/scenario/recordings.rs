@@ -111,7 +111,7 @@ impl Recorded<'_> {
             heard,
             coin: coin == Some(true),
             request,
-            ..Given::default()
+            ties: vec![],
         })
     }
 
@@ -187,7 +187,7 @@ pub fn recordings(model: &Model<'_>, run: &Run) -> Result<Vec<(Pid, String)>, Co
     let refused =
         |why: &str| ConversionError(format!("the run cannot be written as recordings: {why}"));
     let (setup, first) = (
-        &run.scenario().setup,
+        &run.extended().setup,
         run.frames().first().ok_or_else(|| refused("it has no first state"))?,
     );
     let rounds = || {
@@ -207,11 +207,11 @@ pub fn recordings(model: &Model<'_>, run: &Run) -> Result<Vec<(Pid, String)>, Co
         round.sets.active.any(|from| Pid::all(setup.n).any(|to| round.is_forged(*from, to)))
     }) {
         return Err(refused("a message of a correct process is altered"));
-    } else if rounds().any(|(_, round)| !round.late.is_empty()) {
+    } else if rounds().any(|(_, round)| !round.late().is_empty()) {
         return Err(refused("a message is late, and real processes drop such messages"));
-    } else if rounds().any(|(_, round)| !round.restarted.is_empty()) {
+    } else if rounds().any(|(_, round)| !round.restarted().is_empty()) {
         return Err(refused("it has a `restart`, and real processes keep their whole state"));
-    } else if run.scenario().rounds.iter().any(|choices| !choices.picks.is_empty()) {
+    } else if run.extended().rounds.iter().any(|choices| !choices.base.picks.is_empty()) {
         return Err(refused("it has a `pick`, and real processes resolve ties in their own way"));
     }
     let recording = |id: Pid| -> Result<(Pid, String), Stuck> {
@@ -262,7 +262,7 @@ fn lines(model: &Model<'_>, round: &Round, p: Pid, state: u64) -> Result<String,
         state,
         coin: model.reads_coin(number).then_some(round.sets.coins[p.index()]),
         heard: mailbox.iter().map(digest).collect::<Result<_, Stuck>>()?,
-        request: round.requests[p.index()].as_ref().map(Datum::to_string),
+        request: round.request(p).as_ref().map(Datum::to_string),
     };
     Ok(forged + &Record::Round(record).line())
 }

@@ -3,20 +3,21 @@
 //! Example: Tendermint starts with n = 4, because three processes tolerate no faulty member.
 
 use super::adversary::{having_sent, unchecked_claims, with_hidden_fields};
+use super::extended::{LateSetup, Sent};
 use super::findings::{Finding, Kind, Point, Reached};
 use super::model::{Model, value};
 use super::step::Frame;
 use super::text::sent_statement;
-use super::{MAX_PROCESSES, Origin, Sent, Setup};
+use super::{MAX_PROCESSES, Origin, Setup};
 use heardof_core::datum::leak_names;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, schedule};
-use heardof_core::machine::Moment;
+use heardof_core::machine::{Machine, Moment};
 use heardof_core::system::SystemData;
 use heardof_core::{Bounds, Datum, Faults, Phase, Pid, Sort};
 use heardof_sim::Chance;
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The sizes that are tried if the user gives none.
 const SIZES: [usize; 9] = [3, 4, 5, 6, 7, 8, 9, 2, 1];
@@ -29,11 +30,21 @@ const MAX_VALUES: u128 = 4096;
 
 /// The frame before the first round, or why there is none.
 pub fn start(model: &Model<'_>, setup: &Setup) -> Result<Frame, Finding> {
-    if let Err(refusal) = model.extended(setup.max_late) {
+    start_extended(model, setup, &LateSetup::default())
+}
+
+/// The same for a run that may have late messages.
+pub(super) fn start_extended(
+    model: &Model<'_>,
+    setup: &Setup,
+    late: &LateSetup,
+) -> Result<Frame, Finding> {
+    if let Err(refusal) = model.extended(late.bound) {
         return Err(Finding::new(Kind::Inapplicable, refusal.to_string()));
     }
 
-    let (machine, given) = (model.machine(setup), parameters(model, setup)?);
+    let machine = model.machine_extended(setup, late.bound);
+    let given = parameters(model, setup)?;
     let faults = model.plain().faults(&given).map_err(|why| Finding::stuck("`faults`", &why))?;
     let tolerated =
         if let Faults::Byzantine { at_most } = faults { at_most.min(setup.n - 1) } else { 0 };
@@ -67,8 +78,10 @@ pub fn start(model: &Model<'_>, setup: &Setup) -> Result<Frame, Finding> {
     };
     if let Some(origin) = &setup.origin {
         assume(model, setup, origin, &mut state)?;
+        add_hidden_fields(machine.algorithm(), &mut state);
+        add_histories(machine.algorithm(), &late.sent, &mut state.now)?;
     } else {
-        state.first = of_each(setup, |p| init(model, setup, &state.parameters, p))?;
+        state.first = of_each(setup, |p| init(machine, setup, &state.parameters, p))?;
         state.now = state.first.clone();
     }
     let reached = if setup.origin.is_some() { Reached::Assumed } else { Reached::Initially };
@@ -142,10 +155,15 @@ fn of_each(
     Pid::all(setup.n).map(|p| state(if setup.faulty.contains(&p) { correct } else { p })).collect()
 }
 
-fn init(model: &Model<'_>, setup: &Setup, parameters: &Datum, id: Pid) -> Result<Datum, Finding> {
-    let (machine, n, phase) = (model.machine(setup), setup.n, Phase::new(0));
+fn init(
+    machine: &dyn Machine,
+    setup: &Setup,
+    parameters: &Datum,
+    id: Pid,
+) -> Result<Datum, Finding> {
+    let (n, phase) = (setup.n, Phase::new(0));
     let input =
-        given(format_args!("input {id}"), setup.inputs.get(&id), &model.algorithm().input, n)?;
+        given(format_args!("input {id}"), setup.inputs.get(&id), &machine.algorithm().input, n)?;
     let coordinator = machine
         .coordinator(phase, n, parameters)
         .map_err(|why| Finding::stuck("`coordinator`", &why))?;
@@ -194,19 +212,20 @@ fn assume(
         )
     })?;
     state.kernel.retain(|p| !origin.missed.contains(p));
+    Ok(())
+}
 
-    let algorithm = model.machine(setup).algorithm();
+/// Makes the states of the written algorithm those of `algorithm`, which may be its extension.
+fn add_hidden_fields(algorithm: &Algorithm, state: &mut SystemData) {
     for local in state.now.iter_mut().chain(&mut state.first) {
         *local = with_hidden_fields(algorithm, local.clone());
     }
-
-    add_histories(algorithm, origin, &mut state.now)
 }
 
 /// Puts the messages from before the start into the histories of their senders.
 fn add_histories(
     algorithm: &Algorithm,
-    origin: &Origin,
+    sent: &BTreeSet<Sent>,
     states: &mut [Datum],
 ) -> Result<(), Finding> {
     let extension = Extension::of(algorithm);
@@ -218,7 +237,7 @@ fn add_histories(
         message.map(|message| (sent.to, message)).map_err(|why| inapplicable(sent, &why))
     };
 
-    let all = Vec::from_iter(&origin.sent);
+    let all = Vec::from_iter(sent);
     for history in all.chunk_by(|a, b| (a.place, a.from) == (b.place, b.from)) {
         let messages = history.iter().map(read).collect::<Result<Vec<_>, _>>()?;
         let first = history[0];

@@ -6,13 +6,13 @@
 
 mod disturbances;
 
-pub use disturbances::earlier_messages;
+pub(crate) use disturbances::{earlier_messages, last_sent};
 
+use super::extended::ExtendedChoices;
 use super::findings::{Finding, Kind, Point, Reached, Values};
 use super::model::{Model, value};
 use super::text::{link_statement, pick_statement};
 use super::{Choices, Link, Transition};
-use crate::page::story::Late;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::machine::{Machine, Moment, Stuck};
@@ -42,14 +42,9 @@ pub struct Round {
     pub sets: HeardOfData,
     /// The processes that are down.
     pub crashed: Set<Pid>,
-    /// Those of the application.
+    /// The requests that the machine gets. Those of an extended machine also carry the late
+    /// messages and the restarts.
     pub requests: Vec<Option<Datum>>,
-    /// By sender and receiver: the messages that arrive in place of the current ones.
-    pub late: BTreeMap<(Pid, Pid), (Datum, Late)>,
-    /// The processes that restart after their `update`.
-    pub restarted: Set<Pid>,
-    /// The requests that the machine gets. They also carry the late messages and the restarts.
-    passed: Vec<Option<Datum>>,
     /// What is sent in this round, whatever arrives in its place.
     pub outboxes: Vec<Option<Outbox<Datum>>>,
     pub mailboxes: Vec<Mailbox<Datum>>,
@@ -121,7 +116,7 @@ impl Round {
         let HeardOfData { round, parameters, coins, .. } = &self.sets;
         let (phase, request) = (
             Phase::new(round / machine.algorithm().rounds.len()),
-            self.passed[id.index()].as_ref(),
+            self.requests[id.index()].as_ref(),
         );
         let (n, coordinator, coin) = (coins.len(), self.coordinator, coins[id.index()]);
         Moment {
@@ -157,14 +152,25 @@ impl Round {
     }
 }
 
-/// The frame that follows `frames`, which begin with the start. A choice that does not apply is
-/// reported and left out, so the result is always a step of the machine.
+/// The frame after one more round. A choice that does not apply is reported and left out, so the
+/// result is always a step of the machine.
 pub fn step(
     model: &Model<'_>,
     machine: &dyn Machine,
-    frames: &[Frame],
+    previous: &Frame,
     choices: &Choices,
 ) -> Frame {
+    step_extended(model, machine, std::slice::from_ref(previous), &choices.clone().into())
+}
+
+/// The same after `frames`, which have to begin with the start if a message is late.
+pub(super) fn step_extended(
+    model: &Model<'_>,
+    machine: &dyn Machine,
+    frames: &[Frame],
+    extended: &ExtendedChoices,
+) -> Frame {
+    let choices = &extended.base;
     let previous = frames.last().expect("a run has a first frame");
     let (before, n) = (&previous.state, previous.state.now.len());
     model.evaluated.update(|rounds| rounds + 1);
@@ -186,19 +192,27 @@ pub fn step(
         sets,
         crashed: previous.crashed(),
         requests,
-        late: BTreeMap::new(),
-        restarted: Set::new(),
-        passed: vec![None; n],
         outboxes,
         mailboxes,
         tossed,
         scripts,
         is_stuck: false,
     };
-    let extension = Extension::of(machine.algorithm());
-    let mut step =
-        Step { model, machine, extension, frames, before, choices, round, findings: vec![] };
+    let mut step = Step {
+        model,
+        machine,
+        extension: Extension::of(machine.algorithm()),
+        frames,
+        before,
+        choices: extended,
+        requests: vec![None; n],
+        late: BTreeMap::new(),
+        restarted: Set::new(),
+        round,
+        findings: vec![],
+    };
     let now = step.execute();
+    let calm = Ok(step.late.is_empty() && step.restarted.is_empty());
     let Step { round, mut findings, .. } = step;
     let kernel = before
         .kernel
@@ -208,10 +222,9 @@ pub fn step(
         before,
         heard: &round.sets,
         earlier: previous.round.as_ref().map(|earlier| &earlier.sets),
-        is_calm: round.late.is_empty() && round.restarted.is_empty(),
     };
     let (values, judged) = Point { state: (!round.is_stuck).then_some(&state), reached }
-        .judge(machine, &choices.expected);
+        .judge_extended(machine, &choices.expected, &calm);
     findings.extend(judged);
     findings.sort_by_key(|finding| finding.kind);
     Frame { state, round: Some(round), values, findings }
@@ -224,7 +237,13 @@ struct Step<'a> {
     /// The run so far.
     frames: &'a [Frame],
     before: &'a SystemData,
-    choices: &'a Choices,
+    choices: &'a ExtendedChoices,
+    /// The requests of the application.
+    requests: Vec<Option<Datum>>,
+    /// By sender and receiver: the messages that arrive in place of the current ones.
+    late: BTreeMap<(Pid, Pid), Datum>,
+    /// The processes that restart after their `update`.
+    restarted: Set<Pid>,
     round: Round,
     findings: Vec<Finding>,
 }
@@ -297,7 +316,7 @@ impl Step<'_> {
     }
 
     fn crash_and_recover(&mut self) {
-        for (p, transition) in &self.choices.transitions {
+        for (p, transition) in &self.choices.base.transitions {
             let statement = format!("{transition} {p}");
             match (transition, self.round.crashed.contains(p)) {
                 _ if !self.round.sets.active.contains(p) => {
@@ -314,7 +333,7 @@ impl Step<'_> {
     }
 
     fn read_requests(&mut self) {
-        for (p, text) in &self.choices.requests {
+        for (p, text) in &self.choices.base.requests {
             let is_read = self.model.reads_request(self.before.round);
             let request = if is_read {
                 value(text, &self.model.algorithm().request, self.n())
@@ -322,7 +341,7 @@ impl Step<'_> {
                 Err("the round reads no request".into())
             };
             match request {
-                Ok(request) => self.round.requests[p.index()] = Some(request),
+                Ok(request) => self.requests[p.index()] = Some(request),
                 Err(why) => self
                     .findings
                     .push(Finding::inapplicable(format_args!("request {p} = {text}"), why)),
@@ -341,7 +360,7 @@ impl Step<'_> {
     /// Fills the mailbox and the heard-of sets of `to`.
     fn deliver(&mut self, to: Pid, faults: Faults) {
         for from in Pid::all(self.n()) {
-            let forged = match self.choices.links.get(&(from, to)) {
+            let forged = match self.choices.base.links.get(&(from, to)) {
                 _ if self.round.crashed_end(self.model, from, to).is_some() => continue,
                 Some(Link::Lost | Link::Cut) => continue,
                 Some(link @ Link::Forged(text)) => {
@@ -351,7 +370,7 @@ impl Step<'_> {
                         .map_err(|why| self.findings.push(inapplicable(why)))
                         .ok()
                 }
-                Some(Link::Late(_)) | None => None,
+                None => None,
             };
             let sent = self.arriving(from, to);
             let is_safe =
@@ -401,7 +420,7 @@ impl Step<'_> {
     fn update(&mut self, p: Pid) -> Option<Datum> {
         let (machine, state, at) =
             (self.machine, &self.before.now[p.index()], self.round.moment(self.machine, p));
-        let tape = Tape::clamped(self.choices.picks.get(&p).cloned().unwrap_or_default());
+        let tape = Tape::clamped(self.choices.base.picks.get(&p).cloned().unwrap_or_default());
         let mailbox = &self.round.mailboxes[p.index()];
         // A file may have a native `ready`, which no state depends on.
         let ready = machine
@@ -419,7 +438,7 @@ impl Step<'_> {
 
     /// Reports the choices that the round has not consumed.
     fn report_unused(&mut self) {
-        let (choices, active) = (self.choices, self.round.sets.active.clone());
+        let (choices, active) = (&self.choices.base, self.round.sets.active.clone());
         for ((from, to), link) in &choices.links {
             match link {
                 Link::Lost if self.round.sent(*from, *to).is_none() => {

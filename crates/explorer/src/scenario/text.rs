@@ -4,9 +4,10 @@
 //! phase. Example: with two rounds per phase, `phase 3 Vote` may be round 7. If a phase has several
 //! rounds of one type, the second is `phase 3 Vote 2`.
 
+use super::extended::{Earlier, ExtendedChoices, ExtendedLink, ExtendedScenario, Sent};
 use super::{
-    Choices, Earlier, Expectation, Link, MAX_BYTES, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario,
-    Sent, Setup, Subject, Transition,
+    Choices, Expectation, Link, MAX_BYTES, MAX_PROCESSES, MAX_ROUNDS, Origin, Scenario, Setup,
+    Subject, Transition,
 };
 use heardof_check::scope::counted;
 use heardof_core::Pid;
@@ -14,6 +15,7 @@ use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::has_late_messages;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::ops::Range;
 
 /// Each statement, with an example.
 const STATEMENTS: [(&str, &str); 25] = [
@@ -138,12 +140,22 @@ pub fn subject(text: &str) -> Result<Subject, Malformed> {
     body(text).map(|(subject, _)| subject)
 }
 
-/// Reads a scenario with the rounds of `algorithm`. Values are read when it runs.
+/// Reads a scenario with the rounds of `algorithm`. Values are read when it runs. Late messages
+/// and restarts are an error: they need [`parse_extended`].
 pub fn parse(text: &str, algorithm: &Algorithm) -> Result<Scenario, Malformed> {
+    parse_extended(text, algorithm)?.to_plain().ok_or_else(|| {
+        Malformed::whole(
+            "the scenario has late messages or restarts, and this program reads version 1 or 2",
+        )
+    })
+}
+
+/// The same for a scenario that may have late messages and restarts.
+pub fn parse_extended(text: &str, algorithm: &Algorithm) -> Result<ExtendedScenario, Malformed> {
     let (subject, lines) = body(text)?;
     let mut parser = Parser {
         algorithm,
-        scenario: Scenario { subject, ..Scenario::default() },
+        scenario: ExtendedScenario { subject, ..ExtendedScenario::default() },
         round: None,
         listed: BTreeSet::new(),
     };
@@ -156,13 +168,13 @@ pub fn parse(text: &str, algorithm: &Algorithm) -> Result<Scenario, Malformed> {
 
     // Without `allow`, an algorithm that declares no late messages gets those that are listed.
     let mut scenario = parser.scenario;
-    let listed = scenario.late_messages();
-    if listed > 0 && scenario.setup.max_late.is_none() && !has_late_messages(algorithm) {
+    let listed: usize = scenario.rounds.iter().map(|round| round.late.len()).sum();
+    if listed > 0 && scenario.late.bound.is_none() && !has_late_messages(algorithm) {
         let problem = format!(
             "a scenario has at most {} late messages, unless the algorithm declares `LATE_MESSAGES`",
             u8::MAX
         );
-        scenario.setup.max_late = Some(listed.try_into().map_err(|_| Malformed::whole(problem))?);
+        scenario.late.bound = Some(listed.try_into().map_err(|_| Malformed::whole(problem))?);
     }
     Ok(scenario)
 }
@@ -174,16 +186,18 @@ fn shown(text: &str) -> String {
 
 struct Parser<'a> {
     algorithm: &'a Algorithm,
-    scenario: Scenario,
+    scenario: ExtendedScenario,
     /// The index of the round whose statements are being read.
     round: Option<usize>,
     listed: BTreeSet<usize>,
 }
 
+/// The problem of a statement that repeats or contradicts another.
+const REPEATED: &str = "an earlier line makes this choice already";
+
 /// Inserts a choice that has not been made before.
 fn once<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: V) -> Result<(), String> {
-    map.insert(key, value)
-        .map_or(Ok(()), |_| Err("an earlier line makes this choice already".into()))
+    map.insert(key, value).map_or(Ok(()), |_| Err(REPEATED.into()))
 }
 
 fn number(word: &str) -> Result<usize, String> {
@@ -284,7 +298,9 @@ impl Parser<'_> {
         if !self.listed.insert(index) {
             return Err("an earlier line lists this round already".into());
         }
-        self.scenario.rounds.resize(self.scenario.rounds.len().max(index + 1), Choices::default());
+        self.scenario
+            .rounds
+            .resize(self.scenario.rounds.len().max(index + 1), ExtendedChoices::default());
         self.round = Some(index);
         Ok(())
     }
@@ -328,19 +344,20 @@ impl Parser<'_> {
                 }
                 once(&mut self.scenario.setup.coordinators, phase, p)?;
             }
-            (["allow", ..], _) if self.scenario.setup.max_late.is_some() => {
+            (["allow", ..], _) if self.scenario.late.bound.is_some() => {
                 return Err("`allow` is given twice".into());
             }
             (["allow", count, "late", "message" | "messages"], None) => {
                 let bound = crate::arguments::late_messages(count);
                 let bound = bound.map_err(|why| format!("{why}, found {}", shown(count)))?;
-                self.scenario.setup.max_late = Some(bound);
+                self.scenario.late.bound = Some(bound);
             }
             (["sent", from, "to", to, "in", round @ ..], Some(message)) => {
                 let place = self.round_number(&[&["0"], round].concat())?;
                 let sent =
                     Sent { place, from: self.process(from)?, to: self.process(to)?, message };
-                self.origin()?.sent.insert(sent);
+                self.origin()?;
+                self.scenario.late.sent.insert(sent);
             }
             (["start", "phase", round @ ..], None) => {
                 self.scenario.setup.origin =
@@ -371,19 +388,25 @@ impl Parser<'_> {
         match (words, value) {
             ([keyword, from, "to", to @ ..], _) if !to.is_empty() => {
                 let (to, link) = match (*keyword, to, value) {
-                    ("lose", _, None) => (to, Link::Lost),
-                    ("cut", _, None) => (to, Link::Cut),
-                    ("forge", _, Some(value)) => (to, Link::Forged(value.into())),
-                    ("late", [to @ .., "from", "phase", phase], None) if !to.is_empty() => {
-                        (to, Link::Late(Earlier::Phase(number(phase)?)))
+                    ("lose", _, None) => (to, ExtendedLink::Base(Link::Lost)),
+                    ("cut", _, None) => (to, ExtendedLink::CUT),
+                    ("forge", _, Some(value)) => {
+                        (to, ExtendedLink::Base(Link::Forged(value.into())))
                     }
-                    ("late", _, Some(value)) => (to, Link::Late(Earlier::Message(value.into()))),
+                    ("late", [to @ .., "from", "phase", phase], None) if !to.is_empty() => {
+                        (to, ExtendedLink::Late(Earlier::Phase(number(phase)?)))
+                    }
+                    ("late", _, Some(value)) => {
+                        (to, ExtendedLink::Late(Earlier::Message(value.into())))
+                    }
                     _ => return Ok(false),
                 };
                 let from = self.process(from)?;
-                self.processes(to)?
-                    .into_iter()
-                    .try_for_each(|to| once(&mut choices.links, (from, to), link.clone()))?;
+                for to in self.processes(to)? {
+                    if choices.set_link((from, to), link.clone()).is_some() {
+                        return Err(REPEATED.into());
+                    }
+                }
             }
             (["isolate", all @ ..], None) if !all.is_empty() => {
                 for link in self
@@ -391,8 +414,9 @@ impl Parser<'_> {
                     .into_iter()
                     .flat_map(|p| Choices::links_of(p, self.scenario.setup.n))
                 {
-                    if choices.links.get(&link) != Some(&Link::Cut) {
-                        once(&mut choices.links, link, Link::Cut)?;
+                    let previous = choices.set_link(link, ExtendedLink::CUT);
+                    if previous.is_some_and(|previous| previous != ExtendedLink::CUT) {
+                        return Err(REPEATED.into());
                     }
                 }
             }
@@ -400,28 +424,28 @@ impl Parser<'_> {
                 let transition =
                     if *keyword == "crash" { Transition::Crash } else { Transition::Recover };
                 for p in self.processes(all)? {
-                    once(&mut choices.transitions, p, transition)?;
+                    once(&mut choices.base.transitions, p, transition)?;
                 }
             }
             (["restart", all @ ..], None) if !all.is_empty() => {
                 let all = self.processes(all)?;
                 if !all.is_disjoint(&choices.restarts) {
-                    return Err("an earlier line makes this choice already".into());
+                    return Err(REPEATED.into());
                 }
                 choices.restarts.extend(all);
             }
             (["coin", all @ ..], Some(side @ ("true" | "false"))) if !all.is_empty() => {
                 let all = self.processes(all)?;
-                if !all.is_disjoint(&choices.coins) {
-                    return Err("an earlier line makes this choice already".into());
+                if !all.is_disjoint(&choices.base.coins) {
+                    return Err(REPEATED.into());
                 }
-                choices.coins.extend(all.into_iter().filter(|_| side == "true"));
+                choices.base.coins.extend(all.into_iter().filter(|_| side == "true"));
             }
             (["request", p], Some(value)) => {
-                once(&mut choices.requests, self.process(p)?, value.into())?
+                once(&mut choices.base.requests, self.process(p)?, value.into())?
             }
-            (["pick", p], Some(script)) if !choices.picks.contains_key(&self.process(p)?) => {
-                choices.pick(
+            (["pick", p], Some(script)) if !choices.base.picks.contains_key(&self.process(p)?) => {
+                choices.base.pick(
                     self.process(p)?,
                     &script.split_whitespace().map(number).collect::<Result<Vec<_>, _>>()?,
                 );
@@ -456,7 +480,7 @@ impl Parser<'_> {
         };
         self.round
             .map_or(&mut self.scenario.setup.expected, |round| {
-                &mut self.scenario.rounds[round].expected
+                &mut self.scenario.rounds[round].base.expected
             })
             .extend(expected);
         Ok(true)
@@ -519,12 +543,19 @@ pub fn link_statement(from: Pid, to: &[Pid], link: &Link) -> String {
         Link::Lost => format!("lose {from} to {}", listed(to)),
         Link::Cut => format!("cut {from} to {}", listed(to)),
         Link::Forged(message) => format!("forge {from} to {} = {message}", listed(to)),
-        Link::Late(earlier) => format!("late {from} to {} {earlier}", listed(to)),
     }
 }
 
+/// `late p0 to p1 p2 from phase 1`
+pub(super) fn late_statement(from: Pid, to: &[Pid], earlier: &Earlier) -> String {
+    format!("late {from} to {} {earlier}", listed(to))
+}
+
 /// `sent p0 to p1 in Vote = Some(7)`
-pub fn sent_statement(algorithm: &Algorithm, Sent { place, from, to, message }: &Sent) -> String {
+pub(super) fn sent_statement(
+    algorithm: &Algorithm,
+    Sent { place, from, to, message }: &Sent,
+) -> String {
     format!("sent {from} to {to} in {} = {message}", round_name(algorithm, *place))
 }
 
@@ -535,15 +566,10 @@ pub fn pick_statement(p: Pid, script: &[usize]) -> String {
 
 /// The oldest version of the format that has all statements of `scenario`, so that as many releases
 /// as possible can read it. Version 2 adds crashes, and version 3 late messages and restarts.
-fn version(scenario: &Scenario) -> u32 {
-    let Scenario { setup, rounds, .. } = scenario;
-    let has_late_messages = setup.max_late.is_some()
-        || setup.origin.as_ref().is_some_and(|origin| !origin.sent.is_empty())
-        || scenario.late_messages() > 0;
-
-    if has_late_messages || rounds.iter().any(|round| !round.restarts.is_empty()) {
+fn version(scenario: &ExtendedScenario) -> u32 {
+    if !scenario.is_plain() {
         3
-    } else if rounds.iter().any(|round| !round.transitions.is_empty()) {
+    } else if scenario.rounds.iter().any(|round| !round.base.transitions.is_empty()) {
         2
     } else {
         1
@@ -552,8 +578,12 @@ fn version(scenario: &Scenario) -> u32 {
 
 /// The lines before the first round.
 pub fn head(scenario: &Scenario, algorithm: &Algorithm) -> String {
-    let Scenario { subject, setup, always, .. } = scenario;
-    let Setup { n, parameters, inputs, faulty, coordinators, max_late, origin, expected } = setup;
+    head_extended(&scenario.clone().into(), algorithm)
+}
+
+pub(crate) fn head_extended(scenario: &ExtendedScenario, algorithm: &Algorithm) -> String {
+    let ExtendedScenario { subject, setup, late, always, .. } = scenario;
+    let Setup { n, parameters, inputs, faulty, coordinators, origin, expected } = setup;
     let file = subject
         .file
         .as_ref()
@@ -567,13 +597,14 @@ pub fn head(scenario: &Scenario, algorithm: &Algorithm) -> String {
     lines.extend(inputs.iter().map(|(p, value)| format!("input {p} = {value}")));
     lines.extend((!faulty.is_empty()).then(|| format!("faulty {}", listed(faulty))));
     lines.extend(coordinators.iter().map(|(phase, p)| format!("coordinator {p} in phase {phase}")));
-    lines.extend(max_late.map(|count| format!("allow {}", counted(count.into(), "late message"))));
-    if let Some(Origin { round, states, initially, missed, sent }) = origin {
+    lines
+        .extend(late.bound.map(|count| format!("allow {}", counted(count.into(), "late message"))));
+    if let Some(Origin { round, states, initially, missed }) = origin {
         lines.push(format!("start {}", address(algorithm, *round)));
         lines.extend(states.iter().map(|(p, value)| format!("state {p} = {value}")));
         lines.extend(initially.iter().map(|(p, value)| format!("initially {p} = {value}")));
         lines.extend((!missed.is_empty()).then(|| format!("missed {}", listed(missed))));
-        lines.extend(sent.iter().map(|sent| sent_statement(algorithm, sent)));
+        lines.extend(late.sent.iter().map(|sent| sent_statement(algorithm, sent)));
     }
     lines.extend(always.iter().map(|name| format!("expect always {name}")));
     lines.extend(expected.iter().map(Expectation::to_string));
@@ -582,10 +613,31 @@ pub fn head(scenario: &Scenario, algorithm: &Algorithm) -> String {
 
 /// The lines of the round with this index. A round without choices has none, unless it is the last.
 pub fn section(scenario: &Scenario, algorithm: &Algorithm, index: usize) -> String {
-    let (choices, n) = (&scenario.rounds[index], scenario.setup.n);
-    if *choices == Choices::default() && index + 1 < scenario.rounds.len() {
+    let choices = scenario.rounds[index].clone().into();
+    round_lines(&scenario.setup, algorithm, index..scenario.rounds.len(), &choices)
+}
+
+pub(crate) fn section_extended(
+    scenario: &ExtendedScenario,
+    algorithm: &Algorithm,
+    index: usize,
+) -> String {
+    round_lines(&scenario.setup, algorithm, index..scenario.rounds.len(), &scenario.rounds[index])
+}
+
+/// The section of a round. `remaining` are the indices from that round to the end of the run.
+fn round_lines(
+    setup: &Setup,
+    algorithm: &Algorithm,
+    remaining: Range<usize>,
+    extended: &ExtendedChoices,
+) -> String {
+    if *extended == ExtendedChoices::default() && remaining.len() > 1 {
         return String::new();
     }
+
+    let ExtendedChoices { base: choices, restarts, .. } = extended;
+    let n = setup.n;
     let mut lines: Vec<String> =
         choices.requests.iter().map(|(p, value)| format!("request {p} = {value}")).collect();
     lines.extend(
@@ -594,33 +646,40 @@ pub fn section(scenario: &Scenario, algorithm: &Algorithm, index: usize) -> Stri
     lines.extend(choices.transitions.iter().map(|(p, transition)| format!("{transition} {p}")));
     let isolated: Vec<Pid> = Pid::all(n).filter(|p| choices.isolates(*p, n)).collect();
     lines.extend((!isolated.is_empty()).then(|| format!("isolate {}", listed(&isolated))));
-    let mut groups: Vec<(Pid, &Link, Vec<Pid>)> = vec![];
-    for ((from, to), link) in choices
-        .links
-        .iter()
-        .filter(|((p, q), _)| p == q || !isolated.contains(p) && !isolated.contains(q))
+    let links = extended.links();
+    let mut groups: Vec<(Pid, &ExtendedLink, Vec<Pid>)> = vec![];
+    for ((from, to), link) in
+        links.iter().filter(|((p, q), _)| p == q || !isolated.contains(p) && !isolated.contains(q))
     {
         match groups.iter_mut().find(|group| (group.0, group.1) == (*from, link)) {
             Some((_, _, receivers)) => receivers.push(*to),
             None => groups.push((*from, link, vec![*to])),
         }
     }
-    lines.extend(groups.iter().map(|(from, link, to)| link_statement(*from, to, link)));
-    let restarts = &choices.restarts;
+    lines.extend(groups.iter().map(|(from, link, to)| match link {
+        ExtendedLink::Base(link) => link_statement(*from, to, link),
+        ExtendedLink::Late(earlier) => late_statement(*from, to, earlier),
+    }));
     lines.extend((!restarts.is_empty()).then(|| format!("restart {}", listed(restarts))));
     lines.extend(choices.picks.iter().map(|(p, script)| pick_statement(*p, script)));
     lines.extend(choices.expected.iter().map(Expectation::to_string));
     let lines: String = lines.iter().map(|line| format!("  {line}\n")).collect();
-    format!("{}\n{lines}", address(algorithm, scenario.setup.first_round() + index))
+    format!("{}\n{lines}", address(algorithm, setup.first_round() + remaining.start))
 }
 
 /// The text of a file.
 pub fn print(scenario: &Scenario, algorithm: &Algorithm) -> String {
-    let sections: String =
-        (0..scenario.rounds.len()).map(|index| section(scenario, algorithm, index)).collect();
+    print_extended(&scenario.clone().into(), algorithm)
+}
+
+/// The same for a scenario that may have late messages and restarts.
+pub fn print_extended(scenario: &ExtendedScenario, algorithm: &Algorithm) -> String {
+    let sections: String = (0..scenario.rounds.len())
+        .map(|index| section_extended(scenario, algorithm, index))
+        .collect();
     format!(
         "{}{}{sections}",
-        head(scenario, algorithm),
+        head_extended(scenario, algorithm),
         if sections.is_empty() { "" } else { "\n" }
     )
 }

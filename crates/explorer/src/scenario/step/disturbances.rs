@@ -4,15 +4,15 @@
 //! p0 makes its `send` repeat that message.
 
 use super::{Frame, Round, Step};
-use crate::page::story::Late;
+use crate::scenario::extended::Earlier;
 use crate::scenario::findings::Finding;
 use crate::scenario::model::value;
-use crate::scenario::text::link_statement;
-use crate::scenario::{Earlier, Link};
+use crate::scenario::text::late_statement;
 use heardof_check::scope::counted;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::{Choices, Extension};
-use heardof_core::{Datum, Pid};
+use heardof_core::{Datum, Pid, Set};
+use std::collections::BTreeMap;
 
 /// The rounds among `frames` that have the same place in their phase as the round after the last
 /// frame, each with its phase. The latest comes first.
@@ -25,9 +25,21 @@ fn same_rounds<'a>(
     rounds.flat_map(|frame| &frame.round).map(move |round| (round.sets.round / length, round))
 }
 
+/// The last phase among `frames` in which `message` was sent on a link, in the round that has the
+/// same place as the one after them.
+pub(crate) fn last_sent(
+    algorithm: &Algorithm,
+    frames: &[Frame],
+    (from, to): (Pid, Pid),
+    message: &Datum,
+) -> Option<usize> {
+    let mut rounds = same_rounds(algorithm, frames);
+    rounds.find(|(_, round)| round.sent(from, to) == Some(message)).map(|(phase, _)| phase)
+}
+
 /// At most `limit` different messages that can arrive late on a link in the round after `frames`,
 /// the latest first. `algorithm` is that of their machine.
-pub fn earlier_messages<'a>(
+pub(crate) fn earlier_messages<'a>(
     algorithm: &Algorithm,
     frames: &'a [Frame],
     (from, to): (Pid, Pid),
@@ -58,6 +70,30 @@ pub fn earlier_messages<'a>(
     distinct
 }
 
+impl Round {
+    /// The request of the application to `p`.
+    pub(crate) fn request(&self, p: Pid) -> Option<Datum> {
+        self.passed(p).request
+    }
+
+    /// By sender and receiver: the messages that arrive in place of the current ones.
+    pub(crate) fn late(&self) -> BTreeMap<(Pid, Pid), Datum> {
+        let of_sender = |from: Pid| {
+            self.passed(from).late.into_iter().map(move |(to, message)| ((from, to), message))
+        };
+        Pid::all(self.requests.len()).flat_map(of_sender).collect()
+    }
+
+    /// The processes that restart after their `update`.
+    pub(crate) fn restarted(&self) -> Set<Pid> {
+        Pid::all(self.requests.len()).filter(|p| self.passed(*p).restarts).collect()
+    }
+
+    fn passed(&self, p: Pid) -> Choices {
+        Choices::of(self.requests[p.index()].as_ref())
+    }
+}
+
 impl Step<'_> {
     pub(super) fn read_restarts(&mut self) {
         for p in &self.choices.restarts {
@@ -66,7 +102,7 @@ impl Step<'_> {
                 let why = "the algorithm has no `fn restart` in `impl Process`";
                 self.findings.push(Finding::inapplicable(statement, why));
             } else if self.round.sets.active.contains(p) {
-                self.round.restarted.insert(*p);
+                self.restarted.insert(*p);
             } else {
                 self.note(statement, format_args!("{p} takes no step"));
             }
@@ -75,10 +111,9 @@ impl Step<'_> {
 
     /// Needs the messages that are sent now.
     pub(super) fn read_late_messages(&mut self) {
-        for (&(from, to), link) in &self.choices.links {
-            let Link::Late(earlier) = link else { continue };
-            let statement = link_statement(from, &[to], link);
-            let (message, late) = match self.earlier_message((from, to), earlier) {
+        for (&(from, to), earlier) in &self.choices.late {
+            let statement = late_statement(from, &[to], earlier);
+            let message = match self.earlier_message((from, to), earlier) {
                 Ok(found) => found,
                 Err(why) => {
                     self.findings.push(Finding::inapplicable(statement, why));
@@ -96,7 +131,7 @@ impl Step<'_> {
                 let why = format!("the run allows only {}", counted(bound, "late message"));
                 self.findings.push(Finding::inapplicable(statement, why));
             } else {
-                self.round.late.insert((from, to), (message, late));
+                self.late.insert((from, to), message);
             }
         }
     }
@@ -106,15 +141,11 @@ impl Step<'_> {
         let extension = self.extension.as_ref()?;
         let bound = extension.max_late()?;
         let earlier: u64 = self.before.now.iter().map(|state| extension.delayed(state)).sum();
-        (earlier + self.round.late.len() as u64 >= bound.into()).then_some(bound.into())
+        (earlier + self.late.len() as u64 >= bound.into()).then_some(bound.into())
     }
 
     /// The message that a statement names, if the history of its sender has it.
-    fn earlier_message(
-        &self,
-        (from, to): (Pid, Pid),
-        earlier: &Earlier,
-    ) -> Result<(Datum, Late), String> {
+    fn earlier_message(&self, (from, to): (Pid, Pid), earlier: &Earlier) -> Result<Datum, String> {
         let extension = self.extension.as_ref().filter(|it| it.has_late_messages());
         let extension = extension.ok_or("the run allows no late message")?;
         if !self.round.sets.active.contains(&from) {
@@ -123,19 +154,19 @@ impl Step<'_> {
 
         let algorithm = self.machine.algorithm();
         let code = &algorithm.rounds[self.place()];
-        let mut rounds = same_rounds(algorithm, self.frames);
         match earlier {
             Earlier::Phase(phase) if *phase >= self.before.round / algorithm.rounds.len() => {
                 Err(format!("phase {phase} is not an earlier phase"))
             }
             Earlier::Phase(phase) => {
+                let mut rounds = same_rounds(algorithm, self.frames);
                 let (_, round) = rounds.find(|(known, _)| known == phase).ok_or_else(|| {
                     format!("the run starts later; write `late {from} to {to} = MESSAGE`")
                 })?;
                 let message = round.sent(from, to).ok_or_else(|| {
                     format!("{from} sent {to} nothing in phase {phase} {}", code.name)
                 })?;
-                Ok((message.clone(), Late { phase: Some(*phase) }))
+                Ok(message.clone())
             }
             Earlier::Message(text) => {
                 let message = value(text, &code.message, self.n())?;
@@ -146,35 +177,32 @@ impl Step<'_> {
                         code.name
                     ));
                 }
-
-                let found = rounds.find(|(_, round)| round.sent(from, to) == Some(&message));
-                Ok((message, Late { phase: found.map(|(phase, _)| phase) }))
+                Ok(message)
             }
         }
     }
 
     /// Builds the requests that pass the machine all choices that have been read.
     pub(super) fn pass_choices(&mut self) {
-        let round = &self.round;
         let request = |p: Pid| {
-            let request = round.requests[p.index()].clone();
+            let request = self.requests[p.index()].clone();
             let Some(extension) = &self.extension else { return request };
 
             let mut choices = Choices::default();
             choices.request = request;
-            choices.restarts = round.restarted.contains(&p);
-            for (&(from, to), (message, _)) in &round.late {
+            choices.restarts = self.restarted.contains(&p);
+            for (&(from, to), message) in &self.late {
                 choices.late.extend((from == p).then(|| (to, message.clone())));
                 choices.delayed += u8::from(to == p);
             }
             extension.request(self.place(), &choices)
         };
-        self.round.passed = Pid::all(self.n()).map(request).collect();
+        self.round.requests = Pid::all(self.n()).map(request).collect();
     }
 
     /// What the machine sends on a link, with the late message that was chosen for it.
     pub(super) fn arriving(&mut self, from: Pid, to: Pid) -> Option<Datum> {
-        if !self.round.late.contains_key(&(from, to)) {
+        if !self.late.contains_key(&(from, to)) {
             return self.round.sent(from, to).cloned();
         }
 
