@@ -105,9 +105,7 @@ pub(crate) fn encode_noting_buffers<T: Serialize + DeserializeOwned>(
         let mut decoder = Decoder::new(Input::slice(&out[start..]), &[], EmptyFields::Drop, None);
         let decoded = decoder.read_all().map_err(|error| EncodeError::Unreadable(*error));
         has_buffered = decoder.has_buffered;
-        if decoder.owns_nothing() {
-            mem::forget(decoder);
-        }
+        decoder.release();
         decoded
     })?;
     Ok(has_buffered)
@@ -156,9 +154,7 @@ fn decode_cbor_body<T: Serialize + DeserializeOwned>(
     if !decoder.dropped.is_empty() {
         report_once(mem::take(&mut decoder.dropped), dropped);
     }
-    if decoder.owns_nothing() {
-        mem::forget(decoder);
-    }
+    decoder.release();
     Ok(command)
 }
 

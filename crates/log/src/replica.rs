@@ -307,11 +307,6 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Another replica waits for the decisions so far.
-    pub(crate) fn hurry(&mut self) {
-        self.forwarded.is_urgent = true;
-    }
-
     /// Whether another replica has waited for a decision since the last call.
     #[inline]
     pub(crate) fn take_hurry(&mut self) -> bool {
@@ -409,11 +404,7 @@ impl<S: StateMachine> Replica<S> {
         if batch.lead().is_none() && self.leader_of(slot) != self.me && self.proposer() != self.me {
             self.forwarded.set_aside(slot);
         }
-        // A successor waits for the last decisions of this leader, which no proposal takes along.
-        let is_outgoing = self.leader_of(slot) == self.me && self.proposer() != self.me;
-        let has_other_clients = foreign && self.has_algorithm();
-        self.forwarded.is_urgent |=
-            slot < self.forwarded.awaited || is_outgoing || has_other_clients;
+        self.forwarded.is_urgent |= slot < self.forwarded.awaited;
         if self.commands.open == 0 {
             self.commands.clear();
         } else if is_lost {

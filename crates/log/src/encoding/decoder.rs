@@ -75,10 +75,12 @@ impl<'r, 'de> Decoder<'r, 'de> {
         Ok(value)
     }
 
-    /// Whether its drop would do nothing, as usual. Forgetting it then saves a call.
+    /// Drops it. Usually it owns nothing, and then this costs no call.
     #[inline]
-    pub(super) fn owns_nothing(&self) -> bool {
-        self.dropped.capacity() == 0 && self.unknown_field.is_none() && self.input.is_slice()
+    pub(super) fn release(self) {
+        if self.dropped.capacity() == 0 && self.unknown_field.is_none() && self.input.is_slice() {
+            mem::forget(self);
+        }
     }
 
     /// Checks the position after the value.
@@ -147,7 +149,6 @@ impl<'r, 'de> Decoder<'r, 'de> {
         }
     }
 
-    #[inline]
     fn long_argument(&mut self, initial: u8) -> Result<u64> {
         match initial & 0x1F {
             25 => self.input.array().map(|bytes| u16::from_be_bytes(bytes).into()),
@@ -244,7 +245,7 @@ impl<'r, 'de> Decoder<'r, 'de> {
         }
     }
 
-    #[cfg_attr(not(debug_assertions), inline(always))]
+    #[inline]
     fn text_content(&mut self, length: u64) -> Result<Content<'de, '_, str>> {
         Ok(match self.content(Head::Text, length)? {
             Content::Borrowed(bytes) => Content::Borrowed(utf8(bytes)?),

@@ -92,14 +92,6 @@ enum IfFull {
     Refuse,
 }
 
-/// When the replica is woken for a command.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Wake {
-    Now,
-    /// The caller has further commands, and [wakes](Queue::wake) it after them.
-    Later,
-}
-
 /// What has become of the replica.
 enum Life {
     Runs,
@@ -208,7 +200,7 @@ impl<S: Replicated> Queue<S> {
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(crate) fn propose(&self, command: &[u8], proposal: Proposal<S::Answer>, when: Wake) {
+    pub(crate) fn propose(&self, command: &[u8], proposal: Proposal<S::Answer>, wakes: bool) {
         // Blocking would ignore the deadline of a request.
         match self.open(
             command.len(),
@@ -216,7 +208,7 @@ impl<S: Replicated> Queue<S> {
         ) {
             Ok(mut waiting) => {
                 waiting.commands.push(proposal, |out| out.extend_from_slice(command));
-                if when == Wake::Now {
+                if wakes {
                     wake(waiting);
                 }
             }
@@ -367,7 +359,7 @@ impl<S: Replicated> Program<S> {
         std::mem::swap(&mut waiting.commands, &mut self.taken);
         let questions = std::mem::take(&mut waiting.questions);
         drop(waiting);
-        requests.put_commands(&mut self.taken);
+        self.taken.drain(|command, proposal| requests.put_command(command, proposal));
         questions.into_iter().for_each(|question| requests.questions.put(question));
     }
 
