@@ -25,7 +25,9 @@ use heardof_model::ir::{
     Algorithm, EVENTUALLY_ALWAYS, Expr, ExprNode, Field, Function, Sort, Speaks, SpecKind, SpecText,
 };
 
-/// A field that only generated code changes.
+/// A field that only generated code changes. It differs from the field of a node, so neither a round
+/// nor a property may read it. They may read a `#[restarts]` field, which is therefore not filled:
+/// it keeps what the written code assigns.
 struct Filled {
     name: String,
     sort: Sort,
@@ -69,9 +71,6 @@ fn filled_fields(algorithm: &Algorithm, declared: &Declared) -> Vec<Filled> {
 
     for (k, round) in algorithm.rounds.iter().enumerate().filter(|_| declared.is_late) {
         add(declared.history(algorithm, k), history_sort(&round.message), "(call Set::new)");
-    }
-    for counter in &declared.counters {
-        add(counter.clone(), Sort::Nat, "0");
     }
     if declared.max_late.is_some() {
         add(DELAYED.into(), Sort::Word("u8"), "0");
@@ -243,16 +242,12 @@ impl Rewriter<'_> {
     /// histories, so that the round does not depend on those of the other rounds.
     fn restart(&self, p: &str, ctx: &str) -> String {
         let algorithm = &self.typed.source;
-        let is_copied = |name: &&str| {
-            self.filled.iter().all(|field| field.name != *name || field.sort == Sort::Nat)
-        };
+        let is_copied = |name: &&str| self.filled.iter().all(|field| field.name != *name);
         let copied = algorithm.fields.iter().map(|field| field.name).filter(is_copied);
         let mut fields: String =
             copied.map(|name| format!("({name} (field {p} {name}))")).collect();
         for Filled { name, initial, .. } in &self.filled {
-            if !is_copied(&name.as_str()) {
-                fields += &format!("({name} {initial})");
-            }
+            fields += &format!("({name} {initial})");
         }
 
         let mut restart =

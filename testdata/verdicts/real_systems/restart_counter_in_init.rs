@@ -1,5 +1,5 @@
 // expect: prove --no-infer => exit 1 3
-// An update that replaces the state must not reset the count: restarts are counted all the same.
+// A node keeps what `init` writes to the counter, so the proof has to keep it too.
 use heardof::prelude::*;
 
 #[derive(State, Default)]
@@ -14,7 +14,7 @@ impl Process for Node {
     type Input = ();
     type Rounds = (First,);
     fn init(_: (), _: &Context) -> Self {
-        Self::default()
+        Self { x: false, r: 7 }
     }
     fn restart(p: &mut Self, _: &Context) {
         p.x = true;
@@ -36,8 +36,12 @@ impl Round<Node> for First {
 
 #[spec]
 impl Node {
+    #[restart_limit]
+    pub fn once(s: &System<Self>) -> bool {
+        s.forall(|i| s[i].r <= 1)
+    }
     #[invariant(always)]
-    pub fn invariant_0(s: &System<Self>) -> bool {
+    pub fn is_small(s: &System<Self>) -> bool {
         s.forall(|i| s[i].r <= 1)
     }
 }
