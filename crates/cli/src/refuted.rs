@@ -472,7 +472,10 @@ fn strengthening(
     runs: Option<&Runs>,
 ) -> String {
     let mut stronger = stronger(explanation);
-    if is_composed(entry.machine.algorithm()) {
+    let algorithm = entry.machine.algorithm();
+    if is_composed(algorithm) && algorithm.adversary().is_some() {
+        stronger.insert_str(0, "With late messages or restarts, no component has a contract. ");
+    } else if is_composed(algorithm) {
         stronger.insert_str(0, "Of a component, the proof knows only the properties. ");
     }
     if let Some(name) = initial_assumption(entry, &explanation.unmentioned) {

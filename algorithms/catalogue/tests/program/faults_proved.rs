@@ -104,6 +104,6 @@ fn a_simulation_does_not_judge_the_history() {
     let Some(here) = with_source("late_simulated", "verdicts/late_history_is_filled.rs") else {
         return;
     };
-    expect(&here, "simulate a.rs --seeds 5", 0, &["left to check: recorded"]);
+    expect(&here, "simulate a.rs --seeds 5", 0, &["left to check: recorded", "discards late"]);
     expect(&here, "explain a.rs", 0, &["Late messages:", "recorded: in lock-step only"]);
 }

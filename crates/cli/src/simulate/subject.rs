@@ -9,10 +9,9 @@ use crate::registry::Entry;
 use crate::show::grouped;
 use crate::typed::{Campaign, Typed};
 use crate::{Failure, Verdict};
-use heardof_core::ir::SpecKind;
-use heardof_core::ir::SpecText;
-use heardof_core::ir::adversary::about_histories;
+use heardof_core::ir::adversary::{about_histories, needs_extension};
 use heardof_core::ir::lifetime::Lifetime;
+use heardof_core::ir::{SpecKind, SpecText};
 use heardof_node::faulty::Lie;
 use heardof_sim::campaign::DEFAULT_ROUNDS;
 use heardof_sim::run::MAX_PROGRESS_MEMBERS;
@@ -353,6 +352,12 @@ impl<'a> Subject<'a> {
     pub fn print_left_to_check(&self) {
         if !self.left_to_check.is_empty() {
             println!("left to check: {}", self.left_to_check.join(", "));
+        }
+        if needs_extension(self.entry.machine.algorithm()) {
+            println!(
+                "note: a node discards late messages and never calls `restart`; only `check` and \
+                 `prove` cover these faults"
+            );
         }
     }
 }
