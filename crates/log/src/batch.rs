@@ -209,6 +209,7 @@ impl Batch {
     }
 
     /// Its origin and its number.
+    #[inline]
     pub(crate) fn id(&self) -> (u64, u64) {
         (self.origin(), self.number())
     }
@@ -242,17 +243,20 @@ impl Batch {
         Batch::from_bytes(&from_hex(text)?).ok()
     }
 
+    #[inline]
     fn word(&self, at: usize) -> u64 {
         let bytes = self.0[at..at + 8].try_into().expect("eight bytes");
         u64::from_le_bytes(bytes)
     }
 
     /// The incarnation of the replica that created the batch.
+    #[inline]
     pub fn origin(&self) -> u64 {
         self.word(0)
     }
 
     /// The number of the batch among those of its origin.
+    #[inline]
     pub fn number(&self) -> u64 {
         self.word(8)
     }
@@ -280,6 +284,7 @@ impl Batch {
     }
 
     /// The encoded batch.
+    #[inline]
     pub fn bytes(&self) -> &[u8] {
         &self.0
     }

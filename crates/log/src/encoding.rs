@@ -105,7 +105,9 @@ pub(crate) fn encode_noting_buffers<T: Serialize + DeserializeOwned>(
         let mut decoder = Decoder::new(Input::slice(&out[start..]), &[], EmptyFields::Drop, None);
         let decoded = decoder.read_all().map_err(|error| EncodeError::Unreadable(*error));
         has_buffered = decoder.has_buffered;
-        decoder.release();
+        if decoder.owns_nothing() {
+            mem::forget(decoder);
+        }
         decoded
     })?;
     Ok(has_buffered)
@@ -154,7 +156,9 @@ fn decode_cbor_body<T: Serialize + DeserializeOwned>(
     if !decoder.dropped.is_empty() {
         report_once(mem::take(&mut decoder.dropped), dropped);
     }
-    decoder.release();
+    if decoder.owns_nothing() {
+        mem::forget(decoder);
+    }
     Ok(command)
 }
 

@@ -1,6 +1,7 @@
 //! The handle of a replica in this process.
 
 mod answering;
+mod answers;
 mod blocking;
 mod claim;
 mod clock;
@@ -66,11 +67,12 @@ pub use waiters::Waiters;
 use crate::encoding::{Format, encode_command, encode_noting_buffers};
 use crate::settings::Settings;
 use crate::{Address, Config, Metrics, Start};
+use answers::Block;
 use command::RecordKind;
 use digest::CommandDigest;
 use executor::Executor;
 use questions::Question;
-use queue::Queue;
+use queue::{Queue, Wake};
 use request::Reply;
 use request_id::{Attempt, Tag};
 use requests::Proposal;
@@ -81,6 +83,25 @@ use std::sync::Arc;
 thread_local! {
     /// Memory for the next command of this thread.
     static ENCODED: RefCell<Vec<u8>> = const { RefCell::new(vec![]) };
+}
+
+/// The memory in which this thread encodes commands. A nested call gets its own.
+struct Scratch(Vec<u8>);
+
+impl Scratch {
+    #[inline]
+    fn take() -> Scratch {
+        Scratch(ENCODED.take())
+    }
+}
+
+impl Drop for Scratch {
+    #[inline]
+    fn drop(&mut self) {
+        self.0.clear();
+        self.0.shrink_to(crate::MAX_COMMAND);
+        ENCODED.with_borrow_mut(|bytes| std::mem::swap(bytes, &mut self.0));
+    }
 }
 
 /// A replica in this process. Clones are handles of the same replica; it ends when the last one is
@@ -189,7 +210,9 @@ impl<S: Replicated> Log<S> {
     /// # Errors
     /// [`Error::is_not_executed`] says whether the command may have changed anything.
     pub fn propose(&self, command: S::Command) -> Pending<S::Answer> {
-        self.propose_one(&command, true)
+        let (sender, pending) = Pending::new();
+        self.enqueue(None, &command, Reply::Plain(sender));
+        pending
     }
 
     /// Proposes commands in this order, but not as a transaction. The replica is woken after the
@@ -198,23 +221,32 @@ impl<S: Replicated> Log<S> {
         &self,
         commands: impl IntoIterator<Item = S::Command>,
     ) -> Vec<Pending<S::Answer>> {
-        let answers =
-            commands.into_iter().map(|command| self.propose_one(&command, false)).collect();
+        let mut commands = commands.into_iter();
+        let mut answers = Vec::with_capacity(commands.size_hint().0);
+        let mut block = Block::new();
+        let mut scratch = Scratch::take();
+
+        while let Some(command) = commands.next() {
+            // An iterator without a size gets blocks that double.
+            let (giver, taker) = block.next(|| commands.size_hint().0.max(answers.len()));
+            answers.push(Pending::shared(taker));
+            self.encode_and_queue(
+                None,
+                &command,
+                Reply::Shared(giver),
+                Wake::Later,
+                &mut scratch.0,
+            );
+        }
         self.0.0.wake();
         answers
-    }
-
-    fn propose_one(&self, command: &S::Command, wakes: bool) -> Pending<S::Answer> {
-        let (sender, pending) = Pending::new();
-        self.enqueue(None, command, Reply::Plain(sender), wakes);
-        pending
     }
 
     /// Like [`propose`](Log::propose), as a request that can have a [deadline](Request::timeout)
     /// and can be [cancelled](Request::cancel). The call never blocks.
     pub fn submit(&self, command: S::Command) -> Request<S::Answer> {
         let (reply, request) = Request::new();
-        self.enqueue(None, &command, reply, true);
+        self.enqueue(None, &command, reply);
         request
     }
 
@@ -246,27 +278,32 @@ impl<S: Replicated> Log<S> {
                     attempt: None,
                 };
                 reply.claim().inspect(|claim| self.0.0.date(claim));
-                self.enqueue(Some(tag), &command, reply, true);
+                self.enqueue(Some(tag), &command, reply);
             }
         }
         request
     }
 
-    fn enqueue(
+    fn enqueue(&self, tag: Option<Tag<'_>>, command: &S::Command, reply: Reply<S::Answer>) {
+        self.encode_and_queue(tag, command, reply, Wake::Now, &mut Scratch::take().0);
+    }
+
+    fn encode_and_queue(
         &self,
         tag: Option<Tag<'_>>,
         command: &S::Command,
         reply: Reply<S::Answer>,
-        wakes: bool,
+        wake: Wake,
+        bytes: &mut Vec<u8>,
     ) {
-        let mut bytes = ENCODED.take();
+        bytes.clear();
         let format = self.0.0.format();
         if let Some(stamp) = self.0.0.stamp() {
-            stamp::write(stamp, &mut bytes);
+            stamp::write(stamp, bytes);
         }
         let is_buffered = match format {
-            Format::Cbor => encode_noting_buffers(command, &mut bytes),
-            Format::MessagePack => encode_command(format, command, &mut bytes).map(|()| false),
+            Format::Cbor => encode_noting_buffers(command, bytes),
+            Format::MessagePack => encode_command(format, command, bytes).map(|()| false),
         };
         if let Err(error) = &is_buffered {
             let until =
@@ -287,14 +324,11 @@ impl<S: Replicated> Log<S> {
             let (named, digest) = CommandDigest::new(command, S::Executor::VERSION, is_buffered);
             // The replica fills in the time.
             let attempt = Some(Attempt { submitted: 0, digest: named });
-            Tag { digest, attempt, ..tag }.write(&mut bytes);
+            Tag { digest, attempt, ..tag }.write(bytes);
             bytes.rotate_left(length);
         }
         let kind = if tag.is_some() { RecordKind::Tagged } else { RecordKind::Last };
-        self.0.0.propose(&bytes, Proposal { kind, reply }, wakes);
-        bytes.clear();
-        bytes.shrink_to(crate::MAX_COMMAND);
-        ENCODED.set(bytes);
+        self.0.0.propose(bytes, Proposal { kind, reply }, wake);
     }
 
     /// Reads the state as of now: with the effect of every command that was answered anywhere

@@ -307,6 +307,11 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// Another replica waits for the decisions so far.
+    pub(crate) fn hurry(&mut self) {
+        self.forwarded.is_urgent = true;
+    }
+
     /// Whether another replica has waited for a decision since the last call.
     #[inline]
     pub(crate) fn take_hurry(&mut self) -> bool {
@@ -404,7 +409,11 @@ impl<S: StateMachine> Replica<S> {
         if batch.lead().is_none() && self.leader_of(slot) != self.me && self.proposer() != self.me {
             self.forwarded.set_aside(slot);
         }
-        self.forwarded.is_urgent |= slot < self.forwarded.awaited;
+        // A successor waits for the last decisions of this leader, which no proposal takes along.
+        let is_outgoing = self.leader_of(slot) == self.me && self.proposer() != self.me;
+        let has_other_clients = foreign && self.has_algorithm();
+        self.forwarded.is_urgent |=
+            slot < self.forwarded.awaited || is_outgoing || has_other_clients;
         if self.commands.open == 0 {
             self.commands.clear();
         } else if is_lost {

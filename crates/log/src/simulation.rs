@@ -19,7 +19,7 @@
 //! | `absence`, `upgrade` | pauses of hours and days; mixed releases and programs |
 //! | `orderings`, `rollout` | the same runs with an algorithm in the place of the slots; changes of it |
 //! | `failing_node`, `fallback` | algorithms that stall, halt or panic; the forced seals that follow |
-//! | `costs` | the syncs of reads and of an idle cluster; the pause when a member shuts down |
+//! | `costs`, `thrift` | the syncs of reads and of an idle cluster; the pause when a member shuts down; the frames that a busy leader delays |
 //! | `oracle`, `lockstep`, `segments` | what must hold |
 //! | [`testing`] | the same world for a user's state |
 
@@ -55,6 +55,8 @@ mod system;
 pub mod testing;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod thrift;
 mod upgrade;
 mod volume;
 mod world;

@@ -171,6 +171,7 @@ impl RoundClock {
     }
 
     /// Moves the deadline to at least `timeout` after `now`.
+    #[inline]
     pub(crate) fn postpone(&mut self, now: u64, timeout: u64) {
         self.deadline = self.deadline.max(now.saturating_add(timeout));
         self.ask_at = self.ask_at.max(self.deadline);

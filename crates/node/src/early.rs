@@ -72,6 +72,11 @@ pub(crate) struct Early {
 }
 
 impl Early {
+    #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.shares.is_empty()
+    }
+
     /// Stores a message. Returns how many messages were dropped, possibly including this one. A
     /// second message of the same sender and round is ignored.
     pub(crate) fn insert(&mut self, from: Pid, round: u64, payload: &[u8], kept: &mut Kept) -> u64 {

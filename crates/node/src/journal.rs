@@ -35,6 +35,9 @@ pub(crate) const NO_MORE_SENDERS: u16 = u16::MAX;
 /// Deferred steps of this many bytes are written although nothing depends on them.
 const MAX_DEFERRED_BYTES: usize = 1 << 20;
 
+/// The most memory that an entry has before its first step.
+const MAX_RESERVED_BYTES: usize = 1024;
+
 /// An entry that was emitted but not confirmed.
 #[derive(Debug)]
 struct Unconfirmed {
@@ -88,10 +91,12 @@ impl Journal {
         self.complete > 0 && !self.has_due_steps()
     }
 
+    #[inline]
     pub(crate) fn is_syncing(&self) -> bool {
         !self.unconfirmed.is_empty()
     }
 
+    #[inline]
     fn has_due_steps(&self) -> bool {
         self.complete > 0
             && (self.is_required || !self.defers || self.complete >= MAX_DEFERRED_BYTES)
@@ -99,17 +104,20 @@ impl Journal {
 
     /// Sets the barrier behind all entries on which the queued frames depend. Returns false if one
     /// of these entries is still to be emitted.
+    #[inline]
     pub(crate) fn set_barrier(&mut self) -> bool {
         self.barrier = self.emitted;
         self.checkpoint.is_none() && !self.has_due_steps()
     }
 
     /// Whether the entries before the barrier are durable.
+    #[inline]
     pub(crate) fn has_passed_barrier(&self) -> bool {
         self.unconfirmed.first().is_none_or(|oldest| oldest.serial > self.barrier)
             || injected(Bug::BarrierIgnored)
     }
 
+    #[inline]
     pub(crate) fn is_durable(&self) -> bool {
         self.complete == 0 && self.checkpoint.is_none() && self.unconfirmed.is_empty()
     }
@@ -155,6 +163,7 @@ impl Journal {
 
     /// Whether the journal is so long that the state is worth encoding. The intervals grow with the
     /// state, so the cost per round does not.
+    #[inline]
     pub(crate) fn is_long(&self) -> bool {
         self.generation == 0
             || self.length >= SHORTEST_JOURNAL.max(self.state_size.saturating_mul(JOURNAL_GROWTH))
@@ -198,7 +207,9 @@ impl Journal {
                 self.entry.truncate(std::mem::take(&mut self.complete));
                 self.quiet = None;
                 self.last_key += 1;
-                (self.last_key, (self.first_round, std::mem::take(&mut self.entry)))
+                // The next entry is probably as long, and would be copied each time that it grows.
+                let next = Vec::with_capacity(self.entry.len().min(MAX_RESERVED_BYTES));
+                (self.last_key, (self.first_round, std::mem::replace(&mut self.entry, next)))
             }
         };
         self.emitted += 1;

@@ -69,8 +69,9 @@ pub(crate) struct Links {
     /// The configured time-out.
     pub(crate) round_timeout: u64,
     ping_at: u64,
-    /// The longest round trip between any two connected processes.
+    /// The longest round trip between any two connected processes, and the time-out that suits it.
     diameter: u64,
+    timeout: u64,
     /// The sender and the arrival of the last message whose round was over.
     last_late: Option<(Pid, u64)>,
     /// The node is handling a relayed frame.
@@ -100,6 +101,7 @@ impl Links {
             stall: 0,
             told: round_timeout / 2,
             diameter: 0,
+            timeout: round_timeout,
             last_late: None,
             is_unwrapping: false,
         }
@@ -111,13 +113,14 @@ impl Links {
     }
 
     /// The shortest time-out that suits the round trips.
+    #[inline]
     pub(crate) fn timeout(&self) -> u64 {
-        let longest = self.round_timeout.saturating_mul(MAX_BACK_OFF).max(MAX_TIMEOUT);
-        self.diameter.saturating_mul(2).clamp(self.round_timeout, longest)
+        self.timeout
     }
 
     /// Whether the time-out has fallen to less than half since the last such call. What late
     /// messages have taught under the worse conditions is void then.
+    #[inline]
     pub(crate) fn take_relief(&mut self) -> bool {
         let timeout = self.timeout();
         let is_relieved = timeout < self.peak / 2;
@@ -164,6 +167,7 @@ impl Links {
     }
 
     /// Whether all peers are to be pinged now.
+    #[inline]
     pub(crate) fn are_pings_due(&self, now: u64) -> bool {
         now >= self.ping_at
     }
@@ -258,6 +262,9 @@ impl Links {
         let reported = connected.map(|link| link.round_trips.reported);
         self.diameter = reported.chain(own).fold(2 * self.stall, u64::max);
 
+        let limit = self.round_timeout.saturating_mul(MAX_BACK_OFF).max(MAX_TIMEOUT);
+        self.timeout = self.diameter.saturating_mul(2).clamp(self.round_timeout, limit);
+
         // The peers learn of a large change in the next round.
         let longest = self.longest_round_trip().max(self.round_timeout / 2);
         if !(self.told / 2..=self.told.saturating_mul(2)).contains(&longest) {
@@ -292,6 +299,7 @@ impl Links {
 
     /// The peer through which the frames for `q` travel. It is the first suitable one, because a
     /// change of the route reorders frames.
+    #[inline]
     pub(crate) fn relay_for(&self, q: Pid) -> Option<Pid> {
         if !self.is_down(q) || injected(Bug::NeverRelays) {
             return None;
@@ -300,6 +308,7 @@ impl Links {
     }
 
     /// Whether `q` sends, but receives nothing from this process on any route.
+    #[inline]
     pub(crate) fn is_deaf(&self, q: Pid) -> bool {
         self.is_down(q) && self.links[q.index()].pinged_at.is_some() && self.relay_for(q).is_none()
     }

@@ -103,6 +103,7 @@ impl Meter<'_> {
 
 impl Shared {
     /// The time-out that suits the measured round trips, or else the configured one.
+    #[inline]
     pub(crate) fn timeout(&self) -> u64 {
         self.pacing
             .as_ref()
@@ -115,6 +116,7 @@ impl Shared {
         Some((&mut self.resources.as_mut()?.flow, times))
     }
 
+    #[inline]
     pub(crate) fn times(&self, now: u64) -> Times {
         let stall = self.resources.as_ref().map_or(0, |resources| resources.stalls.estimate(now));
         Times { now, timeout: self.timeout(), stall }

@@ -105,7 +105,7 @@ pub(crate) struct Pacing {
     is_streak: bool,
     reads: Reads,
     pub(crate) links: Links,
-    stragglers: Stragglers,
+    pub(crate) stragglers: Stragglers,
     pub(crate) stream: Option<Stream>,
     /// Of the current phase, and of the one before.
     course: Course,
@@ -145,11 +145,13 @@ impl Pacing {
         }
     }
 
+    #[inline]
     pub(crate) fn has_shortcuts(&self) -> bool {
         self.settings.shortcuts != Shortcuts::None
     }
 
     /// Decides how to spend the next phase.
+    #[inline]
     pub(crate) fn begin(&mut self, now: u64, next: &NextPhase) {
         if matches!(self.pass, Pass::Lead | Pass::Join) && next.first_round > 0 {
             self.wake_at = now.saturating_add(self.pause());
@@ -183,6 +185,7 @@ impl Pacing {
     }
 
     /// Whether the instance begins no idle phase.
+    #[inline]
     pub(crate) fn is_asleep(&self) -> bool {
         self.settings.rests
             && self.settings.may_sleep
@@ -191,6 +194,7 @@ impl Pacing {
     }
 
     /// Begins the pause again, because the application has only now seen the last phase.
+    #[inline]
     pub(crate) fn restart_pause(&mut self, now: u64) {
         if self.pass == Pass::Rest {
             self.wake_at = self.wake_at.max(now.saturating_add(self.pause()));
@@ -198,6 +202,7 @@ impl Pacing {
     }
 
     /// When the rest ends.
+    #[inline]
     pub(crate) fn rests_until(&self, allowance: u64) -> u64 {
         if self.offer == Offer::Waiting {
             return self.wake_at;
@@ -209,6 +214,7 @@ impl Pacing {
         self.wake_at.saturating_add(allowance).saturating_add(deference)
     }
 
+    #[inline]
     fn pause(&self) -> u64 {
         let longest = self.links.round_timeout.saturating_mul(if self.offer == Offer::Waiting {
             1
@@ -261,6 +267,7 @@ impl Pacing {
     }
 
     /// Notes a frame of `q`.
+    #[inline]
     pub(crate) fn heard(&mut self, q: Pid) {
         self.links.note_frame(q);
         let is_useless = self.has_shortcuts() && self.links.is_deaf(q);
@@ -283,11 +290,13 @@ impl Pacing {
         was_silent || self.suspects(q)
     }
 
+    #[inline]
     pub(crate) fn peer_entered(&mut self, q: Pid, round: u64) {
         self.links.note_advance(q);
         self.entries.note(q, round);
     }
 
+    #[inline]
     pub(crate) fn has_entered(&self, q: Pid, round: u64) -> bool {
         self.entries.has_entered(q, round)
     }
@@ -297,6 +306,7 @@ impl Pacing {
     }
 
     /// Whether this process, which is in `round`, has to claim its next phase.
+    #[inline]
     pub(crate) fn needs_claim(&self, round: u64) -> bool {
         let may_be_skipped =
             self.settings.shortcuts == Shortcuts::Phases && self.reads != Reads::Anywhere;
@@ -307,6 +317,7 @@ impl Pacing {
 
     /// How long the coordinator's broadcast in the last round of a phase may wait for the first
     /// message of its next phase.
+    #[inline]
     pub(crate) fn linger(&self, round: u64) -> u64 {
         let leads_next = self.is_streak
             && self.reads == Reads::AsCoordinator
@@ -317,6 +328,7 @@ impl Pacing {
         if lingers { self.links.round_timeout / SHORTEST_REST_DIVISOR } else { 0 }
     }
 
+    #[inline]
     pub(crate) fn set_offer(&mut self, now: u64, offer: Offer, attempt: Attempt) {
         self.is_streak = matches!(self.offer, Offer::Read { .. })
             && self.idle_phases == 1

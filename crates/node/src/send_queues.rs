@@ -292,15 +292,18 @@ impl SendQueues {
 
     /// The length of a [huge](large::HUGE) message whose transfer has begun or ended since the last
     /// call.
+    #[inline]
     pub(crate) fn take_unannounced(&mut self) -> Option<usize> {
         self.outgoing.as_mut()?.unannounced.take()
     }
 
     /// The peers that have yet to fetch a large message.
+    #[inline]
     pub(crate) fn fetching_peers(&self) -> impl Iterator<Item = Pid> {
         self.outgoing.iter().flat_map(Outgoing::receivers)
     }
 
+    #[inline]
     pub(crate) fn is_congested(&self, to: Pid) -> bool {
         self.outgoing.as_ref().is_some_and(|outgoing| outgoing.is_congested(to))
     }
@@ -457,6 +460,7 @@ impl SendQueues {
         fits
     }
 
+    #[inline]
     pub(crate) fn next_express(&mut self) -> Option<(Pid, Vec<u8>)> {
         self.express.pop_front().inspect(|(_, section)| self.express_bytes -= section.len())
     }

@@ -241,6 +241,7 @@ impl Shared {
 
     /// Tells all peers of a huge message. Those that do not get it would otherwise time out while
     /// the next one is encoded, and its receiver would follow them out of the round.
+    #[inline]
     pub(crate) fn announce_huge_message(&mut self, now: u64) {
         if let Some(bytes) = self.send_queues.take_unannounced().filter(|_| self.has_shortcuts()) {
             self.announce_busy(now, bytes);
@@ -248,10 +249,12 @@ impl Shared {
     }
 
     /// Whether a message for `to` is lost on purpose, because it would pile up behind large ones.
+    #[inline]
     pub(crate) fn is_congested(&self, to: Pid) -> bool {
         self.has_shortcuts() && self.send_queues.is_congested(to)
     }
 
+    #[inline]
     fn has_shortcuts(&self) -> bool {
         self.pacing.as_ref().is_some_and(|pacing| pacing.has_shortcuts())
     }
@@ -281,6 +284,7 @@ impl Shared {
     }
 
     /// Notes to how many peers a round of a long-lived instance is about to send a message.
+    #[inline]
     pub(crate) fn note_receivers(&mut self, receivers: usize) {
         self.pacing.iter_mut().for_each(|pacing| pacing.sends_to(receivers));
         if receivers > usize::from(injected(Bug::SyncSkipped)) {
@@ -289,6 +293,7 @@ impl Shared {
     }
 
     /// Holds back the frames of this event until the journal is durable.
+    #[inline]
     pub(crate) fn require_sync(&mut self) {
         self.journal.iter_mut().for_each(|journal| journal.require());
     }

@@ -75,12 +75,10 @@ impl<'r, 'de> Decoder<'r, 'de> {
         Ok(value)
     }
 
-    /// Drops it. Usually it owns nothing, and then this costs no call.
+    /// Whether its drop would do nothing, as usual. Forgetting it then saves a call.
     #[inline]
-    pub(super) fn release(self) {
-        if self.dropped.capacity() == 0 && self.unknown_field.is_none() && self.input.is_slice() {
-            mem::forget(self);
-        }
+    pub(super) fn owns_nothing(&self) -> bool {
+        self.dropped.capacity() == 0 && self.unknown_field.is_none() && self.input.is_slice()
     }
 
     /// Checks the position after the value.
@@ -149,6 +147,7 @@ impl<'r, 'de> Decoder<'r, 'de> {
         }
     }
 
+    #[inline]
     fn long_argument(&mut self, initial: u8) -> Result<u64> {
         match initial & 0x1F {
             25 => self.input.array().map(|bytes| u16::from_be_bytes(bytes).into()),
@@ -245,7 +244,7 @@ impl<'r, 'de> Decoder<'r, 'de> {
         }
     }
 
-    #[inline]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn text_content(&mut self, length: u64) -> Result<Content<'de, '_, str>> {
         Ok(match self.content(Head::Text, length)? {
             Content::Borrowed(bytes) => Content::Borrowed(utf8(bytes)?),

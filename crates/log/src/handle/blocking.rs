@@ -3,6 +3,8 @@
 
 use std::cell::Cell;
 use std::marker::PhantomData;
+use std::sync::Arc;
+use std::task::{Context, Poll, Wake, Waker};
 
 thread_local! {
     static LOCAL_REPLICAS: Cell<usize> = const { Cell::new(0) };
@@ -35,4 +37,29 @@ pub(crate) fn assert_may_block() {
         "`wait` would block the thread that runs a `LocalReplica`: use `.await`, or wait in \
          another thread"
     );
+}
+
+/// Blocks this thread until `poll` is ready.
+pub(crate) fn block_on<T>(mut poll: impl FnMut(&mut Context<'_>) -> Poll<T>) -> T {
+    // An answer that is there needs no waker.
+    if let Poll::Ready(value) = poll(&mut Context::from_waker(Waker::noop())) {
+        return value;
+    }
+
+    let waker = Waker::from(Arc::new(Unparker(std::thread::current())));
+    loop {
+        if let Poll::Ready(value) = poll(&mut Context::from_waker(&waker)) {
+            return value;
+        }
+        assert_may_block();
+        std::thread::park();
+    }
+}
+
+struct Unparker(std::thread::Thread);
+
+impl Wake for Unparker {
+    fn wake(self: Arc<Self>) {
+        self.0.unpark();
+    }
 }

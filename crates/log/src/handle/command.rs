@@ -13,7 +13,7 @@ pub const MAX_PROPOSAL: usize = 64 << 20;
 /// How many bytes stand before the command.
 pub(crate) const HEAD: usize = 19;
 /// How many bytes of a command one part has at most.
-const PART: usize = crate::MAX_COMMAND - HEAD;
+pub(crate) const PART: usize = crate::MAX_COMMAND - HEAD;
 
 /// What a record of the log is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

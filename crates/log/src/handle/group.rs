@@ -7,7 +7,7 @@
 //!
 //! A group means the same as a [record](super::command) of the kind `Last` for each command.
 
-use super::command::{Record, RecordKind};
+use super::command::{HEAD, Record, RecordKind};
 use super::fault::StateFault;
 
 /// The first [protocol](crate::cluster::PROTOCOL) with groups.
@@ -18,22 +18,38 @@ pub(crate) const MIN_BYTES_PER_COMMAND: usize = 15;
 const MAX_BYTES: usize = 8000;
 const LENGTH: usize = size_of::<u16>();
 
+/// The size of a group, while commands are added.
+pub(crate) struct Size {
+    commands: usize,
+    bytes: usize,
+}
+
+impl Size {
+    pub(crate) const EMPTY: Size = Size { commands: 0, bytes: HEAD };
+
+    /// Adds a command if it fits.
+    #[inline]
+    pub(crate) fn admits(&mut self, command: &[u8]) -> bool {
+        let larger =
+            Size { commands: self.commands + 1, bytes: self.bytes + LENGTH + command.len() };
+        let fits = (larger.commands * MIN_BYTES_PER_COMMAND..=MAX_BYTES).contains(&larger.bytes);
+        if fits {
+            *self = larger;
+        }
+        fits
+    }
+}
+
 /// Appends as many of the commands as fit to `record`, which is the head of a group. Returns their
 /// number.
 #[inline]
 pub(crate) fn fill<'a>(record: &mut Vec<u8>, commands: impl Iterator<Item = &'a [u8]>) -> usize {
-    let mut count = 0;
-    for command in commands {
-        let bytes = record.len() + LENGTH + command.len();
-        if !((count + 1) * MIN_BYTES_PER_COMMAND..=MAX_BYTES).contains(&bytes) {
-            break;
-        }
-
+    let mut size = Size::EMPTY;
+    for command in commands.take_while(|command| size.admits(command)) {
         record.extend_from_slice(&(command.len() as u16).to_le_bytes());
         record.extend_from_slice(command);
-        count += 1;
     }
-    count
+    size.commands
 }
 
 /// Takes the first command out of a group.

@@ -159,17 +159,29 @@ impl<S: Replicated> Machine<S> {
         let is_group = record.kind == RecordKind::Group;
         loop {
             let next = if is_group { group::take(&mut record)? } else { record };
-            self.execute(&next)?;
+            self.index += 1;
+            match self.head.collect(&next) {
+                Some(Cow::Borrowed(command)) if next.kind == RecordKind::Last => {
+                    let outcome = self.run_inline(&next, command)?;
+                    self.note_executed(&next, Some(outcome));
+                }
+                collected => self.execute_rare(next, collected)?,
+            }
             if !is_group || record.bytes.is_empty() {
                 return Ok(());
             }
         }
     }
 
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    fn execute(&mut self, record: &Record<'_>) -> Result<(), StateFault> {
-        self.index += 1;
-        let answer = match (self.head.collect(record), record.kind) {
+    /// Executes a record that is not simply a whole new command.
+    #[inline(never)]
+    fn execute_rare(
+        &mut self,
+        record: Record<'_>,
+        collected: Option<Cow<'_, [u8]>>,
+    ) -> Result<(), StateFault> {
+        let record = &record;
+        let answer = match (collected, record.kind) {
             (Some(Cow::Owned(rest)), _) if rest.starts_with(&DROPPED_PARTS) => {
                 let why = "the parts of the command have reached the log more than a day apart";
                 Some(Err(Error::Refused(why.into()).into()))
@@ -179,11 +191,16 @@ impl<S: Replicated> Machine<S> {
             (Some(command), _) => Some(self.run(record, &command)?),
             (None, _) => None,
         };
+        self.note_executed(record, answer);
+        Ok(())
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn note_executed(&self, record: &Record<'_>, answer: Option<Outcome<S>>) {
         let mut requests = self.requests.borrow_mut();
         if record.incarnation == requests.incarnation {
             requests.executed(record.number, answer);
         }
-        Ok(())
     }
 
     /// Runs a command unless one with its request id has run. One that panics leaves no trace, so a
@@ -250,8 +267,17 @@ impl<S: Replicated> Machine<S> {
                 .is_ok_and(|decoded| had_positional(&decoded, command.len(), stored))
     }
 
-    #[cfg_attr(not(debug_assertions), inline(always))]
+    #[inline(never)]
     fn run(&mut self, record: &Record<'_>, command: &[u8]) -> Result<Outcome<S>, StateFault> {
+        self.run_inline(record, command)
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn run_inline(
+        &mut self,
+        record: &Record<'_>,
+        command: &[u8],
+    ) -> Result<Outcome<S>, StateFault> {
         let id = CommandId { incarnation: record.incarnation, number: record.number };
         let entry = Entry { time: Duration::from_millis(self.head.time), version: record.version };
         let encoded = S::Executor::without_stamp(command);

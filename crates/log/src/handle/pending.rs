@@ -1,6 +1,7 @@
 //! An answer that is still to come.
 
-use super::blocking::assert_may_block;
+use super::answers::Taker;
+use super::blocking::{assert_may_block, block_on};
 use super::claim::{Claim, Interest};
 use crate::Error;
 use std::future::{Future, IntoFuture};
@@ -17,6 +18,7 @@ pub struct Pending<T>(State<T>, Option<Interest>);
 enum State<T> {
     Asked(oneshot::Receiver<Result<T, Error>>),
     Polled(oneshot::AsyncReceiver<Result<T, Error>>),
+    Shared(Taker<T>),
     Known(Result<T, Error>),
     Taken,
 }
@@ -28,6 +30,11 @@ impl<T> Pending<T> {
     pub(crate) fn new() -> (Sender<T>, Pending<T>) {
         let (sender, receiver) = oneshot::channel();
         (sender, Pending(State::Asked(receiver), None))
+    }
+
+    #[inline]
+    pub(crate) fn shared(taker: Taker<T>) -> Pending<T> {
+        Pending(State::Shared(taker), None)
     }
 
     /// For a request that is given up when nobody waits for it.
@@ -51,7 +58,7 @@ impl<T> Pending<T> {
     /// Those of the request.
     ///
     /// # Panics
-    /// If it was polled as a future before, or if it would block a thread that runs a
+    /// It may panic if it was polled as a future before, and does if it would block a thread that runs a
     /// [`LocalReplica`](crate::LocalReplica).
     pub fn wait(self) -> Result<T, Error> {
         match self.0 {
@@ -61,6 +68,7 @@ impl<T> Pending<T> {
                 }
                 receiver.recv().unwrap_or(Err(Error::Unknown))
             }
+            State::Shared(mut taker) => block_on(|context| taker.poll(context)),
             State::Known(answer) => answer,
             State::Polled(_) | State::Taken => {
                 panic!("`wait` was called on a `Pending` that was already polled")
@@ -75,11 +83,17 @@ impl<T> Unpin for Pending<T> {}
 impl<T> Future for Pending<T> {
     type Output = Result<T, Error>;
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        if let State::Shared(taker) = &mut self.0 {
+            return taker.poll(context);
+        }
+
         let mut receiver = match std::mem::replace(&mut self.0, State::Taken) {
             State::Asked(receiver) => receiver.into_future(),
             State::Polled(receiver) => receiver,
             State::Known(answer) => return Poll::Ready(answer),
-            State::Taken => panic!("a `Pending` was polled after it had completed"),
+            State::Shared(_) | State::Taken => {
+                panic!("a `Pending` was polled after it had completed")
+            }
         };
         let answer = Pin::new(&mut receiver)
             .poll(context)

@@ -92,6 +92,14 @@ enum IfFull {
     Refuse,
 }
 
+/// When the replica is woken for a command.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Wake {
+    Now,
+    /// The caller has further commands, and [wakes](Queue::wake) it after them.
+    Later,
+}
+
 /// What has become of the replica.
 enum Life {
     Runs,
@@ -200,7 +208,7 @@ impl<S: Replicated> Queue<S> {
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(crate) fn propose(&self, command: &[u8], proposal: Proposal<S::Answer>, wakes: bool) {
+    pub(crate) fn propose(&self, command: &[u8], proposal: Proposal<S::Answer>, when: Wake) {
         // Blocking would ignore the deadline of a request.
         match self.open(
             command.len(),
@@ -208,7 +216,7 @@ impl<S: Replicated> Queue<S> {
         ) {
             Ok(mut waiting) => {
                 waiting.commands.push(proposal, |out| out.extend_from_slice(command));
-                if wakes {
+                if when == Wake::Now {
                     wake(waiting);
                 }
             }
@@ -359,7 +367,7 @@ impl<S: Replicated> Program<S> {
         std::mem::swap(&mut waiting.commands, &mut self.taken);
         let questions = std::mem::take(&mut waiting.questions);
         drop(waiting);
-        self.taken.drain(|command, proposal| requests.put_command(command, proposal));
+        requests.put_commands(&mut self.taken);
         questions.into_iter().for_each(|question| requests.questions.put(question));
     }
 

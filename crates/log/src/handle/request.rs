@@ -1,13 +1,13 @@
 //! An answer that is still to come, with a time-out and cancellation.
 
-use super::blocking::assert_may_block;
+use super::answers::Giver;
+use super::blocking::block_on;
 use super::claim::{Claim, Claimant};
 use super::error::{Error, RequestError};
 use super::pending::{Pending, Sender};
 use futures_timer::Delay;
 use std::pin::Pin;
-use std::sync::Arc;
-use std::task::{Context, Poll, Wake, Waker, ready};
+use std::task::{Context, Poll, Waker, ready};
 use std::time::Duration;
 
 /// Longer time-outs would overflow the clock.
@@ -35,6 +35,7 @@ enum Source<T> {
 /// Where the answer to a command goes.
 pub(crate) enum Reply<T> {
     Plain(Sender<T>),
+    Shared(Giver<T>),
     Cancellable(Sender<Result<T, RequestError>>, Claim),
 }
 
@@ -44,6 +45,7 @@ impl<T> Reply<T> {
     pub(crate) fn send(self, outcome: Result<T, RequestError>) {
         match self {
             Reply::Plain(sender) => _ = sender.send(outcome.map_err(RequestError::into_plain)),
+            Reply::Shared(giver) => giver.give(outcome.map_err(RequestError::into_plain)),
             Reply::Cancellable(sender, _) => _ = sender.send(Ok(outcome)),
         }
     }
@@ -104,16 +106,7 @@ impl<T> Request<T> {
     /// # Panics
     /// If it would block a thread that runs a [`LocalReplica`](crate::LocalReplica).
     pub fn wait(mut self) -> Result<T, RequestError> {
-        let waker = Waker::from(Arc::new(Unparker(std::thread::current())));
-        loop {
-            match Pin::new(&mut self).poll(&mut Context::from_waker(&waker)) {
-                Poll::Ready(outcome) => return outcome,
-                Poll::Pending => {
-                    assert_may_block();
-                    std::thread::park();
-                }
-            }
-        }
+        block_on(|context| Pin::new(&mut self).poll(context))
     }
 
     fn poll_answer(&mut self, context: &mut Context<'_>) -> Poll<Result<T, RequestError>> {
@@ -146,13 +139,5 @@ impl<T> Future for Request<T> {
         let is_late = answer.is_pending()
             && self.timer.as_mut().is_some_and(|timer| Pin::new(timer).poll(context).is_ready());
         if is_late { Poll::Ready(Err(self.withdraw())) } else { answer }
-    }
-}
-
-struct Unparker(std::thread::Thread);
-
-impl Wake for Unparker {
-    fn wake(self: Arc<Self>) {
-        self.0.unpark();
     }
 }

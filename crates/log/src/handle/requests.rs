@@ -4,7 +4,7 @@
 use super::answering::Answering;
 use super::claim::{Claim, Claimant};
 use super::clock::{Clock, Moment};
-use super::command::{Record, RecordKind, parts};
+use super::command::{PART, Record, RecordKind, parts};
 use super::group::{self, GROUP_PROTOCOL};
 use super::head::FORGOTTEN;
 use super::panics::{CommandId, Doubts, Verdict};
@@ -148,8 +148,28 @@ impl<A: 'static> Requests<A> {
         if self.doubts.is_empty() { Answering::Now } else { Answering::Later }
     }
 
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(crate) fn put_command(&mut self, command: &[u8], proposal: Proposal<A>) {
+    /// Takes all of these commands.
+    #[inline]
+    pub(crate) fn put_commands(&mut self, commands: &mut Strings<Proposal<A>>) {
+        if commands.len() == 0 {
+            return;
+        }
+
+        let is_one_part = |(command, proposal): (&[u8], &Proposal<A>)| {
+            proposal.reply.claim().is_none() && command.len() <= PART
+        };
+        if self.held.len() > 0 || !commands.skip(0).all(is_one_part) {
+            return commands.drain(|command, proposal| self.put_command(command, proposal));
+        }
+
+        commands.move_to(&mut self.parts, |Proposal { kind, reply }| {
+            let number = self.next_part;
+            self.next_part += 1;
+            Part { kind, number, answer: Some(reply) }
+        });
+    }
+
+    fn put_command(&mut self, command: &[u8], proposal: Proposal<A>) {
         if proposal.reply.claim().is_some() || self.held.len() > 0 {
             self.held.push(proposal, |out| out.extend_from_slice(command));
         } else {
@@ -165,15 +185,26 @@ impl<A: 'static> Requests<A> {
     }
 
     /// Drops the cancelled commands at the front. If the replica has all earlier commands, it
-    /// numbers the next one; a cancellable one only if the replica `is_ready`.
+    /// numbers those of the next record; a cancellable one only if the replica `is_ready`.
     #[inline]
     pub(crate) fn release(&mut self, is_ready: bool) {
+        if self.held.len() > 0 {
+            self.release_held(is_ready);
+        }
+    }
+
+    fn release_held(&mut self, is_ready: bool) {
+        // The group that the commands of this call form. Those of later records stay cancellable.
+        let mut group = (self.may_group() && !self.has_commands()).then_some(group::Size::EMPTY);
+
         while let Some((command, Proposal { reply, kind })) = self.held.get(0) {
             let claim = reply.claim();
             let is_withdrawn = claim.is_some_and(|claim| claim.is_withdrawn());
-            if !is_withdrawn && (self.submitted < self.parts.len() || claim.is_some() && !is_ready)
-            {
-                return;
+            if !is_withdrawn {
+                group.take_if(|group| *kind != RecordKind::Last || !group.admits(command));
+                if self.has_commands() && group.is_none() || claim.is_some() && !is_ready {
+                    return;
+                }
             }
             if !is_withdrawn && *kind == RecordKind::Tagged && self.catch_up != CatchUp::Done {
                 if self.catch_up == CatchUp::Unknown {
@@ -259,9 +290,7 @@ impl<A: 'static> Requests<A> {
         let first = Record { kind, version, incarnation: self.incarnation, number, bytes };
 
         let mut count = 0;
-        if self.parts.len() > self.submitted + 1
-            && (self.protocol >= GROUP_PROTOCOL || injected(Bug::GroupTooNew))
-        {
+        if self.parts.len() > self.submitted + 1 && self.may_group() {
             self.record.clear();
             Record { kind: RecordKind::Group, bytes: &[], ..first }.write(&mut self.record);
             // The numbers of the parts are consecutive.
@@ -279,6 +308,10 @@ impl<A: 'static> Requests<A> {
         self.submitted += count;
         self.last_submitted = self.last_submitted.max(number + count as u64 - 1);
         Some(&self.record)
+    }
+
+    fn may_group(&self) -> bool {
+        self.protocol >= GROUP_PROTOCOL || injected(Bug::GroupTooNew)
     }
 
     /// How many parts the replica has taken and not executed.
@@ -382,6 +415,7 @@ mod tests {
     use crate::environment::Environment;
     use crate::handle::questions::Question;
     use crate::{Pending, Request};
+    use std::collections::VecDeque;
     use std::time::Duration;
 
     #[test]
@@ -457,6 +491,30 @@ mod tests {
         );
         assert!(grouped.len() + 10 < plain.len());
         assert!(expanded.into_iter().eq(plain.iter().map(|bytes| Record::read(bytes).unwrap())));
+    }
+
+    #[test]
+    fn cancellable_commands_share_a_record_and_those_of_later_records_stay_cancellable() {
+        let mut requests = Requests::<()>::new(Environment::os().system, 1);
+        requests.protocol = GROUP_PROTOCOL;
+        let mut open = VecDeque::from_iter((0..10).map(|command| {
+            let (reply, request) = Request::new();
+            requests.put_command(&[command; 2000], Proposal { kind: RecordKind::Last, reply });
+            request
+        }));
+        let mut submit = || {
+            requests.release(true);
+            let mut record = Record::read(requests.submit().unwrap()).unwrap();
+            let next = || (!record.bytes.is_empty()).then(|| group::take(&mut record).unwrap());
+            Vec::from_iter(std::iter::from_fn(next).map(|command| command.bytes[0]))
+        };
+
+        assert_eq!(open.remove(1).unwrap().cancel(), Err(RequestError::Cancelled));
+        assert_eq!(submit(), [0, 2, 3]);
+        assert_eq!(open.remove(3).unwrap().cancel(), Err(RequestError::Cancelled));
+        assert_eq!(open.remove(2).unwrap().cancel(), Err(RequestError::Unknown));
+        assert_eq!(submit(), [5, 6, 7]);
+        assert_eq!(submit(), [8, 9]);
     }
 
     #[test]

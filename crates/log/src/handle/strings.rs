@@ -90,6 +90,25 @@ impl<T> Strings<T> {
         self.clear();
     }
 
+    /// Moves all strings to the end of `other`, with one copy or none.
+    #[inline]
+    pub(crate) fn move_to<U>(&mut self, other: &mut Strings<U>, mut convert: impl FnMut(T) -> U) {
+        let start = self.bytes.len() - self.total_length();
+        let mut end = other.removed + other.bytes.len() as u64;
+        other.entries.extend(self.entries.drain(..).map(|(range, value)| {
+            let first = end;
+            end += range.end - range.start;
+            (first..end, convert(value))
+        }));
+
+        if other.bytes.is_empty() && start == 0 {
+            std::mem::swap(&mut self.bytes, &mut other.bytes);
+        } else {
+            other.bytes.extend_from_slice(&self.bytes[start..]);
+        }
+        self.clear();
+    }
+
     pub(crate) fn clear(&mut self) {
         self.entries.clear();
         self.bytes.clear();
@@ -100,6 +119,27 @@ impl<T> Strings<T> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn moved_strings_follow_those_that_are_there() {
+        let string = |k: usize| vec![k as u8; k % 5];
+        let (mut from, mut to) = (Strings::default(), Strings::default());
+        let (mut next, mut expected) = (0, VecDeque::new());
+        for (pushed, skipped, popped) in [(3, 0, 1), (4, 2, 4), (0, 0, 0), (5, 1, 0), (2, 0, 6)] {
+            (next..next + pushed).for_each(|k| from.push(k, |out| out.extend(string(k))));
+            (0..skipped).for_each(|_| _ = from.pop_front_if(|_| true));
+            expected.extend(next + skipped..next + pushed);
+            next += pushed;
+
+            from.move_to(&mut to, |k| 2 * k);
+            let found = to.skip(0).map(|(bytes, value)| (bytes.to_vec(), *value));
+            assert!(found.eq(expected.iter().map(|k| (string(*k), 2 * k))));
+            assert_eq!((from.len(), from.size()), (0, 0));
+
+            expected.drain(..popped);
+            (0..popped).for_each(|_| _ = to.pop_front_if(|_| true));
+        }
+    }
 
     #[test]
     fn a_queue_that_is_never_empty_does_not_grow() {

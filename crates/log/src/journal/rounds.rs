@@ -16,7 +16,7 @@ use crate::ending::StoredVote;
 use crate::injected_bug::{Bug, injected};
 use crate::segment::Segment;
 use heardof_core::Pid;
-use heardof_core::value::{Value, decode_all, encoded};
+use heardof_core::value::{Value, decode_all};
 use heardof_node::storage::{Entry, Log};
 
 const FORMAT: u8 = 1;
@@ -120,14 +120,15 @@ impl StoredRounds {
             let from = if index == self.cursor.0 { self.cursor.1 } else { 0 };
             let mut places =
                 self.entries[index].bytes[from..].windows(value.len()).take(SEARCHED_BYTES);
-            let offset = places.position(|place| place[0] == value[0] && place == value)?;
+            let offset =
+                places.position(|place| origin(place) == origin(value) && place == value)?;
             Some((index, from + offset))
         });
         let Some((index, start)) = found else { return false };
 
         self.cursor = (index, start + value.len());
-        let place = encoded(&(index as u64, start as u64, self.cursor.1 as u64));
-        log.put_parts(super::ROUNDS, Some(slot), &[&[REFERENCE], &place]);
+        let place = [index, start, self.cursor.1].map(|word| (word as u64).to_le_bytes());
+        log.put_parts(super::ROUNDS, Some(slot), &[&[REFERENCE], place.as_flattened()]);
         true
     }
 
@@ -162,17 +163,25 @@ impl StoredRounds {
     }
 }
 
+/// The first word of a batch, which is random.
+#[inline]
+fn origin(bytes: &[u8]) -> Option<u64> {
+    bytes.first_chunk().copied().map(u64::from_le_bytes)
+}
+
 pub(super) fn write_vote(vote: &StoredVote, log: &mut Log) {
     log.put_parts(super::ROUNDS, Some(0), &[&[VOTE], vote.to_string().as_bytes()]);
 }
 
 impl RoundEntry {
     pub(super) fn write(&self, seat: &Seat, log: &mut Log) {
-        let mut head = encoded(&(FORMAT, self.key));
+        let mut place = vec![];
         if self.key == CHECKPOINT {
-            (seat.me, seat.n as u16).encode(&mut head);
-            head.extend(format!("{}\n", seat.segment).bytes());
+            (seat.me, seat.n as u16).encode(&mut place);
+            place.extend(format!("{}\n", seat.segment).bytes());
         }
-        log.put_parts(super::ROUNDS, Some(self.round), &[&head, &self.bytes]);
+
+        let parts = [&[FORMAT][..], &self.key.to_le_bytes(), &place, &self.bytes];
+        log.put_parts(super::ROUNDS, Some(self.round), &parts);
     }
 }

@@ -1,16 +1,32 @@
 //! The request of an algorithm that orders the log, as in `Raft<Batches>`.
 
 use crate::batch::Batch;
-use heardof_core::value::{DecodeError, Value};
+use heardof_core::value::{DecodeError, Value, encode_len};
 use heardof_core::{Datum, Sort};
 use std::any::Any;
 use std::cmp::Ordering;
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 /// What a replica asks its [ordering](crate::Ordering) to commit: the values of consecutive slots.
 /// An algorithm can only copy and compare it. A clone copies no commands, and the default is empty.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub struct Batches(pub(crate) Arc<Vec<Batch>>);
+#[derive(Clone, Eq, Debug, Default)]
+pub struct Batches(pub(crate) Arc<[Batch]>);
+
+impl PartialEq for Batches {
+    /// Algorithms look for a request in their logs, and usually find a clone of it or another id.
+    #[inline]
+    fn eq(&self, other: &Batches) -> bool {
+        let have_equal_ids = || self.0.first().map(Batch::id) == other.0.first().map(Batch::id);
+        Arc::ptr_eq(&self.0, &other.0) || have_equal_ids() && self.0 == other.0
+    }
+}
+
+impl Hash for Batches {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.0.hash(hasher);
+    }
+}
 
 impl Ord for Batches {
     fn cmp(&self, other: &Batches) -> Ordering {
@@ -36,8 +52,7 @@ impl Value for Batches {
 
     fn from_datum(datum: &Datum) -> Option<Batches> {
         let Datum::Text(text) = datum else { return None };
-        let batches = text.split_terminator('.').map(Batch::from_hex).collect::<Option<_>>()?;
-        Some(Batches(Arc::new(batches)))
+        text.split_terminator('.').map(Batch::from_hex).collect::<Option<_>>().map(Batches)
     }
 
     fn visit(&self, f: &mut dyn FnMut(&dyn Any)) {
@@ -45,10 +60,11 @@ impl Value for Batches {
     }
 
     fn encode(&self, out: &mut Vec<u8>) {
-        self.0.encode(out);
+        encode_len(self.0.len(), out);
+        self.0.iter().for_each(|batch| batch.encode(out));
     }
 
     fn decode(input: &mut &[u8]) -> Result<Batches, DecodeError> {
-        Vec::decode(input).map(|batches| Batches(Arc::new(batches)))
+        Vec::decode(input).map(|batches| Batches(batches.into()))
     }
 }

@@ -8,7 +8,7 @@ use heardof_core::{Described, Pid, Process};
 use heardof_node::meter::Meter;
 use heardof_node::proposer::Target;
 use heardof_node::storage::Entry;
-use heardof_node::{Config, Engine, Hosted, InstanceId, LongLived, NoApp, Node, Status};
+use heardof_node::{Config, Engine, Hosted, InstanceId, LongLived, NoApp, Node};
 use std::any::Any;
 
 const INSTANCE: InstanceId = 0;
@@ -42,6 +42,8 @@ pub(crate) trait SegmentNode: Engine + Target<Batches> {
     fn suspect(&mut self, peer: Pid);
     fn allow_sleep(&mut self, may_sleep: bool);
     fn hurry(&mut self);
+    fn note_idle_peers(&mut self, are_idle: bool);
+    fn is_spare(&self, peer: Pid) -> bool;
     fn meter(&mut self) -> Meter<'_>;
     /// The current round; `None` if the algorithm has halted or panicked.
     fn round(&self) -> Option<u64>;
@@ -134,12 +136,20 @@ impl<P: Process<Request = Batches>> SegmentNode for Hosted<P, NoApp> {
         self.node.hurry();
     }
 
+    fn note_idle_peers(&mut self, are_idle: bool) {
+        self.node.note_idle_peers(are_idle);
+    }
+
+    fn is_spare(&self, peer: Pid) -> bool {
+        self.node.is_spare(peer)
+    }
+
     fn meter(&mut self) -> Meter<'_> {
         self.node.meter()
     }
 
     fn round(&self) -> Option<u64> {
-        self.node.round(INSTANCE).filter(|_| self.node.status(INSTANCE) == Some(Status::Running))
+        self.node.live_round()
     }
 
     fn visit_committed(&self, from: usize, visit: &mut dyn FnMut(&Batches)) -> usize {

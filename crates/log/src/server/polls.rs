@@ -41,6 +41,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     #[inline(never)]
     fn answer_polls(&mut self, end: Option<RunEnd>) {
+        // The reader waits until it has applied what this replica reports.
+        self.replica.hurry();
+
         while let Some((to, question)) = self.peers.polls.0.pop() {
             // No algorithm orders the segment that begins at slot 0.
             let RunEnd { segment, slot } = end.unwrap_or(RunEnd { segment: 0, slot: 0 });

@@ -171,6 +171,17 @@ impl SegmentRun {
         self.node.poll_timer().unwrap_or(u64::MAX)
     }
 
+    #[inline]
+    pub(super) fn note_idle_peers(&mut self, are_idle: bool) {
+        self.node.note_idle_peers(are_idle);
+    }
+
+    /// Whether it leads, and its rounds end without this member.
+    #[inline]
+    pub(super) fn is_spare(&self, member: Pid) -> bool {
+        !self.is_sealed && self.node.is_spare(member)
+    }
+
     /// When it needs its next turn.
     #[inline]
     pub(super) fn due_at(&self) -> u64 {

@@ -153,6 +153,11 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         self.fallback.is_frozen(self.server.replica.segment().first, self.server.disk.as_ref())
     }
 
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) fn holds_rounds(&self) -> bool {
+        self.run.is_some() && self.thrift.holds_frames()
+    }
+
     /// Keeps the run from taking steps within its segment.
     fn stop_run(&mut self) {
         let Some(mut run) = self.run.take() else { return };
@@ -356,13 +361,19 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         self.thrift.turn(now, replica.open() > 0);
 
         let is_steady = goes_on
-            && replica.leader() == *me
-            && !replica.has_algorithm()
+            && (replica.has_algorithm() || replica.leader() == *me)
             && !replica.has_left_epoch()
             && !shutdown.is_draining();
         let may_wait = timing.election_timeout() >= 2 * MAX_WAIT;
         if replica.take_hurry() || !is_steady || !may_wait {
             self.thrift.suspend();
+        }
+
+        if let Some(run) = &mut self.run {
+            run.note_idle_peers(self.thrift.is_active());
+            self.thrift.set_surplus(|member| run.is_spare(member));
+        } else if replica.has_algorithm() {
+            self.thrift.set_surplus(|_| false);
         }
     }
 
@@ -411,7 +422,6 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
         }
         self.server.report_run(self.run.as_ref().and_then(SegmentRun::end));
         let goes_on = self.server.turn(node, now);
-        self.update_thrift(now, goes_on);
 
         self.end_stale_run();
         if self.may_start() {
@@ -422,6 +432,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             run.scan(&mut server.replica)?;
             run.store(server.disk.as_mut())
         });
+        self.update_thrift(now, goes_on);
 
         if !goes_on && self.server.shutdown.is_draining() && self.server.disk.is_some() {
             self.close();
@@ -462,6 +473,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             return true;
         }
         if let Some(run) = self.run.as_mut().filter(|run| run.first() == first) {
+            self.thrift.note_segment_frame(from, frame);
             return run.handle_frame(now, from, frame);
         }
 
@@ -477,22 +489,25 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
 
     #[inline]
     fn next_frame(&mut self, node: &mut Node<Slots>, frame: &mut Vec<u8>) -> Option<Pid> {
-        if let Some(to) = self.thrift.next_frame(frame, |frame| node.poll_transmit(frame)) {
-            return Some(to);
-        }
-        if let Some((to, parting)) = self.parting.pop_front() {
-            *frame = parting;
-            return Some(to);
-        }
-        self.run.as_mut()?.poll_transmit(frame)
+        self.thrift.next_frame(frame, |frame| {
+            if let Some(to) = node.poll_transmit(frame) {
+                return Some(to);
+            }
+            if let Some((to, parting)) = self.parting.pop_front() {
+                *frame = parting;
+                return Some(to);
+            }
+            self.run.as_mut()?.poll_transmit(frame)
+        })
     }
 
     fn patience(&self) -> Duration {
+        let mut patience = self.server.patience();
         if self.thrift.holds_frames() {
-            return self.server.patience().min(Duration::from_nanos(MAX_WAIT));
+            patience = patience.min(Duration::from_nanos(MAX_WAIT));
         }
         if self.run.is_none() && !self.server.replica.has_algorithm() {
-            return self.server.patience();
+            return patience;
         }
 
         let due_at = self.run.as_ref().map_or(u64::MAX, SegmentRun::due_at);
@@ -501,7 +516,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             // The replica's timers count longer pauses as a suspension of the process.
             pause = pause.min(self.server.timing.election_timeout() / 2);
         }
-        self.server.patience().min(Duration::from_nanos(pause))
+        patience.min(Duration::from_nanos(pause))
     }
 
     fn extensions(&mut self) -> Extensions {

@@ -1,14 +1,15 @@
 //! Lets a busy leader send at once only to the followers that a majority needs. The others get the
 //! same frames a little later, several together, and so wake up and sync less often.
 //!
-//! The needed followers are those whose acknowledgements have decided the last slot. If one of them
-//! stalls, the held frames leave, and another follower takes its place. To the algorithm this is a
-//! delay of the network, so safety does not depend on it.
+//! The needed followers are those whose acknowledgements have decided the last slot, or those for
+//! which the rounds of a segment wait. If one of them stalls, the held frames leave, and another
+//! follower takes its place. To the algorithm this is a delay of the network, so safety does not
+//! depend on it.
 
 use crate::replica::WINDOW;
 use heardof_core::Pid;
 use heardof_net::SHORTEST_SLEEP;
-use heardof_node::wire::{self, SectionKind};
+use heardof_node::wire::{self, Section, SectionKind};
 use std::collections::VecDeque;
 
 /// A follower that is not needed gets frames at most this often, in nanoseconds.
@@ -23,7 +24,7 @@ const SUSPENSION: u64 = 10 * MAX_WAIT;
 /// The round of a slot in which followers acknowledge the proposal of its leader.
 const ACKNOWLEDGE: u64 = 2;
 
-/// The frames of the slots' node, on their way to the network.
+/// The frames of a replica's nodes, on their way to the network.
 pub(super) struct Thrift {
     /// By process.
     followers: Vec<Follower>,
@@ -37,7 +38,7 @@ pub(super) struct Thrift {
 struct Follower {
     /// The last slot that it has acknowledged.
     acknowledged: Option<u64>,
-    /// The last slot was decided without it.
+    /// The next decision will probably not need it.
     is_surplus: bool,
     held: VecDeque<Vec<u8>>,
     held_bytes: usize,
@@ -69,6 +70,11 @@ impl Thrift {
         self.suspended_until = self.now + SUSPENSION;
     }
 
+    #[inline]
+    pub(super) fn is_active(&self) -> bool {
+        self.now >= self.suspended_until
+    }
+
     /// Looks for acknowledgements in a frame that is not validated yet.
     #[inline]
     pub(super) fn note_frame(&mut self, from: Pid, frame: &[u8]) {
@@ -79,6 +85,26 @@ impl Thrift {
             }
             let further = section.count.saturating_sub(1);
             follower.acknowledged = section.instance.checked_add(further.into());
+        }
+    }
+
+    /// The same for a frame of a segment. A follower asks if it has begun a phase for a request of
+    /// its own, or misses a message.
+    #[inline]
+    pub(super) fn note_segment_frame(&mut self, from: Pid, frame: &[u8]) {
+        let asks =
+            |section: Section<'_>| matches!(section.kind, SectionKind::Ask | SectionKind::Pull);
+        let is_surplus = self.followers.get(from.index()).is_some_and(|from| from.is_surplus);
+        if is_surplus && wire::sections(frame).any(asks) {
+            self.suspend();
+        }
+    }
+
+    /// In the segment of an algorithm, its node knows which followers it needs.
+    #[inline]
+    pub(super) fn set_surplus(&mut self, is_surplus: impl Fn(Pid) -> bool) {
+        for (index, follower) in self.followers.iter_mut().enumerate() {
+            follower.is_surplus = is_surplus(Pid::new(index));
         }
     }
 
@@ -106,7 +132,7 @@ impl Thrift {
         frame: &mut Vec<u8>,
         mut source: impl FnMut(&mut Vec<u8>) -> Option<Pid>,
     ) -> Option<Pid> {
-        let is_active = self.now >= self.suspended_until;
+        let is_active = self.is_active();
         while let Some(to) = source(frame) {
             let follower = &mut self.followers[to.index()];
             if follower.held.is_empty() {

@@ -60,6 +60,8 @@ pub(super) struct Machine {
     pub(super) flaw: SharedFlaw,
     /// Its replica has frozen its algorithm for a forced seal.
     pub(super) is_frozen: Cell<bool>,
+    /// It leads in a segment, and delays the frames for a follower.
+    pub(super) holds_rounds: Cell<bool>,
     /// Set to get a snapshot of the state machine after the next turn.
     pub(super) snapshot: RefCell<Option<Vec<u8>>>,
 }
@@ -197,6 +199,7 @@ impl<S: StateMachine, F: Protocol> Process<'_, '_, S, F> {
         let service = &mut *self.serving.app;
         let recorded = service.recorded.as_mut().map(std::mem::take).unwrap_or_default();
         machine.is_frozen.set(service.is_frozen());
+        machine.holds_rounds.set(service.holds_rounds());
         if let Some(why) = service.failure().filter(|_| !oracle.borrow().seals.allows_failures) {
             panic!("the algorithm has failed at host {host}: {why}");
         }

@@ -141,6 +141,12 @@ impl SegmentNode for FailingNode {
     fn hurry(&mut self) {
         self.node.hurry();
     }
+    fn note_idle_peers(&mut self, are_idle: bool) {
+        self.node.note_idle_peers(are_idle);
+    }
+    fn is_spare(&self, peer: Pid) -> bool {
+        self.node.is_spare(peer)
+    }
     fn meter(&mut self) -> Meter<'_> {
         self.node.meter()
     }

@@ -62,6 +62,7 @@ mod tests {
             "rollouts without the old ordering",
             "rounds of segments replayed",
             "crashes at the start of a segment",
+            "faults while frames of a segment are held",
             "joins",
             "removals",
             "forced seals after a stall",

@@ -6,7 +6,7 @@
 use super::failing_node::Algorithms;
 use super::lockstep::Recordings;
 use super::oracle::Coverage;
-use super::world::{Crash, Shape, World};
+use super::world::{Crash, Host, Shape, World};
 use super::{MS, TIMEOUT};
 use crate::Ordering;
 use crate::environment::lock;
@@ -176,6 +176,19 @@ impl World {
         }
     }
 
+    /// Runs the clients of one member alone, until the leader of an algorithm delays frames.
+    fn await_held_frames(&mut self) {
+        let members = self.members();
+        let load = self.load.replace(5 * MS);
+        self.lone_host = Some(self.random.pick(&members));
+
+        let holds_frames = |host: &Host| host.is_running() && host.machine.holds_rounds.get();
+        if self.run_until(6 * TIMEOUT, |world| world.hosts.iter().any(holds_frames)) {
+            self.count("faults while frames of a segment are held");
+        }
+        (self.load, self.lone_host) = (load, None);
+    }
+
     /// `pending_removals` were requested without success, and may still be decided.
     fn strike(&mut self, fault: Fault, pending_removals: &mut usize) {
         let members = self.members();
@@ -330,6 +343,9 @@ impl World {
             }
             if failures.contains(&turn) {
                 self.break_algorithm();
+            }
+            if !self.orderings.is_empty() && self.random.one_in(5) {
+                self.await_held_frames();
             }
             self.strike(fault, &mut pending_removals);
             self.run_for(pause);

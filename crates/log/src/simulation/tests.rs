@@ -5,7 +5,6 @@ use super::system::START;
 use super::world::{Crash, Shape, World};
 use super::{Coverage, MS, TIMEOUT, run};
 use crate::RequestId;
-use crate::environment::lock;
 use crate::error::ReplicaError;
 use heardof_sim::platform::{Cut, End, Weather};
 use heardof_test_support::by_tier;
@@ -165,7 +164,7 @@ impl World {
     }
 
     /// A further client of a bare replica.
-    fn connect(&self, host: usize) -> End {
+    pub(super) fn connect(&self, host: usize) -> End {
         self.network.borrow_mut().connect(None, host)
     }
 
@@ -175,7 +174,7 @@ impl World {
     }
 
     /// How long one such command takes.
-    fn write(&mut self, end: End) -> u64 {
+    pub(super) fn write(&mut self, end: End) -> u64 {
         let begun = self.now();
         self.send(end, 1);
         assert!(
@@ -187,59 +186,6 @@ impl World {
         );
         self.network.borrow_mut().sockets[end].received.clear();
         self.now() - begun
-    }
-}
-
-/// A cluster with fast links and disks whose leader has just answered a series of writes. Also
-/// returns how often each host has synced meanwhile.
-fn busy_leader(replicas: usize, writes: usize) -> (World, End, Vec<u64>) {
-    let mut world = cluster(1, replicas, true);
-    world.network.borrow_mut().weather = Weather { jitter: 0, ..Weather::calm() };
-    world.hosts.iter().for_each(|host| host.machine.sync_time.set(MS / 10));
-    world.run_for(10 * TIMEOUT);
-
-    let end = world.connect(0);
-    world.hosts.iter().for_each(|host| lock(&host.volume).syncs = 0);
-    (0..writes).for_each(|_| _ = world.write(end));
-    let syncs = world.hosts.iter().map(|host| lock(&host.volume).syncs).collect();
-    (world, end, syncs)
-}
-
-#[test]
-fn only_a_majority_syncs_each_write_and_all_get_it() {
-    for (replicas, majority) in [(2, 2), (3, 2), (4, 3), (5, 3)] {
-        let (mut world, _, syncs) = busy_leader(replicas, 200);
-        let total: u64 = syncs.iter().sum();
-        assert!((200 * majority..200 * majority + 100).contains(&total), "{syncs:?}");
-
-        world.run_for(TIMEOUT / 2);
-        let applied = world.hosts[0].view().applied;
-        assert!(world.hosts.iter().all(|host| host.view().applied == applied));
-    }
-}
-
-#[test]
-fn the_crash_of_a_follower_delays_one_write_briefly() {
-    for follower in [1, 2] {
-        let (mut world, end, _) = busy_leader(3, 50);
-        world.crash(follower, Crash::Power);
-
-        let delays: Vec<u64> =
-            (0..600).map(|_| world.write(end)).filter(|time| *time > MS).collect();
-        assert!(delays.len() <= 1 && delays.iter().all(|time| *time < 15 * MS), "{delays:?}");
-        assert_eq!(world.leader_at(0), 0);
-    }
-}
-
-#[test]
-fn the_clients_of_a_follower_wait_for_no_held_frame() {
-    for follower in [1, 2] {
-        let (mut world, end, _) = busy_leader(3, 50);
-        let own = world.connect(follower);
-        for _ in 0..20 {
-            world.write(end);
-            assert!(world.write(own) < 2 * MS);
-        }
     }
 }
 
@@ -344,6 +290,21 @@ fn a_replica_that_has_all_the_clients_leads() {
     assert_eq!(leader_after(&[1], 700), 1, "it goes on");
     assert_eq!(leader_after(&[0, 2], 2400), 1, "others have clients as well");
     assert_eq!(leader_after(&[2], 1200), 2, "they are gone");
+}
+
+#[test]
+fn the_successor_of_a_leader_waits_for_no_lingering_decision() {
+    for has_disks in [false, true] {
+        let mut world = cluster(0, 3, has_disks);
+        world.network.borrow_mut().weather = Weather { jitter: 0, ..Weather::calm() };
+        world.hosts.iter().for_each(|host| host.machine.sync_time.set(MS / 10));
+        world.run_for(10 * TIMEOUT);
+
+        let end = world.connect(1);
+        let slowest = (0..1200).map(|_| world.write(end)).max();
+        assert_eq!(world.leader_at(0), 1);
+        assert!(slowest < Some(3 * MS), "{slowest:?} ns");
+    }
 }
 
 /// Keys and leases expire by the clock of the log: it follows real time, whatever wall clocks and

@@ -110,6 +110,8 @@ pub(super) struct World {
     pub(super) random: Random,
     /// The longest pause of a client between operations; `None`: the cluster is idle.
     pub(super) load: Option<u64>,
+    /// Only the clients of this host begin operations.
+    pub(super) lone_host: Option<usize>,
     /// The longest time before a background task runs.
     pub(super) task_delay: u64,
     /// How a process dies within a disk operation; `None`: at random.
@@ -148,6 +150,7 @@ impl World {
             oracle,
             random,
             load: None,
+            lone_host: None,
             task_delay: MS,
             death: None,
             is_traced: false,
@@ -415,10 +418,11 @@ impl World {
                 .filter(|(_, host)| host.is_running())
                 .flat_map(|(k, host)| {
                     let replica = host.machine.wakes_at.get().max(host.machine.blocked_until.get());
+                    let load = self.load.filter(|_| self.lone_host.is_none_or(|lone| lone == k));
                     [
                         (replica, Due::Replica(k)),
                         (host.task_at, Due::Task(k)),
-                        (self.load.map_or(u64::MAX, |_| host.clients.next_at()), Due::Clients(k)),
+                        (load.map_or(u64::MAX, |_| host.clients.next_at()), Due::Clients(k)),
                     ]
                 });
             let (at, due) =

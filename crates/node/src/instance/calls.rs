@@ -109,7 +109,14 @@ impl<P: Process> Enter<'_, P> {
     ) -> Result<(), TooLarge> {
         if to == self.ctx.id() {
             self.hear_oneself(message, mailbox, pool);
-        } else if to.index() < self.ctx.n() {
+            return Ok(());
+        }
+        self.send_to(to, &message)
+    }
+
+    #[inline]
+    fn send_to<M: Value>(&mut self, to: Pid, message: &M) -> Result<(), TooLarge> {
+        if to.index() < self.ctx.n() {
             let Shared { send_queues, doing, counters, .. } = &mut *self.shared;
             *doing = Doing::Send;
             let sent = send_queues
@@ -128,8 +135,10 @@ impl<P: Process> Enter<'_, P> {
         pool: &mut Pool<M>,
     ) -> Result<(), TooLarge> {
         for (to, message) in messages.iter() {
-            if !self.shared.is_congested(*to) {
-                self.direct(*to, message.clone(), mailbox, pool)?;
+            if *to == self.ctx.id() {
+                self.hear_oneself(message.clone(), mailbox, pool);
+            } else if !self.shared.is_congested(*to) {
+                self.send_to(*to, message)?;
             }
         }
         Ok(())
@@ -192,26 +201,46 @@ impl<P: Process> Enter<'_, P> {
         Ok(())
     }
 
-    #[cold]
+    /// Notes how many peers get a message, and asks those that get none.
     #[inline(never)]
     fn ask<M: Clone>(&mut self, outbox: &Outbox<M>) {
+        let (me, n) = (self.ctx.id(), self.ctx.n());
+        let is_peer = |q: &Pid| *q != me && q.index() < n;
+        let receivers = match outbox {
+            Outbox::Silent => 0,
+            Outbox::Broadcast(_) => n - 1,
+            Outbox::To(q, _) => usize::from(is_peer(q)),
+            Outbox::Each(messages) => messages.iter().filter(|(q, _)| is_peer(q)).count(),
+        };
         if self.shared.pacing.is_some() {
-            let receivers = self.shared.others().filter(|q| outbox.message_to(*q).is_some());
-            self.shared.note_receivers(receivers.count());
+            self.shared.note_receivers(receivers);
         }
 
-        let mut unheard = std::mem::take(&mut self.shared.unheard);
-        if self.asks == Asks::Everybody {
-            unheard.clear();
-            unheard.extend(self.shared.others());
+        if self.asks == Asks::Everybody || !self.shared.unheard.is_empty() {
+            let gets_message = |q| outbox.message_to(q).is_some();
+            ask_others(self.shared, self.asks, (self.id, self.round), &gets_message);
         }
-        // A message of a later round also acts as a request. A process that gets none is asked
-        // explicitly, because it may have retired.
-        for q in unheard.iter().filter(|q| outbox.message_to(**q).is_none()) {
-            self.shared.send(*q, SectionKind::Ask, self.id, self.round, &[]);
-        }
-        self.shared.unheard = unheard;
     }
+}
+
+/// A message of a later round also acts as a request. A process that gets none is asked explicitly,
+/// because it may have retired.
+fn ask_others(
+    shared: &mut Shared,
+    asks: Asks,
+    (id, round): (InstanceId, u64),
+    gets_message: &dyn Fn(Pid) -> bool,
+) {
+    let mut unheard = std::mem::take(&mut shared.unheard);
+    if asks == Asks::Everybody {
+        unheard.clear();
+        unheard.extend(shared.others());
+    }
+
+    for q in unheard.iter().filter(|q| !gets_message(**q)) {
+        shared.send(*q, SectionKind::Ask, id, round, &[]);
+    }
+    shared.unheard = unheard;
 }
 
 impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
@@ -255,7 +284,11 @@ impl<P: Process> PooledVisitor<P> for Enter<'_, P> {
                 .for_each(|message| self.hear_oneself(message.clone(), mailbox, pool));
             return Ok(Asked::of::<P, R>(self.state, mailbox, self.ctx, self.shared));
         }
-        if self.asks != Asks::Nobody {
+        // A silent round that wakes no peer is a local step.
+        let is_local = matches!(outbox, Outbox::Silent)
+            && self.asks == Asks::Unheard
+            && self.shared.unheard.is_empty();
+        if self.asks != Asks::Nobody && !is_local {
             self.ask(&outbox);
         }
         match outbox {
@@ -436,9 +469,12 @@ fn write_down<P: Process, M: Value>(
 
 /// Stores the processes not heard in `shared.unheard`.
 fn miss<M>(mailbox: &Mailbox<M>, shared: &mut Shared) {
-    let others = shared.others();
     shared.unheard.clear();
-    shared.unheard.extend(others.filter(|q| !mailbox.has_heard(*q)));
+    for q in shared.others() {
+        if !mailbox.has_heard(q) {
+            shared.unheard.push(q);
+        }
+    }
 }
 
 /// Calls `miss` for a round that has not ended.

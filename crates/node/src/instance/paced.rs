@@ -35,11 +35,13 @@ impl<P: Process> Default for Requests<P> {
     }
 }
 
+#[inline]
 fn pacing(shared: &mut Shared) -> &mut Pacing {
     shared.pacing.as_mut().expect("only a long-lived instance is paced")
 }
 
 /// Asks at most one peer. [`Asks::Nobody`] would not tell the journal that the round sends.
+#[inline]
 fn only(shared: &mut Shared, peer: Option<Pid>) -> Asks {
     shared.unheard.clear();
     shared.unheard.extend(peer);

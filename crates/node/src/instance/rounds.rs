@@ -15,7 +15,7 @@
 use super::calls::{self, Asked, Asks, Enter, Leave, Why};
 use super::life::{Awaits, Life};
 use super::retry::may_drop_messages;
-use super::{Instance, Turn};
+use super::{Extra, Instance, Turn};
 use crate::clock::patience;
 use crate::injected_bug::{Bug, injected};
 use crate::limits::{ROUNDS_OF_ITS_OWN, ROUNDS_PER_EVENT};
@@ -310,7 +310,8 @@ impl<P: Process> Instance<P> {
             self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
         }
         self.time_round(turn);
-        if self.extra.is_some() && self.k == 0 {
+        let has_early = |extra: &Extra<P>| !extra.early.is_empty() || extra.evidence.is_some();
+        if self.extra.as_deref().is_some_and(has_early) && self.k == 0 {
             self.take_early(turn);
         }
         let asks = match (paced, by_deadline) {

@@ -199,6 +199,28 @@ impl<P: Process> Node<P> {
         self.long_lived_place().is_some_and(|place| self.instances.get(place).rests())
     }
 
+    /// Tells a long-lived node whether only this process has requests. If so, a busy leader hears
+    /// the peers that a majority does not need less often. **No stable API.**
+    #[doc(hidden)]
+    pub fn note_idle_peers(&mut self, are_idle: bool) {
+        if let Some(pacing) = &mut self.shared.pacing {
+            pacing.stragglers.note_idle_peers(are_idle);
+        }
+    }
+
+    /// The round of a long-lived instance, while it runs. **No stable API.**
+    #[doc(hidden)]
+    pub fn live_round(&self) -> Option<u64> {
+        self.long_lived_place().map(|place| self.instances.get(place).round())
+    }
+
+    /// Whether a long-lived instance leads, and its rounds do not wait for this peer at present. A
+    /// driver may then delay the frames for it. **No stable API.**
+    #[doc(hidden)]
+    pub fn is_spare(&self, peer: Pid) -> bool {
+        self.shared.pacing.as_ref().is_some_and(|pacing| pacing.stragglers.is_spare(peer))
+    }
+
     /// By how many rounds a peer is known to be ahead of the long-lived instance.
     pub fn rounds_behind(&self) -> u64 {
         self.long_lived_place().map_or(0, |place| self.instances.get(place).rounds_behind())

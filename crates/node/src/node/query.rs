@@ -23,20 +23,20 @@ impl<P: Process> Node<P> {
     pub fn status(&self, instance: InstanceId) -> Option<Status> {
         self.find(instance)
             .map(Instance::status)
-            .or(self.archived(instance).map(|_| Status::Retired))
+            .or_else(|| self.archived(instance).map(|_| Status::Retired))
     }
     /// The current round of an instance, or its last one.
     pub fn round(&self, instance: InstanceId) -> Option<u64> {
         self.find(instance)
             .map(Instance::round)
-            .or(self.archived(instance).map(|decision| decision.round))
+            .or_else(|| self.archived(instance).map(|decision| decision.round))
     }
     /// The local state of an instance. For a retired instance that adopted a decision, this may be
     /// the state of the process that sent it.
     pub fn state(&self, instance: InstanceId) -> Option<&P> {
         self.find(instance)
             .map(Instance::state)
-            .or(self.archived(instance).map(|decision| decision.outputs))
+            .or_else(|| self.archived(instance).map(|decision| decision.outputs))
     }
     /// How many instances are live.
     pub fn live(&self) -> usize {

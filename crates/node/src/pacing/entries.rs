@@ -19,6 +19,7 @@ impl Entries {
         Entries { entered: vec![None; n], faulty: 0, called_to: None }
     }
 
+    #[inline]
     pub(super) fn note(&mut self, q: Pid, round: u64) {
         self.entered[q.index()] = self.entered[q.index()].max(Some(round));
     }
@@ -29,11 +30,13 @@ impl Entries {
         self.called_to = self.called_to.max(Some(round));
     }
 
+    #[inline]
     pub(super) fn has_entered(&self, q: Pid, round: u64) -> bool {
         self.entered[q.index()] >= Some(round)
     }
 
     /// Whether the phase that begins with `first_round` is under way.
+    #[inline]
     pub(super) fn has_begun(&self, first_round: u64) -> bool {
         let mut witnesses = self.entered.iter().filter(|round| **round >= Some(first_round));
         witnesses.nth(self.faulty).is_some() || self.called_to >= Some(first_round)

@@ -3,6 +3,7 @@
 //! A late message is lost. A leader that never waited would thus never hear its slowest follower,
 //! and one that always waited would run at that follower's speed. So each peer has a share of the
 //! time. For example, after a wait of 100 ms for p2, a busy leader *excuses* p2 for 1.1 s.
+//! Meanwhile p2 is *spare*: no round waits for it, so its frames may be delayed.
 
 use heardof_core::Pid;
 
@@ -17,6 +18,8 @@ const LONG_WAIT_DIVISOR: u64 = 8;
 /// A slow peer is excused for this many phases after it was heard, however much time has passed.
 /// Idle phases hear it, so sporadic requests never wait for it.
 const PHASES_BETWEEN_TURNS: u32 = 8;
+/// The same for a peer that trails and has no requests. Its turn only shows whether it lags.
+const PHASES_BETWEEN_IDLE_TURNS: u32 = 15;
 
 /// Which peers have only their share of the time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -40,6 +43,10 @@ struct Account {
     missed_phases: u32,
     /// This holds for a whole phase, because a peer may have to be heard in several rounds.
     is_excused: bool,
+    /// In this phase, a majority has answered before it.
+    has_trailed: bool,
+    /// It is excused, and has trailed in the phase before.
+    is_spare: bool,
 }
 
 #[derive(Debug)]
@@ -52,6 +59,8 @@ pub(crate) struct Stragglers {
     /// The peers that the round waits for although it has a majority, and since when.
     awaited: Vec<Pid>,
     awaited_since: u64,
+    /// Only this process has requests.
+    are_peers_idle: bool,
 }
 
 impl Stragglers {
@@ -63,7 +72,13 @@ impl Stragglers {
             phase_began_at: 0,
             awaited: vec![],
             awaited_since: 0,
+            are_peers_idle: false,
         }
+    }
+
+    #[inline]
+    pub(crate) fn note_idle_peers(&mut self, are_idle: bool) {
+        self.are_peers_idle = are_idle;
     }
 
     pub(crate) fn begin_phase(&mut self, now: u64, timeout: u64, rationed: Rationed) {
@@ -80,25 +95,58 @@ impl Stragglers {
             } else {
                 is_in_debt && rationed == Rationed::All
             };
+
+            let has_trailed = std::mem::take(&mut account.has_trailed);
+            account.is_excused |= rationed == Rationed::All
+                && self.are_peers_idle
+                && has_trailed
+                && account.missed_phases < PHASES_BETWEEN_IDLE_TURNS;
+            account.is_spare = has_trailed && account.is_excused;
             account.waited = 0;
             account.was_missed = false;
         }
+
+        // Other peers may have trailed in each round of the phase.
+        let spares = self.accounts.iter().filter(|account| account.is_spare).count();
+        if 2 * spares >= self.accounts.len() {
+            self.need_all();
+        }
     }
 
+    /// No peer is spare in this phase.
+    #[inline]
+    pub(crate) fn need_all(&mut self) {
+        self.accounts.iter_mut().for_each(|account| account.is_spare = false);
+    }
+
+    #[inline]
     pub(crate) fn is_excused(&self, q: Pid) -> bool {
         self.accounts[q.index()].is_excused
     }
 
+    /// This also holds for the rest after a phase. A round may wait even for an excused peer.
+    #[inline]
+    pub(crate) fn is_spare(&self, q: Pid) -> bool {
+        self.accounts[q.index()].is_spare && !self.awaited.contains(&q)
+    }
+
     /// From now on the round waits for these peers.
+    #[inline]
     pub(crate) fn wait_for(&mut self, now: u64, peers: &[Pid]) {
         for q in self.awaited.drain(..) {
             self.accounts[q.index()].waited += now.saturating_sub(self.awaited_since);
         }
+        peers.iter().for_each(|q| self.accounts[q.index()].has_trailed = true);
         self.awaited.extend_from_slice(peers);
         self.awaited_since = now;
     }
 
+    #[inline]
     pub(crate) fn end_round(&mut self, now: u64, unheard: &[Pid]) {
+        if self.awaited.is_empty() {
+            return;
+        }
+
         for q in self.awaited.iter().filter(|q| unheard.contains(q)) {
             self.accounts[q.index()].was_missed = true;
         }

@@ -67,6 +67,7 @@ pub(crate) enum Wait {
 }
 
 impl Pacing {
+    #[inline]
     pub(super) fn begin_course(&mut self, now: u64) {
         let leads = self.leader() == Some(self.me);
         self.course.is_heartbeat =
@@ -75,9 +76,15 @@ impl Pacing {
         // Only the stream shows whether it does harm to leave out a healthy peer.
         let rationed = if leads && self.stream.is_some() { Rationed::All } else { Rationed::Slow };
         self.stragglers.begin_phase(now, self.links.timeout(), rationed);
+
+        // Only a phase for which a request waits excuses a peer.
+        if !leads || self.offer != Offer::Waiting || self.has_majority_failed() {
+            self.stragglers.need_all();
+        }
     }
 
     /// The process that has opened the last phase, unless coordinators take turns.
+    #[inline]
     pub(crate) fn leader(&self) -> Option<Pid> {
         match self.last_course.opener {
             _ if self.settings.shortcuts != Shortcuts::Rounds => None,
@@ -88,11 +95,13 @@ impl Pacing {
     }
 
     /// Whether coordinators take turns, and this process has opened the current phase.
+    #[inline]
     pub(crate) fn has_opened_term(&self) -> bool {
         self.settings.shortcuts == Shortcuts::Phases && self.course.opener == Opener::Me
     }
 
     /// Whether the next message is expected from a process that may wait for others first.
+    #[inline]
     pub(crate) fn is_led(&self, coordinator: Pid) -> bool {
         match self.settings.shortcuts {
             Shortcuts::Phases => coordinator != self.me,
@@ -101,6 +110,7 @@ impl Pacing {
     }
 
     /// Notes to how many peers the current round sends a message.
+    #[inline]
     pub(crate) fn sends_to(&mut self, receivers: usize) {
         self.course.audience = Audience::of(receivers, self.trust.len());
     }
@@ -164,17 +174,21 @@ impl Pacing {
             && self.links.diameter() > self.links.round_timeout / SHORTEST_REST_DIVISOR
     }
 
+    #[inline]
     fn has_request(&self) -> bool {
         self.course.has_read || self.offer == Offer::Waiting
+    }
+
+    /// Whether the replies of a majority have not been enough for an output.
+    fn has_majority_failed(&self) -> bool {
+        self.course.fruitless >= FRUITLESS_PHASES
+            || self.has_request() && self.attempt == Attempt::Retry
     }
 
     /// Whether a round that has a majority, and for which a request waits, may end without `q`.
     fn excuses(&self, q: Pid, open: &OpenRound<'_>) -> bool {
         let leads = self.course.opener == Opener::Me;
-        let majority_has_failed = self.course.fruitless >= FRUITLESS_PHASES
-            || self.has_request() && self.attempt == Attempt::Retry;
-
-        if majority_has_failed {
+        if self.has_majority_failed() {
             false
         } else if leads {
             self.stragglers.is_excused(q) || self.links.is_fetching(q)
@@ -184,11 +198,13 @@ impl Pacing {
     }
 
     /// `was_ready`: the round has ended neither at its deadline nor to catch up.
+    #[inline]
     pub(crate) fn end_round(&mut self, now: u64, unheard: &[Pid], was_ready: bool) {
         self.stragglers.end_round(now, unheard);
 
         let audience = std::mem::take(&mut self.course.audience);
-        if self.course.opener == Opener::Undecided {
+        let is_local = audience == Audience::None && unheard.len() + 1 == self.trust.len();
+        if self.course.opener == Opener::Undecided && !(is_local && was_ready) {
             let is_sender = |q: &Pid| *q != self.me && unheard.binary_search(q).is_err();
             let senders = Pid::all(self.trust.len()).filter(is_sender);
             self.course.opener = Opener::after(audience, senders, was_ready);
@@ -244,6 +260,7 @@ impl Pacing {
         self.entrusted.iter_mut().for_each(|(_, since)| *since = now);
     }
 
+    #[inline]
     pub(crate) fn is_retry_due(&self, now: u64) -> bool {
         let delay = self.links.timeout().saturating_mul(RETRY_TIMEOUTS);
         matches!(self.offer, Offer::Read { .. })
