@@ -166,7 +166,7 @@ pub enum Reason {
     /// The `#[safety]` predicates end every run of some initial configuration, or exclude every
     /// round from a state in which `ready` waits.
     RunsEnd,
-    /// `ready` blocks on every heard-of set in a reachable state, so no good phase can follow.
+    /// `ready` blocks for ever in a reachable state, so no good phase can follow.
     Deadlock,
     /// The `eventually_always` predicates admit a phase and then none, so they may exclude every
     /// infinite run.
@@ -206,7 +206,9 @@ impl fmt::Display for Reason {
             Reason::Invariants => "the induction has a violation",
             Reason::Incomplete => "a limit ended the search",
             Reason::Blocked => "`ready` blocks a process in a good round",
-            Reason::Deadlock => "in a reachable state `ready` blocks a process whatever it hears",
+            Reason::Deadlock => {
+                "in a reachable state `ready` blocks a process that has heard all processes"
+            }
             Reason::GoodPhasesEnd => {
                 "the `eventually_always` predicates cannot go on holding in some run; make them \
                  `#[liveness]` only"
