@@ -2,7 +2,7 @@
 
 use crate::files::{folder, run};
 use heardof_prove::solver::{Choice, locate};
-use heardof_test_support::not_tested;
+use heardof_test_support::{by_tier, not_tested};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -28,8 +28,10 @@ fn expect(here: &Path, line: &str, code: i32, words: &[&str]) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn kafka_is_certified_with_late_messages_and_its_twin_is_refuted() {
-    let Some(here) = with_source("late_kafka", "systems/kafka_txn.rs") else { return };
+fn late_messages_are_certified_and_the_bug_of_kafka_is_refuted() {
+    // The commands of the book prove Kafka too, so the sample certifies a smaller protocol.
+    let correct = by_tier("verdicts/real_systems/late_same_sender_ok.rs", "systems/kafka_txn.rs");
+    let Some(here) = with_source("late_certified", correct) else { return };
     expect(&here, "prove a.rs --certificates .", 0, &["all proved"]);
     expect(&here, "certify . a.rs --complete", 0, &[]);
 
