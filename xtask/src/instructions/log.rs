@@ -9,11 +9,11 @@ use std::process::Command;
 
 /// The most instructions, allocations, system calls and syncs.
 const BUDGETS: [(Load, [f64; 4]); 5] = [
-    (Load::new("slots", "bytes", 1), [62_000.0, 16.0, 15.5, 2.4]),
-    (Load::new("slots", "bytes", 512), [5_300.0, 6.3, 0.045, 0.0062]),
-    (Load::new("slots", "structs", 512), [13_200.0, 8.0, 0.045, 0.0062]),
-    (Load::new("stable_log", "bytes", 1), [135_000.0, 76.0, 19.5, 3.1]),
-    (Load::new("stable_log", "bytes", 512), [5_500.0, 6.5, 0.055, 0.0062]),
+    (Load::new("slots", "bytes", 1), [62_000.0, 15.5, 15.0, 2.4]),
+    (Load::new("slots", "bytes", 512), [4_700.0, 5.3, 0.045, 0.0062]),
+    (Load::new("slots", "structs", 512), [12_300.0, 7.0, 0.045, 0.0062]),
+    (Load::new("stable_log", "bytes", 1), [112_000.0, 38.0, 14.5, 2.2]),
+    (Load::new("stable_log", "bytes", 512), [5_000.0, 5.4, 0.045, 0.0052]),
 ];
 /// The most bytes that a replica writes to its files for a byte of a command, in the steady state.
 const WRITE_BUDGETS: [(Load, f64); 2] =
