@@ -58,8 +58,8 @@ impl<T> Pending<T> {
     /// Those of the request.
     ///
     /// # Panics
-    /// It may panic if it was polled as a future before, and does if it would block a thread that runs a
-    /// [`LocalReplica`](crate::LocalReplica).
+    /// If it would block a thread that runs a [`LocalReplica`](crate::LocalReplica). It may also
+    /// panic if it was polled as a future before.
     pub fn wait(self) -> Result<T, Error> {
         match self.0 {
             State::Asked(receiver) => {
