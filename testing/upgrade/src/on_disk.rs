@@ -171,7 +171,7 @@ fn main() -> Fallible {
     Ok(log.close().wait()?)
 }
 
-/// Retries until the outcome is known.
+/// Retries until the request has an answer, or this replica cannot give one.
 fn submit(log: &Log<OnDisk<History>>, client: u32, sequence: u64) -> Result<usize, RequestError> {
     let command =
         Command { client, sequence, note: client.is_multiple_of(2).then(|| "even".into()) };
@@ -180,6 +180,8 @@ fn submit(log: &Log<OnDisk<History>>, client: u32, sequence: u64) -> Result<usiz
     loop {
         match log.submit_once(&id, command.clone()).wait() {
             Err(RequestError::Unknown) => {}
+            // A new cluster takes no request id until its last member has started.
+            Err(RequestError::Busy) => std::thread::park_timeout(PAUSE),
             answer => return answer.inspect(|_| println!("acknowledged {command:?}")),
         }
     }
