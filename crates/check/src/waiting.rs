@@ -24,8 +24,7 @@ pub struct Waiting {
 }
 
 impl Stepper<'_> {
-    /// Whether nobody has halted in `row`, and a process blocks whatever it hears. With late
-    /// messages or restarts, it is enough that it blocks on some mailbox that cannot grow.
+    /// Whether nobody has halted in `row`, and a process blocks on some mailbox that cannot grow.
     pub fn is_deadlocked(&mut self, row: &[u32]) -> Result<bool, Trouble> {
         let program =
             self.set.text.program().map_err(|why| StuckAt { process: Pid::new(0), why })?;
@@ -47,12 +46,8 @@ impl Stepper<'_> {
                     .blocking(p, &s, self.now(row[p.index()]))
                     .map_err(|why| StuckAt { process: p, why })?;
 
-                // The hearings are sorted by their heard-of sets.
-                let blocks_always = hearings.chunk_by(|a, b| a.0 == b.0).count() == 1 << n;
-                // A late message takes the place of the current one, so waiting does not help.
-                let blocks_when_full =
-                    hearings.iter().any(|hearing| hearing.0 == self.speaking(&s));
-                if blocks_always || blocks_when_full && self.is_disturbed() {
+                // A mailbox keeps the first message of each sender, also a late or a forged one.
+                if hearings.iter().any(|hearing| hearing.0 == self.speaking(&s)) {
                     return Ok(true);
                 }
             }
