@@ -14,12 +14,31 @@ use std::sync::Arc;
 const SLOTS: &str = "slots";
 
 /// What orders a segment: `slots`, or `NAME/FINGERPRINT`.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Eq, Debug, Default)]
 pub(crate) enum OrderingId {
     #[default]
     Slots,
     /// The fingerprint covers the parameters.
     Algorithm { name: Arc<str>, fingerprint: u64 },
+}
+
+impl PartialEq for OrderingId {
+    /// A replica compares that of its segment many times in a turn, and [shares](Support::share)
+    /// its name for that.
+    #[inline]
+    fn eq(&self, other: &OrderingId) -> bool {
+        match (self, other) {
+            (OrderingId::Slots, OrderingId::Slots) => true,
+            (
+                OrderingId::Algorithm { name, fingerprint },
+                OrderingId::Algorithm { name: other_name, fingerprint: other_fingerprint },
+            ) => {
+                fingerprint == other_fingerprint
+                    && (Arc::ptr_eq(name, other_name) || name == other_name)
+            }
+            _ => false,
+        }
+    }
 }
 
 impl OrderingId {
@@ -198,6 +217,14 @@ impl Support {
     #[inline]
     pub(crate) fn includes(&self, ordering: &OrderingId) -> bool {
         !ordering.is_algorithm() || self.preferred == *ordering || self.accepted.contains(ordering)
+    }
+
+    /// Replaces an ordering by an equal one of these, with which it then compares quickly.
+    pub(crate) fn share(&self, ordering: &mut OrderingId) {
+        let mut all = std::iter::once(&self.preferred).chain(&self.accepted);
+        if let Some(equal) = all.find(|own| *own == ordering) {
+            ordering.clone_from(equal);
+        }
     }
 
     pub(crate) fn parse(word: &str) -> Option<Support> {

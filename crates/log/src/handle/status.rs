@@ -42,8 +42,9 @@ impl Status {
             )
         };
         let role = |replica: &Progress| (replica.identity, replica.role);
+        let [own, others] = [self, other].map(|status| &status.health.replicas);
         facts(self) == facts(other)
-            && self.health.replicas.iter().map(role).eq(other.health.replicas.iter().map(role))
+            && (Arc::ptr_eq(own, others) || own.iter().map(role).eq(others.iter().map(role)))
     }
 }
 

@@ -118,10 +118,7 @@ impl StoredRounds {
         let first = self.cursor.0.max(self.entries.len().saturating_sub(SEARCHED_ENTRIES));
         let found = (first..self.entries.len()).find_map(|index| {
             let from = if index == self.cursor.0 { self.cursor.1 } else { 0 };
-            let mut places =
-                self.entries[index].bytes[from..].windows(value.len()).take(SEARCHED_BYTES);
-            let offset =
-                places.position(|place| origin(place) == origin(value) && place == value)?;
+            let offset = find_batch(&self.entries[index].bytes[from..], value)?;
             Some((index, from + offset))
         });
         let Some((index, start)) = found else { return false };
@@ -163,10 +160,13 @@ impl StoredRounds {
     }
 }
 
-/// The first word of a batch, which is random.
+/// The offset of a batch, if it begins in the first [`SEARCHED_BYTES`]. Its first word is random.
 #[inline]
-fn origin(bytes: &[u8]) -> Option<u64> {
-    bytes.first_chunk().copied().map(u64::from_le_bytes)
+fn find_batch(bytes: &[u8], batch: &[u8]) -> Option<usize> {
+    let origin: &[u8; 8] = batch.first_chunk()?;
+    let starts = &bytes[..bytes.len().min(SEARCHED_BYTES + origin.len() - 1)];
+    let mut places = starts.windows(origin.len()).enumerate();
+    places.find(|(at, word)| word == origin && bytes[*at..].starts_with(batch)).map(|(at, _)| at)
 }
 
 pub(super) fn write_vote(vote: &StoredVote, log: &mut Log) {

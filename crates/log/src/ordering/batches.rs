@@ -1,7 +1,7 @@
 //! The request of an algorithm that orders the log, as in `Raft<Batches>`.
 
 use crate::batch::Batch;
-use heardof_core::value::{DecodeError, Value, encode_len};
+use heardof_core::value::{DecodeError, Value, decode_len, encode_len};
 use heardof_core::{Datum, Sort};
 use std::any::Any;
 use std::cmp::Ordering;
@@ -65,6 +65,11 @@ impl Value for Batches {
     }
 
     fn decode(input: &mut &[u8]) -> Result<Batches, DecodeError> {
+        // Most requests have one batch, which needs no list in between.
+        if input.starts_with(&1_u32.to_le_bytes()) {
+            decode_len(input)?;
+            return Ok(Batches(Arc::new([Batch::decode(input)?])));
+        }
         Vec::decode(input).map(|batches| Batches(batches.into()))
     }
 }

@@ -79,7 +79,9 @@ impl<S: StateMachine> Replica<S> {
     }
 
     pub(crate) fn set_support(&mut self, support: Support) {
-        self.membership.chain.support = support;
+        let chain = &mut self.membership.chain;
+        support.share(&mut chain.segment.ordering);
+        chain.support = support;
     }
 
     #[inline]
@@ -219,6 +221,7 @@ impl<S: StateMachine> Replica<S> {
             return;
         }
         let ended = std::mem::replace(&mut chain.segment, segment).ordering;
+        chain.support.share(&mut chain.segment.ordering);
         chain.seals += 1;
         chain.is_retrying = false;
 

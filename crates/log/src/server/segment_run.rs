@@ -67,6 +67,12 @@ impl RunError {
 /// The ids of the batches in a request.
 type BatchIds = Vec<(u64, u64)>;
 
+/// Most turns find no batch at all, which is quicker to see.
+#[inline]
+fn has_uncommitted<S: StateMachine>(replica: &Replica<S>) -> bool {
+    replica.has_offers() && replica.uncommitted().next().is_some()
+}
+
 pub(super) struct SegmentRun {
     seat: Seat,
     node: Box<dyn SegmentNode>,
@@ -245,7 +251,7 @@ impl SegmentRun {
         }
 
         let is_level = replica.applied() <= self.scanned_end();
-        let is_idle = self.proposer.open().is_none() && replica.uncommitted().next().is_none();
+        let is_idle = self.proposer.open().is_none() && !has_uncommitted(replica);
         self.node.allow_sleep(is_level && is_idle);
     }
 
@@ -293,11 +299,11 @@ impl SegmentRun {
             replica.extend_request(true);
         }
 
-        let ids = || replica.uncommitted().map(Batch::id);
-        if ids().next().is_none() {
+        if !has_uncommitted(replica) {
             self.proposer.withdraw(&mut *self.node, now);
             return None;
         }
+        let ids = || replica.uncommitted().map(Batch::id);
         let is_unchanged = |open: &BatchIds| ids().eq(open.iter().copied());
         if progress != Progress::RetryDue && self.proposer.open().is_some_and(is_unchanged) {
             return None;

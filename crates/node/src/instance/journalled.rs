@@ -57,7 +57,7 @@ impl<P: Process> Instance<P> {
     }
 
     /// Before `update`, which empties the mailbox.
-    #[inline(never)]
+    #[inline]
     pub(super) fn journal_round(&mut self, turn: &mut Turn<'_, P>) {
         if let Some(journal) = &mut turn.shared.journal {
             let evidence = self.extra.as_mut().and_then(|extra| extra.evidence.as_deref_mut());
@@ -81,11 +81,15 @@ impl<P: Process> Instance<P> {
     }
 
     /// Between two rounds: writes a checkpoint if one is due.
-    #[inline(never)]
+    #[inline]
     pub(super) fn checkpoint(&mut self, shared: &mut Shared) {
-        if !shared.journal.as_ref().is_some_and(|journal| journal.is_long()) {
-            return;
+        if shared.journal.as_ref().is_some_and(|journal| journal.is_long()) {
+            self.write_checkpoint(shared);
         }
+    }
+
+    #[cold]
+    fn write_checkpoint(&mut self, shared: &mut Shared) {
         let mut evidence = vec![];
         self.remember_signatures(shared, &mut evidence);
         if let Some(journal) = &mut shared.journal {

@@ -88,23 +88,13 @@ impl<P: Process> Instance<P> {
             self.checkpoint(turn.shared);
         }
         self.advance_context(turn);
-        let allowance = if turn.shared.journal.as_ref().is_some_and(|journal| journal.is_syncing())
-        {
-            // `start_clock` begins the pause after the sync.
-            u64::MAX
-        } else if self.has_liars() {
-            // A liar could claim to be busy for ever.
-            0
-        } else {
-            turn.shared.incoming.as_ref().map_or(0, |incoming| incoming.allowance(turn.now))
-        };
         if self.k == 0 {
             let next = NextPhase {
                 first_round: self.round,
                 coordinator: self.ctx.coordinator(),
                 is_over: self.is_behind(),
                 is_long_over: self.faulty > 0 && self.is_far_behind(),
-                allowance,
+                allowance: self.rest_allowance(turn),
             };
             pacing(turn.shared).begin(turn.now, &next);
         }
@@ -116,6 +106,7 @@ impl<P: Process> Instance<P> {
                     // The time-outs of the next request depend on the round trips.
                     self.ping(turn);
                 }
+                let allowance = self.rest_allowance(turn);
                 self.life.wait_for(Awaits::Work);
                 self.extra.get_or_insert_default().wake_at =
                     pacing(turn.shared).rests_until(allowance);
@@ -139,6 +130,20 @@ impl<P: Process> Instance<P> {
         Some(asks)
     }
 
+    /// How much longer than its pause an idle instance rests.
+    #[inline]
+    fn rest_allowance(&self, turn: &Turn<'_, P>) -> u64 {
+        if turn.shared.journal.as_ref().is_some_and(|journal| journal.is_syncing()) {
+            // `start_clock` begins the pause after the sync.
+            u64::MAX
+        } else if self.has_liars() {
+            // A liar could claim to be busy for ever.
+            0
+        } else {
+            turn.shared.incoming.as_ref().map_or(0, |incoming| incoming.allowance(turn.now))
+        }
+    }
+
     /// Whom the first round of a phase wakes. A follower wakes only its leader: its frame could
     /// overtake those of the leader, and make another follower skip their rounds.
     fn wakes(&self, shared: &mut Shared, by_deadline: bool) -> Asks {
@@ -156,12 +161,19 @@ impl<P: Process> Instance<P> {
     }
 
     /// Measures the links and probes the silent and the suspected peers, if that is due.
+    #[inline]
     fn ping(&self, turn: &mut Turn<'_, P>) {
+        if pacing(turn.shared).links.are_pings_due(turn.now) {
+            self.send_pings(turn);
+        }
+    }
+
+    #[cold]
+    fn send_pings(&self, turn: &mut Turn<'_, P>) {
         // A liar could claim any round trip, and assumed synchrony needs equal time-outs.
         let is_synchronous =
             turn.shared.assumes_synchrony() && !pacing(turn.shared).has_shortcuts();
-        if !self.is_benign() || is_synchronous || !pacing(turn.shared).links.are_pings_due(turn.now)
-        {
+        if !self.is_benign() || is_synchronous {
             return;
         }
 
@@ -186,6 +198,7 @@ impl<P: Process> Instance<P> {
 
     /// Adapts the time-out for a new round. A race may recur only once in a rotation of the
     /// coordinators, and the rounds in between must not undo the growth that it has caused.
+    #[inline]
     pub(super) fn adapt_clock(
         &mut self,
         turn: &mut Turn<'_, P>,
@@ -227,10 +240,14 @@ impl<P: Process> Instance<P> {
 
     /// Tells the others not to skip the next phase of this process, if its request has to wait for
     /// that.
+    #[inline]
     fn claim(&mut self, turn: &mut Turn<'_, P>) {
-        if self.ctx.is_coordinator() || !pacing(turn.shared).needs_claim(self.round) {
-            return;
+        if !self.ctx.is_coordinator() && pacing(turn.shared).needs_claim(self.round) {
+            self.send_claim(turn);
         }
+    }
+
+    fn send_claim(&mut self, turn: &mut Turn<'_, P>) {
         let (me, n, now) = (self.ctx.id(), self.ctx.n(), self.ctx.phase().number());
         let is_own =
             |phase: &usize| P::coordinator(Phase::new(*phase), n, self.ctx.parameters()) == me;

@@ -348,7 +348,10 @@ impl<P: Process> Instance<P> {
             self.journal_entry(turn.shared);
             self.send_receipt(turn.shared);
             turn.shared.announce_huge_message(turn.now);
-            self.start_clock(turn);
+            // Only among liars may a round outlast a `ready` that lets it end.
+            if !(self.is_benign() && matches!(asked, Ok(Asked::Go))) {
+                self.start_clock(turn);
+            }
         }
         if turn.shared.config.tell {
             turn.shared.emit(self.id, Output::Entered { round: self.round });

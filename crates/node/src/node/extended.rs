@@ -246,6 +246,7 @@ impl<P: Process> Node<P> {
         true
     }
 
+    #[inline]
     pub(super) fn long_lived_place(&self) -> Option<u32> {
         self.shared.pacing.as_ref()?;
         self.place_of(LONG_LIVED).filter(|place| self.instances.get(*place).is_live())
