@@ -72,12 +72,16 @@ pub(crate) fn encode_command<T: Serialize + DeserializeOwned>(
 ) -> Result<(), EncodeError> {
     match format {
         Format::Cbor => encode_cbor_command(command, out),
-        Format::MessagePack => append_verified(command, out, |out| {
+        Format::MessagePack => append_verified(command, out, |out, expected| {
             let start = out.len();
-            rmp_serde::encode::write::<dyn io::Write, T>(out, command)?;
-            rmp_serde::from_slice(&out[start..])
-                .map_err(|error| EncodeError::Unreadable(error.into()))
-        }),
+            rmp_serde::encode::write::<dyn io::Write, T>(out, command)
+                .map_err(EncodeError::from)?;
+
+            let decoded = rmp_serde::from_slice(&out[start..])
+                .map_err(|error| EncodeError::Unreadable(error.into()))?;
+            expected.verify(&decoded)
+        })
+        .map_err(|error| *error),
     }
 }
 
@@ -86,7 +90,7 @@ pub(crate) fn encode_cbor_command<T: Serialize + DeserializeOwned>(
     command: &T,
     out: &mut Vec<u8>,
 ) -> Result<(), EncodeError> {
-    encode_noting_buffers(command, out).map(drop)
+    encode_noting_buffers(command, out).map(drop).map_err(|error| *error)
 }
 
 /// [`encode_cbor_command`], which also returns whether serde decodes a part of the command by its
@@ -95,20 +99,28 @@ pub(crate) fn encode_cbor_command<T: Serialize + DeserializeOwned>(
 pub(crate) fn encode_noting_buffers<T: Serialize + DeserializeOwned>(
     command: &T,
     out: &mut Vec<u8>,
-) -> Result<bool, EncodeError> {
+) -> Result<bool, Box<EncodeError>> {
     let mut has_buffered = false;
-    append_verified(command, out, |out| {
+    append_verified(command, out, |out, expected| {
         out.extend_from_slice(&[COMMAND_MARKER, Format::Cbor.number()]);
         let start = out.len();
         encode(command, &mut Output(&mut *out))?;
 
         let mut decoder = Decoder::new(Input::slice(&out[start..]), &[], EmptyFields::Drop, None);
-        let decoded = decoder.read_all().map_err(|error| EncodeError::Unreadable(*error));
+        match T::deserialize(&mut decoder) {
+            // A move would stall: its wide loads wait for the narrow stores of the fields.
+            Ok(ref decoded) => {
+                decoder.finish().map_err(|error| EncodeError::Unreadable(*error))?;
+                expected.verify(decoded)?;
+            }
+            Err(error) => return Err(EncodeError::Unreadable(*error).into()),
+        }
+
         has_buffered = decoder.has_buffered;
         if decoder.owns_nothing() {
             mem::forget(decoder);
         }
-        decoded
+        Ok(())
     })?;
     Ok(has_buffered)
 }
@@ -135,31 +147,42 @@ pub(crate) fn decode_command<T: Serialize + DeserializeOwned>(
     retired: &[&str],
     dropped: &mut dyn FnMut(&str),
 ) -> Result<T, DecodeError> {
-    match command_format(bytes)? {
-        Format::MessagePack => Ok(rmp_serde::from_slice(bytes)?),
-        Format::Cbor => decode_cbor_body(&bytes[2..], retired, dropped),
-    }
+    decode_with_boxed_error(bytes, retired, dropped).map_err(|error| *error)
 }
 
-/// Decodes what follows the marker and the number of format 2.
+/// [`decode_command`] with the result type of `Deserialize`, so that the command is not moved.
 #[cfg_attr(not(debug_assertions), inline(always))]
-fn decode_cbor_body<T: Serialize + DeserializeOwned>(
-    body: &[u8],
+pub(crate) fn decode_with_boxed_error<T: Serialize + DeserializeOwned>(
+    bytes: &[u8],
     retired: &[&str],
     dropped: &mut dyn FnMut(&str),
-) -> Result<T, DecodeError> {
+) -> Result<T, Box<DecodeError>> {
+    let body = match command_format(bytes)? {
+        Format::MessagePack => return decode_message_pack(bytes),
+        Format::Cbor => &bytes[2..],
+    };
+
     let mut decoder = Decoder::new(Input::slice(body), retired, EmptyFields::Drop, None);
-    let command = decoder.read_all().map_err(|error| *error)?;
-    if decoder.has_buffered && !encodes_to(&command, body) {
-        decoder.dropped.append(&mut audit_command(body, retired, &mut CborOnly::<T>(None))?);
+    let decoded = T::deserialize(&mut decoder);
+    if let Ok(command) = &decoded {
+        decoder.finish()?;
+        if decoder.has_buffered && !encodes_to(command, body) {
+            decoder.dropped.append(&mut audit_command(body, retired, &mut CborOnly::<T>(None))?);
+        }
+        if !decoder.dropped.is_empty() {
+            report_once(mem::take(&mut decoder.dropped), dropped);
+        }
     }
-    if !decoder.dropped.is_empty() {
-        report_once(mem::take(&mut decoder.dropped), dropped);
-    }
+
     if decoder.owns_nothing() {
         mem::forget(decoder);
     }
-    Ok(command)
+    decoded
+}
+
+#[inline(never)]
+fn decode_message_pack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Box<DecodeError>> {
+    rmp_serde::from_slice(bytes).map_err(|error| Box::new(error.into()))
 }
 
 /// Writes `value` without a prefix, in many small writes: `out` should be buffered. Does not flush,
@@ -224,22 +247,35 @@ pub(crate) fn write_cbor<T: Serialize>(value: &T) -> Result<Vec<u8>, EncodeError
     Ok(bytes)
 }
 
-/// `append` encodes the command, and returns what it decodes from the result.
+/// What an encoded command must decode to.
+struct Expected<T> {
+    /// Only this distinguishes untagged variants with equal contents.
+    discriminant: mem::Discriminant<T>,
+    fingerprint: u64,
+}
+
+impl<T: Serialize> Expected<T> {
+    #[inline]
+    fn verify(self, decoded: &T) -> Result<(), Box<EncodeError>> {
+        let is_same = mem::discriminant(decoded) == self.discriminant
+            && fingerprint(decoded)? == self.fingerprint;
+        if is_same { Ok(()) } else { Err(EncodeError::Altered.into()) }
+    }
+}
+
+/// `append` encodes the command, and verifies what it decodes from the result.
 #[cfg_attr(not(debug_assertions), inline(always))]
 fn append_verified<T: Serialize>(
     command: &T,
     out: &mut Vec<u8>,
-    append: impl FnOnce(&mut Vec<u8>) -> Result<T, EncodeError>,
-) -> Result<(), EncodeError> {
+    append: impl FnOnce(&mut Vec<u8>, Expected<T>) -> Result<(), Box<EncodeError>>,
+) -> Result<(), Box<EncodeError>> {
     // This comes first because it enforces the nesting limit for format 1 too.
-    let expected = fingerprint(command)?;
+    let expected =
+        Expected { fingerprint: fingerprint(command)?, discriminant: mem::discriminant(command) };
+
     let start = out.len();
-    let result = append(out).and_then(|decoded| {
-        // Only the discriminant distinguishes untagged variants with equal contents.
-        let is_same = mem::discriminant(command) == mem::discriminant(&decoded)
-            && fingerprint(&decoded)? == expected;
-        if is_same { Ok(()) } else { Err(EncodeError::Altered) }
-    });
+    let result = append(out, expected);
     if result.is_err() {
         out.truncate(start);
     }

@@ -303,7 +303,9 @@ impl<S: Replicated> Log<S> {
         }
         let is_buffered = match format {
             Format::Cbor => encode_noting_buffers(command, bytes),
-            Format::MessagePack => encode_command(format, command, bytes).map(|()| false),
+            Format::MessagePack => {
+                encode_command(format, command, bytes).map(|()| false).map_err(Box::new)
+            }
         };
         if let Err(error) = &is_buffered {
             let until =

@@ -13,7 +13,7 @@ use super::scalar::visit_scalar;
 use super::wire::{self, Head, Length, MAX_DEPTH};
 use access::{Fields, Items, Variant};
 use serde::de::value::StrDeserializer;
-use serde::de::{self, DeserializeOwned, DeserializeSeed, Error as _, Unexpected, Visitor};
+use serde::de::{self, DeserializeSeed, Error as _, Unexpected, Visitor};
 use std::borrow::Cow;
 use std::mem;
 
@@ -65,14 +65,6 @@ impl<'r, 'de> Decoder<'r, 'de> {
             census,
             unknown_field: None,
         }
-    }
-
-    /// Reads a value that fills the slice.
-    #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(super) fn read_all<T: DeserializeOwned>(&mut self) -> Result<T> {
-        let value = T::deserialize(&mut *self)?;
-        self.finish()?;
-        Ok(value)
     }
 
     /// Whether its drop would do nothing, as usual. Forgetting it then saves a call.
@@ -150,9 +142,9 @@ impl<'r, 'de> Decoder<'r, 'de> {
     #[inline]
     fn long_argument(&mut self, initial: u8) -> Result<u64> {
         match initial & 0x1F {
-            25 => self.input.array().map(|bytes| u16::from_be_bytes(bytes).into()),
-            26 => self.input.array().map(|bytes| u32::from_be_bytes(bytes).into()),
-            27 => self.input.array().map(u64::from_be_bytes),
+            25 => self.input.number::<2>(),
+            26 => self.input.number::<4>(),
+            27 => self.input.number::<8>(),
             _ => fail(DecodeError::Malformed { byte: initial }),
         }
     }
@@ -348,9 +340,11 @@ impl<'r, 'de> Decoder<'r, 'de> {
         self.enter()?;
         let remaining = if let Length::Known(length) = length { Some(length) } else { None };
         let mut items = Items { decoder: self, remaining };
-        let value = read(&mut items)?;
-        items.close()?;
-        Ok(value)
+        let result = read(&mut items);
+        if result.is_ok() {
+            items.close()?;
+        }
+        result
     }
 
     /// Passes the next item to `visitor` as it is stored.
@@ -482,7 +476,7 @@ impl<'de> de::Deserializer<'de> for &mut Decoder<'_, 'de> {
         deserialize_f64: exact_f64, visit_f64;
     }
     as_stored! {
-        deserialize_bool() deserialize_u128() deserialize_i128() deserialize_char() deserialize_identifier() deserialize_unit()
+        deserialize_u128() deserialize_i128() deserialize_char() deserialize_identifier() deserialize_unit()
         deserialize_unit_struct(&'static str) deserialize_seq() deserialize_map()
     }
 
@@ -495,6 +489,19 @@ impl<'de> de::Deserializer<'de> for &mut Decoder<'_, 'de> {
             census.is_buffering = was_buffering;
         }
         result
+    }
+
+    #[inline]
+    fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+        let value = match self.input.peek()? {
+            wire::FALSE => false,
+            wire::TRUE => true,
+            _ => return self.stored(visitor),
+        };
+
+        self.input.skip_peeked();
+        self.count(Head::Bool(value));
+        visitor.visit_bool(value)
     }
 
     #[inline]

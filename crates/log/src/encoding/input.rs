@@ -84,6 +84,16 @@ impl<'de> Input<'de> {
         Ok(*bytes)
     }
 
+    /// A big-endian number of at most 8 bytes. Unlike an array, it is returned in a register.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(super) fn number<const N: usize>(&mut self) -> Result<u64> {
+        let Some((bytes, rest)) = self.slice.split_first_chunk::<N>() else {
+            return self.stream.number::<N>();
+        };
+        self.slice = rest;
+        Ok(big_endian(*bytes))
+    }
+
     /// The next `length` bytes. A damaged length does not allocate more than a multiple of the
     /// remaining input.
     #[inline]
@@ -157,6 +167,11 @@ impl<'a> Stream<'a> {
         Ok(bytes)
     }
 
+    #[inline(never)]
+    fn number<const N: usize>(&mut self) -> Result<u64> {
+        self.array::<N>().map(big_endian)
+    }
+
     fn content(&mut self, length: u64) -> Result<Content<'static, '_>> {
         let (reader, lent) = self.filled()?;
         if length <= reader.buffer().len() as u64 {
@@ -179,6 +194,13 @@ impl<'a> Stream<'a> {
         let (reader, lent) = self.filled()?;
         Ok(find_short_text(reader.buffer(), candidates).inspect(|text| *lent = 1 + text.len()))
     }
+}
+
+#[inline]
+fn big_endian<const N: usize>(bytes: [u8; N]) -> u64 {
+    let mut word = [0; 8];
+    word[8 - N..].copy_from_slice(&bytes);
+    u64::from_be_bytes(word)
 }
 
 #[cold]

@@ -9,7 +9,7 @@ use super::snapshot::Snapshot;
 use super::state::{Answers, Entry, State};
 use super::strings::Strings;
 use crate::activity::Activity;
-use crate::encoding::{Format, decode_command};
+use crate::encoding::{Format, decode_with_boxed_error};
 use crate::environment::Environment;
 use crate::machine::FaultCell;
 use crate::machine::digests::{Digest, DigestJob};
@@ -184,9 +184,11 @@ fn execute<S: State>(
     entry: &Entry,
     dropped: &mut dyn FnMut(&str),
 ) -> Result<S::Answer, Failure> {
-    let command = decode_command(command, S::RETIRED_FIELDS, dropped);
-    let command = command
-        .map_err(|error| Failure::Fault(StateFault::Command { version: entry.version, error }))?;
-    catch_unwind(AssertUnwindSafe(|| state.apply(command, entry)))
-        .map_err(|panic| Failure::Panicked(message(&*panic)))
+    match decode_with_boxed_error(command, S::RETIRED_FIELDS, dropped) {
+        Ok(command) => catch_unwind(AssertUnwindSafe(|| state.apply(command, entry)))
+            .map_err(|panic| Failure::Panicked(message(&*panic))),
+        Err(error) => {
+            Err(Failure::Fault(StateFault::Command { version: entry.version, error: *error }))
+        }
+    }
 }

@@ -95,11 +95,11 @@ impl<T> Strings<T> {
     pub(crate) fn move_to<U>(&mut self, other: &mut Strings<U>, mut convert: impl FnMut(T) -> U) {
         let start = self.bytes.len() - self.total_length();
         let mut end = other.removed + other.bytes.len() as u64;
-        other.entries.extend(self.entries.drain(..).map(|(range, value)| {
+        while let Some((range, value)) = self.entries.pop_front() {
             let first = end;
             end += range.end - range.start;
-            (first..end, convert(value))
-        }));
+            other.entries.push_back((first..end, convert(value)));
+        }
 
         if other.bytes.is_empty() && start == 0 {
             std::mem::swap(&mut self.bytes, &mut other.bytes);

@@ -110,6 +110,11 @@ impl<'de> de::MapAccess<'de> for Fields<'_, '_, Decoder<'_, 'de>> {
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value> {
         seed.deserialize(&mut *self.items.decoder)
     }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn next_value<V: de::Deserialize<'de>>(&mut self) -> Result<V> {
+        V::deserialize(&mut *self.items.decoder)
+    }
 }
 
 /// A variant of an externally tagged enum.
