@@ -64,6 +64,17 @@ pub enum Broken {
     Stuck(Pid, Stuck),
 }
 
+/// Whether the `#[safety]` predicates end every run of an initial configuration. The worst is last.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum CutOff {
+    /// Some run repeats a state, reaches an unexplored one, or lasts until all have halted.
+    None,
+    /// Every run ends, but some only after a process has halted.
+    AfterHalt,
+    /// Every run ends before a process halts.
+    BeforeHalt,
+}
+
 /// What several explorations may take together.
 #[derive(Debug)]
 pub struct Budget {
@@ -390,18 +401,18 @@ impl Explored {
         Ok(())
     }
 
-    /// Whether some run repeats a state, reaches an unexplored one, or ends only after a process
-    /// has halted.
-    pub fn has_lasting_run(
+    /// Whether the predicates end every run.
+    pub fn cut_off(
         &self,
         stepper: &mut Stepper<'_>,
         rules: &[Numbered],
         rounds: usize,
-    ) -> Result<bool, Halt> {
+    ) -> Result<CutOff, Halt> {
         if self.dead_ends.is_empty() {
-            return Ok(true);
+            return Ok(CutOff::None);
         }
         let following = stepper.following();
+        let mut cut_off = CutOff::BeforeHalt;
         // A depth-first search. The map tells for each visited state whether it is on the current
         // path.
         let (mut on_path, mut stack) = (FastMap::<usize, bool>::default(), vec![(0, false)]);
@@ -412,7 +423,7 @@ impl Explored {
                 continue;
             }
             match on_path.get(&state) {
-                Some(true) => return Ok(true),
+                Some(true) => return Ok(CutOff::None),
                 Some(false) => continue,
                 None => on_path.insert(state, true),
             };
@@ -421,9 +432,13 @@ impl Explored {
                 stepper.round(row),
                 stepper.active(row).map_err(|why| Halt::Function("halted", why))?,
             );
-            if active != following || stepper.set.facts.uses_round && round >= rounds {
-                return Ok(true);
+            if active == 0 || stepper.set.facts.uses_round && round >= rounds {
+                return Ok(CutOff::None);
             }
+            if active != following {
+                cut_off = CutOff::AfterHalt;
+            }
+
             let mut next = BTreeSet::new();
             let result = stepper.successors(
                 row,
@@ -434,12 +449,12 @@ impl Explored {
                 },
             );
             if result.is_err() || next.contains(&None) {
-                return Ok(true);
+                return Ok(CutOff::None);
             }
             stack.push((state, true));
             stack.extend(next.into_iter().flatten().map(|state| (state, false)));
         }
-        Ok(false)
+        Ok(cut_off)
     }
 
     /// The states from the first to `state`.

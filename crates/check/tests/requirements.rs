@@ -207,6 +207,30 @@ fn a_message_is_forged_in_the_name_of_a_silent_process() {
 }
 
 #[test]
+fn a_note_says_if_a_halt_ends_all_runs() {
+    let assume = |heard: &str| {
+        format!("#[safety] pub fn net(ho: &HeardOf<Self>) -> bool {{ ho.min_len() >= {heard} }}")
+    };
+    let one_halts = "p.stopped = ctx.id() == Pid::new(0);";
+    let cases =
+        [(one_halts, "ho.n()", true), (one_halts, "1", false), ("p.stopped = true;", "2", false)];
+
+    for (update, heard, is_cut_off) in cases {
+        let sketch = Sketch {
+            fields: ("pub stopped: bool", "stopped: false"),
+            process: "fn halted(&self) -> bool { self.stopped }",
+            update,
+            specs: &[NEVER, &assume(heard)],
+            ..BASE
+        };
+        let notes = sketch.assess(&with(2)).report.notes;
+
+        let has_note = notes.iter().any(|note| note.contains("later rounds are NOT CHECKED"));
+        assert_eq!(has_note, is_cut_off, "{update} with {heard} heard: {notes:?}");
+    }
+}
+
+#[test]
 fn induction_lists_every_function() {
     let invariant =
         "#[invariant] pub fn idle(s: &System<Self>) -> bool { s.forall(|i| !s[i].done) }";

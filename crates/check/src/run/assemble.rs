@@ -4,6 +4,7 @@ use super::batch::{Batch, Outcome};
 use super::period::predicates_are_timeless;
 use super::{Figures, Report, Violation, smallest_of_each, stages};
 use crate::counterexample::Counterexample;
+use crate::explore::CutOff;
 use crate::live::marked;
 use crate::requirement::{Coverage, Reason};
 use crate::scope::counted;
@@ -53,7 +54,7 @@ pub(super) fn assemble(
         // A size at which some round is never admitted is reported below.
         coverage.doubt_all(
             a,
-            |_| row.runs_end && never_admitted(a, row).is_none(),
+            |_| row.cut_off == CutOff::BeforeHalt && never_admitted(a, row).is_none(),
             Reason::RunsEnd,
         );
         let Some(admitted) = row.good_stages.as_ref().filter(|_| row.has_runs()) else { continue };
@@ -105,6 +106,7 @@ pub(super) fn assemble(
     }
     report.notes.extend(forged);
     report.notes.extend(adversary_note(a));
+    report.notes.extend(cut_off_note(rows));
     if report.figures.iter().any(|f| f.blocked > 0) {
         report.notes.push(
             "some processes terminate only because finished ones pass on their decision: too few \
@@ -120,6 +122,16 @@ pub(super) fn assemble(
         );
     }
     (report, coverage)
+}
+
+/// Says that the verdict covers no round after a halt.
+fn cut_off_note(rows: &[Outcome]) -> Option<String> {
+    let row = rows.iter().find(|row| row.cut_off == CutOff::AfterHalt)?;
+    Some(format!(
+        "n = {}: after a process has halted, the `#[safety]` predicates end all runs of an initial \
+         configuration, so later rounds are NOT CHECKED; exempt halted processes from the predicates",
+        row.figures.n
+    ))
 }
 
 /// Which late messages and restarts were tried.

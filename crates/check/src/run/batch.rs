@@ -9,7 +9,7 @@ use super::shown::{panicking, show_found, show_init};
 use super::sighting::Sightings;
 use super::{Figures, Progress, Violation, phases, smallest_of_each, too_large};
 use crate::domain::Widened;
-use crate::explore::{Broken, Budget, Halt, Reach, explore};
+use crate::explore::{Broken, Budget, CutOff, Halt, Reach, explore};
 use crate::judge::Judge;
 use crate::limits::Signals;
 use crate::live::{self, Liveness, Phases};
@@ -57,8 +57,8 @@ pub(super) struct Outcome {
     pub(super) due: u64,
     /// The rounds of the phase that are admitted in some state, as a mask.
     pub(super) admitted: u64,
-    /// The predicates end every run of some initial configuration.
-    pub(super) runs_end: bool,
+    /// The worst of the initial configurations.
+    pub(super) cut_off: CutOff,
     pub(super) violations: Vec<Violation>,
     pub(super) coverage: Coverage,
     /// Where `#[sometimes]` functions were satisfied.
@@ -98,7 +98,7 @@ impl Outcome {
             good_stages: None,
             due: 0,
             admitted: 0,
-            runs_end: false,
+            cut_off: CutOff::None,
             violations: vec![],
             coverage,
             sightings: Sightings::default(),
@@ -134,7 +134,7 @@ impl Outcome {
         }
         self.due |= other.due;
         self.admitted |= other.admitted;
-        self.runs_end |= other.runs_end;
+        self.cut_off = self.cut_off.max(other.cut_off);
         self.unfoldable |= other.unfoldable;
         self.coverage.merge(&other.coverage);
         self.sightings.merge(&other.sightings);
@@ -311,8 +311,7 @@ impl<'a> Batch<'a> {
             ..outcome.figures
         };
         (outcome.due, outcome.admitted) = (explored.due, explored.admitted);
-        outcome.runs_end =
-            !explored.has_lasting_run(stepper, &phases.any, rounds).map_err(halted)?;
+        outcome.cut_off = explored.cut_off(stepper, &phases.any, rounds).map_err(halted)?;
         outcome.coverage.examined.extend(&explored.examined);
         if !goals_only {
             outcome.sightings =
