@@ -157,11 +157,19 @@ pub(crate) fn decode_with_boxed_error<T: Serialize + DeserializeOwned>(
     retired: &[&str],
     dropped: &mut dyn FnMut(&str),
 ) -> Result<T, Box<DecodeError>> {
-    let body = match command_format(bytes)? {
-        Format::MessagePack => return decode_message_pack(bytes),
-        Format::Cbor => &bytes[2..],
-    };
+    match command_format(bytes)? {
+        Format::MessagePack => decode_message_pack(bytes),
+        Format::Cbor => decode_cbor_body(&bytes[2..], retired, dropped),
+    }
+}
 
+/// Decodes what follows the marker and the number of format 2.
+#[cfg_attr(not(debug_assertions), inline(always))]
+fn decode_cbor_body<T: Serialize + DeserializeOwned>(
+    body: &[u8],
+    retired: &[&str],
+    dropped: &mut dyn FnMut(&str),
+) -> Result<T, Box<DecodeError>> {
     let mut decoder = Decoder::new(Input::slice(body), retired, EmptyFields::Drop, None);
     let decoded = T::deserialize(&mut decoder);
     if let Ok(command) = &decoded {

@@ -44,7 +44,8 @@ fn as_command<B: Value>(
 ) -> Result<(String, Vec<String>), DecodeError> {
     let (mut bytes, mut dropped) = (vec![], vec![]);
     encode_cbor_command(old, &mut bytes).unwrap();
-    let new: B = decode_cbor_body(&bytes[2..], retired, &mut |name| dropped.push(name.to_owned()))?;
+    let new: B = decode_cbor_body(&bytes[2..], retired, &mut |name| dropped.push(name.to_owned()))
+        .map_err(|error| *error)?;
     Ok((format!("{new:?}"), dropped))
 }
 
