@@ -319,8 +319,14 @@ impl World {
         joiners.for_each(|(_, joiner)| {
             _ = joiner.error.take_if(|error| matches!(error, ReplicaError::OtherCluster(_)))
         });
-        let is_refused =
-            matches!(error, Some(ReplicaError::OtherCluster(_) | ReplicaError::Contact(..)));
+
+        // If a join completes meanwhile, the replica may find that the others have outgrown it.
+        let has_grown = members.len() > earlier.shape.replicas;
+        let is_refused = match error {
+            Some(ReplicaError::OtherCluster(_) | ReplicaError::Contact(..)) => true,
+            Some(ReplicaError::SplitFrom(_)) => has_grown,
+            _ => false,
+        };
         assert!(
             is_refused || !is_outnumbered,
             "host {host} runs with a foreign data directory: {error:?}"
