@@ -180,7 +180,7 @@ fn submit(log: &Log<OnDisk<History>>, client: u32, sequence: u64) -> Result<usiz
     loop {
         match log.submit_once(&id, command.clone()).wait() {
             Err(RequestError::Unknown) => {}
-            // A new cluster takes no request id until its last member has started.
+            // On a loaded machine, `open` may return before a new cluster has its identity.
             Err(RequestError::Busy) => std::thread::park_timeout(PAUSE),
             answer => return answer.inspect(|_| println!("acknowledged {command:?}")),
         }

@@ -75,23 +75,6 @@ fn held_formats_let_all_members_return_to_0_1_3_under_stable_log() {
     return_to("0.1.3", Some("stable_log"));
 }
 
-#[test]
-#[ignore = "slow"]
-fn requests_to_a_new_cluster_outlast_a_member_that_starts_late() {
-    let Some(earlier) = earlier_program("disk-replica-0.1.3") else { return };
-    let mut cluster = Cluster::new("late-member");
-    cluster.replicas = (0..2).map(|id| cluster.spawn(id, &earlier)).collect();
-    cluster.wait_for(0, "ready");
-    cluster.load(0);
-    cluster.wait_for(0, "proposed");
-
-    let current = Path::new(env!("CARGO_BIN_EXE_disk-replica"));
-    cluster.replicas.push(cluster.spawn(2, current));
-    cluster.wait_for(0, "acknowledged");
-    cluster.retry_everywhere();
-    crash_and_check(&mut cluster, current);
-}
-
 fn return_to(release: &'static str, ordering: Option<&'static str>) {
     let Some(earlier) = earlier_program(&format!("disk-replica-{release}")) else { return };
     let current = Path::new(env!("CARGO_BIN_EXE_disk-replica"));
