@@ -1,5 +1,6 @@
 //! The tests of the example programs.
 
+mod archive;
 mod book;
 mod earlier;
 mod http;

@@ -145,6 +145,18 @@ fn certificates_of_0_1_3_prove_sums_and_a_component() {
 
 #[test]
 #[ignore = "slow"]
+fn certificates_of_0_1_4_prove_roles_late_messages_and_restarts() {
+    if !has_solver() {
+        return;
+    }
+
+    let sample = Sample::unpack("0.1.4", "certificates");
+    let (code, printed) = run(&sample, "certify beacon beacon.rs --complete", "");
+    assert!(code == Some(0) && printed.contains(" 7 accepted, 0 rejected"), "{printed}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn certificates_of_partly_covered_algorithms_stay_valid() {
     if !has_solver() {
         return;

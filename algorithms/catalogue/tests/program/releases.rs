@@ -33,6 +33,12 @@ fn a_scenario_of_0_1_3_with_a_crash_and_a_recovery_replays() {
     assert_replays(&Sample::unpack("0.1.3", "scenario"), "crash.scenario", "passes: 3 rounds");
 }
 
+#[test]
+fn a_scenario_of_0_1_4_with_roles_late_messages_and_restarts_replays() {
+    let sample = Sample::unpack("0.1.4", "scenario");
+    assert_replays(&sample, "beacon.scenario beacon.rs", "passes: 4 rounds");
+}
+
 fn assert_replays(sample: &Sample, files: &str, expected: &str) {
     let (code, printed) = run(sample, &format!("replay {files}"), "");
     assert!(code == Some(0) && printed.contains(expected), "{files}: {printed}");
