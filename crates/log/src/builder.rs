@@ -110,7 +110,8 @@ impl Builder {
     /// ends it. If the formats are final already, the replica starts and warns with the event
     /// `hold_ignored`. [`Health::formats`](crate::Health::formats) shows what applies.
     pub fn hold_formats(mut self, release: Release) -> Builder {
-        self.settings.hold = Some(release);
+        // No finalisation could end a hold of the current formats, so none is stored.
+        self.settings.hold = release.needs_hold().then_some(release);
         self
     }
 

@@ -28,10 +28,14 @@ pub(crate) const ENDING_PROTOCOL: u32 = 5;
 pub enum Release {
     /// Release 0.1.3.
     V0_1_3,
+    /// Release 0.1.4. It has the formats of this release, so a hold has no effect: replicas can
+    /// return to it even when the formats are [final](Formats::Final).
+    V0_1_4,
 }
 
 /// Each release with its version and its protocol, the oldest first.
-const RELEASES: [(Release, &str, u32); 1] = [(Release::V0_1_3, "0.1.3", 4)];
+const RELEASES: [(Release, &str, u32); 2] =
+    [(Release::V0_1_3, "0.1.3", 4), (Release::V0_1_4, "0.1.4", 5)];
 
 const _: () = assert!(
     RELEASES[RELEASES.len() - 1].2 + 1 >= PROTOCOL,
@@ -49,7 +53,8 @@ pub enum Formats {
     /// The cluster writes only what this release can read, until an operator
     /// [finalises](crate::Log::finalize_formats) the formats.
     Held(Release),
-    /// The cluster writes the formats of this release. No replica can return to an earlier one.
+    /// The cluster writes the formats of this release. No replica can return to a release with
+    /// earlier formats.
     Final,
 }
 
@@ -66,6 +71,11 @@ impl Release {
 
     pub(crate) fn protocol(self) -> u32 {
         self.row().2
+    }
+
+    /// Whether this release writes something that `self` cannot read.
+    pub(crate) fn needs_hold(self) -> bool {
+        self.protocol() < PROTOCOL
     }
 
     fn versions() -> String {
@@ -141,8 +151,8 @@ impl FormatState {
         let held = RELEASES.into_iter().find(|(.., protocol)| Some(*protocol) == self.hold);
         match held {
             _ if self.finalized >= Some(PROTOCOL) => Formats::Final,
-            Some((release, ..)) => Formats::Held(release),
-            None => Formats::Pending,
+            Some((release, ..)) if release.needs_hold() => Formats::Held(release),
+            _ => Formats::Pending,
         }
     }
 }
@@ -232,6 +242,7 @@ mod tests {
     fn a_release_is_its_version() {
         assert_eq!("0.1.3".parse(), Ok(Release::V0_1_3));
         assert_eq!(Release::V0_1_3.to_string(), "0.1.3");
-        assert!("0.1.2".parse::<Release>().unwrap_err().to_string().ends_with(": 0.1.3"));
+        assert_eq!("0.1.4".parse(), Ok(Release::V0_1_4));
+        assert!("0.1.2".parse::<Release>().unwrap_err().to_string().ends_with(": 0.1.3, 0.1.4"));
     }
 }

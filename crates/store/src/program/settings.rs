@@ -43,7 +43,7 @@ pub struct Settings {
     #[arg(long, value_name = "SECONDS")]
     pub compare: Option<String>,
     /// Write only what this earlier release (0.1.3) can read, so that all replicas can return to it.
-    /// The cluster keeps the hold until --finalize-formats
+    /// The cluster keeps the hold until --finalize-formats. 0.1.4 is accepted, but needs no hold
     #[arg(long, value_name = "RELEASE")]
     pub hold_formats: Option<String>,
 }
