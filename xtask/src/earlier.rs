@@ -12,6 +12,9 @@ use crate::production::finish;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+/// Where the programs are, relative to the root of the workspace.
+pub const DIRECTORY: &str = "target/earlier";
+
 /// The default feature is an allocator written in C, which only adds build time here.
 const BUILD: [&str; 5] = ["build", "--quiet", "--locked", "--no-default-features", "--bins"];
 
@@ -23,24 +26,37 @@ const CURRENT_ONLY: &str = "// Not in earlier releases.";
 
 /// What to build of each of the [`RELEASES`].
 const PLANS: [Plan; RELEASES.len()] = [
-    Plan { store: "smr", replicas: &[], has_orderings: false },
-    Plan { store: "store", replicas: &[TYPED], has_orderings: false },
-    Plan { store: "store", replicas: &[TYPED, ON_DISK], has_orderings: false },
-    Plan { store: "store", replicas: &[TYPED, ON_DISK], has_orderings: true },
+    Plan { store: "smr", replicas: &[], algorithms: &[SLOTS] },
+    Plan { store: "store", replicas: &[TYPED], algorithms: &[SLOTS] },
+    Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[SLOTS] },
+    Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[SLOTS, ORDERINGS] },
+    Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[SLOTS, ORDERINGS, PROOFS] },
 ];
+
+/// How many releases `--recent` builds. The tests of the others are in modules named
+/// `older_releases`, which CI leaves to `deep releases`.
+pub const RECENT_RELEASES: usize = 2;
 
 /// The parts of the root of `heardof-algorithms` that the log needs.
 const SLOTS: &str = "pub mod slot_voting; pub use slot_voting::SlotVoting;";
 const ORDERINGS: &str = "pub mod raft; pub use raft::Raft;
                          pub mod stable_log; pub use stable_log::StableLog;";
+const PROOFS: &str = r#"pub const PROOFS: &str = include_str!("catalogue.proof");"#;
 
 #[derive(Hash)]
 struct Plan {
     /// The directory in `crates` that has the program `heardof-store`.
     store: &'static str,
     replicas: &'static [Replica],
+    /// The items of the root of `heardof-algorithms`.
+    algorithms: &'static [&'static str],
+}
+
+impl Plan {
     /// Whether an algorithm can order the log.
-    has_orderings: bool,
+    fn has_orderings(&self) -> bool {
+        self.algorithms.contains(&ORDERINGS)
+    }
 }
 
 /// A program of the working tree that is compiled against an earlier release.
@@ -50,15 +66,16 @@ struct Replica {
     path: &'static str,
 }
 
-/// Returns a directory with programs such as `heardof-store-0.1.0` and `typed-replica-0.1.1`.
-pub fn run(root: &Path) -> Result<PathBuf, String> {
-    let directory = root.join("target/earlier");
+/// Builds the last `count` releases. Returns a directory with programs such as
+/// `heardof-store-0.1.0` and `typed-replica-0.1.1`.
+pub fn run(root: &Path, count: usize) -> Result<PathBuf, String> {
+    let directory = root.join(DIRECTORY);
     let _lock = lock(&directory, "earlier")?;
     let cache = Cache::open(root)?;
     let sources = directory.join("sources");
     let target = directory.join("target");
 
-    for (release, plan) in RELEASES.into_iter().zip(PLANS) {
+    for (release, plan) in RELEASES.into_iter().zip(PLANS).skip(RELEASES.len() - count) {
         let store = sources.join("crates").join(plan.store);
         let mut names = vec!["heardof-store"];
         let mut replicas = vec![];
@@ -71,7 +88,7 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
             replicas.push((replica.name, shared.collect::<String>()));
         }
 
-        let inputs = (release.commit, BUILD, SLOTS, ORDERINGS, &plan, &replicas);
+        let inputs = (release.commit, BUILD, &plan, &replicas);
         let entry = cache.entry(&format!("programs-{}", release.name), inputs, |entry| {
             eprintln!("earlier: building {}", release.name);
             extract(root, release, &sources)?;
@@ -80,7 +97,7 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
 
             let mut build = cargo(&sources, &target)?;
             build.args(BUILD).arg(format!("--package=heardof-{}", plan.store));
-            finish(build.args(plan.has_orderings.then_some("--features=orderings")))?;
+            finish(build.args(plan.has_orderings().then_some("--features=orderings")))?;
             names.iter().try_for_each(|name| copy(name, &target.join("debug"), entry))
         })?;
 
@@ -97,8 +114,8 @@ pub fn run(root: &Path) -> Result<PathBuf, String> {
 /// Saves the compilation of dozens of algorithms, and of the build script for their variants. The
 /// remaining ones keep their sources, and so their fingerprints.
 fn remove_unused_algorithms(algorithms: &Path, plan: &Plan) -> Result<(), String> {
-    let orderings = if plan.has_orderings { ORDERINGS } else { "" };
-    write(&algorithms.join("src/lib.rs"), format!("#![allow(missing_docs)] {SLOTS} {orderings}"))?;
+    let items = plan.algorithms.concat();
+    write(&algorithms.join("src/lib.rs"), format!("#![allow(missing_docs)] {items}"))?;
 
     let script = algorithms.join("build.rs");
     if script.exists() {
@@ -119,7 +136,7 @@ fn add_replicas(store: &Path, replicas: &[(&str, String)], plan: &Plan) -> Resul
             manifest[table].as_table_mut().expect("a store has the table").insert(key.into(), value)
         };
         insert("features", "orderings", toml::Value::Array(vec![]));
-        if plan.has_orderings {
+        if plan.has_orderings() {
             insert("dependencies", "heardof-algorithms", toml::toml! { workspace = true }.into());
         }
     })

@@ -29,7 +29,8 @@ Commands:
   solver        Finds z3 on the PATH, or has pip install it into target/solver
   instructions  Checks the budgets of the engine and the log; exits with 3 without valgrind
   production    Builds heardof-store into target/production with profile-guided optimisation
-  earlier       Builds earlier releases for the upgrade tests, and prints their directory
+  earlier       Builds earlier releases for the upgrade tests, and prints their directory;
+                with --recent, only the last two
   semver        Checks that no published library breaks the API of an earlier release;
                 with --latest, only that of the last one
   package       Packages the published crates into target/package, and checks the archives
@@ -64,7 +65,7 @@ fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, Str
         "semver" => return check_api(root, arguments),
         "solver" => println!("solver: {}", solver::run(root)?),
         "production" => println!("production: {}", production::run(root)?.display()),
-        "earlier" => println!("{}", earlier::run(root)?.display()),
+        "earlier" => build_earlier(root, arguments)?,
         _ => return Err(format!("unknown command\n\n{HELP}")),
     }
     Ok(ExitCode::SUCCESS)
@@ -78,6 +79,17 @@ fn report(command: &str, findings: &[impl std::fmt::Display]) -> ExitCode {
     findings.iter().for_each(|finding| println!("{finding}"));
     println!("{command}: {} findings", findings.len());
     ExitCode::from(1)
+}
+
+fn build_earlier(root: &Path, arguments: &[String]) -> Result<(), String> {
+    let count = match arguments {
+        [] => history::RELEASES.len(),
+        [option] if option == "--recent" => earlier::RECENT_RELEASES,
+        _ => return Err(format!("the only option is --recent, not `{}`", arguments.join(" "))),
+    };
+
+    println!("{}", earlier::run(root, count)?.display());
+    Ok(())
 }
 
 fn check_api(root: &Path, arguments: &[String]) -> Result<ExitCode, String> {

@@ -14,7 +14,8 @@ Parts [default: all]:
   fuzz         Runs every target in fuzz/ (needs a C++ compiler)
   algorithms   Compares every algorithm of the catalogue with its compiled code
   repetitions  Runs the slow tests with all the repetitions of which CI takes a sample
-  releases     Compares the API with that of every earlier release; CI takes the last
+  releases     Compares the API with that of every earlier release, and upgrades from those
+               that CI leaves out
   benches      Type-checks benches/peers
 
 Options:

@@ -5,7 +5,7 @@
 
 use super::options::{Options, Part};
 use crate::files::{at, copy, write};
-use crate::manifest;
+use crate::{earlier, manifest};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -193,7 +193,16 @@ fn repetitions(cargo: &Cargo) -> Works {
 }
 
 fn releases(cargo: &Cargo) -> Works {
-    vec![("semver".into(), Work::Test(cargo.command("run --quiet -p xtask -- semver")))]
+    let mut upgrades = cargo.command(
+        "test --locked --no-fail-fast --test service --test releases -- --ignored older_releases::",
+    );
+    upgrades.env("HEARDOF_EARLIER", cargo.root.join(earlier::DIRECTORY));
+
+    vec![
+        ("semver".into(), Work::Test(cargo.command("run --quiet -p xtask -- semver"))),
+        ("build".into(), Work::Setup(cargo.command("run --quiet -p xtask -- earlier"))),
+        ("upgrades".into(), Work::Test(upgrades)),
+    ]
 }
 
 fn check_algorithms(cargo: &Cargo) -> Works {

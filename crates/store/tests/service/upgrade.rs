@@ -7,30 +7,36 @@ use crate::cluster::{
 use heardof_linear::broken;
 use heardof_test_support::earlier_program;
 use heardof_test_support::wait_until;
+use std::path::Path;
 use std::process::Command;
-
-#[test]
-#[ignore = "slow"]
-fn replicas_of_0_1_0_are_replaced_one_by_one() {
-    upgrade_from("0.1.0", false);
-}
-
-#[test]
-#[ignore = "slow"]
-fn replicas_of_0_1_1_are_replaced_one_by_one() {
-    upgrade_from("0.1.1", true);
-}
-
-#[test]
-#[ignore = "slow"]
-fn replicas_of_0_1_2_are_replaced_one_by_one() {
-    upgrade_from("0.1.2", true);
-}
 
 #[test]
 #[ignore = "slow"]
 fn replicas_of_0_1_3_are_replaced_one_by_one() {
     upgrade_from("0.1.3", true);
+}
+
+#[test]
+#[ignore = "slow"]
+fn replicas_of_0_1_4_are_replaced_one_by_one() {
+    upgrade_from("0.1.4", true);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hold_of_0_1_4_keeps_nothing_back_and_that_release_restores_the_backup() {
+    let Some(earlier) = earlier_program("heardof-store-0.1.4") else { return };
+    let earlier = earlier.to_str().expect("the path is UTF-8");
+    let storage = folder("same-formats");
+    let mut cluster = Cluster::new(1);
+    cluster.storage = Some(storage.clone());
+    cluster.options = ["--hold-formats", "0.1.4"].map(String::from).into();
+    let cluster = cluster.started();
+
+    let address = cluster.client_addresses[0];
+    wait_until("the formats are final", || metric(address, "formats_final") == Some(1));
+    assert_eq!(answer(address, "SADD before a b c"), ":3");
+    assert_restores(earlier, &address.to_string(), &storage);
 }
 
 /// `testing/upgrade` rolls a cluster back under load.
@@ -49,13 +55,7 @@ fn release_0_1_3_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
     assert_eq!(answer(address, "SADD before a b c"), ":3");
     wait_until("the formats are held", || metric(address, "formats_held") == Some(1));
 
-    let backup = storage.join("backup");
-    succeeds(Command::new(STORE).args(["--backup", &contact, "--to"]).arg(&backup));
-    let mut restored = Cluster::new(1);
-    restored.storage = Some(storage.join("restored"));
-    succeeds(restored.command(0, earlier).arg("--restore").arg(&backup));
-    restored.replicas = vec![spawned(&mut restored.command(0, earlier))];
-    assert_eq!(answer(restored.client_addresses[0], "SCARD before"), ":3");
+    assert_restores(earlier, &contact, &storage);
 
     succeeds(Command::new(STORE).args(["--finalize-formats", &contact]));
     wait_until("the formats are final", || metric(address, "formats_final") == Some(1));
@@ -64,6 +64,41 @@ fn release_0_1_3_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
     let error = fails(joiner.command(0, earlier).args(["--join", &contact]));
     assert!(error.contains("runs an earlier release than this cluster"), "{error}");
     assert_eq!(metric(address, "replicas"), Some(1));
+}
+
+/// CI leaves these to `cargo run -p xtask -- deep releases`.
+mod older_releases {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn replicas_of_0_1_0_are_replaced_one_by_one() {
+        upgrade_from("0.1.0", false);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn replicas_of_0_1_1_are_replaced_one_by_one() {
+        upgrade_from("0.1.1", true);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn replicas_of_0_1_2_are_replaced_one_by_one() {
+        upgrade_from("0.1.2", true);
+    }
+}
+
+/// The earlier program restores a backup from `contact`, and finds the set `before` in it.
+fn assert_restores(earlier: &str, contact: &str, storage: &Path) {
+    let backup = storage.join("backup");
+    succeeds(Command::new(STORE).args(["--backup", contact, "--to"]).arg(&backup));
+
+    let mut restored = Cluster::new(1);
+    restored.storage = Some(storage.join("restored"));
+    succeeds(restored.command(0, earlier).arg("--restore").arg(&backup));
+    restored.replicas = vec![spawned(&mut restored.command(0, earlier))];
+    assert_eq!(answer(restored.client_addresses[0], "SCARD before"), ":3");
 }
 
 /// `reports_role` says whether the heartbeats of that release contain a role. If not, `--members`

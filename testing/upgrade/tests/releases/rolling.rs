@@ -29,26 +29,14 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_1_keeps_every_acknowledged_command() {
-    upgrade_from("0.1.1");
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_2_keeps_every_acknowledged_command() {
-    upgrade_from("0.1.2");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_rolling_upgrade_from_0_1_3_keeps_every_acknowledged_command() {
     upgrade_from("0.1.3");
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_2_keeps_request_ids_and_a_state_on_disk() {
-    upgrade_on_disk_from("0.1.2", None);
+fn a_rolling_upgrade_from_0_1_4_keeps_every_acknowledged_command() {
+    upgrade_from("0.1.4");
 }
 
 #[test]
@@ -59,8 +47,20 @@ fn a_rolling_upgrade_from_0_1_3_keeps_request_ids_and_a_state_on_disk() {
 
 #[test]
 #[ignore = "slow"]
+fn a_rolling_upgrade_from_0_1_4_keeps_request_ids_and_a_state_on_disk() {
+    upgrade_on_disk_from("0.1.4", None);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_rolling_upgrade_from_0_1_3_stays_ordered_by_stable_log() {
     upgrade_on_disk_from("0.1.3", Some("stable_log"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_rolling_upgrade_from_0_1_4_stays_ordered_by_stable_log() {
+    upgrade_on_disk_from("0.1.4", Some("stable_log"));
 }
 
 #[test]
@@ -73,6 +73,61 @@ fn held_formats_let_all_members_return_to_0_1_3() {
 #[ignore = "slow"]
 fn held_formats_let_all_members_return_to_0_1_3_under_stable_log() {
     return_to("0.1.3", Some("stable_log"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn all_members_return_to_0_1_4_from_final_formats() {
+    return_without_hold("0.1.4", None);
+}
+
+#[test]
+#[ignore = "slow"]
+fn all_members_return_to_0_1_4_from_final_formats_under_stable_log() {
+    return_without_hold("0.1.4", Some("stable_log"));
+}
+
+/// CI leaves these to `cargo run -p xtask -- deep releases`.
+mod older_releases {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_1_keeps_every_acknowledged_command() {
+        upgrade_from("0.1.1");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_2_keeps_every_acknowledged_command() {
+        upgrade_from("0.1.2");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_2_keeps_request_ids_and_a_state_on_disk() {
+        upgrade_on_disk_from("0.1.2", None);
+    }
+}
+
+/// For a release with the current formats. It reads directories that it has never written to.
+fn return_without_hold(release: &'static str, ordering: Option<&'static str>) {
+    let Some(earlier) = earlier_program(&format!("disk-replica-{release}")) else { return };
+    let current = Path::new(env!("CARGO_BIN_EXE_disk-replica"));
+    let name = format!("{release}-return-{}", ordering.unwrap_or("slots"));
+    let mut cluster = Cluster { ordering, ..Cluster::new(&name) };
+    cluster.start_all(current);
+    wait_until("the new log has switched to its ordering", || cluster.has_its_ordering());
+    wait_until("the formats are final", || cluster.admin(0).finalize_formats().is_ok());
+
+    (0..REPLICAS).for_each(|id| cluster.load(id));
+    cluster.retry_everywhere();
+    (0..2).for_each(|id| _ = cluster.ask(id, "snapshot", "written"));
+
+    // One member returns under load, and the others after a crash.
+    cluster.replace(0, &earlier);
+    crash_and_check(&mut cluster, &earlier);
+    cluster.retry_everywhere();
 }
 
 fn return_to(release: &'static str, ordering: Option<&'static str>) {
