@@ -14,6 +14,7 @@
 //! | `operator`, `storage_faults`, `storm` | what operators do, right and wrong; the same with stores; the faults of a run |
 //! | `operations`, `restore` | transfers, snapshots and backups during those faults; restores and recoveries, killed and repeated; commands that they skip |
 //! | `resources` | a run with slow disks, narrow links and long commands |
+//! | `availability` | a run with stalls, pauses, blocked ports and deaths, judged as a client would |
 //! | `neighbour` | a second cluster at an address of the first |
 //! | `defects`, `state_faults` | errors and wrong results of a state; what may and may not follow from them |
 //! | `absence`, `upgrade` | pauses of hours and days; mixed releases and programs |
@@ -26,6 +27,8 @@
 mod absence;
 mod application;
 mod attempts;
+#[cfg(any(test, feature = "canaries"))]
+mod availability;
 mod clients;
 #[cfg(test)]
 mod costs;

@@ -11,12 +11,13 @@
 //! | `program` | the algorithms, and the application around each |
 //! | `world` | the hosts, their clients and the virtual time |
 //! | `oracle` | what must hold |
-//! | `faults`, `resources`, `byzantine` | the three kinds of runs |
+//! | `faults`, `resources`, `availability`, `byzantine` | the four kinds of runs |
 //! | `pace` | the Byzantine runs in which a member is far behind, late or down |
 //! | `releases` | certificates and a release, at the end of a run with single decisions |
 //! | `liar`, `forgery` | what a faulty member does to frames, and the batches that it invents |
 //! | `echo_log` | a log that tolerates such a member |
 
+mod availability;
 mod byzantine;
 mod echo_log;
 mod faults;
@@ -45,6 +46,7 @@ pub fn run(kind: Kind, seed: u64, traces: bool) -> Coverage {
     match kind {
         Kind::Faults => faults::run(seed, traces),
         Kind::Resources => resources::run(seed, traces),
+        Kind::Availability => availability::run(seed, traces),
     }
 }
 

@@ -4,12 +4,15 @@
 //! For example, a [`Network`] with the [`Limits`] of a narrow link delays a frame until the bytes
 //! before it have left.
 
+pub mod availability;
+mod delays;
 mod network;
 mod random;
 mod resources;
 mod volume;
 
 pub use crate::keys::of as keys_of;
+pub use delays::Delays;
 pub use network::{Cut, End, Input, Network, Ports, Socket, Weather};
 pub use random::Random;
 pub use resources::{Conditions, Limits, Usage};
@@ -25,17 +28,20 @@ pub enum Kind {
     Faults,
     /// Lasting limits of disks, links and processors.
     Resources,
+    /// Stalls, pauses, blocked ports and deaths that come and go, judged as a client would.
+    Availability,
 }
 
 impl Kind {
     /// All kinds.
-    pub const ALL: [Kind; 2] = [Kind::Faults, Kind::Resources];
+    pub const ALL: [Kind; 3] = [Kind::Faults, Kind::Resources, Kind::Availability];
 
     /// Its name on the command line.
     pub fn name(self) -> &'static str {
         match self {
             Kind::Faults => "faults",
             Kind::Resources => "resources",
+            Kind::Availability => "availability",
         }
     }
 }

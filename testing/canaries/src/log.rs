@@ -9,7 +9,7 @@
 //!
 //! `campaign` and `trace` take an ordering: `slots` (the default), `raft`, `stable_log`, `mixed`
 //! for changes among them, or `failing` for algorithms that stall, halt or panic. A kind of run may
-//! follow: `faults` or `resources`. Without one they run both.
+//! follow: `faults`, `resources` or `availability`. Without one they run all.
 
 mod seeds;
 

@@ -8,8 +8,8 @@
 //! runtime-canaries bug rename-unsynced 500    only this bug
 //! ```
 //!
-//! `campaign` and `trace` take a kind of run as their last word: `faults`, `resources` or
-//! `byzantine`. Without one they run the first two.
+//! `campaign` and `trace` take a kind of run as their last word: `faults`, `resources`,
+//! `availability` or `byzantine`. Without one they run the first three.
 
 mod seeds;
 

@@ -50,6 +50,8 @@ pub(super) trait Handle {
     fn read_ledger(&self) -> Pending<Ledger>;
     fn operate(&self, action: Action) -> Operation<Outcome>;
     fn subscribe(&self, after: u64) -> Feed;
+    #[cfg(any(test, feature = "canaries"))]
+    fn is_ready(&self) -> bool;
     #[cfg(test)]
     fn close(&self) -> Pending<()>;
     /// What the read has seen, the position of the subscription, and the subscription.
@@ -138,6 +140,11 @@ impl<S: HasLedger> Handle for Log<S> {
             let _caller = caller;
             pending.await
         })
+    }
+
+    #[cfg(any(test, feature = "canaries"))]
+    fn is_ready(&self) -> bool {
+        self.status().health.is_ready
     }
 
     fn read_ledger(&self) -> Pending<Ledger> {

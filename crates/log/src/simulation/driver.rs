@@ -20,11 +20,12 @@ use heardof_net::{
 };
 use heardof_node::turn::{self, Durable, Io, Platform};
 use heardof_node::{Engine, Output};
-use heardof_sim::platform::{End, Input, Limits, Network};
+use heardof_sim::platform::{Delays, End, Input, Limits, Network};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
@@ -40,6 +41,7 @@ pub(super) struct Machine {
     pub(super) turn_time: Cell<u64>,
     /// What each sync and each command take besides.
     pub(super) limits: Cell<Limits>,
+    pub(super) delays: Arc<Delays>,
     /// How often a replica has waited for its next turn.
     pub(super) turns: Cell<u64>,
     /// How many hundredths its monotonic clock is fast.
@@ -64,6 +66,13 @@ pub(super) struct Machine {
     pub(super) holds_rounds: Cell<bool>,
     /// Set to get a snapshot of the state machine after the next turn.
     pub(super) snapshot: RefCell<Option<Vec<u8>>>,
+}
+
+impl Machine {
+    /// When a sync that begins at `now` ends under the present conditions, without jitter.
+    pub(super) fn sync_ends_at(&self, now: u64) -> u64 {
+        now.max(self.delays.stalled_until()) + self.limits.get().sync
+    }
 }
 
 pub(super) struct Driver {
@@ -97,6 +106,23 @@ impl Driver {
         self.machine.blocked_until.set(until);
         self.machine.wakes_at.set(until);
         yield_to_world().await;
+    }
+
+    /// Takes the time of the commands since the last call. The caller blocks for it at once.
+    fn take_command_time(&self) -> u64 {
+        let Machine { limits, delays, .. } = &*self.machine;
+        EXECUTED.take() * limits.get().apply + delays.take_command_time(self.now())
+    }
+
+    /// How long so many syncs in a row take.
+    fn sync_time(&self, begins_at: u64, count: u64) -> u64 {
+        if count == 0 {
+            return 0;
+        }
+
+        let ends_at = (0..count).fold(begins_at, |at, _| self.machine.sync_ends_at(at));
+        let jitter = self.network.borrow_mut().random.below(self.machine.sync_time.get());
+        ends_at - begins_at + jitter
     }
 
     /// The event loop of an application has other work, and spurious wake-ups.
@@ -282,13 +308,10 @@ impl<S: StateMachine, F: Protocol> Platform for Process<'_, '_, S, F> {
     }
 
     async fn await_service_sync(&mut self) {
-        let Driver { machine, network, volume, .. } = self.driver;
-        let syncs = lock(volume).syncs - self.syncs;
-        let limits = machine.limits.get();
-        let mut duration = syncs * limits.sync + EXECUTED.take() * limits.apply;
-        if syncs > 0 {
-            duration += network.borrow_mut().random.below(machine.sync_time.get());
-        }
+        let syncs = lock(&self.driver.volume).syncs - self.syncs;
+        let command_time = self.driver.take_command_time();
+        let duration =
+            command_time + self.driver.sync_time(self.driver.now() + command_time, syncs);
 
         if syncs > 0 || duration > 0 {
             self.driver.block(duration).await;

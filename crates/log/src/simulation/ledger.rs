@@ -3,10 +3,12 @@
 
 use crate::{Answers, Entry, FrozenDigest, Protocol, ReplicaHandle, State, StateMachine};
 use heardof_core::value::digest_bytes;
+use heardof_sim::platform::Delays;
 use serde::ser::SerializeStruct;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 /// How long request ids are kept. The wall clocks of a storm differ by less.
@@ -37,6 +39,8 @@ thread_local! {
     pub(super) static PROGRAM: Cell<Program> = Cell::default();
     /// How many commands that process has executed without being charged the time for them.
     pub(super) static EXECUTED: Cell<u64> = const { Cell::new(0) };
+    /// The delays of its machine, which know the slow commands.
+    pub(super) static DELAYS: RefCell<Arc<Delays>> = RefCell::default();
 }
 
 /// Adds to a counter.
@@ -160,6 +164,7 @@ impl Ledger {
     fn add(&mut self, Command { id, key, amount, .. }: Command) -> Answer {
         if id != 0 {
             EXECUTED.set(EXECUTED.get() + 1);
+            DELAYS.with_borrow(|delays| delays.note_executed(id.into()));
             *self.sums.entry(key).or_default() += u32::from(amount);
             self.executed.push(id);
             self.hash = extend_hash(self.hash, id);

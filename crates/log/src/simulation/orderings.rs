@@ -1,6 +1,7 @@
 //! The runs of the simulation with algorithms of the catalogue: for example
 //! `run_ordered("raft", Kind::Faults, 7, true)`.
 
+use super::availability::run_episodes;
 use super::failing_node::Algorithms;
 use super::oracle::Coverage;
 use super::resources::run_limited;
@@ -36,6 +37,7 @@ pub fn run_ordered(ordering: &str, kind: Kind, seed: u64, is_traced: bool) -> Co
     match kind {
         Kind::Faults => run_among(seed, orderings, algorithms, is_traced),
         Kind::Resources => run_limited(seed, orderings, is_traced),
+        Kind::Availability => run_episodes(seed, orderings, is_traced),
     }
 }
 
@@ -47,7 +49,7 @@ mod tests {
     use super::super::{MS, TIMEOUT};
     use super::*;
     use crate::environment::lock;
-    use heardof_sim::platform::{Conditions, Limits, Random};
+    use heardof_sim::platform::{Conditions, Limits, Random, availability};
     use heardof_test_support::by_tier;
     use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -138,6 +140,31 @@ mod tests {
     #[ignore = "slow"]
     fn one_narrow_link_is_no_reason_to_leave_an_algorithm() {
         run_ordered("stable_log", Kind::Resources, 63, false);
+    }
+
+    fn run_available(ordering: &str, seed: u64) -> Coverage {
+        let again = format!("to repeat: log-canaries trace {seed} {ordering} availability");
+        catch_unwind(|| run_ordered(ordering, Kind::Availability, seed, false)).expect(&again)
+    }
+
+    #[test]
+    fn a_healthy_majority_answers_in_time() {
+        for (seed, ordering) in (0..).zip(["slots", "stable_log", "slots"]) {
+            run_available(ordering, seed);
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_healthy_majority_answers_in_time_in_every_kind_of_episode() {
+        for ordering in ["slots", "stable_log"] {
+            let mut missing = availability::EVENTS.to_vec();
+            for seed in 0..by_tier(40, 500) {
+                let covered = run_available(ordering, seed);
+                missing.retain(|event| !covered.contains_key(event));
+            }
+            assert!(missing.is_empty(), "no run of {ordering} has {missing:?}");
+        }
     }
 
     fn cluster(ordering: &Ordering) -> World {

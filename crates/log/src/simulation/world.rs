@@ -4,7 +4,7 @@ use super::application::{Access, Handle, Later, Launch, Started, poll};
 use super::clients::Clients;
 use super::driver::{Driver, Machine};
 use super::failing_node::Algorithms;
-use super::ledger::{Ledger, PROGRAM, Program};
+use super::ledger::{DELAYS, Ledger, PROGRAM, Program};
 use super::oracle::{Oracle, View, host_of};
 use super::store::Store;
 use super::system::Process;
@@ -357,8 +357,9 @@ impl World {
 
     /// Makes the thread-local state that of a host.
     pub(super) fn enter(&self, host: usize) {
-        let Host { program, is_terminated, running, skew, .. } = &self.hosts[host];
+        let Host { machine, program, is_terminated, running, skew, .. } = &self.hosts[host];
         PROGRAM.set(*program);
+        DELAYS.set(machine.delays.clone());
         IS_TERMINATED.set(*is_terminated);
         TRACE.set(self.is_traced.then(|| (self.now(), host)));
         running.iter().for_each(|(_, process)| process.set_time(self.now(), *skew));
@@ -418,10 +419,11 @@ impl World {
                 .filter(|(_, host)| host.is_running())
                 .flat_map(|(k, host)| {
                     let replica = host.machine.wakes_at.get().max(host.machine.blocked_until.get());
+                    let paused_until = host.machine.delays.paused_until();
                     let load = self.load.filter(|_| self.lone_host.is_none_or(|lone| lone == k));
                     [
-                        (replica, Due::Replica(k)),
-                        (host.task_at, Due::Task(k)),
+                        (replica.max(paused_until), Due::Replica(k)),
+                        (host.task_at.max(paused_until), Due::Task(k)),
                         (load.map_or(u64::MAX, |_| host.clients.next_at()), Due::Clients(k)),
                     ]
                 });

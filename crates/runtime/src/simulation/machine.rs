@@ -11,7 +11,7 @@ use heardof_net::{NetError, Serving, Setup, Waker};
 use heardof_node::Engine;
 use heardof_node::disk::{Directory, Disk, Opened};
 use heardof_node::turn::{self, Durable, Io, Platform};
-use heardof_sim::platform::{Input, Limits, MS, Mount, Network, Volume};
+use heardof_sim::platform::{Delays, Input, Limits, MS, Mount, Network, Volume};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -32,6 +32,7 @@ pub(super) struct Machine {
     /// See [`Directory::size_divisor`].
     pub(super) size_divisor: u64,
     pub(super) limits: Cell<Limits>,
+    pub(super) delays: Arc<Delays>,
     /// The commands that the application has applied, and whose time has not begun to pass.
     pub(super) applied: Arc<AtomicU64>,
     /// How often a running process has compacted its file.
@@ -55,6 +56,7 @@ impl Machine {
             volume: Volume::default(),
             size_divisor,
             limits: Cell::default(),
+            delays: Arc::default(),
             applied: Arc::default(),
             compactions: Cell::new(0),
             liar: RefCell::new(None),
@@ -68,7 +70,16 @@ impl Machine {
     /// When its process runs again. A time in the past means at once.
     pub(super) fn due_at(&self) -> u64 {
         let wakes_at = if self.is_woken.get() { 0 } else { self.wakes_at.get() };
-        wakes_at.max(self.blocked_until.get())
+        wakes_at.max(self.blocked_until.get()).max(self.delays.paused_until())
+    }
+
+    pub(super) fn blocked_until(&self) -> u64 {
+        self.blocked_until.get()
+    }
+
+    /// When a sync that begins at `now` ends under the present conditions, without jitter.
+    pub(super) fn sync_ends_at(&self, now: u64) -> u64 {
+        now.max(self.delays.stalled_until()) + self.limits.get().sync
     }
 
     pub(super) fn wake(&self) {
@@ -190,12 +201,14 @@ impl Machine {
 
     async fn spend_on_syncs(&self, count: u64) {
         if count > 0 {
-            self.pause(count * self.limits.get().sync + self.below(SYNC_JITTER), 0).await;
+            let ends_at = (0..count).fold(self.now(), |at, _| self.sync_ends_at(at));
+            self.pause(ends_at - self.now() + self.below(SYNC_JITTER), 0).await;
         }
     }
 
     async fn spend_on_applying(&self) {
-        let time = self.applied.swap(0, Ordering::Relaxed) * self.limits.get().apply;
+        let time = self.applied.swap(0, Ordering::Relaxed) * self.limits.get().apply
+            + self.delays.take_command_time(self.now());
         if time > 0 {
             self.is_applying.set(true);
             self.pause(time, 0).await;

@@ -232,9 +232,11 @@ fn launch_log<P: Described<Input = (), Request = Batch<Command>>>(
     let applied = Arc::new(Mutex::new(vec![]));
     let calls = applied.clone();
     let count = machine.applied.clone();
+    let delays = machine.delays.clone();
     let apply = move |index, (id, padding): Command| {
         lock(&calls).push(Applied { index, id, bytes: padding.len() as u64 });
         count.fetch_add(1, Ordering::Relaxed);
+        delays.note_executed(id);
     };
     launch(machine, prepared, applied, move |runtime: Runtime<P>| {
         // The oracle notices if the calls end early.

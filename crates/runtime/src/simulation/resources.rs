@@ -21,7 +21,7 @@ const REPEATED_BYTES: u64 = 1_000_000;
 /// How long the survivors of a killed member may take for a command, without limits.
 const FAILOVER_TIME: u64 = SECOND;
 /// Clients wait for so long that only the conditions decide what is too slow.
-const NO_TIMEOUT: u64 = 1_000_000 * SECOND;
+pub(super) const NO_TIMEOUT: u64 = 1_000_000 * SECOND;
 
 pub(super) fn run(seed: u64, traces: bool) -> Coverage {
     let mut random = Random::new(!seed);

@@ -4,7 +4,7 @@ use super::program::Algorithm;
 use super::world::{Crash, SECOND, World};
 use super::{Coverage, Kind, faults, pace, run, run_byzantine};
 use heardof_log::shared::lock;
-use heardof_sim::platform::Random;
+use heardof_sim::platform::{Random, availability};
 use heardof_test_support::by_tier;
 use std::ops::Range;
 use std::panic::{RefUnwindSafe, catch_unwind};
@@ -63,6 +63,17 @@ fn no_acknowledged_command_is_lost_under_faults() {
 #[ignore = "slow"]
 fn commands_need_no_more_than_limited_resources_allow() {
     passes(Kind::Resources, 0..by_tier(20, 500), &["killed followers", "killed leaders"]);
+}
+
+#[test]
+fn a_healthy_majority_answers_in_time() {
+    passes(Kind::Availability, 0..3, &[]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_healthy_majority_answers_in_time_in_every_kind_of_episode() {
+    passes(Kind::Availability, 0..by_tier(40, 500), &availability::EVENTS);
 }
 
 #[test]

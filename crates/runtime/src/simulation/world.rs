@@ -51,7 +51,7 @@ pub(super) struct Host {
     pub(super) machine: Rc<Machine>,
     process: Option<Process>,
     /// When a process starts, if none runs.
-    starts_at: u64,
+    pub(super) starts_at: u64,
     /// What happens when the volume lets the process die, and for how long it is down then.
     pub(super) death: (Crash, u64),
 }
@@ -64,6 +64,12 @@ impl Host {
     /// Whether it has a process that takes requests.
     pub(super) fn is_started(&self) -> bool {
         self.process.as_ref().is_some_and(|process| process.handle.is_some() && !process.is_closing)
+    }
+
+    /// Whether its process reports ready. The question does not wake it.
+    pub(super) fn is_ready(&self) -> bool {
+        let handle = self.process.as_ref().and_then(|process| process.handle.as_ref());
+        handle.is_some_and(|handle| handle.health().is_ready)
     }
 
     /// How many commands its process has applied.
@@ -184,6 +190,11 @@ impl World {
     /// Whether each correct host has a process that takes requests.
     pub(super) fn are_all_started(&self) -> bool {
         self.correct().all(Host::is_started)
+    }
+
+    /// Whether the request with this id waits for its answer.
+    pub(super) fn is_open(&self, id: u64) -> bool {
+        self.running().flat_map(|process| &process.open).any(|open| open.id == id)
     }
 
     pub(super) fn has_open_requests(&self) -> bool {

@@ -137,6 +137,10 @@ pub struct Network {
     pub stalled_until: u64,
     /// What hosts have sent each other.
     pub sent_bytes: u64,
+    /// The hosts that neither send nor receive frames. Their connections work.
+    blocked: Vec<usize>,
+    /// The hosts without power, each with the remote ends that do not know that they are broken.
+    powerless: BTreeMap<usize, Vec<End>>,
     /// By sender and receiver.
     links: BTreeMap<(usize, usize), Link>,
     /// By time of arrival, and then in the order of sending.
@@ -220,7 +224,28 @@ impl Network {
         }
     }
 
+    /// Drops the frames from and to these hosts, and no longer those of any other.
+    pub(super) fn block_frames(&mut self, hosts: &[usize]) {
+        self.blocked = hosts.to_vec();
+    }
+
+    /// From now on the host neither resets nor refuses a connection.
+    pub(super) fn power_off(&mut self, host: usize) {
+        self.powerless.entry(host).or_default();
+    }
+
+    /// Resets the connections that the host has lost or missed while it had no power.
+    pub(super) fn power_on(&mut self, host: usize) {
+        for end in self.powerless.remove(&host).unwrap_or_default() {
+            self.transmit(end, Packet::Reset(end));
+        }
+    }
+
     pub fn send_frame(&mut self, (host, from): (usize, Pid), to: usize, frame: &[u8]) {
+        if self.blocked.contains(&host) || self.blocked.contains(&to) {
+            return;
+        }
+
         let Some(server) = self.ports.get(&to).and_then(|ports| ports.server) else { return };
         let leaves = match (self.weather.blocked_until(self.now, host, to), self.weather.cut) {
             (None, _) => self.now,
@@ -273,7 +298,10 @@ impl Network {
     pub fn close(&mut self, end: End) {
         if !std::mem::replace(&mut self.sockets[end].is_closed, true) {
             self.sockets[end].received = vec![];
-            self.transmit(end ^ 1, Packet::Reset(end ^ 1));
+            match self.sockets[end].host.and_then(|host| self.powerless.get_mut(&host)) {
+                Some(unaware) => unaware.push(end ^ 1),
+                None => self.transmit(end ^ 1, Packet::Reset(end ^ 1)),
+            }
         }
     }
 

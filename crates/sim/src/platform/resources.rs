@@ -6,21 +6,21 @@
 
 use super::{MS, Random};
 
-const SECOND: u64 = 1000 * MS;
+pub(super) const SECOND: u64 = 1000 * MS;
 
 /// A typical command takes at most this many [steps](Conditions::step),
-const MEDIAN_STEPS: u64 = 10;
+pub(super) const MEDIAN_STEPS: u64 = 10;
 /// and one that meets an election or a change of the conditions at most this many.
-const LONGEST_STEPS: u64 = 40;
+pub(super) const LONGEST_STEPS: u64 = 40;
 /// How often the bytes of a command may be transferred one after the other.
 const TRANSFERS: u64 = 10;
 /// A service may have only a megabyte in flight, and take five steps to commit it.
 const BYTES_PER_STEP: u64 = 200_000;
 /// How often each member may receive, and may write, the bytes of a command.
-const COPIES: u64 = 6;
+pub(super) const COPIES: u64 = 6;
 /// What each pair of members may send, and each member may write, besides the commands.
-const BYTES_PER_COMMAND: u64 = 16_000;
-const BYTES_PER_SECOND: u64 = 16_000;
+pub(super) const BYTES_PER_COMMAND: u64 = 16_000;
+pub(super) const BYTES_PER_SECOND: u64 = 16_000;
 /// A member may be expected to be busy with a long command for so many nanoseconds a byte.
 const BUSY_TIME_PER_BYTE: u64 = 200;
 /// Timers make a step take this long even on a fast machine.
@@ -76,7 +76,7 @@ pub struct Usage {
 
 /// A number between two bounds. Each order of magnitude is as likely as any other, and the upper
 /// bound itself comes often.
-fn magnitude(random: &mut Random, least: u64, most: u64) -> u64 {
+pub(super) fn magnitude(random: &mut Random, least: u64, most: u64) -> u64 {
     let doublings = u64::from((most / least).ilog2()) + 2;
     let lower = least << random.below(doublings);
     (lower + random.below(lower)).min(most)
