@@ -159,7 +159,7 @@ mod tests {
     fn a_healthy_majority_answers_in_time_in_every_kind_of_episode() {
         for ordering in ["slots", "stable_log"] {
             let mut missing = availability::EVENTS.to_vec();
-            for seed in 0..by_tier(40, 500) {
+            for seed in 0..by_tier(100, 500) {
                 let covered = run_available(ordering, seed);
                 missing.retain(|event| !covered.contains_key(event));
             }

@@ -1,5 +1,5 @@
 //! Runtimes with `stable_log` under changing conditions, for the schedule and the judge of
-//! `heardof-sim`. For example, two members are paused in a sync, and have to answer soon afterwards.
+//! `heardof-sim`. For example, two members are paused in a sync, and then have to answer soon.
 
 use super::faults::recover;
 use super::program::Algorithm;

@@ -73,7 +73,7 @@ fn a_healthy_majority_answers_in_time() {
 #[test]
 #[ignore = "slow"]
 fn a_healthy_majority_answers_in_time_in_every_kind_of_episode() {
-    passes(Kind::Availability, 0..by_tier(40, 500), &availability::EVENTS);
+    passes(Kind::Availability, 0..by_tier(100, 500), &availability::EVENTS);
 }
 
 #[test]

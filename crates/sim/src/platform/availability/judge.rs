@@ -224,7 +224,8 @@ impl<'a> Judge<'a> {
         self.cluster.count("samples of readiness without a majority");
         assert!(
             !self.cluster.is_ready(member),
-            "ready without answers: p{member} has had no majority for {:?}, and a write has waited {:?}",
+            "ready without answers: p{member} has had no majority for {:?}, and a write has \
+             waited {:?}",
             Span(now - connected_at),
             Span(now - called_at)
         );
