@@ -6,7 +6,8 @@
 //!   watchdog      ·             ·                ·      ·      ·      ·    Hang::Command
 //! ```
 //!
-//! Only commands and reads count. Snapshots, commits and syncs may take any time.
+//! Only commands and reads can hang. Snapshots, commits and syncs may take any time, but the replica
+//! is not ready during a long one.
 
 mod unfinished;
 mod watchdog;
@@ -57,6 +58,8 @@ impl fmt::Display for Hang {
 /// The handles of a replica, as its watchdog sees them.
 pub(crate) trait Observer: Send + Sync {
     fn show_hang(&self, hang: Option<Hang>);
+    /// The replica is not ready until its next turn.
+    fn show_blocked(&self);
     fn is_closing(&self) -> bool;
     /// Answers the callers that wait for the end of the replica.
     fn fail_closing(&self, hang: Hang);
@@ -71,6 +74,7 @@ pub struct Activity {
     index: AtomicU64,
     /// Tells one read from the next.
     reads: AtomicU64,
+    turns: AtomicU64,
     /// The replica is to close, and a read has kept it from that.
     has_blocking_read: AtomicBool,
     observer: OnceLock<Weak<dyn Observer>>,
@@ -95,6 +99,11 @@ pub(crate) struct Outer(u8);
 impl Activity {
     pub(crate) fn set_observer(&self, observer: Weak<dyn Observer>) {
         self.observer.get_or_init(|| observer);
+    }
+
+    #[inline]
+    pub(crate) fn count_turn(&self) {
+        self.turns.store(self.turns.load(Relaxed).wrapping_add(1), Relaxed);
     }
 
     #[inline]

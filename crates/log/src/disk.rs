@@ -111,6 +111,10 @@ impl Disk {
         Ok((disk, Past { snapshot, ..past }))
     }
 
+    pub(crate) fn lock_file(&self) -> std::path::PathBuf {
+        self.files.lock_file()
+    }
+
     /// Opens or creates the directory, and restores a new replica from it.
     pub(crate) fn restore<S: StateMachine>(
         env: &Environment,

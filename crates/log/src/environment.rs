@@ -41,6 +41,10 @@ pub(crate) trait System: Send + Sync {
     fn queue_length(&self, wanted: usize) -> usize {
         wanted
     }
+    /// Whether connections fail because the process has too many open files.
+    fn lacks_descriptors(&self) -> bool {
+        false
+    }
 }
 
 /// A background thread. It runs its tasks in order, also after this handle is dropped.
@@ -176,6 +180,10 @@ fn run_periodic_work() {
 }
 
 impl System for Os {
+    fn lacks_descriptors(&self) -> bool {
+        heardof_net::lacks_descriptors()
+    }
+
     fn unix_time(&self) -> u64 {
         heardof_net::unix_time()
     }

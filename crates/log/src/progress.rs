@@ -16,6 +16,8 @@
 //!   orderings SEGMENT PREFERRED,ACCEPTED,.. [retry] unless the sender knows only the slots
 //!   ending ..                                       its report for a forced seal
 //!   stall NANOSECONDS                               how long a turn of the sender may take, unless they are quick
+//!   waiting                                         the sender waits, so a receiver with slow syncs probes its disk
+//!   unheard PROCESS,..  or  -                       the sender sends keepalives, and misses those of these members
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
 //!
@@ -28,6 +30,7 @@ use crate::cluster::{ClusterId, Credentials, Founders};
 use crate::ending::Report;
 use crate::formats::{FormatReport, Formats};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
+use crate::obstacle::Obstacle;
 use crate::segment::{Cause, OrderingId, Segment, Support};
 use std::fmt;
 use std::net::SocketAddr;
@@ -111,7 +114,8 @@ impl Progress {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Health {
-    /// It has the state and reaches a majority that votes, so it can answer clients.
+    /// It has the state, exchanges votes with a majority, and its commands are committed. Otherwise
+    /// [`waits_for`](Health::waits_for) has the reason.
     pub is_ready: bool,
     /// The members in their order, and then the learners.
     pub replicas: Arc<[Progress]>,
@@ -136,6 +140,7 @@ pub struct Health {
     pub(crate) abandoned: Option<Cause>,
     pub(crate) load: Load,
     pub(crate) hang: Option<Hang>,
+    pub(crate) obstacle: Option<Obstacle>,
 }
 
 /// What slows a replica down, for its metrics. Times are nanoseconds.
@@ -152,6 +157,12 @@ pub(crate) struct Load {
 }
 
 impl Health {
+    /// Why a running replica is not ready, as a sentence for its operator.
+    pub fn waits_for(&self) -> Option<String> {
+        let hang = self.hang.as_ref().map(Hang::to_string);
+        hang.or_else(|| self.obstacle.as_ref().map(Obstacle::to_string))
+    }
+
     /// The call of its state in which this replica hangs. It is not ready meanwhile, and the rest
     /// of its status is from before that call.
     pub fn hang(&self) -> Option<Hang> {
@@ -252,6 +263,9 @@ pub(crate) struct Heartbeat {
     pub(crate) orderings: OrderingReport,
     pub(crate) ending: Option<Report>,
     pub(crate) stall: u64,
+    pub(crate) is_waiting: bool,
+    /// `None` if the sender sends no keepalives.
+    pub(crate) unheard: Option<Vec<usize>>,
     pub(crate) time: Option<u64>,
 }
 
@@ -353,6 +367,10 @@ impl Heartbeat {
                 }
                 ["ending", ref words @ ..] => beat.ending = Report::parse(words),
                 ["stall", stall, ..] => beat.stall = stall.parse().ok()?,
+                ["waiting", ..] => beat.is_waiting = true,
+                ["unheard", members, ..] => {
+                    beat.unheard = Some(members.split(',').flat_map(str::parse).collect())
+                }
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
             }
@@ -416,6 +434,17 @@ impl fmt::Display for Heartbeat {
         if self.stall > 0 {
             writeln!(f, "stall {}", self.stall)?;
         }
+        if self.is_waiting {
+            writeln!(f, "waiting")?;
+        }
+        if let Some(unheard) = &self.unheard {
+            let members: Vec<String> = unheard.iter().map(usize::to_string).collect();
+            writeln!(
+                f,
+                "unheard {}",
+                if members.is_empty() { "-".into() } else { members.join(",") }
+            )?;
+        }
         self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
     }
 }
@@ -428,7 +457,7 @@ mod tests {
     fn a_heartbeat_of_a_later_version_is_understood() {
         let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
                     leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
-                    state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\n";
+                    state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\nwaiting\nunheard 0,2\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         for read in [text, &later] {
             assert_eq!(Heartbeat::parse(read).map(|beat| beat.to_string()).as_deref(), Some(text));

@@ -320,7 +320,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Whether anything waits for the next decision.
     #[inline]
-    fn waits(&self) -> bool {
+    pub(crate) fn waits(&self) -> bool {
         self.commands.open > 0
             || !self.decisions.is_empty()
             || !self.forwarded.to_propose.is_empty()

@@ -23,6 +23,7 @@
 //! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
 //! | `formats` | holds the formats of an earlier release, and finalises those of this one |
 //! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
+//! | `readiness` | whether commands can reach a majority, and what is in their way |
 //! | `segments`, `segment_run`, `switching` | runs an algorithm in the place of the slots; chooses the ordering |
 //! | `fallback`, `stall_clock` | leaves an algorithm that stalls, halts or panics |
 //! | `polls`, `handover` | reads under an algorithm; how a member that shuts down leaves its rounds |
@@ -48,6 +49,7 @@ mod operations;
 mod peers;
 mod polls;
 mod protocol;
+mod readiness;
 mod segment_run;
 mod segments;
 mod serving;
@@ -107,6 +109,7 @@ use heardof_net::{
 };
 use heardof_node::turn::TurnTimes;
 use heardof_node::{Alarm, App, InstanceId, Join, Node};
+use std::path::PathBuf;
 use std::time::Duration;
 
 /// What a server is made of, and what it returns when it ends.
@@ -217,7 +220,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             catch_up: CatchUp::new((me.index() + 1) % n, n > 1),
             embedded: None,
             shutdown: Shutdown::new(config.stops.clone()),
-            timing: Timing::new(config.timeout),
+            timing: Timing::new(config.timeout, me, n),
             env: env.clone(),
             now: 0,
         }
@@ -456,6 +459,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     }
 
     fn turn(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> bool {
+        self.replica.activity().count_turn();
         self.update_timing(node, now);
         self.update_cluster_name(node);
         while let Some((from, frame)) = self.peers.identity.histories.next_released() {
@@ -501,13 +505,19 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
 
     #[inline]
     fn take_frame(&mut self, now: u64, from: Pid, frame: &[u8]) -> bool {
-        !self.trusts_frames_of(from, now)
-            && self.peers.identity.is_named_in(frame)
-            && self.hold_frame(from, frame)
+        let is_of_cluster = self.peers.identity.is_named_in(frame);
+        if is_of_cluster || self.peers.identity.is_upgrading() {
+            self.timing.peers.note_frame(from);
+        }
+        !self.trusts_frames_of(from, now) && is_of_cluster && self.hold_frame(from, frame)
     }
 
-    fn note_turn(&mut self, node: &mut Node<SlotVoting<Batch>>, times: TurnTimes) {
-        self.timing.end_turn(node.meter(), times);
+    fn note_turn(&mut self, node: &mut Node<SlotVoting<Batch>>, times: TurnTimes) -> bool {
+        self.timing.end_turn(node.meter(), times)
+    }
+
+    fn lock_file(&self) -> Option<PathBuf> {
+        self.disk.as_ref().map(Disk::lock_file)
     }
 
     fn alarm(&mut self, slot: InstanceId, alarm: &Alarm) {
@@ -574,7 +584,8 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             return SHORTEST_SLEEP;
         }
         let patience = if self.replica.open() > 0 {
-            Duration::from_nanos(self.timing.election_timeout() / 2)
+            // The evidence for a longer time-out may end at any moment.
+            Duration::from_nanos(self.timing.configured() / 4)
         } else {
             Duration::MAX
         };

@@ -14,6 +14,7 @@
 mod overflow;
 
 use crate::address::{Endpoint, Tag};
+use crate::descriptors::note_failure;
 use crate::error::would_block;
 use crate::listener::Listener;
 use crate::queue::Queue;
@@ -229,7 +230,7 @@ impl Clients {
     /// As for [`call`](Clients::call); also if its address is not known yet.
     pub fn call_at(&mut self, process: Pid, endpoint: &Endpoint) -> io::Result<ClientId> {
         let (address, tag) = endpoint.next().ok_or(ErrorKind::AddrNotAvailable)?;
-        let stream = TcpStream::connect(address)?;
+        let stream = TcpStream::connect(address).inspect_err(note_failure)?;
         self.admit(stream, Some(process), tag)
     }
 

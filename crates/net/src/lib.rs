@@ -18,6 +18,7 @@ mod certificates;
 pub mod clients;
 mod clock;
 pub mod cluster;
+mod descriptors;
 mod digest;
 mod disk;
 mod driver;
@@ -31,6 +32,7 @@ mod listener;
 mod load;
 mod local;
 mod lock;
+mod probe;
 mod queue;
 mod random;
 mod read_buffer;
@@ -51,6 +53,8 @@ pub use certificates::{issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::{Deadline, unix_time};
 pub use cluster::{Cluster, Recovery, TransportKind};
+#[doc(hidden)]
+pub use descriptors::lacks_descriptors;
 #[doc(hidden)]
 pub use digest::sha256;
 #[doc(hidden)]

@@ -6,6 +6,7 @@
 
 use crate::NetError;
 use crate::address::{Address, Tag};
+use crate::descriptors::note_failure;
 use crate::error::would_block;
 use heardof_core::Pid;
 use mio::net::{TcpListener, TcpStream, UdpSocket};
@@ -85,7 +86,7 @@ impl Listener {
 
     pub(crate) fn accept(&self) -> io::Result<Accepted> {
         match self {
-            Listener::Own(listener) => listener.accept(),
+            Listener::Own(listener) => listener.accept().inspect_err(note_failure),
             Listener::Shared(inbox) => {
                 while inbox.signal.recv(&mut [0]).is_ok() {}
                 inbox
@@ -159,7 +160,7 @@ fn dispatch(mut poll: Poll, listener: &TcpListener, services: &Services) {
             let waits = untagged.remove(&token).and_then(&mut route);
             untagged.extend(waits.map(|accepted| (token, accepted)));
         }
-        while let Ok(mut accepted) = listener.accept() {
+        while let Ok(mut accepted) = listener.accept().inspect_err(note_failure) {
             last.0 += 1;
             if poll.registry().register(&mut accepted.0, last, Interest::READABLE).is_ok() {
                 untagged.extend(route(accepted).map(|accepted| (last, accepted)));

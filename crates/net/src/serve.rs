@@ -9,8 +9,9 @@
 //! new proposals share frames with those decisions, and all records share one sync. So the busier a
 //! node is, the less a decision costs. The loop itself is [`heardof_node::turn::serve`].
 
-use crate::disk::Truncation;
+use crate::disk::{Disk, Truncation};
 use crate::host::{Host, Identity, TraceFile, nanos};
+use crate::probe::Probe;
 use crate::{
     Address, Certificates, ClientId, Clients, Cluster, FromClient, NetError, Refused, Scheduler,
 };
@@ -121,10 +122,16 @@ pub trait Service<P: Process>: App<P> {
         turn::bounded_sleep(idle.min(self.patience()))
     }
 
-    /// Tells the node that orders how long a turn has taken. **No stable API.**
+    /// [`turn::Service::note_turn`] for the node that orders. **No stable API.**
     #[doc(hidden)]
-    fn note_turn(&mut self, node: &mut Node<P>, times: TurnTimes) {
-        node.meter().note_turn(times.began, times.ended);
+    fn note_turn(&mut self, node: &mut Node<P>, times: TurnTimes) -> bool {
+        node.meter().note_turn(times)
+    }
+
+    /// The lock file on the disk of [`sync`](Service::sync), for probes. **No stable API.**
+    #[doc(hidden)]
+    fn lock_file(&self) -> Option<PathBuf> {
+        None
     }
 }
 
@@ -164,8 +171,8 @@ impl<P: Process, S: Service<P>> turn::Service for Serving<'_, P, S> {
         self.node.set_disk_full(is_full);
         self.app.set_disk_full(is_full);
     }
-    fn note_turn(&mut self, times: TurnTimes) {
-        self.app.note_turn(&mut self.node, times);
+    fn note_turn(&mut self, times: TurnTimes) -> bool {
+        self.app.note_turn(&mut self.node, times)
     }
     fn end_turn(&mut self) -> bool {
         self.alarms.drain(..).for_each(|(instance, alarm)| self.app.alarm(instance, &alarm));
@@ -387,6 +394,15 @@ impl<'a, P: Process, S: Service<P>> Io for Sockets<'a, P, S> {
 }
 
 impl<P: Process, S: Service<P>> Platform for Sockets<'_, P, S> {
+    type Probe = Probe;
+
+    fn start_probe(&self) -> Probe {
+        let of_node = self.host.disk.as_ref().map(Disk::lock_file);
+        Probe::start(of_node.or_else(|| self.serving.app.lock_file()))
+    }
+    fn poll_probe(&self, probe: &mut Probe) -> Option<u64> {
+        probe.poll()
+    }
     fn clock(&self) -> u64 {
         nanos(self.host.elapsed())
     }

@@ -22,6 +22,7 @@
 use crate::Cluster;
 use crate::address::{Endpoint, Tag};
 use crate::clock::now;
+use crate::descriptors::note_failure;
 use crate::error::would_block;
 use crate::listener::Listener;
 use crate::read_buffer::ReadBuffer;
@@ -526,7 +527,7 @@ impl Peer {
         self.call_at = now + self.pause;
         self.pause = (self.pause * 2).min(BACK_OFF.1);
         if let Some((address, tag)) = self.endpoint.next()
-            && let Ok(mut stream) = TcpStream::connect(address)
+            && let Ok(mut stream) = TcpStream::connect(address).inspect_err(note_failure)
             && registry.register(&mut stream, token, BOTH).is_ok()
         {
             (self.line, self.tag) = (Line::Calling(stream, now), tag);

@@ -263,6 +263,11 @@ impl Disk {
         &self.path
     }
 
+    /// The file that the process has locked.
+    pub fn lock_file(&self) -> PathBuf {
+        self.path.with_extension("lock")
+    }
+
     /// The durable bytes of the log, without the zeros behind them.
     pub fn length(&self) -> u64 {
         self.length

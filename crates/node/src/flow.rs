@@ -39,6 +39,9 @@ const DELAYS_PER_ROUND: u64 = 4;
 /// A transfer has stalled after the time for so many frames. A confirmation may wait behind the
 /// window of the other direction.
 const FRAMES_UNTIL_STALL: u64 = 4;
+/// It has stalled at the latest when the narrowest link would have delivered that window and one
+/// frame, in nanoseconds. A lower rate was probably measured during a pause of the peer.
+const MAX_GAP: u64 = 3 * MAX_FRAME as u64 * 1_000_000_000 / ASSUMED_RATE;
 /// After so many nanoseconds without a confirmation, the peer may have returned to an earlier
 /// release. No announcement of a peer lasts longer.
 const MAX_SILENCE: u64 = 30_000_000_000;
@@ -89,6 +92,8 @@ struct Link {
     /// That of the own bytes for the peer, and that which the peer has announced.
     outgoing: Delay,
     announced: Delay,
+    /// The peer is slow or silent, so no round waits for these bytes.
+    is_ignored: bool,
     /// The last announcement to the peer, and whether it may be outdated.
     told: Delay,
     needs_news: bool,
@@ -102,7 +107,7 @@ impl Link {
         let rate = self.gauge.rate();
         let remaining = transfer_time(self.gauge.in_flight() + self.backlog.bytes() as u64, rate);
         let length = self.gauge.wait(times.now).saturating_add(remaining);
-        if length <= times.timeout / DELAYS_PER_ROUND {
+        if length <= times.timeout / DELAYS_PER_ROUND || self.is_ignored {
             return Delay::default();
         }
 
@@ -111,7 +116,7 @@ impl Link {
             if remaining > 0 { remaining } else { length.min(self.gauge.last_transfer_time()) };
         let gap = FRAMES_UNTIL_STALL * next.min(transfer_time(MAX_FRAME as u64, rate));
         let progress_at = self.gauge.silent_since().unwrap_or(times.now);
-        Delay { length, until: progress_at.saturating_add(gap) }
+        Delay { length, until: progress_at.saturating_add(gap.min(MAX_GAP)) }
     }
 }
 
@@ -159,7 +164,8 @@ impl Flow {
 
     /// How much longer a round has to wait because of any transfer.
     pub(crate) fn allowance(&self, times: Times) -> u64 {
-        let delays = self.links.iter().flat_map(|link| [link.outgoing, link.announced]);
+        let counted = self.links.iter().filter(|link| !link.is_ignored);
+        let delays = counted.flat_map(|link| [link.outgoing, link.announced]);
         delays.map(|delay| delay.at(times)).max().unwrap_or(0).saturating_mul(DELAYS_PER_ROUND)
     }
 
@@ -400,6 +406,14 @@ impl Flow {
     pub(crate) fn handle_disconnect(&mut self, q: Pid) {
         self.links[q.index()].announced = Delay::default();
         self.retract_delay(q);
+    }
+
+    /// Bytes from or to an ignored peer lengthen no round: they wait for that peer, not for a link.
+    pub(crate) fn set_ignored(&mut self, q: Pid, is_ignored: bool) {
+        self.links[q.index()].is_ignored = is_ignored;
+        if is_ignored {
+            self.retract_delay(q);
+        }
     }
 
     /// Tells the peers that no bytes for `q` wait any more.

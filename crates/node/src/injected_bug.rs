@@ -93,6 +93,10 @@ heardof_core::bugs! {
     RoundTripIgnored "round-trip-ignored",
     /// Time-outs ignore how long syncs take.
     StallsIgnored "stalls-ignored",
+    /// A slow sync counts although the disk has recovered.
+    NeverProbes "never-probes",
+    /// The time-out follows a member that the fastest majority does not need.
+    SlowestSetsPace "slowest-sets-pace",
     /// Long messages are sent again while a link still delivers them.
     FlowUncontrolled "flow-uncontrolled",
     /// No frame is relayed around a link that is down.

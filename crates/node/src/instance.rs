@@ -384,6 +384,10 @@ impl<P: Process> Instance<P> {
     pub(crate) fn timer(&mut self, turn: &mut Turn<'_, P>) {
         match self.life.awaits() {
             Some(Awaits::Messages | Awaits::Turn) => {
+                if self.is_benign() && self.clock.expired(turn.now) {
+                    self.renew_evidence(turn);
+                }
+
                 let asked = self.ask(turn);
                 self.run(turn, Some(asked));
                 if let Life::Helping(_) = self.life {

@@ -55,6 +55,8 @@ mod coordinators;
 mod counters;
 mod decision;
 #[doc(hidden)]
+pub mod detector;
+#[doc(hidden)]
 pub mod disk;
 mod early;
 mod evidence;

@@ -6,12 +6,23 @@
 //! carry the longest round trip of their sender. All processes thus use about the same time-out,
 //! and none gives up on a leader that waits for a distant follower. A process with slow turns
 //! reports at least two of them, because a ping may have met none.
+//!
+//! Only the peers count that the [detector](crate::detector) finds timely, and the slow ones that
+//! the present [`Lenience`] includes.
 
+mod need;
+
+pub use need::NeededTurn;
+
+use crate::detector::{
+    Detector, MAX_TRANSFER_SILENCE, MAX_TURN, Observation, TURNS_PER_ROUND, Verdict,
+};
+use crate::flow::Flow;
 use crate::injected_bug::{Bug, injected};
 use crate::limits::MAX_BACK_OFF;
-use crate::signal::LinkReport;
-use crate::stalls::MAX_STALL;
+use crate::signal::{LinkReport, Load};
 use heardof_core::Pid;
+use need::Need;
 
 /// The shortest interval between two pings, in configured time-outs.
 const PING_INTERVAL: u64 = 2;
@@ -21,20 +32,36 @@ const OUTAGE: u64 = 20;
 const UNANSWERED_PINGS: u32 = 3;
 
 /// No measurement makes the time-out longer, in nanoseconds, unless the configured one does.
-const MAX_TIMEOUT: u64 = 4 * MAX_STALL;
+const MAX_TIMEOUT: u64 = TURNS_PER_ROUND * MAX_TURN;
 
-/// What is known of the round trips of a peer.
+/// For which slow peers the rounds of this process wait.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Lenience {
+    None,
+    /// Those that [need a turn](Load::needs_turn).
+    Needy,
+    All,
+}
+
+/// What is known of the delays of a peer.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct RoundTrips {
+pub(crate) struct Delays {
     /// The last two to it. `None` until the peer answers, which earlier releases never do.
-    own: Option<[u64; 2]>,
+    round_trips: Option<[u64; 2]>,
     /// The longest one that it has reported.
     reported: u64,
+    load: Load,
+    /// The time of the first ping since its last frame, and its age at the latest ping.
+    asked_at: Option<u64>,
+    silence: u64,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Link {
-    round_trips: RoundTrips,
+    delays: Delays,
+    verdict: Verdict,
+    /// Its delays do not count for the time-out.
+    is_ignored: bool,
     /// The pings since the last answer, and the time of the first of them.
     unanswered: u32,
     unanswered_since: u64,
@@ -52,7 +79,20 @@ struct Link {
 impl Link {
     /// `None` unless the link works in both directions.
     fn round_trip(&self) -> Option<u64> {
-        self.round_trips.own.filter(|_| !self.is_down).map(|[last, before]| last.max(before))
+        self.delays.round_trips.filter(|_| !self.is_down).map(|[last, before]| last.max(before))
+    }
+
+    fn observation(&self) -> Observation {
+        let Delays { round_trips, load, silence, .. } = self.delays;
+        // The load of a peer arrives only on the direct link.
+        let turn = if self.is_down { 0 } else { load.turn };
+        Observation::new(round_trips.unwrap_or_default(), turn, silence)
+    }
+
+    /// Its round trip, if that counts for the time-out.
+    fn counted_round_trip(&self) -> Option<u64> {
+        let round_trip = self.round_trip().filter(|_| !self.is_ignored)?;
+        Some(round_trip.max(2 * self.observation().turn()))
     }
 
     fn leads_to(&self, q: Pid) -> bool {
@@ -78,27 +118,34 @@ pub(crate) struct Links {
     pub(crate) is_unwrapping: bool,
     /// The first round in which the time-out may shrink again.
     pub(crate) shrinks_from: u64,
-    /// The time-out with which the current round has begun.
-    pub(crate) round_began_with: u64,
     /// The longest [time-out](Links::timeout) since it was last [lowered](Links::take_relief).
     peak: u64,
-    /// How long a turn of this process may take.
-    stall: u64,
+    /// What this process reports.
+    load: Load,
+    need: Need,
+    lenience: Lenience,
+    /// The flow control has yet to learn which peers are ignored.
+    has_new_verdicts: bool,
+    /// See [`Detector::round_time`].
+    majority_time: u64,
     /// The longest round trip at its last large change.
     told: u64,
 }
 
 impl Links {
-    pub(crate) fn new(me: Pid, n: usize, round_timeout: u64) -> Links {
+    pub(crate) fn new(me: Pid, n: usize, round_timeout: u64, lenience: Lenience) -> Links {
         Links {
             me,
             links: vec![Link::default(); n],
             round_timeout,
             ping_at: 0,
             shrinks_from: 0,
-            round_began_with: round_timeout,
             peak: round_timeout,
-            stall: 0,
+            load: Load { needs_turn: true, ..Load::default() },
+            need: Need::new(round_timeout),
+            has_new_verdicts: false,
+            lenience,
+            majority_time: 0,
             told: round_timeout / 2,
             diameter: 0,
             timeout: round_timeout,
@@ -118,8 +165,8 @@ impl Links {
         self.timeout
     }
 
-    /// Whether the time-out has fallen to less than half since the last such call. What late
-    /// messages have taught under the worse conditions is void then.
+    /// Whether the time-out has fallen to less than half since the last such call, or a peer has
+    /// ceased to count. What late messages have taught under the earlier conditions is void then.
     #[inline]
     pub(crate) fn take_relief(&mut self) -> bool {
         let timeout = self.timeout();
@@ -128,40 +175,100 @@ impl Links {
         is_relieved
     }
 
+    /// `is_confirmed`: the process has just measured about this duration of a turn.
     #[inline]
-    pub(crate) fn set_stall(&mut self, stall: u64) {
-        if std::mem::replace(&mut self.stall, stall) != stall {
+    pub(crate) fn set_stall(&mut self, stall: u64, is_confirmed: bool) {
+        let asks = self.need.asks(stall, is_confirmed);
+        if std::mem::replace(&mut self.load.needs_turn, asks) != asks && stall > self.round_timeout
+        {
+            self.ping_at = 0;
+        }
+        if std::mem::replace(&mut self.load.turn, stall) != stall {
             self.measure();
         }
     }
 
-    pub(crate) fn round_trips(&self) -> Vec<RoundTrips> {
-        let known =
-            |link: &Link| if link.is_down { RoundTrips::default() } else { link.round_trips };
+    #[inline]
+    pub(crate) fn set_needed_turn(&mut self, needed: NeededTurn) {
+        if self.need.set(needed) {
+            self.set_stall(self.load.turn, false);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn share_verdicts(&mut self, flow: &mut Flow) {
+        if std::mem::take(&mut self.has_new_verdicts) {
+            for (q, link) in Pid::all(self.links.len()).zip(&self.links) {
+                flow.set_ignored(q, link.is_ignored);
+            }
+        }
+    }
+
+    #[inline]
+    pub(crate) fn set_waiting(&mut self, is_waiting: bool) {
+        self.load.is_waiting = is_waiting;
+    }
+
+    /// A process that [is stuck](Load::is_stuck) makes all wait for every slow peer.
+    #[inline]
+    pub(crate) fn set_lenience(&mut self, lenience: Lenience, is_stuck: bool) {
+        if (self.lenience, self.load.is_stuck) != (lenience, is_stuck) {
+            self.lenience = lenience;
+            self.load.is_stuck = is_stuck;
+            self.measure();
+        }
+    }
+
+    /// How long a round has to wait for the turns or the silence of the fastest majority.
+    #[inline]
+    pub(crate) fn majority_time(&self) -> u64 {
+        self.majority_time
+    }
+
+    /// Whether `q` is too slow for the rounds of this process.
+    #[inline]
+    pub(crate) fn is_passed_over(&self, q: Pid) -> bool {
+        self.links
+            .get(q.index())
+            .is_some_and(|link| link.is_ignored && link.verdict == Verdict::Slow)
+    }
+
+    pub(crate) fn delays(&self) -> Vec<Delays> {
+        let known = |&Link { delays, is_down, .. }: &Link| {
+            let Delays { asked_at, silence, .. } = delays;
+            if is_down { Delays { asked_at, silence, ..Delays::default() } } else { delays }
+        };
         self.links.iter().map(known).collect()
     }
 
     /// Continues from the measurements of another node.
-    pub(crate) fn resume(&mut self, round_trips: &[RoundTrips], stall: u64) {
-        for (link, round_trips) in self.links.iter_mut().zip(round_trips) {
-            link.round_trips = *round_trips;
+    pub(crate) fn resume(&mut self, delays: &[Delays], stall: u64) {
+        for (link, delays) in self.links.iter_mut().zip(delays) {
+            link.delays = *delays;
         }
-        self.stall = stall;
+        self.load.turn = stall;
         self.measure();
     }
 
-    fn outage(&self) -> u64 {
-        self.round_timeout.saturating_mul(OUTAGE).max(self.timeout())
+    fn outage(&self, q: Pid) -> u64 {
+        let turns = TURNS_PER_ROUND * self.links[q.index()].observation().turn();
+        self.round_timeout.saturating_mul(OUTAGE).max(self.timeout()).max(turns)
     }
 
+    #[inline]
     pub(crate) fn note_frame(&mut self, from: Pid) {
-        self.links[from.index()].silent_since = None;
+        let link = &mut self.links[from.index()];
+        link.silent_since = None;
+        link.delays.asked_at = None;
+        if std::mem::take(&mut link.delays.silence) > 0 {
+            self.measure();
+        }
     }
 
     /// Whether the link to `q` is down, and `q` has sent nothing for an outage. If so, the next
     /// ping begins a new period.
     pub(crate) fn take_silence(&mut self, now: u64, q: Pid) -> bool {
-        let outage = self.outage();
+        let outage = self.outage(q);
         let Link { silent_since, is_down, .. } = &mut self.links[q.index()];
         *is_down && silent_since.take_if(|since| now.saturating_sub(*since) >= outage).is_some()
     }
@@ -176,9 +283,13 @@ impl Links {
     pub(crate) fn begin_pings(&mut self, now: u64, allowance: u64) {
         self.ping_at = now.saturating_add(self.round_timeout.saturating_mul(PING_INTERVAL));
 
-        let outage = self.outage().saturating_add(allowance);
         for q in Pid::all(self.links.len()).filter(|q| *q != self.me) {
+            let outage = self.outage(q).saturating_add(allowance);
             let link = &mut self.links[q.index()];
+            let asked_at = *link.delays.asked_at.get_or_insert(now);
+            link.delays.silence =
+                now.saturating_sub(asked_at).saturating_sub(allowance.min(MAX_TRANSFER_SILENCE));
+
             if link.unanswered == 0 {
                 link.unanswered_since = now;
             }
@@ -202,9 +313,9 @@ impl Links {
 
         // One long round trip may be a pause of the peer, which would delay the next failover.
         let link = &mut self.links[from.index()];
-        let last = link.round_trips.own.map_or(0, |[last, _]| last);
+        let last = link.delays.round_trips.map_or(0, |[last, _]| last);
         let plausible = self.round_timeout.saturating_mul(MAX_BACK_OFF / 2).max(2 * last);
-        link.round_trips.own = Some([round_trip.min(plausible), last]);
+        link.delays.round_trips = Some([round_trip.min(plausible), last]);
         link.is_down = false;
         link.unanswered = 0;
         self.learn(from, report);
@@ -247,20 +358,53 @@ impl Links {
     }
 
     fn learn(&mut self, from: Pid, report: LinkReport<'_>) {
+        let load = report.load(self.links.len()).unwrap_or_default();
         let link = &mut self.links[from.index()];
-        link.round_trips.reported = report.longest_round_trip;
+        link.delays.load = load;
+        link.delays.reported = report.longest_round_trip;
         report.reaches.clone_into(&mut link.reaches);
         self.measure();
     }
 
+    /// Decides whose delays count.
+    fn judge_peers(&mut self) {
+        let peers = Pid::all(self.links.len()).filter(|q| *q != self.me);
+        let observations = peers.map(|q| self.links[q.index()].observation());
+        let detector = Detector::new(self.round_timeout, self.load.turn, observations);
+        self.majority_time = detector.round_time();
+        self.links.iter_mut().for_each(|link| link.verdict = detector.judge(link.observation()));
+
+        let is_stuck = |link: &Link| {
+            link.delays.load.is_stuck && link.verdict == Verdict::Timely && !link.is_down
+        };
+        let is_any_stuck = self.load.is_stuck || self.links.iter().any(is_stuck);
+        let lenience = if is_any_stuck { Lenience::All } else { self.lenience };
+
+        for link in &mut self.links {
+            let is_ignored = match (link.verdict, lenience) {
+                (Verdict::Timely, _) | (Verdict::Slow, Lenience::All) => false,
+                (Verdict::Slow, Lenience::Needy) => !link.delays.load.needs_turn,
+                (Verdict::Slow, Lenience::None) | (Verdict::Silent, _) => true,
+            };
+            self.has_new_verdicts |= link.is_ignored != is_ignored;
+            if !std::mem::replace(&mut link.is_ignored, is_ignored) && is_ignored {
+                self.peak = u64::MAX;
+            }
+        }
+    }
+
+    #[cold]
     fn measure(&mut self) {
         if injected(Bug::RoundTripIgnored) {
             return;
         }
-        let connected = self.links.iter().filter(|link| link.round_trip().is_some());
-        let own = Pid::all(self.links.len()).filter_map(|q| self.round_trip(q));
-        let reported = connected.map(|link| link.round_trips.reported);
-        self.diameter = reported.chain(own).fold(2 * self.stall, u64::max);
+        self.judge_peers();
+
+        let connected = self.links.iter().filter(|link| link.counted_round_trip().is_some());
+        let reported = connected.map(|link| link.delays.reported);
+        let counted = Pid::all(self.links.len()).filter(|q| !self.links[q.index()].is_ignored);
+        let own = counted.filter_map(|q| self.round_trip(q));
+        self.diameter = reported.chain(own).fold(self.longest_round_trip(), u64::max);
 
         let limit = self.round_timeout.saturating_mul(MAX_BACK_OFF).max(MAX_TIMEOUT);
         self.timeout = self.diameter.saturating_mul(2).clamp(self.round_timeout, limit);
@@ -277,20 +421,23 @@ impl Links {
     fn round_trip(&self, q: Pid) -> Option<u64> {
         self.links[q.index()].round_trip().or_else(|| {
             let relay = &self.links[self.relay_for(q)?.index()];
-            Some(relay.round_trip()?.saturating_add(relay.round_trips.reported))
+            Some(relay.round_trip()?.saturating_add(relay.delays.reported))
         })
     }
 
-    /// The longest round trip over a direct link. It includes no report of a peer, so that reports
-    /// cannot raise each other.
+    /// The longest round trip over a direct link. It includes none that a peer has reported, so
+    /// that reports cannot raise each other.
     pub(crate) fn longest_round_trip(&self) -> u64 {
-        self.links.iter().filter_map(Link::round_trip).fold(2 * self.stall, u64::max)
+        self.links.iter().filter_map(Link::counted_round_trip).fold(2 * self.load.turn, u64::max)
     }
 
-    /// One bit for each process: whether the link to it works.
+    /// One bit for each process: whether the link to it works. The own load follows.
     pub(crate) fn reaches(&self) -> Vec<u8> {
         let push = |bits: u8, link: &Link| bits << 1 | u8::from(link.round_trip().is_some());
-        self.links.chunks(8).map(|links| links.iter().rev().fold(0, push)).collect()
+        let mut bytes =
+            self.links.chunks(8).map(|links| links.iter().rev().fold(0, push)).collect();
+        self.load.encode(&mut bytes);
+        bytes
     }
 
     pub(crate) fn is_down(&self, q: Pid) -> bool {

@@ -18,6 +18,8 @@ pub struct LongLived {
     pub(crate) defers_syncs: bool,
     /// The streams of all processes only grow, and are prefixes of each other.
     pub(crate) is_replicated_log: bool,
+    /// The processes agree on their streams, so they probably need a majority, and no more.
+    pub(crate) has_quorums: bool,
 }
 
 /// How rounds may end before their deadline although `ready` waits.
@@ -51,9 +53,10 @@ impl LongLived {
         } else {
             Shortcuts::Rounds
         };
-        let is_replicated_log = typed.source.problems.iter().any(|name| name == "ReplicatedLog")
-            && agreed_stream(typed).is_some();
-        LongLived { is_replicated_log, ..LongLived::with(shortcuts) }
+        let has_quorums = agreed_stream(typed).is_some();
+        let is_replicated_log =
+            has_quorums && typed.source.problems.iter().any(|name| name == "ReplicatedLog");
+        LongLived { is_replicated_log, has_quorums, ..LongLived::with(shortcuts) }
     }
 
     fn with(shortcuts: Shortcuts) -> LongLived {
@@ -64,7 +67,14 @@ impl LongLived {
             checks_amnesia: false,
             defers_syncs: false,
             is_replicated_log: false,
+            has_quorums: false,
         }
+    }
+
+    /// Whether the fastest majority sets the pace of the rounds.
+    #[inline]
+    pub(crate) fn follows_majority(&self) -> bool {
+        self.has_quorums && self.shortcuts != Shortcuts::None
     }
 
     /// Begins each phase at once, also without a request.

@@ -3,16 +3,15 @@
 //! segment to the next. **No stable API.**
 
 pub use crate::flow::{ASSUMED_RATE, BULK};
+pub use crate::links::NeededTurn;
 
+use crate::detector::{TURNS_PER_ROUND, Verdict};
 use crate::flow::{Capacity, Flow, Times};
-use crate::links::RoundTrips;
+use crate::links::Delays;
 use crate::shared::Shared;
 use crate::stalls::Stalls;
+use crate::turn::TurnTimes;
 use heardof_core::Pid;
-
-/// A round waits for so many stalls: each side may be in the middle of a turn when a message
-/// arrives, and then takes a turn of its own.
-const STALLS_PER_ROUND: u64 = 4;
 
 /// The present state of a node. Times are nanoseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -20,7 +19,9 @@ const STALLS_PER_ROUND: u64 = 4;
 pub struct Reading {
     /// How long a turn may take; 0 if turns are quick.
     pub stall: u64,
-    /// How many turns were not.
+    /// The same for its syncs alone.
+    pub sync_stall: u64,
+    /// How many turns were slow.
     pub slow_turns: u64,
     /// The time-out of a round, and how much longer rounds wait because of transfers.
     pub timeout: u64,
@@ -35,7 +36,7 @@ pub struct Reading {
 pub struct Measurements {
     stalls: Option<(Stalls, u64)>,
     capacities: Vec<Capacity>,
-    round_trips: Vec<RoundTrips>,
+    delays: Vec<Delays>,
 }
 
 /// Access to the measurements of a [`Node`](crate::Node).
@@ -43,15 +44,30 @@ pub struct Measurements {
 pub struct Meter<'a>(pub(crate) &'a mut Shared);
 
 impl Meter<'_> {
-    /// The process has woken at `began`, and has been busy until `ended`.
+    /// Returns whether the node needs a [probe](crate::turn::Platform::start_probe) after this turn.
     #[inline]
-    pub fn note_turn(&mut self, began: u64, ended: u64) {
-        let Shared { resources: Some(resources), counters, pacing, .. } = self.0 else { return };
-        resources.note_turn(began, ended, counters.rounds);
+    pub fn note_turn(&mut self, times: TurnTimes) -> bool {
+        let Shared { resources: Some(resources), counters, pacing, .. } = self.0 else {
+            return false;
+        };
+        let is_confirmed = resources.note_turn(times, counters.rounds);
 
         if let Some(pacing) = pacing {
-            pacing.links.set_stall(resources.stalls.estimate(ended));
+            pacing.links.set_stall(resources.stalls.estimate(times.ended), is_confirmed);
+            pacing.links.share_verdicts(&mut resources.flow);
         }
+        resources.stalls.needs_probe(times.ended)
+    }
+
+    /// Some member waits, so a node whose syncs were slow probes its disk.
+    pub fn note_wait(&mut self) {
+        self.0.note_wait();
+    }
+
+    /// Without this call, a long-lived node needs [any](NeededTurn::Any) turn.
+    #[inline]
+    pub fn set_needed_turn(&mut self, needed: NeededTurn) {
+        self.0.links().into_iter().for_each(|links| links.set_needed_turn(needed));
     }
 
     /// The state at this time.
@@ -63,6 +79,7 @@ impl Meter<'_> {
 
         Reading {
             stall: resources.stalls.estimate(now),
+            sync_stall: resources.stalls.sync(),
             slow_turns: resources.slow_turns,
             timeout,
             allowance: self.0.transfer_allowance(now),
@@ -75,19 +92,26 @@ impl Meter<'_> {
         self.0.resources.iter_mut().for_each(|resources| resources.flow.handle_disconnect(peer));
     }
 
+    /// For a node that is not long-lived, whose driver has the [detector](crate::detector).
+    pub fn set_verdict(&mut self, peer: Pid, verdict: Verdict) {
+        if let Some(resources) = &mut self.0.resources {
+            resources.flow.set_ignored(peer, verdict != Verdict::Timely);
+        }
+    }
+
     /// What the node has learned so far.
     pub fn measurements(&self) -> Measurements {
         let resources = self.0.resources.as_ref();
         Measurements {
             stalls: resources.map(|resources| (resources.stalls.clone(), resources.slow_turns)),
             capacities: resources.map_or(vec![], |resources| resources.flow.capacities()),
-            round_trips: self.0.pacing.as_ref().map_or(vec![], |pacing| pacing.links.round_trips()),
+            delays: self.0.pacing.as_ref().map_or(vec![], |pacing| pacing.links.delays()),
         }
     }
 
     /// Continues from the measurements of another node.
     pub fn resume(&mut self, now: u64, measurements: Measurements) {
-        let Measurements { stalls, capacities, round_trips } = measurements;
+        let Measurements { stalls, capacities, delays } = measurements;
         let Some(resources) = &mut self.0.resources else { return };
         resources.flow.set_capacities(&capacities);
         if let Some((stalls, slow_turns)) = stalls {
@@ -96,7 +120,7 @@ impl Meter<'_> {
         }
 
         if let Some(pacing) = &mut self.0.pacing {
-            pacing.links.resume(&round_trips, resources.stalls.estimate(now));
+            pacing.links.resume(&delays, resources.stalls.estimate(now));
         }
     }
 }
@@ -137,14 +161,27 @@ impl Shared {
         now.saturating_sub(slowness).saturating_sub(self.transfer_allowance(now))
     }
 
-    /// How long a round that has begun with this time-out waits beyond its deadline. Disks and
-    /// links may have turned out slower since then.
+    pub(crate) fn note_wait(&mut self) {
+        self.resources.iter_mut().for_each(|resources| resources.stalls.doubt());
+    }
+
+    /// How long a round waits beyond its deadline for the present round trips and turns. Its clock
+    /// has this time-out.
+    #[inline(never)]
+    pub(crate) fn extension(&self, now: u64, timeout: u64) -> u64 {
+        match (&self.pacing, &self.resources) {
+            (Some(pacing), _) => pacing.extension(timeout),
+            (None, Some(resources)) => {
+                let turns = TURNS_PER_ROUND * resources.stalls.estimate(now);
+                self.timeout().max(turns).saturating_sub(timeout)
+            }
+            (None, None) => 0,
+        }
+    }
+
+    /// The same with the present transfers.
     #[inline(never)]
     pub(crate) fn allowance(&self, now: u64, timeout: u64) -> u64 {
-        let Some(resources) = &self.resources else { return 0 };
-        let began_with =
-            self.pacing.as_ref().map_or(timeout, |pacing| pacing.links.round_began_with);
-        let needed = self.timeout().max(STALLS_PER_ROUND * resources.stalls.estimate(now));
-        needed.saturating_sub(began_with).saturating_add(self.transfer_allowance(now))
+        self.extension(now, timeout).saturating_add(self.transfer_allowance(now))
     }
 }

@@ -7,6 +7,7 @@
 
 mod entries;
 mod opener;
+mod outlook;
 mod receipts;
 mod stragglers;
 mod stream;
@@ -16,13 +17,14 @@ pub(crate) use stream::Stream;
 pub(crate) use waiting::{OpenRound, Wait};
 
 use crate::limits::{LONGEST_REST, SHORTEST_REST_DIVISOR};
-use crate::links::Links;
+use crate::links::{Lenience, Links};
 use crate::long_lived::{Attempt, LongLived, Offer, Shortcuts};
 use entries::Entries;
 use heardof_core::Pid;
 use opener::Opener;
+use outlook::Outlook;
 use stragglers::Stragglers;
-use waiting::Course;
+use waiting::{Course, Deadline};
 
 /// An instance that may sleep begins this many idle phases after that of a request. They announce
 /// the commit, and hear the followers that the request has not waited for.
@@ -110,6 +112,9 @@ pub(crate) struct Pacing {
     /// Of the current phase, and of the one before.
     course: Course,
     last_course: Course,
+    outlook: Outlook,
+    /// What the deadline of the current round covers.
+    deadline: Deadline,
 }
 
 impl Pacing {
@@ -120,6 +125,7 @@ impl Pacing {
         round_timeout: u64,
         stream: Option<Stream>,
     ) -> Pacing {
+        let lenience = if settings.follows_majority() { Lenience::Needy } else { Lenience::All };
         Pacing {
             settings,
             me,
@@ -137,11 +143,13 @@ impl Pacing {
             entrusted: None,
             is_streak: false,
             reads: Reads::Unknown,
-            links: Links::new(me, n, round_timeout),
+            links: Links::new(me, n, round_timeout, lenience),
             stragglers: Stragglers::new(n, round_timeout),
             stream,
             course: Course::default(),
             last_course: Course::default(),
+            outlook: Outlook::default(),
+            deadline: Deadline::default(),
         }
     }
 
@@ -214,6 +222,22 @@ impl Pacing {
         self.wake_at.saturating_add(allowance).saturating_add(deference)
     }
 
+    /// Whether the rest has outlasted its pause by more than the configured time-out.
+    #[inline]
+    pub(crate) fn is_rest_extended(&self, now: u64) -> bool {
+        now >= self.wake_at.saturating_add(self.links.round_timeout) && !self.is_asleep()
+    }
+
+    /// When a resting instance decides again. The evidence for a long rest may change before its end.
+    #[inline]
+    pub(crate) fn reviews_rest_at(&self, now: u64, allowance: u64) -> u64 {
+        let end = self.rests_until(allowance);
+        if self.is_asleep() || end == u64::MAX {
+            return end;
+        }
+        end.min(self.wake_at.max(now).saturating_add(self.links.round_timeout))
+    }
+
     #[inline]
     fn pause(&self) -> u64 {
         let longest = self.links.round_timeout.saturating_mul(if self.offer == Offer::Waiting {
@@ -249,12 +273,14 @@ impl Pacing {
     /// Whether some processes are suspected, but fewer than half. A process that suspects more is
     /// probably cut off, and would spin.
     pub(crate) fn has_suspects(&self) -> bool {
-        (1..self.trust.len().div_ceil(2))
-            .contains(&self.trust.iter().filter(|trust| **trust == Trust::Suspected).count())
+        let n = self.trust.len();
+        (1..n.div_ceil(2)).contains(&Pid::all(n).filter(|q| self.suspects(*q)).count())
     }
 
+    /// Whether `q` is probably down, or too slow to wait for.
+    #[inline]
     pub(crate) fn suspects(&self, q: Pid) -> bool {
-        self.trust.get(q.index()) == Some(&Trust::Suspected)
+        self.trust.get(q.index()) == Some(&Trust::Suspected) || self.links.is_passed_over(q)
     }
 
     pub(crate) fn suspect(&mut self, q: Pid) {
@@ -287,7 +313,7 @@ impl Pacing {
         if was_silent {
             self.trust[q.index()].lower();
         }
-        was_silent || self.suspects(q)
+        was_silent || self.trust[q.index()] == Trust::Suspected
     }
 
     #[inline]
@@ -333,6 +359,10 @@ impl Pacing {
         self.is_streak = matches!(self.offer, Offer::Read { .. })
             && self.idle_phases == 1
             && self.pass == Pass::Rest;
+        if attempt == Attempt::First && self.offer != Offer::Waiting {
+            self.outlook.note_new_request();
+        }
+
         (self.offer, self.attempt) = (offer, attempt);
         if offer == Offer::Waiting {
             self.wake_at = self.wake_at.min(now.saturating_add(self.links.round_timeout));

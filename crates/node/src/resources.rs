@@ -3,6 +3,7 @@
 
 use crate::flow::Flow;
 use crate::stalls::Stalls;
+use crate::turn::TurnTimes;
 use heardof_core::Pid;
 
 #[derive(Debug)]
@@ -24,10 +25,19 @@ impl Resources {
         }
     }
 
-    /// A turn has lasted from `began` to `ended`. By then the node had ended so many rounds in all.
+    /// By the end of this turn, the node has ended so many rounds in all. Returns whether the turn
+    /// or a probe was about as slow as expected.
     #[inline]
-    pub(crate) fn note_turn(&mut self, began: u64, ended: u64, rounds: u64) {
+    pub(crate) fn note_turn(&mut self, times: TurnTimes, rounds: u64) -> bool {
+        // The probe has begun before this turn, so it must not overrule it.
+        if let Some(duration) = times.probe {
+            self.stalls.note_probe(times.ended, duration);
+        }
+
         let has_worked = std::mem::replace(&mut self.rounds, rounds) < rounds;
-        self.slow_turns += u64::from(self.stalls.note(began, ended, has_worked));
+        self.slow_turns += u64::from(self.stalls.note(times, has_worked));
+
+        let longest = times.probe.unwrap_or(0).max(times.ended - times.began);
+        (1..=4 * longest).contains(&self.stalls.estimate(times.ended))
     }
 }

@@ -4,13 +4,15 @@
 //!
 //! `signals 1` has the numbers 1 to 9, `signals 2` adds 20 to 24, `signals 3` 25 to 27, and
 //! `signals 4` the rest. A node counts a signal with an unknown number as malformed, and handles
-//! the rest of the frame.
+//! the rest of the frame. `signals 5` appends a load to pings and pongs, which earlier nodes take for
+//! bits of processes that do not exist.
 //!
 //! ```text
 //! fragment  4 | kind u8 | total u32 | offset u32 | bytes
 //! more      5 | offset u32
 //! busy      9 | bytes u32
 //! ping     20 | pinged at u64 | longest round trip u64 | a bit for each process that is reached
+//!             | turn u64 | is waiting u8 | needs a turn u8 | is stuck u8
 //! pong     21 | the same, with the time of the ping
 //! relay    22 | receiver u16 | frame
 //! relayed  23 | sender u16 | frame
@@ -117,8 +119,36 @@ pub(crate) struct LinkReport<'a> {
     /// On the clock of the process that has sent the ping.
     pub(crate) pinged_at: u64,
     pub(crate) longest_round_trip: u64,
-    /// One bit for each process: whether the sender's link to it works.
+    /// One bit for each process: whether the sender's link to it works. A [`Load`] may follow.
     pub(crate) reaches: &'a [u8],
+}
+
+/// What the sender of a ping or pong reports of itself.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Load {
+    /// How long its turns take; 0 if they are quick.
+    pub(crate) turn: u64,
+    /// It has waited for longer than the configured time-out.
+    pub(crate) is_waiting: bool,
+    /// It has a request or lags, so rounds have to hear it even if it is slow.
+    pub(crate) needs_turn: bool,
+    /// The timely members alone have not committed its request.
+    pub(crate) is_stuck: bool,
+}
+
+impl Load {
+    pub(crate) fn encode(self, out: &mut Vec<u8>) {
+        (self.turn, self.is_waiting, self.needs_turn, self.is_stuck).encode(out);
+    }
+}
+
+impl LinkReport<'_> {
+    /// The load in a cluster of `n`. `None` for a sender of `signals 4` or earlier.
+    pub(crate) fn load(&self, n: usize) -> Option<Load> {
+        let mut bytes = self.reaches.get(n.div_ceil(8)..)?;
+        let (turn, is_waiting, needs_turn, is_stuck) = Value::decode(&mut bytes).ok()?;
+        Some(Load { turn, is_waiting, needs_turn, is_stuck })
+    }
 }
 
 /// A part of the payload of a section that does not fit into a frame.

@@ -32,9 +32,6 @@ pub const LONGEST_SLEEP: Duration = Duration::from_millis(100);
 /// After this many syncs, [`settle`] returns so that the process reads the network again.
 const MAX_SYNCS: usize = 16;
 
-/// One sync in so many nanoseconds is timed, so that a busy process reads the clock once a turn.
-const SYNC_SAMPLING: u64 = 20_000_000;
-
 /// The result of a sync for which instances have waited.
 #[derive(Debug)]
 pub struct Durable {
@@ -52,8 +49,12 @@ pub struct TurnTimes {
     pub began: u64,
     /// When its last sync ended.
     pub ended: u64,
-    /// How long the application's [sync](Service::sync) took, if it had work and was timed.
-    pub sync: Option<u64>,
+    /// How much of that time it has waited for the disk. The rest is work, such as commands.
+    pub sync: u64,
+    /// The application's [sync](Service::sync) had work.
+    pub has_synced: bool,
+    /// The duration of a [probe](Platform::start_probe) that has ended since the last turn.
+    pub probe: Option<u64>,
 }
 
 /// A node with its recording, its network and its file.
@@ -96,8 +97,9 @@ pub trait Service: Engine {
     /// Tells the node whether its file waits for room.
     fn set_disk_full(&mut self, is_full: bool);
 
-    /// Tells the node how long this turn has taken.
-    fn note_turn(&mut self, times: TurnTimes);
+    /// Tells the node how long this turn has taken. Returns whether it needs a
+    /// [probe](Platform::start_probe).
+    fn note_turn(&mut self, times: TurnTimes) -> bool;
 
     /// Reports what has happened in this turn. False: the process ends now.
     fn end_turn(&mut self) -> bool;
@@ -109,11 +111,23 @@ pub trait Service: Engine {
 /// What [`serve`] needs besides [`Io`]: a clock, clients and a way to sleep.
 #[expect(async_fn_in_trait, reason = "a node stays on its thread")]
 pub trait Platform: Io<Node: Service<Error = <Self as Io>::Error>> {
+    /// A probe that is under way.
+    type Probe;
+
     /// Reads the clock: nanoseconds since the node started.
     fn clock(&self) -> u64;
 
     /// Sends the application's replies to its clients.
     fn answer(&mut self);
+
+    /// Waits until the commands of this turn have ended, if they do not block.
+    async fn await_commands(&mut self) {}
+
+    /// Starts a sync in the background, to learn whether the disk is still slow.
+    fn start_probe(&self) -> Self::Probe;
+
+    /// The duration of that sync, once it has ended.
+    fn poll_probe(&self, probe: &mut Self::Probe) -> Option<u64>;
 
     /// Waits until the syncs of [`Service::sync`] have ended, if they do not block.
     async fn await_service_sync(&mut self) {}
@@ -148,30 +162,39 @@ pub trait Platform: Io<Node: Service<Error = <Self as Io>::Error>> {
 /// The first one of the platform or the application. Nothing is sent after it.
 pub async fn serve<P: Platform>(platform: &mut P) -> Result<(), P::Error> {
     let mut woke_at = 0;
-    let mut sample_at = 0;
+    let mut running_probe = None;
     loop {
         let goes_on = platform.node().advance(woke_at);
+        platform.await_commands().await;
         platform.answer();
+        let worked = platform.clock();
         settle(platform).await?;
 
-        let sync_began = (woke_at >= sample_at).then(|| platform.clock());
+        // If the node has the file, the application's sync applies what has become durable.
+        let applies_from = platform.is_disk_full().map(|_| platform.clock());
         let has_resumed = platform.node().sync(woke_at)?;
         platform.await_service_sync().await;
-        let now = platform.clock();
-        let sync = sync_began.filter(|_| has_resumed).map(|began| now.saturating_sub(began));
-        if sync.is_some() {
-            sample_at = now + SYNC_SAMPLING;
-        }
+        let mut now = platform.clock();
+        let applying = applies_from.map_or(0, |from| now - from);
         if has_resumed {
             platform.node().synced(now);
             // Peers wait for the messages that have waited for this sync.
             settle(platform).await?;
+            now = applies_from.map_or(now, |_| platform.clock());
         }
 
         if let Some(is_full) = platform.is_disk_full() {
             platform.node().set_disk_full(is_full);
         }
-        platform.node().note_turn(TurnTimes { began: woke_at, ended: now, sync });
+
+        let probe = running_probe.as_mut().and_then(|probe| platform.poll_probe(probe));
+        running_probe.take_if(|_| probe.is_some());
+        let sync = now - worked - applying;
+        let times = TurnTimes { began: woke_at, ended: now, sync, has_synced: has_resumed, probe };
+        if platform.node().note_turn(times) && running_probe.is_none() {
+            running_probe = Some(platform.start_probe());
+        }
+
         platform.report_refusals();
         if !platform.node().end_turn() || !goes_on {
             return Ok(());
@@ -182,7 +205,9 @@ pub async fn serve<P: Platform>(platform: &mut P) -> Result<(), P::Error> {
         } else {
             let sync_due_at = platform.sync_due_at(now);
             let node = platform.node();
-            node.sleep(idle(node, now, sync_due_at))
+            let sleep = node.sleep(idle(node, now, sync_due_at));
+            // The end of a probe does not wake the node.
+            if running_probe.is_some() { sleep.min(2 * SHORTEST_SLEEP) } else { sleep }
         };
         woke_at = platform.wait(sleep).await?;
         fire_timer(platform.node(), woke_at);

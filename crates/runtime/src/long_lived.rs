@@ -97,6 +97,8 @@ pub(crate) struct Driver<P: Process> {
     /// The program, the parameters and the input, until the instance starts.
     initial: Option<(Arc<Typed>, P::Parameters, P::Input)>,
     requests: VecDeque<(P::Request, Ticket<()>)>,
+    /// It has had such a request. Nothing shows when the algorithm is done with one.
+    has_plain_requests: bool,
     pub(crate) batcher: Batcher,
     /// `None` unless members may lie.
     notary: Option<Notary>,
@@ -124,6 +126,7 @@ impl<P: Process> Driver<P> {
             me,
             initial: Some((typed, parameters, input)),
             requests: VecDeque::new(),
+            has_plain_requests: false,
             batcher: Batcher::new(origin),
             notary,
             event: None,
@@ -322,6 +325,7 @@ impl<P: Process> Work<P> for Driver<P> {
             Job::Request(request, mut ticket) => {
                 ticket.is_overdue(now);
                 self.requests.push_back((request, ticket));
+                self.has_plain_requests = true;
             }
             Job::Command(_, mut ticket, _)
                 if node.state(INSTANCE).is_some_and(|state| state.heardof_stream().is_none()) =>
@@ -424,6 +428,10 @@ impl<P: Process> Work<P> for Driver<P> {
         matches!(self.proposer.open(), Some(Open::Request(_)))
             || !self.requests.is_empty()
             || !self.batcher.is_empty()
+    }
+
+    fn needs_turn(&self) -> bool {
+        self.has_plain_requests || self.is_busy()
     }
 
     fn alarm(&mut self, _: InstanceId, alarm: &Alarm) -> Result<(), Error> {

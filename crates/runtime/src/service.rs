@@ -12,6 +12,7 @@ use heardof_log::shared::Sender;
 use heardof_net::{Clients, Extensions, NetError, Refused, Service, Waker};
 use heardof_node::keeper::Keeper;
 use heardof_node::limits::{HISTORY_ROUNDS, MAX_LARGE_MESSAGE};
+use heardof_node::meter::NeededTurn;
 use heardof_node::{Alarm, App, Health, InstanceId, Join, Node, Notice, Unproved};
 use std::sync::Arc;
 use std::time::Duration;
@@ -55,6 +56,10 @@ pub(crate) trait Work<P: Process>: App<P> {
     fn expire(&mut self, now: u64);
     /// Whether requests are open that can still complete.
     fn is_busy(&self) -> bool;
+    /// Whether a request may depend on the peers hearing this process.
+    fn needs_turn(&self) -> bool {
+        true
+    }
     /// An error ends the process.
     fn alarm(&mut self, instance: InstanceId, alarm: &Alarm) -> Result<(), Error>;
     /// Answers the open jobs, and those that were never accepted.
@@ -99,6 +104,8 @@ pub(crate) struct Worker<W, J> {
     /// The round in which the process was far behind at the last look, and the time of the next
     /// look.
     lag: (Option<u64>, u64),
+    /// As last published.
+    is_behind: bool,
 }
 
 impl<W, J> Worker<W, J> {
@@ -126,6 +133,7 @@ impl<W, J> Worker<W, J> {
             expires_at: 0,
             reports_at,
             lag: (None, 0),
+            is_behind: false,
         }
     }
 
@@ -147,13 +155,14 @@ impl<W, J> Worker<W, J> {
         })
     }
 
-    fn publish_health<P: Process>(&self, node: &Node<P>)
+    fn publish_health<P: Process>(&mut self, node: &Node<P>)
     where
         W: Work<P>,
     {
         let mut health = node.health().unwrap_or_default();
         self.work.amend_health(&mut health);
         health.is_unproved = self.unproved.is_some();
+        self.is_behind = health.is_behind;
         self.inbox.publish(health);
     }
 
@@ -236,6 +245,8 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
         }
 
         self.jobs.drain(..).for_each(|job| self.work.accept(job, node, now));
+        let needs_turn = self.is_behind || self.work.needs_turn();
+        node.meter().set_needed_turn(if needs_turn { NeededTurn::Any } else { NeededTurn::None });
         if self.failure.is_none() {
             let advanced = self.work.advance(node, now);
             self.check(advanced);

@@ -193,6 +193,9 @@ fn shows(bug: Bug) -> Canary {
 /// such limits, so `log-canaries` looks for these bugs.
 pub const OF_RESOURCES: [Bug; 2] = [Bug::StallsIgnored, Bug::FlowUncontrolled];
 
+/// The same for those that show only when these limits change.
+pub const OF_AVAILABILITY: [Bug; 2] = [Bug::NeverProbes, Bug::SlowestSetsPace];
+
 /// The bugs of the node that only a runtime has. `runtime-canaries` looks for them beside a faulty
 /// member.
 pub const OF_RUNTIME: [Bug; 5] = [
@@ -223,8 +226,8 @@ pub fn canaries() -> Vec<Canary> {
             "The vote of the last phase is not reset.",
         ),
     ];
-    let bugs =
-        Bug::ALL.iter().filter(|bug| !OF_RESOURCES.contains(bug) && !OF_RUNTIME.contains(bug));
+    let of_others = [&OF_RESOURCES[..], &OF_AVAILABILITY, &OF_RUNTIME].concat();
+    let bugs = Bug::ALL.iter().filter(|bug| !of_others.contains(bug));
     bugs.map(|bug| Canary::injected(*bug)).chain(texts).collect()
 }
 

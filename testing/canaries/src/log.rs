@@ -13,7 +13,7 @@
 
 mod seeds;
 
-use heardof_canaries::OF_RESOURCES;
+use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
 use heardof_log::injected_bug::{Bug, inject};
 use heardof_log::simulation::{Kind, ORDERINGS, run_ordered};
 use heardof_node::injected_bug as node;
@@ -45,7 +45,8 @@ enum Canary {
 
 impl Canary {
     fn all() -> impl Iterator<Item = Canary> {
-        let of_node = [node::Bug::AckBeforeSync].into_iter().chain(OF_RESOURCES);
+        let of_node =
+            [node::Bug::AckBeforeSync].into_iter().chain(OF_RESOURCES).chain(OF_AVAILABILITY);
         Bug::ALL.iter().copied().map(Canary::Log).chain(of_node.map(Canary::Node))
     }
 

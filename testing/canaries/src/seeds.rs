@@ -1,7 +1,7 @@
 //! Runs the seeds of a simulation on all cores, for `log-canaries` and `runtime-canaries`. For
 //! example, `campaign(kinds, run, 0, 5000)` lists the seeds for which `run` panics.
 
-use heardof_canaries::OF_RESOURCES;
+use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
 use heardof_log::simulation::Kind;
 use heardof_node::injected_bug::Bug;
 use std::collections::BTreeMap;
@@ -99,7 +99,13 @@ pub fn split_kinds<'a, 'w>(words: &'a [&'w str]) -> (Vec<Kind>, &'a [&'w str]) {
 
 /// The kind of run that has to find a bug of the node.
 pub fn kind_for(bug: Bug) -> Kind {
-    if OF_RESOURCES.contains(&bug) { Kind::Resources } else { Kind::Faults }
+    if OF_RESOURCES.contains(&bug) {
+        Kind::Resources
+    } else if OF_AVAILABILITY.contains(&bug) {
+        Kind::Availability
+    } else {
+        Kind::Faults
+    }
 }
 
 /// Whether one of the first seeds fails. Prints the first that does, under this name.

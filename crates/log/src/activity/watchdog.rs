@@ -6,6 +6,7 @@
 use super::{Activity, Call, Hang, Observer};
 use crate::environment::{Periodic, System, TICK, Worker, lock};
 use crate::events::{Event, EventSink};
+use crate::obstacle::Obstacle;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
@@ -13,6 +14,8 @@ use std::time::Duration;
 /// A call hangs when it has lasted this long, and for so many time-outs of the replica.
 const MIN_HANG: Duration = Duration::from_secs(2);
 const HANG_TIMEOUTS: u32 = 4;
+/// A replica is blocked when a turn has lasted this much longer than a hang.
+const BLOCKED_AFTER_HANG: Duration = Duration::from_millis(2500);
 /// So many ticks let a read notice that it is abandoned. Then `close` fails.
 const CLOSING_TICKS: u32 = 3;
 
@@ -37,6 +40,9 @@ struct Seen {
     /// How long that call has lasted at least.
     duration: Duration,
     hang: Option<Hang>,
+    /// The number of the last turn, and how long it has lasted at least.
+    turn: u64,
+    turn_duration: Duration,
     /// How many ticks of that hang have found the replica closing.
     closing_ticks: u32,
     /// A disk or a callback that blocks must not stop the ticks of the process.
@@ -110,6 +116,33 @@ impl Watchdog {
         seen.reporter.get_or_insert_with(|| self.system.worker()).submit(Box::new(report));
     }
 
+    /// Finds a replica that runs no turn for another reason than a hang, such as a stalled disk.
+    fn watch_turns(&self, seen: &mut Seen, hang: Option<Hang>) {
+        let turn = self.activity.turns.load(Relaxed);
+        // Before its first turn, a replica loads its state and is not ready anyway.
+        let is_same = std::mem::replace(&mut seen.turn, turn) == turn && turn > 0 && hang.is_none();
+        let duration = if is_same { seen.turn_duration + TICK } else { Duration::ZERO };
+
+        let limit = self.limit.saturating_add(BLOCKED_AFTER_HANG);
+        let was_blocked = std::mem::replace(&mut seen.turn_duration, duration) >= limit;
+        let event = match (was_blocked, duration >= limit) {
+            (false, true) => {
+                self.observer().inspect(|observer| observer.show_blocked());
+                Obstacle::Turn.event()
+            }
+            (true, false) => Event::info("waiting_ended"),
+            _ => return,
+        };
+
+        let events = self.events.clone();
+        let reporter = seen.reporter.get_or_insert_with(|| self.system.worker());
+        reporter.submit(Box::new(move || events.emit(&event)));
+    }
+
+    fn observer(&self) -> Option<Arc<dyn Observer>> {
+        self.activity.observer.get().and_then(Weak::upgrade)
+    }
+
     fn help_closing(&self, seen: &mut Seen, observer: &dyn Observer) {
         let Some(hang) = seen.hang.filter(|_| observer.is_closing()) else { return };
         if hang == Hang::Read {
@@ -135,11 +168,12 @@ impl Periodic for Watchdog {
     fn tick(&self) {
         let mut seen = lock(&self.seen);
         let hang = self.find_hang(&mut seen);
+        self.watch_turns(&mut seen, hang);
         if hang.is_none() && seen.hang.is_none() {
             return;
         }
 
-        let observer = self.activity.observer.get().and_then(Weak::upgrade);
+        let observer = self.observer();
         observer.iter().for_each(|observer| observer.show_hang(hang));
         if hang != seen.hang {
             self.report(&mut seen, hang);
@@ -202,6 +236,31 @@ mod tests {
 
             watchdog.activity.leave_slot();
             assert_eq!(tick(&watchdog), None, "case {case}");
+        }
+    }
+
+    impl Observer for AtomicUsize {
+        fn show_hang(&self, _: Option<Hang>) {}
+        fn show_blocked(&self) {
+            self.fetch_add(1, Relaxed);
+        }
+        fn is_closing(&self) -> bool {
+            false
+        }
+        fn fail_closing(&self, _: Hang) {}
+    }
+
+    #[test]
+    fn a_replica_is_not_ready_during_a_long_turn() {
+        let watchdog = watchdog(MIN_HANG);
+        let blocked = Arc::new(AtomicUsize::new(0));
+        watchdog.activity.set_observer(Arc::downgrade(&blocked) as Weak<dyn Observer>);
+
+        // The ticks before each turn, and how often it was blocked by then.
+        for (ticks, expected) in [(30, 0), (9, 0), (9, 0), (10, 1), (30, 2)] {
+            (0..ticks).for_each(|_| watchdog.tick());
+            assert_eq!(blocked.load(Relaxed), expected);
+            watchdog.activity.count_turn();
         }
     }
 

@@ -12,7 +12,7 @@
 //! | `unfinished` | the [command](crate::activity::Unfinished) at which the replica hangs or has failed |
 //! | `restoring` | empty. Says that a restore has not finished |
 //! | `recovering` | the [fork](crate::cluster::Fork) of a recovery that has not finished |
-//! | `lock` | keeps a second process out |
+//! | `lock` | keeps a second process out. A probe of the disk syncs a byte in it |
 
 pub(super) use heardof_net::files::is_full;
 
@@ -69,6 +69,10 @@ impl Files {
         Files { env: env.clone(), directory: directory.to_path_buf(), is_closed: Arc::default() }
     }
 
+    pub(super) fn lock_file(&self) -> PathBuf {
+        self.directory.join("lock")
+    }
+
     /// Creates the directory if necessary, and keeps other replicas out of it.
     pub(super) fn lock(&self, process: Pid) -> Result<Lock, NetError> {
         let fail = |error| NetError::Storage { process, path: self.directory.clone(), error };
@@ -80,7 +84,7 @@ impl Files {
                 error: io::Error::other(String::from_utf8_lossy(&why)),
             });
         }
-        let lock = self.env.files.lock(&self.directory.join("lock")).map_err(fail)?;
+        let lock = self.env.files.lock(&self.lock_file()).map_err(fail)?;
         lock.ok_or_else(|| NetError::Locked { path: self.directory.clone(), process })
     }
 

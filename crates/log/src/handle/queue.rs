@@ -282,6 +282,10 @@ impl<S: Replicated> Observer for Queue<S> {
         self.board.show_hang(hang);
     }
 
+    fn show_blocked(&self) {
+        self.board.show_blocked();
+    }
+
     fn is_closing(&self) -> bool {
         matches!(self.waiting().life, Life::Closing(_))
     }

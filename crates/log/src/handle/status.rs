@@ -3,6 +3,7 @@
 use super::pending::Pending;
 use super::requests::Counters;
 use super::waiters::Waiters;
+use crate::obstacle::Obstacle;
 use crate::{Error, Figures, Hang, Health, Metrics, Progress};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -156,6 +157,16 @@ impl Board {
         }
     }
 
+    /// For the watchdog, until the replica posts its next status.
+    pub(crate) fn show_blocked(&self) {
+        let mut posted = self.posted();
+        if std::mem::take(&mut posted.status.health.is_ready) {
+            posted.status.health.obstacle = Some(Obstacle::Turn);
+            posted.changes += 1;
+            posted.waiting.wake(Ok(()));
+        }
+    }
+
     pub(crate) fn end(&self, why: &Error) {
         let mut posted = self.posted();
         posted.ended = Some(why.clone());
@@ -163,6 +174,7 @@ impl Board {
         (status.takes_part, status.leads, status.leader, status.open) = (false, false, None, 0);
         (status.health.is_ready, status.health.replicas) = (false, Arc::default());
         status.health.hang = None;
+        status.health.obstacle = None;
         posted.waiting.wake(Err(why));
     }
 }

@@ -168,6 +168,9 @@ impl<S: StateMachine> Replica<S> {
             _ if !self.is_member() => {
                 self.next_other(self.leader().index() + self.leadership.timer.expired)
             }
+            Route::Direct if self.has_algorithm() => {
+                self.commands.retry.delegate.unwrap_or(self.me)
+            }
             Route::Direct => self.proposer(),
             Route::Through { relay, .. } => relay,
         }

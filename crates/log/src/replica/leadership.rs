@@ -303,7 +303,7 @@ impl<S: StateMachine> Replica<S> {
     /// Asks the leader to [hand over](ForwardReason::Lead), if no other replica has clients. If
     /// nothing comes of it, the leader is asked again later.
     pub(super) fn ask_to_lead(&mut self) -> Option<(Pid, ForwardReason, u64, &[u8])> {
-        if self.leadership.own_slots < ALONE {
+        if self.leadership.own_slots < ALONE || self.commands.retry.delegate.is_some() {
             return None;
         }
         self.leadership.own_slots = 0;

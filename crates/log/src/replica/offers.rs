@@ -14,6 +14,7 @@ use super::{MOST, Replica};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
 use crate::segment::Marker;
+use heardof_node::meter::BULK;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// A request with so many bytes or batches takes no more commands.
@@ -125,6 +126,11 @@ impl<S: StateMachine> Replica<S> {
         let waits = self.request().next().is_some() && !self.voters().is_empty();
         let Offers { open, relay, .. } = &mut self.membership.chain.offers;
         let oldest = open.front().filter(|_| waits).map(Batch::number);
+
+        // A slow member is not heard. Its long batches can wait: its delegate has their commands.
+        relay.is_needed |= self.commands.retry.delegate.is_some()
+            && oldest.is_some()
+            && open.iter().all(|batch| batch.bytes().len() < BULK);
         if !relay.turn(oldest, self.leadership.timer.awake, timeout) {
             return vec![];
         }
@@ -146,8 +152,8 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Whether the algorithm leaves an own batch uncommitted for long, although a majority answers.
-    pub(crate) fn has_stalled(&self, timeout: u64) -> bool {
-        self.membership.chain.offers.relay.has_stalled(self.leadership.timer.awake, timeout)
+    pub(crate) fn has_stalled(&self) -> bool {
+        self.membership.chain.offers.relay.has_stalled()
     }
 
     /// A batch is being applied. A request has no gaps, so the earlier ones were applied, too.

@@ -111,6 +111,12 @@ impl Polls {
         self.of(subject).is_some_and(|poll| poll.stage == Stage::Complete && applied >= poll.end)
     }
 
+    /// The time-out may have fallen since the poll began.
+    #[inline]
+    pub(super) fn advance_deadline(&mut self, latest: u64) {
+        self.last.iter_mut().for_each(|poll| poll.deadline = poll.deadline.min(latest));
+    }
+
     /// Whether these reads should still wait for their poll, and offer no marker.
     pub(super) fn is_awaited(&self, subject: Subject, now: u64) -> bool {
         !self.is_doubted && self.of(subject).is_some_and(|poll| now <= poll.deadline)

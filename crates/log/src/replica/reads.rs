@@ -234,6 +234,7 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn read(&mut self, now: u64, patience: u64) {
         self.reads.polls.turn(now);
         if self.reads.wait() {
+            self.reads.polls.advance_deadline(now + self.reads.poll_timeout);
             self.answer_or_ask(now, patience);
         }
     }

@@ -5,6 +5,7 @@
 //! requests. From then on it sends new batches at once, until a request of its own is committed.
 
 use crate::batch::Batch;
+use crate::elapsed::Elapsed;
 use std::collections::BTreeMap;
 
 /// Open batches are sent after so many time-outs. The pause then doubles, up to the maximum.
@@ -31,6 +32,9 @@ struct Oldest {
     number: u64,
     since: u64,
     send_at: u64,
+    /// How long it was open at the last turn, and when that was.
+    elapsed: Elapsed,
+    turned_at: u64,
     /// The algorithm has run for some phases without reading it, and has not read it since.
     is_passed_over: bool,
 }
@@ -62,10 +66,14 @@ impl Relay {
             number,
             since: now,
             send_at,
+            elapsed: Elapsed::default(),
+            turned_at: now,
             is_passed_over: false,
         });
-        let may_be_slow =
-            !oldest.is_passed_over && now - oldest.since < SLOW_PAUSE_TIMEOUTS * timeout;
+        oldest.elapsed.add(now - std::mem::replace(&mut oldest.turned_at, now), timeout);
+        oldest.send_at = oldest.send_at.min(now + MAX_PAUSE_TIMEOUTS * timeout);
+
+        let may_be_slow = !oldest.is_passed_over && !oldest.elapsed.exceeds(SLOW_PAUSE_TIMEOUTS);
         if now < oldest.send_at || may_be_slow && !self.is_needed {
             return false;
         }
@@ -79,8 +87,8 @@ impl Relay {
         self.oldest.iter_mut().for_each(|oldest| oldest.is_passed_over = is_passed_over);
     }
 
-    pub(super) fn has_stalled(&self, now: u64, timeout: u64) -> bool {
-        self.oldest.as_ref().is_some_and(|oldest| now - oldest.since > STALL_TIMEOUTS * timeout)
+    pub(super) fn has_stalled(&self) -> bool {
+        self.oldest.as_ref().is_some_and(|oldest| oldest.elapsed.exceeds(STALL_TIMEOUTS))
     }
 
     /// Replaces what is carried for the origin of these batches.
@@ -92,5 +100,24 @@ impl Relay {
 
     pub(super) fn carried(&self) -> impl Iterator<Item = &Batch> {
         self.carried.values().flat_map(|carried| &carried.batches)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_changing_time_out_neither_fakes_a_stall_nor_hides_one() {
+        let mut relay = Relay::default();
+        for (now, timeout) in [(0, 50), (20_000, 10_000), (20_001, 50)] {
+            relay.turn(Some(1), now, timeout);
+        }
+        assert!(!relay.has_stalled());
+
+        for step in 1..=2 * STALL_TIMEOUTS {
+            relay.turn(Some(1), 20_001 + 50 * step, if step % 2 == 0 { 50 } else { 500 });
+        }
+        assert!(relay.has_stalled());
     }
 }

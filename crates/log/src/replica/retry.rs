@@ -33,12 +33,27 @@ pub(super) struct Retry {
     /// After how many time-outs it counts as lost.
     timeouts: u64,
     pub(super) route: Route,
+    /// A quicker member, while this one is too slow to be heard in the rounds.
+    pub(super) delegate: Option<Pid>,
 }
 
 impl<S: StateMachine> Replica<S> {
     /// The connection that carries own commands has ended, perhaps with some of them.
     pub(crate) fn note_lost_route(&mut self) {
         self.commands.are_misrouted |= self.commands.open > 0;
+    }
+
+    /// A slow member does not ask to lead. Under an algorithm, its delegate offers its commands.
+    pub(crate) fn set_delegate(&mut self, delegate: Option<Pid>) {
+        let earlier = self.forwards_to();
+        self.commands.retry.delegate = delegate;
+        if earlier != self.forwards_to() {
+            // Later commands must not overtake those on the earlier route.
+            self.note_lost_route();
+        }
+
+        // No round waits for it, so it may have missed the one with its command.
+        self.catch_up.is_behind |= delegate.is_some() && self.has_algorithm() && self.open() > 0;
     }
 
     /// Sends all own commands again, through another replica, if the oldest has not been applied

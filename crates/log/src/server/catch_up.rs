@@ -126,6 +126,17 @@ impl CatchUp {
         }
     }
 
+    /// The replicas have become quicker: a question that left now would be answered by this time.
+    pub(super) fn shorten_deadlines(&mut self, time: u64) {
+        self.ask_at = self.ask_at.min(time + ASK_AGAIN);
+        if let Some(fetch) =
+            self.fetch.as_mut().filter(|of| !matches!(of.coming, Coming::Paused(_)))
+        {
+            fetch.ask_at = fetch.ask_at.map(|at| at.min(time + ASK_AGAIN));
+            fetch.silent_at = fetch.silent_at.min(time + SILENT);
+        }
+    }
+
     /// Whether the source of the state is about to have something to send.
     pub(super) fn waits(&self) -> bool {
         self.fetch

@@ -4,6 +4,7 @@ use super::{Protocol, Server};
 use crate::disk::Disk;
 use crate::events::{Event, EventSink};
 use crate::machine::StateMachine;
+use crate::obstacle::{Obstacle, Reporter};
 use crate::segment::{Abandoned, OrderingId, Segment, Support};
 use heardof_core::Pid;
 
@@ -19,6 +20,7 @@ pub(super) struct Events {
     /// How many slots were applied when the last stall was reported.
     stalled_at: Option<u64>,
     stalls: u64,
+    waits: Reporter,
 }
 
 impl Events {
@@ -34,6 +36,7 @@ impl Events {
             abandoned: Abandoned::default(),
             stalled_at: None,
             stalls: 0,
+            waits: Reporter::default(),
         }
     }
 
@@ -47,6 +50,10 @@ impl Events {
             self.emit(&event.with("why", why));
             self.stalls += 1;
         }
+    }
+
+    pub(super) fn report_wait(&mut self, now: u64, obstacle: Option<&Obstacle>) {
+        self.waits.update(now, obstacle).inspect(|event| self.emit(event));
     }
 
     /// Warns of each newly abandoned algorithm that the program has.

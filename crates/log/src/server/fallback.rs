@@ -166,7 +166,16 @@ impl Fallback {
         let reports = server.heartbeats.exchange_endings(own, server.me, now);
         let reports = &reports[..server.replica.place().1];
         let request = server.replica.request().next().map(Batch::number);
-        self.stall.advance(now, request, conditions(reports), server.timing.timeout_for_all());
+        let misses_frames = |who| {
+            server.timing.misses_frames_of(who, now)
+                || !server.timing.peers.unheard_by(who).is_empty()
+        };
+        let conditions = if server.others().any(misses_frames) {
+            Conditions::Degraded
+        } else {
+            conditions(reports)
+        };
+        self.stall.advance(now, request, conditions, server.timing.timeout_for_all());
 
         let Some(Participant { ending, .. }) = &mut self.participant else { return };
         let timeouts = ATTEMPT_TIMEOUTS * server.timing.timeout_for_all();

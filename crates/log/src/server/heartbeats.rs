@@ -8,18 +8,20 @@
 use super::connections::{Connection, Connections};
 use super::identity::Route;
 use super::messages::{frame, kind};
-use super::timing::{Latency, Timing};
+use super::readiness::{Reach, Stage};
+use super::timing::Timing;
 use super::{Protocol, Server};
 use crate::cluster::PROTOCOL;
 use crate::ending::Report;
 use crate::network::Network;
+use crate::obstacle::Obstacle;
 use crate::progress::{
     Callee, Epoch, Health, Heartbeat, Load, OrderingReport, Progress, Role, Sender,
 };
 use crate::{Event, StateMachine};
 use heardof_core::Pid;
 use heardof_net::ClientId;
-use heardof_node::lineage::{SILENT, is_majority};
+use heardof_node::lineage::SILENT;
 use std::collections::BTreeMap;
 
 /// How often each replica is asked, in nanoseconds.
@@ -57,7 +59,6 @@ struct Contact {
     ahead: u64,
     /// The epoch that it has reported on the connection that there is.
     epoch: Option<Epoch>,
-    latency: Latency,
     /// How much longer than usual it may be silent, because disks or links are slow.
     delay: u64,
     /// The protocol that it has last reported, on any connection.
@@ -109,13 +110,7 @@ impl Heartbeats {
 
     pub(super) fn link_is_gone(&mut self, to: usize) {
         let contact = &mut self.contacts[to];
-        let had_answered = contact.answered.is_some();
         (contact.asked, contact.answered, contact.epoch) = (None, None, None);
-
-        // A majority may need a slow replica now, so the time-out has to follow at once.
-        if had_answered && self.contacts.iter().any(|contact| contact.latency.is_slow()) {
-            self.hurry();
-        }
     }
 
     /// The epoch of a replica, if its release reports that. It does not change while a connection
@@ -174,22 +169,14 @@ impl Heartbeats {
         answering.filter_map(|contact| contact.report).all(|report| report.applied >= slots)
     }
 
-    /// Exchanges what is known of the delays with `timing`, in a cluster of `n` members.
-    fn update_timing(&mut self, timing: &mut Timing, now: u64, n: usize, leader: Pid) {
-        for contact in &mut self.contacts {
-            contact.delay = timing.silence_of(&contact.latency);
+    /// Exchanges what is known of the delays with `timing`.
+    fn update_timing(&mut self, timing: &mut Timing, now: u64) {
+        for (who, contact) in self.contacts.iter_mut().enumerate() {
+            contact.delay = timing.silence_of(who, now);
         }
 
-        let latency = |who: usize| {
-            let contact = self.contacts.get(who)?;
-            (contact.role(now) != Role::Silent).then_some(&contact.latency)
-        };
-        let others: Vec<&Latency> = (0..self.contacts.len()).filter_map(latency).collect();
-        timing.set_latencies(n, &others, latency(leader.index()));
-
-        let connected = self.contacts.iter().filter(|contact| contact.answered.is_some());
-        let age = |contact: &Contact| contact.asked.map_or(0, |asked| now - asked.sent_at);
-        timing.set_unanswered(n, connected.map(age).collect());
+        let is_answering = |who: &usize| self.contacts[*who].role(now) != Role::Silent;
+        timing.note_heartbeats((0..self.contacts.len()).filter(is_answering));
     }
 
     /// The role of this replica has changed, and probably that of others.
@@ -214,6 +201,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.expire_request();
         self.propose_charter();
         self.update_health();
+        self.timing.peers.ask_all(self.now);
         for to in self.others() {
             if let Some(link) =
                 self.link(to, clients).filter(|_| self.heartbeats.contacts[to].asked.is_none())
@@ -294,6 +282,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 .ending
                 .filter(|own| own.vote.segment == replica.segment().first),
             stall: self.timing.reading().stall,
+            is_waiting: self.timing.is_waiting(),
+            unheard: (!replica.is_learner()).then(|| {
+                self.others().filter(|who| self.timing.misses_frames_of(*who, self.now)).collect()
+            }),
             time: None,
         }
     }
@@ -325,6 +317,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     fn note_caller(&mut self, from: ClientId, beat: &Heartbeat) {
         self.hear_formats(beat, None);
+        if beat.is_waiting {
+            self.timing.note_wait();
+        }
+
         let learners = &mut self.heartbeats.learners;
         if let Some((sender, progress)) =
             beat.sender().filter(|(_, progress)| progress.role == Role::Learner)
@@ -343,6 +339,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             && who != self.me.index()
         {
             self.compare_call(who, beat);
+            self.timing.peers.hear(who, beat, self.voting_epoch());
             let ballot =
                 |report: Option<Report>| report.map(|of| (of.vote.segment, of.vote.promised));
             if ballot(beat.ending) > ballot(self.heartbeats.contacts[who].ending)
@@ -377,6 +374,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         self.compare_answer(who, &beat);
         self.hear_formats(&beat, Some(who));
+        self.timing.peers.hear(who, &beat, self.voting_epoch());
 
         let contact = &mut self.heartbeats.contacts[who];
         // A replica that reports an epoch also sends heartbeats that answer no question; those have
@@ -385,11 +383,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             .asked
             .take_if(|question| beat.epoch.is_none() || beat.time == Some(question.sent_at));
         if let Some(question) = question
-            && contact.latency.add(self.now - question.sent_at, &self.timing)
+            && self.timing.add_round_trip(who, self.now - question.sent_at)
         {
             self.heartbeats.ask_at = 0;
         }
-        contact.latency.set_stall(beat.stall);
         let asked = question.map_or(applied, |question| question.applied);
         contact.answered =
             Some((self.now, beat.sender().map_or(Role::Earlier, |(_, progress)| progress.role)));
@@ -483,6 +480,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         answering.map(|contact| contact.report.map_or(0, |report| report.applied)).max()
     }
 
+    /// `None` for a learner.
+    fn voting_epoch(&self) -> Option<u64> {
+        (!self.replica.is_learner()).then_some(self.members.epoch)
+    }
+
     fn role(&self) -> Role {
         match self.replica.is_member() {
             true if self.is_handing_over() => Role::Closing,
@@ -530,28 +532,21 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     pub(super) fn update_health(&mut self) {
         self.heartbeats.learners.retain(|_, learner| self.now < learner.called_at + SILENT);
-        let (_, n) = self.replica.place();
-        self.heartbeats.update_timing(&mut self.timing, self.now, n, self.replica.leader());
+        self.heartbeats.update_timing(&mut self.timing, self.now);
         let replicas = self.progress();
-        let is_switching = self.choose_ordering(&replicas);
-        let voters = replicas.iter().filter(|replica| replica.votes()).count();
-        let has_majority = is_majority(voters, self.replica.place().1);
-        // A learner with a disk is about to be added, or was removed.
-        let is_in_transit = self.replica.is_learner() && self.disk.is_some();
-        let has_stalled = self.replica.has_stalled(self.timing.timeout());
+        let place @ (_, n) = self.replica.place();
+        let reach = Reach::new(&replicas[..n], |who| self.timing.is_blocked(who, place, self.now));
+        let is_switching = self.choose_ordering(&replicas, reach.has_majority());
+
+        let has_stalled = self.replica.has_stalled();
         if has_stalled {
             self.events.report_stall(self.replica.applied(), self.replica.segment());
         }
         self.events.report_abandoned(self.replica.abandoned(), self.replica.support());
-        let awaits_disk = self.replica.has_algorithm() && !self.has_durable_state();
-        let is_suspended = self.heartbeats.is_suspended && self.replica.has_algorithm();
-        let is_ready = self.replica.knows_log()
-            && !has_stalled
-            && !is_suspended
-            && !awaits_disk
-            && !self.catch_up.is_fetching()
-            && has_majority
-            && !is_in_transit;
+        let obstacle = self.obstacle(&reach, has_stalled);
+        self.events.report_wait(self.now, obstacle.as_ref());
+        let is_ready = obstacle.is_none();
+
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
         let cluster = self.replica.charter().map(|charter| charter.id);
         let formats = self.negotiate_formats();
@@ -578,7 +573,33 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             abandoned: self.replica.abandoned().cause_of(&self.replica.support().preferred),
             load: self.load(has_stalled),
             hang: None,
+            obstacle,
         };
+    }
+
+    fn obstacle(&self, reach: &Reach<'_>, has_stalled: bool) -> Option<Obstacle> {
+        let Server { replica, disk, catch_up, heartbeats, .. } = self;
+        let stage =
+            if catch_up.is_fetching() || replica.has_algorithm() && !self.has_durable_state() {
+                Stage::Fetching
+            } else if replica.is_learner() && disk.is_some() {
+                // It is about to be added, or was removed.
+                Stage::Joining
+            } else if replica.knows_log() {
+                Stage::Serving
+            } else if replica.knows_place() || replica.is_learner() {
+                Stage::Joining
+            } else {
+                Stage::Starting
+            };
+
+        let is_suspended = heartbeats.is_suspended && replica.has_algorithm();
+        let is_stuck = replica.open() > 0 && self.timing.is_stuck();
+        let obstacle = reach
+            .obstacle(stage)
+            .or((has_stalled || is_suspended).then_some(Obstacle::Ordering))
+            .or(is_stuck.then_some(Obstacle::Commit))?;
+        Some(if self.env.system.lacks_descriptors() { Obstacle::Descriptors } else { obstacle })
     }
 
     fn load(&self, has_stalled: bool) -> Load {

@@ -16,7 +16,7 @@ use crate::replica::{Replica, RunEnd};
 use crate::segment::Cause;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
-use heardof_node::meter::Meter;
+use heardof_node::meter::{Meter, NeededTurn};
 use heardof_node::proposer::{Progress, Proposal, Proposer, Retries, Shrunk};
 use heardof_node::{Alarm, Attempt, Output};
 
@@ -158,6 +158,17 @@ impl SegmentRun {
     #[inline]
     pub(super) fn meter(&mut self) -> Meter<'_> {
         self.node.meter()
+    }
+
+    /// No round waits long for a slow member: it gets a delegate for its commands, and can fetch the
+    /// log.
+    pub(super) fn update_needed_turn<S: StateMachine>(&mut self, replica: &Replica<S>) {
+        let has_delegate = replica.forwards_to() != self.seat.me;
+        self.meter().set_needed_turn(if has_delegate {
+            NeededTurn::None
+        } else {
+            NeededTurn::Short
+        });
     }
 
     #[inline]

@@ -33,10 +33,13 @@ use heardof_node::meter::Measurements;
 use heardof_node::turn::TurnTimes;
 use heardof_node::{Alarm, App, Config, InstanceId, Join, Node, Timing, wire};
 use std::collections::VecDeque;
+use std::path::PathBuf;
 use std::time::Duration;
 
-/// How many frames are kept for a segment that has not started here.
-const MAX_EARLY_FRAMES: usize = 64;
+/// How many frames and bytes are kept for a segment that has not started here. A slow member starts
+/// it late, and would lag until the next seal if it missed a round.
+const MAX_EARLY_FRAMES: usize = 4096;
+const MAX_EARLY_BYTES: usize = 4 << 20;
 
 type Slots = SlotVoting<Batch>;
 type WrapNode = Box<dyn Fn(Box<dyn SegmentNode>) -> Box<dyn SegmentNode>>;
@@ -63,6 +66,7 @@ pub(crate) struct Segmented<'a, S, F: Protocol> {
     cluster: Option<(String, u64)>,
     /// Frames of segments that have not started, with their first slots.
     early: VecDeque<(u64, Pid, Vec<u8>)>,
+    early_bytes: usize,
     /// The last frames of a run that has ended.
     parting: VecDeque<(Pid, Vec<u8>)>,
     /// What the last run has measured, until another node orders.
@@ -85,6 +89,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
             started: 0,
             cluster: None,
             early: VecDeque::new(),
+            early_bytes: 0,
             parting: VecDeque::new(),
             measurements: None,
             recorded: None,
@@ -277,6 +282,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
             }
             *first > run.first()
         });
+        self.early_bytes = self.early.iter().map(|(_, _, frame)| frame.len()).sum();
     }
 
     fn start_run(&mut self, segment: Segment, is_durable: bool, now: u64) {
@@ -314,6 +320,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
                 let node = self.wrap_node.iter().fold(node, |node, wrap| wrap(node));
                 let run = self.run.insert(SegmentRun::new(seat, node, orderings.segment_bytes));
                 run.meter().resume(now, self.measurements.take().unwrap_or_default());
+                run.update_needed_turn(replica);
                 run.start(replica, now);
                 if let Some(recorded) = &mut self.recorded {
                     recorded.push(Recorded::Start { segment, is_resumed });
@@ -333,8 +340,11 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
     #[cold]
     fn handle_other_segment(&mut self, now: u64, first: u64, from: Pid, frame: &[u8]) {
         if first > self.started {
-            if self.early.len() == MAX_EARLY_FRAMES {
-                self.early.pop_front();
+            self.early_bytes += frame.len();
+            while (self.early.len() >= MAX_EARLY_FRAMES || self.early_bytes > MAX_EARLY_BYTES)
+                && let Some((_, _, oldest)) = self.early.pop_front()
+            {
+                self.early_bytes -= oldest.len();
             }
             self.early.push_back((first, from, frame.to_vec()));
             self.server.note_segment_of(from.index(), first);
@@ -409,6 +419,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
         self.drive(|run, server| {
             if server.timing.is_due(now) {
                 server.timing.read_segment(run.meter().reading(now));
+                run.update_needed_turn(&server.replica);
             }
             run.handle_timer(now);
             run.scan(&mut server.replica)?;
@@ -457,9 +468,13 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
         }
     }
 
-    fn note_turn(&mut self, node: &mut Node<Slots>, times: TurnTimes) {
+    fn note_turn(&mut self, node: &mut Node<Slots>, times: TurnTimes) -> bool {
         let meter = self.run.as_mut().map_or(node.meter(), SegmentRun::meter);
-        self.server.timing.end_turn(meter, times);
+        self.server.timing.end_turn(meter, times)
+    }
+
+    fn lock_file(&self) -> Option<PathBuf> {
+        self.server.lock_file()
     }
 
     #[inline]
@@ -469,6 +484,8 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             self.thrift.note_frame(from, frame);
             return self.server.take_frame(now, from, frame);
         }
+
+        self.server.timing.peers.note_frame(from);
         if !self.server.trusts_frames_of(from, now) && self.server.hold_frame(from, frame) {
             return true;
         }

@@ -26,10 +26,9 @@ enum Stage {
 
 #[derive(Clone, Copy)]
 struct Draining {
-    /// Then the replica ends, even if clients wait.
-    deadline: u64,
-    /// Then another replica is asked to lead.
-    ask_at: u64,
+    began: u64,
+    /// When another replica was last asked to lead.
+    asked_at: u64,
     /// How many have been asked.
     asked: usize,
 }
@@ -56,27 +55,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         let timeout = self.timing.timeout();
         let mut draining = match self.shutdown.stage {
-            Stage::Running => Draining {
-                deadline: self.now + u64::from(LAST) * self.timing.timeout_for_all(),
-                ask_at: self.now,
-                asked: 0,
-            },
+            Stage::Running => Draining { began: self.now, asked_at: self.now, asked: 0 },
             Stage::Draining(draining) => draining,
         };
         let leads = self.has_others()
             && self.replica.is_member()
             && self.replica.leader() == self.me
             && !self.replica.has_algorithm();
-        if leads && self.now >= draining.ask_at {
+        if leads && (draining.asked == 0 || self.now - draining.asked_at >= timeout) {
             // If it still leads after a time-out, something else was decided.
-            (draining.asked, draining.ask_at) = (draining.asked + 1, self.now + timeout);
-            let n = self.peers.list.len();
-            let successor = (self.me.index() + draining.asked) % n;
-            self.replica.hand_over(Pid::new(if successor == self.me.index() {
-                (successor + 1) % n
-            } else {
-                successor
-            }));
+            let successor = self.timing.peers.timely().cycle().nth(draining.asked);
+            self.replica.hand_over(successor.unwrap_or(Pid::new(self.after(self.me.index()))));
+            draining.asked += 1;
+            draining.asked_at = self.now;
         }
         self.shutdown.stage = Stage::Draining(draining);
         let open = self.replica.open();
@@ -85,8 +76,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             && self.timing.timeout_for_all() > self.timing.configured()
             && !self.heartbeats.have_all_applied(self.replica.term_start(), self.now);
         let hands_over = self.hand_over_segment();
-        let has_ended =
-            !leads && !hands_over && !is_needed && open == 0 || self.now >= draining.deadline;
+        let deadline = draining.began + u64::from(LAST) * self.timing.timeout_for_all();
+        let has_ended = !leads && !hands_over && !is_needed && open == 0 || self.now >= deadline;
         if has_ended {
             let clients = self.connections.count_clients();
             self.events.emit(

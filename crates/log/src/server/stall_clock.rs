@@ -1,6 +1,7 @@
 //! Decides when an algorithm has stalled: it leaves a request open although nothing else explains
 //! that. For example, the time in which a member is down does not count.
 
+use crate::elapsed::Elapsed;
 use crate::replica::STALL_TIMEOUTS;
 
 /// The clock runs so many times slower while a member transfers much. It does not stop, because a
@@ -8,13 +9,11 @@ use crate::replica::STALL_TIMEOUTS;
 const TRANSFER_SLOWDOWN: u64 = 16;
 /// A longer gap between two readings is a suspension of the process; in nanoseconds.
 const MAX_GAP: u64 = 250_000_000;
-/// The clock counts such fractions of a time-out.
-const TICKS_PER_TIMEOUT: u64 = 1 << 16;
 
 /// What the algorithm has to work with.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Conditions {
-    /// A member is missing, or its disk is full.
+    /// A member is missing, its frames do not arrive, or its disk is full.
     Degraded,
     /// A member has long messages on their way, or is catching up.
     Transferring,
@@ -25,7 +24,7 @@ pub(super) enum Conditions {
 pub(super) struct StallClock {
     /// The number of the oldest own batch that is not committed.
     request: Option<u64>,
-    ticks: u64,
+    elapsed: Elapsed,
     read_at: u64,
 }
 
@@ -40,18 +39,17 @@ impl StallClock {
     ) {
         let gap = (now - std::mem::replace(&mut self.read_at, now)).min(MAX_GAP);
         let is_same = std::mem::replace(&mut self.request, request) == request;
-        let ticks = gap * TICKS_PER_TIMEOUT / timeout.max(1);
 
-        self.ticks = match conditions {
-            _ if !is_same || request.is_none() => 0,
-            Conditions::Degraded => 0,
-            Conditions::Transferring => self.ticks.saturating_add(ticks / TRANSFER_SLOWDOWN),
-            Conditions::Healthy => self.ticks.saturating_add(ticks),
-        };
+        match conditions {
+            _ if !is_same || request.is_none() => self.elapsed = Elapsed::default(),
+            Conditions::Degraded => self.elapsed = Elapsed::default(),
+            Conditions::Transferring => self.elapsed.add(gap / TRANSFER_SLOWDOWN, timeout),
+            Conditions::Healthy => self.elapsed.add(gap, timeout),
+        }
     }
 
     pub(super) fn has_stalled(&self) -> bool {
-        self.ticks > STALL_TIMEOUTS * TICKS_PER_TIMEOUT
+        self.elapsed.exceeds(STALL_TIMEOUTS)
     }
 }
 

@@ -19,10 +19,10 @@ use heardof_core::Pid;
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Returns whether a switch to the preferred ordering is about to happen.
-    pub(super) fn choose_ordering(&mut self, replicas: &[Progress]) -> bool {
+    pub(super) fn choose_ordering(&mut self, replicas: &[Progress], has_majority: bool) -> bool {
         let n = self.replica.place().1;
         let mut voters: Vec<Pid> = Pid::all(n).filter(|q| replicas[q.index()].votes()).collect();
-        if 2 * voters.len() <= n {
+        if !has_majority {
             voters.clear();
         }
 

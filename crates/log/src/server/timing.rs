@@ -1,7 +1,12 @@
 //! The time-outs of a server, which follow the round trips, the turns of the replicas and their
 //! transfers; and its wall clock. For example, syncs of 300 ms give a time-out of 2.4 s.
+//!
+//! The [detector](heardof_node::detector) decides whose delays count.
 
+mod laggard;
+mod peers;
 mod upload;
+mod wait;
 
 use super::{Protocol, Server};
 use crate::batch::Batch;
@@ -9,20 +14,24 @@ use crate::machine::StateMachine;
 use heardof_algorithms::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
+use heardof_node::detector::{MAX_TRANSFER_SILENCE, TURNS_PER_ROUND, Verdict};
+use heardof_node::lineage::{SILENT, is_majority};
 use heardof_node::meter::{Meter, Reading};
 use heardof_node::turn::TurnTimes;
+use laggard::{Laggard, Pace};
+use peers::{Delays, PeerDelays};
 use std::time::Duration;
 use upload::Upload;
+use wait::Wait;
 
 /// The time-out has this many round trips. A command at a follower takes two, and the leader is
 /// suspected after half a time-out.
 const ROUND_TRIPS_PER_TIMEOUT: u64 = 6;
-/// And this many stalls. That command may meet one at each of its four hops.
-const STALLS_PER_TIMEOUT: u64 = 8;
-/// Longer round trips are taken for pauses of the other replica, in nanoseconds. No longer stall
-/// that it reports is believed.
-const MAX_ROUND_TRIP: u64 = 1_000_000_000;
-const MAX_STALL: u64 = 10_000_000_000;
+/// And this many turns: that command takes two rounds.
+const TURNS_PER_TIMEOUT: u64 = 2 * TURNS_PER_ROUND;
+/// A silent replica may have died since its last report. So no longer turn of it keeps this one
+/// ready; in nanoseconds.
+const MAX_EXCUSED_TURN: u64 = 750_000_000;
 /// A read waits for a poll so much longer than a majority would need, in nanoseconds, unless the
 /// configured time-out is shorter.
 const MAX_POLL_DELAY: u64 = 50_000_000;
@@ -32,78 +41,65 @@ const UPDATE_PERIOD: u64 = 1_000_000;
 /// All times are in nanoseconds.
 pub(super) struct Timing {
     configured: u64,
-    /// The round trip to the farthest replica that answers.
-    round_trip: u64,
-    /// The same within the nearest majority.
-    majority_round_trip: u64,
-    /// The longest stall of the replicas that a command needs.
-    stall: u64,
-    /// The longest stall of all other replicas that answer.
-    longest_stall: u64,
+    pub(super) peers: PeerDelays,
+    delays: Delays,
+    /// The longest turn of all other replicas that answer.
+    longest_turn: u64,
     timeout: u64,
-    /// How long a majority has left heartbeats unanswered.
-    overdue: u64,
+    /// The longest time-out since the last [relief](News::is_relieved).
+    peak: u64,
     /// The time-out that the node of the slots has.
     round_timeout: u64,
     /// Of the node that orders; `is_of_segment`: that is not the node of the slots.
     own: Reading,
     is_of_segment: bool,
-    /// The last sync that was timed.
+    /// The own turn at its last large change.
+    told_turn: u64,
+    /// The duration of the last sync.
     sync: u64,
     upload: Upload,
+    wait: Wait,
+    /// A heartbeat has said that its sender waits.
+    is_awaited: bool,
+    laggard: Laggard,
     /// The replicas whose connections have ended in this turn.
     disconnected: Vec<Pid>,
     update_at: u64,
+    /// Heartbeats were sent or received since the last verdicts.
+    has_news: bool,
 }
 
-/// How long one replica takes.
-#[derive(Clone, Default)]
-pub(super) struct Latency {
-    /// The last two.
-    round_trips: [u64; 2],
-    stall: u64,
-}
-
-impl Latency {
-    /// Returns whether another round trip should show at once if the time-out is too short.
-    pub(super) fn add(&mut self, round_trip: u64, timing: &Timing) -> bool {
-        let is_long = |round_trip: u64| round_trip > timing.timeout / 4;
-        self.round_trips = [round_trip.min(MAX_ROUND_TRIP), self.round_trips[0]];
-        is_long(self.round_trips[0]) && !is_long(self.round_trips[1])
-    }
-
-    pub(super) fn set_stall(&mut self, reported: u64) {
-        self.stall = reported.min(MAX_STALL);
-    }
-
-    pub(super) fn is_slow(&self) -> bool {
-        self.stall > 0
-    }
-
-    /// A single long one may be a pause of the replica.
-    fn round_trip(&self) -> u64 {
-        self.round_trips[0].min(self.round_trips[1])
-    }
+/// What the server has to do about new verdicts.
+struct News {
+    /// The time-out has fallen by half, so the deadlines that follow from it are too late.
+    is_relieved: bool,
+    /// The others are to learn at once how long the own turns take.
+    is_worth_telling: bool,
+    pace: Pace,
 }
 
 impl Timing {
-    pub(super) fn new(timeout: Duration) -> Timing {
+    pub(super) fn new(timeout: Duration, me: Pid, n: usize) -> Timing {
         let configured = timeout.as_nanos().try_into().unwrap_or(u64::MAX);
         Timing {
             configured,
-            round_trip: 0,
-            majority_round_trip: 0,
-            stall: 0,
-            longest_stall: 0,
+            peers: PeerDelays::new(me, n),
+            delays: Delays::default(),
+            longest_turn: 0,
             timeout: configured,
-            overdue: 0,
+            peak: configured,
             round_timeout: configured,
             own: Reading::default(),
             is_of_segment: false,
+            told_turn: configured / 4,
             sync: 0,
             upload: Upload::default(),
+            wait: Wait::default(),
+            is_awaited: false,
+            laggard: Laggard::default(),
             disconnected: vec![],
             update_at: 0,
+            has_news: false,
         }
     }
 
@@ -119,7 +115,7 @@ impl Timing {
 
     /// The time-out that would apply if every replica that answers were needed.
     pub(super) fn timeout_for_all(&self) -> u64 {
-        self.timeout().max(STALLS_PER_TIMEOUT * self.longest_stall)
+        self.timeout().max(TURNS_PER_TIMEOUT * self.longest_turn)
     }
 
     /// How much longer transfers may delay a decision.
@@ -138,23 +134,58 @@ impl Timing {
     /// slow or distant member does not lengthen this.
     #[inline]
     pub(super) fn poll_timeout(&self) -> u64 {
-        let of_majority = self.majority_round_trip + self.stall.max(self.own.stall);
+        let of_majority = self.delays.majority_round_trip + self.turn();
         self.configured.min(MAX_POLL_DELAY) + 2 * of_majority
     }
 
     /// How much later than on an idle local network the first bytes of an answer may come.
     pub(super) fn answer_delay(&self) -> u64 {
-        self.round_trip + self.stalls_with(self.stall)
+        self.delays.round_trip + TURNS_PER_ROUND * self.turn()
     }
 
     /// How much longer than usual this replica may be silent at present. Its heartbeats may wait
-    /// behind other bytes.
-    pub(super) fn silence_of(&self, latency: &Latency) -> u64 {
-        self.stalls_with(latency.stall).saturating_add(self.allowance())
+    /// behind other bytes, but only as long as its frames arrive.
+    pub(super) fn silence_of(&self, who: usize, now: u64) -> u64 {
+        let turn = self.peers.turn_of(who).min(MAX_EXCUSED_TURN).max(self.own.stall);
+        let longest = if self.peers.frameless_time(who, now) > SILENT {
+            MAX_TRANSFER_SILENCE
+        } else {
+            u64::MAX
+        };
+        (TURNS_PER_ROUND * turn).max(self.allowance().min(longest))
     }
 
-    fn stalls_with(&self, stall: u64) -> u64 {
-        STALLS_PER_TIMEOUT / 2 * stall.max(self.own.stall)
+    /// Whether the frames of this member have ceased to arrive.
+    pub(super) fn misses_frames_of(&self, who: usize, now: u64) -> bool {
+        self.peers.frameless_time(who, now) > SILENT.saturating_add(self.silence_of(who, now))
+    }
+
+    /// Whether the votes of a member cannot serve the commands of replica `me`, in a cluster of `n`.
+    pub(super) fn is_blocked(&self, who: usize, (me, n): (Pid, usize), now: u64) -> bool {
+        let unheard = self.peers.unheard_by(who);
+        if me.index() < n {
+            self.misses_frames_of(who, now) || unheard.contains(&me.index())
+        } else {
+            // A learner gets no frames itself.
+            !is_majority(n.saturating_sub(unheard.len()), n)
+        }
+    }
+
+    /// The longest turn of this replica and of the timely ones.
+    #[inline]
+    fn turn(&self) -> u64 {
+        self.delays.turn.max(self.own.stall)
+    }
+
+    /// Whether this replica waits for a slot or a majority for longer than quick ones need.
+    #[inline]
+    pub(super) fn is_waiting(&self) -> bool {
+        self.wait.duration() >= self.configured / 2 || self.delays.majority_time > self.timeout
+    }
+
+    /// Whether it has waited for longer than any failover takes.
+    pub(super) fn is_stuck(&self) -> bool {
+        self.wait.is_stuck()
     }
 
     pub(super) fn reading(&self) -> Reading {
@@ -165,32 +196,22 @@ impl Timing {
         self.sync
     }
 
-    /// Takes the latencies of the other replicas that answer, of a cluster of `n`. A slow replica
-    /// does not delay a failover, unless it leads or a majority needs it.
-    pub(super) fn set_latencies(
-        &mut self,
-        n: usize,
-        others: &[&Latency],
-        leader: Option<&Latency>,
-    ) {
-        let mut round_trips: Vec<u64> = others.iter().map(|latency| latency.round_trip()).collect();
-        round_trips.sort_unstable();
-        self.round_trip = round_trips.last().copied().unwrap_or(0);
-        round_trips.truncate(n / 2);
-        self.majority_round_trip = round_trips.last().copied().unwrap_or(0);
-
-        let mut stalls: Vec<u64> = others.iter().map(|latency| latency.stall).collect();
-        stalls.sort_unstable();
-        self.longest_stall = stalls.last().copied().unwrap_or(0);
-        stalls.truncate(n / 2);
-        self.stall = stalls.into_iter().fold(leader.map_or(0, |leader| leader.stall), u64::max);
+    /// Returns whether another round trip should show at once if the time-out is wrong.
+    pub(super) fn add_round_trip(&mut self, who: usize, round_trip: u64) -> bool {
+        let earlier = self.peers.add_round_trip(who, round_trip);
+        round_trip > self.timeout / 4 && earlier <= self.timeout / 4
     }
 
-    /// Takes the age of the unanswered heartbeat, or 0, for each connection to another replica.
-    pub(super) fn set_unanswered(&mut self, n: usize, mut ages: Vec<u64>) {
-        ages.sort_unstable();
-        let of_majority = (n / 2).checked_sub(1).and_then(|last| ages.get(last));
-        self.overdue = of_majority.map_or(0, |age| MAX_ROUND_TRIP.min(*age));
+    /// Heartbeats have come or gone. `answering`: the replicas that are not silent.
+    pub(super) fn note_heartbeats(&mut self, answering: impl Iterator<Item = usize>) {
+        self.longest_turn = answering.map(|who| self.peers.turn_of(who)).max().unwrap_or(0);
+        self.has_news = true;
+        self.update_at = 0;
+    }
+
+    /// Another replica waits, perhaps because this one has reported slow turns.
+    pub(super) fn note_wait(&mut self) {
+        self.is_awaited = true;
     }
 
     /// The connection to a replica has ended, so nothing is on its way there. `has_commands`: it
@@ -202,14 +223,18 @@ impl Timing {
         }
     }
 
-    /// Tells the node that orders about this turn.
+    /// Tells the node that orders about this turn. Returns whether it needs a probe.
     #[inline]
-    pub(super) fn end_turn(&mut self, mut meter: Meter<'_>, times: TurnTimes) {
-        meter.note_turn(times.began, times.ended);
-        self.sync = times.sync.unwrap_or(self.sync);
+    pub(super) fn end_turn(&mut self, mut meter: Meter<'_>, times: TurnTimes) -> bool {
+        self.sync = if times.has_synced { times.sync } else { times.probe.unwrap_or(self.sync) };
         while let Some(peer) = self.disconnected.pop() {
             meter.note_disconnect(peer);
         }
+
+        if std::mem::take(&mut self.is_awaited) || self.is_waiting() {
+            meter.note_wait();
+        }
+        meter.note_turn(times)
     }
 
     #[inline]
@@ -223,25 +248,70 @@ impl Timing {
         self.is_of_segment = true;
     }
 
-    fn update(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
+    /// `awaited`: the next slot, if anything waits for it.
+    fn update(
+        &mut self,
+        node: &mut Node<SlotVoting<Batch>>,
+        now: u64,
+        awaited: Option<u64>,
+    ) -> Option<News> {
         self.update_at = now + UPDATE_PERIOD;
         if !std::mem::take(&mut self.is_of_segment) {
             self.own = node.meter().reading(now);
-            self.own.timeout = self.timeout;
+            self.own.timeout = 0;
+        }
+        self.wait.update(now, awaited, self.timeout().saturating_add(self.allowance()));
+
+        let is_calm =
+            self.own.stall == 0 && self.round_timeout == self.configured && !self.is_waiting();
+        (std::mem::take(&mut self.has_news) || !is_calm).then(|| self.judge(node, now))
+    }
+
+    #[cold]
+    fn judge(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> News {
+        // A keepalive may wait behind other bytes.
+        let observed_at = now.saturating_sub(self.allowance().min(MAX_TRANSFER_SILENCE));
+        let detector = self.peers.detector(observed_at, self.configured, self.own.stall);
+        self.delays = self.peers.judge(observed_at, &detector);
+        self.set_timeouts(node);
+        self.peers.verdicts().for_each(|(q, verdict)| node.meter().set_verdict(q, verdict));
+
+        let is_relieved = self.timeout() < self.peak / 2;
+        self.peak = if is_relieved { self.timeout() } else { self.peak.max(self.timeout()) };
+
+        let turn = self.own.stall.max(self.configured / 4);
+        let is_worth_telling = turn / 2 > self.told_turn || turn < self.told_turn / 2;
+        if is_worth_telling {
+            self.told_turn = turn;
         }
 
-        let stalls = STALLS_PER_TIMEOUT * self.stall.max(self.own.stall);
-        let wanted = self.configured.max(ROUND_TRIPS_PER_TIMEOUT * self.round_trip + stalls);
+        let slow_turns = detector.is_slow(self.own.stall).then_some(self.own.slow_turns);
+        let pace = match self.laggard.update(now, self.configured, slow_turns) {
+            // Slow work may follow the lead to the next replica, whereas a disk stays.
+            Pace::LastinglySlow if !detector.is_slow(self.own.sync_stall) => Pace::Slow,
+            pace => pace,
+        };
+        News { is_relieved, is_worth_telling, pace }
+    }
+
+    fn set_timeouts(&mut self, node: &mut Node<SlotVoting<Batch>>) {
+        let needed =
+            ROUND_TRIPS_PER_TIMEOUT * self.delays.round_trip + TURNS_PER_TIMEOUT * self.turn();
+        let wanted = self.configured.max(needed);
         // A change makes the node forget what its rounds have learned, so jitter causes none.
-        let is_relieved = wanted == self.configured && wanted < self.timeout;
-        if is_relieved || wanted.abs_diff(self.timeout) > self.timeout / 8 {
+        if wanted == self.configured || wanted.abs_diff(self.timeout) > self.timeout / 8 {
             self.timeout = wanted;
         }
 
-        // A replica in its first slow sync has not reported it yet. It would need another sync for
-        // each phase that this one runs ahead meanwhile.
-        let round_timeout = self.timeout.max(self.overdue);
-        if std::mem::replace(&mut self.round_timeout, round_timeout) != round_timeout {
+        // No round ends while a majority is silent. Each phase that this replica ran ahead would
+        // cost it a sync, and the others too.
+        let factor = self.delays.majority_time.div_ceil(self.timeout).next_power_of_two();
+        let round_timeout = self.timeout.saturating_mul(factor);
+        let has_changed =
+            std::mem::replace(&mut self.round_timeout, round_timeout) != round_timeout;
+
+        // The late messages of a replica that does not count must not lengthen the rounds either.
+        if has_changed || self.delays.has_lost_peer {
             node.set_round_timeout(round_timeout);
         }
     }
@@ -250,15 +320,54 @@ impl Timing {
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[inline]
     pub(super) fn update_timing(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
-        if self.timing.is_due(now) {
-            self.replica.set_clock(self.env.system.unix_time());
-            self.timing.update(node, now);
-            self.timing.upload.update(
-                now,
-                self.replica.forwarded_bytes(),
-                self.replica.own_applied(),
-            );
-            self.replica.set_allowance(self.timing.allowance());
+        self.timing.peers.send_keepalives(now, |to| node.send_keepalive(to));
+        if !self.timing.is_due(now) {
+            return;
+        }
+
+        self.replica.set_clock(self.env.system.unix_time());
+        let waits = self.replica.waits() || node.live() > 0 || self.shutdown.is_draining();
+        if let Some(news) = self.timing.update(node, now, waits.then_some(self.replica.applied())) {
+            self.follow_verdicts(&news, now);
+        }
+        if self.timing.wait.asks(self.timing.configured / 2) {
+            self.heartbeats.hurry();
+        }
+
+        self.timing.upload.update(now, self.replica.forwarded_bytes(), self.replica.own_applied());
+
+        // Without a majority, elections and copies of commands would only fill the journal.
+        let for_majority = self.timing.delays.majority_time.saturating_sub(self.timing.timeout);
+        self.replica.set_allowance(self.timing.allowance().max(for_majority));
+        if for_majority > SILENT {
+            // The others may go on, and their client addresses may still be open.
+            self.replica.note_behind();
+        }
+    }
+
+    #[cold]
+    fn follow_verdicts(&mut self, news: &News, now: u64) {
+        if news.is_relieved {
+            self.catch_up.shorten_deadlines(now + self.timing.answer_delay());
+            self.heartbeats.hurry();
+        }
+        if news.is_worth_telling {
+            self.push_heartbeat();
+        }
+
+        let route = self.replica.forwards_to();
+        if self.timing.peers.verdicts().any(|(q, verdict)| q == route && verdict != Verdict::Timely)
+        {
+            self.timing.upload.lose();
+        }
+
+        let quicker = self.timing.peers.timely().find(|q| self.replica.voters().contains(q));
+        self.replica.set_delegate(quicker.filter(|_| news.pace != Pace::Timely));
+        if let Some(successor) = quicker
+            && news.pace == Pace::LastinglySlow
+            && self.replica.leader() == self.me
+        {
+            self.replica.hand_over(successor);
         }
     }
 }

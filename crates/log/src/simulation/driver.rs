@@ -24,6 +24,7 @@ use heardof_sim::platform::{Delays, End, Input, Limits, Network};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::task::Poll;
@@ -298,6 +299,18 @@ impl<'a, 's, S: StateMachine, F: Protocol> Io for Process<'a, 's, S, F> {
 }
 
 impl<S: StateMachine, F: Protocol> Platform for Process<'_, '_, S, F> {
+    /// When it begins and ends.
+    type Probe = Range<u64>;
+
+    fn start_probe(&self) -> Range<u64> {
+        let now = self.driver.now();
+        now..now + self.driver.sync_time(now, 1)
+    }
+
+    fn poll_probe(&self, probe: &mut Range<u64>) -> Option<u64> {
+        (self.driver.now() >= probe.end).then_some(probe.end - probe.start)
+    }
+
     fn clock(&self) -> u64 {
         (self.driver.now() - self.started_at) * self.speed / 100
     }
@@ -305,6 +318,13 @@ impl<S: StateMachine, F: Protocol> Platform for Process<'_, '_, S, F> {
     fn answer(&mut self) {
         self.serving.app.server.write_to(&mut self.connections);
         self.connections.flush();
+    }
+
+    async fn await_commands(&mut self) {
+        let duration = self.driver.take_command_time();
+        if duration > 0 {
+            self.driver.block(duration).await;
+        }
     }
 
     async fn await_service_sync(&mut self) {

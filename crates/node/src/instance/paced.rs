@@ -105,11 +105,13 @@ impl<P: Process> Instance<P> {
                 if pacing(turn.shared).is_asleep() {
                     // The time-outs of the next request depend on the round trips.
                     self.ping(turn);
+                } else if pacing(turn.shared).is_rest_extended(turn.now) {
+                    self.renew_evidence(turn);
                 }
                 let allowance = self.rest_allowance(turn);
                 self.life.wait_for(Awaits::Work);
                 self.extra.get_or_insert_default().wake_at =
-                    pacing(turn.shared).rests_until(allowance);
+                    pacing(turn.shared).reviews_rest_at(turn.now, allowance);
                 return None;
             }
             Pass::Skip => return Some(Asks::Muted),
@@ -160,9 +162,29 @@ impl<P: Process> Instance<P> {
         }
     }
 
+    /// The instance waits for longer than the configured time-out, so it checks that the reasons
+    /// still hold.
+    #[cold]
+    pub(super) fn renew_evidence(&mut self, turn: &mut Turn<'_, P>) {
+        turn.shared.note_wait();
+        let Some(links) = turn.shared.links() else { return };
+
+        links.set_waiting(true);
+        self.ping(turn);
+        self.relieve_clock(turn.shared);
+    }
+
+    #[inline]
+    fn relieve_clock(&mut self, shared: &mut Shared) {
+        let links = &mut pacing(shared).links;
+        if links.take_relief() {
+            self.clock.lower_to(links.timeout());
+        }
+    }
+
     /// Measures the links and probes the silent and the suspected peers, if that is due.
     #[inline]
-    fn ping(&self, turn: &mut Turn<'_, P>) {
+    pub(crate) fn ping(&self, turn: &mut Turn<'_, P>) {
         if pacing(turn.shared).links.are_pings_due(turn.now) {
             self.send_pings(turn);
         }
@@ -185,6 +207,7 @@ impl<P: Process> Instance<P> {
                 turn.shared.signal(q, self.id, self.round, Signal::Probe);
             }
         }
+        pacing(turn.shared).links.set_waiting(false);
     }
 
     /// After `send`: tells the leader how much of the stream is durable when the message leaves.
@@ -206,18 +229,16 @@ impl<P: Process> Instance<P> {
         patience: u64,
         is_skipped: bool,
     ) {
-        let paced = pacing(turn.shared);
-        if paced.links.take_relief() {
-            self.clock.lower_to(paced.links.timeout());
-        }
+        self.relieve_clock(turn.shared);
 
+        let paced = pacing(turn.shared);
         let grows = self.clock.is_too_short();
         if is_skipped || !grows && self.round < paced.links.shrinks_from {
             return self.clock.start(turn.now, by_deadline);
         }
 
         if grows && self.is_benign() {
-            // The wait that was too short was at least this long: see `start_clock`.
+            // The wait that was too short was at least this long: see `Pacing::extension`.
             self.clock.raise_to(paced.links.timeout());
             let held_rounds = HELD_ROTATIONS * self.ctx.n() * P::Rounds::len();
             paced.links.shrinks_from = self.round + held_rounds as u64;
@@ -225,17 +246,21 @@ impl<P: Process> Instance<P> {
         self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
     }
 
-    /// Starts the time-out of the round, now that its messages can leave. A leader may wait for
-    /// stragglers until its deadline, so the others wait longer for its next message.
+    /// Starts the time-out of the round, now that its messages can leave. The deadline covers only
+    /// the configured time-out. Beyond it, the round waits as long as the evidence lasts.
     pub(crate) fn start_clock(&mut self, turn: &mut Turn<'_, P>) {
         let paced = pacing(turn.shared);
         paced.restart_pause(turn.now);
-        self.extra.get_or_insert_default().wake_at = paced.rests_until(0);
+        self.extra.get_or_insert_default().wake_at = paced.reviews_rest_at(turn.now, 0);
 
-        let timeout = self.clock.timeout().max(paced.links.timeout());
-        paced.links.round_began_with = timeout;
-        let extra = if paced.is_led(self.ctx.coordinator()) { timeout / 2 } else { 0 };
-        self.clock.postpone(turn.now, timeout.saturating_add(extra));
+        // Processes that may lie give no evidence.
+        let timeout =
+            if self.is_benign() { paced.links.round_timeout } else { self.clock.timeout() };
+        let wait = paced.start_deadline(timeout, self.ctx.coordinator());
+        self.clock.postpone(turn.now, wait);
+        if self.is_benign() {
+            self.clock.advance_deadline(turn.now.saturating_add(wait));
+        }
     }
 
     /// Tells the others not to skip the next phase of this process, if its request has to wait for

@@ -166,7 +166,8 @@ impl<P: Process> Instance<P> {
         match kind {
             SectionKind::Message if round < self.round => {
                 turn.shared.counters.messages_late += 1;
-                if self.is_short(turn.shared, round) {
+                let is_slow = turn.shared.links().is_some_and(|links| links.is_passed_over(from));
+                if is_slow || self.is_short(turn.shared, round) {
                     // It is no sign that the usual time-out is too short.
                 } else if self.has_pacemaker() {
                     self.late_among_liars(turn, from, self.round - round);

@@ -110,7 +110,10 @@ impl<P: Process> Instance<P> {
             Wait::Abandoned => Some(Why::CatchUp),
             Wait::Usual => self.why_stop_waiting(turn, expired),
             Wait::UnderWay => expired.then_some(Why::Deadline),
-            Wait::Stragglers => self.clock.expired(now).then_some(Why::Deadline),
+            Wait::Stragglers => {
+                let extension = turn.shared.extension(now, self.clock.timeout());
+                self.clock.expired_for(extension, now).then_some(Why::Deadline)
+            }
         }
     }
 

@@ -339,7 +339,7 @@ impl<P: Process> Node<P> {
     /// A transfer has made progress. However long it has taken so far, the round has a whole
     /// time-out for what follows it.
     fn extend_round(&mut self, now: u64, instance: InstanceId, app: &mut dyn App<P>) {
-        let timeout = self.shared.timeout();
+        let timeout = self.shared.config.timing.round_timeout;
         if let Some(place) = self.place_of(instance).filter(|_| self.shared.resources.is_some()) {
             self.event(now, place, app, |instance, _| instance.extend_round(now, timeout));
         }

@@ -3,6 +3,7 @@
 
 use super::Node;
 use crate::guard::{Enrolment, Exclusion, Guard, Health, Notice, Provenance};
+use crate::limits::HEARTBEAT_INTERVAL;
 use crate::output::Output;
 use crate::shared::Shared;
 use crate::signal::Signal;
@@ -209,15 +210,21 @@ impl<P: Process> Node<P> {
     #[inline(never)]
     pub(super) fn tick_guard(&mut self) {
         let is_admitted = self.is_admitted();
+
+        // A peer that is in the middle of a slow sync must not count as unresponsive. The interval
+        // shrinks again with the estimate.
+        let interval = HEARTBEAT_INTERVAL.max(self.shared.times(self.now).stall / 2);
+        let next_tick = self.now.saturating_add(interval);
+        self.guard.iter_mut().for_each(|guard| guard.tick_at = guard.tick_at.min(next_tick));
+
         if let Some(guard) = self.guard.as_mut().filter(|guard| self.now >= guard.tick_at) {
             for q in guard.tick(self.now, is_admitted) {
                 self.shared.send_queues.hello(q);
             }
-
-            // A peer that is in the middle of a slow sync must not count as unresponsive.
-            let stall =
-                self.shared.resources.as_ref().map_or(0, |all| all.stalls.estimate(self.now));
-            guard.tick_at = guard.tick_at.max(self.now.saturating_add(stall / 2));
+            guard.tick_at = next_tick;
+            if interval > HEARTBEAT_INTERVAL {
+                self.shared.note_wait();
+            }
 
             self.note_down_peers();
             if let Some(place) = self.long_lived_place().filter(|_| !self.gathering.lasts()) {

@@ -31,6 +31,15 @@ impl<P: Process> Node<P> {
         Meter(&mut self.shared)
     }
 
+    /// Shows a peer that the frames of this node reach it. A node that waits for its peers sends
+    /// hellos instead. **No stable API.**
+    #[doc(hidden)]
+    pub fn send_keepalive(&mut self, to: Pid) {
+        if !self.gathering.lasts() {
+            self.shared.send(to, SectionKind::Here, 0, 0, &[]);
+        }
+    }
+
     /// The next durable frame that its link can take.
     #[inline]
     pub(super) fn next_paced_frame(&mut self, frame: &mut Vec<u8>) -> Option<Pid> {
@@ -68,11 +77,8 @@ impl<P: Process> Node<P> {
         if let Some((flow, times)) = self.shared.flow(now) {
             flow.handle_hello(times, from);
         }
-        if !self.gathering.lasts() {
-            // The sender is waiting for its peers. Answer, because this process may have nothing
-            // else to send.
-            self.shared.send(from, SectionKind::Here, 0, 0, &[]);
-        }
+        // The sender is waiting for its peers, and this process may have nothing else to send.
+        self.send_keepalive(from);
     }
 
     /// Handles the signals of the flow control among these sections, and ignores the rest.

@@ -65,6 +65,14 @@ impl<P: Process> Node<P> {
                     self.shared.report_links(sender, now, Signal::ping);
                 }
                 self.shared.report_links(sender, report.pinged_at, Signal::pong);
+
+                // The sender may wait because of a report from here, so that has to be current.
+                if report.load(self.shared.config.n).is_some_and(|load| load.is_waiting)
+                    && let Some(place) = self.long_lived_place()
+                {
+                    self.shared.note_wait();
+                    self.event(now, place, app, |instance, turn| instance.ping(turn));
+                }
             }
             Signal::Pong(report) => links.handle_pong(now, sender, report),
             Signal::Relay { to, frame } => {

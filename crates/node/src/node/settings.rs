@@ -77,7 +77,8 @@ impl<P: Process> Node<P> {
     }
 
     /// Changes the [round time-out](crate::Timing::round_timeout) for rounds that begin from now
-    /// on, and the grace period in proportion. A lower one also shortens the current rounds.
+    /// on, and the grace period in proportion. Unless it is higher than the last one, it also
+    /// shortens the current rounds.
     ///
     /// # Panics
     /// If it is 0.
@@ -86,12 +87,12 @@ impl<P: Process> Node<P> {
         let timing = &mut self.shared.config.timing;
         let grace =
             u128::from(timing.grace) * u128::from(nanoseconds) / u128::from(timing.round_timeout);
-        let is_lower = nanoseconds < timing.round_timeout;
+        let shortens = nanoseconds <= timing.round_timeout;
         (timing.round_timeout, timing.grace) = (nanoseconds, grace.try_into().unwrap_or(u64::MAX));
         self.shared.pace = Pace::new(timing);
 
         // An instance that kept its time-out would pass it on to later ones when it finishes.
-        for (place, instance) in self.instances.places().filter(|_| is_lower) {
+        for (place, instance) in self.instances.places().filter(|_| shortens) {
             if instance.is_live() {
                 instance.shorten_round(self.now, nanoseconds);
                 super::set_timer(instance, self.now, place, &mut self.wheel);

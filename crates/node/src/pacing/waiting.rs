@@ -3,9 +3,11 @@
 //! round without a slow follower.
 
 use super::opener::{Audience, Opener};
+use super::outlook::Outcome;
 use super::stragglers::Rationed;
 use super::{Pacing, Pass};
 use crate::limits::SHORTEST_REST_DIVISOR;
+use crate::links::Lenience;
 use crate::long_lived::{Attempt, Offer, Shortcuts};
 use heardof_core::Pid;
 
@@ -41,6 +43,20 @@ pub(super) struct Course {
     pub(super) drives: u32,
 }
 
+/// The time-out from which the deadline of a round was computed.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Deadline {
+    timeout: u64,
+    is_led: bool,
+}
+
+impl Deadline {
+    /// A leader may wait for stragglers until its deadline, so the others wait longer for it.
+    fn wait(&self, timeout: u64) -> u64 {
+        timeout.saturating_add(if self.is_led { timeout / 2 } else { 0 })
+    }
+}
+
 /// A round whose `ready` waits.
 pub(crate) struct OpenRound<'a> {
     pub(crate) round: u64,
@@ -62,7 +78,7 @@ pub(crate) enum Wait {
     Usual,
     /// Until the deadline: peers may be ahead, but messages of this round are still under way.
     UnderWay,
-    /// The same, but a request waits and a majority has answered, so nothing extends the deadline.
+    /// The same, but a request waits and a majority has answered, so no transfer extends the round.
     Stragglers,
 }
 
@@ -102,11 +118,27 @@ impl Pacing {
 
     /// Whether the next message is expected from a process that may wait for others first.
     #[inline]
-    pub(crate) fn is_led(&self, coordinator: Pid) -> bool {
+    fn is_led(&self, coordinator: Pid) -> bool {
         match self.settings.shortcuts {
             Shortcuts::Phases => coordinator != self.me,
             Shortcuts::Rounds | Shortcuts::None => self.leader().is_some_and(|q| q != self.me),
         }
+    }
+
+    /// Returns the time until the deadline of a round with this time-out and this coordinator.
+    #[inline]
+    pub(crate) fn start_deadline(&mut self, timeout: u64, coordinator: Pid) -> u64 {
+        self.deadline = Deadline { timeout, is_led: self.is_led(coordinator) };
+        self.deadline.wait(timeout)
+    }
+
+    /// How long the round waits beyond its deadline, on the present evidence. Late messages have
+    /// made its clock grow to `timeout`.
+    pub(crate) fn extension(&self, timeout: u64) -> u64 {
+        let patience = self.outlook.patience(self.links.round_timeout);
+        let for_majority = self.links.majority_time().min(patience);
+        let needed = timeout.max(self.links.timeout()).max(for_majority);
+        self.deadline.wait(needed.saturating_sub(self.deadline.timeout))
     }
 
     /// Notes to how many peers the current round sends a message.
@@ -239,6 +271,10 @@ impl Pacing {
             self.entrusted.take_if(|(earlier, _)| *earlier != leader);
         }
 
+        if self.settings.follows_majority() {
+            self.update_outlook(growth);
+        }
+
         match self.leader() {
             // The next phase announces the commit.
             Some(leader) if leader == self.me && growth > 0 => self.idle_phases = 1,
@@ -253,6 +289,30 @@ impl Pacing {
             None if growth > 0 && self.entries.faulty > 0 => self.idle_phases = 1,
             None => {}
         }
+    }
+
+    /// Decides at the end of a phase for which slow peers the next one waits.
+    #[inline]
+    fn update_outlook(&mut self, growth: usize) {
+        if growth > 0 {
+            self.outlook.end_phase(Outcome::Committed);
+        } else if self.pass == Pass::Skip {
+            return;
+        } else if self.links.majority_time() > self.links.timeout() {
+            self.outlook.end_phase(Outcome::NoMajority);
+        } else if self.last_course.has_read || self.offer == Offer::Waiting {
+            self.outlook.end_phase(Outcome::RequestWaits);
+        } else {
+            self.outlook.end_phase(Outcome::Idle);
+        }
+
+        // Only a leader gives a slow member its turn. So that member neither stays the leader, nor
+        // delays or wins an election.
+        let leader = self.leader();
+        self.outlook.is_led |= leader.is_some();
+        let follows = self.outlook.is_led && leader != Some(self.me);
+        let lenience = if follows { Lenience::None } else { Lenience::Needy };
+        self.links.set_lenience(lenience, self.outlook.is_stuck());
     }
 
     /// Transfers hold up the rounds, so the request has not had its chance yet.

@@ -13,6 +13,7 @@ use heardof_node::disk::{Directory, Disk, Opened};
 use heardof_node::turn::{self, Durable, Io, Platform};
 use heardof_sim::platform::{Delays, Input, Limits, MS, Mount, Network, Volume};
 use std::cell::{Cell, RefCell};
+use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -277,6 +278,18 @@ impl<'a, P: Process, W: Work<P>> Io for Running<'a, P, W> {
 }
 
 impl<P: Process, W: Work<P>> Platform for Running<'_, P, W> {
+    /// When it begins and ends.
+    type Probe = Range<u64>;
+
+    fn start_probe(&self) -> Range<u64> {
+        let now = self.machine.now();
+        now..self.machine.sync_ends_at(now)
+    }
+
+    fn poll_probe(&self, probe: &mut Range<u64>) -> Option<u64> {
+        (self.machine.now() >= probe.end).then_some(probe.end - probe.start)
+    }
+
     fn clock(&self) -> u64 {
         self.machine.now() - self.started_at
     }
@@ -287,6 +300,10 @@ impl<P: Process, W: Work<P>> Platform for Running<'_, P, W> {
             self.serving.app.waker = Some(Waker::noop());
             self.machine.wake();
         }
+    }
+
+    async fn await_commands(&mut self) {
+        self.machine.spend_on_applying().await;
     }
 
     async fn await_service_sync(&mut self) {

@@ -35,11 +35,10 @@ pub(super) fn page(path: &[u8], of: &Figures, health: &Health) -> String {
         b"/metrics" => ("200 OK", Metrics::new(of, health).to_string()),
         b"/health" => ("200 OK", "it runs\n".into()),
         b"/ready" if health.is_ready => ("200 OK", "it takes part\n".into()),
-        b"/ready" if of.takes_part => (
-            "503 Service Unavailable",
-            "it reaches no majority that votes, or is fetching the state\n".into(),
-        ),
-        b"/ready" => ("503 Service Unavailable", "it learns where the others are\n".into()),
+        b"/ready" => {
+            let why = health.waits_for().unwrap_or_else(|| "the replica is starting".into());
+            ("503 Service Unavailable", why + "\n")
+        }
         _ => ("404 Not Found", "expected /metrics, /health or /ready\n".into()),
     };
     let head = format!(

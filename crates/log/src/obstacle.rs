@@ -1,0 +1,140 @@
+//! What a replica that is not ready waits for. For example, two of three new members log
+//! `waiting for=start`, with the name of the third.
+
+use crate::events::Event;
+use std::fmt;
+use std::sync::Arc;
+
+/// A wait is reported when it has lasted so many nanoseconds, and again at these intervals.
+const FIRST_REPORT: u64 = 3_000_000_000;
+const REPORT_INTERVAL: u64 = 60_000_000_000;
+
+/// The names of some members.
+type Names = Arc<[String]>;
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Obstacle {
+    /// Members are missing, and the process cannot open or accept connections.
+    Descriptors,
+    /// It has no stored votes, and these members do not answer.
+    Start(Names),
+    /// These members do not vote.
+    Majority(Names),
+    /// These members answer heartbeats, but frames do not pass.
+    PeerPorts(Names),
+    State,
+    Admission,
+    Ordering,
+    Commit,
+    /// Its thread runs no turn.
+    Turn,
+}
+
+impl Obstacle {
+    fn name(&self) -> &'static str {
+        match self {
+            Obstacle::Descriptors => "descriptors",
+            Obstacle::Start(_) => "start",
+            Obstacle::Majority(_) => "majority",
+            Obstacle::PeerPorts(_) => "peer_ports",
+            Obstacle::State => "state",
+            Obstacle::Admission => "admission",
+            Obstacle::Ordering => "ordering",
+            Obstacle::Commit => "commit",
+            Obstacle::Turn => "turn",
+        }
+    }
+
+    pub(crate) fn event(&self) -> Event {
+        // A large state takes its time, and needs no operator.
+        let level = if *self == Obstacle::State { Event::info } else { Event::warn };
+        level("waiting").with("for", self.name()).with("why", self)
+    }
+}
+
+impl fmt::Display for Obstacle {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Obstacle::Descriptors => f.write_str(
+                "the process has no file descriptors left for its connections (too many open \
+                 files); raise `ulimit -n`",
+            ),
+            Obstacle::Start(names) => write!(
+                f,
+                "no answer from {}; the first start of a cluster needs all members, and a member \
+                 without data needs a majority of the others",
+                names.join(", ")
+            ),
+            Obstacle::Majority(names) => {
+                write!(f, "no majority votes; missing: {}", names.join(", "))
+            }
+            Obstacle::PeerPorts(names) => write!(
+                f,
+                "heartbeats pass, but votes from or to {} do not; check the peer addresses and \
+                 the firewall",
+                names.join(", ")
+            ),
+            Obstacle::State => f.write_str("the replica is fetching or storing the state"),
+            Obstacle::Admission => f.write_str("the members have not admitted this replica yet"),
+            Obstacle::Ordering => f.write_str("the ordering algorithm has stalled or failed"),
+            Obstacle::Commit => f.write_str(
+                "a majority answers, but the log commits nothing; check the disks of the members",
+            ),
+            Obstacle::Turn => {
+                f.write_str("the replica's thread is blocked, in a sync or in the application")
+            }
+        }
+    }
+}
+
+/// Decides which waits the operator learns of. Short ones are part of every start and failover.
+#[derive(Default)]
+pub(crate) struct Reporter {
+    since: Option<u64>,
+    /// The name of the last reported obstacle, and the time of that report.
+    reported: Option<(&'static str, u64)>,
+}
+
+impl Reporter {
+    pub(crate) fn update(&mut self, now: u64, obstacle: Option<&Obstacle>) -> Option<Event> {
+        let Some(obstacle) = obstacle else {
+            return std::mem::take(self).reported.map(|_| Event::info("waiting_ended"));
+        };
+
+        let due_at = match self.reported {
+            Some((name, at)) if name == obstacle.name() => at + REPORT_INTERVAL,
+            Some((_, at)) => at + FIRST_REPORT,
+            None => *self.since.get_or_insert(now) + FIRST_REPORT,
+        };
+        (now >= due_at).then(|| {
+            self.reported = Some((obstacle.name(), now));
+            obstacle.event()
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Obstacle::{Commit, Descriptors};
+    use super::*;
+
+    #[test]
+    fn a_lasting_wait_is_reported_at_a_bounded_rate() {
+        let mut reporter = Reporter::default();
+        for (second, obstacle, expected) in [
+            (0, Some(Commit), None),
+            (2, None, None),
+            (3, Some(Commit), None),
+            (6, Some(Commit), Some("waiting")),
+            (7, Some(Descriptors), None),
+            (9, Some(Descriptors), Some("waiting")),
+            (68, Some(Descriptors), None),
+            (69, Some(Descriptors), Some("waiting")),
+            (70, None, Some("waiting_ended")),
+            (71, None, None),
+        ] {
+            let event = reporter.update(second * 1_000_000_000, obstacle.as_ref());
+            assert_eq!(event.map(|event| event.event), expected, "at {second} s");
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! What a server observes of the other replicas, for the [detector](heardof_node::detector).
+//!
+//! Heartbeats use the client addresses, and votes the peer addresses. So a member answers each
+//! heartbeat also with a *keepalive* at the peer address, and only a frame there ends its silence.
+//! For example, behind a firewall that blocks the peer ports, all members are silent.
+
+use crate::progress::Heartbeat;
+use heardof_core::Pid;
+use heardof_node::detector::{Detector, Observation, Verdict};
+
+/// A member whose heartbeats do not arrive gets a keepalive after so many nanoseconds.
+const KEEPALIVE_INTERVAL: u64 = 300_000_000;
+
+/// How a replica shows that it is alive.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum Sign {
+    /// It runs an earlier release, or one of the two is no member of the other's epoch.
+    #[default]
+    Heartbeats,
+    Frames,
+}
+
+#[derive(Clone, Default)]
+struct Peer {
+    sign: Sign,
+    /// Of its last two heartbeats.
+    round_trips: [u64; 2],
+    turn: u64,
+    /// The time of the first heartbeat since its last sign.
+    asked_at: Option<u64>,
+    keepalive_at: u64,
+    /// The members whose frames it misses, by its own report.
+    unheard: Vec<usize>,
+    verdict: Verdict,
+}
+
+impl Peer {
+    fn silence(&self, now: u64) -> u64 {
+        self.asked_at.map_or(0, |asked_at| now.saturating_sub(asked_at))
+    }
+
+    fn observation(&self, now: u64) -> Observation {
+        Observation::new(self.round_trips, self.turn, self.silence(now))
+    }
+}
+
+/// The delays that count at present, in nanoseconds.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Delays {
+    /// The longest round trip and turn of a timely replica.
+    pub(super) round_trip: u64,
+    pub(super) turn: u64,
+    /// The round trip within the nearest majority.
+    pub(super) majority_round_trip: u64,
+    /// See [`Detector::round_time`].
+    pub(super) majority_time: u64,
+    /// Some replica has just ceased to be timely.
+    pub(super) has_lost_peer: bool,
+}
+
+pub(in crate::server) struct PeerDelays {
+    me: Pid,
+    /// By process id.
+    peers: Vec<Peer>,
+    /// No keepalive is due before this time.
+    keepalive_at: u64,
+}
+
+impl PeerDelays {
+    pub(super) fn new(me: Pid, n: usize) -> PeerDelays {
+        PeerDelays { me, peers: vec![Peer::default(); n], keepalive_at: 0 }
+    }
+
+    fn others(&self) -> impl Iterator<Item = (Pid, &Peer)> + Clone {
+        let all = self.peers.iter().enumerate().map(|(who, peer)| (Pid::new(who), peer));
+        all.filter(|(q, _)| *q != self.me)
+    }
+
+    /// All replicas get a heartbeat, or would if they were connected.
+    pub(in crate::server) fn ask_all(&mut self, now: u64) {
+        self.peers.iter_mut().for_each(|peer| _ = peer.asked_at.get_or_insert(now));
+    }
+
+    /// A frame of this cluster has arrived at the peer address.
+    #[inline]
+    pub(in crate::server) fn note_frame(&mut self, from: Pid) {
+        if let Some(peer) = self.peers.get_mut(from.index()) {
+            peer.asked_at = None;
+        }
+    }
+
+    /// Takes a heartbeat, be it a question or an answer. `epoch`: that of this replica, unless it is
+    /// a learner.
+    pub(in crate::server) fn hear(&mut self, who: usize, beat: &Heartbeat, epoch: Option<u64>) {
+        let is_in_epoch = beat.epoch.is_some_and(|theirs| Some(theirs.number) == epoch);
+        let peer = &mut self.peers[who];
+        peer.sign =
+            if is_in_epoch && beat.unheard.is_some() { Sign::Frames } else { Sign::Heartbeats };
+        peer.turn = beat.stall;
+        peer.unheard = beat.unheard.clone().unwrap_or_default();
+
+        if peer.sign == Sign::Heartbeats {
+            peer.asked_at = None;
+        } else if beat.to.is_some() {
+            peer.keepalive_at = 0;
+            self.keepalive_at = 0;
+        }
+    }
+
+    /// Returns the round trip before this one.
+    pub(super) fn add_round_trip(&mut self, who: usize, round_trip: u64) -> u64 {
+        let round_trips = &mut self.peers[who].round_trips;
+        *round_trips = [round_trip, round_trips[0]];
+        round_trips[1]
+    }
+
+    /// Calls `send` for each member whose keepalive is due.
+    #[inline]
+    pub(super) fn send_keepalives(&mut self, now: u64, mut send: impl FnMut(Pid)) {
+        if now < self.keepalive_at {
+            return;
+        }
+
+        self.keepalive_at = now + KEEPALIVE_INTERVAL;
+        for (who, peer) in self.peers.iter_mut().enumerate() {
+            if peer.sign == Sign::Frames && now >= peer.keepalive_at {
+                peer.keepalive_at = self.keepalive_at;
+                send(Pid::new(who));
+            }
+        }
+    }
+
+    pub(super) fn detector(&self, now: u64, configured: u64, own_turn: u64) -> Detector {
+        Detector::new(configured, own_turn, self.others().map(|(_, peer)| peer.observation(now)))
+    }
+
+    /// Renews the verdicts.
+    pub(super) fn judge(&mut self, now: u64, detector: &Detector) -> Delays {
+        let mut delays = Delays { majority_time: detector.round_time(), ..Delays::default() };
+        let mut round_trips = vec![];
+        let me = self.me.index();
+        for (_, peer) in self.peers.iter_mut().enumerate().filter(|(who, _)| *who != me) {
+            let observation = peer.observation(now);
+            let earlier = std::mem::replace(&mut peer.verdict, detector.judge(observation));
+            if peer.verdict == Verdict::Timely {
+                round_trips.push(observation.round_trip());
+                delays.turn = delays.turn.max(observation.turn());
+            } else {
+                delays.has_lost_peer |= earlier == Verdict::Timely;
+            }
+        }
+
+        round_trips.sort_unstable();
+        delays.round_trip = round_trips.last().copied().unwrap_or(0);
+        round_trips.truncate(self.peers.len() / 2);
+        delays.majority_round_trip = round_trips.last().copied().unwrap_or(0);
+        delays
+    }
+
+    pub(super) fn verdicts(&self) -> impl Iterator<Item = (Pid, Verdict)> {
+        self.others().map(|(q, peer)| (q, peer.verdict))
+    }
+
+    /// The timely replicas, in the order of their ids from this one on.
+    pub(in crate::server) fn timely(&self) -> impl Iterator<Item = Pid> + Clone {
+        let n = self.peers.len();
+        let others = (1..n).map(move |distance| Pid::new((self.me.index() + distance) % n));
+        others.filter(|q| self.peers[q.index()].verdict == Verdict::Timely)
+    }
+
+    /// How long its turns take, by its last report.
+    pub(in crate::server) fn turn_of(&self, who: usize) -> u64 {
+        self.peers[who].observation(0).turn()
+    }
+
+    /// For how long no frame has followed the heartbeats for this member.
+    pub(super) fn frameless_time(&self, who: usize, now: u64) -> u64 {
+        let peer = &self.peers[who];
+        if peer.sign == Sign::Frames { peer.silence(now) } else { 0 }
+    }
+
+    /// The members whose frames this one misses, by its own report.
+    pub(in crate::server) fn unheard_by(&self, who: usize) -> &[usize] {
+        &self.peers[who].unheard
+    }
+}
