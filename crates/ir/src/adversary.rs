@@ -17,11 +17,13 @@
 
 mod declared;
 mod extension;
+mod fields;
 mod rewrite;
 mod supported;
 
 pub(crate) use declared::declare;
 pub use extension::{Choices, Extension, given_request, is_calm, is_hidden, visible};
+pub use fields::counting_limits;
 pub use heardof_model::ir::local::RESTART;
 
 use crate::sorts::{SortError, Ty, spec_parameters};
@@ -119,7 +121,7 @@ pub fn about_histories(typed: &Typed) -> Vec<String> {
     let is_history = |name: &str| declared.histories.iter().any(|(_, field)| field == name);
     let reads_history = |spec: &&Spec| {
         let bodies = typed.reachable([&spec.function]);
-        bodies.iter().any(|body| body.any(&|e| supported::mentions_field(typed, e, &is_history)))
+        bodies.iter().any(|body| body.any(&|e| fields::mentions_field(typed, e, &is_history)))
     };
     typed.specs.iter().filter(reads_history).map(|spec| spec.name.clone()).collect()
 }

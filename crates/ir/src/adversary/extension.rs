@@ -45,6 +45,7 @@ pub struct Extension {
     may_restart: bool,
     has_requests: bool,
     limits: Vec<usize>,
+    counters: Vec<String>,
 }
 
 impl Extension {
@@ -60,6 +61,7 @@ impl Extension {
             may_restart: declared.may_restart,
             has_requests: parts[0].1 != Sort::Unit,
             limits: algorithm.restart_limits().map(|(index, _)| index).collect(),
+            counters: declared.counters,
         })
     }
 
@@ -117,6 +119,23 @@ impl Extension {
     /// Whether the process in `state` has just restarted, so that the limits apply.
     pub fn is_limited(&self, state: &Datum) -> bool {
         state.field(RESTARTED) == Some(&Datum::Bool(true))
+    }
+
+    /// `state` as the [counting limits](super::counting_limits) see it after the next round.
+    pub fn counted(&self, state: &Datum, restarts: bool) -> Datum {
+        let Datum::Struct(name, fields, values) = state else { return state.clone() };
+        let next = |(field, value): (&&str, &Datum)| match value {
+            _ if *field == RESTARTED => Datum::Bool(restarts),
+            Datum::Nat(count) if self.counters.iter().any(|counter| counter == field) => {
+                Datum::Nat(count.saturating_add(restarts.into()))
+            }
+            _ => value.clone(),
+        };
+        Datum::Struct(
+            name,
+            fields,
+            Vec::from_iter(fields.iter().zip(values.iter()).map(next)).into(),
+        )
     }
 
     /// The request that makes these choices in round `k` of the phase; `None` if they choose nothing.

@@ -12,7 +12,8 @@
 
 use super::declared::Declared;
 use super::extension::{self, DELAYED, RESTARTED};
-use super::supported::{history_sort, mentions_field};
+use super::fields::mentions_field;
+use super::supported::history_sort;
 use crate::components::function;
 use crate::components::import::{Importer, Mode, written};
 use crate::components::substitution::template;

@@ -3,11 +3,11 @@
 //! Example: `old[i] == new[i]` would also compare the hidden history of messages.
 
 use super::declared::Declared;
+use super::fields::{Restart, mentions_field};
 use crate::components::error_at;
 use crate::sorts::{SortError, Ty};
 use crate::typed::{
     Builtin, Constructor, ConsumerOp, Effects, Expr, Function, Node, OptionOp, SystemOp, Typed,
-    names_field,
 };
 use heardof_model::ir::local::RESTART;
 use heardof_model::ir::{Algorithm, Sort, SpecKind};
@@ -189,20 +189,6 @@ fn claims_and_assumptions(typed: &Typed) -> impl Iterator<Item = &Function> {
         .map(|(spec, _)| &spec.function)
 }
 
-/// Whether the node itself reads or assigns a field of the state whose name satisfies `test`.
-pub(super) fn mentions_field(typed: &Typed, e: &Expr, test: &dyn Fn(&str) -> bool) -> bool {
-    let state = Ty::of(&typed.source.state);
-    let in_pattern = |pattern| names_field(pattern, &state, test);
-    match &e.node {
-        Node::Field(of, member) => of.ty == state && test(&member.name),
-        Node::Let(pattern, _) | Node::LetCond(pattern, _) => in_pattern(pattern),
-        Node::For(repeated) => in_pattern(&repeated.pattern),
-        Node::Match(_, arms) => arms.iter().any(|arm| in_pattern(&arm.pat)),
-        Node::Lambda(closure) => closure.params.iter().any(|(pattern, _)| in_pattern(pattern)),
-        _ => false,
-    }
-}
-
 /// A node leaves the histories empty, so neither its rounds nor the claims about it may use them.
 fn unread_histories(typed: &Typed, declared: &Declared) -> Result<(), SortError> {
     for (_, field) in &declared.histories {
@@ -213,22 +199,19 @@ fn unread_histories(typed: &Typed, declared: &Declared) -> Result<(), SortError>
         );
         let roots = typed.round_functions().chain(claims_and_assumptions(typed));
         refuse(typed, roots, &mentions, &message)?;
+
+        if let Some(restart) = Restart::of(typed) {
+            let uses = |e: &Expr| mentions(e) && !restart.only_keeps(e);
+            refuse(typed, [restart.function()], &uses, &message)?;
+        }
     }
     Ok(())
 }
 
-/// An assignment to a ghost field in `restart` would have no effect.
+/// What `restart` or its callees write to a ghost field would have no effect.
 fn kept_ghosts(typed: &Typed) -> Result<(), SortError> {
-    let Some(restart) = typed.helpers.iter().find(|f| f.name == RESTART) else { return Ok(()) };
-    let is_ghost = |name: &str| typed.source.fields.iter().any(|f| f.ghost && f.name == name);
-    let in_ghost = |place: &Expr| place.any(&|e| mentions_field(typed, e, &is_ghost));
-
-    let assigns = |e: &Expr| match &e.node {
-        Node::Set(place, _) => in_ghost(place),
-        Node::Builtin(op, args) => op.effects().contains(Effects::ASSIGNS) && in_ghost(&args[0]),
-        _ => false,
-    };
+    let Some(restart) = Restart::of(typed) else { return Ok(()) };
     let message = "a ghost field keeps its value in a restart; delete this assignment: a field \
                    with `#[restarts]` counts restarts by itself";
-    refuse_in(restart, &assigns, message)
+    refuse(typed, [restart.function()], &|e| restart.changes_ghost(e), message)
 }
