@@ -13,8 +13,8 @@
 //! A good phase begins only after the phase before it has ended. Where the conditions above rely on
 //! progress inside the phase, or on the time, coins or states of a good one,
 //! `liveness/ROUND/any_phase` demands the same without that. So it does if a message that good
-//! rounds lack could make a process wait, and with faults: a
-//! message that is altered, or that a faulty process withholds, does not arrive by waiting.
+//! rounds lack could make a process wait, and with faults: a message that is altered, that a late
+//! one replaces, or that a faulty process withholds, does not arrive by waiting.
 
 use super::conditions::{Assembly, When};
 use super::dependencies::Basis;
@@ -28,6 +28,7 @@ use crate::origin::Origin;
 use crate::requirement::Subject;
 use crate::term::{Sort, Term};
 use heardof_core::ir::SpecKind;
+use heardof_core::ir::adversary::has_late_messages;
 
 const DELIVERED: Origin<'_> = Origin::Other("correct processes hear each other");
 
@@ -120,8 +121,8 @@ impl Assembly<'_> {
     /// Whether a fault may falsify the formula `leaves`, however long a process waits.
     fn depends_on_faults(&mut self, leaves: Term) -> bool {
         match self.world.faults {
-            Faults::Benign => false,
-            Faults::Value(_) => self.reads_beyond_network(leaves),
+            Faults::Benign if !has_late_messages(&self.algorithm.source) => false,
+            Faults::Benign | Faults::Value(_) => self.reads_beyond_network(leaves),
             Faults::Byzantine(_) => true,
         }
     }
