@@ -68,5 +68,5 @@ export function heardof(...words) {
 
 export function checkNatively(file, { induction, ...bounds }) {
   const options = Object.entries(bounds).flatMap(([key, value]) => [key === 'n' ? '-n' : `--${key}`, value])
-  return heardof('check', file, ...options, ...(induction ? ['--induction'] : []), '--threads', '1')
+  return heardof('check', file, ...options, ...(induction ? ['--induction'] : []), '--threads', '1', '--details')
 }

@@ -29,6 +29,8 @@ pub struct Explored {
     pub generated: u64,
     /// Heard-of assignments covered, over all states.
     pub assignments: u128,
+    /// How many of the states had their successors generated. They come first.
+    pub expanded: usize,
     /// The number of rounds to the deepest state.
     pub depth: usize,
     /// States in which the rule admits no assignment at all.
@@ -223,6 +225,7 @@ pub fn explore(
                 break;
             }
             if goes_on {
+                explored.expanded = state + 1;
                 let before = explored.generated;
                 frontier.expand(stepper, &mut explored, rule, steps, state, &row)?;
                 frontier.judge_steps(stepper, judge, &mut explored, steps, state, &row)?;
@@ -370,6 +373,7 @@ impl Explored {
             successors: 0,
             generated: 0,
             assignments: 0,
+            expanded: 0,
             depth: 0,
             dead_ends: vec![],
             due: 0,

@@ -160,7 +160,8 @@ pub fn assess_induction(
     let (checked, without_runs): (Vec<_>, Vec<_>) =
         report.figures.iter().map(|f| f.n).partition(|n| with_inputs.contains(n));
     let (scope, cuts) = covered(machine, &facts, &options, &checked)?;
-    Ok(Assessment { report, requirements, incomplete, scope, cuts: Cuts { without_runs, ..cuts } })
+    let cuts = Cuts { without_runs, ..cuts };
+    Ok(Assessment { report, requirements, incomplete, scope, cuts, contents: vec![] })
 }
 
 /// The bounds of an induction that has finished these sizes.

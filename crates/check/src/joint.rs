@@ -18,7 +18,7 @@ mod shapes;
 use crate::hash::{FastMap, members};
 use crate::limits::MAX_SUCCESSORS;
 use crate::options::MAX_N;
-use crate::predicate::View;
+use crate::predicate::{Disturbance, View};
 use crate::step::{
     Choice, Draws, Inboxes, Obstacle, Rows, STUCK, Situation, Stepper, StuckAt, Viewed, going_on,
     sort_free, subsets,
@@ -105,14 +105,15 @@ impl Stepper<'_> {
         emit: &mut dyn FnMut(&[u32], &[u32]),
     ) -> Result<Covered, Trouble> {
         if !self.has_limits() {
-            return self.sorted(row, firsts, rule, emit);
+            return self.sorted(row, firsts, rule, rule.rule.disturbance, emit);
         }
 
         let mut rows = vec![];
-        let covered = self.sorted(row, firsts, rule, &mut |next, sorted| {
-            rows.extend_from_slice(next);
-            rows.extend_from_slice(sorted);
-        })?;
+        let covered =
+            self.sorted(row, firsts, rule, rule.rule.disturbance, &mut |next, sorted| {
+                rows.extend_from_slice(next);
+                rows.extend_from_slice(sorted);
+            })?;
 
         // Each admitted assignment keeps a successor: the one without late messages and restarts.
         for (next, sorted) in rows.chunks(2 * row.len()).map(|both| both.split_at(row.len())) {
@@ -125,14 +126,15 @@ impl Stepper<'_> {
     }
 
     /// The same, with those that exceed the limits on late messages and restarts.
-    fn sorted(
+    pub(crate) fn sorted(
         &mut self,
         row: &[u32],
         firsts: &[u32],
         rule: &Numbered,
+        disturbance: Disturbance,
         emit: &mut dyn FnMut(&[u32], &[u32]),
     ) -> Result<Covered, Trouble> {
-        let (inboxes, ways) = self.inboxes(row, 0, rule.rule.disturbance)?;
+        let (inboxes, ways) = self.inboxes(row, 0, disturbance)?;
         if ways > MAX_SUCCESSORS {
             return Err(Trouble::Successors);
         }
@@ -144,7 +146,11 @@ impl Stepper<'_> {
         let mut covered = self.successors_in(&inboxes, row, rule, &view, emit)?;
         for way in 1..ways {
             self.signals.poll().map_err(at(Pid::new(0)))?;
-            let (inboxes, _) = self.inboxes(row, way, rule.rule.disturbance)?;
+            let (inboxes, _) = self.inboxes(row, way, disturbance)?;
+            // Some process sends this only with a draw that is excluded.
+            if members(inboxes.active).any(|p| self.draws(&inboxes, p) == Draws(0)) {
+                continue;
+            }
             let more = self.successors_in(&inboxes, row, rule, &view, emit)?;
             covered.assignments = covered.assignments.max(more.assignments);
             covered.products = covered.products.saturating_add(more.products);

@@ -68,6 +68,8 @@ pub use induct::{InductionFigures, InductionReport, assess_induction, induction}
 pub use limits::{Interrupt, Limit};
 pub use options::{CheckError, Options, Values};
 pub use requirement::{Assessment, Requirement, Status};
+#[doc(hidden)]
+pub use roles::differ_in_order;
 pub use run::search::{Search, Searched, search};
 pub use run::{
     Figures, Monitor, Progress, Report, Violation, assess, check, check_reporting, check_until,

@@ -49,6 +49,11 @@ impl Phases {
     pub fn rules(&self, stage: Option<usize>) -> &[Numbered] {
         stage.map_or(self.lasting.as_ref().unwrap_or(&self.any), |stage| &self.good[stage])
     }
+
+    /// The rules of a good phase that directly follows so many others.
+    pub fn consecutive(&self, earlier: usize) -> &[Numbered] {
+        &self.good[earlier.min(self.good.len() - 1)]
+    }
 }
 
 /// What was found about liveness, over all reachable states of one exploration.

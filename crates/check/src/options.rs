@@ -10,6 +10,7 @@ use crate::limits::{self, MAX_PHASES, MAX_VALUES};
 use crate::predicate::set_of;
 use crate::roles::{Groups, arrangements, has_sizes};
 use crate::text::{Facts, named};
+use heardof_core::coverage::Sizes;
 use heardof_core::datum::Bounds;
 use heardof_core::ir::adversary::{Choices, Extension, given_request};
 use heardof_core::ir::{Algorithm, SpecKind, schedule};
@@ -52,8 +53,9 @@ impl Values {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Options {
     /// Numbers of processes; `None`: 1..5, or 1..4 where predicates relate processes to each other,
-    /// and up to the first n with room for a fault that is not benign; of these, those that the
-    /// constraint on parameters admits and that are not too large.
+    /// and up to the first n with room for a fault that is not benign, and for two processes of
+    /// each role; of these, those that the constraint on parameters admits and that are not too
+    /// large.
     pub n: Option<RangeInclusive<usize>>,
     /// Values of inputs. A size at which no inputs satisfy `#[initial]` gets more.
     pub values: Values,
@@ -112,7 +114,7 @@ impl Options {
         if let Some(n) = &self.n {
             return Ok(n.clone());
         }
-        let end = if relating { 4 } else { 5 };
+        let end = facts.sizes.contended().max(if relating { 4 } else { 5 });
         Ok(1..=self.first_faulty(machine, facts)?.map_or(end, |n| n.max(end)))
     }
     /// The smallest n at which the constraint on parameters and the predicates of every round admit
@@ -140,6 +142,15 @@ impl Options {
             }
         }
         Ok(None)
+    }
+    /// The systems that fill the roles, whichever roles these options fix.
+    pub(crate) fn role_sizes(&self, machine: &dyn Machine, facts: &Facts) -> Sizes {
+        let mut open = Options { parameters: self.parameters.clone(), ..Options::default() };
+        open.parameters.retain(|(name, value)| name != roles::SIZES && value.as_roles().is_none());
+
+        // The check reports an error when it gets to that size.
+        let admitted = |n| parameters(machine, facts, &open, n).unwrap_or_default();
+        Sizes::of(machine.algorithm(), &admitted)
     }
     /// Refuses sizes that no check can reach, before any work is done.
     pub(crate) fn validate(&self) -> Result<(), CheckError> {

@@ -31,6 +31,10 @@ pub enum Disturbance {
     Restarts,
     /// None: the round belongs to a good phase.
     Calm,
+    /// Only late messages: the limits exclude a restart, or a round is compared with one.
+    LateMessages,
+    /// Both, but the application makes no request. It serves to compare a round with one.
+    WithoutRequests,
 }
 
 /// What restricts the adversary in a round.

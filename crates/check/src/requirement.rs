@@ -12,6 +12,7 @@ use crate::cuts::Cuts;
 use crate::limits::Incomplete;
 use crate::options::CheckError;
 use crate::scope::Scope;
+use heardof_core::coverage::{Element, Gap};
 use heardof_core::ir::{Algorithm, SpecKind};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -31,6 +32,9 @@ pub struct Assessment<R> {
     pub scope: Vec<Scope>,
     /// What was left out within these bounds.
     pub cuts: Cuts,
+    /// What the algorithm declares, and the explored runs contain. **No stable API.**
+    #[doc(hidden)]
+    pub contents: Vec<Element>,
 }
 
 impl<R> Assessment<R> {
@@ -51,7 +55,8 @@ impl<R> Assessment<R> {
     /// covered, unless it was skipped on request, and one for the cut domains.
     pub(crate) fn undecided(&self) -> Vec<String> {
         let note = |requirement: &Requirement| {
-            let reason = requirement.status.reason().filter(|reason| !reason.is_requested())?;
+            requirement.status.reason().filter(|reason| !reason.is_requested())?;
+            let reason = requirement.explanation()?;
             Some(format!("{}: {} ({reason})", requirement.status.word(), requirement.name))
         };
         let cuts = (!self.cuts.domains.is_empty()).then(|| self.cuts.describe(&self.scope));
@@ -79,6 +84,23 @@ pub struct Requirement {
     pub status: Status,
     /// If it is [`Status::Reached`]: a shortest run whose last state, or last step, satisfies it.
     pub witness: Option<Counterexample>,
+    /// If it is a termination and unknown: a run that does not reach it in many good phases.
+    pub stall: Option<Counterexample>,
+    /// What is missing, if the reason is [`Reason::Gap`].
+    pub(crate) gap: Option<Gap>,
+}
+
+impl Requirement {
+    /// Why it is unknown or not covered. Unlike [`Status::reason`], it names the assumptions.
+    pub fn explanation(&self) -> Option<String> {
+        Some(match (self.status.reason()?, &self.gap) {
+            (Reason::Gap, Some(gap)) if gap.assumptions.is_empty() => {
+                format!("{gap}; raise --time-limit, or choose -n and --phases")
+            }
+            (Reason::Gap, Some(gap)) => gap.to_string(),
+            (reason, _) => reason.to_string(),
+        })
+    }
 }
 
 /// The result for one marked function.
@@ -173,6 +195,8 @@ pub enum Reason {
     GoodPhasesEnd,
     /// No size that was tried has a run that satisfies the assumptions.
     NoRuns,
+    /// The runs lack something that the algorithm declares: see [`Requirement::explanation`].
+    Gap,
 }
 
 impl Reason {
@@ -202,6 +226,7 @@ impl fmt::Display for Reason {
             Reason::NoRuns => {
                 "no run within the bounds satisfies the assumptions; change -n or --values"
             }
+            Reason::Gap => "the runs lack a role, a request or a fault that the algorithm declares",
             Reason::OtherViolation => "a violation ended the search",
             Reason::Invariants => "the induction has a violation",
             Reason::Incomplete => "a limit ended the search",
@@ -320,6 +345,8 @@ impl Coverage {
                 kind: spec.kind.clone(),
                 status,
                 witness: None,
+                stall: None,
+                gap: None,
             });
         }
         all

@@ -55,6 +55,16 @@ pub(crate) fn has_sizes(parameters: &Datum, fixed: &[(String, Datum)]) -> bool {
     sizes.all(|(_, sizes)| roles::assignment(parameters).map(roles::sizes).as_ref() == Some(sizes))
 }
 
+/// Whether two values of the parameters differ only in which processes have the roles.
+pub fn differ_in_order(one: &Datum, other: &Datum) -> bool {
+    let sorted = |parameters: &Datum| {
+        let mut each = Vec::from_iter(roles::assignment(parameters)?.values().cloned());
+        each.sort_unstable();
+        Some(roles::reassigned(parameters, &each))
+    };
+    sorted(one).is_some_and(|one| Some(one) == sorted(other))
+}
+
 /// `parameters`, whose roles are sorted, with every order of these roles. The sorted one is first.
 pub(crate) fn arrangements(parameters: &Datum) -> Result<Vec<Datum>, CheckError> {
     let Some(sorted) = roles::assignment(parameters) else { return Ok(vec![parameters.clone()]) };

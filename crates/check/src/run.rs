@@ -3,7 +3,9 @@
 mod assemble;
 mod batch;
 pub(crate) mod cases;
+mod contents;
 mod covered;
+mod gaps;
 mod glance;
 mod lasso;
 pub mod onward;
@@ -11,6 +13,7 @@ mod period;
 pub mod search;
 mod shown;
 mod sighting;
+mod stall;
 mod termination;
 mod witness;
 
@@ -31,6 +34,7 @@ use assemble::assemble;
 use batch::{Batch, Outcome};
 use cases::{admissible, cases};
 use glance::glance;
+use heardof_core::coverage::Sizes;
 use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
@@ -153,6 +157,19 @@ impl<'a> Monitor<'a> {
     }
 }
 
+/// The systems that fill the roles of `a`, with these `fixed` parameters. **No stable API.**
+#[doc(hidden)]
+pub fn role_sizes(a: &Algorithm, fixed: &[(String, Datum)]) -> Sizes {
+    if !a.parameters.has_roles() {
+        return Sizes::default();
+    }
+
+    let written = Interpreted::new(a.clone());
+    let explored = crate::coordinators::explored_machine(&written).ok().flatten();
+    let options = Options { parameters: fixed.to_vec(), ..Options::default() };
+    Sizes::clone(&facts(&explored.unwrap_or(written), &options).sizes)
+}
+
 /// What the text says, with renaming switched off where that is asked for.
 pub(crate) fn facts(machine: &dyn Machine, options: &Options) -> Facts {
     let mut facts = Facts::of_program(machine.typed_program());
@@ -165,6 +182,7 @@ pub(crate) fn facts(machine: &dyn Machine, options: &Options) -> Facts {
         facts.split = false;
         facts.shares_results = false;
     }
+    facts.sizes = options.role_sizes(machine, &facts).into();
     facts
 }
 
@@ -386,7 +404,12 @@ fn assessment(batch: Batch<'_>, sweep: Sweep) -> Assessment<Report> {
     };
     let mut requirements = coverage.requirements(a, violated, skipped);
     report.notes.extend(batch.add_witnesses(&rows, &mut requirements));
-    Assessment { report, requirements, incomplete, scope, cuts }
+    stall::attach(&rows, &mut requirements);
+
+    let mut assessment =
+        Assessment { report, requirements, incomplete, scope, cuts, contents: vec![] };
+    gaps::apply(batch, &rows, &mut assessment);
+    assessment
 }
 
 /// What is violated within few rounds at the one size above `looked_at` at which the thresholds of
@@ -576,8 +599,10 @@ impl Sweep {
             Err(error @ CheckError::TooLarge { .. }) => return Ok(Some(Cause::TooLarge(error))),
             other => other?,
         };
-        let unfoldable =
-            batch.unfoldable || self.rows.iter().any(|row| row.unfoldable && row.figures.n < n);
+        let is_no_larger =
+            |row: &Figures| row.n < n || crate::roles::differ_in_order(&row.parameters, parameters);
+        let unfoldable = batch.unfoldable
+            || self.rows.iter().any(|row| row.unfoldable && is_no_larger(&row.figures));
         let (mut row, result) = Batch { budget: budget.as_ref(), signals, unfoldable, ..batch }
             .run(&cases, monitor.progress);
         self.violations =

@@ -20,7 +20,6 @@ pub struct Scope {
 
 /// The sizes, values and phases of `scopes`, which are sorted by size; `None` if there is none.
 pub fn describe(scopes: &[Scope]) -> Option<String> {
-    let (first, last) = (scopes.first()?, scopes.last()?);
     let fewest = scopes.iter().map(|scope| scope.values).min()?;
     let most = scopes.iter().map(|scope| scope.values).max()?;
     let values = if fewest == most {
@@ -41,11 +40,16 @@ pub fn describe(scopes: &[Scope]) -> Option<String> {
             (_, false) => format!("{phases} (n = {}, only some parameters)", sizes(group)),
         }
     };
-    let all = if first.n == last.n { format!("{0}..{0}", first.n) } else { sizes(scopes) };
+    let all = all_sizes(scopes);
     Some(format!(
         "n = {all} with {values}: exhaustive for {}",
         groups.iter().map(depth).collect::<Vec<_>>().join(", ")
     ))
+}
+
+/// `1..3, 5`, or `3..3` for a single size.
+pub fn all_sizes(scopes: &[Scope]) -> String {
+    if let [only] = scopes { format!("{0}..{0}", only.n) } else { sizes(scopes) }
 }
 
 /// `1..3, 5`

@@ -15,6 +15,7 @@
 //! The 2^16 assignments become at most 3^4 products, and, the three equal processes being
 //! interchangeable, 10 · 3 rows.
 
+mod barrier;
 mod classes;
 mod draw;
 mod forged;

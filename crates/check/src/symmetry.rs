@@ -28,7 +28,8 @@ use std::collections::BTreeSet;
 pub(crate) struct Panics {
     /// Sums and products in `usize`.
     pub(crate) overflows: bool,
-    /// `s[id]`: a stored id may be that of a Byzantine process, which has no state.
+    /// `s[id]`: an id that no quantifier binds may be that of a Byzantine process, which has no
+    /// state.
     pub(crate) lookups: bool,
 }
 

@@ -20,6 +20,7 @@ use crate::inline::inlined;
 use crate::partial::{has_large_numbers, may_overflow, may_panic};
 use crate::symmetry::stored::{self, holds_pid};
 use crate::symmetry::{Panics, broken_by, without_idioms};
+use heardof_core::coverage::Sizes;
 use heardof_core::ir::adversary::{self, Extension};
 use heardof_core::ir::sorts::SortError;
 use heardof_core::ir::{Algorithm, Boundary, Op, SpecKind, schedule};
@@ -56,6 +57,8 @@ struct RenamingLimits {
     has_later_leaders: bool,
     /// Some function other than `coordinator` reads a parameter that holds a process id.
     names_parameters: bool,
+    /// A function that is evaluated at a phase boundary reads the coordinator of the next phase.
+    leader_at_boundary: bool,
 }
 
 /// The facts.
@@ -80,8 +83,8 @@ pub struct Facts {
     /// A result is reused for all states that agree on what the function reads. Only
     /// `--no-reduction` switches this off.
     pub shares_results: bool,
-    /// A function that is evaluated at a phase boundary reads the coordinator of the next phase.
-    leader_at_boundary: bool,
+    /// The systems that fill the roles. A check sets them, because they depend on its options.
+    pub(crate) sizes: Arc<Sizes>,
     /// Some function other than `coordinator` asks for `ctx.id()`.
     uses_id: bool,
     /// A process may look at what the application asks for.
@@ -180,10 +183,11 @@ impl Facts {
                 matches!(spec.kind, SpecKind::Liveness { .. } | SpecKind::Progress { .. })
             });
         let names_parameters = names_parameters(&typed);
-        facts.renaming = RenamingLimits { constants, has_later_leaders, names_parameters };
+        let leader_at_boundary = leader_at_boundary(&typed);
+        facts.renaming =
+            RenamingLimits { constants, has_later_leaders, names_parameters, leader_at_boundary };
         facts.lacks_choices = typed.has_arbitrary_coordinator() || adversary::needs_extension(a);
         facts.asks &= Extension::of(a).is_none_or(|extension| extension.has_requests());
-        facts.leader_at_boundary = leader_at_boundary(&typed);
         facts.extreme_sorts = (0..typed.rounds.len()).map(|k| forged.extreme_sorts(k)).collect();
         facts.forges_neighbours = (0..a.fields.len())
             .map(|field| facts.uses_round || forged.state().part(field).is_empty())
@@ -219,12 +223,13 @@ impl Facts {
             asymmetric,
             renaming: RenamingLimits {
                 names_parameters: effects.contains(Effects::PARAMETERS),
+                leader_at_boundary: uses_coordinator,
                 ..RenamingLimits::default()
             },
             split: false,
             first_as_set: false,
             shares_results: true,
-            leader_at_boundary: uses_coordinator,
+            sizes: Arc::default(),
             uses_id: effects.contains(Effects::OWN_ID),
             asks: effects.contains(Effects::REQUEST),
             ready_may_panic: 0,
@@ -315,7 +320,7 @@ impl Facts {
     /// How many phases have a coordinator that matters if `phases` are explored. After the last
     /// round, the coordinator of the phase to come matters only to what is looked at there.
     pub(crate) fn coordinated_phases(&self, phases: usize) -> usize {
-        phases + usize::from(self.leader_at_boundary)
+        phases + usize::from(self.renaming.leader_at_boundary)
     }
 
     /// The processes that the text can tell apart from `round` on, up to the last of `phases`, as a
@@ -466,13 +471,13 @@ fn symmetry(typed: &Typed, overflows: bool) -> Result<Option<u64>, String> {
         return Ok(None);
     }
 
-    let reason = |typed: &Typed, has_ids: bool| {
-        let panics = Panics { overflows, lookups: has_ids && typed.faults.is_some() };
+    let reason = |typed: &Typed| {
+        let panics = Panics { overflows, lookups: typed.faults.is_some() };
         broken_by(typed, &roots(typed).collect::<Vec<_>>(), panics)
     };
     // A local state does not tell the role of its process, so the caches need its id.
     let stores_ids = stored::stores_ids(&typed.source) || typed.source.parameters.has_roles();
-    if !stores_ids && reason(typed, false).is_none() {
+    if !stores_ids && reason(typed).is_none() {
         return Ok(None);
     }
 
@@ -481,8 +486,7 @@ fn symmetry(typed: &Typed, overflows: bool) -> Result<Option<u64>, String> {
     let (plain, constants) = without_idioms(typed);
     let has_ids = stores_ids || constants != 0 || typed.specs.iter().any(makes_ids);
     let of_domains = stored::broken_by_domains(&typed.source).filter(|_| has_ids);
-    let of_functions =
-        reason(&plain, has_ids).filter(|_| !(has_ids && injected(Bug::OrderIgnored)));
+    let of_functions = reason(&plain).filter(|_| !(has_ids && injected(Bug::OrderIgnored)));
     of_functions.or(of_domains).map_or(Ok(has_ids.then_some(constants)), Err)
 }
 

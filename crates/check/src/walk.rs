@@ -28,7 +28,7 @@ use crate::explore::{Broken, Explored, Found, Halt, Reach, explore};
 use crate::joint::Numbered;
 use crate::judge::{Judge, Together};
 use crate::step::{Stepper, StuckAt};
-use crate::work::Meter;
+use crate::work::{Meter, has_searching_claim, with_excess};
 use adversary::Adversary;
 use heardof_core::Datum;
 use heardof_core::ir::SpecKind;
@@ -42,6 +42,14 @@ const WORK_PER_PROCESS: u64 = 1_200;
 /// After so many walks that found no new state, an initial configuration is given up.
 const MAX_FRUITLESS_WALKS: u32 = 200;
 
+/// In a long run, a claim that searches costs so many times the work of its closures, because it
+/// also copies and sorts long lists.
+const SEARCH_FACTOR: u64 = 10;
+
+/// Such a claim may be exponential in the length of a run, so a walk ends at a state that costs
+/// more.
+const MAX_WORK_PER_STATE: u64 = 1_000_000;
+
 /// Walks in one system.
 pub(crate) struct Walker<'w, 'm> {
     stepper: &'w mut Stepper<'m>,
@@ -51,6 +59,7 @@ pub(crate) struct Walker<'w, 'm> {
     /// The longest run, in rounds.
     horizon: usize,
     goals_only: bool,
+    has_searching_claim: bool,
     /// For each round of the phase: the functions over the state before it, and those over its
     /// step.
     due: Vec<(Together, Vec<usize>)>,
@@ -113,6 +122,7 @@ impl<'w, 'm> Walker<'w, 'm> {
         let (horizon, adversary) =
             (stepper.set.phases * stepper.rounds - past, Adversary::new(stepper.set.n, quorums));
         Walker {
+            has_searching_claim: has_searching_claim(stepper.set.text),
             stepper,
             judge,
             rules,
@@ -237,12 +247,16 @@ impl<'w, 'm> Walker<'w, 'm> {
             self.depth = self.depth.max(depth + 1);
             let (number, is_new) = tree.explored.states.insert(&next);
             if is_new {
+                let before = self.meter.spent();
                 if let Some(what) = self.violated(&next, firsts)? {
                     return Ok(Some(tree.trail(state, chosen, Some(next), what, false)));
                 }
                 let distance = tree.edges[state].0 + 1;
                 tree.explored.parents.push(state as u32);
                 tree.edges.push((distance, chosen));
+                if self.has_searching_claim && self.meter.spent() - before > MAX_WORK_PER_STATE {
+                    break;
+                }
                 if distance < self.horizon {
                     tree.shapes.add(self.stepper, &next, number, distance, random);
                 }
@@ -352,7 +366,12 @@ impl<'w, 'm> Walker<'w, 'm> {
     /// The first property or invariant that does not hold in `row`.
     fn violated(&mut self, row: &[u32], firsts: &[u32]) -> Result<Option<Broken>, Halt> {
         let due = &self.due[self.stepper.round(row) % self.stepper.rounds].0;
-        if self.judge.all_hold(self.stepper, due, row, firsts) == Ok(true) {
+        let (all_hold, excess) =
+            with_excess(|| self.judge.all_hold(self.stepper, due, row, firsts));
+        if self.has_searching_claim {
+            self.meter.spend(SEARCH_FACTOR * excess);
+        }
+        if all_hold == Ok(true) {
             return Ok(None);
         }
         for spec in &due.specs {

@@ -12,7 +12,7 @@ use heardof_core::ir::sorts::SortError;
 use heardof_core::machine::{Interpreted, Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::Mailbox;
 use heardof_core::mailbox::Tape;
-use heardof_core::typed::{Builtin, Effects, Expr, Function, Node, Typed};
+use heardof_core::typed::{Builtin, Effects, Expr, Function, Node, Ty, Typed};
 use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Program, Progress};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -71,6 +71,26 @@ pub(crate) fn with_excess<T>(evaluate: impl FnOnce() -> T) -> (T, u64) {
     let before = Program::instances();
     let result = evaluate();
     (result, INSTANCE * (Program::instances() - before).saturating_sub(USUAL_INSTANCES))
+}
+
+/// Whether the specification builds collections in nested loops, as a test of linearizability does.
+pub(crate) fn has_searching_claim(text: &Interpreted) -> bool {
+    let builds = |e: &Expr| {
+        e.node.own_effects().contains(Effects::ASSIGNS)
+            && e.children()
+                .first()
+                .is_some_and(|place| !matches!(place.ty, Ty::Bool | Ty::Nat | Ty::Word(_)))
+    };
+    let repeats = |e: &Expr, test: &dyn Fn(&Expr) -> bool| match &e.node {
+        Node::For(each) => each.body.any(test),
+        _ => false,
+    };
+    let searches = |outer: &Expr| repeats(outer, &|inner| repeats(inner, &builds));
+
+    text.program().is_ok_and(|program| {
+        let specs = program.typed().specs.iter().map(|spec| &spec.function);
+        program.typed().reachable(specs).into_iter().any(|body| body.any(&searches))
+    })
 }
 
 /// The work of one job, which runs on one thread at a time.

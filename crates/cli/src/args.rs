@@ -9,14 +9,13 @@ mod roles;
 mod runs;
 mod rustc;
 
-pub use aids::Aids;
+pub use aids::{Aids, Report};
 pub use engine::Engine;
 pub use explore::{Explore, Exports};
 pub use roles::{GivenRoles, Roles};
 pub use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};
 pub use rustc::Rustc;
 
-use crate::brief::Detail;
 use clap::{Args as Arguments, Parser, Subcommand};
 use help::{Brief, Epilogue};
 use std::ops::RangeInclusive;
@@ -275,9 +274,9 @@ pub struct Check {
     /// Prints one JSON object
     #[arg(long, brief = "Prints one JSON object")]
     pub json: bool,
-    /// Set by `demo`.
-    #[arg(skip)]
-    pub detail: Detail,
+    /// How much is reported
+    #[command(flatten)]
+    pub report: Report,
 }
 
 /// `prove`
@@ -622,6 +621,9 @@ pub struct Mutants {
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     #[arg(brief = "How many phases to explore")]
     pub phases: Option<usize>,
+    /// The roles of the processes
+    #[command(flatten)]
+    pub roles: Roles,
     /// The tool that judges mutants: `check` for small n, `prove` for all n, or `both`. A proved
     /// mutant needs no written reason
     #[arg(

@@ -5,6 +5,7 @@ pub(crate) mod for_proof;
 mod late;
 mod requirements;
 mod search;
+mod short;
 pub(crate) mod watchdog;
 
 use crate::args;
@@ -46,9 +47,7 @@ const MAX_THREADS: usize = 256;
 fn refused(entry: &Entry, args: &args::Check, error: CheckError) -> Failure {
     match error {
         CheckError::NoParameters { .. } if let Some(roles) = &args.roles.roles => {
-            let (name, constraint) = (&entry.name, constraint(entry.machine.algorithm()));
-            let text = &roles.text;
-            Failure::usage(format!("{name} --roles {text}: expected parameters with {constraint}"))
+            crate::roles::excluded(entry, roles)
         }
         CheckError::NoParameters { n } => no_parameters(entry, n, &args.parameters),
         other => Failure::usage(format!("{}: {other}", entry.name)),
@@ -100,7 +99,7 @@ pub fn threads(given: Option<usize>) -> usize {
 fn options(entry: &Entry, args: &args::Check) -> Result<Options, Failure> {
     let mut parameters = parameters(&*entry.machine, &args.parameters)?;
     if let Some(given) = &args.roles.roles {
-        parameters.push(crate::roles::fixed_sizes(entry.machine.algorithm(), given)?);
+        parameters.push(crate::roles::fixed(entry.machine.algorithm(), given)?);
     }
     Ok(Options {
         n: args.n.clone(),
@@ -254,6 +253,7 @@ pub fn check(
             return Err(Failure::usage(why));
         }
         let confirmation = crate::rustc::before_check(registry, entry, args)?;
+        let notes = heardof_explorer::warnings::notes(&entry.program());
         let late = late::entry(entry, args);
         let entry = late.as_ref().unwrap_or(entry);
         let scheduled = entry.scheduled()?;
@@ -266,7 +266,7 @@ pub fn check(
         } else if args.induction {
             check_induction(entry, args, &mut page)?
         } else {
-            check_one(entry, args, unbounded, &mut page)?
+            check_one(entry, args, unbounded, notes, &mut page)?
         };
         verdict = verdict.and(one);
         figures["rustc"] = confirmation.json();
@@ -320,6 +320,7 @@ fn check_one(
     entry: &Entry,
     args: &args::Check,
     unbounded: Unbounded,
+    notes: Vec<String>,
     page: &mut Page,
 ) -> Result<(Verdict, Value), Failure> {
     let options = options(entry, args)?;
@@ -344,8 +345,9 @@ fn check_one(
             .map(|(assessment, shown)| (assessment, shown, None))
     };
     bar.finish_and_clear();
-    let (assessment, shown, searched): (_, _, Option<Searched>) =
+    let (mut assessment, shown, searched): (_, _, Option<Searched>) =
         result.map_err(|e| refused(entry, args, e))?;
+    assessment.report.notes.extend(notes);
     let report = &assessment.report;
     let (seconds, cpu) =
         (start.elapsed().as_secs_f64(), cpu_seconds().zip(cpu).map(|(now, then)| now - then));
@@ -353,15 +355,18 @@ fn check_one(
     let summary = summary(verdict, &assessment, searched.as_ref());
     let origin = searched.as_ref().map_or(given, |searched| searched.origin);
     let reproduce = |v: &Violation| command(entry.argument(), args, v.run.n, origin);
-    if !args.json && args.detail.for_verdict(verdict) == Detail::Brief {
+    let unshown = report.violations.iter().filter(|v| !shown.contains(v));
+    let detail = (!args.json).then(|| args.detail().for_verdict(verdict));
+    if detail == Some(Detail::Brief) {
         print_brief(entry, &assessment, &summary, seconds);
+    } else if detail == Some(Detail::Short) {
+        println!("{}", entry.heading());
+        unshown.for_each(|v| printer.violation(v, &reproduce(v)));
+        printer.stalls(&assessment.requirements);
+        println!("{}", short::text(entry, &assessment, searched.as_ref(), seconds));
     } else if !args.json {
         print_figures(entry, report);
-        report
-            .violations
-            .iter()
-            .filter(|v| !shown.contains(v))
-            .for_each(|v| printer.violation(v, &reproduce(v)));
+        unshown.for_each(|v| printer.violation(v, &reproduce(v)));
         printer.witnesses(&assessment.requirements);
         print!("{}{}", recorder.text(&assessment), requirements_text(&assessment));
         // A search spends much of its time on work that the table does not show.
@@ -454,9 +459,7 @@ fn print_figures(entry: &Entry, report: &Report) {
 fn print_brief(entry: &Entry, assessment: &Assessment<Report>, summary: &str, seconds: f64) {
     let states = grouped(assessment.report.figures.iter().map(|row| u128::from(row.states)).sum());
 
-    // Symmetry affects only the speed. Other notes can limit the verdict.
-    let notes = assessment.report.notes.iter().filter(|note| !note.contains("symmetry reduction"));
-    notes.for_each(|note| brief::print(&format!("note: {note}")));
+    brief::print(&short::notes(&assessment.report));
     brief::print(&requirements_text(assessment));
     brief::print(&format!("{}: {summary} ({states} states, {seconds:.2} s)", entry.heading()));
 }

@@ -128,16 +128,16 @@ fn admitted<'a>(registry: &'a Registry, args: &args::Cluster) -> Result<&'a Entr
         ));
     }
     let entry = registry.running(&args.algorithm)?;
-    if args.n > 64 {
+    if args.n() > 64 {
         return Err(Failure::usage(format!(
             "-n {}: expected 1 to 64 processes in a local cluster",
-            args.n
+            args.n()
         )));
     }
-    if let Some((id, at)) = args.kills.iter().find(|(id, _)| *id >= args.n) {
+    if let Some((id, at)) = args.kills.iter().find(|(id, _)| *id >= args.n()) {
         return Err(Failure::usage(format!(
             "--kill {id}@{at:?}: expected a process of this cluster, 0 to {}",
-            args.n - 1
+            args.n() - 1
         )));
     }
     if (args.restarts.is_some() || args.folders.storage.is_some())
@@ -178,7 +178,7 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
             .map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
         let mut plan = Plan { entry, args, inputs, parameters, faulty, long_lived, seed, folder };
         let bar = spinner(args.json || args.detail == Detail::Full);
-        bar.set_message(format!("{}: {} processes are running", entry.name, args.n));
+        bar.set_message(format!("{}: {} processes are running", entry.name, args.n()));
         let ran = plan.run_long_enough();
         bar.finish_and_clear();
 
@@ -236,8 +236,8 @@ fn instance(entry: &Entry, args: &args::Cluster) -> Result<Datum, Failure> {
     let given = parameters(&*entry.machine, &args.parameters)?;
     // With value faults, the messages of a faulty member count as altered.
     let bound = |faults| byzantine(faults).max(tolerated(faults).min(args.liars.faulty.len()));
-    let found = most_tolerant(entry, args.n, &given, bound).map(|(parameters, _)| parameters);
-    found.ok_or_else(|| no_parameters(entry, args.n, &args.parameters))
+    let found = most_tolerant(entry, args.n(), &given, bound).map(|(parameters, _)| parameters);
+    found.ok_or_else(|| no_parameters(entry, args.n(), &args.parameters))
 }
 
 /// Parameters as a cluster file has them: name and value.
@@ -260,7 +260,7 @@ impl Plan<'_> {
             return self.run();
         }
 
-        let trips = ROUND_TRIPS_PER_PROCESS * self.args.n as u64;
+        let trips = ROUND_TRIPS_PER_PROCESS * self.args.n() as u64;
         self.extend(Duration::from_nanos(trips * self.lasting().round_trip()));
         let ran = self.run()?;
         let Some(Progress::Open(wait)) = ran.progress else { return Ok(ran) };
@@ -282,7 +282,7 @@ impl Plan<'_> {
     }
 
     fn lasting(&self) -> Lasting {
-        let of = |condition| Lasting::of(condition, self.seed, self.args.n);
+        let of = |condition| Lasting::of(condition, self.seed, self.args.n());
         self.args.lasting.condition.map(of).unwrap_or_default()
     }
 
@@ -300,7 +300,7 @@ impl Plan<'_> {
     fn progress(&self, commits: &Commits, processes: &[Process]) -> Option<Progress> {
         let is_alive = |(id, p): (usize, &Process)| !p.killed && !self.is_faulty(id);
         let alive: Vec<bool> = processes.iter().enumerate().map(is_alive).collect();
-        let quorum = quorum(self.entry.machine.faults(self.parameters).ok()?, self.args.n);
+        let quorum = quorum(self.entry.machine.faults(self.parameters).ok()?, self.args.n());
         commits.progress(&self.lasting().connected(&alive, quorum), self.stall_time())
     }
 
@@ -309,7 +309,7 @@ impl Plan<'_> {
         let file = self.folder.join("cluster.toml");
         // Processes come back at their addresses, so these stay reserved until the last one has
         // ended.
-        let addresses = heardof_net::reserve_addresses(self.args.n)
+        let addresses = heardof_net::reserve_addresses(self.args.n())
             .map_err(|e| Failure::usage(format!("no free port: {e}")))?;
         std::fs::write(&file, self.cluster_file(&addresses))
             .map_err(|e| Failure::usage(format!("{}: {e}", file.display())))?;
@@ -330,7 +330,7 @@ impl Plan<'_> {
         }
         // A process killed before it wrote its first line took no step, so no other process heard
         // it.
-        let traces: Vec<PathBuf> = (0..self.args.n)
+        let traces: Vec<PathBuf> = (0..self.args.n())
             .filter(|id| !self.is_faulty(*id))
             .map(|id| self.trace(id))
             .filter(|p| std::fs::metadata(p).is_ok_and(|m| m.len() > 0))
@@ -352,7 +352,7 @@ impl Plan<'_> {
             self.assess_progress(progress, commits.log.is_declared, &mut assessment);
         }
 
-        let mut recovered = vec![vec![]; self.args.n];
+        let mut recovered = vec![vec![]; self.args.n()];
         traces
             .iter()
             .for_each(|trace| recovered[trace.header.id.index()].clone_from(&trace.recovered));

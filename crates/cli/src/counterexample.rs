@@ -36,10 +36,14 @@ impl<'a> Printer<'a> {
 
     /// Prints what is violated, the run, and the `command` that reproduces it.
     pub fn violation(&self, v: &Violation, command: &str) {
-        println!("\n{} `{}`: {}", v.kind.to_uppercase(), v.property, v.explanation);
-        self.run(&v.property, &v.run, v.loop_start());
-        self.crash_note(v).into_iter().for_each(|note| println!("  note: {note}"));
-        println!("reproduce: {command}");
+        print!("{}", self.violation_text(v, command));
+    }
+
+    pub fn violation_text(&self, v: &Violation, command: &str) -> String {
+        let mut text = format!("\n{} `{}`: {}\n", v.kind.to_uppercase(), v.property, v.explanation);
+        text += &self.run(&v.property, &v.run, v.loop_start());
+        text.extend(self.crash_note(v).map(|note| format!("  note: {note}\n")));
+        text + &format!("reproduce: {command}\n")
     }
 
     /// Names the processes that crash in the run, if the violated claim does not exempt them.
@@ -78,20 +82,32 @@ impl<'a> Printer<'a> {
                 Some(round) => println!("\nSOMETIMES `{name}`: reached in round {}", round.number),
                 None => println!("\nSOMETIMES `{name}`: reached at the start"),
             }
-            self.run(name, run, None);
+            print!("{}", self.run(name, run, None));
+        }
+        self.stalls(requirements);
+    }
+
+    /// Prints each run that stays stuck, and ends the list of runs.
+    pub fn stalls(&self, requirements: &[Requirement]) {
+        for Requirement { name, stall, .. } in requirements {
+            let Some(run) = stall else { continue };
+            println!(
+                "\nUNKNOWN `{name}`: this run does not reach it in many good phases, but may later"
+            );
+            print!("{}", self.run(name, run, None));
         }
         if !self.printed.lock().unwrap_or_else(PoisonError::into_inner).is_empty() {
             println!();
         }
     }
 
-    fn run(&self, name: &str, run: &Counterexample, loop_start: Option<usize>) {
+    fn run(&self, name: &str, run: &Counterexample, loop_start: Option<usize>) -> String {
         let a = self.entry.machine.algorithm();
-        self.entry
-            .place(name)
-            .into_iter()
-            .for_each(|(file, at)| println!("  --> {file}:{}:{}", at.line, at.column));
-        documentation(a, name).into_iter().for_each(|doc| println!("  {doc}"));
+        let place = self.entry.place(name);
+        let mut text = String::new();
+        text.extend(place.map(|(file, at)| format!("  --> {file}:{}:{}\n", at.line, at.column)));
+        text.extend(documentation(a, name).map(|doc| format!("  {doc}\n")));
+
         let mut printed = self.printed.lock().unwrap_or_else(PoisonError::into_inner);
         if !run.before.is_empty() {
             // The short form names the coordinator of each phase in its rows.
@@ -99,9 +115,9 @@ impl<'a> Printer<'a> {
                 if self.is_full { &run.parameters } else { schedule::given(&run.parameters) };
             let parameters =
                 if *shown == Datum::Unit { String::new() } else { format!(", {shown}") };
-            println!("  n = {}{parameters}", run.n);
-            match (!self.is_full).then(|| run.causes(&*self.entry.machine)) {
-                None => print!("{}", full::text(a, run)),
+            text += &format!("  n = {}{parameters}\n", run.n);
+            text += &match (!self.is_full).then(|| run.causes(&*self.entry.machine)) {
+                None => full::text(a, run),
                 Some(Ok(causes)) => {
                     let brief = Brief {
                         a,
@@ -111,15 +127,16 @@ impl<'a> Printer<'a> {
                         loop_start,
                         last_coordinator: self.last_coordinator(name, run),
                     };
-                    print!("{}", brief.text(shared(&printed, run, loop_start)));
+                    brief.text(shared(&printed, run, loop_start))
                 }
-                Some(Err(error)) => println!(
-                    "{}  warning: the algorithm does not repeat this run: {error}",
+                Some(Err(error)) => format!(
+                    "{}  warning: the algorithm does not repeat this run: {error}\n",
                     full::text(a, run)
                 ),
-            }
+            };
         }
         printed.push((name.into(), run.clone()));
+        text
     }
 
     /// The phase that begins after the run and its coordinator, if the function `name` reads the

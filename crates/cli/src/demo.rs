@@ -24,7 +24,9 @@ pub fn demo(registry: &Registry, args: &Demo) -> Result<Verdict, Failure> {
 
     let hint = match detail {
         Detail::Full => String::new(),
-        Detail::Brief => format!("; `{program} demo --full` prints the whole reports"),
+        Detail::Short | Detail::Brief => {
+            format!("; `{program} demo --full` prints the whole reports")
+        }
     };
     println!("demo: {} ({:.1} s){hint}", verdict.word(), start.elapsed().as_secs_f64());
     Ok(verdict)
@@ -35,8 +37,8 @@ fn step(registry: &Registry, words: &[String], detail: Detail) -> Result<Verdict
     let parsed = Args::try_parse_from(["heardof".to_string()].iter().chain(words));
     let mut command = parsed.map_err(|error| Failure::usage(error.to_string()))?.command;
     match &mut command {
-        Command::Check(args) => args.detail = detail,
-        Command::Prove(args) => args.aids.detail = detail,
+        Command::Check(args) => args.report.of_demo = Some(detail),
+        Command::Prove(args) => args.aids.report.of_demo = Some(detail),
         Command::Cluster(args) => args.detail = detail,
         _ => {}
     }

@@ -1,6 +1,7 @@
 //! `mutants`: which mutants the check kills, from which n on, and which the prover proves correct
 //! for every n.
 
+mod bounds;
 mod outcome;
 mod prover;
 mod report;
@@ -10,8 +11,9 @@ use crate::check::threads;
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now, spinner};
 use crate::{Failure, Verdict};
+use bounds::Bounds;
 use heardof_check::mutants::{
-    Matrix, MatrixOptions, Mutant, Reasons, default_every_n, default_sizes, generate, judge_goals,
+    Matrix, MatrixOptions, Mutant, Reasons, default_every_n, default_sizes, generate, judge_with,
     run_matrix,
 };
 use heardof_core::ir::Algorithm;
@@ -28,6 +30,7 @@ struct Results<'a> {
     mutants: Vec<Mutant>,
     /// What the check says, a row for each mutant.
     matrix: Option<Matrix>,
+    bounds: Bounds<'a>,
     prover: Option<ByProver>,
     outcome: Outcome,
     /// Not all mutants, or not at the sizes that the reasons are about: a reason without a survivor
@@ -120,7 +123,8 @@ fn judge<'a>(
         );
         return Err(Failure::usage(message));
     }
-    let matrix = (args.with != Judges::Prove).then(|| check(entry, args));
+    let bounds = Bounds::new(entry, args)?;
+    let matrix = (args.with != Judges::Prove).then(|| check(entry, args, &bounds));
     let prover = settings
         .map(|settings| prove(entry, a, &mutants, settings, args.json))
         .transpose()
@@ -132,10 +136,10 @@ fn judge<'a>(
         None => Outcome::default(),
     };
     let partial = args.only.is_some() || args.n.is_some() || args.phases.is_some();
-    Ok(Results { name: &entry.name, mutants, matrix, prover, outcome, partial })
+    Ok(Results { name: &entry.name, mutants, matrix, bounds, prover, outcome, partial })
 }
 
-fn check(entry: &Entry, args: &args::Mutants) -> Matrix {
+fn check(entry: &Entry, args: &args::Mutants, bounds: &Bounds<'_>) -> Matrix {
     let a = entry.machine.algorithm();
     let bar = spinner(args.json);
     let progress = |done: usize, total: usize| {
@@ -149,7 +153,7 @@ fn check(entry: &Entry, args: &args::Mutants) -> Matrix {
         threads: threads(args.threads),
         progress: Some(&progress),
     };
-    let matrix = run_matrix(a, &options, &|mutant, n| judge_goals(mutant, n, args.phases));
+    let matrix = run_matrix(a, &options, &|mutant, n| judge_with(mutant, &bounds.options(n)));
     bar.finish_and_clear();
     matrix
 }

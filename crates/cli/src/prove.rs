@@ -18,6 +18,7 @@ mod progress;
 mod record;
 mod reuse;
 mod second;
+mod short;
 pub(crate) mod witness;
 mod words;
 mod write;
@@ -31,6 +32,7 @@ use crate::stage::{stage, times};
 use crate::ways::Known;
 use crate::{Failure, Verdict, derived, rustc};
 use cross_check::Objection;
+use heardof_explorer::warnings;
 use heardof_prove::condition::Problem;
 use heardof_prove::crosscheck::Report;
 use heardof_prove::lower::Lowering;
@@ -110,6 +112,11 @@ fn prove_all(
         entries.into_iter().zip(lowerings).zip(compared).zip(&inferred)
     {
         match compared {
+            Ok(_) if stops_at_run(entry, &problem, inferred.as_ref(), args) => {
+                found.verdict = Verdict::Violated;
+                found.earlier.record(entry, Verdict::Violated);
+                recorder.withdraw(entry)?;
+            }
             Ok(cross_check) => {
                 // A component starts with the ways of its algorithm.
                 let mut ways = found.known.of(&entry.machine.algorithm().name);
@@ -151,6 +158,22 @@ fn prove_all(
     }
     print_summary(registry, verdict, results, start, args);
     Ok(verdict)
+}
+
+/// Reports a run that the inference has found, unless the arguments ask about the conditions.
+fn stops_at_run(
+    entry: &Entry,
+    problem: &Problem,
+    inferred: Option<&Inferred>,
+    args: &args::Prove,
+) -> bool {
+    let inferred = inferred.filter(|_| args.detail() == Detail::Short && !args.asks_for_proofs());
+    let Some((runs, time)) = inferred.and_then(|it| Some((it.violations()?, it.time))) else {
+        return false;
+    };
+
+    println!("{}", short::refutation(entry, problem, runs, time.as_secs_f64()));
+    true
 }
 
 /// Prints the object of `--json`, or else the algorithms that `--all` has left out.
@@ -359,7 +382,9 @@ fn report(
         Some(_) => induction::examine(entry, &mut judgement, settings)?,
         None => vec![],
     };
-    diagnose::add_hints(&entry.name, problem, &mut judgement.conditions, args, settings);
+    if judgement.runs.is_none() || args.detail() != Detail::Short {
+        diagnose::add_hints(&entry.name, problem, &mut judgement.conditions, args, settings);
+    }
     let confirmation = rustc.confirm(entry, judgement.verdict)?;
     confirmation.withhold(&mut judgement.requirements);
     judgement.verdict = judgement.verdict.and(confirmation.verdict());
@@ -447,7 +472,7 @@ fn finish_proofs(
 }
 
 fn print_report(
-    Checked { entry, inferred, .. }: &Checked<'_>,
+    Checked { entry, inferred, rustc: request, .. }: &Checked<'_>,
     args: &args::Prove,
     problem: &Problem,
     judgement: &Judgement<'_>,
@@ -464,11 +489,24 @@ fn print_report(
     };
     let totals = output::totals(entry, problem, judgement);
     let rustc = confirmation.summary();
+    let named = entries(request.registry, args).unwrap_or_default();
+    let notes = named
+        .into_iter()
+        .filter(|it| it.name == entry.name)
+        .flat_map(|it| warnings::notes(&it.program()));
+    let notes = String::from_iter(notes.map(|note| format!("note: {note}\n")));
     let last_line = format!("{totals}{with}{rustc}{reservation}{scope} ({seconds:.2} s)");
 
     let heading = confirmation.heading(entry);
-    if args.aids.detail.for_verdict(judgement.verdict) == Detail::Brief {
-        brief::print(&output::assumptions(problem));
+    if args.detail() == Detail::Short {
+        let text = short::text(entry, problem, judgement, inductions, *inferred);
+        let objection = (confirmation.verdict() != Verdict::Holds).then(|| confirmation.text());
+        let text = format!("{heading}\n{}{text}{notes}", objection.unwrap_or_default());
+        let ending = short::ending(&totals, &(rustc + &reservation), seconds);
+        return println!("{}{ending}\n", brief::fitted(&text));
+    }
+    if args.detail().for_verdict(judgement.verdict) == Detail::Brief {
+        brief::print(&(output::assumptions(problem) + &notes));
         if args.only.is_none() {
             brief::print(&output::requirements_by_status(judgement));
         }
@@ -502,5 +540,5 @@ fn print_report(
         println!();
     }
     inferred.iter().for_each(|inferred| print!("{}", inferred.failure_text(judgement.verdict)));
-    println!("{}{}{last_line}\n", confirmation.text(), output::evidence(judgement));
+    println!("{}{}{notes}{last_line}\n", confirmation.text(), output::evidence(judgement));
 }

@@ -6,11 +6,13 @@
 
 use crate::Failure;
 use crate::args::{Command, GivenRoles, Sizes};
-use crate::registry::Registry;
+use crate::registry::{Entry, Registry};
+use heardof_check::run::role_sizes;
 use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::{Datum, Sort, roles};
+use heardof_explorer::parameters::constraint;
 
-/// Turns `--roles` into `-n` and `--param`. Afterwards only a check reads the flag, for its sizes.
+/// Turns `--roles` into `-n` and `--param`. Afterwards only `check` and `mutants` read the flag.
 pub fn resolve(registry: &Registry, command: &mut Command) -> Result<(), Failure> {
     let parameter = |algorithms: &[String], given: &GivenRoles| {
         let [entry] = registry.named(algorithms)?[..] else {
@@ -42,18 +44,39 @@ pub fn resolve(registry: &Registry, command: &mut Command) -> Result<(), Failure
         }
         Command::Cluster(args) if let Some(given) = args.roles.roles.clone() => {
             args.parameters.push(parameter(std::slice::from_ref(&args.algorithm), &given)?);
-            args.n = given.n();
+            args.n = Some(given.n());
+        }
+        // The command itself reports an unknown algorithm.
+        Command::Cluster(args)
+            if args.n.is_none()
+                && let Ok(entry) = registry.running(&args.algorithm) =>
+        {
+            args.n = Some(role_sizes(entry.machine.algorithm(), &[]).least().max(args.n()));
+        }
+        Command::Mutants(args) if let Some(given) = args.roles.roles.clone() => {
+            let n = size(&given, args.n.iter().all(|n| n.contains(&given.n())))?;
+            args.n = Some(n..=n);
         }
         _ => {}
     }
     Ok(())
 }
 
-/// The entry of `Options::parameters` that fixes the sizes of the roles.
-pub fn fixed_sizes(a: &Algorithm, given: &GivenRoles) -> Result<(String, Datum), Failure> {
-    let (_, assignment) = assignment(a, given)?;
+/// The entry of `Options::parameters` that fixes the roles, or their sizes.
+pub fn fixed(a: &Algorithm, given: &GivenRoles) -> Result<(String, Datum), Failure> {
+    let (name, assignment) = assignment(a, given)?;
+    if !given.has_sizes {
+        return Ok((name.into(), assignment));
+    }
+
     let sizes = assignment.as_roles().map(roles::sizes).expect("it has the sort of roles");
     Ok((roles::SIZES.into(), sizes))
+}
+
+/// The error for roles that `#[resilience]` does not admit.
+pub fn excluded(entry: &Entry, GivenRoles { text, .. }: &GivenRoles) -> Failure {
+    let constraint = constraint(entry.machine.algorithm());
+    Failure::usage(format!("{} --roles {text}: expected parameters with {constraint}", entry.name))
 }
 
 /// The number of processes, if `-n` allows it.

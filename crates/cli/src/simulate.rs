@@ -14,6 +14,7 @@ use crate::show::{grouped, json, now, program, spinner, table};
 use crate::typed::{Campaign, VALUES};
 use crate::{Failure, Verdict, derived};
 use drawn::Album;
+use heardof_check::run::role_sizes;
 use heardof_core::process::Faults;
 use heardof_core::{Bounds, MAX_PROCESSES};
 use heardof_node::faulty::Lie;
@@ -184,14 +185,14 @@ fn faults(args: &args::Simulate) -> Result<Allowed, Failure> {
 }
 
 /// Where synchrony is assumed no process runs ahead of the clock. Without `-n`, most runs are large
-/// enough for a faulty member.
+/// enough for a faulty member, and all for every role.
 fn of_entry(swarm: &Swarm, entry: &Entry, args: &args::Simulate) -> Swarm {
-    let sizes = args
-        .n
-        .is_none()
-        .then(|| lies::sizes(entry))
-        .flatten()
-        .unwrap_or_else(|| swarm.sizes.clone());
+    let mut sizes = swarm.sizes.clone();
+    if args.n.is_none() {
+        let roles = role_sizes(entry.machine.algorithm(), entry.fixed());
+        sizes = lies::sizes(entry).unwrap_or(sizes);
+        sizes.iter_mut().filter(|n| **n < roles.least()).for_each(|n| *n = roles.contended());
+    }
     Swarm { synchronous: !assumed(entry).is_empty(), sizes, ..swarm.clone() }
 }
 

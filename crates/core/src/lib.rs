@@ -22,6 +22,8 @@
 //! CBS09: B. Charron-Bost, A. Schiper: The Heard-Of model. Distributed Computing 22(1), 2009.
 
 pub mod assumptions;
+#[doc(hidden)]
+pub mod coverage;
 pub mod ir;
 pub mod lockstep;
 pub mod machine;

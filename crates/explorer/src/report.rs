@@ -7,8 +7,8 @@ mod requirements;
 mod summary;
 
 pub use figures::{figures_text, induction_figures_text, table};
-pub use requirements::{requirements_text, stopped, verdict};
-pub use summary::{induction_summary, summary};
+pub use requirements::{requirements_text, requirements_text_with, stopped, verdict};
+pub use summary::{induction_summary, short_summary, summary};
 
 use crate::Verdict;
 use crate::page::grouped;

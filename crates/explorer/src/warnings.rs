@@ -3,6 +3,7 @@
 //! Example: `if p.seen { p.x = 1; }`, where `seen` is `#[ghost]`, gives "the ghost field `seen`
 //! influences the field `x` in Exchange".
 
+mod coins;
 mod no_effect;
 
 use heardof_core::ir::Pos;
@@ -18,6 +19,7 @@ pub struct Warning {
 /// The warnings in the order of their places.
 pub fn warnings(typed: &Typed) -> Vec<Warning> {
     let mut warnings = ghost_leaks(typed);
+    warnings.extend(coins::repeated_coins(typed));
     if let Ok(resolution) = Resolution::of(&typed.source) {
         warnings.extend(no_effect::statements(&typed.source, &resolution));
         warnings.extend(correct_without_crashes(typed, &resolution));
@@ -27,6 +29,12 @@ pub fn warnings(typed: &Typed) -> Vec<Warning> {
     warnings.sort();
     warnings.dedup();
     warnings
+}
+
+/// The warnings that limit a verdict on the algorithm as it is `written`, as notes of its report.
+pub fn notes(written: &Typed) -> Vec<String> {
+    let note = |Warning { message, .. }| format!("{message}, so no run has two that differ");
+    coins::repeated_coins(written).into_iter().map(note).collect()
 }
 
 fn ghost_leaks(typed: &Typed) -> Vec<Warning> {

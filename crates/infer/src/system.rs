@@ -11,6 +11,7 @@ use crate::budget::Budget;
 use crate::finite::{Dimensions, Instance, Size};
 use crate::rows::{Grammar, Key, Literal};
 use crate::rust;
+use heardof_check::run::role_sizes;
 use heardof_core::ir::{Algorithm, SpecText};
 use heardof_core::typed::Typed;
 use heardof_lean::LeanSort;
@@ -41,6 +42,8 @@ pub(crate) struct System {
     pub halted: Vec<(&'static str, Literal)>,
     /// That some number among the parameters is not 0, for each of them.
     nonzero: Vec<Term>,
+    /// The fewest processes among which each role has two.
+    contended: i64,
 }
 
 impl System {
@@ -100,7 +103,8 @@ impl System {
         };
         let halted = ["i", "j"].into_iter().filter_map(has_halted).collect();
         let keys = keys(&open, &dimensions, &atoms);
-        Ok(System { open, atoms, breadth, keys, dimensions, halted, nonzero })
+        let contended = role_sizes(algorithm, &[]).contended() as i64;
+        Ok(System { open, atoms, breadth, keys, dimensions, halted, nonzero, contended })
     }
 
     /// The small systems in ascending order: up to five processes, and the first larger ones in
@@ -114,6 +118,10 @@ impl System {
         let mut instances = vec![];
         for &(n, longest) in sizes {
             instances.extend(self.instance(Size { n, longest }, &instances));
+        }
+        // Otherwise "there is at most one client" would pass for an invariant.
+        if sizes.iter().all(|(n, _)| *n < self.contended) && self.contended <= MAX_PROCESSES {
+            instances.extend(self.instance(Size { n: self.contended, longest: 1 }, &[]));
         }
 
         let mut zero = self.nonzero.clone();

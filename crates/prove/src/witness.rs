@@ -12,9 +12,12 @@
 //! | `model` | the assumptions, and the execution of one round |
 //! | `starts`, `adversary` | propose initial states and rounds |
 //! | `walk` | searches for one run |
+//! | `elements`, `event` | search for a run with each role, request and fault that is declared |
 //! | `horizon`, `mentions` | decide how far a run goes |
 
 mod adversary;
+mod elements;
+mod event;
 mod horizon;
 mod mentions;
 mod model;
@@ -22,9 +25,11 @@ mod starts;
 mod walk;
 
 use crate::requirement::{Requirement, Status};
+use elements::Elements;
+use heardof_core::coverage::{Claim, Element, Gap};
 use heardof_core::ir::{SpecKind, schedule};
 use heardof_core::typed::Effects;
-use heardof_core::{Datum, Interpreted, Machine, Pid};
+use heardof_core::{Datum, Interpreted, Machine};
 use heardof_lean::LeanSort;
 use model::{Fuel, Model, STATE, TIME};
 use starts::Start;
@@ -89,6 +94,8 @@ pub enum Missing {
     GoodPhases,
     /// Runs reach the good phases, but the predicates ended each of them.
     LastingGoodPhases,
+    /// No run was found with a role, a request or a fault that the algorithm declares.
+    Element(Gap),
 }
 
 /// The result of [`find`].
@@ -106,6 +113,12 @@ pub struct Witnesses {
     /// The `#[liveness]` predicates of these good phases that read the state, the time or the
     /// earlier kernel. Other runs may be unable to satisfy them, whatever is delivered later.
     pub beyond_network: Vec<String>,
+    /// What the algorithm declares, and the assumptions admit. **No stable API.**
+    #[doc(hidden)]
+    pub contents: Vec<Element>,
+    /// What it declares, and no admitted parameters have. **No stable API.**
+    #[doc(hidden)]
+    pub excluded: Vec<Element>,
     /// What was not found.
     pub missing: Option<Missing>,
 }
@@ -130,6 +143,8 @@ impl From<Missing> for Witnesses {
             good_phases: None,
             lacks_byzantine_run: false,
             beyond_network: vec![],
+            contents: vec![],
+            excluded: vec![],
             missing: Some(missing),
         }
     }
@@ -139,7 +154,10 @@ impl Witnesses {
     /// Turns "proved" into "unknown" for each requirement that lacks its witness.
     pub fn withhold(&self, requirements: &mut [(&Requirement, Status)]) {
         let Some(missing) = &self.missing else { return };
-        let has_runs = matches!(missing, Missing::GoodPhases | Missing::LastingGoodPhases);
+        let has_runs = match missing {
+            Missing::Element(gap) => gap.claim == Claim::Liveness,
+            _ => matches!(missing, Missing::GoodPhases | Missing::LastingGoodPhases),
+        };
 
         for (requirement, status) in requirements {
             let is_liveness =
@@ -173,6 +191,7 @@ impl fmt::Display for Missing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Missing::Execution(why) => write!(f, "no run was found: {why}"),
+            Missing::Element(gap) => gap.fmt(f),
             Missing::Start => f.write_str(
                 "no initial state with a running correct process was found; check `#[initial]` \
                  and `#[resilience]`",
@@ -220,10 +239,17 @@ fn search(
         result => result?,
     }
 
-    found.lacks_byzantine_run = lacks_byzantine_run(model, low) && lacks_byzantine_run(model, high);
+    let elements = Elements::new(model);
+    let covered = elements.cover(Claim::Safety);
+    found.lacks_byzantine_run =
+        covered.as_ref().is_err_and(|gap| gap.element == Element::ByzantineProcess);
+    covered.map_err(Missing::Element)?;
+    (found.contents, found.excluded) = elements.admitted_and_excluded();
+
     if !model.good.is_empty() {
         found.good_phases = Some(good_run(model, low).or_else(|_| good_run(model, high))?);
         found.beyond_network = beyond_network(model);
+        elements.cover(Claim::Liveness).map_err(Missing::Element)?;
     }
     Ok(())
 }
@@ -310,36 +336,6 @@ fn runs_of_system(
         *has_losses |= walk.has_losses();
     }
     Ok(runs.into_iter().min_by_key(|run| run.extent))
-}
-
-/// Whether the assumptions seem to exclude the Byzantine processes that `faults` admits.
-fn lacks_byzantine_run(model: &Model<'_>, effort: usize) -> bool {
-    let mut kinds = model.typed.specs.iter().map(|spec| &spec.kind);
-    if model.typed.faults.is_none()
-        || !kinds.any(|kind| matches!(kind, SpecKind::Safety | SpecKind::Initial))
-    {
-        return false;
-    }
-
-    let mut admits_liars = false;
-    for n in starts::sizes(model, effort) {
-        for parameters in starts::parameters(model, n, effort) {
-            if model.max_liars(&model.led_by(&parameters, 0, Pid::new(0))) == 0 {
-                continue;
-            }
-
-            admits_liars = true;
-            let starts = starts::draw(model, n, &parameters, effort);
-            let faulty = starts.iter().filter(|start| !start.system.byzantine.is_empty());
-            let fuel = &mut Fuel::new(FUEL_PER_START * effort);
-            let mut walks =
-                faulty.zip(1..).map(|(start, seed)| Walk::new(model, &start.system, seed));
-            if walks.any(|mut walk| walk.lasting_run(fuel).is_some()) {
-                return false;
-            }
-        }
-    }
-    admits_liars
 }
 
 fn beyond_network(model: &Model<'_>) -> Vec<String> {

@@ -78,7 +78,7 @@ fn assert_cases(results: &[&str]) {
         let found = witnesses(case);
         let extent = found.runs.iter().chain(&found.good_phases).map(|run| run.extent).min();
         let result = match (&found.missing, extent) {
-            (None, _) if found.lacks_byzantine_run => "no liar",
+            (Some(Missing::Element(_)), _) if found.lacks_byzantine_run => "no liar",
             (Some(Missing::RunBeyond(_)), _) => "may end",
             (None, Some(Extent::Endless)) => "endless",
             (None, Some(Extent::Halted)) => "halted",

@@ -22,8 +22,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// The environment in which the output of `heardof prove` depends neither on earlier runs nor on
-/// the speed of the machine.
-pub const REPEATABLE: [(&str, &str); 2] = [("HEARDOF_NO_REUSE", "1"), ("HEARDOF_NO_PROGRESS", "1")];
+/// the speed of the machine. `check` and `prove` print their whole reports in it.
+pub const REPEATABLE: [(&str, &str); 3] =
+    [("HEARDOF_NO_REUSE", "1"), ("HEARDOF_NO_PROGRESS", "1"), ("HEARDOF_DETAILS", "1")];
 
 /// An external program that some tests need. `.ci/run` installs each of them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -55,7 +55,9 @@ impl Project {
 
     fn command(&self, options: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
-        command.args(without_rustc(&format!("prove p.rs {options}"))).current_dir(&self.0);
+        command
+            .args(without_rustc(&format!("prove p.rs --details {options}")))
+            .current_dir(&self.0);
         command.env_clear().env("XDG_CACHE_HOME", self.0.join("cache"));
         // The solver may be in the user's cache.
         match locate(&Choice::Z3) {

@@ -25,6 +25,7 @@ mod new;
 mod prover_verdicts;
 mod records;
 mod releases;
+mod reports;
 mod restarts;
 mod roles;
 mod rustc;

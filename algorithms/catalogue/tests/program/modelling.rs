@@ -47,7 +47,7 @@ fn assert_cases(commands: &[&str]) {
 #[test]
 #[ignore = "slow"]
 fn check_and_explain_handle_each_construct() {
-    assert_cases(&["check", "explain"]);
+    assert_cases(&["check", "explain", "mutants"]);
 }
 
 #[test]

@@ -458,16 +458,11 @@ fn no_invariant_is_advised_against_an_initial_state() {
 fn a_proof_names_the_runs_that_it_may_not_cover() {
     let first = "#[liveness] pub fn good(ho: &HeardOf<Self>) -> bool { ho.phase().is_first() }";
     let alone = "#[initial] pub fn alone(s: &System<Self>) -> bool { s.n() == 1 }";
-    let honest =
-        "#[safety] pub fn net(ho: &HeardOf<Self>) -> bool { ho.count(|_| true) == ho.n() }";
-    let faults = "fn faults(_: &()) -> Faults { Faults::Byzantine { at_most: 1 } } fn init";
+    let faults = "fn faults(_: &()) -> Faults { Faults::Byzantine { at_most: 0 } } fn init";
     let cases = [
         (Source::new("p.bad = true;", &[first, LADDER]).text(), "or the history (`good`)"),
         (Source::new("", &[NEVER_BAD, alone]).text(), "NO run found with several"),
-        (
-            Source::new("", &[NEVER_BAD, honest]).text().replace("fn init", faults),
-            "NO run found with a Byz",
-        ),
+        (Source::new("", &[NEVER_BAD]).text().replace("fn init", faults), "NO run with a Byz"),
     ];
     for (text, expected) in &cases {
         let Some(project) = Project::new("reservations", text) else { return };

@@ -9,6 +9,7 @@
 //! `locked` at n = 4 and agreement at n = 7. It dies at 7.
 
 use super::{Judgement, KillKind};
+use crate::run::role_sizes;
 use crate::text::Facts;
 use crate::{CheckError, Options, check};
 use heardof_core::Machine;
@@ -33,7 +34,7 @@ fn is_small(a: &Algorithm) -> bool {
 /// first n at which a third and a half of n do not meet; and one beyond the first n with room for a
 /// fault that is not benign, as (n + f)/2 is a number for every other n only.
 pub fn default_sizes(a: &Algorithm) -> RangeInclusive<usize> {
-    let end = if is_small(a) { 9 } else { 5 };
+    let end = role_sizes(a, &[]).contended().max(if is_small(a) { 9 } else { 5 });
     let machine = Interpreted::new(a.clone());
     let faulty =
         Options::default().first_faulty(&machine, &Facts::of_program(machine.typed_program()));
@@ -57,15 +58,24 @@ fn default_phases(a: &Algorithm, n: usize) -> Option<usize> {
 /// How a mutant fares at one n, with two values; `phases` as in [`Options`], by default three for n
 /// up to 3 and two beyond.
 pub fn judge_goals(mutant: &Algorithm, n: usize, phases: Option<usize>) -> Judgement {
-    let options = Options {
+    judge_with(mutant, &goal_options(mutant, n, phases))
+}
+
+/// The options of [`judge_goals`].
+pub fn goal_options(a: &Algorithm, n: usize, phases: Option<usize>) -> Options {
+    Options {
         n: Some(n..=n),
-        phases: phases.or_else(|| default_phases(mutant, n)),
+        phases: phases.or_else(|| default_phases(a, n)),
         hurry: true,
         goals_only: true,
         limit_states: LIMIT,
         ..Options::default()
-    };
-    match check(&Interpreted::new(mutant.clone()), &options, &|_| {}) {
+    }
+}
+
+/// As [`judge_goals`], with [`goal_options`] that the caller has changed.
+pub fn judge_with(mutant: &Algorithm, options: &Options) -> Judgement {
+    match check(&Interpreted::new(mutant.clone()), options, &|_| {}) {
         Ok(report) => match report.violations.iter().find(|v| v.kind != "vacuous") {
             Some(v) => {
                 let kind = match v.kind {

@@ -5,9 +5,11 @@
 //! one row of the report.
 
 use super::cases::{Case, Size};
+use super::contents::{Contents, Ending};
 use super::shown::{panicking, show_found, show_init};
 use super::sighting::Sightings;
 use super::{Figures, Progress, Violation, phases, smallest_of_each, too_large};
+use crate::counterexample::Counterexample;
 use crate::domain::Widened;
 use crate::explore::{Broken, Budget, CutOff, Halt, Reach, explore};
 use crate::judge::Judge;
@@ -20,7 +22,7 @@ use crate::text::Facts;
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Bounds, Datum};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
@@ -63,6 +65,10 @@ pub(super) struct Outcome {
     pub(super) coverage: Coverage,
     /// Where `#[sometimes]` functions were satisfied.
     pub(super) sightings: Sightings,
+    /// What the runs contain.
+    pub(super) contents: Contents,
+    /// By the name of a termination: a run that does not reach it in many good phases.
+    pub(super) stalls: BTreeMap<String, Counterexample>,
     /// The folded system was too large.
     pub(super) unfoldable: bool,
 }
@@ -102,6 +108,8 @@ impl Outcome {
             violations: vec![],
             coverage,
             sightings: Sightings::default(),
+            contents: Contents::default(),
+            stalls: BTreeMap::new(),
             unfoldable: false,
         }
     }
@@ -109,6 +117,16 @@ impl Outcome {
     /// Whether some inputs satisfy `#[initial]`, and the predicates admit every round that is due.
     pub(super) fn has_runs(&self) -> bool {
         self.figures.configurations > 0 && self.due & !self.admitted == 0
+    }
+
+    /// How far the runs of one initial configuration go.
+    fn ending(&self, phases: &Phases) -> Ending {
+        match &self.good_stages {
+            _ if !self.has_runs() || self.cut_off == CutOff::BeforeHalt => Ending::CutOff,
+            None => Ending::Lasting,
+            Some(stages) if stages.len() < phases.good.len() => Ending::NeverGood,
+            Some(_) => Ending::Good,
+        }
     }
 
     /// The outcome of an exploration that a panic has ended.
@@ -138,6 +156,10 @@ impl Outcome {
         self.unfoldable |= other.unfoldable;
         self.coverage.merge(&other.coverage);
         self.sightings.merge(&other.sightings);
+        self.contents.merge(&other.contents);
+        for (name, run) in other.stalls {
+            self.stalls.entry(name).or_insert(run);
+        }
         if !other.violations.is_empty() {
             self.violations =
                 smallest_of_each(self.violations.drain(..).chain(other.violations).collect());
@@ -186,6 +208,9 @@ impl<'a> Batch<'a> {
                 _ => (&mut kept.insert((case, self.worker(size, self.facts)?)).1, true),
             };
             let outcome = self.one(size, &inputs, worker, fresh);
+            if Contents::spoils_caches(&worker.stepper) {
+                *kept = None;
+            }
             // After a signal, steps are cut short, and the outcome means nothing.
             self.signals
                 .limit()
@@ -343,6 +368,11 @@ impl<'a> Batch<'a> {
                 return again();
             }
             self.conclude(size, worker, &explored, live, &mut outcome)?;
+        }
+
+        if !goals_only && outcome.violations.is_empty() {
+            let ending = outcome.ending(&worker.phases);
+            outcome.contents = Contents::of(&mut worker.stepper, &worker.phases, &explored, ending);
         }
         Ok(Some(outcome))
     }

@@ -27,7 +27,7 @@ use super::{LeftOut, Monitor, Report, Sweep, assessment, facts, smallest_of_each
 use crate::coordinators::explored_machine;
 use crate::limits::{Cause, Incomplete, Limit, Signals};
 use crate::options::{CheckError, Options};
-use crate::requirement::{Assessment, Requirement, Status};
+use crate::requirement::{Assessment, Reason, Requirement, Status};
 use crate::scope::{Scope, counted};
 use crate::work::PER_SECOND;
 use heardof_core::Datum;
@@ -338,9 +338,12 @@ fn safety_beyond(schedule: &Schedule<'_>, verdict: &Assessment<Report>) -> Vec<S
         let Assessment { requirements, scope, .. } =
             assessment(Batch { options, ..schedule.batch }, Sweep { rows, ..Sweep::default() });
 
-        // A function that was never due, or runs that end, leave safety undecided.
+        // A function that was never due, or runs that end, leave safety undecided. Gaps are judged
+        // over all tracks.
         let mut statuses = requirements.iter().filter(is_safety).map(|it| it.status).peekable();
-        let holds = statuses.peek().is_some() && statuses.all(|status| status == Status::Holds);
+        let holds = statuses.peek().is_some()
+            && statuses
+                .all(|status| matches!(status, Status::Holds | Status::Unknown(Reason::Gap)));
         for scope in scope.into_iter().filter(|_| holds) {
             if !verdict.scope.iter().chain(&beyond).any(|wider| includes(wider, &scope)) {
                 beyond.push(scope);
@@ -385,11 +388,16 @@ fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
         .iter()
         .take(if batch.options.n.is_some() { tracks.len() } else { 1 })
         .find(|track| !is_core(track));
-    let (core, mut notes, mut uncounted) = (combined(schedule, &is_core), vec![], vec![]);
+    let mut core = combined(schedule, &is_core);
+    let mut needed = vec![];
+    let mut uncounted = vec![];
+    let mut notes = vec![];
     for track in tracks.iter().filter(|track| {
         track.best.is_some() && !is_core(track) && missing.is_none() && violations.is_empty()
     }) {
-        let with = combined(schedule, &|other| is_core(other) || other.n == track.n);
+        let with = combined(schedule, &|other| {
+            is_core(other) || needed.contains(&other.n) || other.n == track.n
+        });
         let changes = with
             .requirements
             .iter()
@@ -399,7 +407,13 @@ fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
             .filter(|(new, _)| new.status != Status::Holds)
             .map(|(new, _)| new.name.as_str())
             .collect();
-        if !undecided.is_empty() {
+
+        // Leaving a level out must hide neither a blocked process nor what the core lacks.
+        let is_blocked = |it: &Requirement| it.status == Status::Unknown(Reason::Deadlock);
+        if with.contents.len() > core.contents.len() || with.requirements.iter().any(is_blocked) {
+            needed.push(track.n);
+            core = with;
+        } else if !undecided.is_empty() {
             let depth = if track.ladder.is_closed() {
                 "any round".into()
             } else {
@@ -419,6 +433,11 @@ fn conclusion(schedule: &Schedule<'_>, end: End) -> Assessment<Report> {
         let is_uncounted = |track: &&Track| !track.is_full() || uncounted.contains(&track.n);
         let levels = schedule.tracks.iter().filter(is_uncounted).flat_map(|track| &track.best);
         levels.flat_map(|level| &level.rows).for_each(|row| first.sightings.merge(&row.sightings));
+    }
+    // The levels of safety alone stand behind the claims of safety too.
+    let narrower = schedule.tracks.iter().filter(|track| !track.is_full());
+    for row in narrower.flat_map(|track| &track.best).flat_map(|level| &level.rows) {
+        sweep.rows.first_mut().into_iter().for_each(|first| first.contents.merge(&row.contents));
     }
     if end == End::Violation {
         sweep.ended_early = missing.is_some();

@@ -182,6 +182,32 @@ fn show_lasso(
     }
 }
 
+/// The run to the state `start`, and then through consecutive good phases along `path`. With it
+/// come its rows from `start` on, in which each process keeps its place.
+pub(super) fn show_good_rounds(
+    stepper: &mut Stepper<'_>,
+    phases: &Phases,
+    explored: &Explored,
+    start: usize,
+    path: &[Vec<u32>],
+) -> Result<(Counterexample, Vec<Vec<u32>>), CheckError> {
+    let (mut run, row) = walk(stepper, explored, &explored.path(start), phases)?;
+    let mut rows = vec![row];
+    for (k, target) in path.iter().enumerate() {
+        let rules = phases.consecutive(k / stepper.rounds);
+        rows.push(extend(stepper, explored, rules, &mut run, &rows[k], target, true)?);
+    }
+    Ok((run, rows))
+}
+
+/// The violation of the termination `spec` by a run whose loop begins with the round `first`.
+pub(super) fn endless(a: &Algorithm, spec: usize, run: Counterexample, first: usize) -> Violation {
+    let property = a.specs[spec].name.clone();
+    let explanation =
+        format!("after any number of good phases, `{property}` need not hold{LOOP}{first}");
+    Violation { property, kind: "liveness", explanation, run }
+}
+
 /// What introduces the first round of a loop in [`Violation::explanation`]. `Violation` is frozen
 /// and has no field for it.
 const LOOP: &str = "; the run repeats for ever from round ";
@@ -341,10 +367,7 @@ pub(super) fn show_failure(
             .map_err(|halt| too_large(a, stepper.set.n, halt))?
     {
         let (run, first) = show_lasso(stepper, phases, explored, &lasso)?;
-        let property = a.specs[spec].name.clone();
-        let explanation =
-            format!("after any number of good phases, `{property}` need not hold{LOOP}{first}");
-        return Ok(Violation { property, kind: "liveness", explanation, run });
+        return Ok(endless(a, spec, run, first));
     }
     let stage = failure.stage;
     let (mut run, mut row) = walk(stepper, explored, &explored.path(failure.state), phases)?;

@@ -14,15 +14,17 @@ use super::batch::{Batch, Outcome, Worker};
 use super::cases::Size;
 use super::period::{folded_facts, period};
 use super::shown::{show_failure, show_found};
+use super::stall::{self, Stall};
 use super::{Violation, too_large};
 use crate::explore::{Budget, Explored, Halt, Reach, explore};
 use crate::injected_bug::{Bug, injected};
-use crate::live::{self, Failed, Liveness, has_ladder, marked};
+use crate::live::{self, Failed, Failure, Liveness, has_ladder, marked};
 use crate::options::CheckError;
 use crate::requirement::Reason;
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::ir::components::is_composed;
+use heardof_core::ir::schedule::is_scheduled;
 use heardof_core::{Datum, Phase};
 
 /// Phases after the explored ones in which processes that wait for halted ones may still get a good
@@ -41,8 +43,8 @@ enum Folded {
     NotPeriodic,
     /// The folded system exceeds the limits; a counter probably grows for ever.
     TooLarge,
-    /// A property is violated or a step is stuck, after the explored rounds.
-    Unsafe(Vec<Violation>),
+    /// A claim is violated or a step is stuck, after the explored rounds.
+    Violated(Vec<Violation>),
     /// Exact liveness, and the runs of its failures.
     Closed(Liveness, Vec<Violation>),
 }
@@ -86,10 +88,16 @@ impl Batch<'_> {
             && live.bound == 1;
         if bounded && (!laddered || !suspected.is_empty()) {
             let mut decided = false;
-            match self.folded(size, &explored.inputs)? {
+            let loops =
+                self.stalls(size, explored, if broken_stage { &[] } else { &suspected }, outcome)?;
+            let folded = match loops.is_empty() {
+                true => self.folded(size, &explored.inputs)?,
+                false => Folded::Violated(loops),
+            };
+            match folded {
                 Folded::NotPeriodic => {}
                 Folded::TooLarge => outcome.unfoldable = true,
-                Folded::Unsafe(violations) => {
+                Folded::Violated(violations) => {
                     outcome.violations.extend(violations);
                     live.coverage.doubt_all(a, is_termination, Reason::OtherViolation);
                 }
@@ -134,6 +142,33 @@ impl Batch<'_> {
         Ok(())
     }
 
+    /// Follows the `suspected` runs of a service, whose folded system is large. Returns those with
+    /// a loop, and adds the others to `outcome`.
+    fn stalls(
+        &self,
+        size: &Size,
+        explored: &Explored,
+        suspected: &[Failure],
+        outcome: &mut Outcome,
+    ) -> Result<Vec<Violation>, CheckError> {
+        let a = self.machine.algorithm();
+        // A schedule has no coordinators for later phases.
+        let is_service = (self.facts.asks || a.adversary().is_some()) && !is_scheduled(a);
+
+        let mut loops = vec![];
+        for failure in suspected.iter().filter(|_| is_service) {
+            let Failed::Never(spec) = failure.what else { continue };
+            match stall::find(self, size, &explored.inputs, spec)? {
+                Some(Stall::Endless(violation)) => loops.push(violation),
+                Some(Stall::Long(run)) => {
+                    _ = outcome.stalls.insert(a.specs[spec].name.clone(), run)
+                }
+                None => {}
+            }
+        }
+        Ok(loops)
+    }
+
     /// Explores the system in which the round number starts again after each period.
     fn folded(&self, size: &Size, inputs: &[Datum]) -> Result<Folded, CheckError> {
         let a = self.machine.algorithm();
@@ -172,7 +207,7 @@ impl Batch<'_> {
                 .found
                 .iter()
                 .map(|found| show_found(a, &mut stepper, &phases, &explored, found));
-            return shown.collect::<Result<_, _>>().map(Folded::Unsafe);
+            return shown.collect::<Result<_, _>>().map(Folded::Violated);
         }
         let reach = live::Reach { rounds: 0, patience: 0, ladder: false, ready: true };
         let live =

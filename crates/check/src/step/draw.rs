@@ -13,6 +13,7 @@ use super::Stepper;
 use crate::options::MOST_REQUESTS;
 use heardof_core::Datum;
 use heardof_core::Pid;
+use heardof_core::ir::adversary::Choices;
 use heardof_core::machine::Stuck;
 use heardof_core::typed::Effects;
 use std::rc::Rc;
@@ -42,9 +43,11 @@ impl Draws {
     fn insert(&mut self, draw: Draw) {
         self.0 |= 1 << (2 * draw.request + usize::from(draw.coin));
     }
-    /// The set without the draws of this request.
-    pub(super) fn without_request(self, request: usize) -> Draws {
-        Draws(self.0 & !(0b11 << (2 * request)))
+    /// All draws but those of the `requests` whose choices are excluded.
+    pub(super) fn unless(requests: &[Datum], is_excluded: fn(Choices) -> bool) -> Draws {
+        let numbered = requests.iter().zip(1..);
+        let excluded = numbered.filter(|(request, _)| is_excluded(Choices::of(Some(request))));
+        Draws(excluded.fold(u64::MAX, |draws, (_, number)| draws & !(0b11 << (2 * number))))
     }
     /// Whether the coin may have fallen so.
     pub fn tosses(self, coin: bool) -> bool {

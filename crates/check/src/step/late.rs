@@ -108,6 +108,12 @@ impl Stepper<'_> {
         }
     }
 
+    /// The processes whose restart after `row` is not executed, as a mask.
+    pub fn barred(&self, row: &[u32]) -> u64 {
+        let barrier = self.situations.adversary.as_ref().and_then(|it| it.barrier.as_ref());
+        barrier.map_or(0, |barrier| barrier.barred(self, row))
+    }
+
     /// Whether the adversary stays within its limits in a step to `row`.
     pub fn admits(&mut self, row: &[u32], firsts: &[u32]) -> Result<bool, StuckAt> {
         let (left, has_restarted) = self.marks(row);

@@ -8,11 +8,11 @@
 //! Example: p0 has sent 1 and 2 to p1, and now sends 2. If p1 hears p0, its mailbox has 2 or 1.
 
 use super::Setting;
+use super::barrier::Barrier;
 use super::draw::Draws;
 use crate::fault::Heard;
 use crate::hash::{FastMap, Interner};
 use crate::options::MAX_N;
-use crate::predicate::Disturbance;
 use heardof_core::ir::adversary::{Choices, Extension};
 use heardof_core::{Datum, Pid};
 use std::rc::Rc;
@@ -46,6 +46,7 @@ pub(super) struct Adversary {
     pub(super) is_punctual: bool,
     /// The draws without a restart.
     pub(super) without_restart: Draws,
+    pub(super) barrier: Option<Barrier>,
     /// By local state: its late messages so far, and whether it has just restarted.
     pub(super) marks: Vec<(u64, bool)>,
     /// By row: whether it satisfies the limits on restarts.
@@ -56,12 +57,8 @@ impl Adversary {
     pub(super) fn new(set: &Setting<'_>) -> Option<Adversary> {
         let extension = Extension::of(set.machine.algorithm())?;
 
-        let mut without_restart = Draws::ALL;
-        for (index, request) in set.requests.iter().enumerate() {
-            if Choices::of(Some(request)).restarts {
-                without_restart = without_restart.without_request(index + 1);
-            }
-        }
+        let without_restart = Draws::unless(set.requests, |choices| choices.restarts);
+        let barrier = Barrier::new(set, &extension);
 
         let (offers, within_limits) = Default::default();
         Some(Adversary {
@@ -70,6 +67,7 @@ impl Adversary {
             is_sampled: false,
             is_punctual: false,
             without_restart,
+            barrier,
             marks: vec![],
             within_limits,
         })
@@ -109,14 +107,6 @@ impl Adversary {
     /// The message that is sent now, given an entry of a situation's `incoming`.
     pub(super) fn current(&self, incoming: u32) -> u32 {
         self.offers.get(&incoming).map_or(incoming, |offer| offer.current)
-    }
-
-    /// Those of `draws` that `disturbance` allows.
-    pub(super) fn allowed(&self, draws: Draws, disturbance: Disturbance) -> Draws {
-        match disturbance {
-            Disturbance::Calm => Draws(draws.0 & self.without_restart.0),
-            Disturbance::Any | Disturbance::Restarts => draws,
-        }
     }
 
     /// The senders of the late messages among `heard`.

@@ -19,10 +19,10 @@ use crate::hash::{FastMap, Interner, States};
 use crate::options::MAX_N;
 use crate::predicate::{Disturbance, View, set_of};
 use crate::work;
-use heardof_core::Pid;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::machine::Stuck;
 use heardof_core::system::SystemData;
+use heardof_core::{Datum, Pid};
 use std::rc::Rc;
 
 /// Situations remembered at a time; when there are more, all are forgotten: they are worked out
@@ -150,16 +150,27 @@ impl Situations {
         }
     }
 
-    /// The word of a process without the late messages and restarts that `disturbance` excludes.
-    fn restrict(&mut self, word: u32, disturbance: Disturbance) -> u32 {
-        let Some(adversary) = self.adversary.as_ref().filter(|_| word != HALTED) else {
+    /// The word of a process without what `disturbance` excludes.
+    fn restrict(&mut self, word: u32, disturbance: Disturbance, requests: &[Datum]) -> u32 {
+        use Disturbance::{Any, Calm, LateMessages, Restarts, WithoutRequests};
+        if word == HALTED {
             return word;
-        };
+        }
+
         *self.restricted.entry((word, disturbance)).or_insert_with(|| {
-            let (messages, draws) = self.sent.value(word - 2);
-            let current = messages.iter().map(|message| adversary.current(*message)).collect();
-            let draws = adversary.allowed(*draws, disturbance);
-            2 + self.sent.number((current, draws))
+            let (messages, Draws(draws)) = self.sent.value(word - 2);
+            let messages = match (&self.adversary, disturbance) {
+                (Some(adversary), Restarts | Calm) => {
+                    messages.iter().map(|message| adversary.current(*message)).collect()
+                }
+                _ => messages.clone(),
+            };
+            let Draws(allowed) = match disturbance {
+                Any | Restarts => Draws::ALL,
+                Calm | LateMessages => Draws::unless(requests, |choices| choices.restarts),
+                WithoutRequests => Draws::unless(requests, |choices| choices.request.is_some()),
+            };
+            2 + self.sent.number((messages, Draws(draws & allowed)))
         })
     }
 
@@ -296,8 +307,10 @@ impl Stepper<'_> {
         let (round, n) = (self.round(row), self.set.n);
         self.told_apart(round).map_err(|why| StuckAt { process: Pid::new(0), why })?;
 
-        let restriction = self.is_disturbed().then(|| self.remaining(row, disturbance));
-        let restriction = restriction.filter(|left| *left != Disturbance::Any);
+        let (left, barred) = match self.is_disturbed() {
+            true => (self.remaining(row, disturbance), self.barred(row)),
+            false => (disturbance, 0),
+        };
 
         let (mut ways, mut rest) = (1usize, way);
         let mut is_last = true;
@@ -323,8 +336,11 @@ impl Stepper<'_> {
                 word = words[rest % words.len()];
                 (ways, rest) = (words.len().saturating_mul(ways), rest / words.len());
             }
-            if let Some(left) = restriction {
-                word = self.situations.restrict(word, left);
+            if left != Disturbance::Any {
+                word = self.situations.restrict(word, left, self.set.requests);
+            }
+            if barred >> p & 1 == 1 {
+                word = self.situations.restrict(word, Disturbance::LateMessages, self.set.requests);
             }
             put(&mut self.situations, p, word);
         }

@@ -1,7 +1,7 @@
-//! The options of `prove` for interactive work, such as `--no-reuse`.
+//! The options of `check` and `prove` for interactive work, such as `--no-reuse`.
 
 use super::help::Brief;
-use super::{Certify, Prove};
+use super::{Certify, Check, Prove};
 use crate::brief::Detail;
 use crate::stage::Style;
 use clap::Args as Arguments;
@@ -21,9 +21,35 @@ pub struct Aids {
     /// Does not search for the open case of an unknown condition, or for lemmas
     #[arg(long)]
     pub no_hints: bool,
+    /// How much is reported
+    #[command(flatten)]
+    pub report: Report,
+}
+
+/// The form of the report of `check` or `prove`.
+#[derive(Arguments, Debug)]
+pub struct Report {
+    /// Prints the whole report, with all tables, bounds and obstacles. HEARDOF_DETAILS=1 does the
+    /// same
+    #[arg(long)]
+    details: bool,
     /// Set by `demo`.
     #[arg(skip)]
-    pub detail: Detail,
+    pub of_demo: Option<Detail>,
+}
+
+impl Report {
+    /// `is_implied` tells whether another option asks for a part of the whole report.
+    fn detail(&self, is_implied: bool) -> Detail {
+        let is_full = self.details || is_implied || is_set("HEARDOF_DETAILS");
+        self.of_demo.unwrap_or(if is_full { Detail::Full } else { Detail::Short })
+    }
+}
+
+impl Check {
+    pub(crate) fn detail(&self) -> Detail {
+        self.report.detail(self.full)
+    }
 }
 
 impl Aids {
@@ -33,11 +59,16 @@ impl Aids {
 }
 
 impl Prove {
+    pub(crate) fn detail(&self) -> Detail {
+        let names_conditions = self.only.is_some() || self.explain || self.keep_going;
+        self.aids.report.detail(names_conditions || self.json || self.html.is_some())
+    }
+
     /// How the command shows its progress.
     pub(crate) fn style(&self) -> Style {
         match default_style(self.json) {
             Style::Lines if self.aids.no_progress => Style::Spinner,
-            Style::Lines if self.aids.detail == Detail::Brief => Style::Brief,
+            Style::Lines if self.detail() != Detail::Full => Style::Brief,
             style => style,
         }
     }

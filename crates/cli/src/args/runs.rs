@@ -132,10 +132,10 @@ pub struct Cluster {
     #[arg(value_name = "ALGORITHM|FILE")]
     #[arg(brief = "A name from `heardof list`, or a file")]
     pub algorithm: String,
-    /// How many processes, 1 to 64
-    #[arg(short, value_parser = parse::count, default_value = "4", value_name = "NUMBER")]
-    #[arg(brief = "How many processes", conflicts_with = "roles")]
-    pub n: usize,
+    /// How many processes, 1 to 64 [default: 4, or as many as fill every role]
+    #[arg(short, value_parser = parse::count, value_name = "NUMBER")]
+    #[arg(brief = "How many processes [default: 4]", conflicts_with = "roles")]
+    pub n: Option<usize>,
     /// The inputs, one per process [default: distinct values, if the type has enough]
     #[arg(long, value_delimiter = ',', value_name = "A,B,..")]
     #[arg(brief = "The inputs, one per process")]
@@ -202,6 +202,15 @@ pub struct Cluster {
     /// Set by `demo`.
     #[arg(skip)]
     pub detail: Detail,
+}
+
+impl Cluster {
+    const DEFAULT_PROCESSES: usize = 4;
+
+    /// The number of processes.
+    pub fn n(&self) -> usize {
+        self.n.unwrap_or(Cluster::DEFAULT_PROCESSES)
+    }
 }
 
 /// `faulty-member`: a process that `cluster --faulty` starts.

@@ -64,20 +64,27 @@ impl Violations {
     }
 
     pub fn print(&self, entry: &Entry) {
-        if self.found.iter().any(|(violation, _)| matches!(violation.kind, "property" | "stuck")) {
-            println!(
-                "the algorithm is wrong, so no invariant can help; the checker has found a run:"
-            );
+        println!("{}", self.text(entry, &self.found));
+    }
+
+    /// The run that says most: one that breaks a property, if there is one.
+    pub fn first_text(&self, entry: &Entry) -> String {
+        let first = self.found.iter().position(|(violation, _)| is_fatal(violation)).unwrap_or(0);
+        self.text(entry, &self.found[first..=first])
+    }
+
+    fn text(&self, entry: &Entry, shown: &[(Violation, String)]) -> String {
+        let mut text = String::from(if shown.iter().any(|(violation, _)| is_fatal(violation)) {
+            "the algorithm is wrong, so no invariant can help; the checker has found a run:\n"
         } else {
-            println!("the checker has found a run that violates the specification:");
-        }
+            "the checker has found a run that violates the specification:\n"
+        });
 
         let printer = Printer::new(self.scheduled.as_ref().unwrap_or(entry), &self.args);
-        self.found
-            .iter()
-            .for_each(|(violation, reproduce)| printer.violation(violation, reproduce));
-        println!();
+        text.extend(shown.iter().map(|(run, command)| printer.violation_text(run, command)));
+        text
     }
+
     pub fn json(&self, entry: &Entry) -> Value {
         self.found
             .iter()
@@ -86,6 +93,10 @@ impl Violations {
             })
             .collect()
     }
+}
+
+fn is_fatal(violation: &Violation) -> bool {
+    matches!(violation.kind, "property" | "stuck")
 }
 
 fn defaults() -> Option<args::Check> {

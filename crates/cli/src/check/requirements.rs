@@ -14,11 +14,14 @@ use serde_json::{Value, json};
 pub fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assessment<R>) {
     let one = |requirement: &Requirement| {
         let Requirement { name, kind, status, .. } = requirement;
-        let reason = status.reason().map(|reason| reason.to_string());
+        let reason = requirement.explanation();
         let mut out =
             json!({ "name": name, "mark": mark(kind), "verdict": status.word(), "reason": reason });
         if *kind == SpecKind::Helper {
             out["witness"] = requirement.witness.as_ref().map_or(Value::Null, run_json);
+        }
+        if let Some(run) = &requirement.stall {
+            out["stall"] = run_json(run);
         }
         if let Some((file, at)) = entry.place(name) {
             (out["file"], out["line"], out["column"]) =

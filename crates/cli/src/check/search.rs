@@ -5,6 +5,7 @@
 
 use super::watchdog::Limits;
 use crate::args;
+use crate::brief::Detail;
 use heardof_check::run::search::{DEFAULT_BUDGET, End, Event};
 use heardof_check::{CheckError, Monitor, Options, Search, Searched};
 use heardof_core::machine::Machine;
@@ -32,11 +33,12 @@ pub fn run(
     args: &args::Check,
     bar: &ProgressBar,
 ) -> Result<Searched, CheckError> {
+    let prints_levels = !args.json && args.detail() != Detail::Short;
     let on_event = |event: Event| match event {
-        Event::Finished { scope, states, spent, .. } if spent > QUIET && !args.json => {
+        Event::Finished { scope, states, spent, .. } if spent > QUIET && prints_levels => {
             bar.suspend(|| eprintln!("{}", finished_text(name, &scope, states)));
         }
-        Event::FinishedSafety { scope, states, spent, .. } if spent > QUIET && !args.json => {
+        Event::FinishedSafety { scope, states, spent, .. } if spent > QUIET && prints_levels => {
             bar.suspend(|| eprintln!("{}", finished_safety_text(name, &scope, states)));
         }
         Event::Walking { n, phases, .. } => bar.set_message(walking_text(name, n, phases)),

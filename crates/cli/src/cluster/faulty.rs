@@ -25,10 +25,10 @@ pub(super) fn members(
     args: &args::Cluster,
     parameters: &Datum,
 ) -> Result<Set<Pid>, Failure> {
-    if let Some(id) = args.liars.faulty.iter().find(|id| **id >= args.n) {
+    if let Some(id) = args.liars.faulty.iter().find(|id| **id >= args.n()) {
         return Err(Failure::usage(format!(
             "--faulty {id}: expected a process of this cluster, 0 to {}",
-            args.n - 1
+            args.n() - 1
         )));
     }
     if let Some((id, _)) = args.kills.iter().find(|(id, _)| args.liars.faulty.contains(id)) {
@@ -37,9 +37,9 @@ pub(super) fn members(
         )));
     }
     let members: Set<Pid> = args.liars.faulty.iter().map(|id| Pid::new(*id)).collect();
-    let most = entry.machine.faults(parameters).map_or(0, tolerated).min(args.n - 1);
+    let most = entry.machine.faults(parameters).map_or(0, tolerated).min(args.n() - 1);
     if members.len() > most {
-        let (name, n, found) = (&entry.name, args.n, members.len());
+        let (name, n, found) = (&entry.name, args.n(), members.len());
         return Err(Failure::usage(format!(
             "--faulty: with {n} processes {name} tolerates {most} faulty members, found {found}"
         )));

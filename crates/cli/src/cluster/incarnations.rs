@@ -110,7 +110,7 @@ pub struct Lives<'a> {
 impl<'a> Lives<'a> {
     /// Starts no process yet. `file` is the cluster file.
     pub fn new(plan: &'a Plan<'a>, file: &'a Path, start: Instant) -> Self {
-        let n = plan.args.n;
+        let n = plan.args.n();
         let (send, news) = channel();
         let processes = (0..n).map(|_| Process::default()).collect();
         let commits = LogOutput::of(&plan.entry.program()).map(|log| Commits::new(log, n));

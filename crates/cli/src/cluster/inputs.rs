@@ -36,28 +36,28 @@ pub fn inputs(
 ) -> Result<Vec<Datum>, Failure> {
     let sort = &entry.machine.algorithm().input;
     let given =
-        if args.inputs.len() == args.n { args.inputs.clone() } else { rejoined(&args.inputs) };
-    if !given.is_empty() && given.len() != args.n {
+        if args.inputs.len() == args.n() { args.inputs.clone() } else { rejoined(&args.inputs) };
+    if !given.is_empty() && given.len() != args.n() {
         return Err(Failure::usage(format!(
             "--inputs {}: expected {} values, one per process, found {}",
             args.inputs.join(","),
-            args.n,
+            args.n(),
             given.len()
         )));
     }
     let one = |k: usize| match given.get(k) {
         Some(text) => Datum::parse(text, sort)
             .map_err(|e| Failure::usage(format!("--inputs {text}: expected a {sort}: {e}"))),
-        None => default_input(sort, k, args.n)
+        None => default_input(sort, k, args.n())
             .ok_or_else(|| Failure::usage(format!("--inputs is required: values of type {sort}"))),
     };
-    let inputs = (0..args.n).map(one).collect::<Result<Vec<Datum>, Failure>>()?;
+    let inputs = (0..args.n()).map(one).collect::<Result<Vec<Datum>, Failure>>()?;
     let may_begin =
         |inputs: &Vec<Datum>| may_begin(&*entry.machine, inputs, parameters, faulty) == Ok(true);
     if !given.is_empty() || may_begin(&inputs) {
         return Ok(inputs);
     }
-    Ok(inputs.iter().map(|input| vec![input.clone(); args.n]).find(may_begin).unwrap_or(inputs))
+    Ok(inputs.iter().map(|input| vec![input.clone(); args.n()]).find(may_begin).unwrap_or(inputs))
 }
 
 /// Whether the first states of the correct processes satisfy `#[initial]`.

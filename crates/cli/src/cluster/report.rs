@@ -56,7 +56,7 @@ impl Plan<'_> {
         format!(
             "{}: {} processes over {}{loss}{condition}{parameters}",
             self.entry.heading(),
-            self.args.n,
+            self.args.n(),
             self.args.transport
         )
     }
@@ -94,7 +94,7 @@ impl Plan<'_> {
             "{} cluster {} -n {} --transport {}",
             program(),
             self.entry.argument(),
-            args.n,
+            args.n(),
             args.transport
         )];
         words.extend(
@@ -169,7 +169,7 @@ impl Plan<'_> {
         let detail = self.args.detail.for_verdict(ran.assessment.verdict());
         let print = |line: &str| match detail {
             Detail::Full => println!("{line}"),
-            Detail::Brief => brief::print(line),
+            Detail::Short | Detail::Brief => brief::print(line),
         };
 
         // The command above a brief report has the facts of the heading.
@@ -216,7 +216,9 @@ impl Plan<'_> {
         };
         match detail {
             Detail::Full => println!("{said} (seed {}, {:.2} s)", self.seed, ran.seconds),
-            Detail::Brief => brief::print(&format!("{said} ({:.2} s)", ran.seconds)),
+            Detail::Short | Detail::Brief => {
+                brief::print(&format!("{said} ({:.2} s)", ran.seconds))
+            }
         }
     }
 

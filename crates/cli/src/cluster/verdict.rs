@@ -316,7 +316,7 @@ impl Plan<'_> {
         });
         let reasons = [
             (found.replay.rounds == 0, "no process completed a round"),
-            (self.args.n > 1 && !traces.iter().any(hears_peer), "no process heard another"),
+            (self.args.n() > 1 && !traces.iter().any(hears_peer), "no process heard another"),
             (
                 run.has_requests && processes.iter().all(|p| p.requests_read == 0),
                 "no request was read",

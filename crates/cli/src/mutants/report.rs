@@ -37,6 +37,9 @@ pub fn print(results: &Results<'_>) {
         .as_ref()
         .map_or(String::new(), |m| format!(", n = {}..{}", m.n.start(), m.n.end()));
     println!("{}: {} mutants{range}", results.name, results.mutants.len());
+    if let Some(matrix) = &results.matrix {
+        println!("bounds: {}", results.bounds.text(matrix.n.clone()));
+    }
     print!("{}", table(&rows(results)));
     println!();
     let mut sums = vec![];
@@ -143,6 +146,7 @@ pub fn to_json(results: &Results<'_>) -> Value {
             .map(|(id, reason)| json!({ "id": id, "reason": reason }))
             .collect();
         out["n"] = json!([matrix.n.start(), matrix.n.end()]);
+        out["bounds"] = json!(results.bounds.text(matrix.n.clone()));
         out["killed"] = json!(matrix.killed());
         out["explained"] = json!(explained);
         out["unexplained"] = json!(found.unexplained);

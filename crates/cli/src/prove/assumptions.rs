@@ -51,12 +51,18 @@ impl Assumptions {
         guarantees.into_iter().filter_map(line).chain(numbers).collect()
     }
 
+    /// All of them on one line.
+    pub fn summary(&self) -> String {
+        format!(
+            "all assumptions: {}",
+            Vec::from_iter(self.list.iter().map(without_places)).join("; ")
+        )
+    }
+
     /// Each assumption for a proof record. It omits the lines of numbers, which a comment moves.
     pub fn statements(&self) -> Vec<String> {
         let one = |assumption: &Assumption| {
-            let text = assumption.to_string();
-            let statement = text.split("; in ").next().unwrap_or_default();
-            format!("{statement} ({})", assumption.guarantee)
+            format!("{} ({})", without_places(assumption), assumption.guarantee)
         };
 
         // A node drops late messages, and never calls `restart`.
@@ -85,4 +91,8 @@ impl Assumptions {
         let one = |Place { line, function }: &Place| json!({ "function": function, "line": line });
         self.slow.iter().map(one).collect()
     }
+}
+
+fn without_places(assumption: &Assumption) -> String {
+    assumption.to_string().split("; in ").next().unwrap_or_default().into()
 }

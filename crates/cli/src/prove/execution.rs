@@ -8,6 +8,7 @@ use crate::deadline::detach;
 use crate::registry::Entry;
 use crate::show::program;
 use crate::stage::stage;
+use heardof_check::requirement::Reason;
 use heardof_check::run::search::trial::{Trial, Tried};
 use heardof_check::scope::counted;
 use heardof_check::{CheckError, Violation};
@@ -59,7 +60,9 @@ impl Execution {
     pub fn verdict(&self) -> Verdict {
         match &self.0 {
             Some(tried) if !tried.violations.is_empty() => Verdict::Violated,
-            Some(tried) if !tried.errors.iter().any(is_panic) => Verdict::Holds,
+            Some(tried) if !tried.has_deadlock && !tried.errors.iter().any(is_panic) => {
+                Verdict::Holds
+            }
             _ => Verdict::Undecided,
         }
     }
@@ -75,12 +78,15 @@ impl Execution {
 
     /// The line of the report.
     pub fn text(&self) -> String {
-        let Some(Tried { violations, exhausted, long_runs, errors }) = &self.0 else {
+        let Some(Tried { violations, exhausted, long_runs, errors, has_deadlock }) = &self.0 else {
             return "execution: no result in time, so the algorithm is NOT PROVED; raise --timeout"
                 .into();
         };
         if !violations.is_empty() {
             return "execution: a run FAILS, so the algorithm is NOT PROVED".into();
+        }
+        if *has_deadlock {
+            return format!("execution: {}, so the algorithm is NOT PROVED", Reason::Deadlock);
         }
         if let Some(panic) = errors.iter().find(|error| is_panic(error)) {
             return format!("execution: {panic}, so the algorithm is NOT PROVED");

@@ -170,6 +170,10 @@ impl Strengthened {
 }
 
 impl Induction {
+    pub fn is_inductive(&self) -> bool {
+        matches!(self.finding, Finding::Inductive)
+    }
+
     pub fn text(&self) -> String {
         let names = Vec::from_iter(self.assumed.iter().map(|name| format!("`{name}`")));
         let premises = match names.is_empty() {

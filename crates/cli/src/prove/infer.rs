@@ -143,6 +143,9 @@ impl Inferred {
     pub fn runs(&self) -> &[(heardof_check::Violation, String)] {
         self.violations.as_ref().map_or(&[], Violations::found)
     }
+    pub fn violations(&self) -> Option<&Violations> {
+        self.violations.as_ref()
+    }
     /// The best verdict that the checker leaves possible.
     pub fn verdict(&self) -> Verdict {
         Verdict::of(self.violations.is_none())
@@ -184,6 +187,15 @@ impl Inferred {
             Storage::PrintedOnly => ", for the `#[spec]` block".into(),
         };
         format!("{}{place}:\n\n{}", self.amount(), joined(&self.found.functions))
+    }
+
+    /// Where the inferred functions are, or how to get them.
+    pub fn next_step(&self) -> Option<String> {
+        self.has_functions().then(|| match &self.storage {
+            Storage::Written(file, _) => format!("review the {}, written to {file}", self.amount()),
+            Storage::Writable => format!("--write adds the {} to the file", self.amount()),
+            Storage::PrintedOnly => format!("copy the {} from the whole report", self.amount()),
+        })
     }
 
     /// Says why the inference has not completed the proof, if that has this verdict.

@@ -67,11 +67,15 @@ pub fn assumptions(problem: &Problem) -> String {
     assumed.chain(problem.uncovered.iter().map(|what| format!("not covered: {what}\n"))).collect()
 }
 
-/// One line for each status, with its requirements: `proved: agreement, integrity`.
+/// One line for each status, with its requirements: `proved: agreement, integrity`. It omits the
+/// reasons of failures.
 pub fn requirements_by_status(judgement: &Judgement<'_>) -> String {
     let mut groups: Vec<(String, Vec<&str>)> = vec![];
     for (requirement, status) in &judgement.requirements {
-        let status = status_text(status);
+        let status = match verdict_text(judgement, requirement, status) {
+            text if status.is_settled() => text,
+            text => text.split(':').next().unwrap_or_default().into(),
+        };
         match groups.iter_mut().find(|(known, _)| *known == status) {
             Some((_, names)) => names.push(&requirement.name),
             None => groups.push((status, vec![&requirement.name])),

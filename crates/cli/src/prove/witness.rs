@@ -66,8 +66,8 @@ pub fn reservation<'a>(all: impl Iterator<Item = &'a Witnesses>) -> String {
     if all.iter().any(|found| matches!(found.runs[..], [Witness { n: 1, .. }])) {
         text += "; NO run found with several processes";
     }
-    if all.iter().any(|found| found.lacks_byzantine_run) {
-        text += "; NO run found with a Byzantine process";
+    for element in all.iter().flat_map(|found| &found.excluded) {
+        text += &format!("; the constraints admit NO run with {element}");
     }
     text
 }

@@ -6,6 +6,7 @@
 
 use crate::registry::Entry;
 use crate::show::grouped;
+use heardof_check::run::role_sizes;
 use heardof_core::Datum;
 use heardof_core::process::Faults;
 use heardof_explorer::parameters::admissible;
@@ -24,7 +25,8 @@ pub fn default_parameters(entry: &Entry, n: usize, given: &[(String, Datum)]) ->
     most_tolerant(entry, n, given, byzantine).map(|(parameters, _)| parameters)
 }
 
-/// The first admissible parameters for `n` processes whose faults have the greatest `bound`.
+/// The first admissible parameters for `n` processes that fill the roles, and whose faults have the
+/// greatest `bound`.
 pub fn most_tolerant(
     entry: &Entry,
     n: usize,
@@ -37,7 +39,12 @@ pub fn most_tolerant(
         let faults = entry.machine.faults(&parameters).unwrap_or(Faults::Benign);
         (parameters, faults)
     };
-    admissible(&*entry.machine, n, given)
+    let algorithm = entry.machine.algorithm();
+    let all = admissible(&*entry.machine, n, given);
+    let all = all.take(if algorithm.parameters.has_roles() { usize::MAX } else { candidates });
+    role_sizes(algorithm, given)
+        .preferred(all.collect())
+        .into_iter()
         .take(candidates)
         .map(with_faults)
         .min_by_key(|(_, faults)| Reverse(bound(*faults)))

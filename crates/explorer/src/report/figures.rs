@@ -1,15 +1,18 @@
 //! The figures of a check as a table. Example: a row for each n, with its states and its depth.
 
 use crate::page::grouped;
-use heardof_check::{InductionReport, Report};
+use heardof_check::{Figures, InductionReport, Report, differ_in_order};
 use heardof_core::Datum;
 
 pub fn figures_text(report: &Report) -> String {
     let head = ["n", "parameters", "states", "successors", "assignments", "depth", "good phases"];
     let mut rows = vec![head.map(String::from).to_vec()];
-    for f in &report.figures {
-        let parameters =
-            if f.parameters == Datum::Unit { "–".into() } else { f.parameters.to_string() };
+    for (f, orders) in merged(&report.figures) {
+        let parameters = match (&f.parameters, orders) {
+            (Datum::Unit, _) => "–".into(),
+            (parameters, 1) => parameters.to_string(),
+            (parameters, _) => format!("{parameters} in {orders} orders"),
+        };
         let depth = f.rounds.map_or(format!("{} (all rounds)", f.depth), |r| format!("{r} rounds"));
         let good = f.good_phases.map_or("–".into(), |g| g.to_string());
         rows.push(vec![
@@ -23,6 +26,28 @@ pub fn figures_text(report: &Report) -> String {
         ]);
     }
     table(&rows)
+}
+
+/// One row for the assignments of roles that differ only in their order, with their number.
+fn merged(figures: &[Figures]) -> Vec<(Figures, usize)> {
+    let mut rows: Vec<(Figures, usize)> = vec![];
+    for next in figures {
+        let is_alike = |row: &Figures| {
+            row.rounds == next.rounds && differ_in_order(&row.parameters, &next.parameters)
+        };
+        let Some((sum, orders)) = rows.iter_mut().find(|(row, _)| is_alike(row)) else {
+            rows.push((next.clone(), 1));
+            continue;
+        };
+
+        *orders += 1;
+        sum.states += next.states;
+        sum.successors = sum.successors.saturating_add(next.successors);
+        sum.assignments = sum.assignments.saturating_add(next.assignments);
+        sum.depth = sum.depth.max(next.depth);
+        sum.good_phases = sum.good_phases.zip(next.good_phases).map(|(a, b)| a.max(b));
+    }
+    rows
 }
 
 pub fn induction_figures_text(report: &InductionReport) -> String {

@@ -18,14 +18,27 @@ pub fn verdict<R>(assessment: &Assessment<R>, violations: &[Violation]) -> Verdi
 /// One line for each status and reason, with the names of its functions; then why the check is
 /// partial or empty.
 pub fn requirements_text<R>(assessment: &Assessment<R>) -> String {
-    let mut statuses: Vec<Status> = vec![];
+    requirements_text_with(assessment, &|_| String::new())
+}
+
+/// The same with the lines that `detail` gives below a function. Functions share their lines only
+/// if these are equal.
+pub fn requirements_text_with<R>(
+    assessment: &Assessment<R>,
+    detail: &dyn Fn(&Requirement) -> String,
+) -> String {
+    let mut groups: Vec<(Status, String, Vec<&str>)> = vec![];
     for requirement in &assessment.requirements {
-        if !statuses.contains(&requirement.status) {
-            statuses.push(requirement.status);
+        let reason = requirement.explanation().map_or(String::new(), |why| format!(" - {why}"));
+        let rest = format!("{reason}\n{}", detail(requirement));
+        match groups.iter_mut().find(|group| group.0 == requirement.status && group.1 == rest) {
+            Some((.., names)) => names.push(&requirement.name),
+            None => groups.push((requirement.status, rest, vec![&requirement.name])),
         }
     }
+
     // The lines that need attention come last, next to the verdict.
-    statuses.sort_by_key(|status| {
+    groups.sort_by_key(|(status, ..)| {
         (
             *status != Status::Assumed,
             *status != Status::Holds,
@@ -34,16 +47,10 @@ pub fn requirements_text<R>(assessment: &Assessment<R>) -> String {
         )
     });
     let mut out = String::new();
-    for status in statuses {
-        let names: Vec<&str> = assessment
-            .requirements
-            .iter()
-            .filter(|r| r.status == status)
-            .map(|r| r.name.as_str())
-            .collect();
-        let reason = status.reason().map_or(String::new(), |reason| format!(" - {reason}"));
-        out += &format!("{}: {}{reason}\n", status.word(), names.join(", "));
+    for (status, rest, names) in groups {
+        out += &format!("{}: {}{rest}", status.word(), names.join(", "));
     }
+
     let is_idle = |r: &Requirement| {
         r.status == Status::Assumed || r.status.reason().is_some_and(|reason| reason.is_requested())
     };

@@ -6,13 +6,40 @@ use crate::Verdict;
 use crate::page::grouped;
 use heardof_check::cuts::Cuts;
 use heardof_check::run::search::Origin;
-use heardof_check::scope::{Scope, counted};
+use heardof_check::scope::{Scope, all_sizes, counted};
 use heardof_check::{Assessment, InductionReport, Report, Searched};
 
 pub fn summary(
     verdict: Verdict,
     assessment: &Assessment<Report>,
     searched: Option<&Searched>,
+) -> String {
+    let further =
+        searched.filter(|_| assessment.report.holds()).map_or(String::new(), |searched| {
+            let parts = [safety_text(&searched.safety), samples_text(searched)];
+            parts.into_iter().flatten().map(|part| format!("; {part}")).collect()
+        });
+    verdict_line(verdict, assessment, searched, &(checked(verdict, assessment) + &further))
+}
+
+/// The same with only the sizes: `holds, checked for n = 1..4`.
+pub fn short_summary(
+    verdict: Verdict,
+    assessment: &Assessment<Report>,
+    searched: Option<&Searched>,
+) -> String {
+    let checked = match assessment.scope.as_slice() {
+        [] => checked(verdict, assessment),
+        scopes => format!("checked for n = {}", all_sizes(scopes)),
+    };
+    verdict_line(verdict, assessment, searched, &checked)
+}
+
+fn verdict_line(
+    verdict: Verdict,
+    assessment: &Assessment<Report>,
+    searched: Option<&Searched>,
+    checked: &str,
 ) -> String {
     let said = match verdict {
         Verdict::Holds => "holds",
@@ -43,13 +70,9 @@ pub fn summary(
                 if is_walk { " of a random walk" } else { "" }
             )
         });
-    let further = searched.filter(|_| run.is_none()).map_or(String::new(), |searched| {
-        let parts = [safety_text(&searched.safety), samples_text(searched)];
-        parts.into_iter().flatten().map(|part| format!("; {part}")).collect()
-    });
     match beyond {
-        Some(beyond) => format!("{said}{beyond}; before that, {}", checked(verdict, assessment)),
-        None => format!("{said}, {}{further}", checked(verdict, assessment)),
+        Some(beyond) => format!("{said}{beyond}; before that, {checked}"),
+        None => format!("{said}, {checked}"),
     }
 }
 

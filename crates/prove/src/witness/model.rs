@@ -43,6 +43,14 @@ impl Fuel {
         self.spend_work(n * n + WORK_PER_ROUND)
     }
 
+    /// Lets `search` waste at most `work` of it.
+    pub(super) fn lend<T>(&mut self, work: usize, search: impl FnOnce(&mut Fuel) -> T) -> T {
+        let mut part = Fuel(work);
+        let result = search(&mut part);
+        self.spend_work(work - part.0);
+        result
+    }
+
     pub(super) fn spend_work(&mut self, work: usize) -> bool {
         self.0 = self.0.saturating_sub(work);
         self.0 > 0
@@ -244,6 +252,12 @@ impl<'a> Model<'a> {
             };
             self.machine.holds(*spec, subject) == Ok(true)
         })
+    }
+
+    /// Whether the limits admit the restarts that have led to `at`.
+    pub(super) fn is_within_limits(&self, at: &Point) -> bool {
+        let mut limits = self.typed.source.restart_limits();
+        limits.all(|(spec, _)| self.machine.holds(spec, Subject::State(&at.system)) == Ok(true))
     }
 
     /// The state after a round, or `None` if a function has no result. `sampler` resolves ties and

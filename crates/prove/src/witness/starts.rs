@@ -9,7 +9,7 @@ use heardof_core::datum::leak_names;
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::{Moment, Subject};
 use heardof_core::system::SystemData;
-use heardof_core::{Datum, Pid, Set, Sort};
+use heardof_core::{Bounds, Datum, Pid, Set, Sort, roles};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -25,6 +25,8 @@ const DRAWS: usize = 128;
 const FUEL_FOR_INPUTS: usize = 4_000;
 /// The most values of the parameters for one size.
 const MAX_PARAMETERS: usize = 6;
+/// The most choices of the sizes of the roles that are enumerated.
+const MAX_ASSIGNMENTS: usize = 1 << 13;
 /// The most initial states of one system.
 const MAX_STARTS: usize = 12;
 
@@ -60,6 +62,36 @@ pub(super) fn parameters(model: &Model<'_>, n: usize, effort: usize) -> Vec<Datu
 }
 
 fn admitted(model: &Model<'_>, n: usize, effort: usize) -> impl Iterator<Item = Datum> {
+    drawn(model, n, effort).filter(move |given| is_admitted(model, n, given))
+}
+
+/// Admitted parameters with each choice of the sizes of the roles, which draws alone may miss.
+pub(super) fn with_all_roles(model: &Model<'_>, n: usize, effort: usize) -> Vec<Datum> {
+    let mut all = Vec::from_iter(admitted(model, n, effort));
+    let parameter = roles::parameter(&model.typed.source.parameters);
+    let open = parameter.filter(|(name, _)| model.fixed.iter().all(|(field, _)| field != name));
+
+    if let Some((name, sort)) = open {
+        let bounds = Bounds { n, values: 2, phases: 1, nat: n };
+        let others =
+            drawn(model, n, effort).filter_map(|given| given.with_field(name, Datum::Unit));
+        let others = BTreeSet::from_iter(others);
+        for roles in sort.try_enumerate(&bounds, MAX_ASSIGNMENTS).unwrap_or_default() {
+            let mut each =
+                others.iter().filter_map(|it| it.clone().with_field(name, roles.clone()));
+            all.extend(each.find(|given| is_admitted(model, n, given)));
+        }
+    }
+    all.sort_by_cached_key(magnitude);
+    all
+}
+
+fn is_admitted(model: &Model<'_>, n: usize, given: &Datum) -> bool {
+    model.all_hold(&SpecKind::Resilience, Subject::Size(n, &model.led_by(given, 0, Pid::new(0))))
+}
+
+/// Distinct random parameters.
+fn drawn(model: &Model<'_>, n: usize, effort: usize) -> impl Iterator<Item = Datum> {
     let sort = &model.typed.source.parameters;
     let draws =
         if *sort == Sort::Unit { 1 } else { DRAWS * effort * MAX_SIZES / n.max(MAX_SIZES) + 1 };
@@ -76,11 +108,7 @@ fn admitted(model: &Model<'_>, n: usize, effort: usize) -> impl Iterator<Item = 
         }
         given
     });
-    drawn.filter(move |given| {
-        let parameters = model.led_by(given, 0, Pid::new(0));
-        seen.insert(given.clone())
-            && model.all_hold(&SpecKind::Resilience, Subject::Size(n, &parameters))
-    })
+    drawn.filter(move |given| seen.insert(given.clone()))
 }
 
 /// Distinct initial states of one system.

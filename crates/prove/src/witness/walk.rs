@@ -90,17 +90,48 @@ impl<'a> Walk<'a> {
 
     /// A run under the `#[safety]` predicates.
     pub(super) fn lasting_run(&mut self, fuel: &mut Fuel) -> Option<Witness> {
-        let start = self.model.point(self.start.clone(), None)?;
-        self.prolong(start, &self.model.any, usize::MAX, fuel)
+        self.lasting_run_from(self.model.point(self.start.clone(), None)?, fuel)
+    }
+
+    /// The same from a later boundary of phases.
+    pub(super) fn lasting_run_from(&mut self, from: Point, fuel: &mut Fuel) -> Option<Witness> {
+        self.prolong(from, &self.model.any, usize::MAX, fuel)
+    }
+
+    /// The state after one round under the `#[safety]` predicates, with changing tactics.
+    pub(super) fn wander(&mut self, at: Point, fuel: &mut Fuel) -> Option<Point> {
+        if self.random.percent(30) {
+            self.change_tactics();
+        }
+
+        let round = at.system.round % self.model.rounds();
+        self.round(at, round, &self.model.any.rounds[round], Mode::Ordinary, fuel).ok()
+    }
+
+    /// The next boundary of phases, unless all halt before it.
+    pub(super) fn finish_phase(&mut self, mut at: Point, fuel: &mut Fuel) -> Option<Point> {
+        while !at.system.round.is_multiple_of(self.model.rounds()) && !at.active.is_empty() {
+            at = self.wander(at, fuel)?;
+        }
+        Some(at)
     }
 
     /// One attempt at a run through the good phases. A direct one prefers full delivery.
     pub(super) fn good_run(&mut self, is_direct: bool, fuel: &mut Fuel) -> Option<Witness> {
+        self.is_thorough = true;
+        self.good_run_from(self.model.point(self.start.clone(), None)?, is_direct, fuel)
+    }
+
+    /// The same from a later boundary of phases.
+    pub(super) fn good_run_from(
+        &mut self,
+        mut at: Point,
+        is_direct: bool,
+        fuel: &mut Fuel,
+    ) -> Option<Witness> {
         let model = self.model;
-        let mut at = model.point(self.start.clone(), None)?;
         let mut patience = horizon::patience(model, self.start);
         let mut delay = 0;
-        self.is_thorough = true;
         self.plan.fill(Tactic::Busy);
         self.tries = 2;
         if !is_direct {

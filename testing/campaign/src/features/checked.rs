@@ -5,6 +5,7 @@
 
 use super::design::Bounds;
 use crate::panics::guarded;
+use heardof_check::requirement::Reason;
 use heardof_check::{Assessment, Counterexample, Monitor, Options, Report, Status, assess};
 use heardof_core::ir::SpecKind;
 use heardof_core::{Interpreted, Machine};
@@ -43,7 +44,9 @@ impl Checked {
         for requirement in assessment.requirements.into_iter().filter(|r| is_safety(&r.kind)) {
             let violation = violations.iter().find(|found| found.property == requirement.name);
             match (requirement.status, violation) {
-                (Status::Holds, None) | (Status::Violated, Some(_)) => {}
+                // A random limit may exclude every restart. The check is still complete.
+                (Status::Holds | Status::Unknown(Reason::Gap), None)
+                | (Status::Violated, Some(_)) => {}
                 (status, _) => return Err(format!("`{}` is {status:?}", requirement.name)),
             }
             safety.insert(requirement.name, violation.map(|violation| violation.run.clone()));

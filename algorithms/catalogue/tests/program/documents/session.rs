@@ -85,6 +85,7 @@ impl<'a> Session<'a> {
             .args(words)
             .args(patience)
             .envs(REPEATABLE)
+            .env_remove("HEARDOF_DETAILS")
             .current_dir(&self.folder)
             .stdin(Stdio::null())
             .stdout(Stdio::piped())

@@ -18,7 +18,7 @@ pub(super) enum Lane {
 
 /// The percentages of the budget for the deep lane: while it is shallow, and from [`MANY_PHASES`].
 const DEEP_PERCENT: (u64, u64) = (55, 25);
-const MANY_PHASES: usize = 6;
+pub(super) const MANY_PHASES: usize = 6;
 
 /// The least percentage for the broad lane.
 const BROAD_PERCENT: u64 = 15;

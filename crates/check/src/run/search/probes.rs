@@ -246,3 +246,16 @@ pub(in crate::run) fn excludes_all_runs(batch: Batch<'_>, rows: &[Outcome]) -> b
     // A mutant that loses the runs of the original is killed.
     options.goals_only || !(may_lack_values || others.any(has_runs))
 }
+
+/// The rows of short checks of small sizes, as far as little work finishes them.
+pub(in crate::run) fn small_systems(batch: Batch<'_>) -> impl Iterator<Item = Vec<Outcome>> {
+    let depths: &[Depth] = match batch.facts.uses_round {
+        true => &[Depth::Phases(1), Depth::Phases(2), Depth::Phases(4)],
+        false => &[Depth::Phases(1), Depth::Fixpoint],
+    };
+    let sizes = batch.facts.sizes.least().max(2)..=MAX_ADDED_N;
+    let bounds = sizes.flat_map(move |n| depths.iter().map(move |depth| (n, *depth)));
+    bounds.filter_map(move |(n, depth)| {
+        Some(level(batch, Monitor::default(), n, depth, Some(WORK_FOR_A_RUN)).ok()?.sweep.rows)
+    })
+}

@@ -63,17 +63,21 @@ pub(super) struct Sampler {
 impl Sampler {
     pub(super) fn new(batch: Batch<'_>, search: Search<'_>, tracks: &[Track]) -> Sampler {
         let sizes = || tracks.iter().filter(|track| track.is_full()).map(|track| track.n);
-        let deep = tracks.iter().find(|track| track.is_deep).map(|track| track.n);
+        let deep = tracks.iter().rfind(|track| track.is_deep).map(|track| track.n);
         let tight = tightest(batch.machine);
         let weighted = weights::importance(batch);
         let timeouts = batch.facts.constants.quotients(&LONG_TIMEOUTS);
         let is_disturbed = Extension::of(batch.machine.algorithm()).is_some();
 
         let mut sites = vec![];
+        let roles = &batch.facts.sizes;
         for n in sizes().filter(|_| search.strategies != Strategies::Levels) {
             let mut add = |style, weight| sites.push(Site { n, style, weight, planned: 0 });
+            let is_typical = n > 1 && [roles.least(), roles.contended()].contains(&n);
             // Most deep bugs show with three to five processes.
             let usual = match n {
+                _ if n < roles.least() => 1,
+                _ if is_typical => 8,
                 1 | 2 => 1,
                 3..=5 => 8,
                 _ if Some(n) == tight => 8,
@@ -85,12 +89,16 @@ impl Sampler {
             };
 
             let focus = match n.checked_sub(deep) {
+                _ if is_typical => 16,
                 Some(0) => 16,
                 Some(1) => 3,
                 Some(2) => 1,
                 _ => 0,
             };
-            add(Style::Branching, if n < deep { usual + 2 } else { 3 * usual + 4 * focus });
+            add(
+                Style::Branching,
+                if n < deep && !is_typical { usual + 2 } else { 3 * usual + 4 * focus },
+            );
             add(Style::Steady, 2 + focus * if timeouts.is_empty() { 2 } else { 8 });
             add(Style::Weighted, weighted * focus.min(8));
             Prices::ALL.into_iter().for_each(|prices| add(Style::Deviating(prices), 2 * focus));

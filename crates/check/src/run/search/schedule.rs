@@ -8,7 +8,7 @@
 
 use super::job::{Attempt, Done, Job, run_sample};
 use super::ladder::{Depth, GROWTH, Plan};
-use super::lanes::{Lane, Lanes};
+use super::lanes::{Lane, Lanes, MANY_PHASES};
 use super::level::{Level, foldable};
 use super::pool::{Pool, Ticket, with_pool};
 use super::sampler::{MIN_QUOTA, Sample, Sampler};
@@ -207,15 +207,7 @@ impl<'a> Schedule<'a> {
         }
 
         if self.count_pending(Lane::Deep) == 0 {
-            let is_deep = |track: &Track| track.is_deep && !self.is_required(track);
-            let deep = self.tracks.iter().position(is_deep).filter(|k| self.is_idle(*k));
-            self.lanes.set_deep(deep.map(|k| self.tracks[k].ladder.phases()));
-            match deep.and_then(|k| self.next_deep(k)) {
-                Some((attempt, estimate)) => {
-                    self.submit(pool, Lane::Deep, Job::Level(attempt), estimate)
-                }
-                None => self.lanes.set_deep(None),
-            }
+            self.plan_deep(pool);
         }
         if self.count_pending(Lane::Broad) == 0
             && let Some((attempt, estimate)) = self.next_broad()
@@ -228,6 +220,27 @@ impl<'a> Schedule<'a> {
         {
             self.submit(pool, Lane::Samples, Job::Sample(sample), sample.quota);
         }
+    }
+
+    /// Gives the deep lane to the first deep track that can use it. All but the last pass it on
+    /// once they have many phases.
+    fn plan_deep(&mut self, pool: &Jobs<'_>) {
+        let last = self.tracks.iter().rposition(|track| track.is_deep);
+        for (k, track) in self.tracks.iter().enumerate().filter(|(_, track)| track.is_deep) {
+            let phases = track.ladder.phases();
+            if self.is_required(track)
+                || !self.is_idle(k)
+                || phases >= MANY_PHASES && Some(k) != last
+            {
+                continue;
+            }
+
+            self.lanes.set_deep(Some(phases));
+            if let Some((attempt, estimate)) = self.next_deep(k) {
+                return self.submit(pool, Lane::Deep, Job::Level(attempt), estimate);
+            }
+        }
+        self.lanes.set_deep(None);
     }
 
     /// Starts the tracks that do not wait for smaller sizes.
@@ -341,9 +354,13 @@ impl<'a> Schedule<'a> {
     /// The plan with the least result comes first.
     fn priority(&self, k: usize, plan: Plan) -> u64 {
         let Track { n, extent, is_default, ladder, .. } = &self.tracks[k];
-        let is_small = *n <= 4 || plan.estimate <= 2 * MIN_CAP;
+        let least = self.batch.facts.sizes.least();
+        let is_small = *n <= least.max(4) || plan.estimate <= 2 * MIN_CAP;
         let penalty = match n {
             _ if *is_default && !ladder.has_base() && is_small => 1,
+            // Little happens while a role is empty.
+            _ if *n < least => 1024,
+            2.. if *n == least && *extent != Extent::OneValue => 2,
             // Most deep bugs show with three or four processes, and not with fewer.
             1 => 64,
             2 => 16,

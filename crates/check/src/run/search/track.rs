@@ -44,7 +44,7 @@ pub(super) struct Track {
     pub(super) extent: Extent,
     /// Whether a check without a search includes it.
     pub(super) is_default: bool,
-    /// Whether it has a share of the budget to itself. At most one track has.
+    /// Whether it has a share of the budget to itself. The last such track has most of it.
     pub(super) is_deep: bool,
     pub(super) ladder: Ladder,
     /// The deepest level that was finished.
@@ -101,7 +101,8 @@ pub(super) fn tracks(batch: Batch<'_>, search: Search<'_>) -> Result<Vec<Track>,
 fn add_deep_tracks(batch: Batch<'_>, tracks: &mut Vec<Track>) -> Result<(), CheckError> {
     let Batch { machine, text, facts, options, .. } = batch;
     let a = machine.algorithm();
-    let least = options.first_faulty(machine, facts)?.unwrap_or(0).max(LEAST_TOLERANT_N);
+    let least = options.first_faulty(machine, facts)?.unwrap_or(0);
+    let least = least.max(facts.sizes.least()).max(LEAST_TOLERANT_N);
     let is_tolerant = |n: usize| n >= least && boundaries(text, n).iter().all(|size| *size < n);
     let mut deep = (tracks.iter().position(|track| is_tolerant(track.n)))
         .or_else(|| tracks.iter().position(|track| track.n >= least))
@@ -122,6 +123,11 @@ fn add_deep_tracks(batch: Batch<'_>, tracks: &mut Vec<Track>) -> Result<(), Chec
         tracks.push(narrower(Extent::OneValue));
     }
     tracks[deep].is_deep = true;
+
+    // One client and one server get further than three processes.
+    let is_smallest =
+        |track: &&mut Track| (2..n).contains(&track.n) && track.n == facts.sizes.least();
+    tracks.iter_mut().filter(is_smallest).for_each(|track| track.is_deep = true);
     Ok(())
 }
 

@@ -12,6 +12,7 @@ use super::{MAX_ADDED_N, Search, Strategies, search_batch};
 use crate::coordinators::explored_machine;
 use crate::domain::Widened;
 use crate::options::{CheckError, Options, Values};
+use crate::requirement::{Reason, Status};
 use crate::run::batch::Batch;
 use crate::run::cases::admissible;
 use crate::run::{Monitor, Violation, facts};
@@ -57,6 +58,8 @@ pub struct Tried {
     pub long_runs: Vec<usize>,
     /// Why parts were not executed to their end.
     pub errors: Vec<CheckError>,
+    /// Before termination, `ready` blocks a process that has heard all processes.
+    pub has_deadlock: bool,
 }
 
 type Part = fn(&mut Tried, Batch<'_>, Search<'_>) -> Result<(), CheckError>;
@@ -110,6 +113,8 @@ impl Tried {
         let search = Search { work, strategies: Strategies::LevelsAndWalks, ..search };
         let assessment = search_batch(batch, search, Monitor::default())?.assessment;
         self.exhausted = assessment.scope.iter().map(|scope| scope.n).collect();
+        let mut statuses = assessment.requirements.iter().map(|requirement| requirement.status);
+        self.has_deadlock = statuses.any(|status| status == Status::Unknown(Reason::Deadlock));
         self.violations = assessment.report.violations;
         Ok(())
     }
@@ -163,10 +168,11 @@ impl Tried {
         let Batch { machine, facts, options, .. } = batch;
         let phases = LONG_ROUNDS.div_ceil(machine.algorithm().rounds.len()).max(LONG_PHASES);
         let least = options.first_faulty(machine, facts)?.unwrap_or(0).max(LONG_PROCESSES);
+        let least = least.max(facts.sizes.contended());
 
         let has_parameters =
             |n: &usize| admissible(machine, facts, options, *n).is_ok_and(|all| !all.is_empty());
-        let sizes = (least..=MAX_ADDED_N).chain((1..least).rev()).filter(has_parameters);
+        let sizes = (least..=MAX_ADDED_N.max(least)).chain((1..least).rev()).filter(has_parameters);
         let attempts = sizes.flat_map(|n| (0..ATTEMPTS_PER_SIZE).map(move |attempt| (n, attempt)));
 
         // An `#[initial]` function may exclude some parameters, or need distinct inputs.

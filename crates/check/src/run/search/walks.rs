@@ -23,6 +23,9 @@ use heardof_core::{Pid, Program};
 /// So many inputs are drawn before a system counts as one without runs.
 const MAX_DRAWS: usize = 32;
 
+/// One of so many systems has any sizes of the roles. The others fill the roles best.
+const ANY_ROLES: usize = 6;
+
 /// The work for preparing the stepper and the judge of a system.
 const WORK_PER_SYSTEM: u64 = PER_SECOND / 5_000;
 
@@ -190,6 +193,9 @@ fn system(
         let options = &Options { phases: Some(phases), ..batch.options.clone() };
         let drawn = admissible(batch.machine, batch.facts, options, n).and_then(|all| {
             batch.signals.spend(WORK_PER_CANDIDATE * all.len() as u64);
+            let has_roles = batch.machine.algorithm().parameters.has_roles();
+            let is_typical = has_roles && !random.one_in(ANY_ROLES);
+            let all = if is_typical { batch.facts.sizes.preferred(all) } else { all };
             let Some(mut parameters) = late_one(all, random) else { return Ok(vec![]) };
             if matches!(style, Style::Weighted) {
                 parameters = weights::varied(batch, &parameters, n, random).unwrap_or(parameters);

@@ -1,0 +1,258 @@
+//! Records which [declared elements](heardof_core::coverage) the runs of an exploration contain.
+//!
+//! A state does not tell what has led to it. So where an assumption can react to an event, the
+//! successors of a state are compared with those that it has without the event.
+//!
+//! Example: if every successor that needs a restart violates a limit, restarts are prevented.
+
+mod sequel;
+
+use crate::explore::Explored;
+use crate::footprint::Fields;
+use crate::hash::{States, members};
+use crate::live::Phases;
+use crate::predicate::Disturbance;
+use crate::step::{Choice, STUCK, Setting, Stepper, Viewed};
+use heardof_core::Pid;
+use heardof_core::coverage::{Claim, Element, Evidence, Impact};
+use heardof_core::ir::adversary::Extension;
+use heardof_core::typed::Typed;
+use heardof_lean::LeanSort;
+use sequel::Sequel;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+/// How far the runs of an initial configuration go.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ending {
+    /// The assumptions end all of them.
+    CutOff,
+    /// Some go on. Liveness was not checked.
+    Lasting,
+    /// Some go on, but some stage has no good phase.
+    NeverGood,
+    /// Some go on, and reach the good phases.
+    Good,
+}
+
+/// What some explorations have seen of each element.
+#[derive(Clone, Default)]
+pub(super) struct Contents(BTreeMap<(Claim, Element), Evidence>);
+
+impl Contents {
+    pub(super) fn of(
+        stepper: &mut Stepper<'_>,
+        phases: &Phases,
+        explored: &Explored,
+        ending: Ending,
+    ) -> Contents {
+        let set = stepper.set;
+        let mut contents = Contents::default();
+        let Some(program) =
+            set.text.program().ok().filter(|_| set.facts.sizes.fills(set.parameters))
+        else {
+            return contents;
+        };
+
+        let claims: &[(Claim, bool)] = match ending {
+            Ending::CutOff => &[(Claim::Safety, false)],
+            Ending::Lasting => &[(Claim::Safety, true)],
+            Ending::NeverGood => &[(Claim::Safety, true), (Claim::Liveness, false)],
+            Ending::Good => &[(Claim::Safety, true), (Claim::Liveness, true)],
+        };
+        let mut survey = Survey { stepper, phases, explored, typed: program.typed() };
+        for element in Element::declared(survey.typed, &set.facts.sizes) {
+            let occurs = survey.occurs(&element);
+            for (claim, goes_on) in claims.iter().copied().filter(|_| occurs) {
+                let evidence = survey.evidence(&element, claim, goes_on);
+                contents.0.insert((claim, element.clone()), evidence);
+            }
+        }
+        contents
+    }
+
+    /// Whether a stepper must explore nothing after [`Contents::of`]. That may follow runs into
+    /// later phases, whose coordinators the caches do not tell from other processes.
+    pub(super) fn spoils_caches(stepper: &Stepper<'_>) -> bool {
+        let Setting { facts, text, .. } = stepper.set;
+        let reads_state = |typed| !Element::Request.obstacles(typed, Claim::Liveness).is_empty();
+        (facts.asks || stepper.is_disturbed())
+            && facts.uses_coordinator
+            && facts.uses_round
+            && facts.asymmetric.is_none()
+            && text.program().is_ok_and(|program| reads_state(program.typed()))
+    }
+
+    pub(super) fn get(&self, claim: Claim, element: &Element) -> Evidence {
+        self.0.get(&(claim, element.clone())).copied().unwrap_or_default()
+    }
+
+    pub(super) fn merge(&mut self, other: &Contents) {
+        for (key, evidence) in &other.0 {
+            self.0.entry(key.clone()).or_default().merge(*evidence);
+        }
+    }
+}
+
+/// A second look at the states of one exploration. A step that has no result shows nothing.
+struct Survey<'s, 'm> {
+    stepper: &'s mut Stepper<'m>,
+    phases: &'s Phases,
+    explored: &'s Explored,
+    typed: &'s Typed,
+}
+
+impl<'s> Survey<'s, '_> {
+    /// Whether the system has the element, or the adversary can choose it in some explored round.
+    fn occurs(&mut self, element: &Element) -> bool {
+        let set = self.stepper.set;
+        match element {
+            Element::Roles(roles) => set.facts.sizes.roles_in(set.parameters) == *roles,
+            Element::ByzantineProcess => set.fault.byzantine != 0,
+            Element::AlteredMessage => {
+                let is_altered = |_, choice: &Choice| choice.mask != choice.safe;
+                set.fault.alter > 0 && self.rows().any(|row| self.may_hear(row, &is_altered))
+            }
+            Element::LateMessage => Extension::of(&self.typed.source)
+                .filter(|extension| extension.max_late() != Some(0))
+                .is_some_and(|it| self.rows().any(|row| self.may_hear_late(&it, row))),
+            Element::Request | Element::Restart => true,
+            _ => false,
+        }
+    }
+
+    /// What becomes of an element that occurs. `goes_on` tells whether any run serves `claim`.
+    fn evidence(&mut self, element: &Element, claim: Claim, goes_on: bool) -> Evidence {
+        let is_watched = |event: &Element| !event.obstacles(self.typed, claim).is_empty();
+        let without = match element {
+            Element::Restart if is_watched(element) => Some(Disturbance::LateMessages),
+            Element::Request if is_watched(element) => Some(Disturbance::WithoutRequests),
+            // Once it is heard, only what can react to a request can react to a late message.
+            Element::LateMessage if is_watched(&Element::Request) => Some(Disturbance::Restarts),
+            _ => None,
+        };
+
+        let mut evidence = Evidence::default();
+        let Some(without) = without.filter(|_| goes_on) else {
+            evidence.record(Impact::Nothing, || goes_on);
+            return evidence;
+        };
+
+        let mut sequel = Sequel::new(self.stepper, self.typed, self.phases, self.explored, claim);
+        for row in self.rows() {
+            if evidence.is_final() || self.stepper.signals.stopped() {
+                break;
+            }
+            if *element == Element::Restart && self.stepper.barred(row) != 0 {
+                evidence.record(Impact::Ghosts, || false);
+            }
+
+            for (impact, next) in self.impacts(row, without).unwrap_or_default() {
+                evidence.record(impact, || {
+                    self.stepper.admits(&next, &self.explored.firsts).unwrap_or(false)
+                        && sequel.exists(self.stepper, &next)
+                });
+            }
+        }
+        evidence
+    }
+
+    /// The states whose steps were explored.
+    fn rows(&self) -> impl Iterator<Item = &'s [u32]> + use<'s> {
+        let explored = self.explored;
+        (0..explored.expanded).map(move |state| explored.states.row(state))
+    }
+
+    /// The successors of `row` before the limits apply, each with what sets it apart from those
+    /// that `without` leaves. The greatest impact comes first.
+    fn impacts(&mut self, row: &[u32], without: Disturbance) -> Option<Vec<(Impact, Vec<u32>)>> {
+        let all = self.successors(row, Disturbance::Any)?;
+        let plain = self.successors(row, without)?;
+        let mut plain_states = States::new(self.stepper.set.n);
+        for k in 0..plain.len() {
+            plain_states.insert(&self.without_ghosts(plain.row(k)));
+        }
+
+        let mut impacts = vec![];
+        for next in (0..all.len()).map(|k| all.row(k)) {
+            let impact = match plain_states.get(&self.without_ghosts(next)) {
+                None => Impact::State,
+                Some(_) if plain.get(next).is_none() => Impact::Ghosts,
+                Some(_) => Impact::Nothing,
+            };
+            impacts.push((impact, next.to_vec()));
+        }
+        impacts.lean_sort_by_key(|(impact, _)| std::cmp::Reverse(*impact));
+        Some(impacts)
+    }
+
+    fn successors(&mut self, row: &[u32], disturbance: Disturbance) -> Option<States> {
+        let rule = &self.phases.any[self.stepper.round(row) % self.stepper.rounds];
+        let mut rows = States::new(row.len());
+        let mut keep = |_: &[u32], sorted: &[u32]| _ = rows.insert(sorted);
+        self.stepper.sorted(row, &self.explored.firsts, rule, disturbance, &mut keep).ok()?;
+        Some(rows)
+    }
+
+    /// The local states of `row` apart from their ghost fields, as a sorted list.
+    fn without_ghosts(&mut self, row: &[u32]) -> Vec<u32> {
+        let fields = Fields::of(self.typed.source.fields.iter().map(|field| !field.ghost));
+        let procs = row[..self.stepper.set.n].iter();
+        let mut states = Vec::from_iter(procs.map(|proc| self.stepper.projected(fields, *proc)));
+        states.sort_unstable();
+        states
+    }
+
+    /// Whether a process may hear one that has sent it a message in an earlier phase.
+    fn may_hear_late(&mut self, extension: &Extension, row: &[u32]) -> bool {
+        let stepper = &*self.stepper;
+        let mut senders = vec![0u64; stepper.set.n];
+        for (sender, proc) in row[..stepper.set.n].iter().enumerate() {
+            let state = stepper.locals.value(stepper.now(*proc));
+            for (receiver, _) in extension.sent(stepper.round(row) % stepper.rounds, state) {
+                senders[receiver.index()] |= 1 << sender;
+            }
+        }
+
+        senders.iter().any(|mask| *mask != 0)
+            && self.may_hear(row, &|p, choice| choice.mask & senders[p] != 0)
+    }
+
+    /// Whether the predicates admit a round after `row` in which some process hears what is
+    /// `wanted`.
+    fn may_hear(&mut self, row: &[u32], wanted: &dyn Fn(usize, &Choice) -> bool) -> bool {
+        let stepper = &mut *self.stepper;
+        let rule = &self.phases.any[stepper.round(row) % stepper.rounds];
+        if rule.rule.is_trivial() {
+            return true;
+        }
+
+        let Ok((s, _)) = stepper.situation(row, 0, Disturbance::Any) else { return false };
+        let system = rule.rule.reads_state.then(|| stepper.system(row, &self.explored.firsts));
+        let view = Viewed { system: system.as_ref() };
+        let active = Vec::from_iter(members(s.active));
+        let mut choices = vec![];
+        for p in active.iter().copied() {
+            match stepper.choices(Pid::new(p), &s, row[p], &rule.rule, rule.number, &view) {
+                Ok(own) if !own.is_empty() => choices.push(own),
+                _ => return false,
+            }
+        }
+        if rule.rule.is_local() {
+            return active.iter().zip(&choices).any(|(p, own)| own.iter().any(|c| wanted(*p, c)));
+        }
+
+        // Each choice gets one outcome, which tells whether it is wanted.
+        for (p, own) in active.iter().zip(&mut choices) {
+            let mark = |choice: &Choice| Choice {
+                outcomes: vec![if wanted(*p, choice) { STUCK } else { stepper.now(row[*p]) }],
+                stuck: None,
+                ..*choice
+            };
+            *own = Rc::new(own.iter().map(mark).collect());
+        }
+        let mut is_admitted = false;
+        let mut note = |outcomes: &[u32], _| is_admitted |= outcomes.contains(&STUCK);
+        stepper.related(&s, row, &active, &choices, rule, &view, &mut note).is_ok() && is_admitted
+    }
+}

@@ -1,0 +1,225 @@
+//! What the runs behind a verdict must contain. **No stable API.**
+//!
+//! A file declares roles, requests, restarts, late messages and faults. A claim holds, or is
+//! proved, only if each of these [`Element`]s occurs in a run that fills the roles and goes on
+//! afterwards. The checker and the prover's witnesses each record what their runs contain, and
+//! report a [`Gap`] for the rest.
+//!
+//! Example: a `#[restart_limit]` that is false after every restart leaves the gap "no run was found
+//! that has a restart and goes on".
+
+mod sizes;
+
+pub use sizes::Sizes;
+
+use crate::ir::SpecKind;
+use crate::ir::adversary::{Extension, is_calm};
+use crate::typed::{Constructor, Effects, Typed};
+use crate::{Datum, Faults};
+use std::fmt;
+
+/// Something that a run can contain.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum Element {
+    /// A process of each of these roles.
+    Roles(Vec<&'static str>),
+    /// A request of the application.
+    Request,
+    /// A restart of a process.
+    Restart,
+    /// A message of an earlier phase.
+    LateMessage,
+    /// A process that does not follow the algorithm.
+    ByzantineProcess,
+    /// A message that is not heard as it was sent.
+    AlteredMessage,
+}
+
+impl Element {
+    /// What an algorithm, or its extension, declares.
+    pub fn declared(typed: &Typed, sizes: &Sizes) -> Vec<Element> {
+        let extension = Extension::of(&typed.source);
+        let extension = extension.as_ref();
+        let reads_requests = || typed.visibly_has(typed.round_functions(), Effects::REQUEST);
+        let events = [
+            (Element::Request, extension.map_or_else(reads_requests, Extension::has_requests)),
+            (Element::Restart, extension.is_some_and(Extension::may_restart)),
+            (Element::LateMessage, extension.is_some_and(Extension::has_late_messages)),
+            (Element::ByzantineProcess, typed.constructs(&typed.faults, Constructor::Byzantine)),
+            (Element::AlteredMessage, typed.constructs(&typed.faults, Constructor::ValueFaults)),
+        ];
+
+        let events = events.into_iter().filter_map(|(event, is_on)| is_on.then_some(event));
+        sizes.combinations().map(Element::Roles).chain(events).collect()
+    }
+
+    /// Whether a system of `n` processes fills the roles, and has room for the element.
+    pub fn fits(&self, sizes: &Sizes, n: usize, parameters: &Datum, faults: Faults) -> bool {
+        match self {
+            _ if !sizes.fills(parameters) => false,
+            Element::Roles(roles) => sizes.roles_in(parameters) == *roles,
+            Element::ByzantineProcess => {
+                n > 1 && matches!(faults, Faults::Byzantine { at_most: 1.. })
+            }
+            Element::AlteredMessage => matches!(faults, Faults::Value { at_most: 1.. }),
+            Element::Request | Element::Restart | Element::LateMessage => true,
+        }
+    }
+
+    /// The assumptions of `claim` that can exclude it, or end the runs after it, as indices of
+    /// `specs`.
+    pub fn obstacles(&self, typed: &Typed, claim: Claim) -> Vec<usize> {
+        let reads_state = Effects::STATE | Effects::OCCURRING_VALUES;
+        let is_predicate = |k: &usize| match typed.specs[*k].kind {
+            SpecKind::Liveness { .. } => {
+                claim == Claim::Liveness && !is_calm(&typed.specs[*k].function.name)
+            }
+            ref kind => *kind == SpecKind::Safety,
+        };
+        let all = 0..typed.specs.len();
+        let sees_effect = (all.clone().filter(is_predicate))
+            .any(|k| typed.specs[k].function.effects().intersects(reads_state));
+
+        let is_obstacle = |k: &usize| match self {
+            Element::Restart if typed.source.specs[*k].is_restart_limit() => true,
+            Element::Request | Element::Restart => sees_effect && is_predicate(k),
+            Element::LateMessage | Element::AlteredMessage => {
+                typed.specs[*k].kind == SpecKind::Safety || sees_effect && is_predicate(k)
+            }
+            Element::Roles(_) | Element::ByzantineProcess => {
+                is_predicate(k) || typed.specs[*k].kind == SpecKind::Initial
+            }
+        };
+        all.filter(is_obstacle).collect()
+    }
+}
+
+impl fmt::Display for Element {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Element::Roles(roles) => match roles.as_slice() {
+                [others @ .., last] if !others.is_empty() => {
+                    write!(f, "the roles {} and {last}", others.join(", "))
+                }
+                _ => write!(f, "the role {}", roles.concat()),
+            },
+            Element::Request => f.write_str("a request"),
+            Element::Restart => f.write_str("a restart"),
+            Element::LateMessage => f.write_str("a late message"),
+            Element::ByzantineProcess => f.write_str("a Byzantine process"),
+            Element::AlteredMessage => f.write_str("an altered message"),
+        }
+    }
+}
+
+/// The kinds of claims, by what a run must do after an element.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum Claim {
+    /// It must go on.
+    Safety,
+    /// It must also reach a good phase.
+    Liveness,
+}
+
+impl Claim {
+    /// `None` for an assumption or a helper.
+    pub fn of(kind: &SpecKind) -> Option<Claim> {
+        match kind {
+            SpecKind::Property | SpecKind::Invariant(_) | SpecKind::Lemma { .. } => {
+                Some(Claim::Safety)
+            }
+            SpecKind::Progress { .. } | SpecKind::Termination => Some(Claim::Liveness),
+            _ => None,
+        }
+    }
+}
+
+/// What an occurrence of an element changes.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
+pub enum Impact {
+    /// The round ends as it would without it.
+    Nothing,
+    /// Only ghost fields differ.
+    Ghosts,
+    /// The state of a process differs.
+    State,
+}
+
+/// What a search has seen of one element. An occurrence without an effect does not make up for the
+/// others: a limit that admits only the restarts that lose nothing leaves a gap.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct Evidence {
+    tried: Option<Impact>,
+    outlasted: Option<Impact>,
+}
+
+impl Evidence {
+    /// Records an occurrence. `goes_on` tells whether the assumptions admit it and a run after it,
+    /// and is asked only if that matters.
+    pub fn record(&mut self, impact: Impact, goes_on: impl FnOnce() -> bool) {
+        self.tried = self.tried.max(Some(impact));
+        if self.outlasted < Some(impact) && self.tried == Some(impact) && goes_on() {
+            self.outlasted = Some(impact);
+        }
+    }
+
+    /// Adds what another search has seen.
+    pub fn merge(&mut self, other: Evidence) {
+        self.tried = self.tried.max(other.tried);
+        self.outlasted = self.outlasted.max(other.outlasted);
+    }
+
+    /// Whether a run contains the element and goes on.
+    pub fn is_covered(self) -> bool {
+        self.outlasted.is_some() && self.outlasted == self.tried
+    }
+
+    /// Whether no further occurrence can change the result.
+    pub fn is_final(self) -> bool {
+        self.outlasted == Some(Impact::State)
+    }
+}
+
+/// A declared element that no run behind a claim contains and outlasts.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Gap {
+    /// What is missing.
+    pub element: Element,
+    /// The claims that lack it. A gap of safety is also one of liveness.
+    pub claim: Claim,
+    /// The assumptions that may prevent it.
+    pub assumptions: Vec<String>,
+}
+
+impl Gap {
+    /// `assumptions` are indices of `specs`.
+    pub fn new(typed: &Typed, element: Element, claim: Claim, assumptions: &[usize]) -> Gap {
+        let names = assumptions.iter().map(|spec| typed.specs[*spec].name.clone());
+        Gap { element, claim, assumptions: names.collect() }
+    }
+
+    /// Whether it leaves a function with this mark unknown.
+    pub fn affects(&self, kind: &SpecKind) -> bool {
+        Claim::of(kind) >= Some(self.claim)
+    }
+}
+
+impl fmt::Display for Gap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let sequel = match self.claim {
+            Claim::Safety => "goes on",
+            Claim::Liveness => "reaches a good phase",
+        };
+        write!(f, "no run was found that has {} and {sequel}", self.element)?;
+
+        match self.assumptions.as_slice() {
+            [] => Ok(()),
+            [only] => write!(f, "; check the assumption `{only}`"),
+            several => write!(f, "; check the assumptions `{}`", several.join("`, `")),
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! Applies the [rule of coverage](heardof_core::coverage) to a proof: each declared element that an
+//! assumption can prevent needs a run that contains it and goes on.
+//!
+//! Example: if a predicate admits no round with a writer, the runs of the stores are no witness.
+
+use super::event::Event;
+use super::model::{Fuel, Model, Point};
+use super::starts::{self, Start};
+use super::walk::Walk;
+use super::{EFFORTS, FUEL_PER_START, horizon};
+use heardof_core::coverage::{Claim, Element, Evidence, Gap, Impact, Sizes};
+use heardof_core::{Datum, Faults, Pid};
+use heardof_lean::LeanSort;
+
+/// The work that may be wasted on one element at one size, at the lowest effort.
+const FUEL_PER_SIZE: usize = 20_000;
+/// The most values of the parameters for one size, at the lowest effort.
+const MAX_SYSTEMS: usize = 4;
+/// The phases in which most runs try an event. Every fourth run goes beyond the constants.
+const SHORT_PHASES: usize = 6;
+
+pub(super) struct Elements<'a> {
+    model: &'a Model<'a>,
+    sizes: Sizes,
+    /// The declared elements for which some admitted system has room.
+    admitted: Vec<Element>,
+}
+
+impl<'a> Elements<'a> {
+    pub(super) fn new(model: &'a Model<'a>) -> Self {
+        let sizes = Sizes::of(&model.typed.source, &|n| starts::with_all_roles(model, n, 1));
+        let mut elements = Elements { model, sizes, admitted: vec![] };
+
+        let mut declared = Element::declared(model.typed, &elements.sizes);
+        declared.retain(|element| {
+            EFFORTS.iter().any(|effort| elements.systems(element, *effort).next().is_some())
+        });
+        elements.admitted = declared;
+        elements
+    }
+
+    /// The declared elements that the constraints on the parameters admit, and the others.
+    pub(super) fn admitted_and_excluded(&self) -> (Vec<Element>, Vec<Element>) {
+        let mut excluded = Element::declared(self.model.typed, &self.sizes);
+        excluded.retain(|element| !self.admitted.contains(element));
+        excluded.extend(self.sizes.excluded().into_iter().map(|role| Element::Roles(vec![role])));
+        (self.admitted.clone(), excluded)
+    }
+
+    /// Fails at the first element that has no run for `claim`.
+    pub(super) fn cover(&self, claim: Claim) -> Result<(), Gap> {
+        for element in &self.admitted {
+            let obstacles = element.obstacles(self.model.typed, claim);
+            // Good phases that cannot react to an event are as reachable with it as without.
+            if claim == Claim::Liveness
+                && obstacles == element.obstacles(self.model.typed, Claim::Safety)
+            {
+                continue;
+            }
+
+            let mut evidence = Evidence::default();
+            let mut is_found = |effort: &usize| {
+                self.search(element, claim, *effort, &mut evidence);
+                evidence.is_covered()
+            };
+
+            if !obstacles.is_empty() && !EFFORTS.iter().any(&mut is_found) {
+                return Err(Gap::new(self.model.typed, element.clone(), claim, &obstacles));
+            }
+        }
+        Ok(())
+    }
+
+    /// Each size that has room for the element, with such parameters. A single process comes last.
+    fn systems(
+        &self,
+        element: &Element,
+        effort: usize,
+    ) -> impl Iterator<Item = (usize, Vec<Datum>)> {
+        let mut sizes = starts::sizes(self.model, effort);
+        sizes.extend([self.sizes.least(), self.sizes.contended()]);
+        if self.model.typed.faults.is_some() {
+            sizes.extend(1..=Sizes::MAX);
+        }
+        sizes.lean_sort_by_key(|n| (*n == 1, *n));
+        sizes.dedup();
+
+        sizes.into_iter().filter_map(move |n| {
+            let mut all = starts::with_all_roles(self.model, n, effort);
+            all.retain(|parameters| self.has_room(element, n, parameters));
+            (!all.is_empty()).then_some((n, all))
+        })
+    }
+
+    fn has_room(&self, element: &Element, n: usize, parameters: &Datum) -> bool {
+        let faults = self.model.machine.faults(&self.model.led_by(parameters, 0, Pid::new(0)));
+        element.fits(&self.sizes, n, parameters, faults.unwrap_or(Faults::Benign))
+    }
+
+    fn search(&self, element: &Element, claim: Claim, effort: usize, evidence: &mut Evidence) {
+        let mut searched = 0;
+        for (n, parameters) in self.systems(element, effort) {
+            let stride = parameters.len().div_ceil(MAX_SYSTEMS * effort);
+            let drawn = parameters.iter().step_by(stride);
+            let mut starts =
+                Vec::from_iter(drawn.flat_map(|one| starts::draw(self.model, n, one, effort)));
+            // A single process counts only if no larger system has an initial state.
+            if starts.is_empty() || n == 1 && searched > 0 {
+                continue;
+            }
+
+            searched += 1;
+            if *element == Element::ByzantineProcess {
+                starts.retain(|start| !start.system.byzantine.is_empty());
+            }
+            let fuel = &mut Fuel::new(FUEL_PER_SIZE * effort);
+            for (seed, start) in starts.iter().cycle().enumerate() {
+                let attempt = Attempt { model: self.model, start, seed, claim };
+                attempt.run(element, fuel, evidence);
+                if evidence.is_final() {
+                    return;
+                }
+                if !fuel.spend(n) {
+                    break;
+                }
+            }
+        }
+    }
+}
+
+/// One run from one initial state.
+struct Attempt<'a> {
+    model: &'a Model<'a>,
+    start: &'a Start,
+    seed: usize,
+    claim: Claim,
+}
+
+impl Attempt<'_> {
+    fn run(&self, element: &Element, fuel: &mut Fuel, evidence: &mut Evidence) -> Option<()> {
+        let Attempt { model, start, seed, .. } = *self;
+        let mut at = model.point(start.system.clone(), None)?;
+        let Some(mut event) = Event::new(model, element, seed) else {
+            evidence.record(Impact::State, || self.goes_on(at, fuel));
+            return Some(());
+        };
+
+        let mut walk = Walk::new(model, &start.system, seed);
+        let is_long = seed % 4 == 3;
+        let phases = if is_long { horizon::phases(model, &start.system) } else { SHORT_PHASES };
+        for _ in 0..phases * model.rounds() {
+            if let Some((impact, next)) = event.after(&at) {
+                evidence
+                    .record(impact, || model.is_within_limits(&next) && self.goes_on(next, fuel));
+            }
+
+            let work = horizon::work(model, &at.system) / model.rounds();
+            if evidence.is_final() || at.active.is_empty() || !fuel.spend_work(work) {
+                break;
+            }
+            at = walk.wander(at, fuel)?;
+        }
+        Some(())
+    }
+
+    fn goes_on(&self, from: Point, fuel: &mut Fuel) -> bool {
+        let mut walk = Walk::new(self.model, &self.start.system, self.seed + 1);
+        fuel.lend((FUEL_PER_START / 4) << (self.seed % 4), |fuel| {
+            let Some(from) = walk.finish_phase(from, fuel) else { return false };
+            match self.claim {
+                Claim::Liveness => walk.good_run_from(from, self.seed % 3 != 2, fuel).is_some(),
+                _ => walk.lasting_run_from(from, fuel).is_some(),
+            }
+        })
+    }
+}
