@@ -8,6 +8,8 @@ use std::sync::Arc;
 /// A wait is reported when it has lasted so many nanoseconds, and again at these intervals.
 const FIRST_REPORT: u64 = 3_000_000_000;
 const REPORT_INTERVAL: u64 = 60_000_000_000;
+/// Its cause must have been the same for so long. After a pause, the first one may be outdated.
+const CONFIRMATION: u64 = 500_000_000;
 
 /// The names of some members.
 type Names = Arc<[String]>;
@@ -78,7 +80,7 @@ impl fmt::Display for Obstacle {
             Obstacle::Admission => f.write_str("the members have not admitted this replica yet"),
             Obstacle::Ordering => f.write_str("the ordering algorithm has stalled or failed"),
             Obstacle::Commit => f.write_str(
-                "a majority answers, but the log commits nothing; check the disks of the members",
+                "a majority answers, but nothing is committed; look for full disks and slow commands",
             ),
             Obstacle::Turn => {
                 f.write_str("the replica's thread is blocked, in a sync or in the application")
@@ -91,6 +93,8 @@ impl fmt::Display for Obstacle {
 #[derive(Default)]
 pub(crate) struct Reporter {
     since: Option<u64>,
+    /// The name of the present obstacle, and when it has appeared.
+    present: Option<(&'static str, u64)>,
     /// The name of the last reported obstacle, and the time of that report.
     reported: Option<(&'static str, u64)>,
 }
@@ -101,12 +105,14 @@ impl Reporter {
             return std::mem::take(self).reported.map(|_| Event::info("waiting_ended"));
         };
 
+        self.present.take_if(|(name, _)| *name != obstacle.name());
+        let (_, appeared_at) = *self.present.get_or_insert((obstacle.name(), now));
         let due_at = match self.reported {
             Some((name, at)) if name == obstacle.name() => at + REPORT_INTERVAL,
             Some((_, at)) => at + FIRST_REPORT,
             None => *self.since.get_or_insert(now) + FIRST_REPORT,
         };
-        (now >= due_at).then(|| {
+        (now >= due_at.max(appeared_at + CONFIRMATION)).then(|| {
             self.reported = Some((obstacle.name(), now));
             obstacle.event()
         })
@@ -132,6 +138,8 @@ mod tests {
             (69, Some(Descriptors), Some("waiting")),
             (70, None, Some("waiting_ended")),
             (71, None, None),
+            (72, Some(Commit), None),
+            (99, Some(Descriptors), None),
         ] {
             let event = reporter.update(second * 1_000_000_000, obstacle.as_ref());
             assert_eq!(event.map(|event| event.event), expected, "at {second} s");

@@ -545,9 +545,12 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                 if let Some(to) = self.peers.at(client) {
                     let peer = Pid::new(to);
                     let has_commands = peer == self.replica.forwards_to();
-                    // A dead replica refuses each new connection, which must not cause a copy each.
-                    if has_commands && self.heartbeats.is_reporting(to) {
-                        self.replica.note_lost_route();
+                    // A dead replica refuses each new connection, which is no news.
+                    if self.heartbeats.is_reporting(to) {
+                        self.timing.peers.note_disconnect(to);
+                        if has_commands {
+                            self.replica.note_lost_route();
+                        }
                     }
 
                     self.peers.replace_link(to, None, self.now);

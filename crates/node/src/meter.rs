@@ -9,8 +9,7 @@ use crate::detector::{TURNS_PER_ROUND, Verdict};
 use crate::flow::{Capacity, Flow, Times};
 use crate::links::Delays;
 use crate::shared::Shared;
-use crate::stalls::Stalls;
-use crate::turn::TurnTimes;
+use crate::stalls::{Stalls, TurnTimes};
 use heardof_core::Pid;
 
 /// The present state of a node. Times are nanoseconds.

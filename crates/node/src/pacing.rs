@@ -24,7 +24,7 @@ use heardof_core::Pid;
 use opener::Opener;
 use outlook::Outlook;
 use stragglers::Stragglers;
-use waiting::{Course, Deadline};
+use waiting::Course;
 
 /// An instance that may sleep begins this many idle phases after that of a request. They announce
 /// the commit, and hear the followers that the request has not waited for.
@@ -66,6 +66,16 @@ enum Reads {
     Anywhere,
 }
 
+/// Limits how many coordinators the instance passes over.
+#[derive(Debug, Default)]
+struct Rotation {
+    /// The phases that were skipped in a row by choice.
+    skipped: usize,
+    /// How many further phases each coordinator gets its turn, because a round has ended at its
+    /// deadline. A stale Raft candidate, for example, catches up only in the term of another.
+    turns: usize,
+}
+
 /// The phase that the instance is about to begin.
 pub(crate) struct NextPhase {
     pub(crate) first_round: u64,
@@ -91,11 +101,7 @@ pub(crate) struct Pacing {
     pub(crate) pass: Pass,
     /// The phases that were run since the last new request.
     idle_phases: u32,
-    /// The phases that were skipped in a row by choice.
-    skipped: usize,
-    /// How many further phases each coordinator gets its turn, because a round has ended at its
-    /// deadline. A stale Raft candidate, for example, catches up only in the term of another.
-    turns: usize,
+    rotation: Rotation,
     /// When the pause ends.
     wake_at: u64,
     pub(crate) offer: Offer,
@@ -113,8 +119,6 @@ pub(crate) struct Pacing {
     course: Course,
     last_course: Course,
     outlook: Outlook,
-    /// What the deadline of the current round covers.
-    deadline: Deadline,
 }
 
 impl Pacing {
@@ -135,8 +139,7 @@ impl Pacing {
             // A recovered instance may begin in the middle of a phase.
             pass: Pass::Lead,
             idle_phases: 0,
-            skipped: 0,
-            turns: 0,
+            rotation: Rotation::default(),
             wake_at: 0,
             offer: Offer::Empty,
             attempt: Attempt::First,
@@ -149,7 +152,6 @@ impl Pacing {
             course: Course::default(),
             last_course: Course::default(),
             outlook: Outlook::default(),
-            deadline: Deadline::default(),
         }
     }
 
@@ -179,15 +181,15 @@ impl Pacing {
             self.idle_phases = self.idle_phases.saturating_add(1);
             self.wake_at = now.saturating_add(self.pause());
             Pass::Rest
-        } else if self.skipped < self.trust.len() && self.is_useless(next) {
-            self.skipped += 1;
+        } else if self.rotation.skipped < self.trust.len() && self.is_useless(next) {
+            self.rotation.skipped += 1;
             Pass::Skip
         } else {
             Pass::Lead
         };
         if matches!(self.pass, Pass::Lead | Pass::Join) {
             self.idle_phases = self.idle_phases.saturating_add(1);
-            (self.skipped, self.turns) = (0, self.turns.saturating_sub(1));
+            self.rotation = Rotation { skipped: 0, turns: self.rotation.turns.saturating_sub(1) };
             self.begin_course(now);
         }
     }
@@ -260,7 +262,7 @@ impl Pacing {
         let is_foreign =
             self.settings.shortcuts == Shortcuts::Phases && next.coordinator != self.me;
         self.gives_up_on(next.coordinator)
-            || (is_foreign && hurries && !is_claimed && self.turns == 0)
+            || (is_foreign && hurries && !is_claimed && self.rotation.turns == 0)
     }
 
     /// Whether the rounds of a phase with this coordinator end at once.
@@ -302,7 +304,7 @@ impl Pacing {
 
     /// Notes that `q` was missing at a deadline.
     pub(crate) fn missed(&mut self, q: Pid) {
-        self.turns = self.trust.len() - 1;
+        self.rotation.turns = self.trust.len() - 1;
         self.trust[q.index()].lower();
     }
 

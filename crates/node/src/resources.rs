@@ -2,8 +2,7 @@
 //! noted here as a stall, and the rounds that follow wait longer.
 
 use crate::flow::Flow;
-use crate::stalls::Stalls;
-use crate::turn::TurnTimes;
+use crate::stalls::{Stalls, TurnTimes};
 use heardof_core::Pid;
 
 #[derive(Debug)]

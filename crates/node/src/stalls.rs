@@ -6,7 +6,6 @@
 
 use crate::detector::MAX_TURN;
 use crate::injected_bug::{Bug, injected};
-use crate::turn::TurnTimes;
 use std::collections::VecDeque;
 
 /// A slow turn counts until so many later turns have worked.
@@ -19,6 +18,22 @@ const COMMAND_TIMEOUTS: u64 = 20;
 const PROBE_DIVISOR: u64 = 4;
 /// One probe follows a sync of so many configured time-outs even if nobody waits.
 const STALL_TIMEOUTS: u64 = 4;
+
+/// The times of one turn, on the node's clock.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct TurnTimes {
+    /// When the process woke.
+    pub began: u64,
+    /// When its last sync ended.
+    pub ended: u64,
+    /// How much of that time it has waited for the disk. The rest is work, such as commands.
+    pub sync: u64,
+    /// The application's sync had work.
+    pub has_synced: bool,
+    /// The duration of a probe that has ended since the last turn.
+    pub probe: Option<u64>,
+}
 
 #[derive(Clone, Debug)]
 struct SlowTurn {

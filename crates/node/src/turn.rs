@@ -14,6 +14,8 @@
 //! [`serve`] is the whole loop, and [`settle`] the part from `record` to `confirm`. Both are `async`
 //! because a simulated sync or sleep yields to the simulation. Real syncs block.
 
+pub use crate::stalls::TurnTimes;
+
 use crate::limits::TIMER_RESOLUTION;
 use crate::storage::Entry;
 use crate::{Engine, InstanceId, Output};
@@ -39,22 +41,6 @@ pub struct Durable {
     pub now: u64,
     /// The instances, or the keys of a journal, and the rounds that are durable.
     pub rounds: Vec<(InstanceId, u64)>,
-}
-
-/// The times of one turn, on the node's clock.
-#[derive(Clone, Copy, Debug)]
-#[non_exhaustive]
-pub struct TurnTimes {
-    /// When the process woke.
-    pub began: u64,
-    /// When its last sync ended.
-    pub ended: u64,
-    /// How much of that time it has waited for the disk. The rest is work, such as commands.
-    pub sync: u64,
-    /// The application's [sync](Service::sync) had work.
-    pub has_synced: bool,
-    /// The duration of a [probe](Platform::start_probe) that has ended since the last turn.
-    pub probe: Option<u64>,
 }
 
 /// A node with its recording, its network and its file.

@@ -30,7 +30,7 @@ pub(super) struct Leadership {
     /// The leaders of the slots that are not applied; never empty.
     terms: Vec<Term>,
     /// What this replica proposes in slots that it does not lead: that it leads itself.
-    pub(super) candidacy: Batch,
+    candidacy: Batch,
     pub(super) suspicion: Option<Suspicion>,
     /// Which replica this one names as the next leader, if it leads.
     pub(super) successor: Option<Pid>,
@@ -229,7 +229,19 @@ impl<S: StateMachine> Replica<S> {
         self.leadership.of(slot)
     }
 
-    /// Transfers may delay the next decision by so many nanoseconds.
+    /// What this replica proposes in a slot for which it has no commands. If the next leader is
+    /// known, that is no candidacy: it would leave that leader's term to be filled by further ones.
+    #[inline]
+    pub(super) fn filler(&mut self, slot: u64) -> Batch {
+        if slot >= self.leadership.last().from {
+            return self.leadership.candidacy.clone();
+        }
+
+        self.proposals.number += 1;
+        Batch::new(self.incarnation, self.proposals.number, None, 0, &[])
+    }
+
+    /// Transfers or a silent majority may delay the next decision by so many nanoseconds.
     pub(crate) fn set_allowance(&mut self, allowance: u64) {
         self.leadership.timer.allowance = allowance;
     }

@@ -106,9 +106,9 @@ impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
             return Join::No;
         }
         self.voting.end = self.voting.end.max(slot + 1);
-        let candidacy = self.leadership.candidacy.clone();
-        self.record_begin(slot, 0, None, &candidacy);
-        Join::Yes { parameters: self.parameters(slot), input: candidacy }
+        let input = self.filler(slot);
+        self.record_begin(slot, 0, None, &input);
+        Join::Yes { parameters: self.parameters(slot), input }
     }
 
     fn keep(&mut self, slot: InstanceId, round: u64, state: &SlotVoting<Batch>) {
@@ -195,7 +195,7 @@ impl<S: StateMachine> Replica<S> {
         Leader { first: self.leader_of(slot), shortcut: true }
     }
 
-    /// Takes part in a slot with a candidacy, if that is allowed and the slot is not open.
+    /// Takes part in a slot without commands, if that is allowed and the slot is not open.
     pub(super) fn open_slot(&mut self, slot: u64, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         let may_lead = self.voting.may_lead(slot) || self.leader_of(slot) != self.me;
         // Other replicas may have spoken of slots beyond the window.
@@ -206,7 +206,8 @@ impl<S: StateMachine> Replica<S> {
             && may_lead
             && !self.is_void(slot)
         {
-            self.enter(slot, self.leadership.candidacy.clone(), node, now);
+            let filler = self.filler(slot);
+            self.enter(slot, filler, node, now);
         }
     }
 

@@ -218,6 +218,7 @@ impl Timing {
     /// gets the commands of this one.
     pub(super) fn note_disconnect(&mut self, peer: Pid, has_commands: bool) {
         self.disconnected.push(peer);
+        self.has_news = true;
         if has_commands {
             self.upload.lose();
         }
@@ -330,7 +331,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if let Some(news) = self.timing.update(node, now, waits.then_some(self.replica.applied())) {
             self.follow_verdicts(&news, now);
         }
-        if self.timing.wait.asks(self.timing.configured / 2) {
+
+        // The first deadline must not pass before it is known whether a slow member is needed.
+        let divisor = if self.timing.longest_turn > self.timing.configured { 8 } else { 2 };
+        if self.timing.wait.asks(self.timing.configured / divisor) {
             self.heartbeats.hurry();
         }
 

@@ -28,8 +28,9 @@ const PATIENT_PHASES: usize = 4;
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Course {
     pub(super) opener: Opener,
-    /// That of the current round.
+    /// Those of the current round.
     pub(super) audience: Audience,
+    deadline: Deadline,
     /// The algorithm has read a request.
     pub(super) has_read: bool,
     /// It began without a request, after a complete phase that this process has led.
@@ -45,7 +46,7 @@ pub(super) struct Course {
 
 /// The time-out from which the deadline of a round was computed.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Deadline {
+struct Deadline {
     timeout: u64,
     is_led: bool,
 }
@@ -128,8 +129,8 @@ impl Pacing {
     /// Returns the time until the deadline of a round with this time-out and this coordinator.
     #[inline]
     pub(crate) fn start_deadline(&mut self, timeout: u64, coordinator: Pid) -> u64 {
-        self.deadline = Deadline { timeout, is_led: self.is_led(coordinator) };
-        self.deadline.wait(timeout)
+        self.course.deadline = Deadline { timeout, is_led: self.is_led(coordinator) };
+        self.course.deadline.wait(timeout)
     }
 
     /// How long the round waits beyond its deadline, on the present evidence. Late messages have
@@ -138,7 +139,7 @@ impl Pacing {
         let patience = self.outlook.patience(self.links.round_timeout);
         let for_majority = self.links.majority_time().min(patience);
         let needed = timeout.max(self.links.timeout()).max(for_majority);
-        self.deadline.wait(needed.saturating_sub(self.deadline.timeout))
+        self.course.deadline.wait(needed.saturating_sub(self.course.deadline.timeout))
     }
 
     /// Notes to how many peers the current round sends a message.

@@ -28,6 +28,8 @@ struct Peer {
     turn: u64,
     /// The time of the first heartbeat since its last sign.
     asked_at: Option<u64>,
+    /// Its connection has ended since its last frame or heartbeat.
+    is_disconnected: bool,
     keepalive_at: u64,
     /// The members whose frames it misses, by its own report.
     unheard: Vec<usize>,
@@ -40,7 +42,8 @@ impl Peer {
     }
 
     fn observation(&self, now: u64) -> Observation {
-        Observation::new(self.round_trips, self.turn, self.silence(now))
+        let silence = if self.is_disconnected { u64::MAX } else { self.silence(now) };
+        Observation::new(self.round_trips, self.turn, silence)
     }
 }
 
@@ -86,7 +89,12 @@ impl PeerDelays {
     pub(in crate::server) fn note_frame(&mut self, from: Pid) {
         if let Some(peer) = self.peers.get_mut(from.index()) {
             peer.asked_at = None;
+            peer.is_disconnected = false;
         }
+    }
+
+    pub(in crate::server) fn note_disconnect(&mut self, who: usize) {
+        self.peers[who].is_disconnected = true;
     }
 
     /// Takes a heartbeat, be it a question or an answer. `epoch`: that of this replica, unless it is
@@ -97,6 +105,7 @@ impl PeerDelays {
         peer.sign =
             if is_in_epoch && beat.unheard.is_some() { Sign::Frames } else { Sign::Heartbeats };
         peer.turn = beat.stall;
+        peer.is_disconnected = false;
         peer.unheard = beat.unheard.clone().unwrap_or_default();
 
         if peer.sign == Sign::Heartbeats {

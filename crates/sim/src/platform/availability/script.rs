@@ -22,6 +22,8 @@ const ADAPTATION_STEPS: u64 = 10;
 /// So many writes are measured afterwards. The leader may change so often meanwhile.
 const MEASURED_WRITES: usize = 9;
 const MAX_LEADER_CHANGES: u64 = 1;
+/// After a fault, the leader may change in so many periods of as many writes.
+const UNSETTLED_PERIODS: u64 = 4;
 
 /// Runs a few random episodes, and leaves all members running and healthy.
 ///
@@ -74,6 +76,31 @@ impl Script<'_> {
 
         self.restart_all();
         self.await_service();
+        if self.judge.cluster.leader().is_some() {
+            self.judge_stability();
+        }
+    }
+
+    /// A short pause of the leader may cause an election, but that must not cause further ones.
+    fn judge_stability(&mut self) {
+        let members = self.judge.present.alive();
+        let lasts = Span(self.random.below(3 * self.judge.cluster.timeout()));
+        members.iter().for_each(|member| self.judge.probe(*member));
+        self.pause(&[self.judge.leader], lasts);
+
+        // A leader that has just restarted can lose a slot that it had reserved, and so the lead.
+        for period in 0..=UNSETTLED_PERIODS {
+            let changes_before = self.judge.leader_changes;
+            for _ in 0..MEASURED_WRITES {
+                self.probe(&members);
+                self.wait(self.judge.cluster.timeout());
+            }
+
+            if period > 0 && self.judge.leader_changes == changes_before {
+                return;
+            }
+        }
+        panic!("flapping: the leader keeps changing without a fault");
     }
 
     fn play(&mut self, episode: Episode) {
