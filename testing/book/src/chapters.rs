@@ -12,6 +12,7 @@ chapters! {
     ARound = "../../../docs/book/src/a-round.md";
     Addresses = "../../../docs/book/src/addresses.md";
     Assumptions = "../../../docs/book/src/assumptions.md";
+    Availability = "../../../docs/book/src/availability.md";
     Bench = "../../../docs/book/src/bench.md";
     Byzantine = "../../../docs/book/src/byzantine.md";
     CarryOver = "../../../docs/book/src/carry-over.md";

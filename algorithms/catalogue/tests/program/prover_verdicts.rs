@@ -324,7 +324,8 @@ fn what_is_too_large_is_not_covered() {
         ("sums", repeated("let k = k + k;", 40), String::new(), "the formula has more than"),
         (
             "depth",
-            repeated("let k = if ctx.coin() { k + 1 } else { 0 };", 300),
+            "let heads = ctx.coin();".to_owned()
+                + &repeated("let k = if heads { k + 1 } else { 0 };", 300),
             String::new(),
             "the formula is nested more than",
         ),
