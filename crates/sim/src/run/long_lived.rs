@@ -18,6 +18,7 @@ use crate::service;
 use crate::task::Task;
 use heardof_core::process::{Faults, Rounds};
 use heardof_core::{Pid, Process};
+use heardof_node::detector::{MAX_TURN, TURNS_PER_ROUND};
 use heardof_node::{InstanceId, LongLived};
 
 /// The phases of a short instance.
@@ -35,6 +36,9 @@ const WAKE_UPS: u64 = 4;
 
 /// After the faults, no process runs more than this many phases while the others catch up.
 const CALM_PHASES: usize = 3;
+
+/// No round waits longer for a majority, even at a follower with a slow clock.
+const LONGEST_ROUND: u64 = 4 * TURNS_PER_ROUND * MAX_TURN;
 
 pub(super) fn run<P: Process>(
     plan: &Plan,
@@ -153,10 +157,27 @@ impl World<'_> {
         let absent = self.alive().iter().filter(|alive| !**alive).count();
         // With Byzantine faults a round waits for all but f processes.
         let are_too_few = matches!(faults, Faults::Byzantine { at_most: f @ 1.. } if absent > f);
-        if !self.is_over(last) && !may_block && !are_too_few {
+        if !self.is_over(last) && !may_block && !are_too_few && !self.minority_advances() {
             let running = Pid::all(self.plan.n).filter(|p| self.machines[p.index()].is_running());
             self.outcome.undecided.extend(running.map(|p| (p, 0)));
         }
+    }
+
+    /// Whether no majority runs, and another round ends all the same. The rounds of a log become
+    /// much longer than their time-out then.
+    fn minority_advances(&mut self) -> bool {
+        let running = self.machines.iter().filter(|machine| machine.is_running()).count();
+        if 2 * running > self.plan.n {
+            return false;
+        }
+
+        let before = self.total_rounds();
+        self.until(self.now + LONGEST_ROUND, &|world| world.total_rounds() > before);
+        self.total_rounds() > before
+    }
+
+    fn total_rounds(&self) -> usize {
+        self.machines.iter().map(|machine| machine.recordings[0].rounds.len()).sum()
     }
 
     /// Schedules the faults and wake-ups of a period. The faults of the first one are those of any
