@@ -86,9 +86,14 @@ impl Detector {
 
         // A peer that is silent may be in a turn that it has not reported yet.
         let turns = peers.clone().map(|peer| peer.turn.max(alone.overdue(peer)));
+        let mut turn = of_majority(turns.chain([own_turn]));
+        if injected(Bug::SlowestSetsPace) {
+            turn = peers.clone().map(|peer| peer.turn).fold(turn.max(own_turn), u64::max);
+        }
+
         let round_trips = peers.map(|peer| alone.network_round_trip(peer));
         Detector {
-            turn: of_majority(turns.chain([own_turn])).min(MAX_TURN),
+            turn: turn.min(MAX_TURN),
             round_trip: of_majority(round_trips.chain([0])),
             ..alone
         }
@@ -96,10 +101,9 @@ impl Detector {
 
     /// The verdict on a peer. The members of the fastest majority are always timely.
     pub fn judge(&self, peer: Observation) -> Verdict {
-        let patience = self.round_time().max(self.configured.saturating_mul(SILENT_TIMEOUTS));
         if self.is_slow(peer.turn) {
             Verdict::Slow
-        } else if self.overdue(peer) > patience + self.network_round_trip(peer) {
+        } else if self.has_missed_round(peer, self.turn) {
             Verdict::Silent
         } else {
             Verdict::Timely
@@ -109,13 +113,23 @@ impl Detector {
     /// Whether a member with such turns is [slow](Verdict::Slow).
     pub fn is_slow(&self, turn: u64) -> bool {
         turn > self.round_time().max(self.round_trip).max(self.configured)
-            && !injected(Bug::SlowestSetsPace)
+    }
+
+    /// Whether a slow peer has been silent for longer than its own turns explain.
+    pub(crate) fn has_stopped(&self, peer: Observation) -> bool {
+        self.has_missed_round(peer, peer.turn)
     }
 
     /// How long the turns of the fastest majority may delay a round. While no majority answers,
     /// this grows faster than time passes.
     pub fn round_time(&self) -> u64 {
         TURNS_PER_ROUND * self.turn
+    }
+
+    /// Whether its answer is overdue by a round of such turns.
+    fn has_missed_round(&self, peer: Observation, turn: u64) -> bool {
+        let least = self.configured.saturating_mul(SILENT_TIMEOUTS);
+        self.overdue(peer) > least.max(TURNS_PER_ROUND * turn) + self.network_round_trip(peer)
     }
 
     fn network_round_trip(&self, peer: Observation) -> u64 {
@@ -165,6 +179,15 @@ mod tests {
 
             let found: Vec<Verdict> = observations.map(|peer| detector.judge(peer)).collect();
             assert_eq!((&found[..], detector.round_time()), (verdicts, round_time), "{peers:?}");
+        }
+    }
+
+    #[test]
+    fn a_slow_member_has_stopped_after_four_of_its_turns() {
+        for (silence, has_stopped) in [(2400, false), (2401, true)] {
+            let slow = Observation::new([1000; 2], 600, silence);
+            let detector = Detector::new(50, 0, [Observation::default(), slow].into_iter());
+            assert_eq!((detector.judge(slow), detector.has_stopped(slow)), (Slow, has_stopped));
         }
     }
 

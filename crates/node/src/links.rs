@@ -382,6 +382,8 @@ impl Links {
 
         for link in &mut self.links {
             let is_ignored = match (link.verdict, lenience) {
+                // Its last round trips may include a stall, and no later one corrects them.
+                (Verdict::Slow, _) if detector.has_stopped(link.observation()) => true,
                 (Verdict::Timely, _) | (Verdict::Slow, Lenience::All) => false,
                 (Verdict::Slow, Lenience::Needy) => !link.delays.load.needs_turn,
                 (Verdict::Slow, Lenience::None) | (Verdict::Silent, _) => true,

@@ -70,6 +70,12 @@ fn a_healthy_majority_answers_in_time() {
     passes(Kind::Availability, 0..3, &[]);
 }
 
+/// The last round trips to that member include the stall of the leader.
+#[test]
+fn no_round_keeps_waiting_for_a_slow_member_that_died_in_a_stall() {
+    passes(Kind::Availability, 2518..2519, &[]);
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_healthy_majority_answers_in_time_in_every_kind_of_episode() {
