@@ -18,7 +18,7 @@ use crate::service;
 use crate::task::Task;
 use heardof_core::process::{Faults, Rounds};
 use heardof_core::{Pid, Process};
-use heardof_node::detector::{MAX_TURN, TURNS_PER_ROUND};
+use heardof_node::detector::{MAX_ROUND_TRIP, MAX_TURN, TURNS_PER_ROUND};
 use heardof_node::{InstanceId, LongLived};
 
 /// The phases of a short instance.
@@ -36,6 +36,9 @@ const WAKE_UPS: u64 = 4;
 
 /// After the faults, no process runs more than this many phases while the others catch up.
 const CALM_PHASES: usize = 3;
+
+/// No majority waits longer for a dead process whose last round trips were long.
+const LONGEST_DETECTION: u64 = 4 * MAX_ROUND_TRIP;
 
 /// No round waits longer for a majority, even at a follower with a slow clock.
 const LONGEST_ROUND: u64 = 4 * TURNS_PER_ROUND * MAX_TURN;
@@ -157,18 +160,19 @@ impl World<'_> {
         let absent = self.alive().iter().filter(|alive| !**alive).count();
         // With Byzantine faults a round waits for all but f processes.
         let are_too_few = matches!(faults, Faults::Byzantine { at_most: f @ 1.. } if absent > f);
-        if !self.is_over(last) && !may_block && !are_too_few && !self.minority_advances() {
+        if !self.is_over(last) && !may_block && !are_too_few && !self.advances_late(last) {
             let running = Pid::all(self.plan.n).filter(|p| self.machines[p.index()].is_running());
             self.outcome.undecided.extend(running.map(|p| (p, 0)));
         }
     }
 
-    /// Whether no majority runs, and another round ends all the same. The rounds of a log become
-    /// much longer than their time-out then.
-    fn minority_advances(&mut self) -> bool {
+    /// Whether the rounds go on after a wait that the configured time-out does not bound. A
+    /// majority has to reach round `last`. A minority, whose rounds grow longer, has to end one.
+    fn advances_late(&mut self, last: usize) -> bool {
         let running = self.machines.iter().filter(|machine| machine.is_running()).count();
         if 2 * running > self.plan.n {
-            return false;
+            self.until(self.now + LONGEST_DETECTION, &|world| world.is_over(last));
+            return self.is_over(last);
         }
 
         let before = self.total_rounds();
