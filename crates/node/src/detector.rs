@@ -6,7 +6,7 @@
 //! the majority includes p2, and rounds wait for its disk.
 //!
 //! A detector has no memory. Its caller makes a new one from the present [`Observation`]s, and each
-//! member keeps its own report current with [fresh syncs](crate::stalls).
+//! member keeps its own report current with fresh syncs (`stalls.rs`).
 
 use crate::flow::ASSUMED_RATE;
 use crate::injected_bug::{Bug, injected};
@@ -23,6 +23,8 @@ pub const TURNS_PER_ROUND: u64 = 4;
 pub const MAX_TRANSFER_SILENCE: u64 = 2 * MAX_FRAME as u64 * 1_000_000_000 / ASSUMED_RATE;
 /// A member is not silent before so many configured time-outs. One question may be lost.
 const SILENT_TIMEOUTS: u64 = 3;
+/// With more frequent reviews, a short time-out would fill a long wait with pings.
+const SHORTEST_REVIEW: u64 = 50_000_000;
 
 /// What a member knows of another one. Times are nanoseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -140,6 +142,12 @@ impl Detector {
     fn overdue(&self, peer: Observation) -> u64 {
         peer.silence.saturating_sub(self.own_turn + self.network_round_trip(peer))
     }
+}
+
+/// How often a member with this configured time-out renews the evidence for a longer wait.
+#[inline]
+pub(crate) fn review_interval(configured: u64) -> u64 {
+    configured.max(SHORTEST_REVIEW)
 }
 
 /// The least of these times that a majority of them does not exceed.

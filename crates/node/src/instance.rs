@@ -45,6 +45,7 @@ pub(crate) use rotation::allows_rotation;
 
 use crate::InstanceId;
 use crate::clock::RoundClock;
+use crate::detector::review_interval;
 use crate::early::Early;
 use crate::evidence::Evidence;
 use crate::injected_bug::{Bug, injected};
@@ -402,7 +403,8 @@ impl<P: Process> Instance<P> {
                 }
 
                 let allowance = turn.shared.allowance(turn.now, self.clock.timeout());
-                self.clock.allow(allowance, turn.now, turn.shared.config.timing.round_timeout);
+                let interval = review_interval(turn.shared.config.timing.round_timeout);
+                self.clock.allow(allowance, turn.now, interval);
                 if self.clock.asks(&turn.shared.config.timing, turn.now) && self.may_pull() {
                     self.pull(turn);
                 }

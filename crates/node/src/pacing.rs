@@ -16,6 +16,7 @@ mod waiting;
 pub(crate) use stream::Stream;
 pub(crate) use waiting::{OpenRound, Wait};
 
+use crate::detector::review_interval;
 use crate::limits::{LONGEST_REST, SHORTEST_REST_DIVISOR};
 use crate::links::{Lenience, Links};
 use crate::long_lived::{Attempt, LongLived, Offer, Shortcuts};
@@ -237,7 +238,7 @@ impl Pacing {
         if self.is_asleep() || end == u64::MAX {
             return end;
         }
-        end.min(self.wake_at.max(now).saturating_add(self.links.round_timeout))
+        end.min(self.wake_at.max(now).saturating_add(review_interval(self.links.round_timeout)))
     }
 
     #[inline]
