@@ -25,6 +25,7 @@ pub const MAX_TRANSFER_SILENCE: u64 = 2 * MAX_FRAME as u64 * 1_000_000_000 / ASS
 const SILENT_TIMEOUTS: u64 = 3;
 /// With more frequent reviews, a short time-out would fill a long wait with pings.
 const SHORTEST_REVIEW: u64 = 50_000_000;
+const USUAL_MEMBERS: usize = 9;
 
 /// What a member knows of another one. Times are nanoseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -152,9 +153,17 @@ pub(crate) fn review_interval(configured: u64) -> u64 {
 
 /// The least of these times that a majority of them does not exceed.
 fn of_majority(times: impl Iterator<Item = u64> + Clone) -> u64 {
-    let n = times.clone().count();
-    let suffices = |limit: &u64| 2 * times.clone().filter(|time| time <= limit).count() > n;
-    times.clone().filter(suffices).min().unwrap_or(0)
+    let median = |all: &mut [u64]| *all.select_nth_unstable(all.len() / 2).1;
+
+    // Each ping makes a detector, so a usual cluster allocates nothing here.
+    let mut few = [0; USUAL_MEMBERS];
+    let mut n = 0;
+    for time in times.clone() {
+        let Some(place) = few.get_mut(n) else { return median(&mut Vec::from_iter(times)) };
+        *place = time;
+        n += 1;
+    }
+    median(&mut few[..n.max(1)])
 }
 
 #[cfg(test)]
@@ -203,5 +212,16 @@ mod tests {
     fn a_slow_member_knows_it_although_its_turns_delay_all_answers() {
         let peers = [Observation::new([900; 2], 0, 800); 2];
         assert!(Detector::new(50, 800, peers.into_iter()).is_slow(800));
+    }
+
+    #[test]
+    fn a_majority_does_not_exceed_its_time_and_no_shorter_one_suffices() {
+        for n in 1..3 * USUAL_MEMBERS {
+            let times = (0..n as u64).map(|k| 1 + k * 7 % 11);
+            let suffices = |limit: u64| 2 * times.clone().filter(|time| *time <= limit).count() > n;
+
+            let time = of_majority(times.clone());
+            assert!(suffices(time) && !suffices(time - 1), "n = {n}");
+        }
     }
 }

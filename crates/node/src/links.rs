@@ -16,6 +16,7 @@ pub use need::NeededTurn;
 
 use crate::detector::{
     Detector, MAX_TRANSFER_SILENCE, MAX_TURN, Observation, TURNS_PER_ROUND, Verdict,
+    review_interval,
 };
 use crate::flow::Flow;
 use crate::injected_bug::{Bug, injected};
@@ -146,7 +147,7 @@ impl Links {
             has_new_verdicts: false,
             lenience,
             majority_time: 0,
-            told: round_timeout / 2,
+            told: review_interval(round_timeout) / 2,
             diameter: 0,
             timeout: round_timeout,
             last_late: None,
@@ -277,6 +278,12 @@ impl Links {
     #[inline]
     pub(crate) fn are_pings_due(&self, now: u64) -> bool {
         now >= self.ping_at
+    }
+
+    /// Whether the last pings are too recent to repeat them within a round.
+    pub(crate) fn has_fresh_evidence(&self, now: u64) -> bool {
+        let slack = review_interval(self.round_timeout) - self.round_timeout;
+        now < self.ping_at.saturating_add(PING_INTERVAL * slack)
     }
 
     /// Counts a ping to each peer. Transfers may delay its answer by `allowance`.
@@ -412,7 +419,7 @@ impl Links {
         self.timeout = self.diameter.saturating_mul(2).clamp(self.round_timeout, limit);
 
         // The peers learn of a large change in the next round.
-        let longest = self.longest_round_trip().max(self.round_timeout / 2);
+        let longest = self.longest_round_trip().max(review_interval(self.round_timeout) / 2);
         if !(self.told / 2..=self.told.saturating_mul(2)).contains(&longest) {
             self.told = longest;
             self.ping_at = 0;

@@ -170,8 +170,15 @@ impl<P: Process> Instance<P> {
         let Some(links) = turn.shared.links() else { return };
 
         links.set_waiting(true);
-        self.ping(turn);
+        self.ping_in_wait(turn);
         self.relieve_clock(turn.shared);
+    }
+
+    /// Pings because some process waits. With a short time-out, that is rarer than in each round.
+    pub(crate) fn ping_in_wait(&self, turn: &mut Turn<'_, P>) {
+        if !pacing(turn.shared).links.has_fresh_evidence(turn.now) {
+            self.send_pings(turn);
+        }
     }
 
     #[inline]
@@ -184,7 +191,7 @@ impl<P: Process> Instance<P> {
 
     /// Measures the links and probes the silent and the suspected peers, if that is due.
     #[inline]
-    pub(crate) fn ping(&self, turn: &mut Turn<'_, P>) {
+    fn ping(&self, turn: &mut Turn<'_, P>) {
         if pacing(turn.shared).links.are_pings_due(turn.now) {
             self.send_pings(turn);
         }

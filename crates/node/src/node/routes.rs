@@ -71,7 +71,7 @@ impl<P: Process> Node<P> {
                     && let Some(place) = self.long_lived_place()
                 {
                     self.shared.note_wait();
-                    self.event(now, place, app, |instance, turn| instance.ping(turn));
+                    self.event(now, place, app, |instance, turn| instance.ping_in_wait(turn));
                 }
             }
             Signal::Pong(report) => links.handle_pong(now, sender, report),
