@@ -20,7 +20,7 @@ use crate::limits::{Cause, Incomplete, Signals};
 use crate::options::{CheckError, Options, parameters, requests};
 use crate::requirement::{Assessment, Coverage, Reason, is_liveness};
 use crate::roles::Groups;
-use crate::run::{LeftOut, Monitor, Progress, Violation, facts};
+use crate::run::{LeftOut, Monitor, Progress, Violation, facts, gaps};
 use crate::scope::Scope;
 use crate::text::Facts;
 use heardof_core::Datum;
@@ -95,11 +95,13 @@ pub fn assess_induction(
     // The enumeration of states knows each process by its local state alone.
     let facts = facts(machine, options).without_renamed_ids();
     let text = Interpreted::of(machine);
-    let options = Options { phases: Some(options.phases.unwrap_or(3)), ..options.clone() };
+    let given = options;
+    let options = Options { phases: Some(given.phases.unwrap_or(3)), ..given.clone() };
+    let largest = facts.sizes.least().max(given.first_faulty(machine, &facts)?.unwrap_or(0)).max(4);
     let (mut report, mut coverage, mut incomplete) =
         (InductionReport::default(), Coverage::default(), None);
     let mut with_inputs = BTreeSet::new();
-    for n in options.n.clone().unwrap_or(2..=4) {
+    for n in options.n.clone().unwrap_or(2..=largest) {
         let mut sum = InductionFigures { n, ..Default::default() };
         let result = tasks(machine, &facts, &options, n, monitor.signals).and_then(|tasks| {
             let (results, error) = run(machine, &text, &facts, &tasks, options.threads, monitor);
@@ -130,7 +132,7 @@ pub fn assess_induction(
         };
         if options.n.is_none() && !report.figures.is_empty() {
             report.notes.extend(
-                (n..=4)
+                (n..=largest)
                     .map(|n| LeftOut { n, parameters: Datum::Unit, cause: cause.clone() }.note(0)),
             );
         } else {
@@ -161,7 +163,11 @@ pub fn assess_induction(
         report.figures.iter().map(|f| f.n).partition(|n| with_inputs.contains(n));
     let (scope, cuts) = covered(machine, &facts, &options, &checked)?;
     let cuts = Cuts { without_runs, ..cuts };
-    Ok(Assessment { report, requirements, incomplete, scope, cuts, contents: vec![] })
+
+    let mut assessment =
+        Assessment { report, requirements, incomplete, scope, cuts, contents: vec![] };
+    gaps::apply_to_induction(machine, given, &mut assessment);
+    Ok(assessment)
 }
 
 /// The bounds of an induction that has finished these sizes.

@@ -5,7 +5,7 @@ mod batch;
 pub(crate) mod cases;
 mod contents;
 mod covered;
-mod gaps;
+pub(crate) mod gaps;
 mod glance;
 mod lasso;
 pub mod onward;

@@ -217,3 +217,15 @@ fn no_execution_overflows_a_slow_number() {
     }
     assert!(slow >= 30 && overflows >= 15, "{slow} are slow, {overflows} overflow");
 }
+
+#[test]
+fn a_process_that_late_messages_block_is_a_deadlock() {
+    let source = include_str!("../../../testdata/verdicts/coverage/late_quorum_blocks.rs");
+    let has_deadlock = |source: &str| {
+        let trial = Trial { budget: BUDGET, parameters: vec![], input_bits: u64::BITS };
+        trial.run(&Interpreted::new(read(source))).has_deadlock
+    };
+
+    assert!(has_deadlock(source));
+    assert!(!has_deadlock(&source.replace("Progress::Block", "Progress::Deadline")));
+}

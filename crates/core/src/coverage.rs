@@ -14,7 +14,7 @@ pub use sizes::Sizes;
 
 use crate::ir::SpecKind;
 use crate::ir::adversary::{Extension, is_calm};
-use crate::typed::{Constructor, Effects, Typed};
+use crate::typed::{Constructor, Effects, Spec, Typed};
 use crate::{Datum, Faults};
 use std::fmt;
 
@@ -70,19 +70,12 @@ impl Element {
     /// The assumptions of `claim` that can exclude it, or end the runs after it, as indices of
     /// `specs`.
     pub fn obstacles(&self, typed: &Typed, claim: Claim) -> Vec<usize> {
-        let reads_state = Effects::STATE | Effects::OCCURRING_VALUES;
-        let is_predicate = |k: &usize| match typed.specs[*k].kind {
-            SpecKind::Liveness { .. } => {
-                claim == Claim::Liveness && !is_calm(&typed.specs[*k].function.name)
-            }
-            ref kind => *kind == SpecKind::Safety,
-        };
-        let all = 0..typed.specs.len();
-        let sees_effect = (all.clone().filter(is_predicate))
-            .any(|k| typed.specs[k].function.effects().intersects(reads_state));
+        let is_predicate = |k: &usize| claim.assumes(&typed.specs[*k]);
+        let sees_effect = claim.watches_state(typed);
 
         let is_obstacle = |k: &usize| match self {
             Element::Restart if typed.source.specs[*k].is_restart_limit() => true,
+            Element::Request if restricts_all_runs(&typed.specs[*k]) => true,
             Element::Request | Element::Restart => sees_effect && is_predicate(k),
             Element::LateMessage | Element::AlteredMessage => {
                 typed.specs[*k].kind == SpecKind::Safety || sees_effect && is_predicate(k)
@@ -91,8 +84,19 @@ impl Element {
                 is_predicate(k) || typed.specs[*k].kind == SpecKind::Initial
             }
         };
-        all.filter(is_obstacle).collect()
+        (0..typed.specs.len()).filter(is_obstacle).collect()
     }
+
+    /// The evidence before any run. An assumption may keep the algorithm from reading its requests,
+    /// so with one a request has to change something.
+    pub fn initial_evidence(&self, typed: &Typed) -> Evidence {
+        let needs_impact = *self == Element::Request && typed.specs.iter().any(restricts_all_runs);
+        Evidence { tried: needs_impact.then_some(Impact::Ghosts), outlasted: None }
+    }
+}
+
+fn restricts_all_runs(spec: &Spec) -> bool {
+    matches!(spec.kind, SpecKind::Safety | SpecKind::Initial)
 }
 
 impl fmt::Display for Element {
@@ -132,6 +136,21 @@ impl Claim {
             }
             SpecKind::Progress { .. } | SpecKind::Termination => Some(Claim::Liveness),
             _ => None,
+        }
+    }
+
+    /// Whether one of its predicates reads the state, and so can react to an event.
+    pub fn watches_state(self, typed: &Typed) -> bool {
+        let reads_state = Effects::STATE | Effects::OCCURRING_VALUES;
+        let mut predicates = typed.specs.iter().filter(|spec| self.assumes(spec));
+        predicates.any(|spec| spec.function.effects().intersects(reads_state))
+    }
+
+    /// Whether `spec` is a communication predicate of such claims.
+    fn assumes(self, spec: &Spec) -> bool {
+        match spec.kind {
+            SpecKind::Liveness { .. } => self == Claim::Liveness && !is_calm(&spec.function.name),
+            ref kind => *kind == SpecKind::Safety,
         }
     }
 }

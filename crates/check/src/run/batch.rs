@@ -370,7 +370,7 @@ impl<'a> Batch<'a> {
             self.conclude(size, worker, &explored, live, &mut outcome)?;
         }
 
-        if !goals_only && outcome.violations.is_empty() {
+        if !goals_only && (outcome.violations.is_empty() || !self.options.hurry) {
             let ending = outcome.ending(&worker.phases);
             outcome.contents = Contents::of(&mut worker.stepper, &worker.phases, &explored, ending);
         }

@@ -75,16 +75,20 @@ impl Contents {
     /// later phases, whose coordinators the caches do not tell from other processes.
     pub(super) fn spoils_caches(stepper: &Stepper<'_>) -> bool {
         let Setting { facts, text, .. } = stepper.set;
-        let reads_state = |typed| !Element::Request.obstacles(typed, Claim::Liveness).is_empty();
         (facts.asks || stepper.is_disturbed())
             && facts.uses_coordinator
             && facts.uses_round
             && facts.asymmetric.is_none()
-            && text.program().is_ok_and(|program| reads_state(program.typed()))
+            && text.program().is_ok_and(|program| Claim::Liveness.watches_state(program.typed()))
     }
 
     pub(super) fn get(&self, claim: Claim, element: &Element) -> Evidence {
         self.0.get(&(claim, element.clone())).copied().unwrap_or_default()
+    }
+
+    /// Records an element that is known to occur in runs that go on.
+    pub(super) fn grant(&mut self, element: Element) {
+        self.0.entry((Claim::Safety, element)).or_default().record(Impact::State, || true);
     }
 
     pub(super) fn merge(&mut self, other: &Contents) {
@@ -108,7 +112,10 @@ impl<'s> Survey<'s, '_> {
         let set = self.stepper.set;
         match element {
             Element::Roles(roles) => set.facts.sizes.roles_in(set.parameters) == *roles,
-            Element::ByzantineProcess => set.fault.byzantine != 0,
+            Element::ByzantineProcess => {
+                let hears_liar = |_, choice: &Choice| choice.mask & set.fault.byzantine != 0;
+                set.fault.byzantine != 0 && self.rows().any(|row| self.may_hear(row, &hears_liar))
+            }
             Element::AlteredMessage => {
                 let is_altered = |_, choice: &Choice| choice.mask != choice.safe;
                 set.fault.alter > 0 && self.rows().any(|row| self.may_hear(row, &is_altered))
@@ -123,18 +130,19 @@ impl<'s> Survey<'s, '_> {
 
     /// What becomes of an element that occurs. `goes_on` tells whether any run serves `claim`.
     fn evidence(&mut self, element: &Element, claim: Claim, goes_on: bool) -> Evidence {
-        let is_watched = |event: &Element| !event.obstacles(self.typed, claim).is_empty();
+        let is_watched = !element.obstacles(self.typed, claim).is_empty();
         let without = match element {
-            Element::Restart if is_watched(element) => Some(Disturbance::LateMessages),
-            Element::Request if is_watched(element) => Some(Disturbance::WithoutRequests),
-            // Once it is heard, only what can react to a request can react to a late message.
-            Element::LateMessage if is_watched(&Element::Request) => Some(Disturbance::Restarts),
+            Element::Restart if is_watched => Some(Disturbance::LateMessages),
+            Element::Request if is_watched => Some(Disturbance::WithoutRequests),
+            // Once it is heard, only a predicate over the state can react to a late message.
+            Element::LateMessage if claim.watches_state(self.typed) => Some(Disturbance::Restarts),
             _ => None,
         };
 
-        let mut evidence = Evidence::default();
+        let mut evidence = element.initial_evidence(self.typed);
         let Some(without) = without.filter(|_| goes_on) else {
-            evidence.record(Impact::Nothing, || goes_on);
+            // No assumption tells one occurrence from another, so the first one is final.
+            evidence.record(if goes_on { Impact::State } else { Impact::Nothing }, || goes_on);
             return evidence;
         };
 

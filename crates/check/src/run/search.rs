@@ -8,6 +8,7 @@
 //! processes in the fifth.
 
 pub(super) mod advice;
+mod completion;
 mod job;
 mod ladder;
 mod lanes;
@@ -250,8 +251,11 @@ fn search_batch<'a>(
     })?;
 
     let is_open = matches!(end, End::Fixpoint | End::Budget) && search.max_phases.is_none();
-    let (probes, probed) =
+    let (probes, mut probed) =
         if is_open { probes::after_search(&mut schedule, end, search.work) } else { (vec![], 0) };
+    if is_open && schedule.is_over().is_none() {
+        probed += completion::complete_liveness(&mut schedule, end, search.work);
+    }
     end = schedule.is_over().filter(|_| is_open).unwrap_or(end);
     let mut assessment = conclusion(&schedule, end);
     assessment.cuts.probes = probes;

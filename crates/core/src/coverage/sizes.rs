@@ -7,6 +7,9 @@
 use crate::ir::{Algorithm, schedule};
 use crate::{Datum, Sort, roles};
 
+/// After so many systems, one that fills the roles suffices. Many roles have too many assignments.
+const MAX_SYSTEMS: usize = 800;
+
 /// Which systems fill the roles of an algorithm, as far as its constraints allow. Without roles,
 /// every system does.
 #[derive(Clone, Debug, Default)]
@@ -38,7 +41,8 @@ impl Sizes {
             }
 
             let is_filled = sizes.combinations().any(|filled| filled == sizes.roles);
-            if is_filled && n >= sizes.least() + sizes.roles.len() {
+            let has_pairs = n >= sizes.least() + sizes.roles.len();
+            if is_filled && (has_pairs || systems.len() > MAX_SYSTEMS) {
                 break;
             }
         }

@@ -58,7 +58,7 @@ impl<'a> Elements<'a> {
                 continue;
             }
 
-            let mut evidence = Evidence::default();
+            let mut evidence = element.initial_evidence(self.model.typed);
             let mut is_found = |effort: &usize| {
                 self.search(element, claim, *effort, &mut evidence);
                 evidence.is_covered()
@@ -140,7 +140,7 @@ impl Attempt<'_> {
     fn run(&self, element: &Element, fuel: &mut Fuel, evidence: &mut Evidence) -> Option<()> {
         let Attempt { model, start, seed, .. } = *self;
         let mut at = model.point(start.system.clone(), None)?;
-        let Some(mut event) = Event::new(model, element, seed) else {
+        let Some(mut event) = Event::new(model, element, self.claim, seed) else {
             evidence.record(Impact::State, || self.goes_on(at, fuel));
             return Some(());
         };

@@ -6,7 +6,7 @@
 use super::adversary::Tactic;
 use super::model::{Model, Point};
 use crate::crosscheck::Sampler;
-use heardof_core::coverage::{Element, Impact};
+use heardof_core::coverage::{Claim, Element, Impact};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::adversary::{Choices, Extension, given_request};
 use heardof_core::{Datum, Pid};
@@ -30,10 +30,22 @@ struct Round {
 
 impl<'a> Event<'a> {
     /// `None` if the element belongs to a system, and not to a round.
-    pub(super) fn new(model: &'a Model<'a>, element: &'a Element, seed: usize) -> Option<Self> {
+    pub(super) fn new(
+        model: &'a Model<'a>,
+        element: &'a Element,
+        claim: Claim,
+        seed: usize,
+    ) -> Option<Self> {
         let extension = Extension::of(&model.typed.source);
         let random = Sampler::new(2, seed as u64, 1, &[]);
-        let is_event = !matches!(element, Element::Roles(_) | Element::ByzantineProcess);
+        let is_event = match element {
+            Element::Roles(_) => false,
+            // A predicate may admit the process, and none of its messages.
+            Element::ByzantineProcess => {
+                claim == Claim::Safety && model.any.rounds.iter().any(|all| !all.is_empty())
+            }
+            _ => true,
+        };
         is_event.then_some(Event { model, element, extension, random })
     }
 
@@ -41,6 +53,11 @@ impl<'a> Event<'a> {
     pub(super) fn after(&mut self, at: &Point) -> Option<(Impact, Point)> {
         let (plain, eventful) = (0..PROPOSALS).find_map(|_| self.propose(at))?;
         let ties = Tactic::Random(self.random.bits());
+        if *self.element == Element::ByzantineProcess {
+            // A correct algorithm may ignore every lie, so it suffices that one is heard.
+            return Some((Impact::State, self.execute(at, eventful, ties)?));
+        }
+
         let without = self.execute(at, plain, ties)?.system.now;
         let next = self.execute(at, eventful, ties)?;
 
@@ -106,6 +123,9 @@ impl<'a> Event<'a> {
                 let heard = &ho.heard[p.index()];
                 let sender = self.pick(heard.iter().copied().collect())?;
                 ho.safe[p.index()] = heard.filter(|q| *q != sender);
+            }
+            Element::ByzantineProcess => {
+                ho.heard[p.index()].insert(self.pick(ho.byzantine.iter().copied().collect())?);
             }
             _ => return None,
         }

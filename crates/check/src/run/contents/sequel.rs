@@ -8,7 +8,7 @@ use crate::hash::States;
 use crate::live::Phases;
 use crate::live::halted::after_phase;
 use crate::step::Stepper;
-use heardof_core::coverage::{Claim, Element};
+use heardof_core::coverage::Claim;
 use heardof_core::typed::Typed;
 
 /// A run goes on if it lasts so many phases. It must reach a good phase within as many.
@@ -44,7 +44,7 @@ impl<'s> Sequel<'s> {
         claim: Claim,
     ) -> Self {
         let goal = match claim {
-            _ if Element::Request.obstacles(typed, claim).is_empty() => Goal::Nothing,
+            _ if !claim.watches_state(typed) => Goal::Nothing,
             Claim::Liveness => Goal::GoodPhase,
             _ => Goal::LongRun,
         };

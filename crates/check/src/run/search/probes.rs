@@ -249,13 +249,21 @@ pub(in crate::run) fn excludes_all_runs(batch: Batch<'_>, rows: &[Outcome]) -> b
 
 /// The rows of short checks of small sizes, as far as little work finishes them.
 pub(in crate::run) fn small_systems(batch: Batch<'_>) -> impl Iterator<Item = Vec<Outcome>> {
+    let sizes = batch.facts.sizes.least().max(2)..=MAX_ADDED_N;
+    sizes.flat_map(move |n| short_checks(batch, n, WORK_FOR_A_RUN))
+}
+
+/// The rows of checks of one size with more and more phases, as far as `work` finishes each.
+pub(in crate::run) fn short_checks(
+    batch: Batch<'_>,
+    n: usize,
+    work: u64,
+) -> impl Iterator<Item = Vec<Outcome>> {
     let depths: &[Depth] = match batch.facts.uses_round {
         true => &[Depth::Phases(1), Depth::Phases(2), Depth::Phases(4)],
         false => &[Depth::Phases(1), Depth::Fixpoint],
     };
-    let sizes = batch.facts.sizes.least().max(2)..=MAX_ADDED_N;
-    let bounds = sizes.flat_map(move |n| depths.iter().map(move |depth| (n, *depth)));
-    bounds.filter_map(move |(n, depth)| {
-        Some(level(batch, Monitor::default(), n, depth, Some(WORK_FOR_A_RUN)).ok()?.sweep.rows)
+    depths.iter().filter_map(move |depth| {
+        Some(level(batch, Monitor::default(), n, *depth, Some(work)).ok()?.sweep.rows)
     })
 }

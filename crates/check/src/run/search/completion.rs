@@ -1,0 +1,66 @@
+//! A last try at liveness, if a search has checked only the safety of the smallest system that has
+//! all roles and faults.
+//!
+//! Example: HotStuff spends its budget on n = 1..3 and on the safety of n = 4. One more level, of
+//! one phase with n = 4, shows termination with a Byzantine process.
+
+use super::ladder::Depth;
+use super::level::level;
+use super::schedule::Schedule;
+use super::track::{Extent, Track};
+use super::{End, Origin, conclusion};
+use crate::options::Options;
+use crate::requirement::Status;
+use crate::run::batch::Batch;
+use heardof_core::coverage::Claim;
+
+/// Each try gets this part of the caller's budget.
+const BUDGET_PART: u64 = 8;
+
+/// Tries the shortest level with liveness, first with all values and then with one. It keeps a level
+/// only if more claims hold with it. Returns the work, and adds violations to `main`.
+pub(super) fn complete_liveness(main: &mut Schedule<'_>, end: End, work: u64) -> u64 {
+    let depth = if main.batch.facts.uses_round { Depth::Phases(1) } else { Depth::Fixpoint };
+    let is_promising = |track: &&Track| match track.extent {
+        Extent::Full => false,
+        Extent::Safety => track.ladder.finished >= Some(depth),
+        Extent::OneValue => true,
+    };
+    let promising = main.tracks.iter().filter(is_promising);
+    let tries = Vec::from_iter(promising.map(|track| (track.n, track.extent)));
+
+    let mut spent = 0;
+    for (n, extent) in tries {
+        let is_open = |track: &Track| track.n == n && track.ladder.finished < Some(depth);
+        let Some(k) = main.full_tracks().iter().position(is_open) else { break };
+        let before = conclusion(main, end).requirements;
+        if !before.iter().flat_map(|it| &it.gap).any(|gap| gap.claim == Claim::Liveness) {
+            break;
+        }
+
+        let options = &Options { liveness: true, ..extent.options(main.batch.options) };
+        let batch = Batch { options, ..main.batch };
+        // After an error, the claims stay unknown.
+        let Ok(level) = level(batch, main.monitor, n, depth, Some(work / BUDGET_PART)) else {
+            break;
+        };
+        spent += level.cost;
+
+        if !level.sweep.violations.is_empty() {
+            main.violations = level.sweep.violations;
+            main.origin = Origin::Search;
+            break;
+        }
+        if level.cause.is_none() {
+            let earlier = main.tracks[k].best.replace(level.sweep);
+            let after = conclusion(main, end).requirements;
+            let [held, hold] = [before, after]
+                .map(|all| all.iter().filter(|it| it.status == Status::Holds).count());
+            if hold <= held {
+                main.tracks[k].best = earlier;
+            }
+            break;
+        }
+    }
+    spent
+}
