@@ -310,8 +310,17 @@ impl Links {
     }
 
     pub(crate) fn handle_ping(&mut self, now: u64, from: Pid, report: LinkReport<'_>) {
-        self.links[from.index()].pinged_at = Some(now);
+        let link = &mut self.links[from.index()];
+        let load = link.delays.load;
+        link.pinged_at = Some(now);
         self.learn(from, report);
+
+        // Nothing else in a ping changes a verdict.
+        if self.links[from.index()].delays.load == load {
+            self.derive_timeout();
+        } else {
+            self.measure();
+        }
     }
 
     pub(crate) fn handle_pong(&mut self, now: u64, from: Pid, report: LinkReport<'_>) {
@@ -326,6 +335,7 @@ impl Links {
         link.is_down = false;
         link.unanswered = 0;
         self.learn(from, report);
+        self.measure();
     }
 
     /// Notes that `q` receives a large message, behind which the pings may be queued.
@@ -370,7 +380,6 @@ impl Links {
         link.delays.load = load;
         link.delays.reported = report.longest_round_trip;
         report.reaches.clone_into(&mut link.reaches);
-        self.measure();
     }
 
     /// Decides whose delays count.
@@ -404,10 +413,16 @@ impl Links {
 
     #[cold]
     fn measure(&mut self) {
+        if !injected(Bug::RoundTripIgnored) {
+            self.judge_peers();
+        }
+        self.derive_timeout();
+    }
+
+    fn derive_timeout(&mut self) {
         if injected(Bug::RoundTripIgnored) {
             return;
         }
-        self.judge_peers();
 
         let connected = self.links.iter().filter(|link| link.counted_round_trip().is_some());
         let reported = connected.map(|link| link.delays.reported);
