@@ -14,7 +14,7 @@ use crate::hash::States;
 use crate::joint::Numbered;
 use crate::options::MAX_N;
 use crate::predicate::set_of;
-use crate::step::{Draw, Draws, Obstacle, Situation, Stepper, Viewed, sort_free};
+use crate::step::{Clients, Draw, Draws, Obstacle, Situation, Stepper, Viewed, sort_free};
 use heardof_core::ir::adversary::{Choices, Extension};
 use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Tape};
@@ -297,6 +297,10 @@ impl Stepper<'_> {
         exact: bool,
         good: bool,
     ) -> Result<Option<Concrete>, Stuck> {
+        // The history of the clients follows from the rest of the step.
+        let tracked = self.set.n + 2;
+        let target = &[&target[..tracked], &row[tracked..]].concat();
+
         let mut way = 0;
         loop {
             let (s, ways) = self.situation(row, way, rule.rule.disturbance).map_err(
@@ -500,6 +504,7 @@ impl Stepper<'_> {
         if self.set.facts.uses_kernel {
             next[n + 1] = kernel as u32;
         }
+        Clients::track(self, row, &mut next);
         let after =
             next[..n].iter().map(|proc| self.locals.value(self.now(*proc)).clone()).collect();
         Ok(Concrete {

@@ -5,7 +5,7 @@ use crate::joint::{Covered, Numbered, Trouble};
 use crate::judge::{Judge, Steps, Together};
 use crate::limits::{Limit, Signals};
 use crate::options::MAX_N;
-use crate::step::{STUCK, Stepper, StuckAt};
+use crate::step::{STUCK, Stepper, StuckAt, has_failed};
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
@@ -304,7 +304,7 @@ impl Frontier {
                     self.seen.push(step);
                 }
             }
-            if !steps.are_local || self.seen.len() > known {
+            if !steps.are_local || self.seen.len() > known || has_failed(aligned, n) {
                 self.steps.extend_from_slice(aligned);
             }
         });

@@ -18,7 +18,7 @@ use crate::fault::faults;
 use crate::inputs::{Inputs, values_of, within_limit};
 use crate::limits::{Cause, Incomplete, Signals};
 use crate::options::{CheckError, Options, parameters, requests};
-use crate::requirement::{Assessment, Coverage, Reason, is_liveness};
+use crate::requirement::{Assessment, Coverage, Reason, Status, is_liveness};
 use crate::roles::Groups;
 use crate::run::{LeftOut, Monitor, Progress, Violation, facts};
 use crate::scope::Scope;
@@ -154,9 +154,15 @@ pub fn assess_induction(
     coverage.doubt_all(a, |_| !report.violations.is_empty(), Reason::Invariants);
     let violated =
         |name: &str| report.violations.iter().any(|violation| violation.property == name);
-    let requirements = coverage.requirements(a, violated, |kind| {
+    let mut requirements = coverage.requirements(a, violated, |kind| {
         (is_liveness(kind) || *kind == SpecKind::Helper).then_some(Reason::Induction)
     });
+    // An arbitrary state has no history, so only an order can imply `linearizable`.
+    if let Some(spec) = a.linearizable().filter(|_| a.linearization_order().is_none()) {
+        let held = requirements.iter_mut().filter(|it| it.status == Status::Holds);
+        held.filter(|it| it.name == a.specs[spec].name)
+            .for_each(|it| it.status = Status::NotCovered(Reason::Induction));
+    }
     let (checked, without_runs): (Vec<_>, Vec<_>) =
         report.figures.iter().map(|f| f.n).partition(|n| with_inputs.contains(n));
     let (scope, cuts) = covered(machine, &facts, &options, &checked)?;

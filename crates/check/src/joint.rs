@@ -20,8 +20,8 @@ use crate::limits::MAX_SUCCESSORS;
 use crate::options::MAX_N;
 use crate::predicate::{Disturbance, View};
 use crate::step::{
-    Choice, Draws, Inboxes, Obstacle, Rows, STUCK, Situation, Stepper, StuckAt, Viewed, going_on,
-    sort_free, subsets,
+    Choice, Clients, Draws, Inboxes, Obstacle, Rows, STUCK, Situation, Stepper, StuckAt, Viewed,
+    going_on, sort_free, subsets,
 };
 use crate::work;
 use heardof_core::Pid;
@@ -134,6 +134,28 @@ impl Stepper<'_> {
         disturbance: Disturbance,
         emit: &mut dyn FnMut(&[u32], &[u32]),
     ) -> Result<Covered, Trouble> {
+        if self.clients.is_none() {
+            return self.untracked(row, firsts, rule, disturbance, emit);
+        }
+
+        // No process is renamed, so each successor is canonical.
+        let mut rows = vec![];
+        let keep = &mut |next: &[u32], _: &[u32]| rows.extend_from_slice(next);
+        let covered = self.untracked(row, firsts, rule, disturbance, keep);
+        Clients::track(self, row, &mut rows);
+        rows.chunks(row.len()).for_each(|next| emit(next, next));
+        covered
+    }
+
+    /// The same, except that the history of the clients stays that of `row`.
+    fn untracked(
+        &mut self,
+        row: &[u32],
+        firsts: &[u32],
+        rule: &Numbered,
+        disturbance: Disturbance,
+        emit: &mut dyn FnMut(&[u32], &[u32]),
+    ) -> Result<Covered, Trouble> {
         let (inboxes, ways) = self.inboxes(row, 0, disturbance)?;
         if ways > MAX_SUCCESSORS {
             return Err(Trouble::Successors);
@@ -187,13 +209,13 @@ impl Stepper<'_> {
     ) -> Result<Covered, Trouble> {
         let (n, width) = (self.set.n, row.len());
         // On the stack: this is asked for every state.
-        let mut next = [0; MAX_N + 2];
+        let mut next = [0; MAX_N + 3];
         next.iter_mut().zip(row).for_each(|(next, word)| *next = *word);
         next[n] = self.next_round(inboxes.round) as u32;
 
         let apart = self.placed(next[n] as usize).map_err(at(Pid::new(0)))?;
         let with_kernel = self.set.facts.uses_kernel;
-        let mut emit = |next: &[u32; MAX_N + 2]| {
+        let mut emit = |next: &[u32; MAX_N + 3]| {
             let mut sorted = *next;
             sort_free(&mut sorted[..width], n, apart, with_kernel);
             emit(&next[..width], &sorted[..width]);

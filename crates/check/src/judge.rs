@@ -19,7 +19,7 @@ use crate::footprint::{Fields, Footprint, Scope};
 use crate::formula::{Conjunct, Reads, anonymous, conjuncts, each_process};
 use crate::hash::members;
 use crate::options::MAX_N;
-use crate::step::{Rows, Stepper, Systems};
+use crate::step::{Clients, Rows, Stepper, Systems, has_failed};
 use crate::text::Facts;
 use crate::work;
 use heardof_core::ir::{Algorithm, Boundary, SpecKind, SpecText};
@@ -628,6 +628,10 @@ impl<'a> Judge<'a> {
         (old, new): (&[u32], &[u32]),
         firsts: &[u32],
     ) -> Result<bool, Stuck> {
+        if has_failed(new, stepper.set.n) {
+            return Ok(false);
+        }
+
         let before = steps.recent[0].changes(stepper, self.exploration, old);
         let after = steps.recent[1].changes(stepper, self.exploration, new);
         for spec in steps.specs.iter().copied() {
@@ -652,7 +656,8 @@ impl<'a> Judge<'a> {
         new: &[u32],
         firsts: &[u32],
     ) -> Result<bool, Stuck> {
-        self.step_holds_for(stepper, spec, u64::MAX, (old, new), firsts)
+        Clients::refutation(stepper, spec, new)
+            .unwrap_or_else(|| self.step_holds_for(stepper, spec, u64::MAX, (old, new), firsts))
     }
 
     /// The same, if it is known to hold for the processes outside the mask `open`.
@@ -693,6 +698,9 @@ pub fn evaluated(
     (old, new): (&[u32], Option<&[u32]>),
     firsts: &[u32],
 ) -> Result<bool, Stuck> {
+    if let Some(refuted) = new.and_then(|new| Clients::refutation(stepper, spec, new)) {
+        return refuted;
+    }
     stepper.set.machine.holds(spec, Systems::of(stepper, Rows { old, new, firsts }).subject())
 }
 

@@ -3,7 +3,7 @@
 //!
 //! A state is a row of words: one for each process (the number of the pair first state, current
 //! state), then the round, then the kernel of earlier rounds as a bit mask. Interchangeable
-//! processes are kept sorted.
+//! processes are kept sorted. A `Linearizable` algorithm has one more word: see [`Clients`].
 //!
 //! The outcomes of a process depend on its state and on the messages addressed to it, not on the
 //! heard-of sets of other processes; so they are computed once for each such situation and cached.
@@ -17,6 +17,7 @@
 
 mod barrier;
 mod classes;
+mod clients;
 mod draw;
 mod forged;
 mod late;
@@ -32,6 +33,7 @@ mod signed;
 mod situation;
 mod tailored;
 
+pub use clients::{Clients, has_failed};
 pub use draw::{Draw, Draws};
 pub use observer::{Observer, Rows, Systems};
 pub use outcomes::{Choice, STUCK, distinct, going_on};
@@ -119,7 +121,7 @@ pub struct Stepper<'m> {
     admitted: FastMap<[u32; 5], bool>,
     waiting: ready::Cache,
     symmetry: Symmetry,
-    coordinators: Vec<Option<Pid>>,
+    pub(crate) clients: Option<Box<Clients>>,
 }
 
 /// Which processes are interchangeable.
@@ -127,6 +129,8 @@ struct Symmetry {
     /// By round: [`Stepper::told_apart`], once it is known.
     apart: Vec<Option<u64>>,
     renaming: Option<renaming::Renaming>,
+    /// By round: the coordinator, once it is known.
+    coordinators: Vec<Option<Pid>>,
 }
 
 const NOBODY: u32 = u32::MAX;
@@ -158,14 +162,18 @@ impl<'m> Stepper<'m> {
             all_choices: FastMap::default(),
             admitted: FastMap::default(),
             waiting: ready::Cache::default(),
-            symmetry: Symmetry { apart: vec![], renaming: renaming::Renaming::new(&set) },
-            coordinators: vec![],
+            symmetry: Symmetry {
+                apart: vec![],
+                renaming: renaming::Renaming::new(&set),
+                coordinators: vec![],
+            },
+            clients: Clients::new(&set),
         }
     }
 
     /// The words of a row.
     pub fn width(&self) -> usize {
-        self.set.n + 2
+        self.set.n + 2 + usize::from(self.clients.is_some())
     }
 
     /// The number of a process with this first and current state.
@@ -274,15 +282,15 @@ impl<'m> Stepper<'m> {
 
     /// The coordinator of the phase of `round`.
     pub fn coordinator(&mut self, round: usize) -> Result<Pid, Stuck> {
-        if let Some(Some(c)) = self.coordinators.get(round) {
+        if let Some(Some(c)) = self.symmetry.coordinators.get(round) {
             return Ok(*c);
         }
         let phase = Phase::new(round / self.rounds);
         let c = self.set.machine.coordinator(phase, self.set.n, self.set.parameters)?;
-        if self.coordinators.len() <= round {
-            self.coordinators.resize(round + 1, None);
+        if self.symmetry.coordinators.len() <= round {
+            self.symmetry.coordinators.resize(round + 1, None);
         }
-        self.coordinators[round] = Some(c);
+        self.symmetry.coordinators[round] = Some(c);
         Ok(c)
     }
 
@@ -366,6 +374,9 @@ impl<'m> Stepper<'m> {
             row[n + 1] = self.set.origin.map_or((1 << n) - 1, |state| {
                 state.kernel.iter().fold(0, |mask, p| mask | 1 << p.index())
             });
+        }
+        if let Some(clients) = &mut self.clients {
+            row[n + 2] = clients.start(&self.set)?;
         }
         Ok((row, firsts))
     }

@@ -162,6 +162,11 @@ impl Facts {
             || a.state.any(&|sort| matches!(sort, Sort::Nat | Sort::Phase))
             || a.state.has_vec()
             || counts_in_wide_integers(&typed);
+        if a.linearizable().is_some() {
+            // Abandoned operations accumulate, too.
+            facts.uses_round = true;
+            facts.forbid_renaming("the history of the clients names their processes");
+        }
         let looking_back =
             roots(&typed).filter(|f| is_spec(f) && f.effects().contains(Effects::INITIAL_STATE));
         let specs: Option<Vec<Expr>> =

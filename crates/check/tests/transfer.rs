@@ -183,6 +183,22 @@ fn compare(output: &Output, table: &str) {
 
 #[test]
 #[ignore = "slow"]
+fn claims_with_patterns() {
+    let table = "
+        + match (A.get(&0), B.get(&0)) { (Some(a), Some(b)) => a == b, _ => true }
+        - match (A.get(&0), B.get(&0)) { (Some(a), Some(b)) => a == b, _ => false }
+        + match (A.get(&0), B.get(&1)) { (None, _) | (_, None) => true, (Some(a), Some(b)) => a < b }
+        - match (A.get(&0), B.get(&0)) { (Some(_), None) => false, _ => true }
+        + if let Some(a) = A.get(&0) && let Some(b) = B.get(&1) { a <= b } else { true }
+        - if let Some(a) = A.get(&0) { B.get(&0) == Some(a) } else { true }
+        + !matches!((A.get(&0), B.get(&0)), (Some(0), Some(b)) if *b > 0)
+        - match (A.get(&0), B.get(&1)) { (Some(x), _) | (_, Some(x)) => *x == 0, _ => true }
+    ";
+    compare(&map(), table);
+}
+
+#[test]
+#[ignore = "slow"]
 fn claims_about_streams() {
     let table = "
         + A.starts_with(&B) || B.starts_with(&A)

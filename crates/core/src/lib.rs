@@ -24,6 +24,8 @@
 pub mod assumptions;
 #[doc(hidden)]
 pub mod coverage;
+#[doc(hidden)]
+pub mod history;
 pub mod ir;
 pub mod lockstep;
 pub mod machine;

@@ -24,6 +24,7 @@ mod converted;
 mod format;
 mod fragment;
 mod machine;
+pub(crate) mod object;
 mod parts;
 mod process;
 mod resolve;

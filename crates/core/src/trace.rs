@@ -34,6 +34,7 @@
 mod admission;
 mod choices;
 mod claims;
+mod clients;
 mod model;
 mod received;
 mod replay;

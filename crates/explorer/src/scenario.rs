@@ -19,6 +19,7 @@
 //! ```
 
 pub mod adversary;
+pub(crate) mod clients;
 pub mod drawn;
 pub mod extended;
 pub mod findings;

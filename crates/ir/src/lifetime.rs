@@ -55,7 +55,12 @@ impl Lifetime {
         let halts = algorithm.halted.is_some() && !has_requests;
         let decides = can_settle
             && ((!has_requests && (terminates || algorithm.transferable)) || has_final_outputs());
-        if halts || decides { Lifetime::DecidesOnce } else { Lifetime::LongLived }
+        let serves_clients = algorithm.linearizable().is_some();
+        if (halts || decides) && !serves_clients {
+            Lifetime::DecidesOnce
+        } else {
+            Lifetime::LongLived
+        }
     }
 
     /// Whether an instance runs until it is stopped.

@@ -26,7 +26,8 @@
 //! An operation without a rule here is judged by its effects: the result is unknown unless it reads
 //! nothing that changes in a run.
 //!
-//! Passes: `flat` puts helpers in their place and renames closures' parameters apart; `trend` finds
+//! Passes: `flat` puts helpers in their place, replaces patterns with the help of `patterns`, and
+//! renames closures' parameters apart; `trend` finds
 //! what a formula does when outputs are set, with the help of `conditions` and `growing`; `handed`
 //! and `owners` find what handing outputs on may break; [`transfers`] puts them together.
 //!
@@ -42,20 +43,30 @@ mod conditions;
 mod flat;
 mod growing;
 mod handed;
+mod lock_step;
 mod owners;
+mod patterns;
 #[cfg(test)]
 mod tests;
 mod trend;
 
+#[doc(hidden)]
+pub use lock_step::LockStepOnly;
+
 use crate::adversary::about_histories;
 use crate::typed::{
-    Builtin, Effects, Expr, Function, Node, Pattern, Spec, SystemOp, Ty, Typed, Variable,
+    Builtin, Constructor, Effects, Expr, Function, Node, Pattern, Spec, SystemOp, Ty, Typed,
+    Variable,
 };
 use handed::{Alternative, alternatives};
 use heardof_lean::LeanCollect;
 use heardof_model::ir::{Algorithm, Boundary, Op, Speaks, SpecKind, SpecText};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+
+/// The key of [`Transfer::Outputs`] for the answers of a `Linearizable` algorithm, which are in no
+/// field.
+const ANSWERS: &str = "$answers";
 
 /// Where a claim holds, and why.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -86,6 +97,9 @@ impl fmt::Display for Transfer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Transfer::Local => f.write_str("transfers: it refers to each process separately"),
+            Transfer::Outputs { once } if once.contains_key(ANSWERS) => {
+                f.write_str("transfers: the node orders the rounds of operations as in real time")
+            }
             Transfer::Outputs { once } => {
                 let outputs: Vec<String> =
                     once.iter().map(|(field, by)| format!("`{field}` ({by})")).collect();
@@ -144,7 +158,10 @@ pub fn forwarding_terminates(typed: &Typed) -> bool {
 impl Typed {
     /// See [`transfers`].
     pub fn transfers(&self) -> Vec<(&SpecText, Transfer)> {
-        let reading = Reading::new(self);
+        self.transfers_in(&Reading::new(self))
+    }
+
+    fn transfers_in(&self, reading: &Reading<'_>) -> Vec<(&SpecText, Transfer)> {
         let about_histories = about_histories(self);
         let transfer = |spec: &Spec| match about_histories.contains(&spec.name) {
             true => Transfer::LockStep { reason: "a node leaves `#[sent]` fields empty".into() },
@@ -230,6 +247,14 @@ impl<'a> Reading<'a> {
     }
 
     fn transfer(&self, spec: &Spec) -> Transfer {
+        if self.typed.source.linearizable().is_some_and(|k| self.typed.specs[k].name == spec.name) {
+            let lies = [Constructor::Byzantine, Constructor::ValueFaults];
+            return match lies.iter().any(|kind| self.typed.constructs(&self.typed.faults, *kind)) {
+                true => Transfer::LockStep { reason: "a member may lie about its round".into() },
+                false => Transfer::Outputs { once: [(ANSWERS.into(), spec.name.clone())].into() },
+            };
+        }
+
         let body = match flat::flat(self.typed, &spec.function) {
             Ok(body) => body,
             Err(reason) => return Transfer::LockStep { reason },

@@ -367,3 +367,172 @@ pub trait ReplicatedLog: Process {
         s.forall(|i| s[i].committed().iter().all(|entry| s.exists(|j| s[j].has_requested(entry))))
     }
 }
+
+/// A linearizable object: each operation of a client appears to take effect at one moment between
+/// its start and its answer.
+///
+/// A process works on one operation at a time. The operation starts in the round that reads its
+/// request and makes it [`pending`](Self::pending). It ends with an [`answer`](Self::answer) in a
+/// later round. If it stops being pending without one, it stays open for ever: it may take effect
+/// at any later time, or never.
+///
+/// Source: M. Herlihy, J. Wing: Linearizability. ACM TOPLAS 12(3), 1990.
+#[problem]
+pub trait Linearizable: Process {
+    /// The state of the sequential object.
+    type Object: Value;
+    /// What an operation returns.
+    type Answer: Value;
+    /// The object before the first operation.
+    fn initial_object() -> Self::Object;
+    /// The object after `operation`, and the answer.
+    fn execute(object: &Self::Object, operation: &Self::Request) -> (Self::Object, Self::Answer);
+    /// The operation that this process works on.
+    fn pending(&self) -> Option<Self::Request>;
+    /// The answer to the pending operation, if the round that leads to `next` gives it.
+    fn answer(&self, next: &Self) -> Option<Self::Answer>;
+
+    // The formula is only the part about one round. The tools also judge the whole run.
+    /// Each answer belongs to an operation, and some order of the operations explains them all.
+    #[property]
+    fn linearizable(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| old[i].answer(&new[i]).is_none() || old[i].pending().is_some())
+    }
+    /// Some operation gets the answer of the initial object.
+    #[sometimes]
+    fn answers_an_operation(old: &System<Self>, new: &System<Self>) -> bool {
+        new.exists(|i| {
+            old[i].pending().is_some_and(|operation| {
+                old[i].answer(&new[i]) == Some(Self::execute(&Self::initial_object(), &operation).1)
+            })
+        })
+    }
+}
+
+/// The order of the writes of a [`Linearizable`] register. Its properties imply `linearizable`, and
+/// `prove` can prove them.
+///
+/// Each process numbers its writes. A write gets a position, such as the counter of a tag, at the
+/// latest when an answer shows it. Its *version* is `(position, writer, number)`, and the initial
+/// value has position 0. The operations take effect in the order of their versions, each write
+/// before its reads.
+#[problem]
+pub trait AtomicRegister: Linearizable {
+    /// The operation that writes `value`.
+    fn write_of(value: &Self::Object) -> Self::Request;
+    /// The values of all writes that this process has started, by number.
+    fn writes(&self) -> &Map<u64, Self::Object>;
+    /// The number of the pending operation, if it is a write.
+    fn writing(&self) -> Option<u64>;
+    /// The position of a write, once it has one.
+    fn position_of(s: &System<Self>, writer: Pid, number: u64) -> Option<u64>;
+    /// The version that the pending operation of `client` will return, once that is settled.
+    fn version_of(s: &System<Self>, client: Pid) -> Option<(u64, Pid, u64)>;
+    /// The version of the last answer of `client`.
+    fn returned_to(s: &System<Self>, client: Pid) -> Option<(u64, Pid, u64)>;
+
+    /// No process begins with an operation, and a write does not depend on the value before it.
+    #[property]
+    fn is_register(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| old.initially(i).pending().is_none() && old.initially(i).writes().is_empty())
+            && new.forall(|i| {
+                let started = new[i].writing().filter(|k| old[i].writes().get(k).is_none());
+                started.and_then(|k| new[i].writes().get(&k)).is_none_or(|a| {
+                    let initial = Self::initial_object();
+                    let write = Self::write_of(a);
+                    let result = Self::execute(&initial, &write);
+                    result.0 == *a
+                        && new.forall(|j| {
+                            new[j].writes().iter().all(|(_, b)| {
+                                let other = Self::write_of(b);
+                                Self::execute(b, &write) == result
+                                    && Self::execute(a, &other) == Self::execute(&initial, &other)
+                            })
+                        })
+                })
+            })
+    }
+    /// `writes` grows exactly when a write starts.
+    #[property]
+    fn writes_recorded(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| {
+            let goes_on = old[i].pending().is_some()
+                && new[i].pending() == old[i].pending()
+                && old[i].answer(&new[i]).is_none();
+            old[i].writes().iter().all(|(k, value)| new[i].writes().get(k) == Some(value))
+                && new[i]
+                    .writes()
+                    .iter()
+                    .all(|(k, _)| old[i].writes().get(k).is_some() || new[i].writing() == Some(*k))
+                && if goes_on {
+                    new[i].writing() == old[i].writing()
+                } else {
+                    new[i].writing().is_none_or(|k| {
+                        old[i].writes().get(&k).is_none()
+                            && new[i].writes().get(&k).is_some_and(|value| {
+                                new[i].pending() == Some(Self::write_of(value))
+                            })
+                    })
+                }
+        })
+    }
+    /// A write keeps its position, and gets it behind every version that was returned.
+    #[property]
+    fn write_order(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| {
+            new[i].writes().iter().all(|(k, _)| {
+                let is_old = old[i].writes().get(k).is_some();
+                if is_old && Self::position_of(old, i, *k).is_some() {
+                    Self::position_of(new, i, *k) == Self::position_of(old, i, *k)
+                } else {
+                    Self::position_of(new, i, *k).is_none_or(|position| {
+                        position > 0
+                            && old.forall(|j| Self::returned_to(old, j) < Some((position, i, *k)))
+                            && (is_old || Self::returned_to(new, i) < Some((position, i, *k)))
+                    })
+                }
+            })
+        })
+    }
+    /// An operation settles on no older version than one that was returned.
+    #[property]
+    fn read_order(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| {
+            let is_answered = old[i].answer(&new[i]).is_some();
+            let goes_on = new[i].pending() == old[i].pending() && !is_answered;
+            let version = Self::version_of(new, i);
+            Self::returned_to(old, i) <= Self::returned_to(new, i)
+                && (!is_answered
+                    || Self::returned_to(new, i) == Self::version_of(old, i)
+                    || old.forall(|j| Self::returned_to(old, j) <= Self::returned_to(new, i)))
+                && (new[i].pending().is_none()
+                    || version.is_none()
+                    || goes_on && version == Self::version_of(old, i)
+                    || old.forall(|j| Self::returned_to(old, j) <= version)
+                        && Self::returned_to(new, i) <= version)
+        })
+    }
+    /// An answer follows from the value of its version. A write returns its own version.
+    #[property]
+    fn right_answers(old: &System<Self>, new: &System<Self>) -> bool {
+        new.forall(|i| {
+            match (old[i].answer(&new[i]), old[i].pending(), Self::returned_to(new, i)) {
+                (None, _, _) => true,
+                (Some(answer), Some(operation), Some((position, writer, number))) => {
+                    if position == 0 {
+                        let value = Self::initial_object();
+                        old[i].writing().is_none()
+                            && Self::execute(&value, &operation) == (value.clone(), answer.clone())
+                    } else {
+                        old[i].writing().is_none_or(|own| writer == i && number == own)
+                            && Self::position_of(new, writer, number) == Some(position)
+                            && old[writer].writes().get(&number).is_some_and(|value| {
+                                Self::execute(value, &operation) == (value.clone(), answer.clone())
+                            })
+                    }
+                }
+                _ => false,
+            }
+        })
+    }
+}

@@ -26,6 +26,7 @@ pub mod ascription;
 mod bare;
 #[doc(hidden)]
 pub mod encoding;
+mod linearizable;
 #[doc(hidden)]
 pub mod local;
 #[doc(hidden)]

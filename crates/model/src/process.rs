@@ -31,7 +31,7 @@ pub trait State: Value {
             outputs.map(|f| matches!(state.field(f.name), Some(Datum::Option(Some(_))))).peekable();
         there.peek().is_some() && there.all(|there| there)
     }
-    /// The value of an output field; of a `Vec` without its first `skip` elements, and `None` if it
+    /// The value of a field; of a `Vec` without its first `skip` elements, and `None` if it
     /// has fewer. The derived implementation converts nothing else.
     #[doc(hidden)]
     fn heardof_output(&self, field: &str, skip: usize) -> Option<Datum> {

@@ -210,6 +210,9 @@ impl Requirements {
             });
             let used = conditions.iter().copied().chain(required);
             let hypotheses = used.flat_map(|condition| &condition.hypotheses);
+            // The conditions of `linearizable` cover one round. The order implies the rest.
+            let order =
+                algorithm.linearization_order().filter(|_| algorithm.linearizable() == Some(index));
             Requirement {
                 name: spec.name.clone(),
                 kind: spec.kind.clone(),
@@ -217,6 +220,7 @@ impl Requirements {
                 gaps: gaps.map(|(_, gap)| gap.clone()).collect(),
                 premises: hypotheses
                     .filter_map(|hypothesis| function(hypothesis.origin()))
+                    .chain(order.unwrap_or_default().iter().copied())
                     .map(String::from)
                     .collect(),
                 is_assumption,

@@ -242,7 +242,18 @@ fn of_methods(definition: &Definition<'_, '_>, problem: Id, methods: Id) -> Vec<
     let Some(view) = definition.inside(methods.0, &m.item, &m.item.self_ty, false) else {
         return vec![];
     };
-    let in_trait = Scope { module: problem.0, context: None, ..view.scope.clone() };
+    let mut in_trait = Scope { module: problem.0, context: None, ..view.scope.clone() };
+    // A problem may name the associated types of its supertraits, which are listed with it.
+    for (_, other) in definition.problems.iter().filter(|(_, other)| *other != methods) {
+        if let Content::Methods(given) = &world.entry(*other).content
+            && let Some(view) = definition.inside(other.0, &given.item, &given.item.self_ty, false)
+        {
+            for (name, sort) in view.scope.own {
+                in_trait.own.entry(name).or_insert(sort);
+            }
+        }
+    }
+
     of_trait(definition, methods, &view, &m.item, &m.functions, &|name| {
         let sig = p.item.items.iter().find_map(|part| match part {
             TraitItem::Fn(f) if f.sig.ident.unraw() == name => Some(&f.sig),

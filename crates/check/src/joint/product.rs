@@ -39,9 +39,9 @@ pub(super) struct Chosen {
 pub(super) fn multisets(
     procs: &[u32],
     seats: &[Seat],
-    row: &mut [u32; MAX_N + 2],
+    row: &mut [u32; MAX_N + 3],
     signals: Signals<'_>,
-    emit: &mut impl FnMut(&[u32; MAX_N + 2]),
+    emit: &mut impl FnMut(&[u32; MAX_N + 3]),
 ) {
     let mut positions = [0; MAX_N];
     let mut moved = 0;
@@ -125,7 +125,7 @@ mod tests {
         let seats = [(0, three, false), (1, three, true), (2, three, true), (3, two, false)];
         let seats = seats.map(|(process, outcomes, follows)| Seat { process, outcomes, follows });
         let mut rows = vec![];
-        let mut row = [0; MAX_N + 2];
+        let mut row = [0; MAX_N + 3];
         multisets(&[7, 8, 9, 5, 6], &seats, &mut row, Signals::default(), &mut |row| {
             rows.push(*row)
         });

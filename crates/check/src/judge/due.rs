@@ -138,6 +138,7 @@ impl Judge<'_> {
     ) -> bool {
         let Ok(program) = stepper.set.text.program() else { return true };
         !stepper.set.facts.shares_results
+            || self.algorithm.linearizable() == Some(spec)
             || self.footprints[spec] == Footprint::EVERYTHING
             || self.footprints[spec].fields[0].intersects(fields)
             || program.typed().specs[spec].function.effects().intersects(time)

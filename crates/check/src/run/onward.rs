@@ -50,6 +50,19 @@ pub struct Onward {
 pub fn search_from(
     machine: &dyn Machine,
     state: &SystemData,
+    how: (Method, usize),
+    options: &Options,
+    monitor: Monitor<'_>,
+) -> Result<Onward, CheckError> {
+    search_after(machine, (&[], state), how, options, monitor)
+}
+
+/// The same after the `earlier` states of a run. The history of a `Linearizable` algorithm is judged
+/// only if there is one for each round so far. **No stable API.**
+#[doc(hidden)]
+pub fn search_after(
+    machine: &dyn Machine,
+    (earlier, state): (&[&[Datum]], &SystemData),
     (method, phases): (Method, usize),
     options: &Options,
     monitor: Monitor<'_>,
@@ -79,6 +92,12 @@ pub fn search_from(
     let batch = Batch::new(machine, &text, &facts, options, monitor.signals);
     let Worker { mut stepper, mut judge, phases: rules } = batch.worker(&size, &facts)?;
     stepper.set.origin = Some(state);
+    if let Some(clients) = stepper.clients.as_mut().filter(|_| earlier.len() == state.round) {
+        let run = [earlier, &[&state.now]].concat();
+        if run[0] == state.first {
+            clients.resume(&run);
+        }
+    }
     let depth = phases.max(1) * a.rounds.len() - place;
     let explored = match method {
         Method::Exhaustive => {

@@ -250,6 +250,10 @@ pub(super) fn show_found(
             );
             (function, "stuck", explanation)
         }
+        Broken::Spec(spec) if a.linearizable() == Some(*spec) => {
+            let explanation = "no order of the clients' operations explains their answers";
+            (a.specs[*spec].name.clone(), "property", explanation.into())
+        }
         Broken::Spec(spec) => {
             let spec = &a.specs[*spec];
             let kind = match spec.kind {

@@ -172,9 +172,9 @@ impl Histories {
         &mut self,
         stepper: &mut Stepper<'_>,
         row: &[u32],
-    ) -> ([u32; MAX_N + 2], [Messages; MAX_N]) {
+    ) -> ([u32; MAX_N + 3], [Messages; MAX_N]) {
         stepper.signals.spend(work::LOOKUP);
-        let mut key = [0; MAX_N + 2];
+        let mut key = [0; MAX_N + 3];
         let mut messages = [0; MAX_N];
 
         key[..row.len()].copy_from_slice(row);

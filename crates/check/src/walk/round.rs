@@ -4,7 +4,7 @@
 
 use crate::joint::{Numbered, Trouble};
 use crate::predicate::Disturbance;
-use crate::step::{Draw, Situation, Stepper, StuckAt, Viewed};
+use crate::step::{Clients, Draw, Situation, Stepper, StuckAt, Viewed};
 use heardof_core::Pid;
 
 /// What the adversary chooses in a round. A move can be tried in any state, so that a run can be
@@ -117,7 +117,9 @@ fn unlimited(
         next[n + 1] = kernel as u32;
     }
     // A stuck process counts only in a round that the rule admits.
-    stuck.map_or(Ok(Some(next)), Err)
+    stuck.map_or(Ok(()), Err)?;
+    Clients::track(stepper, row, &mut next);
+    Ok(Some(next))
 }
 
 /// The next local states of `p` if it hears `mask` as it was sent, in the order of its ties and

@@ -4,10 +4,12 @@
 //! Example: Raft's Log Matching takes time quadratic in the log. It is evaluated in every round of
 //! a short run, and ever more rarely as the log grows. [`Claim::evaluated`] says how often.
 
+use super::clients::Clients;
 use super::model::Model;
 use super::report::Claim;
 use crate::ir::adversary::about_histories;
 use crate::ir::{Algorithm, Boundary, Speaks, SpecKind};
+use crate::semantics::Stuck;
 use crate::typed::Typed;
 use std::fmt;
 
@@ -65,6 +67,10 @@ pub(super) struct Claims<'a> {
     rounds: usize,
     /// How many nanoseconds it took to copy the states for the current step.
     copying: u64,
+    /// The index of `linearizable`. It cannot skip a round, so it is evaluated only while
+    /// `clients` is set.
+    linearizable: Option<usize>,
+    pub(super) clients: Option<Clients>,
 }
 
 impl<'a> Claims<'a> {
@@ -99,7 +105,14 @@ impl<'a> Claims<'a> {
                 last: (0, 0.0),
             }
         });
-        Claims { accounts: accounts.collect(), budget, rounds, copying: 0 }
+        Claims {
+            accounts: accounts.collect(),
+            budget,
+            rounds,
+            copying: 0,
+            linearizable: algorithm.linearizable(),
+            clients: None,
+        }
     }
 
     /// Selects the claims for the state after `round` rounds, while `model` is still in the state
@@ -112,8 +125,9 @@ impl<'a> Claims<'a> {
             // A claim that has used its advance early is still evaluated each time the run has
             // doubled, while one evaluation is affordable.
             let is_overdue = round >= 2 * account.last.0 && expected <= budget * ADVANCE;
-            account.is_due =
-                account.applies(round) && (spent + expected <= budget * released || is_overdue);
+            account.is_due = Some(account.spec) != self.linearizable
+                && account.applies(round)
+                && (spent + expected <= budget * released || is_overdue);
         }
         if self.accounts.iter().any(|account| account.is_due && account.is_step) {
             let start = (self.budget.clock)();
@@ -126,6 +140,9 @@ impl<'a> Claims<'a> {
     pub(super) fn evaluate(&mut self, model: &dyn Model, round: usize) {
         for account in self.accounts.iter_mut().filter(|account| account.applies(round)) {
             account.claim.applicable += 1;
+            if Some(account.spec) == self.linearizable {
+                account.follow(&mut self.clients, model, round, self.budget);
+            }
             if !account.is_due {
                 continue;
             }
@@ -155,6 +172,28 @@ impl Account {
     /// and few claims are worse than quadratic.
     fn expected(&self, round: usize) -> f64 {
         self.last.1 * ((round + 1) as f64 / (self.last.0 + 1) as f64).powi(2)
+    }
+
+    /// Evaluates `linearizable`. Drops the `clients` at the end of the budget, or at their limit.
+    fn follow(
+        &mut self,
+        clients: &mut Option<Clients>,
+        model: &dyn Model,
+        round: usize,
+        budget: Budget<'_>,
+    ) {
+        let Some(followed) = clients else { return };
+        let start = (budget.clock)();
+        let holds = followed.advance(model);
+        self.spent += (budget.clock)().saturating_sub(start);
+
+        let is_at_limit = matches!(holds, Err(Stuck::Sort(_)));
+        clients.take_if(|_| is_at_limit || self.spent > budget.per_claim);
+        if !is_at_limit {
+            self.claim.evaluated += 1;
+            self.claim.violated = (holds != Ok(true)).then_some(round);
+            self.claim.stuck = holds.err();
+        }
     }
 
     fn applies(&self, round: usize) -> bool {

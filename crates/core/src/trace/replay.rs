@@ -24,6 +24,7 @@
 
 use super::admission::{all_senders, one_run, outcome, value};
 use super::claims::{Budget, Claims};
+use super::clients::Clients;
 use super::model::{InPlace, Model, Start, Untyped};
 use super::report::{
     Findings, MAX_MISMATCHES, Mismatch, Outside, Predicate, Replay, ReplayError, What,
@@ -299,6 +300,10 @@ impl<'a> Run<'a> {
             .or_else(inputs)
             .map(|k| Outside::Start(self.machine.algorithm().specs[k].name.clone()));
         if let (Some(claims), None) = (&mut self.claims, &self.found.outside) {
+            if self.found.last.byzantine.is_empty() {
+                claims.clients =
+                    Clients::start(self.machine.algorithm(), &*self.model, self.traces.len());
+            }
             claims.select(&mut *self.model, 0);
             claims.evaluate(&*self.model, 0);
         }

@@ -427,13 +427,15 @@ impl Turn<'_> {
         let varies_setup = at == 0 && run.extended().setup.origin.is_none();
         let time = if varies_setup { self.bounds.time / 2 } else { self.bounds.time };
         let bounds = Bounds { time, ..self.bounds };
-        let violation = match search(run.machine(model), &frame.state, bounds, self.host)
-            .map_err(|error| format!("the search failed: {error}"))?
-        {
-            Found::Nothing(_) if varies_setup => return self.search_setups(bounds),
-            Found::Nothing(covered) => return Ok(covered + schedule + &late_bound(run)),
-            Found::Violation(violation) => violation,
-        };
+        let earlier = Vec::from_iter(run.frames()[..at].iter().map(|it| &it.state.now[..]));
+        let violation =
+            match search(run.machine(model), (&earlier, &frame.state), bounds, self.host)
+                .map_err(|error| format!("the search failed: {error}"))?
+            {
+                Found::Nothing(_) if varies_setup => return self.search_setups(bounds),
+                Found::Nothing(covered) => return Ok(covered + schedule + &late_bound(run)),
+                Found::Violation(violation) => violation,
+            };
         let old = run.extended().clone();
         run.truncate(at);
         if let Err(failure) = import::extend_extended(model, run, &violation.run) {

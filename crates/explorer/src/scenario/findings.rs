@@ -144,15 +144,17 @@ impl<'a> Point<'a> {
     /// result.
     pub fn judge(self, machine: &dyn Machine, expected: &[Expectation]) -> (Values, Vec<Finding>) {
         let unknown = Stuck::Sort("the late messages and restarts of the round are unknown".into());
-        self.judge_extended(machine, expected, &Err(unknown))
+        self.judge_extended(machine, expected, &Err(unknown), None)
     }
 
-    /// The same, where `calm` is the value of that predicate.
+    /// The same, where `calm` is the value of that predicate, and `linearizable` that of the run so
+    /// far, if it is known.
     pub(super) fn judge_extended(
         self,
         machine: &dyn Machine,
         expected: &[Expectation],
         calm: &Result<bool, Stuck>,
+        linearizable: Option<Result<bool, Stuck>>,
     ) -> (Values, Vec<Finding>) {
         let algorithm = machine.algorithm();
         let specs = algorithm.specs.iter().enumerate();
@@ -161,6 +163,10 @@ impl<'a> Point<'a> {
             Some(match self.reached {
                 // The text of this predicate is `true`: the language cannot state it.
                 Reached::Round { .. } if is_calm(&spec.function.name) => calm.clone(),
+                _ if algorithm.linearizable() == Some(k) => match machine.holds(k, subject) {
+                    Ok(true) => linearizable.clone()?,
+                    failed => failed,
+                },
                 _ => machine.holds(k, subject),
             })
         };

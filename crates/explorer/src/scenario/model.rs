@@ -3,6 +3,7 @@
 //! Example: only Raft's round `RequestVote` reads a request, so a scenario that gives one in `Vote`
 //! does not apply.
 
+use super::clients::Clients;
 use super::{Setup, adversary};
 use heardof_core::ir::adversary::RESTART;
 use heardof_core::ir::sorts::SortError;
@@ -30,6 +31,7 @@ pub struct Model<'a> {
     pub evaluated: Cell<usize>,
     /// Whether the adversary chooses the coordinators.
     pub has_arbitrary_coordinator: bool,
+    pub(crate) clients: Option<Clients>,
 }
 
 /// The machines for one bound on late messages.
@@ -89,6 +91,7 @@ impl<'a> Model<'a> {
             evaluator,
             machines: (0..usize::from(u8::MAX) + 2).map(|_| OnceLock::new()).collect(),
             evaluated: Cell::new(0),
+            clients: typed.as_deref().and_then(Clients::of),
             effects: (0..rounds).map(of_round).collect(),
             predicates_read_coins: predicates
                 .any(|spec| spec.function.effects().contains(Effects::COIN)),

@@ -223,8 +223,11 @@ pub(super) fn step_extended(
         heard: &round.sets,
         earlier: previous.round.as_ref().map(|earlier| &earlier.sets),
     };
+    let linearizable = model.clients.as_ref().and_then(|clients| {
+        clients.judge(&Vec::from_iter(frames.iter().map(|frame| &frame.state).chain([&state])))
+    });
     let (values, judged) = Point { state: (!round.is_stuck).then_some(&state), reached }
-        .judge_extended(machine, &choices.expected, &calm);
+        .judge_extended(machine, &choices.expected, &calm, linearizable);
     findings.extend(judged);
     findings.sort_by_key(|finding| finding.kind);
     Frame { state, round: Some(round), values, findings }

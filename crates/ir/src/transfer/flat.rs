@@ -8,23 +8,21 @@
 //! A value that indexes a sequence of the state may panic where it is bound. It also stays there,
 //! as a statement of a block.
 
+use super::patterns::{self, Scope, and, option_of, select};
 use crate::typed::{
-    Effects, Expr, Function, Lambda, Member, Node, Pattern, Ty, Typed, Variable, VecOp,
+    Arm, Constructor, Effects, Expr, Function, Lambda, Node, Pattern, Typed, Variable, VecOp,
 };
 use heardof_lean::LeanCollect;
-use std::collections::BTreeMap;
+use heardof_model::ir::Op;
 
 /// The most nodes of a flat formula. Substitution can double the size at each `let` or call.
 const MAX_NODES: usize = 20_000;
 /// The most levels of a flat formula, over which the other passes recurse.
 const MAX_DEPTH: usize = 400;
 
-const DESTRUCTURES: &str = "it destructures a value, which is not analysed";
+const DESTRUCTURES: &str = "it destructures a value of an unknown type";
 const HAS_STATEMENTS: &str = "it has statements, which are not analysed";
 const TOO_LARGE: &str = "it is too large to be analysed";
-
-/// What the variables in scope stand for.
-type Scope = BTreeMap<Variable, Expr>;
 
 /// The flat form of a specification function, or why it has none.
 pub(super) fn flat(typed: &Typed, function: &Function) -> Result<Expr, String> {
@@ -42,30 +40,12 @@ fn depth(e: &Expr) -> usize {
     1 + e.children().into_iter().map(depth).max().unwrap_or(0)
 }
 
-/// Binds the variables of a pattern of names and tuples to the parts of `value`.
-fn bind(pattern: &Pattern, value: Expr, scope: &mut Scope) -> Result<(), String> {
-    match (pattern, &value.ty) {
-        (Pattern::Wild, _) => {}
-        (Pattern::Bind(variable), _) => drop(scope.insert(variable.clone(), value)),
-        (Pattern::Tuple(patterns), Ty::Tuple(types)) => {
-            for (index, (pattern, ty)) in patterns.iter().zip(types).enumerate() {
-                let component = match &value.node {
-                    Node::Tuple(components) => components[index].clone(),
-                    _ => Expr::new(
-                        Node::Field(
-                            Box::new(value.clone()),
-                            Member { index, name: index.to_string() },
-                        ),
-                        ty.clone(),
-                        value.at,
-                    ),
-                };
-                bind(pattern, component, scope)?;
-            }
-        }
-        _ => return Err(DESTRUCTURES.into()),
+/// Whether a condition has a `let` among its conjuncts.
+fn has_pattern(condition: &Expr) -> bool {
+    match &condition.node {
+        Node::Op(Op::And, a, b) => has_pattern(a) || has_pattern(b),
+        node => matches!(node, Node::LetCond(..)),
     }
-    Ok(())
 }
 
 fn indexes_state(e: &Expr) -> bool {
@@ -117,7 +97,15 @@ impl Flattener<'_> {
                 return Ok(after(values, self.body(function, &arguments)?));
             }
             Node::Block(items) => return self.block(e, items, scope),
-            Node::Match(..) | Node::LetCond(..) => return Err(DESTRUCTURES.into()),
+            Node::Match(value, arms) => return self.arms(value, arms, scope),
+            Node::LetCond(..) => return self.condition(e, &mut scope.clone()),
+            Node::Op(..) if has_pattern(e) => return self.condition(e, &mut scope.clone()),
+            Node::If(condition, then, otherwise) if has_pattern(condition) => {
+                let mut inner = scope.clone();
+                let test = self.condition(condition, &mut inner)?;
+                let then = self.expr(then, &inner)?;
+                return Ok(select(self.counted(test)?, then, self.expr(otherwise, scope)?));
+            }
             Node::Set(..) | Node::Let(..) => return Err(HAS_STATEMENTS.into()),
             Node::Builtin(op, _) if op.effects().contains(Effects::ASSIGNS) => {
                 return Err(HAS_STATEMENTS.into());
@@ -139,7 +127,12 @@ impl Flattener<'_> {
                 let fields = fields
                     .iter()
                     .map(|(member, value)| Ok((member.clone(), self.expr(value, scope)?)));
-                let fields = fields.collect::<Result<_, String>>()?;
+                let fields = fields.collect::<Result<Vec<_>, String>>()?;
+                if let (Constructor::Some, [(_, value)]) = (constructor, &fields[..])
+                    && let Some(option) = option_of(value)
+                {
+                    return Ok(option.clone());
+                }
                 Node::Construct(
                     *constructor,
                     fields,
@@ -149,6 +142,51 @@ impl Flattener<'_> {
             Node::For(_) => return Err("it has a loop".into()),
         };
         Ok(Expr::new(node, e.ty.clone(), e.at))
+    }
+
+    /// Counts an expression that has copies of others, or will be copied.
+    fn counted(&mut self, e: Expr) -> Result<Expr, String> {
+        e.walk(&mut |_| self.nodes += 1);
+        if self.nodes > MAX_NODES || depth(&e) > MAX_DEPTH { Err(TOO_LARGE.into()) } else { Ok(e) }
+    }
+
+    fn bind(&mut self, pattern: &Pattern, value: &Expr, scope: &mut Scope) -> Result<Expr, String> {
+        self.counted(patterns::bind(self.typed, pattern, value, scope).ok_or(DESTRUCTURES)?)
+    }
+
+    /// A condition, whose patterns add their variables to `scope`.
+    fn condition(&mut self, e: &Expr, scope: &mut Scope) -> Result<Expr, String> {
+        match &e.node {
+            Node::Op(Op::And, a, b) => {
+                Ok(and(self.condition(a, scope)?, self.condition(b, scope)?))
+            }
+            Node::LetCond(pattern, value) => {
+                let value = self.expr(value, scope)?;
+                let test = self.bind(pattern, &value, scope)?;
+                Ok(after(vec![value], test))
+            }
+            _ => self.expr(e, scope),
+        }
+    }
+
+    /// A `match` is exhaustive, so its last arm needs no test.
+    fn arms(&mut self, value: &Expr, arms: &[Arm], scope: &Scope) -> Result<Expr, String> {
+        let value = self.expr(value, scope)?;
+        let mut rest = None;
+        for Arm { pat, guard, body } in arms.iter().rev() {
+            let mut scope = scope.clone();
+            let mut test = self.bind(pat, &value, &mut scope)?;
+            if let Some(guard) = guard {
+                test = and(test, self.condition(guard, &mut scope)?);
+            }
+
+            let body = self.expr(body, &scope)?;
+            rest = Some(match rest {
+                Some(rest) => self.counted(select(test, body, rest))?,
+                None => body,
+            });
+        }
+        Ok(after(vec![value], rest.ok_or(DESTRUCTURES)?))
     }
 
     fn boxed(&mut self, e: &Expr, scope: &Scope) -> Result<Box<Expr>, String> {
@@ -170,9 +208,9 @@ impl Flattener<'_> {
                 .map_or_else(|| "_".into(), |variable| variable.name.clone());
             let fresh = Variable { id: self.next_id, name };
             self.next_id -= 1;
-            bind(
+            self.bind(
                 pattern,
-                Expr::new(Node::Var(fresh.clone()), ty.clone(), closure.body.at),
+                &Expr::new(Node::Var(fresh.clone()), ty.clone(), closure.body.at),
                 &mut scope,
             )?;
             params.push((Pattern::Bind(fresh), ty.clone()));
@@ -189,7 +227,7 @@ impl Flattener<'_> {
         for item in before {
             let Node::Let(pattern, value) = &item.node else { return Err(HAS_STATEMENTS.into()) };
             let value = self.expr(value, &scope)?;
-            bind(pattern, value.clone(), &mut scope)?;
+            self.bind(pattern, &value, &mut scope)?;
             bound.push(value);
         }
         Ok(after(bound, self.expr(last, &scope)?))

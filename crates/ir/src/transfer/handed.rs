@@ -10,6 +10,7 @@
 //! `s.forall(|i| s[i].ticket.is_none_or(|t| t > 0))` is true of both, because it refers to the
 //! output and not to its owner.
 
+use super::patterns::option_of;
 use super::{Look, Read, Reading, applied, flat};
 use crate::typed::{
     Builtin, Expr, FunctionOp, Node, OptionOp, SetOp, Spec, SystemOp, Typed, Variable,
@@ -159,7 +160,9 @@ pub(super) fn equal_of_two(
             }
             _ => None,
         });
-        Read::of(option.unwrap_or(e)).filter(|read| read.field == output).map(|read| read.process)
+        Read::of(option.or(option_of(e)).unwrap_or(e))
+            .filter(|read| read.field == output)
+            .map(|read| read.process)
     };
     let mut found = false;
     for alternative in &alternatives {

@@ -87,7 +87,7 @@ fn properties_of_one_state() {
         (method forall_pairs s (lam (i j) (method is_none_or (field (index s i) decision) (lam (v) (method is_none_or (field (index s j) decision) (lam (w) (op == v w))))))) ⟼ outputs decision
         (method exists s (lam (i) (method is_some (field (index s i) decision)))) ⟼ an output that is not set yet may make it false
         (method exists_value s (lam (v) (method forall_pairs s (lam (i j) (method is_none_or (field (index s i) decision) (lam (w) (op == v w))))))) ⟼ it refers to one moment for all processes: `exists_value`
-        (method forall s (lam (i) (match (field (index s i) decision) (arm _ true)))) ⟼ it destructures a value, which is not analysed
+        (method forall s (lam (i) (match (field (index s i) decision) (arm _ true)))) ⟼ local
     "#;
     check(&algorithm(), &SpecKind::Property, Speaks::State, table);
 }

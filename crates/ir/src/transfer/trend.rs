@@ -106,6 +106,7 @@ fn trend(reading: &Reading<'_>, e: &Expr, known: &Known<'_>) -> Trend {
         | Node::Unit
         | Node::Var(_)
         | Node::Field(..)
+        | Node::LetCond(..)
         | Node::Construct(..)
         | Node::Tuple(_) => only_if_fixed(e.children().into_iter().map(of)),
         // An index that may be out of range in the cut has no trend.
@@ -115,12 +116,7 @@ fn trend(reading: &Reading<'_>, e: &Expr, known: &Known<'_>) -> Trend {
         },
         Node::If(..) | Node::Index(..) => UNKNOWN,
         // A flat formula has none of these.
-        Node::Call(..)
-        | Node::LetCond(..)
-        | Node::Match(..)
-        | Node::Let(..)
-        | Node::Set(..)
-        | Node::For(_) => UNKNOWN,
+        Node::Call(..) | Node::Match(..) | Node::Let(..) | Node::Set(..) | Node::For(_) => UNKNOWN,
     }
 }
 

@@ -27,11 +27,12 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
         let sequence = part(ty, "sequence");
         quote!(.or(#sequence(&self.#ident)))
     });
-    let outputs =
-        fields.iter().filter(|f| f.output).map(|StateField { name, ident, ty, .. }| {
-            let suffix = part(ty, "suffix");
-            quote!(#name => #suffix(&self.#ident, _skip),)
-        });
+    // Outputs are asked for most often.
+    let by_use = fields.iter().filter(|f| f.output).chain(fields.iter().filter(|f| !f.output));
+    let outputs = by_use.map(|StateField { name, ident, ty, .. }| {
+        let suffix = part(ty, "suffix");
+        quote!(#name => #suffix(&self.#ident, _skip),)
+    });
     let fields = fields.iter().map(|StateField { name, ty, output, ghost, .. }| {
         let sort = part(ty, "its_sort");
         quote!(::heardof::__private::Field { name: #name, sort: #sort(), output: #output, ghost: #ghost })

@@ -46,6 +46,8 @@ impl Algorithm {
         // A node drops late messages, and keeps its whole state in a restart.
         running.generics.retain(|(name, ..)| name != ADVERSARY);
         running.functions.retain(|function| function.name != RESTART);
+        let of_object = self.helpers_of_object();
+        running.functions.retain(|function| !of_object.contains(&function.name.as_str()));
         for body in running.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
             body.walk_mut(&mut make_end_exclusive);
             body.walk_mut(&mut remove_checks);

@@ -8,6 +8,13 @@ impl Assembly<'_> {
     /// Claims, and places named by their marks, that no pass has looked at.
     pub(super) fn without_condition(&mut self) {
         let algorithm = self.algorithm;
+        if let Some(index) = algorithm.source.linearizable()
+            && algorithm.source.linearization_order().is_none()
+        {
+            let reason = "a proof needs the order of the operations; claim `AtomicRegister`, too";
+            self.gap(Subject::Spec(index), &algorithm.specs[index].name, reason);
+        }
+
         for (index, spec) in algorithm.specs.iter().enumerate() {
             let subject = Subject::Spec(index);
             let named: &[String] = match &spec.kind {

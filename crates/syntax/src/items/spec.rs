@@ -246,7 +246,13 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
             "write the code that it expands to",
         );
     }
-    let rules = Rules { item: Place::Problem, siblings: siblings(&parts) };
+    let mut rules = Rules { item: Place::Problem, siblings: siblings(&parts) };
+    // An attribute cannot see the functions of a supertrait, so it knows those of the library.
+    if supertraits(&item).iter().any(|path| path.is_ident("Linearizable")) {
+        for inherited in ["initial_object", "execute"] {
+            rules.siblings.entry(inherited.into()).or_insert(Sibling::Function);
+        }
+    }
     let texts =
         texts(Outer { generics: &item.generics, ty: None }, &parts, |p| p.marked, &rules, errors);
     let (marked, _) = sorted(parts, texts);

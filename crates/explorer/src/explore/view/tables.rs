@@ -56,6 +56,13 @@ pub fn specification(algorithm: &Algorithm, frame: &Frame) -> String {
     format!("<section class=\"specification\"><h2>Specification here</h2>{lists}{footer}</section>")
 }
 
+/// The operations of a `Linearizable` algorithm in these frames, on a time line.
+pub fn operations(model: &Model<'_>, frames: &[Frame]) -> Option<String> {
+    let states = Vec::from_iter(frames.iter().map(|frame| &frame.state));
+    let timeline = escaped(&model.clients.as_ref()?.timeline(&states)?.to_string());
+    Some(format!("<section><h2>Operations of the clients</h2><pre>{timeline}</pre></section>"))
+}
+
 fn item(spec: &SpecText, value: Option<&Result<bool, Stuck>>) -> String {
     let (class, mark, says) = match (value, role(spec)) {
         (None, _) => ("idle", "–", "does not apply at this point".to_string()),

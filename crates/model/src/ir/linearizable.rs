@@ -1,0 +1,92 @@
+//! The problems `Linearizable` and `AtomicRegister` in the IR.
+//!
+//! The property `linearizable` is about a whole run, which no formula can state. So each tool asks
+//! [`Algorithm::linearizable`] for it, and judges the run in addition to the formula.
+
+use super::{Algorithm, ExprNode, Function, Speaks, SpecText};
+
+const OBJECT: &str = "Linearizable";
+const OBJECT_METHODS: [&str; 4] = ["initial_object", "execute", "pending", "answer"];
+
+const REGISTER: &str = "AtomicRegister";
+const REGISTER_METHODS: [&str; 6] =
+    ["write_of", "writes", "writing", "position_of", "version_of", "returned_to"];
+const REGISTER_PROPERTIES: [&str; 5] =
+    ["is_register", "writes_recorded", "write_order", "read_order", "right_answers"];
+
+impl SpecText {
+    fn is_of(&self, problem: &str) -> bool {
+        self.problem.as_deref() == Some(problem)
+    }
+}
+
+impl Algorithm {
+    /// The index of the property `linearizable`, if the algorithm claims the problem of the library.
+    /// A user's problem of that name has other methods.
+    #[doc(hidden)]
+    pub fn linearizable(&self) -> Option<usize> {
+        let index = self.specs.iter().position(|spec| {
+            spec.is_of(OBJECT) && spec.name == "linearizable" && spec.speaks == Speaks::Step
+        })?;
+        OBJECT_METHODS.iter().all(|name| self.function(name).is_some()).then_some(index)
+    }
+
+    /// The properties that together imply `linearizable`, if the algorithm claims them.
+    #[doc(hidden)]
+    pub fn linearization_order(&self) -> Option<&'static [&'static str]> {
+        let is_claimed = |name: &&str| self.spec(name).is_some_and(|spec| spec.is_of(REGISTER));
+        REGISTER_PROPERTIES.iter().all(is_claimed).then_some(&REGISTER_PROPERTIES)
+    }
+
+    /// The helpers that only these two problems use. The fingerprint omits them, so that an
+    /// algorithm with stored data can begin to claim the problems.
+    pub(super) fn helpers_of_object(&self) -> Vec<&str> {
+        if self.linearizable().is_none() {
+            return vec![];
+        }
+
+        let of_register = self.linearization_order().map_or(&[][..], |_| &REGISTER_METHODS);
+        let methods = OBJECT_METHODS.iter().chain(of_register);
+        let mut own = self.with_callees(methods.filter_map(|name| self.function(name)).collect());
+
+        let claims = self.specs.iter().filter(|spec| spec.is_of(OBJECT) || spec.is_of(REGISTER));
+        let claims = Vec::from_iter(claims.map(|spec| &spec.function));
+        let others = self.all_functions().filter(|f| !has(&own, f) && !has(&claims, f));
+        let shared = self.with_callees(others.collect());
+
+        own.retain(|function| !has(&shared, function));
+        own.iter().map(|function| function.name.as_str()).collect()
+    }
+
+    /// `found`, and the helpers that they may call, directly or not.
+    fn with_callees<'a>(&'a self, mut found: Vec<&'a Function>) -> Vec<&'a Function> {
+        let mut next = 0;
+        while let Some(caller) = found.get(next).copied() {
+            for helper in &self.functions {
+                if !has(&found, helper) && may_call(caller, &helper.name) {
+                    found.push(helper);
+                }
+            }
+            next += 1;
+        }
+        found
+    }
+}
+
+fn has(functions: &[&Function], wanted: &Function) -> bool {
+    functions.iter().any(|function| std::ptr::eq(*function, wanted))
+}
+
+/// The IR has no types, so the last segment of a name decides. A default is used without its name.
+fn may_call(caller: &Function, helper: &str) -> bool {
+    let Ok(body) = &caller.body else { return true };
+    let wanted = helper.rsplit("::").next();
+
+    let mut calls = wanted == Some("default");
+    body.walk(&mut |e| {
+        if let ExprNode::Call(name, _) | ExprNode::Method(name, ..) = &e.node {
+            calls |= name.rsplit("::").next() == wanted;
+        }
+    });
+    calls
+}
