@@ -132,9 +132,56 @@ impl Round<Abd> for Acknowledge {
     }
 }
 
-/// Together the properties make the register linearisable: order the operations by tag, and each
-/// write before its reads.
-#[spec]
+#[pure]
+impl Linearizable for Abd {
+    type Object = u64;
+    type Answer = u64;
+    fn initial_object() -> u64 {
+        0
+    }
+    fn execute(register: &u64, operation: &Operation) -> (u64, u64) {
+        match *operation {
+            Operation::Read => (*register, *register),
+            Operation::Write(value) => (value, value),
+        }
+    }
+    fn pending(&self) -> Option<Operation> {
+        self.pending.map(|(operation, _)| operation)
+    }
+    /// A version that was returned before is at a majority, even if this round misses one.
+    fn answer(&self, next: &Self) -> Option<u64> {
+        self.pending
+            .filter(|(_, version)| next.pending.is_none() && next.returned == Some(*version))
+            .map(|(_, version)| version.value)
+    }
+}
+
+/// The counter of a write is both its number and its position.
+#[pure]
+impl AtomicRegister for Abd {
+    fn write_of(value: &u64) -> Operation {
+        Operation::Write(*value)
+    }
+    fn writes(&self) -> &Map<u64, u64> {
+        &self.written
+    }
+    fn writing(&self) -> Option<u64> {
+        self.pending
+            .filter(|(operation, _)| *operation != Operation::Read)
+            .map(|(_, v)| v.tag.counter)
+    }
+    fn position_of(_s: &System<Self>, _writer: Pid, number: u64) -> Option<u64> {
+        Some(number)
+    }
+    fn version_of(s: &System<Self>, client: Pid) -> Option<(u64, Pid, u64)> {
+        s[client].pending.map(|(_, v)| (v.tag.counter, v.tag.writer, v.tag.counter))
+    }
+    fn returned_to(s: &System<Self>, client: Pid) -> Option<(u64, Pid, u64)> {
+        s[client].returned.map(|v| (v.tag.counter, v.tag.writer, v.tag.counter))
+    }
+}
+
+#[spec(Linearizable, AtomicRegister)]
 impl Abd {
     /// An operation that begins after another has completed has no smaller tag, and a greater one
     /// if it writes.
@@ -176,6 +223,24 @@ impl Abd {
         s.forall(|i| {
             s[i].returned
                 .is_none_or(|version| 2 * s.count(|j| s[j].stored.tag >= version.tag) > s.n())
+        })
+    }
+    /// An operation ends with its phase.
+    #[invariant]
+    pub fn idle(s: &System<Self>) -> bool {
+        s.forall(|i| s[i].pending.is_none())
+    }
+    /// The version of an operation follows the last one of its client. A write has its own.
+    #[invariant(always)]
+    pub fn own_version(s: &System<Self>) -> bool {
+        s.forall(|i| {
+            s[i].pending.is_none_or(|(operation, Version { tag, value })| {
+                s[i].returned.is_none_or(|earlier| earlier.tag <= tag)
+                    && (operation == Operation::Read
+                        || operation == Operation::Write(value)
+                            && tag.writer == i
+                            && tag.counter > 0)
+            })
         })
     }
     /// A replica never goes back to a smaller tag.

@@ -409,6 +409,9 @@ impl Coverage<'_> {
         let assumed = (self.verdict() == Verdict::Holds).then(|| self.assumptions.lines());
         let lines = witnesses.chain(execution).chain(assumed.into_iter().flatten());
         lines.for_each(|line| println!("{name}: {line}"));
+        if self.verdict() == Verdict::Holds {
+            crate::lock_step::line(self.entry).lines().for_each(|line| println!("{name}: {line}"));
+        }
         match &self.cross_check {
             Some(Ok(report)) => {
                 cross_check::lines(report).iter().for_each(|line| println!("{name}: {line}"))
@@ -429,6 +432,7 @@ impl Coverage<'_> {
             "algorithm": self.entry.name, "requirements": requirements, "vacuous": self.vacuous,
             "unbounded_numbers": self.assumptions.numbers_json(),
             "assumptions": self.assumptions.json(),
+            "lock_step_only": crate::lock_step::json(self.entry),
             "execution": self.execution.as_ref().map(Execution::json),
             "runs": self.runs.as_ref().map_or(json!([]), |runs| runs.json(self.entry)),
             "components": Vec::from_iter(self.components.iter().map(Usage::json)),

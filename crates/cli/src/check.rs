@@ -369,6 +369,9 @@ fn check_one(
         unshown.for_each(|v| printer.violation(v, &reproduce(v)));
         printer.witnesses(&assessment.requirements);
         print!("{}{}", recorder.text(&assessment), requirements_text(&assessment));
+        if verdict != Verdict::Violated {
+            print!("{}", crate::lock_step::line(entry));
+        }
         // A search spends much of its time on work that the table does not show.
         let rate =
             cpu.filter(|cpu| *cpu > 0.0 && searched.is_none()).map(|cpu| rate_text(report, cpu));

@@ -1,6 +1,7 @@
 //! `cluster`: a local cluster of OS processes with injected faults; the run is checked and
 //! replayed.
 
+mod clients;
 pub mod faulty;
 mod incarnations;
 mod inputs;
@@ -19,14 +20,17 @@ use crate::show::{json, now, program, spinner};
 use crate::simulate::lies::most_tolerant;
 use crate::source::is_standard_input;
 use crate::{Failure, Verdict};
+use clients::Clients;
+use heardof_core::history::Object;
 use heardof_core::process::Faults;
 use heardof_core::trace::{Findings, Forgeries, Trace};
 use heardof_core::{Datum, Pid, Set};
 use heardof_explorer::page::Page;
 use heardof_net::cluster::{AUTHENTIC_LINKS, must_not_restart};
 use heardof_net::{Recovery, TransportKind};
+use heardof_node::operations::served_object;
 use heardof_sim::campaign::{byzantine, tolerated};
-use heardof_sim::{Condition, Lasting, quorum};
+use heardof_sim::{Condition, Judgement, Lasting, quorum};
 use incarnations::{Kills, Lived, Lives};
 use process::Process;
 use progress::{Commits, Progress};
@@ -34,6 +38,7 @@ use serde_json::json;
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::Duration;
 use verdict::Assessment;
 
@@ -55,6 +60,8 @@ struct Plan<'a> {
     faulty: &'a Set<Pid>,
     /// `None`: the processes decide once.
     long_lived: Option<LongRun>,
+    /// `None` unless the algorithm is `Linearizable`.
+    object: &'a Option<Arc<Object>>,
     seed: u64,
     folder: PathBuf,
 }
@@ -79,6 +86,8 @@ struct Ran {
     assessment: Assessment,
     /// `None` unless the algorithm is a log, and a quorum is connected.
     progress: Option<Progress>,
+    /// What the clients of a `Linearizable` algorithm saw, and the number of pauses.
+    clients: Option<(Judgement, u64)>,
     seconds: f64,
 }
 
@@ -160,6 +169,7 @@ fn admitted<'a>(registry: &'a Registry, args: &args::Cluster) -> Result<&'a Entr
 pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Failure> {
     let (start, entry) = (now(), admitted(registry, args)?);
     let (long_lived, parameters) = (LongRun::of(entry, args)?, &instance(entry, args)?);
+    let object = &object(entry, parameters)?;
     let faulty = &faulty::members(entry, args, parameters)?;
     let inputs = &inputs::inputs(entry, args, parameters, faulty)?;
     // Readers of JSON keep only 53 bits of a number.
@@ -176,7 +186,8 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
             if args.repeat > 1 { base.join(format!("run-{number}")) } else { base.clone() };
         std::fs::create_dir_all(&folder)
             .map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
-        let mut plan = Plan { entry, args, inputs, parameters, faulty, long_lived, seed, folder };
+        let mut plan =
+            Plan { entry, args, inputs, parameters, faulty, long_lived, object, seed, folder };
         let bar = spinner(args.json || args.detail == Detail::Full);
         bar.set_message(format!("{}: {} processes are running", entry.name, args.n()));
         let ran = plan.run_long_enough();
@@ -212,7 +223,7 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
     if args.json {
         let figures = json!({
             "algorithm": entry.name, "left_below_ready": below, "kills": kills.all, "kills_undecided": kills.undecided, "recovered": recovered,
-            "runs": runs,
+            "runs": runs, "lock_step_only": crate::lock_step::json(entry),
         });
         println!("{}", json(verdict, start.elapsed().as_secs_f64(), figures));
     } else if args.repeat > 1 {
@@ -228,6 +239,13 @@ pub fn cluster(registry: &Registry, args: &args::Cluster) -> Result<Verdict, Fai
         }
     }
     Ok(verdict)
+}
+
+/// The object that the processes serve. They report it themselves if `faults` has no result.
+fn object(entry: &Entry, parameters: &Datum) -> Result<Option<Arc<Object>>, Failure> {
+    let faults = entry.machine.faults(parameters).unwrap_or(Faults::Benign);
+    served_object(&entry.program(), faults)
+        .map_err(|why| Failure::usage(format!("{}: {why}", entry.name)))
 }
 
 /// The parameters: those given, the others the first admissible ones that tolerate the most faulty
@@ -319,7 +337,7 @@ impl Plan<'_> {
         if let Some(storage) = self.storage() {
             let _ = std::fs::remove_dir_all(storage);
         }
-        let Lived { processes, kills, timed_out, commits } =
+        let Lived { processes, kills, timed_out, commits, clients } =
             Lives::new(self, &file, start).run()?;
         if processes.iter().any(|process| process.has_rejected) {
             let sort = &self.entry.machine.algorithm().request;
@@ -352,6 +370,9 @@ impl Plan<'_> {
             self.assess_progress(progress, commits.log.is_declared, &mut assessment);
         }
 
+        let clients = clients.map(Clients::judge);
+        clients.iter().for_each(|(judgement, _)| assessment.add_history(judgement, &found));
+
         let mut recovered = vec![vec![]; self.args.n()];
         traces
             .iter()
@@ -365,6 +386,7 @@ impl Plan<'_> {
             recovered,
             assessment,
             progress,
+            clients,
             seconds: start.elapsed().as_secs_f64(),
         })
     }

@@ -9,6 +9,7 @@ use crate::args;
 use crate::registry::Entry;
 use brief::{Brief, Shared};
 use heardof_check::{Counterexample, Requirement, Violation};
+use heardof_core::history::{Object, Span, Timeline};
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::{Choices, visible};
 use heardof_core::ir::schedule;
@@ -42,6 +43,10 @@ impl<'a> Printer<'a> {
     pub fn violation_text(&self, v: &Violation, command: &str) -> String {
         let mut text = format!("\n{} `{}`: {}\n", v.kind.to_uppercase(), v.property, v.explanation);
         text += &self.run(&v.property, &v.run, v.loop_start());
+        if let Some(timeline) = timeline(self.entry, v) {
+            text += "  the operations of the clients:\n";
+            text.extend(timeline.to_string().lines().map(|line| format!("    {line}\n")));
+        }
         text.extend(self.crash_note(v).map(|note| format!("  note: {note}\n")));
         text + &format!("reproduce: {command}\n")
     }
@@ -154,6 +159,23 @@ impl<'a> Printer<'a> {
     }
 }
 
+/// The operations of a run that violates `linearizable`.
+fn timeline(entry: &Entry, Violation { property, run, .. }: &Violation) -> Option<Timeline> {
+    let a = entry.machine.algorithm();
+    a.linearizable().filter(|spec| a.specs[*spec].name == *property)?;
+
+    let states = Vec::from_iter((0..=run.rounds.len()).map(|k| run.states_before(k)));
+    Timeline::of(&Object::of(&entry.program()).ok()??, run.rounds.first()?.number, &states).ok()
+}
+
+fn span_json(Span { process, operation, started, answered }: Span) -> Value {
+    let (round, answer) = answered.map(|(round, answer)| (round, answer.to_string())).unzip();
+    json!({
+        "process": process.index(), "operation": operation.to_string(), "started": started,
+        "answered": round, "answer": answer,
+    })
+}
+
 /// The longest beginning that `run` has in common with one of `printed`. A loop is always shown.
 fn shared<'a>(
     printed: &'a [(String, Counterexample)],
@@ -218,6 +240,9 @@ pub fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
         out.extend(run);
     }
     out["loop_start"] = json!(v.loop_start());
+    if let Some(Timeline(spans)) = timeline(entry, v) {
+        out["operations"] = spans.into_iter().map(span_json).collect();
+    }
     out["command"] = json!(command);
     if let Some((file, at)) = entry.place(&v.property) {
         (out["file"], out["line"], out["column"]) = (json!(file), json!(at.line), json!(at.column));

@@ -23,6 +23,7 @@ mod derived;
 mod explore;
 mod gallery;
 mod list;
+mod lock_step;
 mod mutants;
 mod new;
 mod pictures;

@@ -535,6 +535,9 @@ fn print_report(
     }
     if args.only.is_none() {
         output::print_requirements(judgement);
+        if judgement.verdict == Verdict::Holds {
+            print!("{}", crate::lock_step::line(entry));
+        }
     }
     if judgement.conditions.iter().any(|j| j.refuted.is_some() || j.hint.is_some()) {
         println!();

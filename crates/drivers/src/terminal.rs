@@ -6,14 +6,16 @@
 mod lines;
 
 use crate::json_values::{Reader, to_json};
-use heardof_core::Datum;
+use heardof_core::history::Object;
 use heardof_core::ir::Algorithm;
 use heardof_core::trace::Record;
 use heardof_core::typed::Typed;
+use heardof_core::{Datum, Sort};
 use heardof_net::{Application, Event, Report, Waker};
 use heardof_node::{Notice, Output};
 use lines::Line;
 use serde_json::{Value, json};
+use std::collections::VecDeque;
 use std::fmt::Write as _;
 use std::sync::mpsc::Receiver;
 
@@ -27,8 +29,12 @@ pub struct Terminal<'a> {
     banner: Option<String>,
     /// `None` if the algorithm reads no requests.
     lines: Option<Receiver<Line>>,
-    /// The line of the request that is on offer.
+    /// The line that was taken last, and those of the requests that are unread or unanswered.
     offered: u64,
+    unread: VecDeque<u64>,
+    unanswered: VecDeque<u64>,
+    /// `None` unless the algorithm is `Linearizable`.
+    answer_sort: Option<Sort>,
     rejected: u64,
     /// The assumed predicates that were reported as violated.
     broken: Vec<&'static str>,
@@ -46,6 +52,12 @@ impl<'a> Terminal<'a> {
             banner,
             lines: None,
             offered: 0,
+            unread: VecDeque::new(),
+            unanswered: VecDeque::new(),
+            answer_sort: Object::of(typed)
+                .ok()
+                .flatten()
+                .map(|object| object.answer_sort().clone()),
             rejected: 0,
             broken: vec![],
             unwritten: String::new(),
@@ -101,11 +113,19 @@ impl Application for Terminal<'_> {
             let Line { number, request } = self.lines.as_ref()?.try_recv().ok()?;
             self.offered = number;
             match request {
-                Ok(request) => return Some(request),
+                Ok(request) => {
+                    self.unread.push_back(number);
+                    self.unanswered.extend(self.answer_sort.as_ref().map(|_| number));
+                    return Some(request);
+                }
                 Err(why) => self.reject(&why),
             }
         }
         None
+    }
+
+    fn max_unread(&self) -> usize {
+        lines::READ_AHEAD
     }
 
     fn report(&mut self, report: Report<'_>) {
@@ -115,13 +135,27 @@ impl Application for Terminal<'_> {
                 self.print(&json!({ "event": notice.name(), "why": notice.to_string() }))
             }
             Report::Notice(notice) => eprintln!("{notice}"),
-            Report::Read { round } if self.is_json => {
-                self.print(&json!({ "event": "read", "line": self.offered, "round": round }))
+            Report::Read { round } => {
+                let line = self.unread.pop_front();
+                if self.is_json {
+                    self.print(&json!({ "event": "read", "line": line, "round": round }));
+                }
             }
-            Report::Rejected => self.reject(&format!(
-                "the algorithm's type of requests has no such {}",
-                self.algorithm.request
-            )),
+            Report::Answer { value } => {
+                let line = self.unanswered.pop_front();
+                let value =
+                    value.zip(self.answer_sort.as_ref()).map(|(value, sort)| to_json(value, sort));
+                self.print(&match value {
+                    Some(value) => json!({ "event": "answer", "line": line, "value": value }),
+                    None => json!({ "event": "unknown", "line": line }),
+                });
+            }
+            Report::Rejected => {
+                self.unread.pop_back();
+                self.unanswered.pop_back();
+                let sort = &self.algorithm.request;
+                self.reject(&format!("the algorithm's type of requests has no such {sort}"));
+            }
             Report::Cleared { field } => self.print(&json!({ "event": "cleared", "field": field })),
             Report::Output { field, index, value, rounds } => {
                 let sort = &self

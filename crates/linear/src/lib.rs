@@ -36,9 +36,30 @@ pub struct Operation<O: Object> {
 
 /// The first key whose operations are not linearizable.
 pub fn broken<O: Object>(history: &[Operation<O>]) -> Option<u64> {
+    broken_within(history, u64::MAX).expect("no search takes that many steps")
+}
+
+/// A search has reached its limit without a result.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Undecided;
+
+/// As [`broken`], with a limit: the search is exponential in the number of concurrent operations.
+///
+/// # Errors
+/// If it takes more than `max_steps` for one key.
+pub fn broken_within<O: Object>(
+    history: &[Operation<O>],
+    max_steps: u64,
+) -> Result<Option<u64>, Undecided> {
     let mut of_key: BTreeMap<u64, Vec<&Operation<O>>> = BTreeMap::new();
     history.iter().for_each(|operation| of_key.entry(operation.key).or_default().push(operation));
-    of_key.into_iter().find(|(_, operations)| !is_linearizable(operations)).map(|(key, _)| key)
+    for (key, operations) in of_key {
+        if !is_linearizable(&operations, max_steps)? {
+            return Ok(Some(key));
+        }
+    }
+    Ok(None)
 }
 
 /// Calls and returns in the order of their times, as a list from which operations are taken and to
@@ -108,13 +129,17 @@ fn twins<O: Object>(operations: &[&Operation<O>]) -> Vec<Option<usize>> {
     twins
 }
 
-fn is_linearizable<O: Object>(operations: &[&Operation<O>]) -> bool {
+fn is_linearizable<O: Object>(
+    operations: &[&Operation<O>],
+    mut steps: u64,
+) -> Result<bool, Undecided> {
     let (mut events, twins) = (Events::new(operations), twins(operations));
     let (mut state, mut taken) = (O::State::default(), vec![0_u64; operations.len().div_ceil(64)]);
     let mut open = operations.iter().filter(|operation| operation.returned.is_some()).count();
     let (mut path, mut seen) = (vec![], BTreeSet::new());
     let mut at = events.next[0];
     while open > 0 {
+        steps = steps.checked_sub(1).ok_or(Undecided)?;
         let (k, returns) = events.of[at];
         if k != usize::MAX && !returns {
             if twins[k].is_some_and(|twin| taken[twin / 64] >> (twin % 64) & 1 == 0) {
@@ -122,8 +147,19 @@ fn is_linearizable<O: Object>(operations: &[&Operation<O>]) -> bool {
                 continue;
             }
             let (next, output) = O::step(&state, &operations[k].input);
-            let fits =
-                operations[k].returned.as_ref().is_none_or(|(_, returned)| *returned == output);
+            let explains = |output: &O::Output| {
+                operations[k].returned.as_ref().is_none_or(|(_, returned)| returned == output)
+            };
+            // An order with the fewest operations of unknown outcome has none that changes nothing,
+            // and none without which the next operation does the same.
+            let is_idle = operations[k].returned.is_none() && next == state;
+            let overwrites = |(last, before): &(usize, O::State)| {
+                operations[*last].returned.is_none() && {
+                    let (other, output) = O::step(before, &operations[k].input);
+                    other == next && explains(&output)
+                }
+            };
+            let fits = explains(&output) && !is_idle && !path.last().is_some_and(overwrites);
             taken[k / 64] ^= 1 << (k % 64);
             if fits && seen.insert((taken.clone(), next.clone())) {
                 path.push((k, std::mem::replace(&mut state, next)));
@@ -141,7 +177,7 @@ fn is_linearizable<O: Object>(operations: &[&Operation<O>]) -> bool {
             continue;
         }
         // One has returned that should have happened by now: another order, then.
-        let Some((k, before)) = path.pop() else { return false };
+        let Some((k, before)) = path.pop() else { return Ok(false) };
         state = before;
         taken[k / 64] ^= 1 << (k % 64);
         let (call, back) = events.places[k];
@@ -152,7 +188,7 @@ fn is_linearizable<O: Object>(operations: &[&Operation<O>]) -> bool {
         events.put_back(call);
         at = events.next[call];
     }
-    true
+    Ok(true)
 }
 
 #[cfg(test)]
@@ -232,6 +268,14 @@ mod tests {
         for text in BROKEN {
             assert_eq!(broken(&history(text)), Some(0), "{text}");
         }
+    }
+
+    #[test]
+    fn writes_that_nobody_reads_cost_few_steps() {
+        let unknown = String::from_iter((2..60).map(|value| format!("w{value} 0-, ")));
+        let stale = history(&format!("{unknown}w1 1-2, r7 3-4, r1 5-6"));
+        assert_eq!(broken_within(&stale, 100_000), Ok(Some(0)));
+        assert_eq!(broken_within(&stale, 10), Err(Undecided));
     }
 
     /// Many operations over many keys, each at a moment within its times; some return nothing. Then

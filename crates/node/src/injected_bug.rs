@@ -119,6 +119,12 @@ heardof_core::bugs! {
     UnjoinedDropped "unjoined-dropped",
     /// Each round waits a whole time-out for a coordinator that is known to be down.
     DeadLeaderAwaited "dead-leader-awaited",
+    /// A call is read without asking a majority for its rounds.
+    CallReadAtOnce "call-read-at-once",
+    /// An answer leaves before a majority has entered its round.
+    AnswerLeavesAtOnce "answer-leaves-at-once",
+    /// A reply to an earlier question about rounds counts for a later call.
+    OldReplyCounts "old-reply-counts",
 }
 
 /// The sender under which a message of `from` enters the mailbox.

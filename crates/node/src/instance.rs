@@ -36,6 +36,7 @@ mod retry;
 mod rotation;
 mod rounds;
 mod screened;
+mod served;
 mod signed;
 
 pub(crate) use journalled::INCONSISTENT;

@@ -47,6 +47,7 @@
 mod admission;
 mod app;
 mod archive;
+mod barrier;
 #[doc(hidden)]
 pub mod bodies;
 mod clock;
@@ -85,6 +86,8 @@ mod long_lived;
 pub mod meter;
 mod monitor;
 mod node;
+#[doc(hidden)]
+pub mod operations;
 mod output;
 mod pacemaker;
 mod pacing;

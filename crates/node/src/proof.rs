@@ -28,6 +28,8 @@ pub struct Record {
     pub proved: Vec<String>,
     /// What the proof assumes, for readers. The digest covers the functions that state it.
     pub assumptions: Vec<String>,
+    /// The properties that hold only in lock-step, for readers.
+    pub lock_step: Vec<String>,
     /// For readers, too: it depends on the type arguments, and omits the specification.
     fingerprint: u64,
     digest: u64,

@@ -11,6 +11,7 @@ use crate::journal::Journal;
 use crate::large::Incoming;
 use crate::limits::ROUNDS_TO_SHARE;
 use crate::links::Links;
+use crate::operations::Operations;
 use crate::pacing::Pacing;
 use crate::resources::Resources;
 use crate::screen::Screen;
@@ -72,6 +73,8 @@ pub(crate) struct Values {
     pub(crate) bodies: Option<Box<Bodies>>,
     /// `None` unless the application [judges](crate::Node::screen_inputs) proposals.
     pub(crate) screen: Option<Box<Screen>>,
+    /// The calls of clients, if the algorithm is `Linearizable`.
+    pub(crate) operations: Option<Box<Operations>>,
 }
 
 impl Values {

@@ -5,7 +5,7 @@
 //! `signals 1` has the numbers 1 to 9, `signals 2` adds 20 to 24, `signals 3` 25 to 27, and
 //! `signals 4` the rest. A node counts a signal with an unknown number as malformed, and handles
 //! the rest of the frame. `signals 5` appends a load to pings and pongs, which earlier nodes take for
-//! bits of processes that do not exist.
+//! bits of processes that do not exist. `frontier 1` has the numbers 40 to 42.
 //!
 //! ```text
 //! fragment  4 | kind u8 | total u32 | offset u32 | bytes
@@ -21,6 +21,9 @@
 //! confirm  26 | number u64
 //! delay    27 | length u64 | lasts u64                 in nanoseconds
 //! keeper   33 | bytes                                  32 is the number of a heartbeat
+//! entered  40
+//! ask      41 | life u64 | number u64
+//! reply    42 | the same, of the question
 //! reads    48
 //! packed   49 | is a decision u8 | packed payload
 //! want     50 | is a decision u8
@@ -82,6 +85,23 @@ pub(crate) enum Signal<'a> {
     /// For the [keeper](crate::keeper) of the receiver's finished instances.
     Keeper(&'a [u8]),
     Body(BodySignal<'a>),
+    Frontier(FrontierSignal),
+}
+
+/// The signals of the [barrier](crate::barrier). The section's round is the frontier of the sender.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum FrontierSignal {
+    Entered,
+    /// The sender asks for a `Reply`.
+    Ask(Question),
+    Reply(Question),
+}
+
+/// A process never repeats one, also not after a restart.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Question {
+    pub(crate) life: u64,
+    pub(crate) number: u64,
 }
 
 /// The signals about [bodies](crate::bodies). A `kind` is `Message` or `Decision`.
@@ -193,6 +213,9 @@ impl<'a> Signal<'a> {
                 out.push(33);
                 out.extend_from_slice(bytes);
             }
+            Signal::Frontier(FrontierSignal::Entered) => out.push(40),
+            Signal::Frontier(FrontierSignal::Ask(it)) => (41_u8, it.life, it.number).encode(out),
+            Signal::Frontier(FrontierSignal::Reply(it)) => (42_u8, it.life, it.number).encode(out),
             Signal::Body(BodySignal::ReadsPacked) => out.push(48),
             Signal::Body(BodySignal::Packed { kind, payload }) => {
                 (49_u8, kind == SectionKind::Decision).encode(out);
@@ -269,6 +292,12 @@ impl<'a> Signal<'a> {
                 Signal::Flow(FlowSignal::Delay { length, lasts })
             }
             [33, ..] => Signal::Keeper(&payload[1..]),
+            [40] => Signal::Frontier(FrontierSignal::Entered),
+            [tag @ (41 | 42), ..] => {
+                let (life, number) = decode_all(&payload[1..]).ok()?;
+                let kind = if tag == 41 { FrontierSignal::Ask } else { FrontierSignal::Reply };
+                Signal::Frontier(kind(Question { life, number }))
+            }
             [48] => Signal::Body(BodySignal::ReadsPacked),
             [tag @ (49 | 50), flag @ (0 | 1), ref payload @ ..] => {
                 let kind = if flag == 1 { SectionKind::Decision } else { SectionKind::Message };

@@ -2,6 +2,7 @@
 
 use crate::applier::Applier;
 use crate::batch::Batch;
+use crate::callers::until_answered;
 use crate::certificate::DecisionCertificate;
 use crate::commands::{Commands, Feed};
 use crate::inbox::{Inbox, Ticket};
@@ -11,6 +12,7 @@ use crate::outputs::{ELEMENTS_PER_FETCH, Outputs};
 use crate::payload;
 use heardof_core::Process;
 use heardof_core::value::{Value, encoded};
+use heardof_language::problems::Linearizable;
 use heardof_log::Pending;
 use heardof_log::shared::known;
 use heardof_node::Health;
@@ -171,6 +173,21 @@ impl<P: Process> Runtime<P, LongLived> {
                 Some(rest[..rest.len().min(ELEMENTS_PER_FETCH)].to_vec())
             })
         }))
+    }
+}
+
+impl<P: Linearizable> Runtime<P, LongLived> {
+    /// Executes an operation, and completes with its answer. The operation takes effect after all
+    /// that were answered at any process before this call. That needs a majority, and one round trip
+    /// more than the algorithm. The calls of one process take turns.
+    ///
+    /// # Errors
+    /// [`Error::Unknown`](crate::Error::Unknown) if the algorithm has dropped or abandoned the
+    /// operation, or has read it before the time-out. It may then take effect at any time, or never.
+    pub fn call(&self, operation: P::Request) -> Pending<P::Answer> {
+        self.send(operation, |operation, ticket| {
+            Job::Call(operation.to_datum(), until_answered(ticket))
+        })
     }
 }
 

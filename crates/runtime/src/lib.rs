@@ -19,6 +19,7 @@
 //! |---|---|---|
 //! | runs for ever | [`Builder::start`] | [`request`](Runtime::request), [`outputs`](Runtime::outputs), [`read`](Runtime::read), [`wait_for`](Runtime::wait_for) |
 //! | is a log of [`Batch`]es | [`Builder::start`] | also [`submit`](Runtime::submit), [`commands`](Runtime::commands), [`apply`](Runtime::apply), [`seal`](Runtime::seal) |
+//! | is `Linearizable` | [`Builder::start`] | also [`call`](Runtime::call) |
 //! | decides once | [`Builder::start_instances`] | [`propose`](Runtime::propose), [`certificate`](Runtime::certificate), [`release`](Runtime::release) |
 //!
 //! The example `ledger` is a chain of blocks that tolerates a Byzantine member.
@@ -30,6 +31,7 @@ mod applier;
 mod batch;
 mod batcher;
 mod builder;
+mod callers;
 mod certificate;
 mod commands;
 mod decisions;

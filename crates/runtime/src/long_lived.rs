@@ -5,16 +5,19 @@
 use crate::applier::Applier;
 use crate::batch::{Batch, RawBatch};
 use crate::batcher::Batcher;
+use crate::callers::{Caller, Callers, until_read};
 use crate::event::Event;
+
 use crate::inbox::{Ticket, timed_out};
 use crate::notary::{Notary, Offers};
 use crate::payload::Content;
 use crate::service::Work;
 use heardof_core::ir::typed::Typed;
 use heardof_core::value::{Value, decode_all, encoded};
-use heardof_core::{Pid, Process};
+use heardof_core::{Datum, Pid, Process};
 use heardof_log::Error;
 use heardof_log::shared::panic_message;
+use heardof_node::operations::{Unserved, served_object};
 use heardof_node::proposer::{Progress, Proposal, Proposer, Retries, Shrunk};
 use heardof_node::{
     Alarm, App, Attempt, InstanceId, Join, NoApp, Node, Notice, Status, agreed_stream,
@@ -27,6 +30,7 @@ const INSTANCE: InstanceId = 0;
 
 pub enum Job<P: Process> {
     Request(P::Request, Ticket<()>),
+    Call(Datum, Box<dyn Caller>),
     /// An encoded command, and how a batch becomes a request.
     Command(Vec<u8>, Ticket<u64>, Wrap<P>),
     Watch(Box<dyn Watch<P>>),
@@ -99,6 +103,8 @@ pub(crate) struct Driver<P: Process> {
     requests: VecDeque<(P::Request, Ticket<()>)>,
     /// It has had such a request. Nothing shows when the algorithm is done with one.
     has_plain_requests: bool,
+    /// They replace the requests if the algorithm is `Linearizable`.
+    callers: Callers,
     pub(crate) batcher: Batcher,
     /// `None` unless members may lie.
     notary: Option<Notary>,
@@ -127,6 +133,7 @@ impl<P: Process> Driver<P> {
             initial: Some((typed, parameters, input)),
             requests: VecDeque::new(),
             has_plain_requests: false,
+            callers: Callers::default(),
             batcher: Batcher::new(origin),
             notary,
             event: None,
@@ -311,17 +318,32 @@ impl<P: Process> Work<P> for Driver<P> {
             self.event = notary.begin(|keys| node.declare_signers(keys))?.map(Event::Unsigned);
         }
 
+        let unserved = |why: Unserved| Error::Failed(why.to_string());
+        let object = served_object(&typed, P::faults(&parameters)).map_err(unserved)?;
         if node.status(INSTANCE).is_some() {
             // The first heartbeat has to show the recovered history.
             node.state(INSTANCE).map_or(Ok(()), |state| self.scan(node, state))?;
-            return self.report(node);
+            self.report(node)?;
+        } else {
+            node.handle_propose(0, INSTANCE, parameters, input, &mut NoApp)
+                .map_err(|error| Error::Failed(error.to_string()))?;
         }
-        node.handle_propose(0, INSTANCE, parameters, input, &mut NoApp)
-            .map_err(|error| Error::Failed(error.to_string()))
+
+        let Some(object) = object else { return Ok(()) };
+        self.wrap = None;
+        node.serve_object(object, self.batcher.new_origin()).map_err(unserved)
     }
 
     fn accept(&mut self, job: Job<P>, node: &mut Node<P>, now: u64) {
         match job {
+            Job::Call(operation, caller) => self.callers.accept(node, now, operation, caller),
+            Job::Request(request, ticket) if node.operations().is_some() => {
+                self.callers.accept(node, now, request.to_datum(), until_read(ticket));
+            }
+            Job::Command(_, mut ticket, _) if node.operations().is_some() => {
+                ticket
+                    .answer(Err(Error::Refused("a `Linearizable` algorithm takes `call`".into())));
+            }
             Job::Request(request, mut ticket) => {
                 ticket.is_overdue(now);
                 self.requests.push_back((request, ticket));
@@ -374,7 +396,10 @@ impl<P: Process> Work<P> for Driver<P> {
             self.abort_requests(&Error::Refused("the algorithm has halted".into()));
         }
 
-        let has_offered = self.proposer.open().is_none() && self.propose(node, now);
+        let has_offered = match node.operations() {
+            Some(_) => self.callers.advance(node, now),
+            None => self.proposer.open().is_none() && self.propose(node, now),
+        };
         // A watch sees only durable states.
         let syncs =
             self.proposer.request_sync(node) || !self.watches.is_empty() && node.request_sync();
@@ -420,6 +445,7 @@ impl<P: Process> Work<P> for Driver<P> {
             }
             !is_overdue
         });
+        self.callers.expire(now);
         self.batcher.expire(now);
         self.watches.retain_mut(|watch| watch.tick(now));
     }
@@ -427,6 +453,7 @@ impl<P: Process> Work<P> for Driver<P> {
     fn is_busy(&self) -> bool {
         matches!(self.proposer.open(), Some(Open::Request(_)))
             || !self.requests.is_empty()
+            || !self.callers.is_empty()
             || !self.batcher.is_empty()
     }
 
@@ -440,12 +467,14 @@ impl<P: Process> Work<P> for Driver<P> {
 
     fn end(&mut self, error: &Error, unaccepted: Vec<Job<P>>) {
         self.abort_requests(error);
+        self.callers.abort();
         for job in unaccepted {
             match job {
                 Job::Request(_, mut ticket) | Job::Seal(mut ticket) => {
                     ticket.answer(Err(error.clone()))
                 }
                 Job::Command(_, mut ticket, _) => ticket.answer(Err(error.clone())),
+                Job::Call(_, mut caller) => caller.fail(error.clone()),
                 Job::Watch(watch) => self.watches.push(watch),
                 Job::Apply(mut applier) => applier.fail(error.clone()),
             }

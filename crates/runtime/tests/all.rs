@@ -3,6 +3,7 @@
 mod assumptions;
 mod blocks;
 mod byzantine;
+mod calls;
 mod carry_over;
 mod decisions;
 mod instances;

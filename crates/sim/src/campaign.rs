@@ -97,6 +97,8 @@ fn judged_with_coverage<P: Specified>(
         (None, false) => Goal::Terminate,
     };
     let mut judged = judge(plan, outcome, goal, P::faults(&task.parameters));
+    let anomalies = coverage.anomalies.drain(..).map(|says| Failure { what: What::Property, says });
+    judged.failures.splice(0..0, anomalies);
     if let Some(defect) = defect {
         let instance = judged.plan.slots;
         let (what, says) = match defect {

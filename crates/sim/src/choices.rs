@@ -15,14 +15,17 @@ use crate::rotation::Rotation;
 use crate::run::{ProgressTest, Setup, Task};
 use crate::task::is_true;
 use crate::told::first;
+use heardof_core::history::Object;
 use heardof_core::process::{Faults, Process, State};
 use heardof_core::spec::{Spec, Specified};
 use heardof_core::typed::Typed;
 use heardof_core::{Bounds, Datum, Map, Pid, Set, Sort, System, Value, ir};
 use heardof_node::faulty::Lie;
+use heardof_node::operations::served_object;
 use heardof_node::{LongLived, Node};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// What instances may be started with: for each number of processes the inputs and the parameters.
 pub struct Choices<P: Specified> {
@@ -42,6 +45,8 @@ pub struct Choices<P: Specified> {
     /// The lies that runs may have.
     lies: Vec<Lie>,
     pub(crate) progress: Option<ProgressTest>,
+    /// The object of a `Linearizable` algorithm, if a node can serve it without liars.
+    object: Option<Arc<Object>>,
 }
 
 /// How often inputs are drawn anew that an instance must not begin with.
@@ -161,6 +166,7 @@ impl<P: Specified> Choices<P> {
             requests,
             lies: lies.to_vec(),
             progress: None,
+            object: text.and_then(|text| served_object(&text, Faults::Benign).ok().flatten()),
         }
     }
     /// Forwards outputs to stragglers only if the algorithm's properties state that outputs are
@@ -277,6 +283,7 @@ impl<P: Specified> Choices<P> {
             rounds: self.rounds,
             requests,
             liars: self.liars(plan),
+            object: self.object.clone(),
         }
     }
 }

@@ -5,6 +5,7 @@
 //! covers twelve process-rounds.
 
 use crate::conditions::Condition;
+use crate::history::Judgement;
 use heardof_node::faulty::Lie;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -30,6 +31,12 @@ pub struct Coverage {
     pub forged_delivered: u64,
     /// See [`Choices::with_progress`](crate::Choices::with_progress).
     pub progress: ProgressCoverage,
+    /// The answers of a `Linearizable` algorithm in the instances within its assumptions.
+    pub answers: u64,
+    /// How many of them were found to be linearizable in real time.
+    pub linearizable_answers: u64,
+    /// The histories that are not, until they become the failures of their run.
+    pub(crate) anomalies: Vec<String>,
 }
 
 /// What runs have shown of the progress of a long-lived algorithm. The key `None` stands for a
@@ -130,6 +137,16 @@ impl Coverage {
         self.faulty_runs += other.faulty_runs;
         self.forged_delivered += other.forged_delivered;
         self.progress.add(&other.progress);
+        self.answers += other.answers;
+        self.linearizable_answers += other.linearizable_answers;
+        self.anomalies.extend_from_slice(&other.anomalies);
+    }
+
+    /// Counts the history of one instance.
+    pub(crate) fn count_history(&mut self, instance: usize, judgement: Judgement) {
+        self.answers += judgement.answers;
+        self.linearizable_answers += judgement.linearizable;
+        self.anomalies.extend(judgement.violation.map(|why| format!("instance {instance}: {why}")));
     }
 
     /// Counts lies of a single run.

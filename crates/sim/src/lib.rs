@@ -15,6 +15,7 @@
 //! * `service`, `durability`: the same for a long-lived algorithm, and the check that a restart
 //!   keeps what was reported;
 //! * `requests`: what applications ask of the algorithm;
+//! * `history`: the calls and answers of a `Linearizable` algorithm, judged in real time;
 //! * `conditions`, `log_output`, `workload`, `lock_step`: what lasts after the faults, and the
 //!   progress that the clients of a log expect then;
 //! * `agenda`: the queue of future events;
@@ -32,6 +33,7 @@
 
 mod adversary;
 mod agenda;
+mod caller;
 pub mod campaign;
 mod chance;
 mod choices;
@@ -42,6 +44,7 @@ mod disk;
 mod durability;
 pub mod faults;
 mod faulty;
+mod history;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
 #[cfg(not(feature = "canaries"))]
@@ -75,6 +78,8 @@ pub use conditions::Condition;
 pub use conditions::{Lasting, quorum};
 pub use coverage::{Coverage, EarlyReady, Finding, ProgressCoverage};
 pub use faults::{FaultKind, FaultPlan};
+#[doc(hidden)]
+pub use history::{ClientHistory, Judgement};
 #[doc(hidden)]
 pub use log_output::LogOutput;
 pub use plan::{Plan, Swarm};

@@ -34,6 +34,10 @@ pub trait Member: Engine {
     }
     /// Gives the application an opportunity to make requests.
     fn request(&mut self, now: u64);
+    /// Whether it also needs that opportunity before each frame, as for a call during a pause.
+    fn has_callers(&self) -> bool {
+        false
+    }
     /// Proposes those of these instances that are not decided here.
     fn propose(&mut self, now: u64, instances: Range<InstanceId>);
     /// For each instance whether it is decided here. A crash forgets it: what is durable is told

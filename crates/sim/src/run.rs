@@ -27,6 +27,7 @@ use crate::network::Network;
 use crate::oracle::{Case, Findings, Forged, Oracle, Recording};
 use crate::plan::Plan;
 use crate::told;
+use heardof_core::history::Object;
 use heardof_core::process::{Faults, Rounds};
 use heardof_core::spec::Specified;
 use heardof_core::typed::Typed;
@@ -34,6 +35,7 @@ use heardof_core::{Pid, Process};
 use heardof_node::faulty::Lie;
 use heardof_node::{Alarm, Config, InstanceId, LongLived};
 use schedule::starts;
+use std::sync::Arc;
 
 /// How long the survivors have to decide once everything is healed: so many round time-outs. A
 /// time-out that has grown takes long to go back, and a coordinator that has crashed takes a phase.
@@ -122,6 +124,8 @@ pub(crate) struct Setup<'a, P: Process> {
     /// What requests are drawn from.
     pub(crate) requests: &'a [P::Request],
     pub(crate) liars: Liars,
+    /// The object of a `Linearizable` algorithm.
+    pub(crate) object: Option<Arc<Object>>,
 }
 
 impl<P: Process> Setup<'_, P> {
@@ -134,6 +138,7 @@ impl<P: Process> Setup<'_, P> {
             rounds: 0,
             requests: &[],
             liars: Liars::default(),
+            object: None,
         }
     }
 }
@@ -449,6 +454,9 @@ impl<'a> World<'a> {
                 1
             }
             Event::Frame(from, bytes) => {
+                if machine.member.has_callers() {
+                    machine.request(self.now);
+                }
                 machine.member.handle_frame(now, Pid::new(from), &bytes);
                 let what = 2 + (from as u64) + (bytes.len() as u64) * 64;
                 self.spare.push(bytes);

@@ -5,6 +5,7 @@
 //! `Remove`.
 
 use crate::adversary::Liars;
+use crate::caller::{Caller, Served};
 use crate::chance::Chance;
 use crate::faulty;
 use crate::machine::{Member, config, node};
@@ -56,6 +57,8 @@ pub enum Source<'a, R> {
     Random(Requests<'a, R>, Attempt),
     /// The client of a log, and the serial number of the request that the node got last.
     Client(&'a Client<'a>, Option<u64>),
+    /// The clients of a `Linearizable` algorithm.
+    Calls(Caller<'a, R>),
 }
 
 impl<'a, R: Clone> Source<'a, R> {
@@ -99,6 +102,7 @@ pub fn members<'a, P: Process>(
     settings: LongLived,
     pool: &'a [P::Request],
     liars: &Liars,
+    served: Option<&'a Served>,
 ) -> Vec<Box<dyn Member + 'a>> {
     let mut chance = Chance::of(plan.seed, 9102);
     let settings = if chance.below(3) == 0 { settings.without_rest() } else { settings };
@@ -119,7 +123,11 @@ pub fn members<'a, P: Process>(
             member.propose(0, INSTANCE);
             return Box::new(member);
         }
-        member::<P>(plan, k, input, parameters, settings, Source::random(plan, k, pool, attempt))
+        let source = match served {
+            Some(served) => Source::Calls(Caller::new(plan, k, pool, served)),
+            None => Source::random(plan, k, pool, attempt),
+        };
+        member::<P>(plan, k, input, parameters, settings, source)
     };
     inputs.iter().enumerate().map(member).collect()
 }
@@ -212,8 +220,12 @@ impl<P: Process> Member for Hosted<P, Service<'_, P>> {
             Source::Random(requests, attempt) => {
                 propose_randomly(proposer, node, now, requests, *attempt)
             }
+            Source::Calls(caller) => caller.turn(node, now),
             Source::Client(client, serial) => serve_client(proposer, node, now, client, serial),
         }
+    }
+    fn has_callers(&self) -> bool {
+        matches!(self.app.source, Source::Calls(_))
     }
     fn propose(&mut self, _: u64, _: Range<InstanceId>) {}
     fn decided(&self) -> &[bool] {

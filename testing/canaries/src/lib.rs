@@ -13,7 +13,7 @@ pub mod texts;
 pub mod wrong_axioms;
 
 use heardof_algorithms::{
-    LastVoting, OneThirdRule, PbftNormal, PhaseKing, Raft, StableLog, UniformVoting, newcomer,
+    Abd, LastVoting, OneThirdRule, PbftNormal, PhaseKing, Raft, StableLog, UniformVoting, newcomer,
     published,
 };
 use heardof_core::Set;
@@ -24,7 +24,7 @@ use heardof_node::injected_bug::{Bug, inject};
 use heardof_sim::{Choices, Condition, FaultKind, Swarm, Tally, What, campaign};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use texts::{EarlyCommit, Successors, Tosses, UniformVotingKeepsVote};
+use texts::{EarlyCommit, PrimaryCopy, Successors, Tosses, UniformVotingKeepsVote};
 
 /// How many values a word has of which inputs and parameters are drawn.
 const VALUES: usize = 3;
@@ -185,6 +185,8 @@ fn shows(bug: Bug) -> Canary {
             Canary::raft()
         }
         Bug::ReceiptAssumed | Bug::AckBeforeSync => Canary::lone_log(),
+        Bug::CallReadAtOnce => Canary::nothing::<Abd>(),
+        Bug::AnswerLeavesAtOnce | Bug::OldReplyCounts => Canary::nothing::<PrimaryCopy>(),
         _ => Canary::nothing::<LastVoting<u64>>(),
     }
 }
@@ -240,6 +242,8 @@ pub fn right() -> Vec<Canary> {
         Canary::nothing::<Tosses>(),
         Canary::raft(),
         Canary::lone_log(),
+        Canary::nothing::<Abd>(),
+        Canary::nothing::<PrimaryCopy>(),
         Canary::phase_king(),
         Canary::tolerant::<PbftNormal<u64>>(4),
         Canary::tolerant::<EarlyCommit>(4),

@@ -17,6 +17,7 @@ mod help;
 mod incomplete;
 mod inference;
 mod iterating;
+mod linearizable;
 mod long_lived;
 mod loops;
 mod modelling;

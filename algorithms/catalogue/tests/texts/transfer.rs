@@ -45,7 +45,9 @@ fn what_consensus_and_atomic_commit_ask_for_transfers() {
                 }
                 // Of a sender that may lie it speaks of two processes.
                 "integrity" => transfer.holds(),
-                "prefix_agreement" => transfer.holds(),
+                "prefix_agreement" | "linearizable" => transfer.holds(),
+                // These only serve the proof of `linearizable`.
+                _ if problem == "AtomicRegister" => continue,
                 // The analysis has no rule for the history of another process.
                 "validity" if problem == "ReplicatedLog" => !transfer.holds(),
                 _ => transfer == Transfer::Local,

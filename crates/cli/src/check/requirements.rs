@@ -30,6 +30,7 @@ pub fn add_json<R>(result: &mut Value, entry: &Entry, assessment: &Assessment<R>
         out
     };
     result["requirements"] = assessment.requirements.iter().map(one).collect();
+    result["lock_step_only"] = crate::lock_step::json(entry);
     result["bounds"] = super::bounds::to_json(&assessment.scope);
     result["cuts"] = super::bounds::cuts_json(&assessment.cuts);
     let is_unbounded =

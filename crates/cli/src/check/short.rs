@@ -39,6 +39,7 @@ pub fn text(
     let mut text = requirements_text_with(assessment, &detail);
 
     if verdict != Verdict::Violated {
+        text += &crate::lock_step::line(entry);
         text += &limits(assessment, searched);
         text += &notes(&assessment.report);
     }

@@ -7,6 +7,7 @@
 //! ```
 
 use super::Plan;
+use super::clients::Clients;
 use super::process::{Process, Reaction};
 use super::progress::Commits;
 use crate::Failure;
@@ -54,6 +55,8 @@ pub struct Lived {
     pub timed_out: bool,
     /// `None` unless the algorithm is a replicated log.
     pub commits: Option<Commits>,
+    /// `None` unless it is `Linearizable`.
+    pub clients: Option<Clients>,
 }
 
 /// Why a process is killed.
@@ -103,6 +106,8 @@ pub struct Lives<'a> {
     begun: Option<Duration>,
     /// When the remaining long-lived processes are killed, because one has reached its limit.
     closing: Option<Duration>,
+    /// The others are a majority, and nothing is assumed of the network.
+    may_pause: bool,
     send: Sender<Event>,
     news: Receiver<Event>,
 }
@@ -114,12 +119,13 @@ impl<'a> Lives<'a> {
         let (send, news) = channel();
         let processes = (0..n).map(|_| Process::default()).collect();
         let commits = LogOutput::of(&plan.entry.program()).map(|log| Commits::new(log, n));
+        let clients = plan.object.clone().map(|object| Clients::new(object, n));
         Lives {
             plan,
             file,
             start,
             lives: (0..n).map(|_| Life::default()).collect(),
-            lived: Lived { processes, kills: Kills::default(), timed_out: false, commits },
+            lived: Lived { processes, kills: Kills::default(), timed_out: false, commits, clients },
             doomed: plan.args.kills.clone(),
             left: plan.args.restarts.unwrap_or(0) as u64,
             next: None,
@@ -127,6 +133,7 @@ impl<'a> Lives<'a> {
             requests: Chance::of(plan.seed, 0),
             begun: None,
             closing: None,
+            may_pause: n > 2 && plan.assumed().is_empty(),
             send,
             news,
         }
@@ -186,7 +193,12 @@ impl<'a> Lives<'a> {
         let reaction = self.lived.processes[id].hear_long_lived(line);
         self.follow_log(id, was_running);
 
-        if reaction == Reaction::SendRequest {
+        // A client waits for the end of its call.
+        let needs_request = match &mut self.lived.clients {
+            Some(clients) if was_running => clients.hear(id, line),
+            _ => reaction == Reaction::SendRequest,
+        };
+        if needs_request {
             let now = self.start.elapsed();
             self.begun.get_or_insert(now);
             let is_delayed = self.requests.below(DELAYED_REQUESTS) == 0;
@@ -195,8 +207,19 @@ impl<'a> Lives<'a> {
             } else {
                 Duration::ZERO
             };
+            let pause = self.pause(id).unwrap_or(pause);
             self.lives[id].request = run.has_requests.then_some(now + pause);
         }
+
+        if let Some(paused) = self.lived.clients.as_ref().and_then(Clients::overtaken) {
+            self.lives[paused].request = Some(Duration::ZERO);
+        }
+    }
+
+    /// Stops a process until its next request, if that is due.
+    fn pause(&mut self, id: usize) -> Option<Duration> {
+        let clients = self.lived.clients.as_mut().filter(|_| self.may_pause)?;
+        clients.pause(id, self.lives[id].child.as_ref()?, self.plan.args.round_timeout)
     }
 
     /// Notes what the last line of a process means for the progress of a log.
@@ -230,8 +253,12 @@ impl<'a> Lives<'a> {
         if let (Some(request), Some(input)) =
             (request, self.lives[id].child.as_mut().and_then(|child| child.stdin.as_mut()))
         {
+            self.lived.clients.iter_mut().for_each(|clients| clients.call(id, request.clone()));
             // The write fails only if the process has ended, which is noticed elsewhere.
             let _ = input.write_all(format!("{}\n", to_json(&request, sort)).as_bytes());
+        }
+        if let Some(clients) = &mut self.lived.clients {
+            clients.resume(id, self.lives[id].child.as_ref());
         }
     }
 
@@ -384,6 +411,7 @@ impl<'a> Lives<'a> {
             (child.stderr.take().map(|s| Box::new(s) as _), true),
         ];
         self.lives[id] = Life { child: Some(child), ..Life::default() };
+        self.lived.clients.iter_mut().for_each(|clients| clients.begin(id));
         for (stream, is_error) in streams {
             let (send, Some(stream)) = (self.send.clone(), stream) else { continue };
             self.lives[id].open += 1;

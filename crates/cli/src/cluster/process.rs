@@ -139,6 +139,8 @@ impl Process {
                 }
             }
             Some("cleared") => drop(self.reported.insert(field, Value::Array(vec![]))),
+            // `Clients` takes these.
+            Some("answer" | "unknown") => {}
             Some("rejected") => self.has_rejected = true,
             // Kills and losses cause these.
             Some("unresponsive" | "responsive" | "no_majority" | "majority_restored") => {}

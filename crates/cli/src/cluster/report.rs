@@ -12,6 +12,7 @@ use crate::show::{dash, program, table};
 use crate::{Failure, Verdict};
 use heardof_core::Datum;
 use heardof_explorer::page::story::Story;
+use heardof_sim::Judgement;
 use serde_json::{Value, json};
 
 impl Plan<'_> {
@@ -198,6 +199,14 @@ impl Plan<'_> {
         if self.long_lived.is_some() {
             coverage(&ran.found).iter().for_each(|line| print(line));
         }
+        if detail == Detail::Full {
+            print!("{}", crate::lock_step::line(self.entry));
+        }
+        if let Some((Judgement { answers, linearizable, .. }, pauses)) = &ran.clients {
+            println!(
+                "linearizable in real time: {linearizable} of {answers} answers; pauses: {pauses}"
+            );
+        }
         if ran.progress == Some(Progress::Shown) {
             println!("progress: every connected member committed requests and kept up");
         }
@@ -250,6 +259,9 @@ impl Plan<'_> {
             "process_rounds": ran.found.replay.process_rounds, "mismatches": ran.found.replay.mismatch_count, "problems": ran.assessment.problems,
             "inconclusive": ran.assessment.doubts, "notes": ran.assessment.notes, "compared_states": ran.found.compared_states,
             "claims": claims_json(&ran.found),
+            "answers": ran.clients.as_ref().map(|(it, _)| it.answers),
+            "linearizable_answers": ran.clients.as_ref().map(|(it, _)| it.linearizable),
+            "pauses": ran.clients.as_ref().map(|(_, pauses)| pauses),
             "progress_shown": ran.progress.map(|progress| progress == Progress::Shown),
         })
     }

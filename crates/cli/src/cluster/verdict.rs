@@ -16,6 +16,7 @@ use heardof_core::machine::Subject;
 use heardof_core::trace::{Findings, Outside, Trace};
 use heardof_drivers::json_values::to_json;
 use heardof_node::limits::HISTORY_ROUNDS;
+use heardof_sim::Judgement;
 
 /// What a run shows.
 #[derive(Default)]
@@ -29,6 +30,20 @@ pub struct Assessment {
 }
 
 impl Assessment {
+    /// Adds what the clients saw. They saw it also where an assumption failed.
+    pub fn add_history(&mut self, judgement: &Judgement, found: &Findings) {
+        let Judgement { answers, linearizable, violation, .. } = judgement;
+        if let Some(violation) = violation {
+            let excuse =
+                found.outside.as_ref().map_or(String::new(), |outside| format!("; {outside}"));
+            self.problems.insert(0, format!("{violation}{excuse}"));
+        } else if *answers == 0 {
+            self.doubts.push("nothing was tested: no call was answered".into());
+        } else if linearizable < answers {
+            self.doubts.push("too many calls stayed open to judge all answers".into());
+        }
+    }
+
     pub fn verdict(&self) -> Verdict {
         Verdict::of(self.problems.is_empty()).and(if self.doubts.is_empty() {
             Verdict::Holds

@@ -216,6 +216,7 @@ pub fn result(entry: &Entry, problem: &Problem, judgement: &Judgement<'_>, secon
         "components": Vec::from_iter(judgement.components.iter().map(Usage::json)),
         "unbounded_numbers": judgement.assumptions.numbers_json(),
         "assumptions": judgement.assumptions.json(),
+        "lock_step_only": crate::lock_step::json(entry),
         "execution": judgement.execution.as_ref().map(Execution::json),
         "runs": judgement.runs.as_ref().map_or(json!([]), |runs| runs.json(entry)),
         "witnesses": judgement.witnesses.as_ref().map(witness::json),

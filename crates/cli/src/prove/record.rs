@@ -126,6 +126,8 @@ fn record(
         }
     }
     record.assumptions = judgement.assumptions.statements();
+    record.lock_step = crate::lock_step::names(judged);
+    record.lock_step.retain(|name| record.proved.contains(name));
     record
 }
 

@@ -35,6 +35,7 @@ pub fn text(
     text += &output::requirements_by_status(judgement);
 
     if judgement.verdict == Verdict::Holds {
+        text += &crate::lock_step::line(entry);
         text += &coverage(entry, judgement);
     }
 

@@ -13,6 +13,7 @@ use heardof_core::ir::adversary::{about_histories, needs_extension};
 use heardof_core::ir::lifetime::Lifetime;
 use heardof_core::ir::{SpecKind, SpecText};
 use heardof_node::faulty::Lie;
+use heardof_node::operations::served_object;
 use heardof_sim::campaign::DEFAULT_ROUNDS;
 use heardof_sim::run::MAX_PROGRESS_MEMBERS;
 use heardof_sim::{Condition, Coverage, FaultKind, LogOutput, Plan, Tally};
@@ -103,6 +104,7 @@ pub enum Untested {
         violated: Vec<&'static str>,
     },
     NoRequest,
+    NoAnswer,
 }
 
 impl fmt::Display for Untested {
@@ -128,6 +130,9 @@ impl fmt::Display for Untested {
                 grouped((*all).into()),
                 violated.join("`, `")
             ),
+            Untested::NoAnswer => {
+                f.write_str("no answer was judged, so `linearizable` was not tested")
+            }
             Untested::NoRequest => f.write_str(
                 "the algorithm never read a request, so its handling of requests was not tested",
             ),
@@ -141,6 +146,11 @@ impl<'a> Subject<'a> {
         rounds: Option<u32>,
         allowed: &Allowed,
     ) -> Result<Subject<'a>, Failure> {
+        if entry.machine.algorithm().linearizable().is_some() {
+            served_object(&entry.program(), lies::fault_model(entry))
+                .map_err(|why| Failure::usage(format!("{}: {why}", entry.name)))?;
+        }
+
         let rounds = rounds.map(|rounds| rounds as usize);
         let refused =
             || Failure::usage(format!("{} cannot be simulated with --rounds", entry.name));
@@ -191,6 +201,10 @@ impl<'a> Subject<'a> {
         })
     }
 
+    fn has_clients(&self) -> bool {
+        self.entry.machine.algorithm().linearizable().is_some()
+    }
+
     /// What simulates it.
     pub fn typed(&self) -> &dyn Typed {
         self.adjusted.as_deref().unwrap_or(&*self.entry.typed)
@@ -225,6 +239,9 @@ impl<'a> Subject<'a> {
             Some(coverage) if self.reads_requests && coverage.requests_read == 0 => {
                 Some(Untested::NoRequest)
             }
+            Some(coverage) if self.has_clients() && coverage.linearizable_answers == 0 => {
+                Some(Untested::NoAnswer)
+            }
             _ => None,
         }
     }
@@ -232,7 +249,7 @@ impl<'a> Subject<'a> {
     /// A plan in words.
     pub fn describe(&self, plan: &Plan) -> String {
         let who = if plan.hostile { "all processes" } else { "one process" };
-        let requests = if self.reads_requests {
+        let requests = if self.reads_requests && !self.has_clients() {
             format!("bursts of {} requests to {who}, ", plan.burst)
         } else {
             String::new()
@@ -302,6 +319,11 @@ impl<'a> Subject<'a> {
         if let Some(coverage) = runs.coverage.as_ref().filter(|_| self.reads_requests) {
             println!("{} requests read", grouped(coverage.requests_read.into()));
         }
+        if let Some(coverage) = runs.coverage.as_ref().filter(|_| self.has_clients()) {
+            let [judged, all] = [coverage.linearizable_answers, coverage.answers]
+                .map(|count| grouped(count.into()));
+            println!("{judged} of {all} answers were shown to be linearizable in real time");
+        }
     }
 
     pub fn print_progress(&self, runs: &Runs) {
@@ -326,6 +348,10 @@ impl<'a> Subject<'a> {
         let coverage = runs.coverage.as_ref();
         result["long_lived"] = json!(self.lifetime.is_long_lived());
         result["requests_read"] = json!(coverage.map(|coverage| coverage.requests_read));
+        result["answers"] = json!(coverage.map(|coverage| coverage.answers));
+        result["linearizable_answers"] =
+            json!(coverage.map(|coverage| coverage.linearizable_answers));
+        result["lock_step_only"] = crate::lock_step::json(self.entry);
         result["judged_process_rounds"] = json!(coverage.map(|coverage| coverage.judged_rounds));
         result["violated_assumptions"] = json!(coverage.map(|coverage| &coverage.violated));
         result["lies"] = coverage
@@ -350,6 +376,7 @@ impl<'a> Subject<'a> {
     }
 
     pub fn print_left_to_check(&self) {
+        print!("{}", crate::lock_step::line(self.entry));
         if !self.left_to_check.is_empty() {
             println!("left to check: {}", self.left_to_check.join(", "));
         }

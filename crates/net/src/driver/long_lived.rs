@@ -22,6 +22,7 @@ use heardof_core::spec::{Spec, Specified};
 use heardof_core::trace::{Header, Record};
 use heardof_core::value::encoded;
 use heardof_core::{Datum, Pid, Value};
+use heardof_node::operations::{CallEvent, Unserved, served_object};
 use heardof_node::proposer::{Progress, Proposal, Proposer, Retries};
 use heardof_node::storage::NODE_KEY;
 use heardof_node::turn::{self, LONGEST_SLEEP};
@@ -62,6 +63,11 @@ pub trait Application {
     /// The next request, without waiting. Called only when the previous one was
     /// [read](Report::Read) or [rejected](Report::Rejected).
     fn request(&mut self) -> Option<Datum>;
+    /// How many unread requests a `Linearizable` algorithm may take, in spite of the rule above. They
+    /// are read in their order, and share the round trip that precedes that.
+    fn max_unread(&self) -> usize {
+        1
+    }
     /// Handles a report.
     fn report(&mut self, report: Report<'_>);
     /// Called before the process waits or ends.
@@ -81,6 +87,11 @@ pub enum Report<'a> {
     Read {
         /// In this round.
         round: u64,
+    },
+    /// A `Linearizable` algorithm is done with a request. Requests end in their order.
+    Answer {
+        /// `None` if the outcome is unknown: the request may take effect at any time, or never.
+        value: Option<&'a Datum>,
     },
     /// The last request is not a value of the algorithm's type, and was dropped.
     Rejected,
@@ -131,6 +142,11 @@ pub fn run_long_lived<P: Specified>(
 ) -> Result<Summary, NetError> {
     let options = &session.options;
     let typed = Typed::of::<P>();
+    let unserved = |why: Unserved| cluster.problem(why.to_string());
+    let object = match &typed {
+        Some(typed) => served_object(typed, P::faults(&cluster.parameters()?)).map_err(unserved)?,
+        None => None,
+    };
     let identity = Identity::of::<P>(cluster, me, options.fingerprint)?.with_text(typed.as_ref());
     let (mut host, entries) = Host::open_with(
         cluster,
@@ -171,6 +187,9 @@ pub fn run_long_lived<P: Specified>(
         node.recover(key, &entry, &mut NoApp).map_err(NetError::Recover)?;
     }
     node.extend_history_from_stream();
+    if let Some(object) = object {
+        node.serve_object(object, crate::random_seed()).map_err(unserved)?;
+    }
     let outputs = Outputs::new(node.state(INSTANCE).filter(|_| !is_restart));
     let outcome = Outcome::new(node.round(INSTANCE).filter(|_| is_restart));
     let clients = host.clients(cluster, me, None)?;
@@ -182,6 +201,7 @@ pub fn run_long_lived<P: Specified>(
         monitor,
         application,
         proposer: Proposer::default(),
+        callers: Callers::default(),
         outputs,
         outcome,
         compared: None,
@@ -203,6 +223,59 @@ pub fn run_long_lived<P: Specified>(
     driver.finish(node, &host)
 }
 
+/// The requests of a `Linearizable` algorithm, which take the place of proposals.
+#[derive(Default)]
+struct Callers {
+    unread: usize,
+    unanswered: usize,
+}
+
+impl Callers {
+    fn report<P: Specified>(&mut self, node: &mut Node<P>, application: &mut dyn Application) {
+        while let Some((_, event)) = node.poll_call() {
+            let (count, report) = match &event {
+                CallEvent::Read(round) => (&mut self.unread, Report::Read { round: *round }),
+                CallEvent::Answered(it) => {
+                    (&mut self.unanswered, Report::Answer { value: Some(it) })
+                }
+                CallEvent::Unknown | CallEvent::Dropped => {
+                    (&mut self.unanswered, Report::Answer { value: None })
+                }
+            };
+            *count -= 1;
+            application.report(report);
+        }
+    }
+
+    /// Takes new requests. Returns whether there were any.
+    fn take<P: Specified>(
+        &mut self,
+        node: &mut Node<P>,
+        application: &mut dyn Application,
+    ) -> bool {
+        let mut has_taken = false;
+        for _ in self.unread..application.max_unread().max(1) {
+            let Some(request) = application.request() else { break };
+            has_taken = true;
+            match P::Request::from_datum(&request).zip(node.operations()) {
+                Some((request, operations)) => {
+                    operations.call(request.to_datum());
+                    self.unread += 1;
+                    self.unanswered += 1;
+                }
+                None => application.report(Report::Rejected),
+            }
+        }
+        has_taken
+    }
+
+    /// The process ends.
+    fn finish<P: Specified>(&mut self, node: &mut Node<P>, application: &mut dyn Application) {
+        self.report(node, application);
+        (0..self.unanswered).for_each(|_| application.report(Report::Answer { value: None }));
+    }
+}
+
 /// The service that connects the node to an [`Application`].
 struct Driver<'a, P: Specified> {
     cluster: &'a Cluster,
@@ -212,6 +285,7 @@ struct Driver<'a, P: Specified> {
     application: &'a mut dyn Application,
     /// It scans no stream: `outputs` follows all fields of the durable state.
     proposer: Proposer<P::Request, (), ()>,
+    callers: Callers,
     outputs: Outputs,
     outcome: Outcome,
     /// After how many rounds the outputs were last compared.
@@ -398,6 +472,12 @@ impl<P: Specified> Driver<'_, P> {
 
     /// Replaces a request that was read by the next one. Returns whether the loop must not wait.
     fn offer(&mut self, node: &mut Node<P>) -> bool {
+        if node.operations().is_some() {
+            self.callers.report(node, self.application);
+            let has_taken = self.callers.take(node, self.application);
+            return node.advance_calls(self.woke_at) || has_taken;
+        }
+
         let was_read = self.report_read(node);
         if self.proposer.open().is_some() {
             return false;
@@ -439,6 +519,7 @@ impl<P: Specified> Driver<'_, P> {
         self.outputs.distrust();
         self.report_outputs(&mut node);
         self.report_read(&node);
+        self.callers.finish(&mut node, self.application);
         self.application.flush();
 
         let rounds = self.rounds(&node);

@@ -121,10 +121,14 @@ impl<P: Process> Instance<P> {
             Pass::Lead | Pass::Join if by_deadline => Asks::Unheard,
             Pass::Lead | Pass::Join => only(turn.shared, None),
         };
-        let requests = self.requests();
-        requests.is_in_context = true;
-        let offer = requests.offer.clone();
-        self.ctx.ask(offer);
+        if turn.shared.values.operations.is_some() {
+            self.enter_served(turn.shared);
+        } else {
+            let requests = self.requests();
+            requests.is_in_context = true;
+            let offer = requests.offer.clone();
+            self.ctx.ask(offer);
+        }
         self.claim(turn);
         turn.shared.config.linger =
             if self.ctx.is_coordinator() { pacing(turn.shared).linger(self.round) } else { 0 };
@@ -371,6 +375,12 @@ impl<P: Process> Instance<P> {
         );
         let requests = self.requests();
         (requests.offer, requests.is_in_context) = (request, false);
+        self.review_offer(turn);
+    }
+
+    /// Acts on a new offer.
+    #[inline(always)]
+    pub(super) fn review_offer(&mut self, turn: &mut Turn<'_, P>) {
         if self.rests() {
             self.wake(turn);
         } else if self.life.is_in_round() && pacing(turn.shared).pass != Pass::Skip {

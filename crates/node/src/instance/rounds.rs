@@ -177,6 +177,9 @@ impl<P: Process> Instance<P> {
         self.journal_round(turn);
         self.note_senders(turn, why);
         self.update(turn, why)?;
+        if turn.shared.values.operations.is_some() {
+            self.leave_served(turn)?;
+        }
         self.journal_update(turn.shared);
         self.account(turn.now, turn.shared, why);
         self.skip_to(self.round + 1);

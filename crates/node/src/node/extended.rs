@@ -3,11 +3,13 @@
 
 use super::Node;
 use crate::admission::Admission;
-use crate::app::App;
+use crate::app::{App, NoApp};
+use crate::barrier::Barrier;
 use crate::journal::Journal;
 use crate::large::{Incoming, Received, WINDOW};
 use crate::limits::MAX_LARGE_MESSAGE;
 use crate::long_lived::{Attempt, LongLived, Offer};
+use crate::operations::{CallEvent, CallId, Operations, Unserved};
 use crate::output::Output;
 use crate::pacing::{Pacing, Stream};
 use crate::signal::{FlowSignal, Fragment, Signal};
@@ -16,7 +18,9 @@ use crate::wire::{Section, SectionKind, Sections};
 use crate::{Config, InstanceId, StartError};
 use heardof_core::Pid;
 use heardof_core::context::Coin;
+use heardof_core::history::Object;
 use heardof_core::process::Process;
+use std::sync::Arc;
 
 /// The instance of a long-lived node.
 pub(super) const LONG_LIVED: InstanceId = 0;
@@ -135,6 +139,50 @@ impl<P: Process> Node<P> {
             node.event(now, place, app, |instance, turn| instance.offer(turn, request, attempt));
             false
         });
+    }
+
+    /// Makes a long-lived instance take [calls](Node::operations) instead of offers. Call it once the
+    /// instance is proposed or recovered. `life` must differ between starts. **No stable API.**
+    #[doc(hidden)]
+    pub fn serve_object(&mut self, object: Arc<Object>, life: u64) -> Result<(), Unserved> {
+        let view = object.view(&|field| self.state(LONG_LIVED)?.heardof_output(field, 0));
+        let barrier = Barrier::new(self.shared.config.n, life);
+        let operations = Operations::new(object, view.map_err(Unserved::Stuck)?, barrier);
+        self.shared.values.operations = Some(Box::new(operations));
+        Ok(())
+    }
+
+    /// The calls, if the node serves an object. **No stable API.**
+    #[doc(hidden)]
+    pub fn operations(&mut self) -> Option<&mut Operations> {
+        self.shared.values.operations.as_deref_mut()
+    }
+
+    /// The next event of a call. **No stable API.**
+    #[doc(hidden)]
+    pub fn poll_call(&mut self) -> Option<(CallId, CallEvent)> {
+        if self.is_durable() { self.operations()?.pop_event() } else { None }
+    }
+
+    /// Ends each turn of a node that serves an object. Returns whether it has more to write or to
+    /// send. **No stable API.**
+    #[doc(hidden)]
+    pub fn advance_calls(&mut self, now: u64) -> bool {
+        self.begin(now);
+        let mut has_acted = false;
+        let mut todo = self.long_lived_place().filter(|_| !self.gathering.lasts());
+        self.guarded(now, &mut NoApp, |node, app| {
+            let Some(place) = todo.take() else { return false };
+            node.event(now, place, app, |instance, turn| has_acted = instance.advance_served(turn));
+            let asks_at = node.operations().and_then(|operations| operations.asks_at());
+            if let Some((place, at)) = node.long_lived_place().zip(asks_at) {
+                node.wheel.arm(place, at);
+            }
+            false
+        });
+
+        let has_events = self.operations().is_some_and(|operations| operations.has_events());
+        (has_events && self.request_sync()) || has_acted
     }
 
     /// Tells the peers of an instance that this process has proposed. Its first round may send them
@@ -415,6 +463,15 @@ impl<P: Process> Node<P> {
             Some(Signal::Keeper(bytes)) => {
                 app.keeper().into_iter().for_each(|keeper| keeper.handle_message(now, from, bytes))
             }
+            Some(Signal::Frontier(signal)) => {
+                if let Some(place) = self.long_lived_place() {
+                    // The sender has taken part, so it must not return without its state.
+                    self.note_participant(from);
+                    self.event(now, place, app, |instance, turn| {
+                        instance.hear_frontier(turn, from, round, signal)
+                    });
+                }
+            }
             Some(Signal::Claim) => {
                 self.shared.pacing.iter_mut().for_each(|pacing| pacing.claim(from, round));
                 // The peer may wait for a lingering message before it begins its phase.
@@ -439,6 +496,13 @@ impl<P: Process> Node<P> {
         }
     }
 
+    #[inline(always)]
+    fn note_participant(&mut self, from: Pid) {
+        self.admission.iter_mut().for_each(|admission| admission.heard[from.index()] = true);
+        self.guard.iter_mut().for_each(|guard| guard.heard_in_round(from));
+        self.store_roster();
+    }
+
     /// Passes a whole section to its instance.
     pub(super) fn round_section(
         &mut self,
@@ -447,9 +511,7 @@ impl<P: Process> Node<P> {
         section: &Section<'_>,
         app: &mut dyn App<P>,
     ) {
-        self.admission.iter_mut().for_each(|admission| admission.heard[from.index()] = true);
-        self.guard.iter_mut().for_each(|guard| guard.heard_in_round(from));
-        self.store_roster();
+        self.note_participant(from);
         if self.is_intercepted(from, section, app) {
             return;
         }

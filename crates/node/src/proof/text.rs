@@ -9,7 +9,8 @@
 //! digest 0123456789abcdef
 //! generic C 0 4 9
 //! parameter f=1
-//! proved prefix_agreement
+//! proved prefix_agreement one_leader
+//! lock-step one_leader
 //! assumes late messages are discarded (enforced by the node)
 //! ```
 
@@ -80,6 +81,7 @@ impl Records {
                 record.parameters.push((name.into(), value.into()));
             }
             "proved" => record.proved.extend(value.split(' ').map(String::from)),
+            "lock-step" => record.lock_step.extend(value.split(' ').map(String::from)),
             "assumes" => record.assumptions.push(value.into()),
             _ => return None,
         }
@@ -134,6 +136,9 @@ impl fmt::Display for Records {
             }
             if !record.proved.is_empty() {
                 writeln!(f, "proved {}", record.proved.join(" "))?;
+            }
+            if !record.lock_step.is_empty() {
+                writeln!(f, "lock-step {}", record.lock_step.join(" "))?;
             }
             record.assumptions.iter().try_for_each(|each| writeln!(f, "assumes {each}"))?;
         }

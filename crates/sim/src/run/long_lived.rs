@@ -7,10 +7,11 @@
 
 use super::{Event, Judge, Outcome, QUIET, Setup, World, mixed};
 use crate::adversary::Adversary;
+use crate::caller::Served;
 use crate::chance::Chance;
 use crate::coverage::Coverage;
 use crate::durability::Durability;
-use crate::faults::{FaultKind, FaultPlan, MS, windows};
+use crate::faults::{FaultKind, FaultPlan, MS, Window, windows};
 use crate::machine::Life;
 use crate::oracle::may_block;
 use crate::plan::Plan;
@@ -26,6 +27,14 @@ const SHORT_PHASES: usize = 12;
 
 /// In a plan with loss, one instance in this many has the other faults too.
 const ALL_FAULTS_EVERY: usize = 5;
+
+/// A stale answer needs a process that gets old messages late, while the others make progress. So
+/// one instance in this many of a `Linearizable` algorithm has only these faults.
+const LAG_EVERY: usize = 3;
+const LAGS: [FaultKind; 3] = [FaultKind::Pause, FaultKind::Reorder, FaultKind::Delay];
+
+/// The limit of such an instance, for an algorithm whose rounds do not wait.
+const MAX_ROUNDS_WITH_PAUSE: usize = 100;
 
 /// The faults end early if no process advances in this many consecutive periods.
 const STALLED_PERIODS: u64 = 8;
@@ -50,7 +59,7 @@ pub(super) fn run<P: Process>(
     settings: LongLived,
     judge: Judge<'_>,
 ) -> (Outcome, Coverage) {
-    let (phase, mut outcome, mut lies) =
+    let (phase, mut outcome, mut coverage) =
         (P::Rounds::len(), Outcome::default(), Coverage::default());
     for (instance, inputs) in task.inputs.iter().enumerate() {
         let plan = Plan {
@@ -58,8 +67,15 @@ pub(super) fn run<P: Process>(
             slots: 1,
             ..plan.clone()
         };
-        let plan =
-            if instance.is_multiple_of(ALL_FAULTS_EVERY) { plan } else { with_loss_only(plan) };
+        let lags = setup.object.is_some()
+            && instance % LAG_EVERY == 1
+            && LAGS.iter().any(|kind| plan.weather.share(*kind) > 0);
+        let plan = match instance {
+            _ if lags => with_lags_only(plan),
+            _ if instance.is_multiple_of(ALL_FAULTS_EVERY) => plan,
+            _ => with_loss_only(plan),
+        };
+        let served = setup.object.clone().map(Served::new);
         let members = service::members::<P>(
             &plan,
             inputs,
@@ -67,6 +83,7 @@ pub(super) fn run<P: Process>(
             settings,
             setup.requests,
             &setup.liars,
+            served.as_ref(),
         );
         let mut world =
             World::new(&plan, members, Adversary::new::<P>(&setup.liars, plan.n, plan.seed));
@@ -74,7 +91,9 @@ pub(super) fn run<P: Process>(
             .machines
             .iter_mut()
             .for_each(|machine| machine.durability = Some(Durability::default()));
-        if instance > 0 {
+        if lags {
+            world.serve_with_pause();
+        } else if instance > 0 {
             world.serve(setup.rounds.min(SHORT_PHASES * phase));
         } else {
             world.serve(setup.rounds);
@@ -84,15 +103,18 @@ pub(super) fn run<P: Process>(
                 P::faults(&task.parameters),
             );
         }
-        world.count_lies(&mut lies);
-        outcome.append(
-            instance as InstanceId,
-            world.judge(&mut |_, recordings, alive, forged| {
-                judge(instance, recordings, alive, forged)
-            }),
-        );
+        world.count_lies(&mut coverage);
+        let judged = world
+            .judge(&mut |_, recordings, alive, forged| judge(instance, recordings, alive, forged));
+
+        let is_assumed =
+            judged.forgot.is_none() && judged.findings.iter().all(|it| it.outside.is_empty());
+        if let Some(Served { object, history, .. }) = served.as_ref().filter(|_| is_assumed) {
+            coverage.count_history(instance, history.borrow().judge(object));
+        }
+        outcome.append(instance as InstanceId, judged);
     }
-    (outcome, lies)
+    (outcome, coverage)
 }
 
 /// The plan with loss as its only fault, if it has loss, and with rounds that wait for every
@@ -111,6 +133,13 @@ fn with_loss_only(plan: Plan) -> Plan {
         turn: timeout / 4,
         ..plan
     }
+}
+
+fn with_lags_only(plan: Plan) -> Plan {
+    let keep = |weather: FaultPlan, kind| weather.with(kind, plan.weather.share(kind));
+    let weather = LAGS.into_iter().fold(FaultPlan::default(), keep);
+    let timeout = plan.timeout.max(10 * MS);
+    Plan { weather, durable: false, timeout, grace: timeout, turn: timeout / 6, ..plan }
 }
 
 impl Outcome {
@@ -146,6 +175,29 @@ impl World<'_> {
             self.until(period * self.plan.stormy, &|world| world.is_over(rounds));
             stalled = if self.furthest() > before { 0 } else { stalled + 1 };
         }
+    }
+
+    /// Runs for a few time-outs. If the plan has pauses, there is one that the run outlasts.
+    fn serve_with_pause(&mut self) {
+        let Plan { seed, n, timeout, .. } = *self.plan;
+        let mut chance = Chance::of(seed, 9106);
+        let from = chance.between(timeout, 3 * timeout);
+        let until = from + chance.between(4 * timeout, 8 * timeout);
+        let paused = chance.below(n as u64) as usize;
+
+        self.begin_period(0);
+        self.windows.clear();
+        if self.plan.weather.share(FaultKind::Pause) > 0 {
+            let part = vec![false; n];
+            self.windows.push(Window {
+                kind: FaultKind::Pause,
+                from,
+                until,
+                pair: [paused; 2],
+                part,
+            });
+        }
+        self.until(until + 2 * timeout, &|world| world.is_over(MAX_ROUNDS_WITH_PAUSE));
     }
 
     /// Ends the faults, and runs `rounds` more rounds. Unless the algorithm `may_block`, it is a

@@ -248,3 +248,13 @@ fn the_search_from_the_setup_varies_the_inputs() {
         assert!(html.contains(remark), "{html}");
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_search_continues_the_history_of_the_clients_and_shows_it() {
+    let here = prepared("clients");
+    super::write(&here, "craq.rs", crate::linearizable::stale_craq());
+    let mut server = serve(&here, "craq.rs -n 3");
+    shows(&mut server, json!({ "do": "next" }), "Operations of the clients");
+    shows(&mut server, json!({ "do": "search" }), "linearizable</code> is violated");
+}
