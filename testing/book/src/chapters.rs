@@ -34,6 +34,7 @@ chapters! {
     Introduction = "../../../docs/book/src/introduction.md";
     Language = "../../../docs/book/src/language.md";
     Ledger = "../../../docs/book/src/ledger.md";
+    Linearizable = "../../../docs/book/src/linearizable.md";
     LogEventLoop = "../../../docs/book/src/log-event-loop.md";
     LogPerformance = "../../../docs/book/src/log-performance.md";
     LogProtocol = "../../../docs/book/src/log-protocol.md";
