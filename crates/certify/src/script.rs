@@ -63,6 +63,10 @@ impl SolverProgram {
 
     fn start(&self) -> Result<Running, String> {
         let mut command = Command::new(&self.path);
+        // With `.` in the PATH, a bare name could be a program of the working directory.
+        if self.path.components().count() == 1 {
+            command.current_dir(std::path::MAIN_SEPARATOR_STR);
+        }
         command
             .args(self.arguments)
             .stdin(Stdio::piped())

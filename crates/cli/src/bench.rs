@@ -265,9 +265,10 @@ fn cell(benched: &Loaded<'_>, args: &args::Bench, in_flight: u64) -> Result<Row,
 
 /// Starts all processes and takes what they print.
 fn measure(benched: &Setup<'_>, args: &args::Bench, in_flight: u64) -> Result<Row, Failure> {
+    // Its cluster file and keys must not be in a directory that another user has prepared.
     let folder =
-        std::env::temp_dir().join(format!("heardof-bench-{}-{in_flight}", std::process::id()));
-    std::fs::create_dir_all(&folder)
+        std::env::temp_dir().join(format!("heardof-bench-{:x}", heardof_net::random_seed()));
+    std::fs::create_dir(&folder)
         .map_err(|e| Failure::usage(format!("{}: {e}", folder.display())))?;
     let file = folder.join("cluster.toml");
     let addresses = heardof_net::reserve_addresses(args.n)

@@ -10,7 +10,6 @@ mod library;
 mod program;
 mod toolchain;
 
-pub use cache::cache_directory;
 pub use confirmation::Confirmation;
 
 use crate::deadline::{Deadline, POLL_INTERVAL, detach};

@@ -29,6 +29,10 @@ mod process;
 mod tests;
 
 pub use error::SolverError;
+#[doc(hidden)]
+pub use fetch::tool;
+#[doc(hidden)]
+pub use locate::cache_directory;
 pub use locate::locate;
 
 use crate::clock::Stopwatch;

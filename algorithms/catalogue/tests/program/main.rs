@@ -18,6 +18,8 @@ mod incomplete;
 mod inference;
 mod iterating;
 mod long_lived;
+#[cfg(unix)]
+mod lookups;
 mod loops;
 mod modelling;
 mod mutants_proved;

@@ -8,10 +8,10 @@ mod store;
 
 use crate::args::{self, SolverChoice};
 use crate::registry::Entry;
-use crate::rustc::cache_directory;
 use digest::Digests;
 use heardof_prove::condition::{Condition, Hypothesis, Problem};
 use heardof_prove::prove::{Method, Proof, Settings, Verdict};
+use heardof_prove::solver::cache_directory;
 use heardof_prove::solver::{Options, Solver};
 use std::time::Duration;
 use store::Store;

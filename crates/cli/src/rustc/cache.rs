@@ -7,10 +7,11 @@
 use super::error::Error;
 use crate::deadline::Deadline;
 use heardof_core::value::digest_bytes;
+use heardof_prove::solver::cache_directory;
 use std::cmp::Reverse;
 use std::fs::{self, File, TryLockError};
+use std::io;
 use std::path::{Path, PathBuf};
-use std::{env, io};
 
 const LOCK: &str = "lock";
 const STAMP: &str = "stamp";
@@ -127,14 +128,4 @@ pub fn write(path: &Path, content: &[u8]) -> Result<(), Error> {
     }
     let created = path.parent().map_or(Ok(()), fs::create_dir_all);
     created.and_then(|()| fs::write(path, content)).map_err(Error::at(path))
-}
-
-/// The cache holds programs and proofs, so a temporary directory that other users share is no
-/// fallback.
-pub fn cache_directory() -> Option<PathBuf> {
-    let directory = |name| env::var_os(name).and_then(|path| std::path::absolute(path).ok());
-    let cache = directory("XDG_CACHE_HOME")
-        .or_else(|| directory("LOCALAPPDATA"))
-        .or_else(|| Some(directory("HOME")?.join(".cache")));
-    Some(cache?.join("heardof"))
 }

@@ -1,15 +1,16 @@
 //! The user's rustc and Cargo: `$RUSTC` and `$CARGO`, or those on the PATH.
 //!
-//! rustup selects a toolchain by the current directory. Builds run in the cache, so they name the
-//! programs of that toolchain, such as `SYSROOT/bin/rustc`, directly.
+//! The working directory may select among the toolchains of rustup, but cannot supply one. Builds
+//! run in the cache, so they name the programs of that toolchain, such as `SYSROOT/bin/rustc`.
 
 use super::error::Error;
 use crate::deadline::{Deadline, detach};
-use std::env;
+use heardof_prove::solver::tool;
 use std::io::{self, BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 use std::sync::mpsc::{self, TryRecvError};
+use std::{env, fs};
 
 pub struct Toolchain {
     pub rustc: PathBuf,
@@ -27,7 +28,8 @@ pub struct Output {
 impl Toolchain {
     pub fn find(deadline: Deadline) -> Result<Toolchain, Error> {
         let ask = |rustc: &Path, question: &str| {
-            let mut command = Command::new(rustc);
+            let mut command = tool(rustc);
+            command.envs(pinned_channel().map(|channel| ("RUSTUP_TOOLCHAIN", channel)));
             command.arg(question).env("RUSTUP_AUTO_INSTALL", "0");
             let why = match run(&mut command, deadline, &|_| ()) {
                 Ok(output) if output.status.success() => return Ok(output.stdout),
@@ -73,6 +75,24 @@ impl Toolchain {
     }
 }
 
+/// The channel in the nearest toolchain file, unless the environment selects one. rustup itself
+/// would also obey a `path` in that file.
+fn pinned_channel() -> Option<String> {
+    let here = env::current_dir().ok().filter(|_| env::var_os("RUSTUP_TOOLCHAIN").is_none())?;
+    let in_directory =
+        |at: &Path| ["rust-toolchain", "rust-toolchain.toml"].map(|name| at.join(name));
+    let file = here.ancestors().flat_map(in_directory).find(|file| file.is_file())?;
+    channel(&fs::read_to_string(file).ok()?).map(String::from)
+}
+
+/// Reads `channel = "1.95.0"`, or a file that has only the name. A path is no name.
+fn channel(text: &str) -> Option<&str> {
+    let setting = text.lines().find_map(|line| line.trim().strip_prefix("channel"));
+    let name = setting.map_or(Some(text.trim()), |rest| rest.split(['"', '\'']).nth(1))?;
+    let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
+    (is_plain && name.starts_with(char::is_alphanumeric)).then_some(name)
+}
+
 /// Runs a command, and passes each line of its standard error to `progress`.
 ///
 /// # Errors
@@ -111,6 +131,22 @@ pub fn run(
                 child.kill().and_then(|()| child.wait())?;
                 return Err(io::ErrorKind::TimedOut.into());
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_toolchain_file_names_no_directory() {
+        for (text, expected) in [
+            ("[toolchain]\r\nchannel = \"1.95.0\" # pinned\r\n", Some("1.95.0")),
+            ("nightly-2026-01-01\n", Some("nightly-2026-01-01")),
+            ("[toolchain]\npath = '/download/tools'", None),
+            ("[toolchain]\nchannel = '/download/tools'", None),
+            ("..", None),
+        ] {
+            assert_eq!(super::channel(text), expected, "{text}");
         }
     }
 }

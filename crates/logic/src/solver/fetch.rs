@@ -12,6 +12,17 @@ pub fn program(folder: &Path) -> PathBuf {
     folder.join("bin").join(format!("z3{}", std::env::consts::EXE_SUFFIX))
 }
 
+/// The command for a tool. One that is named without a directory starts in the root directory, so
+/// that the working directory supplies nothing: no program through `.` in the PATH, no module of
+/// Python, and no configuration of a version manager.
+pub fn tool(program: impl AsRef<Path>) -> Command {
+    let mut command = Command::new(program.as_ref());
+    if program.as_ref().components().count() == 1 {
+        command.current_dir(std::path::MAIN_SEPARATOR_STR);
+    }
+    command
+}
+
 /// Puts z3 into `folder`, whole or not at all: others may do the same at the same time.
 ///
 /// # Errors
@@ -19,8 +30,8 @@ pub fn program(folder: &Path) -> PathBuf {
 pub fn fetch(folder: &Path) -> Result<(), String> {
     let mut beside = folder.as_os_str().to_owned();
     beside.push(format!(".{}", std::process::id()));
-    let beside = PathBuf::from(beside);
-    let mut pip = Command::new(if cfg!(windows) { "python" } else { "python3" });
+    let beside = std::path::absolute(beside).map_err(|error| error.to_string())?;
+    let mut pip = tool(if cfg!(windows) { "python" } else { "python3" });
     pip.args([
         "-m",
         "pip",

@@ -1,12 +1,11 @@
-//! Where z3 is: on the PATH, beside this program, in `target/solver` of a project, in the user's
-//! cache, or in Python's folder of programs. Where there is none it is fetched into the cache,
-//! once.
+//! Where z3 is: on the PATH, beside this program, in `solver` of the `target` directory that contains
+//! this program, in the user's cache, or in Python's folder of programs. Where there is none it is
+//! fetched into the cache, once. No place depends on the working directory.
 
-use super::fetch::{PACKAGE, fetch, program};
+use super::fetch::{PACKAGE, fetch, program, tool};
 use super::{Choice, Options, Solver, SolverError, version_of};
 use std::env;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::OnceLock;
 
 /// The solver that `choice` means, which runs here and is recent enough. A z3 that is missing is
@@ -54,40 +53,47 @@ fn find() -> Result<String, SolverError> {
 
 /// Where a z3 may be that is not on the PATH.
 fn places() -> Vec<PathBuf> {
-    let (here, own) = (env::current_dir().ok(), env::current_exe().ok());
+    let own = env::current_exe().ok();
     let beside = own
         .as_deref()
         .and_then(Path::parent)
         .map(|folder| folder.join(format!("z3{}", env::consts::EXE_SUFFIX)));
-    let projects = here.iter().chain(&own).flat_map(|path| path.ancestors());
-    let in_projects = projects.map(|folder| program(&folder.join("target").join("solver")));
-    beside.into_iter().chain(in_projects).chain([program(&cache())]).collect()
+    let targets = own.iter().flat_map(|own| own.ancestors()).filter(|dir| dir.ends_with("target"));
+    let folders = targets.map(|target| target.join("solver")).chain(cache());
+    beside.into_iter().chain(folders.map(|folder| program(&folder))).collect()
 }
 
 /// Where Python puts the programs of its packages, for all and for this user.
 fn of_python() -> Vec<PathBuf> {
     let asks = "import sysconfig as s; print(s.get_path('scripts')); print(s.get_path('scripts', \
                 s.get_preferred_scheme('user')))";
-    let said = Command::new("python3").args(["-c", asks]).output();
+    let said = tool("python3").args(["-c", asks]).output();
     let said =
         said.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
     said.lines()
+        .filter(|folder| Path::new(folder).is_absolute())
         .map(|folder| Path::new(folder).join(format!("z3{}", env::consts::EXE_SUFFIX)))
         .collect()
 }
 
+/// The user's cache of Heardof. It holds programs and proofs, so neither a relative path nor the
+/// temporary directory, which other users share, counts.
+pub fn cache_directory() -> Option<PathBuf> {
+    let directory = |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
+    let cache = directory("XDG_CACHE_HOME")
+        .or_else(|| directory("LOCALAPPDATA"))
+        .or_else(|| Some(directory("HOME")?.join(".cache")));
+    Some(cache?.join("heardof"))
+}
+
 /// Where it is fetched to.
-fn cache() -> PathBuf {
-    let of_user =
-        |name: &str| env::var_os(name).filter(|value| !value.is_empty()).map(PathBuf::from);
-    let folder = of_user("XDG_CACHE_HOME")
-        .or_else(|| of_user("LOCALAPPDATA"))
-        .or_else(|| of_user("HOME").map(|home| home.join(".cache")));
-    folder.unwrap_or_else(env::temp_dir).join("heardof").join(PACKAGE.replace("==", "-"))
+fn cache() -> Option<PathBuf> {
+    Some(cache_directory()?.join(PACKAGE.replace("==", "-")))
 }
 
 fn fetched() -> Result<String, String> {
-    let folder = cache();
+    let folder =
+        cache().ok_or("neither XDG_CACHE_HOME nor HOME is an absolute path to fetch it to")?;
     eprintln!(
         "there is no z3 here (4.8.12 or newer): pip fetches {PACKAGE} into {}, once",
         folder.display()

@@ -4,7 +4,7 @@
 //! standard error. The owner waits only on a channel, with a time-out.
 
 use std::io::{self, Read, Write};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
 use std::thread;
 use std::time::Duration;
@@ -41,7 +41,7 @@ pub(super) enum Silence {
 
 impl Process {
     pub(super) fn start(program: &str, arguments: &[&str]) -> io::Result<Process> {
-        let mut child = Command::new(program)
+        let mut child = super::fetch::tool(program)
             .args(arguments)
             .envs(KEEPS_MEMORY)
             .stdin(Stdio::piped())
