@@ -164,22 +164,38 @@ pub fn secure(transport: TransportKind, signs: bool, file: &Path) -> Result<(), 
     Ok(())
 }
 
-/// `certificates`: for a cluster that has none.
+/// `certificates`: creates or renews those of a cluster.
 pub fn certificates(args: &args::Certificates) -> Result<Verdict, Failure> {
     let cluster = Cluster::read(&args.cluster)?;
-    let had_authority = cluster.certificates.join(heardof_net::AUTHORITY).exists();
-    heardof_net::make_certificates(&cluster)?;
     let folder = cluster.certificates.display();
-    if had_authority {
+    let issuance = heardof_net::Issuance::default();
+    let issuance = args.days.map_or(issuance, |days| issuance.valid_for_days(days));
+    let has = |file| cluster.certificates.join(file).exists();
+
+    if args.renew {
+        if !has("ca.key") {
+            return Err(Failure::usage(format!(
+                "--renew: {folder} has no ca.key; copy it there. If it is lost, or release 0.1.4 \
+                 has discarded it, see \"Replace the authority\" in the manual"
+            )));
+        }
+        issuance.renew(&cluster)?;
+        println!("{folder}: renewed two files for each process, such as p0.pem and p0.key");
+    } else if has(heardof_net::AUTHORITY) {
+        issuance.make(&cluster)?;
         println!(
             "{folder}: kept the certificates; added signers.pem for all processes, and a signing \
              key for each, such as p0.sign"
         );
+        return Ok(Verdict::Holds);
     } else {
+        issuance.make(&cluster)?;
         println!(
             "{folder}: ca.pem and signers.pem for all processes, and three files for each \
              process, such as p0.pem, p0.key and p0.sign"
         );
     }
+
+    println!("the certificates are {issuance} (--days); store ca.key offline, for --renew");
     Ok(Verdict::Holds)
 }

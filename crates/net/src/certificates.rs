@@ -1,46 +1,195 @@
-//! Certificates for a cluster that has no authority of its own yet.
+//! Certificates for a cluster that has no authority of its own. For example,
+//! `Issuance::default().valid_for_days(90).renew(&cluster)` replaces those of its processes.
 
 use crate::keys::{SIGNERS, private_file};
-use crate::tls::{AUTHORITY, AUTHORITY_KEY, certificate_files, certificate_name, files_of};
+use crate::tls::{AUTHORITY, AUTHORITY_KEY, certificate_name, files_of, verify_issued};
 use crate::{Cluster, NetError};
 use heardof_core::Pid;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa,
     Issuer, KeyPair, KeyUsagePurpose, PKCS_ED25519,
 };
+use std::fmt::{self, Display};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
 use std::path::Path;
+use std::time::Duration;
+
+const DAY: Duration = Duration::from_hours(24);
+/// The holder of the certificate with which an authority is tested.
+const SAMPLE_NAME: &str = "sample.invalid";
 
 /// Makes an authority, and with it a certificate, a key and a signing key for every process of the
 /// cluster, in the folder that its file names. A folder that has an authority but no signing keys
 /// gets only these.
 ///
-/// The authority's key is discarded, so no further certificate can be issued, and a cluster that
-/// changes needs a new set. The certificates do not expire. An existing file is an error and is not
-/// overwritten.
+/// The certificates last until the year 4096; [`Issuance`] sets a lifetime. The authority's key is
+/// stored as `ca.key`, for [renewals](Issuance::renew). Protect it, and do not copy it to any
+/// process. An existing file is an error and is not overwritten.
 pub fn make_certificates(cluster: &Cluster) -> Result<(), NetError> {
-    let folder = &cluster.certificates;
-    fs::create_dir_all(folder).map_err(|error| NetError::File { path: folder.clone(), error })?;
-    let fail = |error: rcgen::Error| {
-        cluster.problem(format!("cannot create certificates for this cluster: {error}"))
-    };
-    if folder.join(AUTHORITY).exists() && !folder.join(SIGNERS).exists() {
-        return make_signing_keys(cluster);
+    Issuance::default().make(cluster)
+}
+
+/// Issues a certificate and a key for each holder. A holder is a list of names, and the first one
+/// names its files. For clusters that change: the authority is created if it is missing, and its
+/// key is stored beside its certificate. Protect that key, and do not copy it to any process.
+///
+/// The certificates last until the year 4096; [`Issuance`] sets a lifetime.
+///
+/// # Errors
+/// If a file cannot be read or written, or already exists, or another tool has made the authority.
+pub fn issue_certificates(folder: &Path, holders: &[Vec<String>]) -> Result<(), NetError> {
+    Issuance::default().issue(folder, holders)
+}
+
+/// The settings of new certificates. By default they last until the year 4096, as an authority
+/// always does. It is displayed as that lifetime: `valid for 90 days`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Issuance {
+    days: Option<u16>,
+}
+
+/// A certificate and its key, in PEM.
+struct Issued {
+    name: String,
+    certificate: String,
+    key: String,
+}
+
+impl Issuance {
+    /// Lets the certificates expire so many days from now.
+    #[must_use]
+    pub fn valid_for_days(self, days: u16) -> Issuance {
+        Issuance { days: Some(days) }
     }
-    let name = format!("authority of {}", cluster.name);
-    let authority = KeyPair::generate()
-        .and_then(|key| CertifiedIssuer::self_signed(authority(&name)?, key))
-        .map_err(fail)?;
-    write(&folder.join(AUTHORITY), &authority.pem(), 0o644)?;
-    for process in Pid::all(cluster.n()) {
-        let (certificate, key) =
-            signed(&[certificate_name(cluster, process)], &authority).map_err(fail)?;
-        let files = certificate_files(cluster, process);
-        write(&files.0, &certificate, 0o644)?;
-        write(&files.1, &key, 0o600)?;
+
+    /// [`make_certificates`] with these settings.
+    ///
+    /// # Errors
+    /// Those of that function.
+    pub fn make(self, cluster: &Cluster) -> Result<(), NetError> {
+        let folder = &cluster.certificates;
+        if !folder.join(AUTHORITY).exists() {
+            self.issue(folder, &holders(cluster))?;
+        } else if folder.join(SIGNERS).exists() {
+            return Err(exists(&folder.join(AUTHORITY)));
+        }
+        make_signing_keys(cluster)
     }
-    make_signing_keys(cluster)
+
+    /// [`issue_certificates`] with these settings.
+    ///
+    /// # Errors
+    /// Those of that function.
+    pub fn issue(self, folder: &Path, holders: &[Vec<String>]) -> Result<(), NetError> {
+        fs::create_dir_all(folder)
+            .map_err(|error| NetError::File { path: folder.into(), error })?;
+        if !folder.join(AUTHORITY).exists() {
+            make_authority(folder)?;
+        }
+
+        for Issued { name, certificate, key } in self.sign_all(folder, holders)? {
+            let files = files_of(folder, &name);
+            write(&files.0, &certificate, 0o644)?;
+            write(&files.1, &key, 0o600)?;
+        }
+        Ok(())
+    }
+
+    /// Replaces the certificate and the key of every process. The authority and the signing keys
+    /// stay, so processes with old and new files accept each other.
+    ///
+    /// # Errors
+    /// If the folder lacks the authority or its key, or a file cannot be written.
+    pub fn renew(self, cluster: &Cluster) -> Result<(), NetError> {
+        let folder = &cluster.certificates;
+        for Issued { name, certificate, key } in self.sign_all(folder, &holders(cluster))? {
+            let files = files_of(folder, &name);
+            replace(&files.0, &certificate, 0o644)?;
+            replace(&files.1, &key, 0o600)?;
+        }
+        Ok(())
+    }
+
+    /// Writes nothing, so a failure leaves no invalid certificate.
+    fn sign_all(self, folder: &Path, holders: &[Vec<String>]) -> Result<Vec<Issued>, NetError> {
+        let path = folder.join(AUTHORITY_KEY);
+        let key = fs::read_to_string(&path).map_err(|error| NetError::File { path, error })?;
+        let root = folder.join(AUTHORITY);
+        let foreign = |why: &dyn Display| NetError::Certificate {
+            path: root.clone(),
+            why: format!(
+                "no valid certificate can be made with {AUTHORITY_KEY} ({why}); expected an \
+                 authority that Heardof has created, and its key. With your own, use its tools to \
+                 issue one certificate for server and client authentication for each of: {}",
+                Vec::from_iter(holders.iter().map(|names| names.join(", "))).join("; ")
+            ),
+        };
+        let issuer = KeyPair::from_pem(&key).and_then(|key| Ok(Issuer::new(authority()?, key)));
+        let issuer = issuer.map_err(|error| foreign(&error))?;
+
+        // A holder that only needs signing keys may have a name that TLS does not allow.
+        let sample = self.sign(&[SAMPLE_NAME.into()], &issuer).map_err(|error| foreign(&error))?;
+        verify_issued(&root, SAMPLE_NAME, &sample.certificate, &sample.key)
+            .map_err(|error| foreign(&error))?;
+
+        let issued: Result<_, _> = holders.iter().map(|names| self.sign(names, &issuer)).collect();
+        issued.map_err(|error| NetError::Certificate {
+            path: folder.into(),
+            why: format!("cannot create certificates for this cluster: {error}"),
+        })
+    }
+
+    /// A certificate for both sides of a connection.
+    fn sign(
+        self,
+        names: &[String],
+        authority: &Issuer<'_, KeyPair>,
+    ) -> Result<Issued, rcgen::Error> {
+        let name = names.first().cloned().unwrap_or_default();
+        let mut params = named(&name, names)?;
+        params.extended_key_usages =
+            vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
+        // Some clients insist on a way to tell the key of the authority from another one.
+        params.use_authority_key_identifier_extension = true;
+        if let Some(days) = self.days {
+            let now = rcgen::date_time_ymd(1970, 1, 1) + Duration::from_millis(crate::unix_time());
+            // The clock of a peer may be behind.
+            params.not_before = now - DAY;
+            params.not_after = now + DAY * u32::from(days);
+        }
+
+        let key = KeyPair::generate()?;
+        Ok(Issued {
+            name,
+            certificate: params.signed_by(&key, authority)?.pem(),
+            key: key.serialize_pem(),
+        })
+    }
+}
+
+impl Display for Issuance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.days {
+            None => f.write_str("valid until the year 4096"),
+            Some(1) => f.write_str("valid for 1 day"),
+            Some(days) => write!(f, "valid for {days} days"),
+        }
+    }
+}
+
+fn holders(cluster: &Cluster) -> Vec<Vec<String>> {
+    Pid::all(cluster.n()).map(|process| vec![certificate_name(cluster, process)]).collect()
+}
+
+fn make_authority(folder: &Path) -> Result<(), NetError> {
+    let path = folder.join(AUTHORITY_KEY);
+    let made = KeyPair::generate()
+        .and_then(|key| CertifiedIssuer::self_signed(authority()?, key))
+        .map_err(|error| NetError::Certificate { path: path.clone(), why: error.to_string() })?;
+    write(&path, &made.key().serialize_pem(), 0o600)?;
+    write(&folder.join(AUTHORITY), &made.pem(), 0o644)
 }
 
 fn make_signing_keys(cluster: &Cluster) -> Result<(), NetError> {
@@ -54,72 +203,40 @@ fn make_signing_keys(cluster: &Cluster) -> Result<(), NetError> {
     write(&cluster.certificates.join(SIGNERS), &signers, 0o644)
 }
 
-/// Issues a certificate and a key for each holder. A holder is a list of names, and the first one
-/// names its files. For clusters that change: the authority is created if it is missing, and its
-/// key is stored beside its certificate. Protect that key, and do not copy it to any process.
-///
-/// # Errors
-/// If a file cannot be read or written, or already exists.
-pub fn issue_certificates(folder: &Path, holders: &[Vec<String>]) -> Result<(), NetError> {
-    fs::create_dir_all(folder).map_err(|error| NetError::File { path: folder.into(), error })?;
-    let (own, path) = (folder.join(AUTHORITY), folder.join(AUTHORITY_KEY));
-    let fail =
-        |error: rcgen::Error| NetError::Certificate { path: path.clone(), why: error.to_string() };
-    let params = authority("heardof authority").map_err(fail)?;
-    if !own.exists() {
-        let made = KeyPair::generate()
-            .and_then(|key| CertifiedIssuer::self_signed(params.clone(), key))
-            .map_err(fail)?;
-        write(&path, &made.key().serialize_pem(), 0o600)?;
-        write(&own, &made.pem(), 0o644)?;
-    }
-    let key =
-        fs::read_to_string(&path).map_err(|error| NetError::File { path: path.clone(), error })?;
-    let issuer = Issuer::new(params, KeyPair::from_pem(&key).map_err(fail)?);
-    for names in holders {
-        let (certificate, key) = signed(names, &issuer).map_err(fail)?;
-        let files = files_of(folder, names.first().map_or("", String::as_str));
-        write(&files.0, &certificate, 0o644)?;
-        write(&files.1, &key, 0o600)?;
-    }
-    Ok(())
-}
-
 fn named(name: &str, names: &[String]) -> Result<CertificateParams, rcgen::Error> {
     let mut params = CertificateParams::new(names)?;
     params.distinguished_name.push(DnType::CommonName, name);
     Ok(params)
 }
 
-fn authority(name: &str) -> Result<CertificateParams, rcgen::Error> {
-    let mut params = named(name, &[])?;
+fn authority() -> Result<CertificateParams, rcgen::Error> {
+    let mut params = named("heardof authority", &[])?;
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::DigitalSignature];
     Ok(params)
 }
 
-/// Certificate and key, for both sides of a connection.
-fn signed(
-    names: &[String],
-    authority: &Issuer<'_, KeyPair>,
-) -> Result<(String, String), rcgen::Error> {
-    let mut params = named(names.first().map_or("", String::as_str), names)?;
-    params.extended_key_usages =
-        vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-    // Some clients insist on a way to tell the key of the authority from another one.
-    params.use_authority_key_identifier_extension = true;
-    let key = KeyPair::generate()?;
-    Ok((params.signed_by(&key, authority)?.pem(), key.serialize_pem()))
+fn exists(path: &Path) -> NetError {
+    NetError::Certificate {
+        path: path.into(),
+        why: "the file exists and was not overwritten".into(),
+    }
+}
+
+/// Replaces a file in one step.
+fn replace(path: &Path, text: &str, mode: u32) -> Result<(), NetError> {
+    let new = path.with_added_extension("new");
+    // It is there only after an interrupted renewal.
+    let _ = fs::remove_file(&new);
+    write(&new, text, mode)?;
+    fs::rename(new, path).map_err(|error| NetError::File { path: path.into(), error })
 }
 
 /// Writes a new file. A key is for its owner alone.
 fn write(path: &Path, text: &str, mode: u32) -> Result<(), NetError> {
     let created = create(path, mode).and_then(|mut file| file.write_all(text.as_bytes()));
     created.map_err(|error| match error.kind() {
-        ErrorKind::AlreadyExists => NetError::Certificate {
-            path: path.into(),
-            why: "the file exists and was not overwritten".into(),
-        },
+        ErrorKind::AlreadyExists => exists(path),
         _ => NetError::File { path: path.into(), error },
     })
 }
@@ -139,6 +256,47 @@ fn create(path: &Path, _: u32) -> io::Result<File> {
 mod tests {
     use super::*;
     use std::os::unix::fs::PermissionsExt;
+
+    #[test]
+    fn a_foreign_authority_or_key_issues_nothing() {
+        for (name, has_its_key) in [("Example", true), ("heardof authority", false)] {
+            let folder = crate::disk::tests::folder("foreign-authority");
+            fs::create_dir_all(&folder).unwrap();
+            let mut params = authority().unwrap();
+            params.distinguished_name.push(DnType::CommonName, name);
+            let keys = [(); 2].map(|()| KeyPair::generate().unwrap());
+            fs::write(folder.join(AUTHORITY), params.self_signed(&keys[1]).unwrap().pem()).unwrap();
+            fs::write(folder.join(AUTHORITY_KEY), keys[usize::from(has_its_key)].serialize_pem())
+                .unwrap();
+
+            let error = issue_certificates(&folder, &[vec!["one".into()]]).unwrap_err().to_string();
+            assert!(error.ends_with("for each of: one"), "{error}");
+            assert_eq!(fs::read_dir(&folder).unwrap().count(), 2);
+            fs::remove_dir_all(&folder).unwrap();
+        }
+    }
+
+    #[test]
+    fn a_certificate_expires_after_its_lifetime() {
+        use rustls::pki_types::{CertificateDer, UnixTime, pem::PemObject};
+
+        let folder = crate::disk::tests::folder("lifetime");
+        Issuance::default().valid_for_days(30).issue(&folder, &[vec!["one".into()]]).unwrap();
+        let certificate = CertificateDer::from_pem_file(files_of(&folder, "one").0).unwrap();
+        let roots = crate::tls::roots(&folder.join(AUTHORITY)).unwrap();
+        let verifier = rustls::server::WebPkiClientVerifier::builder_with_provider(
+            roots,
+            crate::tls::provider(),
+        );
+        let verifier = verifier.build().unwrap();
+
+        let is_valid_after = |days: u32| {
+            let time = Duration::from_millis(crate::unix_time()) + DAY * days;
+            verifier.verify_client_cert(&certificate, &[], UnixTime::since_unix_epoch(time)).is_ok()
+        };
+        assert_eq!([0, 29, 31].map(is_valid_after), [true, true, false]);
+        fs::remove_dir_all(&folder).unwrap();
+    }
 
     #[test]
     fn only_the_owner_can_access_private_keys() {

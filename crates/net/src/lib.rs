@@ -49,7 +49,7 @@ pub use address::{Address, Endpoint};
 pub use ask::{Access, ask, ask_at, ask_for_stream};
 #[doc(hidden)]
 pub use behaviour::behaviour;
-pub use certificates::{issue_certificates, make_certificates};
+pub use certificates::{Issuance, issue_certificates, make_certificates};
 pub use clients::{ClientId, Clients, FromClient, Waker};
 pub use clock::{Deadline, unix_time};
 pub use cluster::{Cluster, Recovery, TransportKind};

@@ -254,7 +254,7 @@ impl Names {
     }
 }
 
-fn provider() -> Arc<CryptoProvider> {
+pub(crate) fn provider() -> Arc<CryptoProvider> {
     #[expect(
         deprecated,
         reason = "it says that `ring` has no post-quantum key exchange: see docs/reasons/node.md"
@@ -309,18 +309,38 @@ impl Credentials {
     }
 
     fn read(authority: &Path, certificate: &Path, key: &Path) -> Result<Credentials, NetError> {
-        let mut roots = RootCertStore::empty();
-        for root in certificates(authority)? {
-            roots.add(root).map_err(|error| NetError::Certificate {
-                path: authority.into(),
-                why: error.to_string(),
-            })?;
-        }
+        let roots = roots(authority)?;
         let chain = certificates(certificate)?;
         let key = PrivateKeyDer::from_pem_slice(&read_pem(key)?)
             .map_err(|error| unreadable(key, error, "a private key"))?;
-        Ok(Credentials { roots: roots.into(), chain, key })
+        Ok(Credentials { roots, chain, key })
     }
+}
+
+pub(crate) fn roots(authority: &Path) -> Result<Arc<RootCertStore>, NetError> {
+    let mut roots = RootCertStore::empty();
+    for root in certificates(authority)? {
+        roots.add(root).map_err(|error| NetError::Certificate {
+            path: authority.into(),
+            why: error.to_string(),
+        })?;
+    }
+    Ok(roots.into())
+}
+
+/// Checks a new certificate for `name` and its key, both in PEM, as peers with this authority will.
+pub(crate) fn verify_issued(
+    authority: &Path,
+    name: &str,
+    certificate: &str,
+    key: &str,
+) -> Result<(), Box<dyn std::error::Error>> {
+    let credentials = Credentials {
+        roots: roots(authority)?,
+        chain: vec![CertificateDer::from_pem_slice(certificate.as_bytes())?],
+        key: PrivateKeyDer::from_pem_slice(key.as_bytes())?,
+    };
+    credentials.verify(&name.try_into()?)
 }
 
 /// A client configuration from any certificate in this folder and its authority, for interactive

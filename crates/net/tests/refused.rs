@@ -5,8 +5,8 @@ use heardof::core::Pid;
 use heardof::core::spec::Specified;
 use heardof_algorithms::{ByzantineBenOr, LastVoting, OneThirdRule};
 use heardof_net::{
-    AUTHORITY, Cluster, Event, NetError, Options, Outcome, TransportKind, make_certificates,
-    reserve_addresses, run,
+    AUTHORITY, Cluster, Event, Issuance, NetError, Options, Outcome, TransportKind,
+    make_certificates, reserve_addresses, run,
 };
 use std::fs;
 use std::path::PathBuf;
@@ -170,6 +170,47 @@ fn a_certificate_of_another_process_is_refused() {
     let is_as_expected = |ran: &[Ran]| says(&ran[0], &refused) && ran[..3].iter().all(has_decided);
     let ran = go::<LastVoting<u64>>(&processes, is_as_expected);
     assert!(is_as_expected(&ran), "expected three decisions, and `{refused}`: {ran:#?}");
+}
+
+/// Two processes decide only together.
+fn assert_connected(first: &Cluster, second: &Cluster) {
+    let have_decided = |ran: &[Ran]| ran.iter().all(has_decided);
+    let ran = go::<OneThirdRule<u64>>(&[(first, 0, 5, 1), (second, 1, 5, 1)], have_decided);
+    assert!(have_decided(&ran), "{ran:#?}");
+}
+
+#[test]
+fn certificates_are_renewed_one_process_at_a_time() {
+    let renewed = cluster("renewed", TransportKind::Tls, 2);
+    let mut old = renewed.clone();
+    old.certificates = certificates("not-renewed");
+    fs::create_dir_all(&old.certificates).expect("created");
+    let files = [AUTHORITY, "signers.pem", "p1.sign", "p1.pem", "p1.key"];
+    for file in files {
+        fs::copy(renewed.certificates.join(file), old.certificates.join(file)).expect("copied");
+    }
+
+    let error = Issuance::default().renew(&old).expect_err("a process cannot sign").to_string();
+    assert!(error.contains("ca.key"), "{error}");
+    Issuance::default().valid_for_days(1).renew(&renewed).expect("renewed");
+    let read = |cluster: &Cluster, file| fs::read(cluster.certificates.join(file)).expect("read");
+    let are_kept = files.map(|file| read(&old, file) == read(&renewed, file));
+    assert_eq!(are_kept, [true, true, true, false, false]);
+
+    assert_connected(&renewed, &old);
+}
+
+#[test]
+fn an_authority_is_replaced_while_both_are_trusted() {
+    let old = cluster("replaced", TransportKind::Tls, 2);
+    let mut new = old.clone();
+    new.certificates = certificates("replacement");
+    make_certificates(&new).expect("made");
+
+    let files = [&old, &new].map(|cluster| cluster.certificates.join(AUTHORITY));
+    let both = files.each_ref().map(|file| fs::read(file).expect("read")).concat();
+    files.iter().for_each(|file| fs::write(file, &both).expect("written"));
+    assert_connected(&old, &new);
 }
 
 #[test]

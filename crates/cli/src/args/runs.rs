@@ -252,12 +252,20 @@ pub struct FaultyMember {
 #[command(epilogue = "Example: heardof certificates --cluster cluster.toml\n\nCreates a \
                       certificate authority, and a certificate, a key and a signing key for \
                       every process, in the folder that the cluster file names. The \
-                      authority's key is discarded.\n\nExit codes: 0 created; 2 usage or \
+                      authority's key, ca.key, is only for --renew: store it offline.\n\n\
+                      Exit codes: 0 created; 2 usage or \
                       environment: wrong file, or certificates already exist")]
 pub struct Certificates {
     /// The cluster file (TOML)
     #[arg(long, value_name = "FILE", brief = "The cluster file (TOML)")]
     pub cluster: PathBuf,
+    /// The lifetime of the certificates [default: until the year 4096]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..), brief = "The lifetime of the certificates")]
+    pub days: Option<u16>,
+    /// Replace the certificate and the key of every process, and keep the authority and the signing
+    /// keys. It needs ca.key
+    #[arg(long, brief = "Replace the certificates, and keep the authority")]
+    pub renew: bool,
 }
 
 /// `replay`
