@@ -4,15 +4,17 @@
 // A composed algorithm names its components as a user does, so a copy of its file works anywhere.
 extern crate self as heardof_algorithms;
 
-// The log and the program `heardof` link these. Of the others they need at most the texts.
+#[doc(inline)]
+pub use heardof_algorithms_log::{
+    PROOFS, Raft, SlotVoting, StableLog, raft, slot_voting, stable_log,
+};
+
+// The program `heardof` links these too. Of the others it needs only the texts.
 pub mod hotstuff;
 pub mod last_voting;
 pub mod newcomer;
 pub mod one_third_rule;
 pub mod published;
-pub mod raft;
-pub mod slot_voting;
-pub mod stable_log;
 
 #[cfg(not(minimal))]
 pub mod abd;
@@ -118,9 +120,6 @@ pub mod zab;
 pub use hotstuff::Hotstuff;
 pub use last_voting::LastVoting;
 pub use one_third_rule::OneThirdRule;
-pub use raft::Raft;
-pub use slot_voting::SlotVoting;
-pub use stable_log::StableLog;
 
 #[cfg(not(minimal))]
 pub use {
@@ -145,9 +144,6 @@ pub use {
 };
 
 include!(concat!(env!("OUT_DIR"), "/texts.rs"));
-
-/// The proof records of the proved algorithms. The log and the runtime know them without a setting.
-pub const PROOFS: &str = include_str!("catalogue.proof");
 
 /// The text of a file: `last_voting`, or `published/last_voting_no_majority` for a wrong variant.
 ///

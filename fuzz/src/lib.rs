@@ -20,7 +20,7 @@ pub mod traces;
 pub fn let_algorithms_panic() {
     let crash = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
-        if !info.location().is_some_and(|at| at.file().contains("algorithms/src/")) {
+        if !info.location().is_some_and(|at| at.file().contains("algorithms/")) {
             crash(info);
         }
     }));

@@ -304,7 +304,7 @@ mod tests {
     use super::*;
     use crate::batch::put_command;
     use crate::{Members, Past, machine::Plain};
-    use heardof_algorithms::SlotVoting;
+    use heardof_algorithms_log::SlotVoting;
     use heardof_core::Pid;
     use heardof_node::{App, Join};
     use std::ops::Range;

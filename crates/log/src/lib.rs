@@ -46,7 +46,9 @@
 //!
 //! # async fn service() -> Result<(), heardof_log::Error> {
 //! let addresses = |port: u16| (port..port + 3).map(|port| ([127, 0, 0, 1], port).into()).collect();
-//! let log = Log::<Inventory>::open(Config::new(0, addresses(7100), addresses(7200))).await?;
+//! let mut config = Config::new(0, addresses(7100), addresses(7200));
+//! config.storage = Some("data".into());
+//! let log = Log::<Inventory>::open(config).await?;
 //! let left = log.propose(Command::Reserve { item: "chair".into(), count: 2 }).await?;
 //! let chairs = log.read(|inventory| inventory.stock.get("chair").copied()).await?;
 //! # Ok(())
@@ -173,5 +175,5 @@ pub use simulation::testing;
 
 /// Identifies the version of the log. Replicas with another fingerprint are refused.
 pub fn fingerprint() -> u64 {
-    heardof_core::trace::fingerprint::<heardof_algorithms::SlotVoting<Batch>>("log 3")
+    heardof_core::trace::fingerprint::<heardof_algorithms_log::SlotVoting<Batch>>("log 3")
 }

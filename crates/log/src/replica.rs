@@ -96,7 +96,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::Members;
 use crate::sessions::Sessions;
-use heardof_algorithms::SlotVoting;
+use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
 use std::fmt;

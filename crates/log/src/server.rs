@@ -100,7 +100,7 @@ use crate::network::Network;
 use crate::replica::{Replica, VOTES, WINDOW};
 use crate::settings::Settings;
 use crate::{Config, Setup};
-use heardof_algorithms::SlotVoting;
+use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_net::clients::{MOST_UNUSED, TOO_MUCH_TO_READ};
 use heardof_net::{

@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard};
 
 pub use crate::handle::Waiters;
 pub use crate::hex::{from_hex, to_hex};
-pub use heardof_algorithms::PROOFS;
+pub use heardof_algorithms_log::PROOFS;
 
 /// Gives the answer of a [`Pending`]. If it is dropped, the answer is [`Error::Unknown`].
 pub type Sender<T> = oneshot::Sender<Result<T, Error>>;

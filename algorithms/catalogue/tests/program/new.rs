@@ -52,8 +52,8 @@ fn the_copy_has_only_what_the_crate_compiles() {
     let needed = moved_crate("new_needed", "");
     let all = moved_crate("new_all", "--all-libraries");
     for (path, is_needed, is_library) in [
-        ("algorithms/src/stable_log.rs", true, true),
-        ("algorithms/src/catalogue.proof", true, true),
+        ("algorithms/log/src/stable_log.rs", true, true),
+        ("algorithms/log/src/catalogue.proof", true, true),
         ("algorithms/src/zab.rs", false, true),
         ("crates/runtime/src/lib.rs", false, true),
         ("crates/log/src/simulation/driver.rs", false, true),
@@ -69,6 +69,7 @@ fn the_copy_has_only_what_the_crate_compiles() {
     }
 
     let tree = cargo(&needed, "tree --edges normal,dev");
+    assert!(!tree.contains("heardof-algorithms "), "the log needs the catalogue: {tree}");
     let copied = fs::read_dir(needed.join("vendor/heardof/crates")).expect("it is readable");
     let unused: BTreeSet<_> = copied
         .map(|entry| entry.expect("it is readable").file_name().display().to_string())

@@ -24,13 +24,6 @@ const UNUSED: [&str; 3] = ["algorithms/build.rs", "algorithms/src", "crates/runt
 const UNUSED_FEATURES: [(&str, &str); 2] =
     [("sqlite", "crates/log/src/sqlite"), ("testing", "crates/log/src/simulation")];
 
-/// The module and the type of each algorithm that the log links.
-const LOG_ALGORITHMS: [(&str, &str); 3] =
-    [("raft", "Raft"), ("slot_voting", "SlotVoting"), ("stable_log", "StableLog")];
-
-/// The proof records of the catalogue, which the log links.
-const PROOFS: &str = "algorithms/src/catalogue.proof";
-
 const HINT: &str = "`heardof new --all-libraries` writes a complete vendor/heardof";
 
 /// How much of the libraries a new crate gets.
@@ -64,12 +57,10 @@ pub(super) fn files(sources: Sources, extent: Extent) -> Vec<File> {
 
 fn is_needed(path: &str) -> bool {
     let stem = Path::new(path).with_extension("");
-    let is_log_algorithm =
-        LOG_ALGORITHMS.iter().any(|(module, _)| stem == Path::new("algorithms/src").join(module));
     let is_unused = UNUSED.iter().any(|unused| Path::new(path).starts_with(unused))
         || UNUSED_FEATURES.iter().any(|(_, module)| stem.starts_with(module));
 
-    is_log_algorithm || path == PROOFS || !is_unused
+    !is_unused
 }
 
 /// The files that stand for what was left out, and that say how to get it.
@@ -80,11 +71,10 @@ fn replacements() -> Vec<File> {
         files.push((format!("{module}.rs"), format!("compile_error!({message:?});\n").into()));
     }
 
-    let mut algorithms = format!("//! Only the algorithms that the log links.\n//! {HINT}.\n\n");
-    for (module, name) in LOG_ALGORITHMS {
-        algorithms += &format!("pub mod {module};\npub use {module}::{name};\n");
-    }
-    algorithms += "pub const PROOFS: &str = include_str!(\"catalogue.proof\");\n";
+    let algorithms = format!(
+        "//! Only the algorithms that the log links.\n//! {HINT}.\n\n\
+         pub use heardof_algorithms_log::*;\n"
+    );
     files.push(("algorithms/src/lib.rs".into(), algorithms.into()));
     files
 }

@@ -2,7 +2,7 @@
 //! `Raft<Batches>` becomes a `dyn Algorithm`, which makes a `dyn SegmentNode` for each segment.
 
 use super::batches::Batches;
-use heardof_algorithms::{Raft, StableLog};
+use heardof_algorithms_log::{Raft, StableLog};
 use heardof_core::assumptions::{self, Assumption, Violation};
 use heardof_core::{Described, Pid, Process};
 use heardof_node::meter::Meter;

@@ -22,7 +22,7 @@ impl Proof {
     /// The same algorithm, compared with the records of the catalogue and with these.
     pub(super) fn compared(self, records: Option<&[u8]>) -> Proof {
         let unproved = self.subject.as_deref().and_then(|(source, parameters)| {
-            proof::check(source, parameters, records, heardof_algorithms::PROOFS).err()
+            proof::check(source, parameters, records, heardof_algorithms_log::PROOFS).err()
         });
         Proof { unproved, ..self }
     }

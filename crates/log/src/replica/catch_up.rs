@@ -10,7 +10,7 @@ use super::{QUIET, Replica, WINDOW};
 use crate::batch::Batch;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use heardof_algorithms::SlotVoting;
+use heardof_algorithms_log::SlotVoting;
 use heardof_node::Node;
 use std::ops::Range;
 

@@ -8,7 +8,7 @@ use crate::batch::{Batch, Record};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::segment::{Abandoned, Cause, Marker, OrderingId, Segment, Support};
-use heardof_algorithms::SlotVoting;
+use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
 use std::ops::Range;

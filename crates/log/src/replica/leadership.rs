@@ -15,7 +15,7 @@
 use super::{ForwardReason, Replica, WINDOW};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
-use heardof_algorithms::SlotVoting;
+use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
 

@@ -19,7 +19,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::members::{Member, Members};
 use crate::standing::Standing;
-use heardof_algorithms::SlotVoting;
+use heardof_algorithms_log::SlotVoting;
 use heardof_core::process::{Process, Rounds};
 use heardof_core::{Phase, Pid};
 use heardof_node::Node;

@@ -8,8 +8,8 @@ use super::{Replica, WINDOW};
 use crate::batch::Batch;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use heardof_algorithms::SlotVoting;
-use heardof_algorithms::slot_voting::Leader;
+use heardof_algorithms_log::SlotVoting;
+use heardof_algorithms_log::slot_voting::Leader;
 use heardof_core::{Phase, Pid};
 use heardof_node::{App, InstanceId, Join, Node};
 

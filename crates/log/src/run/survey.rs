@@ -12,7 +12,7 @@ use crate::error::ReplicaError;
 use crate::journal::{Seat, StoredRounds};
 use crate::ordering::{Orderings, SegmentNode};
 use crate::{Batch, Batches, Location, Member, Past, Replica, StateMachine, Vote};
-use heardof_algorithms::{Raft, StableLog};
+use heardof_algorithms_log::{Raft, StableLog};
 use heardof_core::{Phase, Pid};
 use heardof_node::storage::Owner;
 use std::any::Any;

@@ -26,7 +26,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::network::Network;
 use crate::progress::{Heartbeat, Role};
-use heardof_algorithms::SlotVoting;
+use heardof_algorithms_log::SlotVoting;
 use heardof_core::value::digest_bytes;
 use heardof_net::ClientId;
 use heardof_node::lineage::is_majority;

@@ -24,7 +24,7 @@ use crate::journal::{RoundEntry, Seat};
 use crate::machine::StateMachine;
 use crate::ordering::SegmentNode;
 use crate::segment::{Cause, Segment};
-use heardof_algorithms::SlotVoting;
+use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
 use heardof_core::value::digest_bytes;

@@ -11,7 +11,7 @@ mod wait;
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
-use heardof_algorithms::SlotVoting;
+use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
 use heardof_node::detector::{MAX_TRANSFER_SILENCE, TURNS_PER_ROUND, Verdict};

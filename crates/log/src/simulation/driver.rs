@@ -10,7 +10,7 @@ use crate::environment::lock;
 use crate::ordering::Orderings;
 use crate::server::Segmented;
 use crate::{Batch, Protocol, Release, Server, StateMachine};
-use heardof_algorithms::SlotVoting;
+use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
 use heardof_net::clients::place;

@@ -6,8 +6,8 @@
 
 use super::segments::SegmentRecordings;
 use crate::{Batch, Begun};
-use heardof_algorithms::SlotVoting;
-use heardof_algorithms::slot_voting::{Acknowledge, Collect, Decide, Leader, Propose};
+use heardof_algorithms_log::SlotVoting;
+use heardof_algorithms_log::slot_voting::{Acknowledge, Collect, Decide, Leader, Propose};
 use heardof_core::process::{Process, Round};
 use heardof_core::trace::RoundRecord;
 use heardof_core::value::{Value, digest_bytes, encoded};

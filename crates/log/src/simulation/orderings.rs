@@ -7,7 +7,7 @@ use super::oracle::Coverage;
 use super::resources::run_limited;
 use super::storm::run_among;
 use crate::{Batches, Ordering};
-use heardof_algorithms::{Raft, StableLog};
+use heardof_algorithms_log::{Raft, StableLog};
 use heardof_sim::platform::Kind;
 use std::sync::LazyLock;
 

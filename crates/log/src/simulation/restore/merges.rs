@@ -91,7 +91,7 @@ mod tests {
     use super::*;
     use crate::simulation::world::Shape;
     use crate::{Batches, Ordering};
-    use heardof_algorithms::{Raft, StableLog};
+    use heardof_algorithms_log::{Raft, StableLog};
     use heardof_test_support::by_tier;
     use std::panic::{AssertUnwindSafe, catch_unwind};
 

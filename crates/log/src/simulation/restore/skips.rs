@@ -13,7 +13,7 @@ use crate::simulation::volume::{Content, Mount};
 use crate::simulation::world::{Crash, Shape, World, address};
 use crate::simulation::{PEER_PORT, TIMEOUT};
 use crate::{Batches, Ordering, Release};
-use heardof_algorithms::{Raft, StableLog};
+use heardof_algorithms_log::{Raft, StableLog};
 use heardof_test_support::by_tier;
 use std::path::Path;
 use std::task::Poll;

@@ -1,0 +1,1 @@
+../../src/slot_voting.rs

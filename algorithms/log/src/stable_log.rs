@@ -1,0 +1,1 @@
+../../src/stable_log.rs
