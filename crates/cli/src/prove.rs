@@ -57,7 +57,7 @@ const PROOF_EDITING: Duration = Duration::from_secs(10);
 
 pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
     let named = entries(registry, args)?;
-    let recorder = Recorder::new(&named, args)?;
+    let recorder = Recorder::new(registry, &named, args)?;
     let fixed = derived::for_proof(&named, &args.parameters)?;
     let mut entries = derived::or_original(&fixed, named);
     if !(args.list || args.show || args.only.is_some()) {

@@ -142,7 +142,7 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
         composed::Collector { declarations, contained: Contained::default(), error: None };
     P::Rounds::visit_components(&mut collector);
     P::visit_called(&mut collector);
-    collector.error.map_or(Ok(()), Err)?;
+    collector.error.take().map_or(Ok(()), Err)?;
 
     let texts = Texts {
         type_name: P::type_name().to_string(),
@@ -160,7 +160,7 @@ pub fn describe<P: Described>() -> Result<Algorithm, DescribeError> {
         transferable: P::transferable(),
         problems: P::problems().into_iter().map(str::to_string).collect(),
     };
-    assemble_composed(texts, &collector.declarations, &collector.contained)
+    collector.assemble(texts, P::heardof_surroundings())
 }
 
 /// What is known of `P` without its text: the sorts and the names. Every function is native.

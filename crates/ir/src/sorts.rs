@@ -49,6 +49,8 @@ use written::Generics;
 #[doc(hidden)]
 pub use missing::MissingMember;
 pub use ty::Ty;
+#[doc(hidden)]
+pub use written::spell_out_types;
 
 pub(crate) use collections::item_of;
 pub(crate) use methods::instance;
@@ -425,6 +427,7 @@ impl<'a> Inference<'a> {
         let Inference { solver, structs, demands, literals, mut resolution, .. } = self;
         let types = resolution.types.values_mut().chain(resolution.binders.values_mut());
         types
+            .chain(resolution.ascribed.values_mut())
             .chain(resolution.closures.values_mut().flatten())
             .for_each(|ty| *ty = solver.settled(ty));
         let ordered = demands

@@ -34,6 +34,7 @@ pub mod reserved;
 mod sample;
 #[doc(hidden)]
 pub mod sometimes;
+mod surroundings;
 pub mod text;
 mod walk;
 
@@ -377,7 +378,7 @@ pub struct SpecText {
 }
 
 /// A whole algorithm as data.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Eq, Debug)]
 pub struct Algorithm {
     /// The name in snake case: `last_voting`.
     pub name: String,
@@ -386,8 +387,8 @@ pub struct Algorithm {
     /// The documentation of the state type.
     pub doc: String,
     /// Generic parameters: name, bounds as written, the sort they were instantiated with. An entry
-    /// called `$local` is instead a struct or an enum that only the bodies of functions use, and
-    /// `$component` stores an algorithm inside this one.
+    /// called `$local` is instead a struct or an enum that only the bodies of functions use,
+    /// `$component` stores an algorithm inside this one, and `$surroundings` is for proof records.
     pub generics: Vec<(String, String, Sort)>,
     /// The sort of the state.
     pub state: Sort,

@@ -63,6 +63,11 @@ pub trait ProcessText {
     /// Visits the algorithms whose `init` it calls.
     #[doc(hidden)]
     fn visit_called<V: ComponentVisitor>(_: &mut V) {}
+    /// The lines of [`Algorithm::surroundings`].
+    #[doc(hidden)]
+    fn heardof_surroundings() -> &'static str {
+        ""
+    }
 }
 
 /// Learns the types of the algorithms inside another.

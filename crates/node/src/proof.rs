@@ -4,6 +4,7 @@
 //! For example, a record of `Raft<u64>` covers `Raft<Batches>`, but not after an edit of a round or
 //! of the specification.
 
+mod arguments;
 mod source;
 mod text;
 
@@ -11,7 +12,9 @@ pub use text::{FormatError, Records};
 
 use heardof_core::Datum;
 use heardof_core::ir::{Algorithm, SpecKind};
-use source::Generic;
+use heardof_core::value::digest_bytes;
+use source::{Generic, Spelling};
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// The result of `prove` for one algorithm.
@@ -32,6 +35,8 @@ pub struct Record {
     fingerprint: u64,
     digest: u64,
     generics: Vec<Generic>,
+    /// The digests of the declarations around the proved source. A record of 0.1.4 has none.
+    surroundings: Option<BTreeSet<u64>>,
 }
 
 /// Why an algorithm does not count as proved.
@@ -66,6 +71,9 @@ pub enum Cause {
     Failed,
     /// The record does not list this property as proved.
     Property(String),
+    /// This declaration of ordinary Rust was not beside the proved source, and may change what a
+    /// name in the algorithm means.
+    Declaration(String),
 }
 
 impl Record {
@@ -78,20 +86,29 @@ impl Record {
             fingerprint: algorithm.fingerprint(),
             digest,
             generics,
+            surroundings: Some(algorithm.surroundings().map(digest_of).collect()),
             ..Record::default()
         }
     }
 
     /// Whether it was made for this source, with type arguments that cover those of `algorithm`.
     pub fn is_about(&self, algorithm: &Algorithm) -> bool {
-        source::matches(algorithm, self.digest, &self.generics)
+        self.check_source(algorithm).is_ok()
+    }
+
+    fn check_source(&self, algorithm: &Algorithm) -> Result<(), Cause> {
+        let Some(known) = &self.surroundings else {
+            return source::compare(algorithm, Spelling::Written, self.digest, &self.generics);
+        };
+        source::compare(algorithm, Spelling::Inferred, self.digest, &self.generics)?;
+
+        // A declaration that is gone captures no name, and the digest has what the names mean now.
+        let new = algorithm.surroundings().find(|each| !known.contains(&digest_of(each)));
+        new.map_or(Ok(()), |declaration| Err(Cause::Declaration(declaration.into())))
     }
 
     fn check(&self, algorithm: &Algorithm, parameters: &Datum) -> Result<(), Cause> {
-        if !self.is_about(algorithm) {
-            let fixed = source::fixed_type_parameter(algorithm, &self.generics);
-            return Err(fixed.map_or(Cause::Edited, Cause::TypeArgument));
-        }
+        self.check_source(algorithm)?;
         if self.proved.is_empty() {
             return Err(Cause::Failed);
         }
@@ -107,6 +124,10 @@ impl Record {
         let open = properties.find(|property| !self.proved.contains(&property.name));
         open.map_or(Ok(()), |property| Err(Cause::Property(property.name.clone())))
     }
+}
+
+fn digest_of(declaration: &str) -> u64 {
+    digest_bytes(declaration.as_bytes())
 }
 
 /// Succeeds if the `given` records, or those of the `catalogue`, prove all properties of `algorithm`
@@ -166,6 +187,12 @@ impl fmt::Display for Cause {
             Cause::Unreadable(error) => write!(f, "its proof record is unreadable ({error})"),
             Cause::NotListed => f.write_str("the proof record does not list it"),
             Cause::Edited => f.write_str("its source has changed since the proof"),
+            Cause::Declaration(text) => {
+                write!(
+                    f,
+                    "its source has changed since the proof, which has not seen `{text:.100}`"
+                )
+            }
             Cause::TypeArgument(name) => write!(
                 f,
                 "its source has changed since the proof, or the proof does not cover this type as \

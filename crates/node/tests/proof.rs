@@ -1,5 +1,17 @@
 //! A proof record covers its source with other type arguments, and nothing else.
 
+#[allow(unused)]
+mod helper;
+#[allow(unused)]
+mod helper_edited;
+#[allow(unused)]
+mod method;
+#[allow(unused)]
+mod method_edited;
+mod renamed;
+mod supertrait;
+mod written;
+
 use heardof::core::ir::components::Component;
 use heardof::core::ir::text::parse_functions;
 use heardof::core::ir::{Algorithm, Expr, ExprNode, Speaks, SpecKind, SpecText};
@@ -96,7 +108,8 @@ fn the_specification_of_a_component_counts() {
     let specs = Component::all(&algorithm).remove(0).algorithm.specs;
     let name = &specs.last().unwrap().name;
 
-    let (_, stored, _) = algorithm.generics.last_mut().unwrap();
+    let (_, stored, _) =
+        algorithm.generics.iter_mut().find(|entry| entry.0 == "$component").unwrap();
     *stored = stored.replace(&format!("(fn {name}"), &format!("(fn {}", name.to_uppercase()));
     assert_ne!(Component::all(&algorithm)[0].algorithm.specs, specs);
     assert_eq!(cause(&algorithm, &file), Some(Cause::Edited));
@@ -206,5 +219,95 @@ fn a_file_is_read_as_editors_save_it_and_damage_is_refused() {
     }
     for length in 0..file.trim_end().len() {
         assert_ne!(cause(&algorithm, &file[..length]), None, "{}", &file[..length]);
+    }
+}
+
+/// The record that `prove` writes for this file.
+fn proved(text: &str) -> String {
+    let load = |path: &std::path::Path| match path.ends_with("a.rs") {
+        true => Ok(text.into()),
+        false => Err(std::io::ErrorKind::NotFound.into()),
+    };
+    let mut reading = heardof_reader::read("a.rs".as_ref(), &load, "").unwrap();
+    assert_eq!(reading.errors, []);
+
+    let mut algorithm = reading.algorithms.remove(0).algorithm;
+    algorithm.add_surroundings(heardof_reader::surroundings(&reading.files, &load).unwrap());
+    recorded(&algorithm, |_| ())
+}
+
+#[test]
+fn written_types_count_by_their_meaning() {
+    let text = include_str!("proof/written.rs");
+    let files =
+        [proved(text), proved(&text.replace("u32", "u8")), proved(&text.replace("u32", "u64"))];
+    for linked in [
+        source::<written::Node<u64>>(),
+        source::<written::Node<u32>>(),
+        source::<written::Node<bool>>(),
+        source::<written::Node<(String, Vec<u8>)>>(),
+    ] {
+        let causes = files.each_ref().map(|file| cause(&linked, file));
+        assert_eq!(causes, [None, Some(Cause::Edited), Some(Cause::Edited)], "{}", linked.input);
+    }
+}
+
+#[test]
+fn ordinary_rust_that_captures_a_name_outdates_a_record() {
+    for (text, same, edited, declaration) in [
+        (
+            include_str!("proof/helper.rs"),
+            source::<helper::Node>(),
+            source::<helper_edited::Node>(),
+            "fn enough",
+        ),
+        (
+            include_str!("proof/method.rs"),
+            source::<method::Node>(),
+            source::<method_edited::Node>(),
+            "impl Ballot",
+        ),
+    ] {
+        let file = proved(text);
+        assert_eq!(cause(&same, &file), None);
+        let found = cause(&edited, &file);
+        assert!(
+            matches!(&found, Some(Cause::Declaration(new)) if new.starts_with(declaration)),
+            "{found:?}"
+        );
+        assert_eq!(same.fingerprint(), edited.fingerprint());
+    }
+}
+
+#[test]
+fn a_compared_default_counts_under_every_name() {
+    for (proved, least, signed) in [
+        (
+            source::<renamed::Node<u64>>(),
+            source::<renamed::Node<Set<bool>>>(),
+            source::<renamed::Node<i64>>(),
+        ),
+        (
+            source::<supertrait::Node<u64>>(),
+            source::<supertrait::Node<Set<bool>>>(),
+            source::<supertrait::Node<(i64, bool)>>(),
+        ),
+    ] {
+        let file = recorded(&proved, |_| ());
+        assert_eq!(cause(&least, &file), None);
+        assert_eq!(cause(&signed, &file), Some(Cause::TypeArgument("V".into())));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_records_of_0_1_4_cover_their_sources() {
+    let file = include_str!("proof/0.1.4.proof");
+    for algorithm in [
+        source::<ConsensusCommit>(),
+        source::<VectorVoting<String>>(),
+        source::<PbftViewChange<u8>>(),
+    ] {
+        assert_eq!(cause(&algorithm, file), None, "{}", algorithm.name);
     }
 }

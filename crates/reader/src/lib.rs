@@ -59,8 +59,9 @@ pub use diagnostic::Diagnostic;
 pub use file::{File, MAX_BYTES};
 
 use heardof_core::ir::{Algorithm, Pos};
+use std::collections::BTreeSet;
 use std::io;
-use std::path::Path;
+use std::path::{Path, absolute};
 use world::World;
 
 /// An algorithm, and where its specification stands.
@@ -103,6 +104,26 @@ const STACK: usize = 256 << 20;
 /// If `load` cannot read the file itself. Everything else is among [`Reading::errors`].
 pub fn read(path: &Path, load: Load<'_>, problems: &str) -> io::Result<Reading> {
     with_stack(|| World::read(path, load, problems, &algorithms))
+}
+
+/// The [surroundings](heardof_syntax::surroundings) of the algorithms in the files of a reading.
+/// `load` gives the files beside them.
+///
+/// # Errors
+/// If there is no working directory, or no thread can be started.
+#[doc(hidden)]
+pub fn surroundings(files: &[File], load: Load<'_>) -> io::Result<BTreeSet<String>> {
+    let paths = files.iter().map(|file| absolute(&file.path)).collect::<io::Result<Vec<_>>>()?;
+    let text = |path: &Path| match paths.iter().position(|known| known == path) {
+        Some(index) => Some(files[index].text.clone()),
+        None => String::from_utf8(load(path).ok()?).ok(),
+    };
+    with_stack(|| {
+        Ok(paths
+            .iter()
+            .flat_map(|path| heardof_syntax::surroundings::of_file(path, &text))
+            .collect())
+    })
 }
 
 /// The algorithms of the module `root`. There are none if anything is wrong.

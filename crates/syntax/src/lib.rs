@@ -44,6 +44,8 @@ pub mod lower;
 pub mod mentions;
 pub mod parse;
 pub mod sexp;
+#[doc(hidden)]
+pub mod surroundings;
 pub mod valid;
 
 pub use errors::Errors;

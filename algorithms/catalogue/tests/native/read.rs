@@ -4,6 +4,7 @@
 use crate::compiled::{right_descriptions, right_machines, wrong_descriptions, wrong_machines};
 use heardof_check::{Options, check};
 use heardof_core::Machine;
+use heardof_node::proof::Records;
 
 #[test]
 #[ignore = "slow"]
@@ -15,6 +16,15 @@ fn what_is_read_is_what_is_compiled() {
         let entry = registry.find(&algorithm.name).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(entry.machine.algorithm(), algorithm, "{}", entry.name);
         assert_eq!(entry.fingerprint, algorithm.fingerprint(), "{}", entry.name);
+    }
+    let shipped = Records::parse(heardof_algorithms::PROOFS.as_bytes()).expect("they are intact");
+    for record in shipped.all() {
+        let algorithm = compiled.iter().find(|algorithm| algorithm.name == record.algorithm);
+        assert!(
+            algorithm.is_some_and(|algorithm| record.is_about(algorithm)),
+            "{}",
+            record.algorithm
+        );
     }
     for machine in right_machines().iter().chain(&wrong_machines()) {
         let entry =

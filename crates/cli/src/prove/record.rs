@@ -6,7 +6,7 @@
 
 use super::judgement::Judgement;
 use super::write;
-use crate::registry::{Entry, quoted};
+use crate::registry::{Entry, Registry, quoted};
 use crate::show::program;
 use crate::{Failure, Verdict, args, source};
 use heardof_core::ir::Algorithm;
@@ -19,6 +19,7 @@ use std::{fs, path};
 /// The algorithms of a command that have a file of records, or are to get one.
 pub struct Recorder<'a> {
     targets: Vec<Target<'a>>,
+    registry: &'a Registry,
     args: &'a args::Prove,
 }
 
@@ -31,7 +32,11 @@ struct Target<'a> {
 
 impl<'a> Recorder<'a> {
     /// Fails before the proof if a record that was asked for has no place.
-    pub fn new(named: &[&'a Entry], args: &'a args::Prove) -> Result<Recorder<'a>, Failure> {
+    pub fn new(
+        registry: &'a Registry,
+        named: &[&'a Entry],
+        args: &'a args::Prove,
+    ) -> Result<Recorder<'a>, Failure> {
         let mut targets = vec![];
         for entry in named {
             let target = Target::of(entry, args);
@@ -45,7 +50,7 @@ impl<'a> Recorder<'a> {
             let target = target.and_then(|target| target.read().map(|_| target));
             targets.push(target.map_err(|why| Failure::usage(format!("--record: {why}")))?);
         }
-        Ok(Recorder { targets, args })
+        Ok(Recorder { targets, registry, args })
     }
 
     /// Records the judgement of `judged`. `rewritten` is its source after `--write`.
@@ -65,7 +70,7 @@ impl<'a> Recorder<'a> {
         }
 
         for target in self.targets_of(judged) {
-            let source = rewritten.unwrap_or(target.entry.machine.algorithm());
+            let source = &self.source(target.entry, rewritten)?;
             let record = record(source, target.command.clone(), judged, judgement);
             match target.update(|records| records.insert(record)) {
                 Ok(true) if !self.args.json => {
@@ -82,7 +87,7 @@ impl<'a> Recorder<'a> {
     /// Removes the claims of the record that vouches for the source of `judged`, if there is one.
     pub fn withdraw(&self, judged: &Entry) -> Result<(), Failure> {
         for target in self.targets_of(judged) {
-            let source = target.entry.machine.algorithm();
+            let source = &self.source(target.entry, None)?;
             let withdrawn = target.update(|records| {
                 if records.get(&source.name).is_some_and(|record| record.is_about(source)) {
                     records.insert(Record::new(source, target.command.clone()));
@@ -97,6 +102,27 @@ impl<'a> Recorder<'a> {
             }
         }
         Ok(())
+    }
+
+    /// The algorithm of an entry, or what `--write` has made of it, with its surroundings. A
+    /// compiled one has them already.
+    fn source(&self, entry: &Entry, rewritten: Option<&Algorithm>) -> Result<Algorithm, Failure> {
+        let load = |path: &Path| match entry.file.is_some() && path.is_file() {
+            true => fs::read(path),
+            false => Err(ErrorKind::NotFound.into()),
+        };
+        let mut files = self.registry.files(entry);
+        for file in files.iter_mut().filter(|_| rewritten.is_some()) {
+            if let Ok(text) = load(&file.path) {
+                file.text = String::from_utf8_lossy(&text).into();
+            }
+        }
+
+        let surroundings = heardof_reader::surroundings(&files, &load)
+            .map_err(|error| Failure::usage(format!("--record: {}: {error}", entry.name)))?;
+        let mut source = rewritten.unwrap_or(entry.machine.algorithm()).clone();
+        source.add_surroundings(surroundings);
+        Ok(source)
     }
 
     /// A derived entry keeps the name, the digest and the file of its origin.

@@ -3,13 +3,14 @@
 //! That code has passed the checks of assembly, and has lost the marks that they read. So the
 //! user's text is checked with stubs, for example of `Relay::send`, which are then replaced.
 
-use super::{DescribeError, Described, describe, local, names};
+use super::{DescribeError, Described, Texts, assemble_composed, describe, local, names};
 use crate::components::{Component, direct, is_generated, rounds};
 use crate::typed::Typed;
 use heardof_model::Value;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::{Algorithm, Function, Sort};
 use heardof_model::registration::ComponentVisitor;
+use std::collections::BTreeSet;
 
 /// The algorithms inside another one. **No stable API.**
 #[derive(Default)]
@@ -37,6 +38,17 @@ pub struct Collector {
 }
 
 impl Collector {
+    /// The outer algorithm. It gets the surroundings of those inside it, besides its `own`.
+    pub fn assemble(mut self, texts: Texts, own: &str) -> Result<Algorithm, DescribeError> {
+        let inner = self.contained.components.iter_mut().chain(&mut self.contained.called);
+        let mut surroundings = BTreeSet::from_iter(inner.flat_map(Algorithm::take_surroundings));
+        surroundings.extend(own.lines().map(String::from));
+
+        let mut algorithm = assemble_composed(texts, &self.declarations, &self.contained)?;
+        algorithm.add_surroundings(surroundings);
+        Ok(algorithm)
+    }
+
     fn describe<A: Described>(&mut self) -> Option<Algorithm> {
         A::Input::declare(&mut self.declarations);
         A::Parameters::declare(&mut self.declarations);

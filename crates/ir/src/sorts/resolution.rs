@@ -23,6 +23,8 @@ pub(crate) type Binder = *const u8;
 #[derive(Default)]
 pub struct Resolution<'a> {
     pub(super) types: BTreeMap<*const Expr, Ty>,
+    /// What each written type stands for, by the argument of its ascription.
+    pub(super) ascribed: BTreeMap<*const Expr, Ty>,
     pub(super) closures: BTreeMap<*const Lambda, Vec<Ty>>,
     pub(crate) callees: BTreeMap<*const Expr, Callee<'a>>,
     pub(crate) uses: BTreeMap<*const Expr, Binder>,

@@ -1,9 +1,9 @@
 //! Types as users write them on closure parameters, `let` statements and helpers.
 
 use super::pending::Use;
-use super::{Inference, Inferred, Ty};
-use heardof_model::ir::Expr;
+use super::{Inference, Inferred, Ty, resolve, visit};
 use heardof_model::ir::ascription::Ascription;
+use heardof_model::ir::{Algorithm, Expr, ExprNode};
 use heardof_model::word::WORDS;
 
 /// Rust's numeric types that the language lacks.
@@ -17,6 +17,32 @@ pub(super) enum Generics {
     Unknown,
 }
 
+/// Replaces each written type by the inferred one. Reader and macros resolve different parts of a
+/// written type, and agree afterwards. An ill-typed algorithm stays as it is.
+pub fn spell_out_types(algorithm: &mut Algorithm) {
+    let mut arguments = vec![];
+    visit(algorithm, &mut |e| {
+        arguments.extend(Ascription::of(&e.node).map(|(_, inner)| std::ptr::from_ref(inner)));
+    });
+    if arguments.is_empty() {
+        return;
+    }
+    let Ok(types) = resolve(algorithm).map(|resolution| resolution.ascribed) else { return };
+
+    // Both walks meet the ascriptions in the same order.
+    let mut types = arguments.iter().map(|argument| types.get(argument));
+    for body in algorithm.all_functions_mut().filter_map(|f| f.body.as_mut().ok()) {
+        body.walk_mut(&mut |e| {
+            if let Some(length) = Ascription::of(&e.node).map(|(old, _)| old.written.len())
+                && let Some(ty) = types.next().flatten()
+                && let ExprNode::Call(name, _) = &mut e.node
+            {
+                name.replace_range(name.len() - length.., &ty.to_string().replace('?', "_"));
+            }
+        });
+    }
+}
+
 impl<'a> Inference<'a> {
     pub(super) fn ascribed(&mut self, ascription: Ascription<'_>, inner: &'a Expr) -> Inferred<Ty> {
         if ascription.written == "u8 or bool" {
@@ -26,6 +52,7 @@ impl<'a> Inference<'a> {
         }
 
         let written = self.written(ascription.written, Generics::Unknown)?;
+        self.resolution.ascribed.insert(inner, written.clone());
         if let Some(name) = ascription.variable {
             self.unify(&self.ascribed_variable(name)?, &written)?;
             return self.expr(inner);

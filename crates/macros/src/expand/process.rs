@@ -1,10 +1,12 @@
-//! `#[process] impl Process for P`: the text of its functions, and the generic parameters.
+//! `#[process] impl Process for P`: the text of its functions, its generic parameters, and its
+//! surroundings.
 
 use super::{module, names, source, with_item};
 use heardof_syntax::items::component::{DirectCall, direct_calls};
 use heardof_syntax::items::{self, TypeParameter};
 use heardof_syntax::mentions::Owner;
-use proc_macro2::TokenStream;
+use heardof_syntax::surroundings;
+use proc_macro2::{Span, TokenStream};
 use quote::quote;
 use syn::parse_quote;
 
@@ -25,6 +27,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
         let checks = names::checks(Owner::Impl(&item), &functions, errors);
         let source = source(&functions, errors);
         let called = errors.is_empty().then(|| visit_called(direct_calls(&item, &functions)));
+        let surroundings = list_surroundings(item.impl_token.span);
         Ok(quote! {
             #item
             #checks
@@ -34,6 +37,7 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
                 fn source() -> ::heardof::__private::Source { #source }
                 #local_types
                 #called
+                #surroundings
                 #[inline]
                 fn generics() -> ::heardof::__private::std::vec::Vec<(&'static str, &'static str, ::heardof::__private::Sort)> {
                     ::heardof::__private::std::vec![#(#parameters),*]
@@ -41,6 +45,16 @@ pub fn expand(args: TokenStream, tokens: TokenStream) -> TokenStream {
             }
         })
     })
+}
+
+/// Reads the file of the `impl` at this place. rustc tracks it and its modules anyway.
+fn list_surroundings(at: Span) -> Option<TokenStream> {
+    let file = std::path::absolute(at.local_file()?).ok()?;
+    let found =
+        surroundings::of_process(&file, at.start(), &|path| std::fs::read_to_string(path).ok())?;
+
+    let lines = Vec::from_iter(found).join("\n");
+    Some(quote!(#[inline] fn heardof_surroundings() -> &'static str { #lines }))
 }
 
 /// Names the algorithms whose `init` is called. A field supplies the type arguments.

@@ -11,6 +11,7 @@ impl Algorithm {
     #[must_use]
     pub fn bare(&self) -> Algorithm {
         let mut bare = self.clone();
+        bare.take_surroundings();
         for (_, text, _) in bare.generics.iter_mut().filter(|(name, ..)| name == COMPONENT) {
             text.truncate(text.find('\n').unwrap_or(text.len()));
         }

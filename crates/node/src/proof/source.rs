@@ -6,11 +6,13 @@
 //! back where the linked algorithm has its own argument in such a place. Places number the nodes of
 //! all sorts and the bytes of all written types, in the proved algorithm.
 
+use super::Cause;
+use super::arguments::{Argument, general, is_numeric};
 use heardof_core::Sort;
 use heardof_core::ir::ascription::Ascription;
 use heardof_core::ir::components::Component;
 use heardof_core::ir::local::COMPONENT;
-use heardof_core::ir::sorts::Ty;
+use heardof_core::ir::sorts::{Ty, spell_out_types};
 use heardof_core::ir::typed::Typed;
 use heardof_core::ir::{Algorithm, Expr, ExprNode};
 use heardof_core::value::digest_bytes;
@@ -22,9 +24,17 @@ pub(super) struct Generic {
     pub(super) places: Vec<usize>,
 }
 
+/// How the written types of an algorithm enter its digest.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Spelling {
+    /// As in the records of 0.1.4. Reader and macros may differ in it.
+    Written,
+    Inferred,
+}
+
 /// The digest of a proved algorithm, and the type parameters that may have other arguments.
 pub(super) fn identify(algorithm: &Algorithm) -> (u64, Vec<Generic>) {
-    let mut parts = parts(algorithm);
+    let mut parts = parts(algorithm, Spelling::Inferred);
     let mut generics = vec![];
     for (name, bounds, sort) in algorithm.type_parameters() {
         if *sort == general(bounds) {
@@ -34,80 +44,59 @@ pub(super) fn identify(algorithm: &Algorithm) -> (u64, Vec<Generic>) {
     (digest(&parts), generics)
 }
 
-/// Whether `algorithm` is an instance of the one for which [`identify`] has returned these.
-pub(super) fn matches(algorithm: &Algorithm, proved: u64, generics: &[Generic]) -> bool {
+/// Succeeds if `algorithm` is an instance of the one for which [`identify`] has returned these.
+pub(super) fn compare(
+    algorithm: &Algorithm,
+    spelling: Spelling,
+    proved: u64,
+    generics: &[Generic],
+) -> Result<(), Cause> {
     let mut replacements = vec![];
+    let mut mismatch = Cause::Edited;
     for (name, bounds, linked) in algorithm.type_parameters() {
         let general = general(bounds);
-        if let Some(places) = free_places(name, bounds, linked, generics)
-            && *linked != general
-        {
-            replacements.push(Replacement { places, linked, new: general.clone(), general });
+        match generics.iter().find(|generic| generic.name == *name) {
+            _ if *linked == general => {}
+            Some(Generic { places, .. }) => {
+                let new = general.clone();
+                replacements.push(Replacement { name, bounds, places, linked, general, new });
+            }
+            None => mismatch = Cause::TypeArgument(name.clone()),
         }
     }
 
-    let mut parts = parts(algorithm);
-    let mut restored = parts.clone();
-    replace(&mut restored, &replacements);
-    if digest(&restored) != proved {
-        return false;
+    let parts = parts(algorithm, spelling);
+    if digest(&replaced(&parts, &replacements)) != proved {
+        return Err(mismatch);
+    }
+
+    let opaque = Sort::Struct("HeardofOpaque", vec![]);
+    let with_opaque = |is_chosen: &dyn Fn(&Sort) -> bool| {
+        let mut replacements = replacements.clone();
+        let chosen = replacements.iter_mut().filter(|each| is_chosen(each.linked));
+        chosen.for_each(|each| each.new = opaque.clone());
+        replaced(&parts, &replacements)
+    };
+    for &Replacement { name, bounds, linked, .. } in &replacements {
+        let argument = Argument { bounds, sort: linked };
+        if !argument.is_covered(&parts, &opaque, &|| with_opaque(&|sort| sort == linked)) {
+            return Err(Cause::TypeArgument(name.into()));
+        }
     }
 
     // With `u8` as the argument, a counter that was narrowed from `u64` to `u8` looks like a use of
     // the parameter. But no code that calculates with it is well typed for an opaque type.
-    let mut numbers = replacements.iter_mut().filter(|each| is_numeric(each.linked)).peekable();
-    if numbers.peek().is_none() {
-        return true;
-    }
-    numbers.for_each(|each| each.new = Sort::Struct("HeardofOpaque", vec![]));
-    replace(&mut parts, &replacements);
-    parts.iter().all(|part| Typed::new(part).is_ok())
-}
-
-/// A type parameter that must have the argument of the proof.
-pub(super) fn fixed_type_parameter(algorithm: &Algorithm, generics: &[Generic]) -> Option<String> {
-    let mut parameters = algorithm.type_parameters();
-    let fixed = parameters.find(|(name, bounds, sort)| {
-        *sort != general(bounds) && free_places(name, bounds, sort, generics).is_none()
-    });
-    fixed.map(|(name, ..)| name.clone())
-}
-
-/// The argument whose proof covers all others. Generic code only copies and compares values, and
-/// those of a run can be numbered in order. Of a semilattice the prover uses only the laws.
-fn general(bounds: &str) -> Sort {
-    let number = Sort::Word("u64");
-    if has_bound(bounds, "JoinSemilattice") { Sort::Set(Box::new(number)) } else { number }
-}
-
-/// The places of a type parameter, if the proof covers the argument `linked`.
-fn free_places<'a>(
-    name: &str,
-    bounds: &str,
-    linked: &Sort,
-    generics: &'a [Generic],
-) -> Option<&'a [usize]> {
-    // The default of `u64` is its least value. So is the empty text, but not the default of `i64`.
-    let compares_default =
-        has_bound(bounds, "Default") && ["Ord", "PartialOrd"].iter().any(|b| has_bound(bounds, b));
-    let generic = generics.iter().find(|generic| generic.name == name)?;
-    (!compares_default || *linked == Sort::Text).then_some(&generic.places)
-}
-
-fn has_bound(bounds: &str, name: &str) -> bool {
-    bounds.split(|c: char| !c.is_alphanumeric()).any(|word| word == name)
-}
-
-fn is_numeric(sort: &Sort) -> bool {
-    match sort {
-        Sort::Set(element) => is_numeric(element),
-        _ => matches!(sort, Sort::Nat | Sort::Word(_)),
-    }
+    let is_narrowed = replacements.iter().any(|each| is_numeric(each.linked))
+        && with_opaque(&is_numeric).iter().any(|part| Typed::new(part).is_err());
+    if is_narrowed { Err(Cause::Edited) } else { Ok(()) }
 }
 
 /// The algorithm and its components at any depth, without what follows from the rest.
-fn parts(algorithm: &Algorithm) -> Vec<Algorithm> {
+fn parts(algorithm: &Algorithm, spelling: Spelling) -> Vec<Algorithm> {
     let mut own = algorithm.bare();
+    if spelling == Spelling::Inferred {
+        spell_out_types(&mut own);
+    }
     own.generics.retain(|(name, ..)| name != COMPONENT);
     for_each_expression(&mut own, &mut |e| {
         if let ExprNode::Lambda(closure) = &mut e.node {
@@ -117,7 +106,7 @@ fn parts(algorithm: &Algorithm) -> Vec<Algorithm> {
 
     let mut all = vec![own];
     for component in Component::all(algorithm) {
-        all.extend(parts(&component.algorithm));
+        all.extend(parts(&component.algorithm, spelling));
     }
     all
 }
@@ -153,17 +142,21 @@ fn places(parts: &mut [Algorithm], wanted: &Sort) -> Vec<usize> {
 }
 
 /// Puts `new` into those `places` that have `linked`. The proved algorithm has `general` there.
+#[derive(Clone)]
 struct Replacement<'a> {
+    name: &'a str,
+    bounds: &'a str,
     places: &'a [usize],
     linked: &'a Sort,
     general: Sort,
     new: Sort,
 }
 
-fn replace(parts: &mut [Algorithm], replacements: &[Replacement<'_>]) {
+fn replaced(parts: &[Algorithm], replacements: &[Replacement<'_>]) -> Vec<Algorithm> {
+    let mut parts = parts.to_vec();
     let at = |place: usize| replacements.iter().filter(move |each| each.places.contains(&place));
     let mut next = 0;
-    for part in parts {
+    for part in &mut parts {
         let mut pending = declared_sorts(part);
         while let Some(sort) = pending.pop() {
             if let Some(found) = at(next).find(|each| each.linked == sort) {
@@ -192,6 +185,7 @@ fn replace(parts: &mut [Algorithm], replacements: &[Replacement<'_>]) {
             }
         });
     }
+    parts
 }
 
 /// The rest of `text`, if it begins with the whole name of this type.

@@ -4,6 +4,7 @@
 //! proof 1
 //!
 //! algorithm replicated_log
+//! surroundings 1 89abcdef01234567
 //! command heardof prove src/algorithm.rs --record
 //! fingerprint 5c0de1f2a3b4c5d6
 //! digest 0123456789abcdef
@@ -18,6 +19,8 @@ use super::source::Generic;
 use std::fmt;
 
 const HEADER: &str = "proof 1";
+/// The first word after `surroundings`. It names the rules by which declarations are listed.
+const SURROUNDINGS_VERSION: &str = "1";
 
 /// The records of one file, at most one for each name.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -66,6 +69,12 @@ impl Records {
 
         let record = self.0.last_mut()?;
         match key {
+            "surroundings" => {
+                let mut words = value.split(' ');
+                words.next().filter(|version| *version == SURROUNDINGS_VERSION)?;
+                let digests = words.map(|word| u64::from_str_radix(word, 16).ok());
+                record.surroundings = Some(digests.collect::<Option<_>>()?);
+            }
             "command" => record.command = value.into(),
             "fingerprint" => record.fingerprint = u64::from_str_radix(value, 16).ok()?,
             "digest" => record.digest = u64::from_str_radix(value, 16).ok()?,
@@ -121,7 +130,12 @@ impl fmt::Display for Records {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{HEADER}\n# Written by `heardof prove`. Commit it with the source.")?;
         for record in &self.0 {
-            writeln!(f, "\nalgorithm {}\ncommand {}", record.algorithm, record.command)?;
+            writeln!(f, "\nalgorithm {}", record.algorithm)?;
+            if let Some(digests) = &record.surroundings {
+                let digests = String::from_iter(digests.iter().map(|each| format!(" {each:016x}")));
+                writeln!(f, "surroundings {SURROUNDINGS_VERSION}{digests}")?;
+            }
+            writeln!(f, "command {}", record.command)?;
             writeln!(f, "fingerprint {:016x}\ndigest {:016x}", record.fingerprint, record.digest)?;
             for Generic { name, places } in &record.generics {
                 let places = String::from_iter(places.iter().map(|place| format!(" {place}")));

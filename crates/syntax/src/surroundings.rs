@@ -1,0 +1,208 @@
+//! The *surroundings* of an algorithm: the ordinary Rust that may decide what its names mean.
+//! **No stable API.**
+//!
+//! An attribute sees only its own item. For example, the IR has `Ord::max` for `a.max(b)`, also
+//! beside `impl Ballot { fn max(..) }`. The reader sees that method, and `prove` records the
+//! surroundings that it has accepted. `#[process]` lists those of the compiled file with the same
+//! code, so a service notices a declaration that no proof has seen.
+//!
+//! Every item counts by its tokens, except for these:
+//!
+//! - an item with an attribute of the language, and the body of a function: the IR has what is used;
+//! - a function, a constant or a type whose name the algorithm does not mention;
+//! - a unit struct, an import from Heardof, `cli!`, and what only tests compile;
+//! - in the body of a macro, what depends on its arguments.
+
+#[cfg(test)]
+mod tests;
+mod tokens;
+
+use proc_macro2::LineColumn;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use tokens::{Item, Token, imported, items, outer_paths, words};
+
+/// Gives the text of a file.
+pub type Load<'a> = &'a dyn Fn(&Path) -> Option<String>;
+
+/// The most files that are read for one algorithm. It ends a circle of `#[path]` attributes.
+const MAX_FILES: usize = 256;
+
+/// The declarations around all algorithms of a file, each as one line.
+pub fn of_file(file: &Path, load: Load<'_>) -> BTreeSet<String> {
+    let text = load(file).unwrap_or_default();
+    around("process", &[&tokens::of_text(&text)], file, load)
+}
+
+/// The declarations around the algorithm whose `impl Process` begins at this place. `None` if the
+/// file has no `impl` there, as for generated code.
+pub fn of_process(file: &Path, at: LineColumn, load: Load<'_>) -> Option<BTreeSet<String>> {
+    const MARKER: &str = "__heardof_this_process";
+    let text = load(file)?;
+    let text = text.trim_start_matches('\u{feff}');
+    let line: usize = text.split_inclusive('\n').take(at.line.checked_sub(1)?).map(str::len).sum();
+    let (column, _) = text[line..].char_indices().nth(at.column)?;
+
+    // In a macro, the tokens of a parsed text have no places.
+    let (before, after) = text.split_at(line + column);
+    let marked = after.starts_with("impl").then(|| format!("{before} #[{MARKER}] {after}"))?;
+    Some(around(MARKER, &[&tokens::of_text(&marked)], file, load))
+}
+
+/// The surroundings of all items with this attribute within the last of the nested `modules`.
+fn around(attribute: &str, modules: &[&[Token]], file: &Path, load: Load<'_>) -> BTreeSet<String> {
+    let mut found = BTreeSet::new();
+    for token in modules[modules.len() - 1] {
+        if let Token::Group(_, inner) = token {
+            found.extend(around(attribute, &[modules, &[inner]].concat(), file, load));
+        } else if token.is_attribute(attribute) {
+            found.extend(Survey::of(modules, file, load));
+        }
+    }
+    found
+}
+
+#[derive(Default)]
+struct Survey {
+    declarations: BTreeSet<String>,
+    /// Those that count only if their name is mentioned, each after that name.
+    named: Vec<(String, String)>,
+    mentioned: BTreeSet<String>,
+    /// The names of the types that derive `Data` or `State`.
+    values: BTreeSet<String>,
+}
+
+impl Survey {
+    /// Begins at the innermost of the nested `modules` that takes no name from outside.
+    fn of(modules: &[&[Token]], file: &Path, load: Load<'_>) -> BTreeSet<String> {
+        let is_closed =
+            |module: &&[Token]| items(module).into_iter().all(|item| outer_paths(item).is_empty());
+        let depth = modules.iter().rposition(is_closed).unwrap_or(0);
+        let mut survey = Survey::default();
+        survey.add_all(modules[depth], "");
+
+        let mut seen = BTreeSet::from([file.to_path_buf()]);
+        let mut pending = used_files(modules[depth], file, load);
+        while let Some(file) = pending.pop().filter(|_| seen.len() < MAX_FILES) {
+            let Some(text) = load(&file).filter(|_| seen.insert(file.clone())) else { continue };
+            let module = tokens::of_text(&text);
+            survey
+                .add_all(&module, &format!("{}: ", file.file_name().unwrap_or_default().display()));
+            // The files that ordinary Rust uses are the rest of the application.
+            if items(&module).into_iter().any(Item::is_marked) {
+                pending.extend(used_files(&module, &file, load));
+            }
+        }
+
+        // An `impl` needs no import.
+        for item in modules[..depth].iter().flat_map(|module| items(module)) {
+            let is_inherent = item.keyword() == "impl" && !item.head().contains(&"for");
+            if is_inherent && item.head().iter().any(|word| survey.values.contains(*word)) {
+                survey.add(item, "super: ");
+            }
+        }
+
+        let used = survey.named.into_iter().filter(|(name, _)| survey.mentioned.contains(name));
+        used.map(|(_, declaration)| declaration).chain(survey.declarations).collect()
+    }
+
+    fn add_all(&mut self, module: &[Token], place: &str) {
+        items(module).into_iter().for_each(|item| self.add(item, place));
+    }
+
+    fn add(&mut self, item: Item<'_>, place: &str) {
+        let all = [item.reach(), words(item.tokens)].concat();
+        if item.is_marked() || item.keyword() == "use" {
+            self.mentioned.extend(all.iter().map(ToString::to_string));
+        }
+
+        let inside = || format!("{place}{}: ", item.head().join(" "));
+        match (item.keyword(), item.body()) {
+            ("mod", Some(body)) => self.add_all(body, &inside()),
+            ("struct" | "enum", _) if item.is_marked() => {
+                _ = self.values.insert(item.name().into())
+            }
+            _ if item.is_marked() => {}
+            ("macro_rules", _) => self.declare(place, &all),
+            _ if item.head().contains(&"$") => {}
+            ("use", _) => {
+                for path in imported(&item.tokens[1..]) {
+                    let is_ours = matches!(path[..], ["heardof" | "heardof_algorithms", ..]);
+                    if !is_ours || path.contains(&"as") {
+                        let path = path.join("::").replace("::as::", " as ");
+                        self.declare(place, &[item.reach(), vec!["use", &path]].concat());
+                    }
+                }
+            }
+            ("impl" | "trait", Some(body)) => {
+                self.declare(place, &item.head());
+                for member in items(body).into_iter().map(signature) {
+                    if !member.contains(&"$") {
+                        self.declare(&inside(), &member);
+                    }
+                }
+            }
+            // A round is a unit struct, and the attributes check that no pattern means one.
+            ("struct", None) if item.tokens.len() == 3 => {}
+            ("const" | "enum" | "fn" | "static" | "struct" | "type" | "union", _)
+                if !has_inner_impl(item) =>
+            {
+                self.named.push((item.name().into(), line(place, &signature(item))));
+            }
+            ("", _) if !all.contains(&"!") || all.windows(2).any(|call| call == ["cli", "!"]) => {}
+            _ => self.declare(place, &all),
+        }
+    }
+
+    fn declare(&mut self, place: &str, words: &[&str]) {
+        self.declarations.insert(line(place, words));
+    }
+}
+
+fn line(place: &str, words: &[&str]) -> String {
+    format!("{place}{}", words.join(" ")).replace('\n', "\\n")
+}
+
+/// An `impl` applies to the whole crate, also from inside a function or a constant.
+fn has_inner_impl(item: Item<'_>) -> bool {
+    item.tokens.iter().filter_map(Token::in_braces).any(|block| words(block).contains(&"impl"))
+}
+
+/// An item without the body of a function.
+fn signature(item: Item<'_>) -> Vec<&str> {
+    if item.keyword() == "fn" && !has_inner_impl(item) {
+        return item.head();
+    }
+    [item.reach(), words(item.tokens)].concat()
+}
+
+/// Where the modules may be that `module` declares, or names after `crate` or `super`.
+fn used_files(module: &[Token], file: &Path, load: Load<'_>) -> Vec<PathBuf> {
+    let mut modules = vec![];
+    let mut files = vec![];
+    for item in items(module).into_iter().filter(|it| it.keyword() == "mod" && it.body().is_none())
+    {
+        let given = item.attributes().find(|words| matches!(words[..], ["path", "=", _]));
+        match given {
+            Some(words) => files.push(file.with_file_name(words[2].trim_matches('"'))),
+            None => modules.extend([
+                file.with_file_name(item.name()),
+                file.with_extension("").join(item.name()),
+            ]),
+        }
+    }
+
+    let paths = BTreeSet::from_iter(items(module).into_iter().flat_map(outer_paths));
+    for directory in file.ancestors().skip(1).filter(|_| !paths.is_empty()) {
+        for path in &paths {
+            modules.extend((1..=path.len()).map(|end| directory.join(path[..end].join("/"))));
+        }
+        let has = |name| load(&directory.join(name)).is_some();
+        if ["lib.rs", "main.rs", "Cargo.toml"].into_iter().any(has) {
+            break;
+        }
+    }
+
+    files.extend(modules.iter().flat_map(|path| [path.with_extension("rs"), path.join("mod.rs")]));
+    files
+}

@@ -1,0 +1,71 @@
+//! Which edits add to the surroundings of an algorithm.
+
+use super::*;
+
+const PROCESS: &str = "use heardof::prelude::*; #[derive(Data)] struct B(u8);
+#[process] impl Process for A { fn init() { enough(LIMIT, super::other::half(b.max(c))) } }";
+
+fn declarations(own: &str, other: &str) -> BTreeSet<String> {
+    of_file(Path::new("src/a.rs"), &|path| match path.to_str()? {
+        "src/a.rs" => Some(own.into()),
+        "src/other.rs" => Some(other.into()),
+        _ => None,
+    })
+}
+
+#[test]
+fn whatever_may_capture_a_name_counts_in_every_used_file() {
+    for (before, after, counts) in [
+        ("", "fn enough() {}", true),
+        ("", "pub const fn r#half() {}", true),
+        ("", "const LIMIT: u8 = if A { 1 } else { 2 };", true),
+        ("", "static mut LIMIT: u8 = 1;", true),
+        ("", "use lax::*;", true),
+        ("", "use itertools::Itertools;", true),
+        ("", "use heardof::prelude::implies as enough;", true),
+        ("", "impl Deref for B {}", true),
+        ("", "shadow!();", true),
+        ("", "fn main() { impl B { fn max() {} } }", true),
+        ("impl B {}", "impl B { fn max() {} }", true),
+        ("trait T { fn len(&self) {} }", "trait T { fn len(self) {} }", true),
+        ("mod m { fn enough() {} }", "fn enough() {}", true),
+        ("mod m { fn enough() {} }", "mod m { pub fn enough() {} }", true),
+        ("#[cfg(any())] fn enough() {}", "fn enough() {}", true),
+        ("macro_rules! m { ($a:tt) => {} }", "macro_rules! m { ($a:tt) => { $a } }", true),
+        ("", "fn main() {} struct Round; struct App(u8); heardof::cli!(A);", false),
+        ("", "#[cfg(test)] mod tests { use super::*; fn enough() {} }", false),
+        ("use a::{b, c};", "use a::c; use a::b;", false),
+        (
+            "impl B { fn f(a: u8) {} }",
+            "impl B {\r\n/// F.\r\n#[inline] fn f(a: u8,) { 1 } }",
+            false,
+        ),
+    ] {
+        let beside = |edit| declarations(&format!("{PROCESS} {edit}"), "");
+        assert_eq!(!beside(after).is_subset(&beside(before)), counts, "{after}");
+        let used = |edit| declarations(PROCESS, edit);
+        assert_eq!(!used(after).is_subset(&used(before)), counts, "other.rs: {after}");
+    }
+}
+
+#[test]
+fn a_closed_module_has_the_surroundings_of_its_body() {
+    let body = PROCESS.replace("super::", "") + " fn enough() {}";
+    for (before, after, more) in [
+        ("\u{feff}", "", 0),
+        ("use std::fs; mod é {", "} mod b { const LIMIT: u8 = 0; }", 0),
+        ("macro_rules! m { ($n:tt) => { with! { $n", "const LIMIT: u8 = $n; } } }", 0),
+        ("mod a {", "} impl a::B { fn max() {} }", 2),
+    ] {
+        let text = format!("{before} {body} {after}");
+        let at = LineColumn { line: 2, column: "#[process] ".len() };
+        let found = of_process(Path::new("a.rs"), at, &|_| Some(text.clone())).unwrap();
+        assert!(found.contains("fn enough ( )") && found.len() == 1 + more, "{found:?}");
+    }
+}
+
+#[test]
+fn a_circle_of_files_ends() {
+    let text = "#[process] impl Process for A {} #[path = \"../src/a.rs\"] mod a;";
+    assert_eq!(of_file(Path::new("src/a.rs"), &|_| Some(text.into())).len(), 2);
+}
