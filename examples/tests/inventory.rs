@@ -17,12 +17,18 @@ const AFTER: usize = 60;
 fn start(http: &[SocketAddr], peers: &[SocketAddr], clients: &[SocketAddr]) -> Servers {
     let list =
         |of: &[SocketAddr]| of.iter().map(SocketAddr::to_string).collect::<Vec<_>>().join(",");
+    let directory = concat!(env!("CARGO_TARGET_TMPDIR"), "/inventory");
+    // It is there only if the test ran before.
+    let _ = std::fs::remove_dir_all(directory);
+    std::fs::create_dir_all(directory).expect("the target directory is writable");
+
     let mut servers = Servers(vec![]);
     for (me, http) in http.iter().enumerate() {
         let words = [http.to_string(), me.to_string(), list(peers), list(clients)];
         servers.0.push(
             Command::new(env!("CARGO_BIN_EXE_inventory"))
                 .args(words)
+                .current_dir(directory)
                 .stdout(Stdio::piped())
                 .spawn()
                 .expect("it starts"),

@@ -15,7 +15,7 @@
 //! }
 //!
 //! # fn main() {
-//! let roles = Roles::from_iter([Role::Writer, Role::Store, Role::Writer]);
+//! let roles = Roles::new([Role::Writer, Role::Store, Role::Writer]);
 //! assert_eq!(roles.only(Role::Store), Pid::new(1));
 //! assert_eq!(roles.count(Role::Writer), 2);
 //! # }
@@ -28,5 +28,13 @@ impl<R: Value> FromIterator<R> for Roles<R> {
     fn from_iter<I: IntoIterator<Item = R>>(roles: I) -> Self {
         let entries = roles.into_iter().enumerate().map(|(index, role)| (Pid::new(index), role));
         Roles { roles: RoleAssignment { heardof_roles: entries.collect() } }
+    }
+}
+
+impl<R: Value> Roles<R> {
+    /// The roles of p0, p1 and so on, for the program around an algorithm: for example, as the
+    /// parameters of a log's ordering.
+    pub fn new(roles: impl IntoIterator<Item = R>) -> Self {
+        Roles::from_iter(roles)
     }
 }

@@ -9,9 +9,11 @@
 //! Only commands and reads can hang. Snapshots, commits and syncs may take any time, but the replica
 //! is not ready during a long one.
 
+mod panic_hook;
 mod unfinished;
 mod watchdog;
 
+pub(crate) use panic_hook::{PanicHook, Restart};
 pub(crate) use unfinished::{Position, Unfinished};
 pub(crate) use watchdog::Watchdog;
 
@@ -72,6 +74,8 @@ pub struct Activity {
     slot: AtomicU64,
     /// 0 for a bare state machine, whose commands have no index.
     index: AtomicU64,
+    /// The index of the last command that has returned.
+    returned: AtomicU64,
     /// Tells one read from the next.
     reads: AtomicU64,
     turns: AtomicU64,
@@ -116,6 +120,19 @@ impl Activity {
     #[inline]
     pub(crate) fn enter_command(&self, index: u64) {
         self.index.store(index, Relaxed);
+    }
+
+    /// From now on a client may see the command.
+    #[inline]
+    pub(crate) fn leave_command(&self, index: u64) -> std::io::Result<()> {
+        self.returned.store(index, Relaxed);
+        self.unfinished.finish(index)
+    }
+
+    /// The command of a typed state that is being executed. Only for the replica's thread.
+    fn running_command(&self) -> Option<Position> {
+        let Call::Apply(position) = self.sample()? else { return None };
+        (position.index > self.returned.load(Relaxed)).then_some(position)
     }
 
     #[inline]

@@ -27,7 +27,8 @@ use std::sync::Arc;
 /// #     fn apply(&mut self, amount: u64, _: &Entry) { self.0 += amount; }
 /// # }
 /// let (events, received) = std::sync::mpsc::channel();
-/// let config = Config::parse(0, "db1:7100,db2:7100,db3:7100", "db1:7200,db2:7200,db3:7200")?;
+/// let mut config = Config::parse(0, "db1:7100,db2:7100,db3:7100", "db1:7200,db2:7200,db3:7200")?;
+/// config.storage = Some("data".into());
 /// let log = Builder::new(config).on_event(move |event| _ = events.send(event.clone())).open(Counter::default()).wait()?;
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
@@ -48,6 +49,14 @@ impl Builder {
     /// Sets how the replica enters the cluster.
     pub fn start(self, start: Start) -> Builder {
         Builder { start, ..self }
+    }
+
+    /// Confirms that this member has no [data directory](Config::storage), so that acknowledged
+    /// writes are lost if a majority stops. Otherwise such a member warns with the event
+    /// `no_storage`. With a data directory this has no effect.
+    pub fn in_memory(mut self) -> Builder {
+        self.settings.is_in_memory = true;
+        self
     }
 
     /// Orders the commands with an algorithm that solves `ReplicatedLog`, such as

@@ -24,7 +24,8 @@ pub struct Config {
     /// six round trips if that is more.
     pub timeout: Duration,
     /// The folder in which this replica keeps log, votes and snapshots. Without one, commands
-    /// survive as long as a majority does not crash.
+    /// survive as long as a majority does not crash, and the replica
+    /// [warns](crate::Builder::in_memory).
     pub storage: Option<PathBuf>,
     /// The secret with which replicas authenticate to each other at the client addresses; empty for
     /// none.
@@ -44,8 +45,8 @@ pub struct Config {
     /// Returns true to stop the replica. It first answers the commands it has accepted, and hands
     /// over if it leads.
     pub ends: fn() -> bool,
-    /// Receives events for the operator, on the replica's thread. The default prints the warning
-    /// `unprotected` to standard error.
+    /// Receives events for the operator, on the replica's thread. The default prints the warnings
+    /// `unprotected`, `no_storage` and `panic_aborts` to standard error.
     pub on_event: fn(&Event),
 }
 
@@ -69,7 +70,7 @@ impl Config {
             compare_every: Duration::from_secs(300),
             thread: None,
             ends: || false,
-            on_event: print_if_unprotected,
+            on_event: print_if_unsafe,
         }
     }
 
@@ -155,9 +156,25 @@ impl Config {
 
 /// The name of the warning that anybody who reaches the client address can act as a replica.
 const UNPROTECTED: &str = "unprotected";
+const NO_STORAGE: &str = "no_storage";
+const PANIC_ABORTS: &str = "panic_aborts";
 
-fn print_if_unprotected(event: &Event) {
-    if event.event == UNPROTECTED {
+/// The warning for a member that has no data directory, and has not chosen that.
+pub(crate) fn storage_warning() -> Event {
+    let why = "without a data directory, acknowledged writes are lost if a majority stops; set \
+               `Config::storage` (--storage), or choose `Builder::in_memory` (--in-memory)";
+    Event::warn(NO_STORAGE).with("why", why)
+}
+
+/// The warning for a typed state in a build that cannot catch its panics.
+pub(crate) fn abort_warning() -> Option<Event> {
+    let why = "the profile has `panic = 'abort'`, so a command that panics ends the process of \
+               every replica; use `panic = 'unwind'`";
+    cfg!(panic = "abort").then(|| Event::warn(PANIC_ABORTS).with("why", why))
+}
+
+fn print_if_unsafe(event: &Event) {
+    if [UNPROTECTED, NO_STORAGE, PANIC_ABORTS].contains(&event.event) {
         // A program without a standard error stream runs all the same.
         let _ = writeln!(std::io::stderr(), "heardof-log: {event}");
     }
@@ -238,7 +255,7 @@ impl Setup {
             secret,
             certificates: None,
             ends: || false,
-            tell: print_if_unprotected,
+            tell: print_if_unsafe,
         }
     }
 }

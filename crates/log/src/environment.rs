@@ -45,6 +45,10 @@ pub(crate) trait System: Send + Sync {
     fn lacks_descriptors(&self) -> bool {
         false
     }
+    /// Whether a panic may end the process of the replica. A simulated one has no panic hook.
+    fn may_abort(&self) -> bool {
+        false
+    }
 }
 
 /// A background thread. It runs its tasks in order, also after this handle is dropped.
@@ -180,6 +184,10 @@ fn run_periodic_work() {
 }
 
 impl System for Os {
+    fn may_abort(&self) -> bool {
+        true
+    }
+
     fn lacks_descriptors(&self) -> bool {
         heardof_net::lacks_descriptors()
     }

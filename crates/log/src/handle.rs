@@ -1,5 +1,6 @@
 //! The handle of a replica in this process.
 
+mod aborted;
 mod answering;
 mod answers;
 mod blocking;

@@ -85,7 +85,8 @@ pub enum Start {
 /// }
 ///
 /// let addresses = |port: u16| (port..port + 3).map(|port| ([127, 0, 0, 1], port).into()).collect();
-/// let setup = Setup::new(0, addresses(7100), addresses(7200));
+/// let mut setup = Setup::new(0, addresses(7100), addresses(7200));
+/// setup.storage = Some("data".into());
 /// heardof_log::run(&setup, Sum::default(), Lines)?;
 /// # Ok::<(), heardof_net::NetError>(())
 /// ```
@@ -177,7 +178,17 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     if let Some(why) = config.orderings.preferred.unproved() {
         config.events.emit(&Event::warn("unproved").with("why", why));
     }
-    let (replica, disk, mut members) = admission.open(config, machine)?;
+    if config.storage.is_none() && !config.is_in_memory && admission.start == Start::Member {
+        config.events.emit(&crate::config::storage_warning());
+    }
+    let report_removal = |error: &ReplicaError| {
+        if matches!(error, ReplicaError::Removed) {
+            config.events.emit(&Event::warn("not_a_member").with("why", error));
+        }
+    };
+
+    let (replica, disk, mut members) =
+        admission.open(config, machine).inspect_err(report_removal)?;
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);
     let mut directory = admission.directory(config)?;
@@ -189,7 +200,8 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
         let mut server = Server::new(env, me, members, config, directory, parts);
         cluster.endpoints = server.peer_endpoints();
         let served = driver.serve(&mut server, &cluster).await?;
-        let (ending, (replica, disk, protocol), learned) = server.finish()?;
+        let (ending, (replica, disk, protocol), learned) =
+            server.finish().inspect_err(report_removal)?;
         members = match &ending {
             Ending::Requested => return Ok(served),
             Ending::NextEpoch => replica.members().clone(),

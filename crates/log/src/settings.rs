@@ -23,6 +23,8 @@ pub(crate) struct Settings {
     /// How many bytes of slots are kept at least for replicas that are behind.
     pub(crate) retained_log: usize,
     pub(crate) has_large_journals: bool,
+    /// The program has chosen to run without a data directory.
+    pub(crate) is_in_memory: bool,
     pub(crate) listen: Listen,
     pub(crate) orderings: Orderings,
     /// The release whose formats are to be held.
@@ -76,6 +78,7 @@ impl From<Config> for Settings {
             kept_entries: 0,
             retained_log: RETAINED,
             has_large_journals: false,
+            is_in_memory: false,
             listen: Listen::default(),
             orderings: Orderings::default(),
             hold: None,

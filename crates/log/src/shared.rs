@@ -23,6 +23,11 @@ pub fn known<T>(answer: Result<T, Error>) -> Pending<T> {
     Pending::known(answer)
 }
 
+/// A refusal that [is transient](Error::is_transient).
+pub fn refused_for_now(why: impl std::fmt::Display) -> Error {
+    Error::refused_for_now(why)
+}
+
 /// Appends a value in format 2, and verifies that it is read back unchanged.
 pub fn encode<T: Serialize + DeserializeOwned>(value: &T, out: &mut Vec<u8>) -> Result<(), Error> {
     encode_cbor_command(value, out)

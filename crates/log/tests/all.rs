@@ -18,6 +18,7 @@ mod on_disk;
 mod operations;
 mod orderings;
 mod processes;
+mod profiles;
 mod proofs;
 mod recovery;
 mod requests;

@@ -56,6 +56,8 @@ pub fn configs(n: usize) -> Vec<Config> {
     (0..n)
         .map(|me| Config {
             timeout: Duration::from_millis(200),
+            // The default would print `no_storage` past the capture of the tests.
+            on_event: |_| (),
             ..Config::new(me, peers.to_vec(), clients.to_vec())
         })
         .collect()

@@ -22,6 +22,10 @@ fn proposals_wait_for_a_log_that_makes_progress_and_are_refused_by_one_that_does
         matches!(&refused, Err(Error::Refused(why)) if why.contains("no progress")),
         "{refused:?}"
     );
+    assert!(refused.is_err_and(|error| error.is_transient()));
+
+    let too_long = logs[0].propose(Command::Text("x".repeat(heardof_log::MAX_PROPOSAL))).wait();
+    assert!(matches!(&too_long, Err(error @ Error::Refused(_)) if !error.is_transient()));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The queue from handles in any thread to the thread of the process. For example, `propose` pushes
 //! a job with a [`Ticket`], and the next turn of the process takes it.
 
-use heardof_log::shared::{Sender, Waiters, channel, known, lock};
+use heardof_log::shared::{Sender, Waiters, channel, known, lock, refused_for_now};
 use heardof_log::{Error, Pending};
 use heardof_net::Waker;
 use heardof_node::Health;
@@ -83,7 +83,7 @@ impl<T> Drop for Ticket<T> {
 
 /// The error of a job that was never started when its deadline passed.
 pub(crate) fn timed_out() -> Error {
-    Error::Refused("the time-out has passed".into())
+    refused_for_now("the time-out has passed")
 }
 
 impl<J> Inbox<J> {
@@ -112,7 +112,7 @@ impl<J> Inbox<J> {
         // A job without content only reads. It is never refused, because reading outputs must not
         // depend on the load.
         if bytes > 0 && self.queued.load(Ordering::Relaxed) >= self.limit {
-            return known(Err(Error::Refused(format!(
+            return known(Err(refused_for_now(format!(
                 "the queue of {} bytes is full: await `ready` before the next request",
                 self.limit
             ))));

@@ -9,6 +9,7 @@ use crate::service::Work;
 use crate::validator::Validator;
 use heardof_core::{Pid, Process};
 use heardof_log::Error;
+use heardof_log::shared::refused_for_now;
 use heardof_node::keeper::Keeper;
 use heardof_node::{Alarm, App, Health, InstanceId, Join, Node, ProposeError};
 use std::collections::{BTreeMap, BTreeSet};
@@ -153,6 +154,9 @@ impl<P: Process> Driver<P> {
                 self.waiting.entry(instance).and_modify(|waiting| waiting.is_offered = true);
             }
             Err(ProposeError::Known { .. }) => {}
+            Err(full @ ProposeError::TooMany { .. }) => {
+                self.answer(instance, &Err(refused_for_now(full)))
+            }
             Err(error) => self.answer(instance, &Err(Error::Refused(error.to_string()))),
         }
     }
@@ -226,7 +230,7 @@ fn uncertified(instance: InstanceId, has_finished: bool) -> Error {
     } else {
         "it is not decided here"
     };
-    Error::Refused(format!(
+    refused_for_now(format!(
         "the time-out has passed without a certificate of instance {instance}: {why}"
     ))
 }

@@ -8,10 +8,14 @@
 //!
 //! # let reserved = heardof_net::reserve_addresses(1)?;
 //! # let addresses = reserved.to_vec();
+//! # let data = std::env::temp_dir().join(format!("heardof-{}", heardof_net::random_seed()));
 //! let cluster = Cluster::local("demo", TransportKind::Tcp, addresses);
-//! let log = Runtime::<StableLog<Batch<String>>>::builder(cluster, 0).start(()).wait()?;
+//! let builder = Runtime::<StableLog<Batch<String>>>::builder(cluster, 0);
+//! let log = builder.storage(&data).start(()).wait()?;
 //! let index = log.submit("hello".to_string()).wait()?;
 //! assert_eq!(log.commands().wait()?, (index, "hello".to_string()));
+//! # log.close().wait()?;
+//! # std::fs::remove_dir_all(data)?;
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!

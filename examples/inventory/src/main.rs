@@ -1,5 +1,5 @@
 //! An inventory over HTTP that survives the loss of a server. Start three of them, each in a
-//! terminal of its own:
+//! terminal of its own. Each keeps its data in `data/ID`:
 //!
 //! ```text
 //! cargo run --release -- 127.0.0.1:8000 0 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 127.0.0.1:7200,127.0.0.1:7201,127.0.0.1:7202
@@ -23,7 +23,9 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let [http, me, peers, clients] = &words[..] else {
         return Err("expected HTTP-ADDRESS ID PEERS CLIENTS".into());
     };
-    let log = Log::open(Config::parse(me.parse()?, peers, clients)?).await?;
+    let mut config = Config::parse(me.parse()?, peers, clients)?;
+    config.storage = Some(format!("data/{me}").into());
+    let log = Log::open(config).await?;
     let routes = axum::Router::new()
         .route("/{item}", get(count))
         .route("/{item}/add/{count}", post(add))

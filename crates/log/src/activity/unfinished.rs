@@ -7,6 +7,8 @@
 //!   index 49154
 //! ```
 //!
+//! Format 2 is the same for a command of a state in memory that has panicked.
+//!
 //! If the replica finishes the command after all, also in a later run, it removes the file before
 //! it answers. Earlier releases ignore the file.
 
@@ -18,6 +20,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 const NAME: &str = "unfinished";
+/// The formats.
+const STUCK: &str = "1";
+const PANICKED: &str = "2";
 /// Greater than every index.
 const NO_INDEX: u64 = u64::MAX;
 
@@ -60,10 +65,26 @@ impl Default for Unfinished {
 impl Unfinished {
     /// What a directory records. A damaged file records nothing, so it allows no skip.
     pub(crate) fn read(files: &dyn FileSystem, directory: &Path) -> io::Result<Option<Position>> {
+        Unfinished::read_as(&[STUCK, PANICKED], files, directory)
+    }
+
+    /// The same, only if the process has ended in a panic of that command.
+    pub(crate) fn read_panic(
+        files: &dyn FileSystem,
+        directory: &Path,
+    ) -> io::Result<Option<Position>> {
+        Unfinished::read_as(&[PANICKED], files, directory)
+    }
+
+    fn read_as(
+        formats: &[&str],
+        files: &dyn FileSystem,
+        directory: &Path,
+    ) -> io::Result<Option<Position>> {
         let bytes = files.read(&directory.join(NAME))?.unwrap_or_default();
         let text = String::from_utf8_lossy(&bytes);
         Ok(match text.split_whitespace().collect::<Vec<_>>()[..] {
-            [NAME, "1", "slot", slot, "index", index] => {
+            [NAME, format, "slot", slot, "index", index] if formats.contains(&format) => {
                 let numbers = slot.parse().ok().zip(index.parse().ok());
                 numbers.map(|(slot, index)| Position { slot, index })
             }
@@ -98,6 +119,20 @@ impl Unfinished {
     /// Records a command, unless `is_running` finds that it has just returned.
     pub(crate) fn record(
         &self,
+        position: Position,
+        is_running: &dyn Fn() -> bool,
+    ) -> io::Result<()> {
+        self.write(STUCK, position, is_running)
+    }
+
+    /// Records the command that is panicking on this thread.
+    pub(super) fn record_panic(&self, position: Position) -> io::Result<()> {
+        self.write(PANICKED, position, &|| true)
+    }
+
+    fn write(
+        &self,
+        format: &str,
         Position { slot, index }: Position,
         is_running: &dyn Fn() -> bool,
     ) -> io::Result<()> {
@@ -116,7 +151,7 @@ impl Unfinished {
         if !is_running() {
             return Ok(());
         }
-        files.replace(path, format!("{NAME} 1\nslot {slot}\nindex {index}\n").as_bytes())
+        files.replace(path, format!("{NAME} {format}\nslot {slot}\nindex {index}\n").as_bytes())
     }
 
     /// The command with this index has returned.

@@ -13,6 +13,7 @@ pub enum Error {
     /// The command would not be read back unchanged, is longer than
     /// [`MAX_PROPOSAL`](crate::MAX_PROPOSAL), or finds [`MAX_QUEUED`](crate::MAX_QUEUED) bytes
     /// waiting in a log that makes no progress. It was not executed.
+    /// [`is_transient`](Error::is_transient) tells the last case from the others.
     #[error("not executed: {0}")]
     Refused(String),
     /// The command may have been executed: the replica stopped before it knew the outcome, or
@@ -26,7 +27,26 @@ pub enum Error {
     Panicked(String),
 }
 
+/// Ends the reason of a transient refusal. [`Error`] is exhaustive, so it has no other place for it.
+const TRY_AGAIN: &str = "; try again later";
+
 impl Error {
+    /// A refusal whose cause passes, such as a full queue.
+    pub(crate) fn refused_for_now(why: impl std::fmt::Display) -> Error {
+        Error::Refused(format!("{why}{TRY_AGAIN}"))
+    }
+
+    /// Whether the same request may succeed later, at this replica or another one. Unless it
+    /// [is not executed](Error::is_not_executed), a retry may execute a command twice;
+    /// [`Log::submit_once`](crate::Log::submit_once) prevents that.
+    pub fn is_transient(&self) -> bool {
+        match self {
+            Error::Failed(_) | Error::Closed | Error::Unknown => true,
+            Error::Refused(why) => why.ends_with(TRY_AGAIN),
+            Error::Panicked(_) => false,
+        }
+    }
+
     /// Whether the command has certainly changed nothing, so that it can be proposed again.
     pub fn is_not_executed(&self) -> bool {
         !matches!(self, Error::Unknown)
@@ -78,14 +98,14 @@ impl RequestError {
     /// Whether another attempt with the same [id](crate::RequestId) may get an answer, at this
     /// replica or another one.
     pub fn is_transient(&self) -> bool {
-        matches!(
-            self,
+        match self {
             RequestError::Unknown
-                | RequestError::Cancelled
-                | RequestError::TooManyIds
-                | RequestError::Busy
-                | RequestError::NotExecuted(Error::Closed | Error::Failed(_))
-        )
+            | RequestError::Cancelled
+            | RequestError::TooManyIds
+            | RequestError::Busy => true,
+            RequestError::NotExecuted(error) => error.is_transient(),
+            RequestError::IdReused | RequestError::TooOld | RequestError::AnswerLost => false,
+        }
     }
 
     /// For a command without an id and a deadline.

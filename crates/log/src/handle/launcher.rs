@@ -8,6 +8,7 @@ use super::machine::Machine;
 use super::queue::{Program, Queue};
 use super::requests::Requests;
 use super::{Error, LocalReplica, Log, Pending, message};
+use crate::config::abort_warning;
 use crate::environment::{Environment, thread};
 use crate::erased::{BoxedMachine, BoxedProtocol};
 use crate::error::ReplicaError;
@@ -52,10 +53,10 @@ impl Parts {
         let machine = {
             let requests = requests.clone();
             let entries = queue.entries.clone();
-            let events = queue.settings.events.clone();
+            let settings = queue.settings.clone();
             let observer = Arc::downgrade(&queue);
             move |env: &Environment| {
-                let machine = Machine::new(env, state, requests, entries, events);
+                let machine = Machine::new(env, state, requests, entries, &settings);
                 machine.activity().set_observer(observer);
                 BoxedMachine::new(machine)
             }
@@ -131,6 +132,7 @@ impl Launcher {
 
     /// Runs the replica, and answers what is open when it ends.
     pub(crate) async fn run(self, driver: &impl Driver, admission: &Admission) -> Ending {
+        abort_warning().inspect(|warning| self.settings.events.emit(warning));
         let Parts { machine, program, end } = (self.assemble)(&admission.env);
         let mut run = Box::pin(async {
             let machine = machine(&admission.env);
@@ -179,11 +181,5 @@ pub(crate) fn machine_at_rest<S: Replicated>(
     state: S,
 ) -> Machine<S> {
     let requests = Rc::new(RefCell::new(Requests::new(env.system.clone(), S::Executor::VERSION)));
-    Machine::new(
-        env,
-        state,
-        requests,
-        Arc::new(Entries::new(settings.kept_entries)),
-        settings.events.clone(),
-    )
+    Machine::new(env, state, requests, Arc::new(Entries::new(settings.kept_entries)), settings)
 }

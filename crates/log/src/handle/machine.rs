@@ -1,6 +1,7 @@
 //! A state as the log replicates it: each command is executed once, one that panics changes
 //! nothing, and one that cannot be decoded stops the replica.
 
+use super::aborted::Aborted;
 use super::command::{Record, RecordKind};
 use super::completed::{Found, Horizon};
 use super::digest::had_positional;
@@ -16,14 +17,14 @@ use super::request_id::Tag;
 use super::requests::{CatchUp, Requests};
 use super::state::Entry;
 use super::warnings::Warnings;
-use crate::activity::{Activity, Position};
+use crate::activity::{Activity, Position, Restart};
 use crate::cluster::SKIPPED_SLOTS;
 use crate::encoding::{Format, command_format, decode_command, encode_cbor_command};
 use crate::environment::Environment;
-use crate::events::EventSink;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::{DigestJob, StorageDigests};
 use crate::machine::{Committed, FaultCell};
+use crate::settings::Settings;
 use crate::{Fault, SnapshotReader, SnapshotWriter, StateMachine};
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -51,7 +52,9 @@ pub(crate) struct Machine<S: Replicated> {
     previewed: Previewed,
     /// The indices that a recovery leaves out, and whether a command had each.
     skips: BTreeMap<u64, bool>,
-    /// False while there is nothing in those two.
+    /// `None` without a data directory.
+    aborted: Option<Aborted>,
+    /// False while there is nothing in those three.
     has_exceptions: bool,
     activity: Arc<Activity>,
     has_voided: bool,
@@ -65,7 +68,7 @@ impl<S: Replicated> Machine<S> {
         state: S,
         requests: Rc<RefCell<Requests<S::Answer>>>,
         entries: Arc<Entries>,
-        events: EventSink,
+        settings: &Settings,
     ) -> Machine<S> {
         let activity = Arc::default();
         let (head, executor, fault) = (
@@ -73,6 +76,15 @@ impl<S: Replicated> Machine<S> {
             S::Executor::new(state, env, requests.borrow().version, &activity),
             FaultCell::default(),
         );
+
+        let events = settings.events.clone();
+        let restart =
+            if executor.committed().is_some() { Restart::Retries } else { Restart::LeavesOut };
+        let directory = settings.storage.as_ref().filter(|_| env.system.may_abort());
+        let aborted = directory.map(|directory| {
+            Aborted::open(env.files.clone(), directory, activity.clone(), events.clone(), restart)
+        });
+
         let mut machine = Self {
             head,
             executor,
@@ -85,7 +97,8 @@ impl<S: Replicated> Machine<S> {
             previous_time: 0,
             previewed: Previewed::default(),
             skips: BTreeMap::new(),
-            has_exceptions: false,
+            has_exceptions: aborted.as_ref().is_some_and(|aborted| !aborted.is_empty()),
+            aborted,
             activity,
             has_voided: false,
             fault,
@@ -184,7 +197,7 @@ impl<S: Replicated> Machine<S> {
         let answer = match (collected, record.kind) {
             (Some(Cow::Owned(rest)), _) if rest.starts_with(&DROPPED_PARTS) => {
                 let why = "the parts of the command have reached the log more than a day apart";
-                Some(Err(Error::Refused(why.into()).into()))
+                Some(Err(Error::refused_for_now(why).into()))
             }
             (Some(verdict), RecordKind::Verdict) => self.judge(&verdict).map(|()| None)?,
             (Some(tagged), RecordKind::Tagged) => Some(self.run_once(record, &tagged)?),
@@ -331,18 +344,33 @@ impl<S: Replicated> Machine<S> {
             return Some(Error::Refused("a recovery has skipped the command".into()));
         }
 
-        self.previewed.is_void(id).then(|| {
-            let message = "the log records that it has panicked";
-            self.note_panic(id, message, needs_verdict);
-            Error::Panicked(message.into())
-        })
+        let message = if self.previewed.is_void(id) {
+            "the log records that it has panicked"
+        } else if self.has_aborted(id) {
+            "its panic has aborted an earlier run; build with `panic = \"unwind\"`"
+        } else {
+            return None;
+        };
+        self.note_panic(id, message, needs_verdict);
+        Some(Error::Panicked(message.into()))
+    }
+
+    /// Whether the current command has aborted an earlier run. If the directory cannot record that
+    /// it is finished, it is executed again.
+    fn has_aborted(&mut self, id: CommandId) -> bool {
+        let Some(aborted) = &mut self.aborted else { return false };
+        let finished = match aborted.meet(self.index, id) {
+            Ok(false) => return false,
+            met => met.and_then(|_| self.activity.leave_command(self.index)),
+        };
+        finished.map_err(|error| self.warnings.not_stored(&error)).is_ok()
     }
 
     /// It precedes everything that shows the command to a client, so that no recovery skips a
     /// command that was seen.
     #[inline]
     fn note_finished(&self) -> Result<(), StateFault> {
-        self.activity.unfinished.finish(self.index).map_err(StateFault::StaleUnfinished)
+        self.activity.leave_command(self.index).map_err(StateFault::StaleUnfinished)
     }
 
     /// A command that cannot be decoded needs another program, and is not recorded.
@@ -400,7 +428,12 @@ impl<S: Replicated> Machine<S> {
                 }
                 return Ok(());
             }
-            Verdict::Executed if has_panicked => return Err(StateFault::PanicsHere(id)),
+            Verdict::Executed if has_panicked => {
+                if let Some(Err(error)) = self.aborted.as_mut().map(|aborted| aborted.forget(id)) {
+                    self.warnings.not_stored(&error);
+                }
+                return Err(StateFault::PanicsHere(id));
+            }
             Verdict::Executed => {}
             Verdict::Void if has_panicked => requests.doubts.settle(id),
             // A later command may have panicked only because this one was executed.

@@ -180,15 +180,14 @@ impl<S: Replicated> Queue<S> {
         mut waiting: MutexGuard<'a, Waiting<S>>,
     ) -> Result<MutexGuard<'a, Waiting<S>>, Error> {
         if !may_block() {
-            return Err(Error::Refused(format!(
+            return Err(Error::refused_for_now(format!(
                 "{MAX_QUEUED} bytes of requests wait, and this thread runs a replica; await \
                  answers first"
             )));
         }
         if waiting.pressure == Pressure::Stalled {
-            return Err(Error::Refused(format!(
-                "{MAX_QUEUED} bytes of requests wait, and the log makes no progress; try again \
-                 later"
+            return Err(Error::refused_for_now(format!(
+                "{MAX_QUEUED} bytes of requests wait, and the log makes no progress"
             )));
         }
         waiting.pressure = Pressure::Blocked;

@@ -33,8 +33,12 @@ impl Warnings {
     pub(super) fn failed(&self, index: u64, why: &StateFault, stored: std::io::Result<()>) {
         self.events.emit(&Event::warn("command_failed").with("index", index).with("why", why));
         if let Err(error) = stored {
-            self.events.emit(&Event::warn("unfinished_not_stored").with("why", error));
+            self.not_stored(&error);
         }
+    }
+
+    pub(super) fn not_stored(&self, error: &std::io::Error) {
+        self.events.emit(&Event::warn("unfinished_not_stored").with("why", error));
     }
 
     pub(super) fn skipped(&self, index: u64) {

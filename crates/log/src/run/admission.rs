@@ -39,7 +39,7 @@ pub(crate) struct Admission {
     pub(crate) own: Location,
     /// The locations in the configuration.
     given: Vec<Location>,
-    start: Start,
+    pub(super) start: Start,
     /// `None` for [`Start::Member`].
     contact: Option<io::Result<Contact>>,
 }

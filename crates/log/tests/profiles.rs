@@ -1,0 +1,141 @@
+//! What an application gets with its own Cargo profile, and with the default settings.
+
+use crate::cluster::configs;
+use crate::members::{folder, with_disks};
+use heardof_log::{Address, Builder, Config, Copies, Entry, Error, Formats, Log, State};
+use heardof_test_support::wait_until;
+use serde::{Deserialize, Serialize};
+use std::process::Command;
+use std::sync::mpsc::channel;
+
+/// Makes the test a replica that aborts at a panic: `PEER CLIENT AMOUNT..`.
+const ABORTING: &str = "HEARDOF_TEST_ABORTING";
+const ABORT_TEST: &str = "profiles::a_command_aborts_a_replica_only_once";
+
+/// A sum in a program with or without overflow checks.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Sum<const IS_CHECKED: bool>(u8);
+
+impl<const IS_CHECKED: bool> State for Sum<IS_CHECKED> {
+    type Command = u8;
+    type Answer = u8;
+
+    fn apply(&mut self, amount: u8, _: &Entry) -> u8 {
+        let (sum, overflows) = self.0.overflowing_add(amount);
+        assert!(!(IS_CHECKED && overflows), "attempt to add with overflow");
+        self.0 = sum;
+        sum
+    }
+}
+
+fn serve_aborting(arguments: &str) {
+    std::panic::set_hook(Box::new(|_| std::process::exit(134)));
+    let words = Vec::from_iter(arguments.split_whitespace());
+    let config =
+        Config { storage: Some("0".into()), ..Config::parse(0, words[0], words[1]).unwrap() };
+    let log = Log::<Sum<true>>::open(config).wait().unwrap();
+    for answer in log.propose_all(words[2..].iter().map(|amount| amount.parse().unwrap())) {
+        answer.wait().unwrap();
+    }
+    println!("sum {};", log.read(|sum| sum.0).wait().unwrap());
+}
+
+/// The sum after one run of the first replica with these commands. `None` if it aborts.
+fn life(configs: &[Config], amounts: &str) -> Option<u8> {
+    let list = |all: &[Address]| Vec::from_iter(all.iter().map(Address::to_string)).join(",");
+    let Config { peer_addresses, client_addresses, storage, .. } = &configs[0];
+    let directory = storage.as_ref().unwrap().parent().unwrap();
+    std::fs::create_dir_all(directory).unwrap();
+
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.args([ABORT_TEST, "--exact", "--ignored", "--nocapture"]).current_dir(directory);
+    command.env(ABORTING, format!("{} {} {amounts}", list(peer_addresses), list(client_addresses)));
+    let output = String::from_utf8(command.output().unwrap().stdout).unwrap();
+    output.split_once("sum ")?.1.split_once(';')?.0.parse().ok()
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_command_aborts_a_replica_only_once() {
+    if let Ok(arguments) = std::env::var(ABORTING) {
+        return serve_aborting(&arguments);
+    }
+
+    let alone = with_disks(1, &folder("abort-once"));
+    let sums = ["100", "200 1 201", "", "2", "3"].map(|amounts| life(&alone, amounts));
+    assert_eq!(sums, [Some(100), None, None, Some(103), Some(106)]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_recovery_skips_a_command_that_has_aborted() {
+    let alone = with_disks(1, &folder("abort-skipped"));
+    assert_eq!(["100", "200"].map(|amounts| life(&alone, amounts)), [Some(100), None]);
+
+    let builder = Builder::new(alone[0].clone());
+    let index = builder.inspect(alone[0].storage.as_ref().unwrap()).unwrap().unfinished.unwrap();
+    builder.recover_with(Copies::default().skip_command(index), Sum::<false>(0)).unwrap();
+    assert_eq!(life(&alone, "1"), Some(101));
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_abort_does_not_void_what_another_replica_has_acknowledged() {
+    let members = with_disks(3, &folder("abort-minority"));
+    let opening = [0, 1, 2].map(|me| Log::<Sum<false>>::open(members[me].clone()));
+    let logs = opening.map(|log| log.wait().unwrap());
+    assert_eq!(logs[0].propose(100).wait(), Ok(100));
+    logs[0].close().wait().unwrap();
+    assert_eq!(logs[1].propose(200).wait(), Ok(44));
+
+    // It aborts, and then stops at the verdict.
+    assert_eq!([life(&members, ""), life(&members, "")], [None; 2]);
+    let repaired = Log::<Sum<false>>::open(members[0].clone()).wait().unwrap();
+    assert_eq!([&repaired, &logs[1]].map(|log| log.read(|sum| sum.0).wait().unwrap()), [44; 2]);
+}
+
+#[test]
+fn a_caught_panic_leaves_no_record() {
+    let config = with_disks(1, &folder("abort-caught")).remove(0);
+    let log = Log::open_with(config.clone(), Sum::<true>(100)).wait().unwrap();
+    assert!(log.propose(200).wait().is_err_and(|error| !error.is_transient()));
+
+    let directory = config.storage.unwrap();
+    assert_eq!(["unfinished", "aborted"].map(|file| directory.join(file).exists()), [false; 2]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn members_that_differ_in_overflow_checks_follow_the_proposer_or_stop() {
+    let members = configs(3);
+    let checked = Log::open_with(members[2].clone(), Sum::<true>(100));
+    let opening = [0, 1].map(|me| Log::open_with(members[me].clone(), Sum::<false>(100)));
+    let wrapping = opening.map(|log| log.wait().unwrap());
+    let checked = checked.wait().unwrap();
+    // Verdicts begin when all members know each other's release.
+    wait_until("all are known", || checked.status().health.formats() == Formats::Final);
+    assert_eq!(checked.propose(0).wait(), Ok(100));
+
+    assert!(matches!(checked.propose(200).wait(), Err(Error::Panicked(_))));
+    assert_eq!(wrapping[0].read(|sum| sum.0).wait(), Ok(100));
+
+    assert_eq!(wrapping[0].propose(200).wait(), Ok(44));
+    wait_until("it stops", || {
+        let error = checked.read(|sum| sum.0).wait().expect_err("it has another sum");
+        error.to_string().contains("panics here, but another replica has executed it")
+    });
+    assert_eq!(wrapping[1].read(|sum| sum.0).wait(), Ok(44));
+}
+
+#[test]
+fn a_member_without_a_disk_warns_unless_that_was_chosen() {
+    let warns = |builder: Builder| {
+        let (sender, events) = channel();
+        let builder = builder.on_event(move |event| _ = sender.send(event.event));
+        builder.open(Sum::<true>(0)).wait().unwrap().close().wait().unwrap();
+        events.try_iter().any(|event| event == "no_storage")
+    };
+    assert!(warns(Builder::new(configs(1).remove(0))));
+    assert!(!warns(Builder::new(configs(1).remove(0)).in_memory()));
+    assert!(!warns(Builder::new(with_disks(1, &folder("durable")).remove(0))));
+}
