@@ -15,6 +15,7 @@ use crate::Store;
 use error::Error;
 use heardof_log::admin::Admin;
 use heardof_log::{Builder, Config, Copies, Location};
+use heardof_net::Issuance;
 use options::{Options, Task};
 use std::path::Path;
 use std::process::ExitCode;
@@ -53,7 +54,9 @@ pub fn main_with_version(version: &'static str) -> ExitCode {
 
 fn run(task: Task) -> Result<(), Error> {
     match task {
-        Task::Serve { config, start, listen, hold } => serve::serve(config, start, listen, hold),
+        Task::Serve { config, start, listen, hold, flags } => {
+            serve::serve(config, start, listen, hold, flags)
+        }
         Task::Request { address, access, request } => {
             requests::send(&Admin::new(&access, address.clone()), &request)
                 .map_err(|source| Error::Request { address, source })
@@ -62,7 +65,7 @@ fn run(task: Task) -> Result<(), Error> {
         Task::VerifyBackup { file } => backup::verify(&file),
         Task::Recover { folder, copies, config } => recover(&folder, copies, config),
         Task::Inspect { folder, replicas } => inspect(&folder, replicas),
-        Task::Certify { folder, replicas } => certify(&folder, &replicas),
+        Task::Certify { folder, replicas, issuance } => certify(&folder, &replicas, issuance),
     }
 }
 
@@ -80,17 +83,18 @@ fn recover(folder: &str, copies: Vec<String>, config: Config) -> Result<(), Erro
     Ok(())
 }
 
-fn certify(folder: &str, replicas: &Config) -> Result<(), Error> {
+fn certify(folder: &str, replicas: &Config, issuance: Issuance) -> Result<(), Error> {
     let names: Vec<_> = replicas
         .locations()
         .map_err(Error::Replicas)?
         .iter()
         .map(Location::certificate_names)
         .collect();
-    heardof_net::issue_certificates(Path::new(folder), &names)?;
+    issuance.issue(Path::new(folder), &names)?;
     names
         .iter()
         .flat_map(|names| names.first()?.split('.').next())
         .for_each(|name| println!("{folder}/{name}.pem"));
+    eprintln!("note: the certificates are {issuance} (--days)");
     Ok(())
 }

@@ -25,14 +25,15 @@ heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
        heardof-store --inspect FOLDER
        heardof-store --recover FOLDER [--with FOLDER].. --id NUMBER
                      --peers ADDRESS,.. --clients ADDRESS,..
-       heardof-store --certify FOLDER --peers ADDRESS,.. --clients ADDRESS,..";
+       heardof-store --certify FOLDER --peers ADDRESS,.. --clients ADDRESS,..
+                     [--days DAYS]";
 
 pub const EPILOGUE: &str = "\
 Example, each in a terminal of its own:
   heardof-store --id 0 --peers 127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 \\
-      --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382
-  heardof-store --id 1 ..the same..
-  heardof-store --id 2 ..the same..
+      --clients 127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382 --storage data0
+  heardof-store --id 1 ..the same addresses.. --storage data1
+  heardof-store --id 2 ..the same addresses.. --storage data2
   redis-cli -p 6381 set greeting hello
 
 Every replica has the whole state in memory. With --storage a command is answered once it is on \
@@ -51,7 +52,8 @@ heardof-store --id NUMBER --peers ADDRESS,.. --clients ADDRESS,..
        heardof-store --config FILE [--id NUMBER] ..";
 
 const SHORT_EPILOGUE: &str = "\
-Example: heardof-store --id 0 --peers 127.0.0.1:7100 --clients 127.0.0.1:6380
+Example: heardof-store --id 0 --peers 127.0.0.1:7100 --clients 127.0.0.1:6380 \\
+             --storage data
 `--help` shows all options, including backups, recovery and changes of members.";
 
 /// The options that `-h` shows, each with its line.

@@ -2,23 +2,24 @@
 //! [`Task::Request`].
 
 use super::error::Error;
-use super::settings::{Listen, Settings, address, required};
+use super::settings::{Flags, Listen, Settings, address, required};
 use super::{config, help};
 use clap::error::{ContextKind, ErrorKind};
 use clap::{CommandFactory, FromArgMatches, Parser};
 use heardof_log::admin::Access;
 use heardof_log::{Address, Config, Release, Start};
+use heardof_net::Issuance;
 use std::ffi::OsString;
 use std::path::Path;
 
 /// What the program does.
 #[derive(Debug)]
 pub enum Task {
-    Serve { config: Config, start: Start, listen: Listen, hold: Option<Release> },
+    Serve { config: Config, start: Start, listen: Listen, hold: Option<Release>, flags: Flags },
     Request { address: Address, access: Access, request: Request },
     Recover { folder: String, copies: Vec<String>, config: Config },
     Inspect { folder: String, replicas: Config },
-    Certify { folder: String, replicas: Config },
+    Certify { folder: String, replicas: Config, issuance: Issuance },
     Restore { file: String, config: Config },
     VerifyBackup { file: String },
 }
@@ -57,6 +58,8 @@ pub struct Options {
     /// Like --join, but as a learner, which serves clients, does not vote and has no folder
     #[arg(long, value_name = "ADDRESS", help_heading = "The replica")]
     follow: Option<String>,
+    #[command(flatten)]
+    flags: Flags,
     #[command(flatten)]
     requests: Requests,
     #[command(flatten)]
@@ -116,6 +119,9 @@ struct Offline {
     /// Create certificates for these replicas, and a certificate authority if the folder has none
     #[arg(long, value_name = "FOLDER")]
     certify: Option<String>,
+    /// With --certify: the lifetime of the certificates [default: until the year 4096]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
+    days: Option<u16>,
 }
 
 impl Options {
@@ -127,7 +133,10 @@ impl Options {
     /// and `-h` win at any position.
     pub fn read(arguments: &[OsString], version: &'static str) -> Result<Options, clap::Error> {
         let command = Options::command().version(version).no_binary_name(true);
-        let mut command = command.mut_args(|option| option.allow_hyphen_values(true));
+        let mut command = command.mut_args(|option| {
+            let has_value = option.get_action().takes_values();
+            option.allow_hyphen_values(has_value)
+        });
         let has = |flag: &str| arguments.iter().any(|argument| argument == flag);
 
         let matches = if has("--help") {
@@ -154,7 +163,9 @@ impl Options {
             self.config.as_ref().map(|file| config::read(Path::new(file))).transpose()?;
         let settings = self.settings.or(defaults.unwrap_or_default());
         if let Some(folder) = self.offline.certify {
-            return Ok(Task::Certify { folder, replicas: settings.replicas()? });
+            let issuance = Issuance::default();
+            let issuance = self.offline.days.map_or(issuance, |days| issuance.valid_for_days(days));
+            return Ok(Task::Certify { folder, replicas: settings.replicas()?, issuance });
         }
         if let Some(file) = self.offline.verify_backup {
             return Ok(Task::VerifyBackup { file });
@@ -176,6 +187,9 @@ impl Options {
                 Access::of(&settings.secret()?, settings.certificates.as_ref().map(Path::new))?;
             return Ok(Task::Request { address, access, request });
         }
+        if self.flags.in_memory && settings.storage.is_some() {
+            return Err(Error::Combination { option: "--in-memory", expected: "no --storage" });
+        }
         let start = start(&settings, &self.join, &self.follow)?;
         let config = settings.replica(&start)?;
         Ok(match self.offline.recover {
@@ -184,9 +198,13 @@ impl Options {
                 copies: self.offline.with,
                 folder,
             },
-            None => {
-                Task::Serve { config, start, listen: settings.listen()?, hold: settings.hold()? }
-            }
+            None => Task::Serve {
+                config,
+                start,
+                listen: settings.listen()?,
+                hold: settings.hold()?,
+                flags: self.flags,
+            },
         })
     }
 
@@ -205,6 +223,9 @@ impl Options {
         }
         if !offline.with.is_empty() && offline.recover.is_none() {
             return Err(Error::Combination { option: "--with", expected: "--recover with it" });
+        }
+        if offline.days.is_some() && offline.certify.is_none() {
+            return Err(Error::Combination { option: "--days", expected: "--certify with it" });
         }
         let exclusive = given([
             ("--transfer-leader", requests.transfer_leader.is_some()),

@@ -2,7 +2,7 @@
 
 use super::error::Error;
 use super::lines::Lines;
-use super::settings::Listen;
+use super::settings::{Flags, Listen};
 use crate::{Resp, Store};
 use heardof_log::{Builder, Config, Event, Release, Start, events};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
@@ -16,14 +16,18 @@ pub fn serve(
     start: Start,
     listen: Listen,
     hold: Option<Release>,
+    flags: Flags,
 ) -> Result<(), Error> {
     let stop = flag_of(&[SIGTERM, SIGINT])?;
     // Without certificates there is nothing to reload, and closing the terminal ends the replica.
     let reload = flag_of(if config.certificates.is_some() { &[SIGHUP] } else { &[] })?;
     let lines = Arc::new(Lines::to(std::io::stdout()));
+    let is_removed = Arc::<AtomicBool>::default();
     let log = {
         let lines = lines.clone();
+        let is_removed = is_removed.clone();
         move |event: &Event| {
+            is_removed.fetch_or(event.event == "not_a_member", Ordering::Relaxed);
             lines.put(format!("time={} {event}", events::date(heardof_net::unix_time())))
         }
     };
@@ -43,11 +47,17 @@ pub fn serve(
     if let Some(release) = hold {
         builder = builder.hold_formats(release);
     }
+    if flags.in_memory {
+        builder = builder.in_memory();
+    }
     let served = builder.run(Store::default(), protocol);
     if served.is_ok() {
         log(&Event::info("ended"));
     }
     lines.end();
+    if flags.exit_zero_if_removed && is_removed.load(Ordering::Relaxed) {
+        return Ok(());
+    }
     Ok(served.map(drop)?)
 }
 

@@ -48,6 +48,19 @@ pub struct Settings {
     pub hold_formats: Option<String>,
 }
 
+/// The settings of a replica that only the command line has.
+#[derive(clap::Args, Clone, Copy, Debug)]
+#[command(next_help_heading = "The replica")]
+pub struct Flags {
+    /// Run without --storage, and without the warning about that
+    #[arg(long)]
+    pub in_memory: bool,
+    /// Exit with 0 also if the replica was removed before this start, so that a service manager
+    /// does not start it again
+    #[arg(long)]
+    pub exit_zero_if_removed: bool,
+}
+
 /// The addresses that a replica binds in place of those that it advertises.
 #[derive(Debug)]
 pub struct Listen {

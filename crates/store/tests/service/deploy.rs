@@ -57,3 +57,14 @@ fn the_service_is_started_again_and_reads_what_belongs_to_root() {
         );
     }
 }
+
+#[test]
+fn a_removed_replica_stays_down_and_no_open_port_is_published() {
+    let service = read("deploy/heardof-store.service");
+    assert_eq!(values(&service, "Restart"), ["on-failure"]);
+    assert!(values(&service, "ExecStart")[0].contains(" --exit-zero-if-removed"));
+
+    let compose = read("deploy/compose.yaml");
+    let counts = ["ports:", "ports: [\"127.0.0.1:"].map(|text| compose.matches(text).count());
+    assert_eq!(counts, [3, 3]);
+}

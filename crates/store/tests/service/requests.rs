@@ -202,3 +202,17 @@ fn replicas_listen_at_other_addresses_than_they_advertise() {
         "{listed}"
     );
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_removed_replica_can_exit_without_a_failure() {
+    let mut cluster = Cluster::with(3, Some(folder("removed-exit")));
+    assert!(cluster.client_addresses.iter().all(|address| takes_part(*address)));
+    let name = cluster.peers[2].to_string();
+    succeeds(request("--members", cluster.client_addresses[0]).args(["--remove", &name]));
+    assert!(cluster.replicas[2].wait().expect("it ends by itself").success());
+
+    assert!(fails(&mut cluster.command(2, STORE)).contains("was removed"));
+    let log = succeeds(cluster.command(2, STORE).arg("--exit-zero-if-removed"));
+    assert!(log.contains("event=not_a_member"), "{log}");
+}

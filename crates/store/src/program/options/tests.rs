@@ -34,7 +34,7 @@ fn outcome(line: &str) -> String {
         Ok(Ok(Task::Inspect { folder, replicas })) => {
             format!("inspect {folder} among {}", replicas.peer_addresses.len())
         }
-        Ok(Ok(Task::Certify { folder, replicas })) => {
+        Ok(Ok(Task::Certify { folder, replicas, .. })) => {
             format!("certify {} in {folder}", replicas.peer_addresses.len())
         }
         Ok(Ok(Task::Restore { file, config })) => format!("restore {file} as {}", replica(&config)),
@@ -164,6 +164,8 @@ fn an_operation_is_never_ignored() {
             "--config FILE --id 2 --restore copy ONE",
             "restore copy as 0 of 1 in Some(\"deploy/data\")",
         ),
+        ("--id 0 TWO --days 5", "error: --days: expected --certify"),
+        ("--id 0 TWO --in-memory --storage data", "error: --in-memory: expected no --storage"),
         ("--restore copy ONE", "error: --storage is missing"),
         ("--backup db1:2", "error: --to is missing"),
         ("--backup copy --to db1:2", "error: --backup copy: expected an address"),
