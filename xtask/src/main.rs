@@ -6,6 +6,7 @@ mod deep;
 mod earlier;
 mod files;
 mod history;
+mod installed;
 mod instructions;
 mod manifest;
 mod package;
@@ -34,6 +35,7 @@ Commands:
   semver        Checks that no published library breaks the API of an earlier release;
                 with --latest, only that of the last one
   package       Packages the published crates into target/package, and checks the archives
+  installed     Installs heardof from those packages alone, and runs its first commands
   deep          Runs canaries, campaigns and fuzz targets within a time limit; see `deep --help`
   suite         Measures the inference of invariants, and prints a table; see `suite --help`
   help          Prints this
@@ -61,6 +63,7 @@ fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, Str
         _ if arguments == ["--help"] || arguments == ["-h"] => println!("{HELP}"),
         "tidy" => return Ok(report(command, &tidy::run(root).map_err(|error| error.to_string())?)),
         "package" => return Ok(report(command, &package::run(root)?)),
+        "installed" => println!("installed: {}", installed::run(root)?.display()),
         "instructions" => return check_budgets(root),
         "semver" => return check_api(root, arguments),
         "solver" => println!("solver: {}", solver::run(root)?),

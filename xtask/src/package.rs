@@ -25,26 +25,16 @@ pub fn run(root: &Path) -> Result<Vec<String>, String> {
     let shared = workspace.get("workspace").and_then(|section| section.get("package"));
     let shared = shared.ok_or("Cargo.toml has no section `workspace.package`")?;
     let target = manifest::target_directory(root)?;
-    let packages = published(root)?;
-    let names: Vec<&str> = packages.iter().map(|package| package.name.as_str()).collect();
-
-    println!("package: packaging {} crates", names.len());
-    let mut command = cargo(root);
-    command.args(["package", "--quiet", "--locked", "--no-verify", "--allow-dirty"]);
-    command.args(names.iter().flat_map(|name| ["-p", name]));
-    finish(command.env("CARGO_TARGET_DIR", &target))?;
-
     let unpacked = target.join("unpacked");
-    empty_directory(&unpacked)?;
+    let packages = unpack_all(root, &unpacked)?;
+    let names: Vec<&str> = packages.iter().map(|(name, _)| name.as_str()).collect();
+
     let mut findings = vec![];
-    for Package { name, version } in &packages {
-        let archive = target.join(format!("package/{name}-{version}.crate"));
-        let bytes = fs::metadata(&archive).map_err(at(&archive))?.len();
+    for (name, bytes) in &packages {
         let directory = unpacked.join(name);
-        unpack(&archive, &directory)?;
         println!("{name:<24} {:>5} KiB", bytes.div_ceil(1024));
 
-        let mut problems = content_problems(root, &directory, bytes);
+        let mut problems = content_problems(root, &directory, *bytes);
         problems.extend(manifest_problems(&manifest::read(&directory)?, shared, &names));
         findings.extend(problems.iter().map(|problem| format!("{name}: {problem}")));
     }
@@ -57,6 +47,28 @@ pub fn run(root: &Path) -> Result<Vec<String>, String> {
     let mut check = cargo(&unpacked);
     check.args(["check", "--quiet", "--workspace", "--all-features"]);
     Ok(finish(check.env("CARGO_TARGET_DIR", &target)).err().into_iter().collect())
+}
+
+/// Packages each published crate, and unpacks it into `unpacked/NAME`. Returns the names, each with
+/// the bytes of its archive.
+pub fn unpack_all(root: &Path, unpacked: &Path) -> Result<Vec<(String, u64)>, String> {
+    let target = manifest::target_directory(root)?;
+    let packages = published(root)?;
+
+    println!("package: packaging {} crates", packages.len());
+    let mut command = cargo(root);
+    command.args(["package", "--quiet", "--locked", "--no-verify", "--allow-dirty"]);
+    command.args(packages.iter().flat_map(|package| ["-p", &package.name]));
+    finish(command.env("CARGO_TARGET_DIR", &target))?;
+
+    empty_directory(unpacked)?;
+    let mut sizes = vec![];
+    for Package { name, version } in packages {
+        let archive = target.join(format!("package/{name}-{version}.crate"));
+        unpack(&archive, &unpacked.join(&name))?;
+        sizes.push((name, fs::metadata(&archive).map_err(at(&archive))?.len()));
+    }
+    Ok(sizes)
 }
 
 struct Package {

@@ -233,11 +233,12 @@ pub fn check(
     let start = now();
     let entries: Vec<&Entry> =
         if args.all { registry.right().collect() } else { registry.named(&args.algorithms)? };
-    if registry.wraps() && !args.engine.interpret {
+    // The evaluator detects overflows in every build.
+    if registry.wraps() && !args.engine.interpret && entries.iter().any(|entry| entry.is_compiled) {
         return Err(Failure::usage(
-            "this program was built without overflow checks, so that a subtraction below zero \
-             would go unnoticed: set `overflow-checks = true` in [profile.release] of Cargo.toml, \
-             or give --interpret",
+            "this program was built without overflow checks or with `panic = \"abort\"`, so it \
+             cannot report a subtraction below zero: set `overflow-checks = true` and `panic = \
+             \"unwind\"` in [profile.release] of Cargo.toml, or give --interpret",
         ));
     }
     if args.memory_limit.is_some() && watchdog::resident_bytes().is_none() {

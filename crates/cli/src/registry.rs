@@ -312,6 +312,11 @@ impl Registry {
     /// refuses to run compiled functions that might wrap unnoticed.
     #[must_use]
     pub fn built_like(mut self, probe: fn(u64) -> u64) -> Self {
+        // The probe would end the program, and so would an overflow in a compiled function.
+        if cfg!(panic = "abort") {
+            return Registry { wraps: true, ..self };
+        }
+
         let hook = std::panic::take_hook();
         std::panic::set_hook(Box::new(|_| {}));
         self.wraps = std::panic::catch_unwind(|| probe(std::hint::black_box(0))).is_ok();

@@ -16,6 +16,8 @@ Parts [default: all]:
   repetitions  Runs the slow tests with all the repetitions of which CI takes a sample
   releases     Compares the API with that of every earlier release, and upgrades from those
                that CI leaves out
+  users        Installs the packages, and compares the proof records of all test data with
+               their compiled crates
   benches      Type-checks benches/peers
 
 Options:
@@ -39,17 +41,19 @@ pub enum Part {
     Algorithms,
     Repetitions,
     Releases,
+    Users,
     Benches,
 }
 
 impl Part {
-    const ALL: [Part; 7] = [
+    const ALL: [Part; 8] = [
         Part::Canaries,
         Part::Campaigns,
         Part::Fuzz,
         Part::Algorithms,
         Part::Repetitions,
         Part::Releases,
+        Part::Users,
         Part::Benches,
     ];
 

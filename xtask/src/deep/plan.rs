@@ -96,7 +96,8 @@ pub fn steps(root: &Path, options: &Options) -> Result<Vec<Step>, String> {
             (Part::Algorithms, true) => check_algorithms(&cargo),
             (Part::Repetitions, false) => repetitions(&cargo),
             (Part::Releases, false) => releases(&cargo),
-            (Part::Repetitions | Part::Releases, true) => vec![],
+            (Part::Users, false) => users(&cargo),
+            (Part::Repetitions | Part::Releases | Part::Users, true) => vec![],
             (Part::Benches, false) => check(&cargo, BENCHES, "--locked --all-features"),
             // The feature adds only the program of openraft, and many dependencies.
             (Part::Benches, true) => check(&cargo, BENCHES, "--locked"),
@@ -202,6 +203,14 @@ fn releases(cargo: &Cargo) -> Works {
         ("semver".into(), Work::Test(cargo.command("run --quiet -p xtask -- semver"))),
         ("build".into(), Work::Setup(cargo.command("run --quiet -p xtask -- earlier"))),
         ("upgrades".into(), Work::Test(upgrades)),
+    ]
+}
+
+fn users(cargo: &Cargo) -> Works {
+    vec![
+        solver(cargo),
+        ("installed".into(), Work::Test(cargo.command("run --quiet -p xtask -- installed"))),
+        ("identities".into(), Work::Test(cargo.command("run --quiet --example identities"))),
     ]
 }
 
