@@ -94,7 +94,11 @@ fn what_is_read_is_what_is_compiled() {
 fn a_description_has_everything_that_is_written() {
     let a = described::<Surface<u64>>();
     assert_eq!(a.doc, "Shows the whole surface.\n\nIn two paragraphs.");
-    assert_eq!(a.generics, [("V".to_string(), "Value + Ord".to_string(), Sort::Word("u64"))]);
+    assert_eq!(
+        Vec::from_iter(a.type_parameters().cloned()),
+        [("V".to_string(), "Value + Ord".to_string(), Sort::Word("u64"))]
+    );
+    assert_eq!(Vec::from_iter(a.surroundings()), ["use quorum::*"]);
     let fields: Vec<_> = a.fields.iter().map(|f| (f.name, f.output, f.ghost)).collect();
     let want = [
         ("mode", false, false),
