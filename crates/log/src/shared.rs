@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard};
 
 pub use crate::handle::Waiters;
 pub use crate::hex::{from_hex, to_hex};
-pub use heardof_algorithms::PROOFS;
+pub use heardof_algorithms_log::PROOFS;
 
 /// Gives the answer of a [`Pending`]. If it is dropped, the answer is [`Error::Unknown`].
 pub type Sender<T> = oneshot::Sender<Result<T, Error>>;
@@ -21,6 +21,11 @@ pub fn channel<T>() -> (Sender<T>, Pending<T>) {
 /// An answer that is known already.
 pub fn known<T>(answer: Result<T, Error>) -> Pending<T> {
     Pending::known(answer)
+}
+
+/// A refusal that [is transient](Error::is_transient).
+pub fn refused_for_now(why: impl std::fmt::Display) -> Error {
+    Error::refused_for_now(why)
 }
 
 /// Appends a value in format 2, and verifies that it is read back unchanged.

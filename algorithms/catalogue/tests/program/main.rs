@@ -19,6 +19,8 @@ mod inference;
 mod iterating;
 mod linearizable;
 mod long_lived;
+#[cfg(unix)]
+mod lookups;
 mod loops;
 mod modelling;
 mod mutants_proved;
