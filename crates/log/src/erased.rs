@@ -174,6 +174,10 @@ impl StateMachine for BoxedMachine<'_> {
         self.0.skip_commands(indices)
     }
 
+    fn begin_history(&mut self, now: u64) {
+        self.0.begin_history(now);
+    }
+
     fn unmet_skip(&self) -> Option<u64> {
         self.0.unmet_skip()
     }

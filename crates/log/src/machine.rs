@@ -182,6 +182,12 @@ pub trait StateMachine {
         reader.downcast::<Vec<u8>>().is_ok_and(|bytes| self.restore(&bytes))
     }
 
+    /// A restore, a recovery or an import makes this state the first one of a new cluster. Later
+    /// commands of the old one may be lost, so skip the numbers that they may have handed out.
+    /// `now` is the wall clock of this machine, in milliseconds since 1970. The other replicas get
+    /// the result as a snapshot.
+    fn begin_history(&mut self, _now: u64) {}
+
     /// The following commands are of this slot, or the following snapshot precedes it.
     #[doc(hidden)]
     fn enter_slot(&mut self, _slot: u64) {}

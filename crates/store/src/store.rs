@@ -403,6 +403,10 @@ impl StateMachine for Store {
         }
     }
 
+    fn begin_history(&mut self, now: u64) {
+        self.locks.skip_lost_numbers(now);
+    }
+
     fn time(&mut self, now: u64) {
         self.now = now;
         while let Some((until, _)) = self.next.first()

@@ -227,7 +227,8 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Makes a replica that does not run the only member of a new history.
-    pub(crate) fn begin_history(&mut self, own: Member, fork: &Fork) {
+    pub(crate) fn begin_history(&mut self, own: Member, fork: &Fork, unix_time: u64) {
+        self.machine.begin_history(unix_time);
         self.decisions = Default::default();
         self.applied = fork.slot;
         self.recovery =
@@ -364,7 +365,7 @@ mod tests {
             if has_abandoned {
                 replica.membership.chain.abandoned.insert(OrderingId::Slots, Cause::Stall);
             }
-            replica.begin_history(Member { peer: address, door: address, life: 0 }, &fork);
+            replica.begin_history(Member { peer: address, door: address, life: 0 }, &fork, 0);
             assert_eq!(replica.formats().excludes(ENDING_PROTOCOL - 1), has_abandoned);
         }
     }

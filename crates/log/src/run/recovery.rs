@@ -189,7 +189,7 @@ pub(crate) fn recover_directory(
         fork.charter = old.clone();
     }
 
-    replica.begin_history(own.member(0), &fork);
+    replica.begin_history(own.member(0), &fork, env.system.unix_time());
     disk.recover(&mut replica, &fork).map(|()| fork.kept)
 }
 

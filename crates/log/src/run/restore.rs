@@ -154,7 +154,7 @@ impl Founding {
         if injected(Bug::RestoreMarkedLate) {
             self.directory.mark().map_err(failed)?;
         }
-        replica.begin_history(self.own.member(0), fork);
+        replica.begin_history(self.own.member(0), fork, self.env.system.unix_time());
         self.directory.finish(replica).map_err(failed)
     }
 }

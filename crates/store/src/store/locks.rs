@@ -32,6 +32,12 @@ pub(super) struct Locks {
     last: i64,
 }
 
+/// No cluster grants so many locks in each millisecond of its life. The numbers stay below 2⁵³, which
+/// a float holds exactly, until the year 2255.
+const NUMBERS_PER_MILLISECOND: i64 = 1000;
+/// What a new history skips if the clock of its machine is evidently behind.
+const NUMBERS_WITHOUT_CLOCK: i64 = 1 << 32;
+
 const NO_LEASE: &str =
     "-NOLEASE the owner has no lease, or it has ended: LEASE owner milliseconds\r\n";
 
@@ -88,6 +94,13 @@ impl Locks {
         Ok(())
     }
 
+    /// Continues beyond all numbers of earlier histories, which have grown more slowly than the
+    /// clock. Two restores of one backup know nothing else of each other.
+    pub(super) fn skip_lost_numbers(&mut self, now: u64) {
+        let by_clock = now.cast_signed().saturating_mul(NUMBERS_PER_MILLISECOND);
+        self.last = if by_clock > self.last { by_clock } else { self.last + NUMBERS_WITHOUT_CLOCK };
+    }
+
     fn lease(&mut self, owner: &[u8], until: u64) {
         if let Some(before) = self.leases.insert(owner.to_vec(), until) {
             self.ends.remove(&(before, owner.to_vec()));
@@ -140,5 +153,18 @@ impl Locks {
             [b"LOCKS", last] => integer(last).map(|last| self.last = last).is_ok(),
             _ => false,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_clock_that_is_behind_skips_numbers_too() {
+        let mut locks = Locks::default();
+        locks.skip_lost_numbers(7);
+        locks.skip_lost_numbers(3);
+        assert_eq!(locks.last, 7000 + NUMBERS_WITHOUT_CLOCK);
     }
 }

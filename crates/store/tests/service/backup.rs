@@ -234,3 +234,38 @@ fn a_restore_refuses_a_damaged_backup_a_used_folder_and_several_members() {
         cluster.kill(0);
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn no_fencing_token_is_granted_again_after_restores_and_a_recovery() {
+    let directory = folder("tokens");
+    let mut cluster = Cluster::with(1, Some(directory.clone()));
+    let address = cluster.client_addresses[0];
+    let mut tokens = vec![];
+    let mut grant = || {
+        assert!(takes_part(address));
+        assert_eq!(answer(address, "LEASE owner 600000"), "+OK");
+        let reply = answer(address, &format!("LOCK lock{} owner", tokens.len()));
+        tokens.push(reply[1..].parse::<u64>().expect("it is a number"));
+    };
+
+    let file = directory.join("backup");
+    grant();
+    back_up(address, &file);
+    grant();
+    for name in ["first", "second"] {
+        cluster.kill(0);
+        cluster.replicas[0] = restore(&cluster, &file, &directory.join(name));
+        grant();
+    }
+
+    // This directory knows of neither restore.
+    cluster.kill(0);
+    succeeds(cluster.command(0, STORE).arg("--recover").arg(directory.join("0")));
+    for _ in 0..2 {
+        cluster.replicas[0] = cluster.replica(0);
+        grant();
+        cluster.kill(0);
+    }
+    assert!(tokens.is_sorted_by(|one, next| one < next && *next < 1 << 53), "{tokens:?}");
+}

@@ -88,7 +88,8 @@ fn reopen_and_restore(release: &str) {
     cluster.replicas = vec![restored];
     assert_content(first, &PREFIXES[..1]);
     assert_eq!(ask(first, "INCR counter"), "22");
-    assert_eq!(ask(first, "LOCK new snapshot:owner"), "2");
+    // The old cluster has granted the tokens up to 4.
+    assert!(ask(first, "LOCK new snapshot:owner").parse::<u64>().is_ok_and(|token| token > 4));
 }
 
 /// The program with the names and the addresses of these replicas.
