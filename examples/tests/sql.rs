@@ -10,6 +10,7 @@ mod limits;
 mod migrations;
 mod ordered;
 mod random;
+mod rebuilds;
 mod reopened;
 mod rollbacks;
 mod storage;
@@ -18,7 +19,7 @@ mod upkeep;
 use crate::database::Rusqlite;
 use heardof_log::sqlite::{Rejection, Sqlite, Tables};
 use heardof_log::{DiskSnapshot, DiskState, Entry, StorageError};
-use rusqlite::{Connection, Error, ffi, types::Value};
+use rusqlite::{Connection, Error, Params, ffi, types::Value};
 use std::cell::Cell;
 use std::time::Duration;
 use tempfile::TempDir;
@@ -72,10 +73,20 @@ fn run(db: &Connection, script: &str) -> rusqlite::Result<String> {
 /// | `each` | rolls back to a savepoint after each row |
 /// | `fail` | returns this result code |
 /// | `forever` | repeats the statement until it fails |
+/// | `why` | prints the text of an error |
+/// | `bind` | the text up to ` in ` is the parameter of the statement |
 /// | `unwrap` | panics at an error |
 fn step(db: &Connection, statement: &str) -> rusqlite::Result<Vec<String>> {
     match statement.split_once(' ') {
         Some(("try", rest)) => Ok(step(db, rest).unwrap_or_else(|_| vec!["failed".into()])),
+        Some(("why", rest)) => Ok(step(db, rest).unwrap_or_else(|error| match error {
+            Error::SqlInputError { msg, .. } => vec![msg],
+            other => vec![other.to_string()],
+        })),
+        Some(("bind", rest)) => {
+            let (text, sql) = rest.split_once(" in ").unwrap();
+            values_with(db, sql, [text.parse().map_or(Value::Text(text.into()), Value::Integer)])
+        }
         Some(("unwrap", rest)) => Ok(step(db, rest).unwrap()),
         Some(("fail", code)) => Err(failure(code.parse().unwrap())),
         Some(("forever", sql)) => loop {
@@ -94,8 +105,16 @@ fn step(db: &Connection, statement: &str) -> rusqlite::Result<Vec<String>> {
 }
 
 fn values(db: &Connection, sql: &str) -> rusqlite::Result<Vec<String>> {
+    values_with(db, sql, [])
+}
+
+fn values_with(
+    db: &Connection,
+    sql: &str,
+    parameters: impl Params,
+) -> rusqlite::Result<Vec<String>> {
     let mut statement = db.prepare_cached(sql)?;
-    let mut rows = statement.query([])?;
+    let mut rows = statement.query(parameters)?;
     let mut values = vec![];
 
     while let Some(row) = rows.next()? {
@@ -147,6 +166,13 @@ fn apply(database: &mut Database, script: &str) -> Result<String, Rejection> {
 /// Executes a command that release 0.1.3 may have executed, too.
 fn apply_unstamped(database: &mut Database, script: &str) -> Result<String, Rejection> {
     let answer = database.apply_stamped(script.into(), &ENTRY, None);
+    answer.unwrap_or_else(|error| panic!("{script}: {error}"))
+}
+
+/// Executes a command with the stamp of release 0.1.4.
+fn apply_unaudited(database: &mut Database, script: &str) -> Result<String, Rejection> {
+    let stamp = database.stamp().map(|own| 1 << 56 | own & (u64::MAX >> 8));
+    let answer = database.apply_stamped(script.into(), &ENTRY, stamp);
     answer.unwrap_or_else(|error| panic!("{script}: {error}"))
 }
 

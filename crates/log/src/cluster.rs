@@ -16,9 +16,10 @@ use std::num::NonZeroU64;
 use std::str::FromStr;
 
 /// The version of the protocol between replicas that this release speaks. Charters exist since 2,
-/// commands with tag 2 since 3, groups and stamped journals since 4, and forced seals since 5.
-/// Earlier releases report nothing. An operator can [hold](crate::formats) what is new from 5 on.
-pub(crate) const PROTOCOL: u32 = 5;
+/// commands with tag 2 since 3, groups and stamped journals since 4, forced seals since 5, and
+/// rules 2 in stamps since 6. Earlier releases report nothing. An operator can
+/// [hold](crate::formats) what is new from 5 on.
+pub(crate) const PROTOCOL: u32 = 6;
 
 /// The identity of a cluster: a random number that is drawn once, and that all its replicas store.
 /// It is shown as 32 hexadecimal digits.

@@ -28,8 +28,7 @@ pub(crate) const ENDING_PROTOCOL: u32 = 5;
 pub enum Release {
     /// Release 0.1.3.
     V0_1_3,
-    /// Release 0.1.4. It has the formats of this release, so a hold has no effect: replicas can
-    /// return to it even when the formats are [final](Formats::Final).
+    /// Release 0.1.4.
     V0_1_4,
 }
 
@@ -212,15 +211,18 @@ mod tests {
     fn only_a_finalisation_allows_new_formats() {
         let held = Formats::Held(Release::V0_1_3);
         for (steps, formats, writable, next) in [
-            (&[][..], Formats::Pending, 4, Some(5)),
-            (&["final 4"], Formats::Pending, 4, Some(5)),
+            (&[][..], Formats::Pending, 4, Some(6)),
+            (&["final 4"], Formats::Pending, 4, Some(6)),
             (&["hold 4"], held, 4, None),
             (&["hold 4", "hold 5"], held, 4, None),
-            (&["hold 4", "final 5"], Formats::Final, 5, None),
-            (&["final 5", "hold 4"], Formats::Final, 5, None),
+            (&["hold 4", "final 6"], Formats::Final, 6, None),
+            (&["final 6", "hold 4"], Formats::Final, 6, None),
+            (&["final 5", "hold 4"], Formats::Pending, 5, Some(6)),
+            (&["hold 5"], Formats::Held(Release::V0_1_4), 4, Some(5)),
+            (&["hold 5", "final 5"], Formats::Held(Release::V0_1_4), 5, None),
             // A member of the next release holds the formats of this one.
-            (&["hold 5"], Formats::Pending, 4, Some(5)),
-            (&["hold 5", "final 5"], Formats::Final, 5, None),
+            (&["hold 6"], Formats::Pending, 4, Some(6)),
+            (&["hold 6", "final 6"], Formats::Final, 6, None),
         ] {
             let state = state(steps);
             let found = (state.formats(), state.writable(PROTOCOL), state.next_automatic());

@@ -12,13 +12,16 @@
 //! `examples/sqlite` is a whole program. The book's chapter "SQLite" lists what commands may do.
 
 mod action;
+mod audit;
 #[doc(hidden)]
 pub mod binding;
+mod bytecode;
 mod connection;
 mod contents;
 mod copy;
 mod cursors;
 mod dates;
+mod defaults;
 mod error;
 mod files;
 mod functions;
@@ -76,6 +79,10 @@ pub trait Tables: 'static {
     /// `SQLITE_INTERRUPT`. Copying a row takes about 20 steps. Each command carries the limit of
     /// its proposer, so a new program may change it. It is kept between 10⁵ and 4 × 10¹².
     const MAX_STEPS: u64 = 1_000_000_000;
+    /// A new database is refused if its [schema](Tables::SCHEMA) has a default that no command can
+    /// compute, such as `DEFAULT (unixepoch('now'))`. Set this if a cluster of release 0.1.4 or
+    /// earlier has begun with such a schema, which must not change.
+    const ALLOWS_FAILING_DEFAULTS: bool = false;
 
     /// Executes a command on a `rusqlite::Connection`. It may be undone and called again, so
     /// it must have no other effect. It must not configure the connection.
@@ -126,7 +133,7 @@ impl<T: Tables> Sqlite<T> {
         let mut session =
             Session::open(T::Driver::open, &directory.database(), T::IS_UPGRADE_COMPLETE)?;
 
-        session.create(T::SCHEMA)?;
+        session.create(T::SCHEMA, T::ALLOWS_FAILING_DEFAULTS)?;
         directory.remove_old_generations()?;
 
         let connection = ReadOnly { session, driver: PhantomData };
@@ -181,6 +188,10 @@ impl<T: Tables> DiskState for Sqlite<T> {
 
     fn stamp(&self) -> Option<u64> {
         Some(self.stamp)
+    }
+
+    fn earlier_stamp(&self) -> Option<u64> {
+        Some(rules::without_audit(self.stamp))
     }
 
     fn apply_stamped(

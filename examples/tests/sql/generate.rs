@@ -56,6 +56,21 @@ fill = DROP TABLE IF EXISTS f0 | CREATE VIRTUAL TABLE f0 USING <module> | <first
 fill = DROP TABLE IF EXISTS f0 | CREATE VIRTUAL TABLE f0 USING rtree (id, a, b) | <first>
 first = INSERT INTO f0 (rowid, a, b) VALUES (<value>, <few>, 8)
 match = SELECT f0 FROM f0('<word>') / SELECT bm25(f0) FROM f0('*id') / EXPLAIN SELECT * FROM <table>
+extended = <notes> | <lookup> / <lookup> / <lookup> | <any> / <any> | <lookup> | <lookup>
+notes = CREATE VIRTUAL TABLE IF NOT EXISTS n USING fts5 (a, b) | INSERT INTO n VALUES ('<word> <value>', '<input>')
+read = <lookup>
+lookup = <bound> / why <bound> / why <bound>
+bound = bind <input> in <hits> / bind <input> in INSERT INTO t0 (b) <hits>
+bound = bind <input> in UPDATE n SET a = '<word>' WHERE <condition>
+hits = SELECT <hit> FROM n WHERE <condition> LIMIT 3 / SELECT <hit> FROM n(<argument>) ORDER BY rank LIMIT 3
+hits = SELECT x.rowid FROM n AS x, n AS y WHERE y.rowid = ?1 AND x.<side> MATCH y.<side> LIMIT 3
+hit = rowid / rank / bm25(n) / highlight(n, 0, '[', ']') / snippet(n, 0, '', '', '', 2) / count(*)
+condition = <compared> / <compared> / <compared> OR <compared> / <compared> AND <compared> / NOT <compared>
+compared = <side> MATCH <argument> / n MATCH <argument> / <side> = ?1 / rowid = ?1
+side = n / n / a / b
+argument = ?1 / ?1 / ?1 || '*' / '*' || ?1 / coalesce((SELECT min(b) FROM n), ?1)
+input = <word> / <value> / <piece> / <piece> / <piece><input> / <piece> <input>
+piece = *id / *reads / *ID / id / * / <word> / <few> / - / \" / ( / ) / AND / OR / NEAR / a: / ^ / é
 change = CREATE TABLE IF NOT EXISTS f<few>_stat (a)
 any = <step> / <cached> / <search> / <search> / <change>
 read = <query> / <cached> / <cached> / <match> / <match> / <local> / columns <local> / <any>

@@ -1,6 +1,8 @@
 //! State that SQLite keeps outside the rows: in virtual tables, cursors, programs and page numbers.
 
-use super::{Database, apply, apply_unstamped, commit, contents, open, reopen, run};
+use super::{
+    Database, apply, apply_unaudited, apply_unstamped, commit, contents, open, reopen, run,
+};
 use heardof_log::sqlite::{Rejection, Sqlite, Tables};
 use heardof_log::{DiskState, Entry};
 use rusqlite::Connection;
@@ -145,6 +147,12 @@ fn searches_and_joins_keep_working() {
         ("[now] 1", "SELECT highlight(f, 0, '[', ']'), bm25(f) = rank FROM f('now')"),
         ("now", "SELECT snippet(f, 0, '', '', '', 3) FROM f('now')"),
         ("Null 0 0 0 3", "SELECT g, offsets(g) FROM g WHERE g MATCH 'now'"),
+        ("now", "bind now in SELECT a FROM f WHERE f = ? ORDER BY bm25(f)"),
+        ("now", "bind now in SELECT a FROM f WHERE rowid IN (SELECT rowid FROM f(?1)) OR a = ?1"),
+        ("failed", "try bind a AND in SELECT bm25(f) FROM f(?)"),
+        ("1", "bind now in UPDATE f SET a = a WHERE f = ? | SELECT changes()"),
+        ("1", "UPDATE f SET a = t0.b FROM t0 WHERE f = 'now' | SELECT changes()"),
+        ("1 1", "SELECT bm25(x.f) < 0, bm25(y.f) < 0 FROM f('now') AS x, f('now') AS y"),
         ("now", "SELECT term FROM v"),
         ("", "INSERT INTO f (f) VALUES ('optimize') | UPDATE f SET a = a WHERE f MATCH 'now'"),
         ("", "UPDATE f SET a = t0.b FROM t0 | DELETE FROM f WHERE f MATCH 'other'"),
@@ -155,5 +163,29 @@ fn searches_and_joins_keep_working() {
         for _ in 0..2 {
             assert_eq!(apply(&mut database, script).as_deref(), Ok(output), "{script}");
         }
+    }
+}
+
+#[test]
+fn no_search_text_shows_the_number_of_a_cursor() {
+    const SAVED: &str = "CREATE TRIGGER saved INSERT ON tag BEGIN \
+        SELECT highlight(f, 0, '', '') FROM f WHERE f MATCH char(42) || new.tag; END";
+
+    let (_directory, mut database) = searchable();
+    apply(&mut database, SAVED).unwrap();
+    for script in [
+        "why bind *id in SELECT bm25(f) FROM f WHERE f MATCH ?",
+        "why bind * READS  in INSERT INTO t1 (a) SELECT bm25(f) FROM f(? || '*')",
+        "why INSERT INTO tag (tag) VALUES ('id')",
+        "bind 30 in SELECT rowid FROM f WHERE f = ?1 OR a = ?1",
+        "SELECT f FROM (SELECT f FROM f) WHERE f MATCH 'now'",
+        "bind 30 in DELETE FROM f WHERE f = ?1 OR a = ?1",
+        "SELECT x.rowid FROM f AS x, f AS y WHERE y.rowid = 1 AND x.a MATCH y.f",
+    ] {
+        let rejection = compare(&[SEARCH, SAVED, script, script]).expect_err(script);
+
+        // Release 0.1.4 has accepted it, and its cached statement is no way around the audit.
+        apply_unaudited(&mut database, script).expect(script);
+        assert_eq!(apply(&mut database, script), Err(rejection));
     }
 }

@@ -1,7 +1,11 @@
 //! Commands that change the schema.
 
-use super::{apply, apply_unstamped, bytes, commit, contents, dump, install, open, run};
-use heardof_log::DiskState;
+use super::{
+    apply, apply_unaudited, apply_unstamped, bytes, commit, contents, dump, install, open, run,
+};
+use heardof_log::sqlite::{Rejection, Sqlite, Tables};
+use heardof_log::{DiskState, Entry};
+use rusqlite::Connection;
 
 const TAGS: &str = "CREATE TABLE tags (a PRIMARY KEY REFERENCES t0 ON DELETE CASCADE) WITHOUT ROWID \
     | INSERT INTO tags VALUES (1)";
@@ -85,4 +89,72 @@ fn an_accepted_migration_breaks_no_snapshot_or_comparison() {
         install(&mut copy, &bytes(database.snapshot().unwrap()).expect(place)).expect(place);
         assert_eq!(contents(&copy).expect(place), contents(&database).expect(place));
     }
+}
+
+#[test]
+fn a_drop_is_rejected_exactly_if_it_changes_another_table() {
+    const CHILD: &str = "CREATE TABLE c (a REFERENCES t0 ON DELETE SET NULL)";
+    let (_directory, mut database) = open();
+    for (is_lossy, script) in [
+        (true, format!("{TAGS} | ; -- old\n DROP TABLE T0 | DROP TABLE tags")),
+        (true, format!("{TAGS} | {REBUILD} | INSERT INTO tags VALUES (1)")),
+        (true, format!("{CHILD} | bind -1 in INSERT INTO c VALUES (0-?) | try DROP TABLE t0")),
+        (false, format!("{CHILD} | INSERT INTO c VALUES (NULL) | DROP TABLE t0")),
+        (false, format!("{TAGS} | DELETE FROM t0 | DROP TABLE t0")),
+        (false, format!("{TAGS} | DROP TABLE tags | DROP TABLE t0")),
+    ] {
+        let script = format!("SAVEPOINT s | {script} | ROLLBACK TO s");
+        let answer = apply(&mut database, &script);
+        let names_remedy = answer.err().map(|it| it.message.contains("PRAGMA foreign_keys = OFF"));
+        assert_eq!(names_remedy, is_lossy.then_some(true), "{script}");
+        apply_unaudited(&mut database, &script).expect(&script);
+    }
+
+    apply(&mut database, TAGS).unwrap();
+    let rejection = apply_unaudited(&mut database, REBUILD).unwrap_err();
+    assert!(rejection.message.starts_with("replacing the table t0"), "{rejection}");
+}
+
+#[test]
+fn a_default_that_always_fails_is_refused() {
+    let (_directory, mut database) = open();
+    for default in ["strftime('%s', 'now')", "hex(randomblob(8))", "date() -- today\n", "uuid()"] {
+        let create = format!("CREATE TABLE c (a, at DEFAULT ({default}))");
+        let rejection = apply(&mut database, &create).expect_err(default);
+        assert!(rejection.message.contains("the default of c.at"), "{rejection}");
+
+        // A database that has one can still be migrated.
+        apply_unaudited(&mut database, &create).unwrap();
+        apply(&mut database, "ALTER TABLE c RENAME TO d").unwrap();
+        assert_eq!(apply(&mut database, &create), Err(rejection));
+        apply(&mut database, "DROP TABLE d").unwrap();
+    }
+
+    let usual = "CREATE TABLE c (a DEFAULT (unixepoch(CURRENT_TIMESTAMP)), b DEFAULT [now()])";
+    apply(&mut database, usual).unwrap();
+}
+
+#[test]
+fn only_an_existing_cluster_may_have_such_a_default_in_its_schema() {
+    struct Dated<const EXISTS: bool>;
+
+    impl<const EXISTS: bool> Tables for Dated<EXISTS> {
+        type Driver = crate::database::Rusqlite;
+        type Command = String;
+        type Answer = Result<String, Rejection>;
+        const SCHEMA: &str = "CREATE TABLE c (at DEFAULT (strftime('%s', 'now')))";
+        const ALLOWS_FAILING_DEFAULTS: bool = EXISTS;
+
+        fn execute(db: &Connection, script: String, _: &Entry) -> rusqlite::Result<Self::Answer> {
+            run(db, &script).map(Ok)
+        }
+    }
+
+    let directory = tempfile::tempdir().unwrap();
+    for _ in 0..2 {
+        let error = Sqlite::<Dated<false>>::open(directory.path()).unwrap_err().to_string();
+        assert!(error.contains("c.at") && error.contains("CURRENT_TIMESTAMP"), "{error}");
+    }
+    Sqlite::<Dated<true>>::open(directory.path()).unwrap();
+    Sqlite::<Dated<false>>::open(directory.path()).unwrap();
 }

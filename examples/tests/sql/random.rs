@@ -18,6 +18,8 @@ use std::time::Duration;
 /// Makes the test program a replica: `ID PEERS CLIENTS`.
 const REPLICA: &str = "SQL_REPLICA";
 const REPLY: &str = "reply: ";
+/// Only the adapter rejects a `DROP TABLE` for this.
+const LOSS: &str = "would delete or change rows";
 const COMMANDS_PER_KILL: u64 = 60;
 
 struct Plain {
@@ -55,10 +57,14 @@ impl Plain {
 
         let mut output = vec![];
         for statement in script.split(" | ") {
+            let before = self.beside_dropped(statement);
             let result = run(&self.db, statement).map_err(message);
             if self.db.is_autocommit() {
                 self.rollbacks += 1;
                 return result.and(Err("a statement has rolled back the transaction".into()));
+            }
+            if before != self.beside_dropped(statement) {
+                return Err(LOSS.into());
             }
             output.extend(Some(result?).filter(|values| !values.is_empty()));
         }
@@ -66,6 +72,13 @@ impl Plain {
         run(&self.db, "COMMIT").map_err(message).inspect_err(|_| self.failed_commits += 1)?;
         self.accepted += 1;
         Ok(output.join(" "))
+    }
+
+    /// For a `DROP TABLE`, the rows of all other tables.
+    fn beside_dropped(&self, statement: &str) -> Option<Vec<String>> {
+        let (_, dropped) = statement.split_once("DROP TABLE ")?;
+        let others = ["t0", "t1", "t2", "t3"].into_iter().filter(|table| *table != dropped);
+        Some(others.flat_map(|table| run(&self.db, &format!("SELECT * FROM {table}"))).collect())
     }
 
     fn summarize(&self, seed: u64) {
@@ -82,7 +95,7 @@ pub fn seeds() -> impl Iterator<Item = u64> {
 }
 
 fn text(answer: Result<String, Rejection>) -> Result<String, String> {
-    answer.map_err(String::from)
+    answer.map_err(|it| if it.message.contains(LOSS) { LOSS.into() } else { it.message })
 }
 
 /// Two copies commit, read, restart and install snapshots at different moments.

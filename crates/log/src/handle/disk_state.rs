@@ -145,6 +145,12 @@ pub trait DiskState: Sized + Send + 'static {
         None
     }
 
+    /// The stamp while release 0.1.4 may execute the command.
+    #[doc(hidden)]
+    fn earlier_stamp(&self) -> Option<u64> {
+        self.stamp()
+    }
+
     /// What the log calls instead of [`apply`](DiskState::apply), with the stamp of the proposer.
     /// Release 0.1.3 may execute a command without one.
     #[doc(hidden)]

@@ -56,9 +56,9 @@ pub(crate) trait Executor: Sized + 'static {
     /// Whether commands may have a [stamp](super::stamp).
     const HAS_STAMPS: bool = false;
 
-    /// The stamp for the commands of this program.
-    fn stamp(_state: &Self::State) -> Option<u64> {
-        None
+    /// The stamps for the commands of this program.
+    fn stamps(_state: &Self::State) -> super::stamp::Stamps {
+        [None; 2]
     }
     #[inline]
     fn without_stamp(command: &[u8]) -> &[u8] {

@@ -46,8 +46,8 @@ impl Parts {
         let newest = S::Executor::VERSION;
         let version = queue.settings.propose_as.unwrap_or(newest).min(newest);
         let requests = Rc::new(RefCell::new(Requests::new(env.system.clone(), version)));
-        let stamp = S::Executor::stamp(&state);
-        let program = Program::new(queue.clone(), requests.clone(), env.system.clone(), stamp);
+        let stamps = S::Executor::stamps(&state);
+        let program = Program::new(queue.clone(), requests.clone(), env.system.clone(), stamps);
 
         let machine = {
             let requests = requests.clone();

@@ -149,8 +149,8 @@ impl<D: DiskState> Executor for Stored<D> {
     const ANSWERS: Answers<D::Answer> = D::ANSWERS;
     const HAS_STAMPS: bool = true;
 
-    fn stamp(state: &OnDisk<D>) -> Option<u64> {
-        state.stamp()
+    fn stamps(state: &OnDisk<D>) -> super::stamp::Stamps {
+        [state.earlier_stamp(), state.stamp()]
     }
 
     fn new(state: OnDisk<D>, _: &Environment, version: u16, _: &Arc<Activity>) -> Stored<D> {

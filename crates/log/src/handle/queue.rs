@@ -8,7 +8,7 @@ use super::executor::Executor;
 use super::pending::{Pending, Sender};
 use super::questions::Question;
 use super::requests::{CatchUp, Proposal, REQUEST_BYTES, Requests};
-use super::stamp::STAMP_PROTOCOL;
+use super::stamp::{Allowed, Stamps};
 use super::status::{Board, Measured, Status};
 use super::strings::Strings;
 use super::waiters::Waiters;
@@ -17,13 +17,13 @@ use crate::encoding::Format;
 use crate::environment::System;
 use crate::settings::Settings;
 use crate::{Embedded, Protocol, ReplicaHandle};
-use crate::{Error, Formats, Health, Log, Replicated, RequestError};
+use crate::{Error, Health, Log, Replicated, RequestError};
 use heardof_net::Waker;
 use std::cell::RefCell;
 use std::panic::AssertUnwindSafe;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 /// How many bytes of requests may wait at one replica. A further request blocks its caller while
@@ -46,8 +46,7 @@ pub(crate) struct Queue<S: Replicated> {
     has_room: Condvar,
     /// All members can read format 2.
     is_upgraded: AtomicBool,
-    /// That of the state, once all members can read stamps.
-    stamp: OnceLock<u64>,
+    stamps: Allowed,
     pub(crate) board: Arc<Board>,
     pub(crate) entries: Arc<Entries>,
     /// A handle does not call the callbacks in them, so it stays unwind safe.
@@ -128,7 +127,7 @@ impl<S: Replicated> Queue<S> {
             waiting: Mutex::new(waiting),
             has_room: Condvar::new(),
             is_upgraded: false.into(),
-            stamp: OnceLock::new(),
+            stamps: Allowed::default(),
             board: Arc::default(),
             entries,
             settings,
@@ -144,7 +143,7 @@ impl<S: Replicated> Queue<S> {
     /// The stamp with which commands are proposed.
     #[inline]
     pub(crate) fn stamp(&self) -> Option<u64> {
-        if S::Executor::HAS_STAMPS { self.stamp.get().copied() } else { None }
+        if S::Executor::HAS_STAMPS { self.stamps.latest() } else { None }
     }
 
     fn waiting(&self) -> MutexGuard<'_, Waiting<S>> {
@@ -316,8 +315,8 @@ pub(crate) struct Program<S: Replicated> {
     /// Changes places with the queue, so that both keep their memory.
     taken: Proposals<S>,
     opening: Opening,
-    /// That of the state, until the queue has it.
-    stamp: Option<u64>,
+    /// Those of the state, until the queue has them.
+    stamps: Stamps,
     system: Arc<dyn System>,
 }
 
@@ -337,7 +336,7 @@ impl<S: Replicated> Program<S> {
         queue: Arc<Queue<S>>,
         requests: Rc<RefCell<Requests<S::Answer>>>,
         system: Arc<dyn System>,
-        stamp: Option<u64>,
+        stamps: Stamps,
     ) -> Program<S> {
         if queue.entries.are_kept() {
             let entries = queue.entries.clone();
@@ -349,7 +348,7 @@ impl<S: Replicated> Program<S> {
             requests,
             taken: Strings::default(),
             opening: Opening::Starting,
-            stamp,
+            stamps,
             system,
         }
     }
@@ -411,10 +410,8 @@ impl<S: Replicated> Program<S> {
     /// Lets handles stamp their commands if all members can read that. Returns whether this is
     /// still to be decided.
     fn offer_stamp(&mut self, health: &Health) -> bool {
-        if let Some(stamp) = self.stamp.take_if(|_| health.protocol >= STAMP_PROTOCOL) {
-            self.queue.stamp.get_or_init(|| stamp);
-        }
-        self.stamp.is_some() && health.formats() == Formats::Pending
+        self.stamps[1].is_some()
+            && self.queue.stamps.take(&mut self.stamps, health.protocol, health.formats())
     }
 
     #[inline]

@@ -7,10 +7,41 @@
 //!
 //! Earlier releases stop at these bytes, so none of them has executed a stamped command.
 
-/// The first [protocol](crate::cluster::PROTOCOL) with stamps.
-pub(crate) const STAMP_PROTOCOL: u32 = 5;
+use crate::Formats;
+use std::sync::OnceLock;
+
+/// The first [protocols](crate::cluster::PROTOCOL) with the two [`Stamps`].
+const PROTOCOLS: [u32; 2] = [5, 6];
 /// To an earlier release this is a command in an unknown [format](crate::encoding::Format).
 const MARK: [u8; 2] = [0xC1, b'S'];
+
+/// The stamp of a state that release 0.1.4 understands, and its current one.
+pub(crate) type Stamps = [Option<u64>; 2];
+
+/// Those that all members can read.
+#[derive(Default)]
+pub(crate) struct Allowed([OnceLock<u64>; 2]);
+
+impl Allowed {
+    #[inline]
+    pub(crate) fn latest(&self) -> Option<u64> {
+        self.0[1].get().or_else(|| self.0[0].get()).copied()
+    }
+
+    /// Takes the stamps that this protocol allows. Returns whether another may follow without an
+    /// operator.
+    pub(crate) fn take(&self, stamps: &mut Stamps, protocol: u32, formats: Formats) -> bool {
+        let mut is_pending = false;
+        for ((stamp, allowed), first) in stamps.iter_mut().zip(&self.0).zip(PROTOCOLS) {
+            if let Some(stamp) = stamp.take_if(|_| protocol >= first) {
+                allowed.get_or_init(|| stamp);
+            }
+            let is_held = matches!(formats, Formats::Held(release) if release.protocol() < first);
+            is_pending |= stamp.is_some() && !is_held;
+        }
+        is_pending
+    }
+}
 
 pub(crate) fn write(stamp: u64, out: &mut Vec<u8>) {
     out.extend_from_slice(&MARK);
@@ -30,6 +61,23 @@ pub(crate) fn split(bytes: &[u8]) -> (Option<u64>, &[u8]) {
 mod tests {
     use super::*;
     use crate::encoding::{command_format, encode_cbor_command};
+
+    #[test]
+    fn a_stamp_waits_for_its_protocol() {
+        use crate::Release::{V0_1_3, V0_1_4};
+
+        let allowed = Allowed::default();
+        let mut stamps = [Some(1), Some(2)];
+        for (protocol, formats, expected) in [
+            (4, Formats::Held(V0_1_3), (false, None)),
+            (4, Formats::Held(V0_1_4), (true, None)),
+            (5, Formats::Held(V0_1_4), (false, Some(1))),
+            (5, Formats::Pending, (true, Some(1))),
+            (6, Formats::Final, (false, Some(2))),
+        ] {
+            assert_eq!((allowed.take(&mut stamps, protocol, formats), allowed.latest()), expected);
+        }
+    }
 
     #[test]
     fn a_stamp_is_no_command_of_an_earlier_release() {

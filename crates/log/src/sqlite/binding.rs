@@ -39,6 +39,8 @@ pub trait Handle: Any + Send {
     fn script(&self, sql: &str) -> SqlResult;
     /// Executes one cached statement.
     fn query(&self, sql: &str, parameters: &[Value], take: &mut TakeRow<'_>) -> SqlResult;
+    /// Executes one statement without caching it. Its parameters are `NULL`.
+    fn query_once(&self, sql: &str, take: &mut TakeRow<'_>) -> SqlResult;
     /// Empties the cache of statements.
     fn forget_statements(&self);
     fn is_in_transaction(&self) -> bool;
@@ -183,12 +185,12 @@ macro_rules! __sqlite_driver {
                 fn query(&self, sql: &str, values: &[Value], take: &mut TakeRow<'_>) -> SqlResult {
                     let mut statement = self.0.prepare_cached(sql).map_err(convert)?;
                     let parameters = params_from_iter(values.iter().cloned().map(export));
-                    let mut rows = statement.query(parameters).map_err(convert)?;
+                    take_rows(statement.query(parameters).map_err(convert)?, take)
+                }
 
-                    while let Some(row) = rows.next().map_err(convert)? {
-                        take((0_usize..).map_while(|k| row.get_ref(k).ok()).map(import).collect())?;
-                    }
-                    Ok(())
+                fn query_once(&self, sql: &str, take: &mut TakeRow<'_>) -> SqlResult {
+                    let mut statement = self.0.prepare(sql).map_err(convert)?;
+                    take_rows(statement.raw_query(), take)
                 }
 
                 fn forget_statements(&self) {
@@ -250,6 +252,13 @@ macro_rules! __sqlite_driver {
                 }
             }
 
+            fn take_rows(mut rows: ::rusqlite::Rows<'_>, take: &mut TakeRow<'_>) -> SqlResult {
+                while let Some(row) = rows.next().map_err(convert)? {
+                    take((0_usize..).map_while(|k| row.get_ref(k).ok()).map(import).collect())?;
+                }
+                Ok(())
+            }
+
             fn install(
                 db: &mut ::rusqlite::Connection,
                 shared: &Arc<Guard>,
@@ -276,7 +285,12 @@ macro_rules! __sqlite_driver {
 
                 let guard = shared.clone();
                 let trace = move |event: TraceEvent<'_>| match event {
-                    TraceEvent::Stmt(_, sql) => guard.on_statement(sql),
+                    TraceEvent::Stmt(it, sql) => {
+                        // The text of a trigger or a nested statement differs.
+                        if guard.on_statement(sql) && it.sql() == sql {
+                            guard.record_statement(sql, it.expanded_sql());
+                        }
+                    }
                     // No other hook sees `EXPLAIN`.
                     TraceEvent::Profile(it, _) if it.get_status(StatementStatus::VmStep) == 0 => {
                         guard.on_idle_statement(&it.sql());

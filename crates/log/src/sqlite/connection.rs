@@ -12,13 +12,15 @@
 //! | the open blob of an R-tree, which is a running statement | before a step that allows none |
 //! | `last_insert_rowid()`, `changes()`, pragmas | after each command |
 
+use super::audit::{Cascades, Subject};
 use super::binding::{Handle, Open, SqlResult, Value, quote};
 use super::cursors::VirtualTables;
 use super::error::tolerate;
 use super::functions::{Clock, Functions};
-use super::guard::Guard;
+use super::guard::{Guard, Mode};
 use std::cell::{Cell, RefCell};
 use std::sync::Arc;
+use std::time::Duration;
 
 const VIRTUAL_TABLES: &str = "SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage = 0";
 const VOCABULARIES: &str = "
@@ -160,7 +162,7 @@ impl Connection {
         let virtual_tables = VirtualTables {
             all: virtual_tables,
             fts4: self.names(&WITH_SHADOW.replace('?', "'_segdir'"))?,
-            fts5: self.names(&WITH_SHADOW.replace('?', "'_idx'"))?,
+            fts5: self.fts5_tables()?,
             vocabularies: self.names(VOCABULARIES)?,
         };
         self.guard.status().virtual_tables = virtual_tables;
@@ -169,7 +171,38 @@ impl Connection {
         Ok(())
     }
 
+    fn fts5_tables(&self) -> SqlResult<Vec<String>> {
+        self.names(&WITH_SHADOW.replace('?', "'_idx'"))
+    }
+
     fn names(&self, sql: &str) -> SqlResult<Vec<String>> {
         Ok(self.run(sql, &[])?.iter().map(|row| row[0].text().into()).collect())
+    }
+}
+
+/// Lets the adapter execute statements in the place of a command with this time, which has begun.
+pub(super) struct Proxy<'a>(pub(super) &'a Connection, pub(super) Duration);
+
+impl Subject for Proxy<'_> {
+    fn as_command(&self, sql: &str) -> (SqlResult, Cascades) {
+        let Proxy(connection, time) = self;
+        connection.guard.status().mode = Mode::Command(*time);
+        let result = connection.db.query_once(sql, &mut |_| Ok(()));
+
+        let mut status = connection.guard.status();
+        status.mode = Mode::Adapter;
+        (result, std::mem::take(&mut status.effects.cascades))
+    }
+
+    fn as_adapter(&self) -> &dyn Handle {
+        &*self.0.db
+    }
+
+    fn tag(&self) -> &str {
+        &self.0.tag
+    }
+
+    fn fts5_tables(&self) -> SqlResult<Vec<String>> {
+        self.0.fts5_tables()
     }
 }

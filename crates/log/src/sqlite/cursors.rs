@@ -4,11 +4,13 @@
 //!
 //! The authorizer reports a function and then its arguments. `f MATCH x` is `match(x, f)`. A use
 //! that this order does not explain must be explained by the text of the statement.
+//! Neither shows what SQLite makes of `f = ?`, so all but `f MATCH` needs an [audit](super::audit).
 
 use super::action::Action;
 use super::text::{self, is_among};
 
-const AUXILIARY_FUNCTIONS: [&str; 4] = ["bm25", "fts5_get_locale", "highlight", "snippet"];
+pub(super) const AUXILIARY_FUNCTIONS: [&str; 4] =
+    ["bm25", "fts5_get_locale", "highlight", "snippet"];
 
 /// The names of the virtual tables.
 #[derive(Debug, Default)]
@@ -32,6 +34,10 @@ pub(super) struct CursorUses {
     unexplained: Vec<String>,
     /// An FTS5 table may have a name that is not known yet.
     has_renamed: bool,
+    /// The hidden columns that were compiled since the last statement began.
+    compiled: Vec<String>,
+    /// One was more than the left side of `MATCH`.
+    has_other_use: bool,
 }
 
 impl CursorUses {
@@ -50,6 +56,8 @@ impl CursorUses {
             Action::Read(table, column) => {
                 let is_fts5 = is_among(table, &tables.fts5);
                 let is_cursor = (is_fts5 || self.has_renamed) && table == column;
+                self.compiled.extend(is_cursor.then(|| table.into()));
+                self.has_other_use |= is_cursor && (expects_cursor || self.open_matches == 0);
                 if expects_cursor {
                     // The function would take the value of another column for a cursor.
                     self.unexplained.extend((is_fts5 && !is_cursor).then(|| table.into()));
@@ -70,6 +78,11 @@ impl CursorUses {
             self.unexplained.pop();
         }
 
+        let compiled = std::mem::take(&mut self.compiled);
+        self.has_other_use |= compiled.iter().any(|table| {
+            compiled.iter().filter(|it| *it == table).count() != text::count_matches(sql, table)
+        });
+
         for table in std::mem::take(&mut self.unexplained) {
             let matches = self.matched.iter().filter(|it| **it == table).count();
             if matches < text::count_searches(sql, &table) {
@@ -80,6 +93,10 @@ impl CursorUses {
         }
         self.matched.clear();
         self.open_matches = 0;
+    }
+
+    pub(super) fn needs_audit(&self) -> bool {
+        self.has_other_use || !self.compiled.is_empty()
     }
 
     /// A table whose cursor number the command may have seen.

@@ -2,6 +2,7 @@
 //! and record what a command has done to the transaction.
 
 use super::action::{Action, Verdict};
+use super::audit::{Cascades, Stage, Statement};
 use super::cursors::{CursorUses, VirtualTables};
 use super::rules::{Rules, Setting};
 use super::text::{self, ImplicitJoin, is_among};
@@ -37,6 +38,7 @@ pub(super) struct Status {
     rules: Rules,
     setting: Setting,
     max_ticks: u64,
+    pub(super) audit: Stage,
     pub(super) effects: Effects,
     read_ticks: u64,
     /// The last look has found that the caller of the read has given up.
@@ -70,9 +72,16 @@ pub(super) struct Effects {
     /// What it has executed although the result can differ between replicas.
     local_result: Option<String>,
     cursors: CursorUses,
+    pub(super) cascades: Cascades,
+    /// Only while its audit is [recording](Stage::Recording).
+    pub(super) statements: Vec<Statement>,
 }
 
 impl Effects {
+    pub(super) fn needs_audit(&self) -> bool {
+        self.cursors.needs_audit() || !self.cascades.is_empty()
+    }
+
     /// Why the command is rejected whatever it has returned. The authorizer could not refuse this.
     pub(super) fn violation(&self) -> Option<String> {
         let cursor = self.cursors.unexplained().map(|table| {
@@ -146,8 +155,9 @@ impl Guard {
         self.status().is_rolled_back = true;
     }
 
-    /// A statement begins. SQLite marks a nested one as a comment.
-    pub fn on_statement(&self, sql: &str) {
+    /// A statement begins. SQLite marks a nested one as a comment. Returns whether statements
+    /// are being recorded.
+    pub fn on_statement(&self, sql: &str) -> bool {
         let mut status = self.status();
         status.effects.has_continued |= status.is_rolled_back;
         status.effects.has_nested |= matches!(sql.as_bytes(), [b'-', b'-', ..]);
@@ -155,12 +165,19 @@ impl Guard {
         if let Mode::Command(_) = status.mode {
             status.inspect(sql);
         }
+        status.audit == Stage::Recording && !status.is_interrupted()
+    }
+
+    /// The command itself begins a statement. `expanded` has the values of its parameters.
+    pub fn record_statement(&self, sql: &str, expanded: Option<String>) {
+        let statement = Statement::new(sql, expanded.as_deref().unwrap_or(sql));
+        self.status().effects.statements.push(statement);
     }
 
     /// A statement has ended without a step of the virtual machine.
     pub fn on_idle_statement(&self, sql: &str) {
         let mut status = self.status();
-        if status.is_stamped_command() && text::is_explain(sql) {
+        if status.is_stamped_command() && text::begins_with(sql, &["explain"]) {
             status.effects.local_result.get_or_insert_with(|| "the result of EXPLAIN".into());
         }
     }
@@ -191,6 +208,7 @@ impl Guard {
     pub(super) fn end_command(&self) -> Effects {
         let mut status = self.status();
         status.mode = Mode::Adapter;
+        status.audit = Stage::Done;
         std::mem::take(&mut status.effects)
     }
 
@@ -217,6 +235,7 @@ impl Status {
         }
 
         self.effects.cursors.on_statement(sql);
+        self.effects.cascades.on_statement(sql);
         if let Some(join) = ImplicitJoin::find(sql)
             && let Some(table) = join.tables.iter().find(|table| self.is_local_in(&join, table))
         {
@@ -272,6 +291,7 @@ impl Status {
     /// Records an action that a command may take.
     fn record(&mut self, action: Action<'_>) {
         if self.rules.is_stamped() {
+            self.effects.cascades.on_action(action);
             self.effects.cursors.on_action(action, &mut self.virtual_tables);
             // Then all replicas compile the same statements, and none of them stays in the cache.
             if self.effects.cursors.unexplained().is_some() {

@@ -1,11 +1,12 @@
 //! What the adapter checks and repairs at the end of a command that changes the schema.
 //!
-//! For example, `DROP TABLE` deletes the rows that refer to the table with `ON DELETE CASCADE`. A
-//! command that only rebuilds the table is rejected if it loses them.
+//! For example, a rebuild without foreign keys is rejected if it leaves a row without its parent.
 
 use super::binding::{Handle, SqlError, SqlResult, quote};
+use super::defaults::Defaults;
 use super::error::{CONSTRAINT_FOREIGNKEY, tolerate};
 use super::guard::{Effects, LOG_TABLES};
+use super::rules::Rules;
 use super::text::is_among;
 
 const TABLES: &str = "SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage ORDER BY 1";
@@ -19,6 +20,7 @@ pub(super) struct Survey {
     tables: Vec<String>,
     keys: Vec<ForeignKey>,
     indexes: Vec<Index>,
+    pub(super) defaults: Defaults,
 }
 
 struct ForeignKey {
@@ -64,14 +66,21 @@ impl Survey {
             let sql = row[2].text().to_ascii_lowercase();
             indexes.push(Index { name: row[0].text().into(), columns, sql });
         }
-        Ok(Survey { tables, keys, indexes })
+        Ok(Survey { tables, keys, indexes, defaults: Defaults::of(db)? })
     }
 
     /// Ends a migration with foreign keys. This survey is from before it.
-    pub(super) fn finish_migration(&self, db: &dyn Handle, effects: &Effects) -> SqlResult {
+    pub(super) fn finish_migration(
+        &self,
+        db: &dyn Handle,
+        rules: Rules,
+        effects: &Effects,
+    ) -> SqlResult {
         if effects.has_altered {
             let after = Survey::take(db)?;
-            self.check_dependents(&after, &effects.dropped)?;
+            if !rules.is_audited() {
+                self.check_dependents(&after, &effects.dropped)?;
+            }
             self.repair_indexes(db, &after)?;
         }
         Ok(())
@@ -100,6 +109,7 @@ impl Survey {
         Err(SqlError::new(CONSTRAINT_FOREIGNKEY, message))
     }
 
+    /// How release 0.1.4 has guessed at lost rows. Its commands keep their outcomes.
     fn check_dependents(&self, after: &Survey, dropped: &[String]) -> SqlResult {
         let has = |names: &[String], name| names.iter().any(|each| each.eq_ignore_ascii_case(name));
 

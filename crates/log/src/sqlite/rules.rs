@@ -4,6 +4,9 @@
 //! stamp 1:  rules 8 bits │ build of SQLite 24 bits │ limit in thousands of steps 32 bits
 //! ```
 //!
+//! Rules 1 are those of release 0.1.4. Rules 2 add the [audit](super::audit) and the check of
+//! [defaults](super::defaults).
+//!
 //! Builds of SQLite need different numbers of steps for one statement, and a replica cannot ask the
 //! others while it executes. So the count of the proposer's build decides. A replica with another
 //! build knows the outcome only if its own count is [far](MARGIN) from the limit:
@@ -21,7 +24,8 @@ use super::error::{ERROR, INTERRUPT, SqlError};
 /// statement.
 pub const STEPS_PER_TICK: u16 = 100;
 
-const RULES: u64 = 1;
+const UNAUDITED_RULES: u64 = 1;
+const RULES: u64 = 2;
 const STEPS_PER_UNIT: u64 = 1000;
 /// A lower limit would be in the range of what a cached statement saves.
 const MIN_STEPS: u64 = 100_000;
@@ -39,6 +43,7 @@ pub(super) enum Rules {
     Stamped {
         max_steps: u64,
         is_own_build: bool,
+        is_audited: bool,
     },
 }
 
@@ -64,16 +69,26 @@ pub(super) fn stamp(build: u64, max_steps: u64) -> u64 {
     RULES << 56 | (build & BUILD_MASK) << 32 | units
 }
 
+/// The same stamp with the rules of release 0.1.4.
+pub(super) fn without_audit(stamp: u64) -> u64 {
+    UNAUDITED_RULES << 56 | stamp & (u64::MAX >> 8)
+}
+
 impl Rules {
     /// `own` is the stamp of this replica.
     pub(super) fn of(stamp: Option<u64>, own: u64) -> Result<Rules, SqlError> {
         let Some(stamp) = stamp else { return Ok(Rules::Unstamped) };
-        if stamp >> 56 != RULES {
+        if !(UNAUDITED_RULES..=RULES).contains(&(stamp >> 56)) {
             return Err(SqlError::new(ERROR, "the command needs a later release of heardof-log"));
         }
 
         let max_steps = (stamp & u64::from(u32::MAX)) * STEPS_PER_UNIT;
-        Ok(Rules::Stamped { max_steps, is_own_build: stamp >> 32 == own >> 32 })
+        let is_own_build = (stamp ^ own) >> 32 & BUILD_MASK == 0;
+        Ok(Rules::Stamped { max_steps, is_own_build, is_audited: stamp >> 56 == RULES })
+    }
+
+    pub(super) fn is_audited(self) -> bool {
+        matches!(self, Rules::Stamped { is_audited: true, .. })
     }
 
     pub(super) fn is_stamped(self) -> bool {
@@ -82,7 +97,7 @@ impl Rules {
 
     /// After more ticks than these, an execution is interrupted.
     pub(super) fn max_ticks(self, setting: Setting) -> u64 {
-        let Rules::Stamped { max_steps, is_own_build } = self else { return u64::MAX };
+        let Rules::Stamped { max_steps, is_own_build, .. } = self else { return u64::MAX };
         let limit = max_steps / u64::from(STEPS_PER_TICK);
         match setting {
             Setting::Usual => limit / APPROXIMATE_PART,
@@ -102,7 +117,7 @@ impl Rules {
     pub(super) fn check_agreement(self, ticks: u64) -> Result<(), SqlError> {
         let steps = ticks.saturating_mul(STEPS_PER_TICK.into());
         match self {
-            Rules::Stamped { max_steps, is_own_build: false } if steps > max_steps / MARGIN => {
+            Rules::Stamped { max_steps, is_own_build: false, .. } if steps > max_steps / MARGIN => {
                 let message = format!(
                     "a command takes {steps} steps, near its limit of {max_steps}, and another \
                      build of SQLite has proposed it. Only that build knows its outcome: start \
@@ -144,11 +159,11 @@ mod tests {
     fn a_limit_is_kept_in_its_range_and_later_rules_are_refused() {
         for (limit, max_steps) in [(0, MIN_STEPS), (u64::MAX, 4_294_967_295_000)] {
             let own = stamp(u64::MAX, limit);
-            assert_eq!(
-                Rules::of(Some(own), own),
-                Ok(Rules::Stamped { max_steps, is_own_build: true })
-            );
+            for (stamp, is_audited) in [(own, true), (without_audit(own), false)] {
+                let expected = Rules::Stamped { max_steps, is_own_build: true, is_audited };
+                assert_eq!(Rules::of(Some(stamp), own), Ok(expected));
+            }
         }
-        Rules::of(Some(2 << 56), 0).unwrap_err();
+        Rules::of(Some(3 << 56), 0).unwrap_err();
     }
 }

@@ -10,10 +10,12 @@
 //!   transaction open (<https://sqlite.org/lang_transaction.html>). No table is scanned.
 //!
 //! Nobody knows what a command does before it runs. If it changes the schema or takes long, it is
-//! undone and executed anew in another [`Setting`].
+//! undone and executed anew in another [`Setting`]. The same holds if it needs an [`Audit`].
 
+use super::audit::{Audit, Doubt, NO_CURSOR, Stage, Statement, Subject};
 use super::binding::{Access, Handle, Open, SqlError, SqlResult, Value};
-use super::connection::Connection;
+use super::connection::{Connection, Proxy};
+use super::defaults::Defaults;
 use super::error::{ABORT, AUTH, BUSY, CONSTRAINT, CORRUPT, FULL, INTERRUPT, NOMEM, TOOBIG};
 use super::error::{Cause, Rejection};
 use super::functions::Clock;
@@ -61,8 +63,6 @@ const MAX_REPETITIONS: usize = 256;
 const SPARE_MEMORY_BYTES: u64 = 4 << 30;
 
 const NO_VACUUM: &str = "cannot VACUUM from within a transaction";
-/// FTS5 appends the number of a cursor, which differs between replicas.
-const NO_CURSOR: &str = "no such cursor";
 const MAX_ROWID: &str =
     "the largest rowid is not allowed, because SQLite chooses the next ones at random";
 
@@ -87,6 +87,8 @@ pub(super) struct Session {
     wants_vacuum: Cell<bool>,
     /// The connection needs a refresh before the next command.
     is_outdated: Cell<bool>,
+    /// The cached statements come from commands whose rules have an audit.
+    is_cache_audited: Cell<bool>,
     /// After an error of the storage, nothing is read or committed.
     failure: RefCell<Option<SqlError>>,
 }
@@ -95,6 +97,7 @@ struct Command {
     time: Duration,
     rules: Rules,
     setting: Setting,
+    audit: Stage,
     /// Its outcome is known, so its work is not limited again.
     is_accepted: bool,
     execute: Execute,
@@ -107,6 +110,8 @@ enum Outcome {
     Ambiguous(SqlError),
     /// It has to be executed anew in this setting.
     Void(Setting),
+    /// It needs an audit. These are its statements, if they were recorded.
+    Suspected(Vec<Statement>),
 }
 
 impl Session {
@@ -132,6 +137,7 @@ impl Session {
             repetitions: Cell::new(0),
             wants_vacuum: Cell::new(false),
             is_outdated: Cell::new(false),
+            is_cache_audited: Cell::new(false),
             failure: RefCell::default(),
         };
         session.allow_writes_to_disk(true)?;
@@ -140,7 +146,11 @@ impl Session {
 
     /// Executes the schema if the database is new. At every start, it would bring back on one
     /// replica what a command has dropped.
-    pub(super) fn create(&mut self, schema: &'static str) -> SqlResult {
+    pub(super) fn create(
+        &mut self,
+        schema: &'static str,
+        allows_failing_defaults: bool,
+    ) -> SqlResult {
         self.begin()?;
         self.db().script(CREATE_LOG_TABLES)?;
 
@@ -149,10 +159,19 @@ impl Session {
                 time: Duration::ZERO,
                 rules: Rules::Unstamped,
                 setting: Setting::Migration,
+                audit: Stage::Done,
                 is_accepted: false,
                 execute: Box::new(move |db| db.script(schema).map(|()| Box::new(()) as _)),
             };
             self.require_acceptance(&command, "cannot create the schema")?;
+
+            if !allows_failing_defaults {
+                self.check_defaults(&command, &Defaults::default()).map_err(|error| {
+                    let hint = "If a cluster has this schema, set Tables::ALLOWS_FAILING_DEFAULTS";
+                    let message = format!("cannot create the schema: {}. {hint}", error.message);
+                    SqlError::new(error.code, message)
+                })?;
+            }
         }
         self.end()
     }
@@ -163,8 +182,9 @@ impl Session {
         rules: Rules,
         execute: Execute,
     ) -> SqlResult<Result<Answer, Rejection>> {
+        let audit = if rules.is_audited() { Stage::Unsuspected } else { Stage::Done };
         let mut command =
-            Command { time, rules, setting: Setting::Usual, is_accepted: false, execute };
+            Command { time, rules, setting: Setting::Usual, audit, is_accepted: false, execute };
         let result = self.operate(|| {
             loop {
                 self.begin()?;
@@ -173,18 +193,30 @@ impl Session {
                     Outcome::Rejected(error) => return Ok(Err(error)),
                     Outcome::Ambiguous(error) => return self.confirm(&mut command, error).map(Err),
                     Outcome::Void(setting) => command.setting = setting,
+                    Outcome::Suspected(_) if command.audit == Stage::Unsuspected => {
+                        command.audit = Stage::Recording;
+                        command.setting = command.setting.max(Setting::Fresh);
+                    }
+                    Outcome::Suspected(statements) => match self.audit(&command, &statements)? {
+                        Some(finding) => return Ok(Err(finding)),
+                        None => command.audit = Stage::Done,
+                    },
                 }
             }
         })?;
 
         if result.is_ok() {
-            self.batch.push(Command { is_accepted: true, ..command });
+            self.batch.push(Command { is_accepted: true, audit: Stage::Done, ..command });
         }
         Ok(result.map_err(|mut error| {
             if rules.is_stamped() && error.message == NO_VACUUM {
                 error.message += "; use PRAGMA heardof_vacuum";
             }
-            if rules.is_stamped() && error.message.starts_with(NO_CURSOR) {
+            let has_number = error.message.ends_with(|it: char| it.is_ascii_digit());
+            if rules.is_stamped()
+                && error.message.starts_with(NO_CURSOR)
+                && (has_number || !rules.is_audited())
+            {
                 error.message.truncate(NO_CURSOR.len());
             }
             error.into_rejection()
@@ -307,7 +339,9 @@ impl Session {
         let error = match self.attempt(command)? {
             Outcome::Accepted(_) => return Ok(()),
             Outcome::Rejected(error) | Outcome::Ambiguous(error) => error,
-            Outcome::Void(_) => SqlError::new(ABORT, "it executes other statements"),
+            Outcome::Void(_) | Outcome::Suspected(_) => {
+                SqlError::new(ABORT, "it executes other statements")
+            }
         };
         Err(SqlError::new(error.code, format!("{context}: {}", error.message)))
     }
@@ -341,6 +375,56 @@ impl Session {
         Ok(outcome)
     }
 
+    /// The reason to reject a command that has executed these statements, if there is one.
+    fn audit(&self, command: &Command, statements: &[Statement]) -> SqlResult<Option<SqlError>> {
+        let run = |doubt| -> SqlResult<_> {
+            self.begin()?;
+            self.prepare(command)?;
+            self.run(&format!("SAVEPOINT {}", self.connection.tag), &[])?;
+
+            // The command has run up to its limit, and the audit executes a `DROP TABLE` twice.
+            let max_ticks = 3 * command.rules.max_ticks(command.setting);
+            let (finding, effects) =
+                self.by_proxy(command, max_ticks, |proxy| Audit::new(proxy, doubt).run(statements));
+
+            // An error may leave the transaction unusable.
+            if finding.is_err() {
+                self.roll_back()?;
+            }
+            self.finish(command, &Outcome::Void(command.setting), &effects)?;
+            Ok(if effects.ticks > max_ticks { Ok(Some(command.rules.excess())) } else { finding })
+        };
+
+        let finding = match run(Doubt::EndsAudit)? {
+            Err(error) if error.cause() == Cause::Either => {
+                self.allow_writes_to_disk(false)?;
+                let finding = run(Doubt::IsIgnored)?;
+                self.allow_writes_to_disk(true)?;
+                finding
+            }
+            finding => finding,
+        };
+        // A command that keeps the audit from working is not accepted unseen.
+        finding.or_else(|error| if error.is_deterministic() { Ok(Some(error)) } else { Err(error) })
+    }
+
+    fn check_defaults(&self, command: &Command, earlier: &Defaults) -> SqlResult {
+        let added = Defaults::of(self.db())?.added_since(earlier);
+        self.by_proxy(command, u64::MAX, |proxy| added.check(|sql| proxy.as_command(sql).0)).0
+    }
+
+    fn by_proxy<T>(
+        &self,
+        command: &Command,
+        max_ticks: u64,
+        work: impl FnOnce(&Proxy<'_>) -> T,
+    ) -> (T, Effects) {
+        let guard = &self.connection.guard;
+        guard.begin_command(command.time, command.rules, command.setting, max_ticks);
+        self.set_mode(Mode::Adapter);
+        (work(&Proxy(&self.connection, command.time)), guard.end_command())
+    }
+
     /// Puts the connection into the setting of a command.
     fn prepare(&self, command: &Command) -> SqlResult<Option<Survey>> {
         let is_stamped = command.rules.is_stamped();
@@ -348,6 +432,9 @@ impl Session {
         // A constant clock can change the plan of a query, which release 0.1.3 has to agree with.
         let clock = if is_stamped && !is_migration { Clock::Constant } else { Clock::Volatile };
         self.connection.set_clock(clock)?;
+        if self.is_cache_audited.replace(command.rules.is_audited()) != command.rules.is_audited() {
+            self.db().forget_statements();
+        }
 
         if command.setting == Setting::Usual {
             if self.is_outdated.get() {
@@ -368,16 +455,21 @@ impl Session {
         let Command { rules, setting, .. } = *command;
         let max_ticks = if command.is_accepted { u64::MAX } else { rules.max_ticks(setting) };
         self.connection.guard.begin_command(command.time, rules, setting, max_ticks);
+        self.connection.guard.status().audit = command.audit;
         let result = catch_unwind(AssertUnwindSafe(|| (command.execute)(self.db())));
-        let effects = self.connection.guard.end_command();
+        let mut effects = self.connection.guard.end_command();
 
         // A failure of this machine can end a statement before its text explains it.
         let may_have_failed = matches!(&result, Ok(Err(error)) if !error.is_deterministic());
         let violation = effects.violation().filter(|_| !may_have_failed);
+        let is_suspected = command.audit != Stage::Done
+            && effects.needs_audit()
+            && (!may_have_failed || effects.ticks > max_ticks);
 
         // The result of an interrupted execution does not count, even if it is a panic.
         let outcome = match (effects.needs, violation) {
             (Some(needed), _) => Outcome::Void(needed),
+            _ if is_suspected => Outcome::Suspected(std::mem::take(&mut effects.statements)),
             (None, Some(violation)) if effects.ticks <= max_ticks => {
                 rules.check_agreement(effects.ticks)?;
                 Outcome::Rejected(SqlError::new(AUTH, violation))
@@ -410,9 +502,12 @@ impl Session {
         if command.setting >= Setting::Migration {
             self.refresh()?;
         }
+        if let Some(survey) = survey.filter(|_| command.rules.is_audited()) {
+            self.check_defaults(command, &survey.defaults)?;
+        }
         match survey {
             Some(survey) if command.setting == Setting::Rebuild => survey.finish_rebuild(self.db()),
-            Some(survey) => survey.finish_migration(self.db(), effects),
+            Some(survey) => survey.finish_migration(self.db(), command.rules, effects),
             None => Ok(()),
         }
     }

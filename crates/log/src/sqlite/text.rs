@@ -49,10 +49,12 @@ impl Token<'_> {
     }
 }
 
+fn is_letter(it: char) -> bool {
+    it.is_ascii_alphanumeric() || "_$".contains(it) || !it.is_ascii()
+}
+
 /// Skips spaces and comments.
 fn tokens(mut sql: &str) -> impl Iterator<Item = Token<'_>> {
-    let is_letter = |it: char| it.is_ascii_alphanumeric() || "_$".contains(it) || !it.is_ascii();
-
     std::iter::from_fn(move || {
         loop {
             sql = sql.trim_start_matches([' ', '\t', '\n', '\x0c', '\r', '\u{feff}']);
@@ -92,9 +94,67 @@ pub(super) fn is_among(name: &str, names: &[impl AsRef<str>]) -> bool {
     names.iter().any(|each| each.as_ref().eq_ignore_ascii_case(name))
 }
 
-pub(super) fn is_explain(sql: &str) -> bool {
+pub(super) fn begins_with(sql: &str, keywords: &[&str]) -> bool {
     let first = tokens(sql).find(|token| *token != Token::Sign(b';'));
-    first.is_some_and(|token| token.is_keyword(&["explain"]))
+    first.is_some_and(|token| token.is_keyword(keywords))
+}
+
+/// The statement that lists the program of this one, which may begin with empty statements.
+pub(super) fn explain(sql: &str) -> String {
+    let start = match tokens(sql).find(|token| *token != Token::Sign(b';')) {
+        Some(Token::Word(word)) => word.as_ptr().addr() - sql.as_ptr().addr(),
+        _ => 0,
+    };
+    format!("EXPLAIN {}", &sql[start..])
+}
+
+pub(super) fn has_parenthesis(sql: &str) -> bool {
+    tokens(sql).any(|token| token == Token::Sign(b'('))
+}
+
+/// Puts spaces around the values that SQLite has written in the place of parameters. Without them,
+/// `a-?` with a negative number would begin a comment.
+pub(super) fn separate_values(mut sql: &str, mut expanded: &str) -> String {
+    let mut result = String::new();
+    loop {
+        // No value begins like a parameter, so the first difference is one.
+        let pairs = sql.chars().zip(expanded.chars()).take_while(|(one, other)| one == other);
+        let common = pairs.map(|(one, _)| one.len_utf8()).sum();
+        let parameter = &sql[common..];
+        let value = &expanded[common..];
+        let Some(name) = parameter.strip_prefix(['?', ':', '@', '$']) else {
+            return result + expanded;
+        };
+
+        let (value, rest) = value.split_at(value_length(value));
+        result.extend([&sql[..common], " ", value, " "]);
+        let is_named = !parameter.starts_with('?');
+        sql = name.trim_start_matches(|it: char| it.is_ascii_digit() || is_named && is_letter(it));
+        expanded = rest;
+    }
+}
+
+/// The length of the literal at the start.
+fn value_length(sql: &str) -> usize {
+    let digits = |at: usize| {
+        sql.len() - sql[at..].trim_start_matches(|it: char| it.is_ascii_digit() || it == '.').len()
+    };
+    match tokens(sql).next() {
+        Some(Token::Text(text)) => text.len(),
+        Some(Token::Word("x")) => 1 + value_length(&sql[1..]),
+        Some(Token::Word("zeroblob")) => sql.find(')').map_or(0, |at| at + 1),
+        _ if sql.starts_with("NULL") => "NULL".len(),
+        _ => {
+            let end = digits(usize::from(sql.starts_with('-')));
+            if let [b'e', b'+' | b'-', ..] = sql.as_bytes()[end..] { digits(end + 2) } else { end }
+        }
+    }
+}
+
+/// How often it has `table MATCH`.
+pub(super) fn count_matches(sql: &str, table: &str) -> usize {
+    let pairs = tokens(sql).zip(tokens(sql).skip(1));
+    pairs.filter(|(name, next)| next.is_keyword(&["match"]) && name.is_name(table)).count()
 }
 
 /// Whether it has the form `INSERT INTO table (table)`, which is a command to a full-text index.
@@ -181,5 +241,21 @@ fn begins_join(text: &[u8]) -> bool {
         [b'u' | b'U', b's' | b'S', ..] => begins(b"using"),
         [b'n' | b'N', b'a' | b'A', ..] => begins(b"natural"),
         _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_stay_apart_from_their_neighbours() {
+        for (sql, expanded, expected) in [
+            ("a-?1-?", "a--5--1.0e+99", "a- -5 - -1.0e+99 "),
+            ("'é?'||:näme||@b", "'é?'||'it''s --'||x'00'", "'é?'|| 'it''s --' || x'00' "),
+            ("IS?OR $a -- ?", "ISNULLOR zeroblob(3) -- ?", "IS NULL OR  zeroblob(3)  -- ?"),
+        ] {
+            assert_eq!(separate_values(sql, expanded), expected);
+        }
     }
 }

@@ -24,17 +24,17 @@ fn replicas_of_0_1_4_are_replaced_one_by_one() {
 
 #[test]
 #[ignore = "slow"]
-fn a_hold_of_0_1_4_keeps_nothing_back_and_that_release_restores_the_backup() {
+fn release_0_1_4_restores_the_backup_of_a_held_cluster() {
     let Some(earlier) = earlier_program("heardof-store-0.1.4") else { return };
     let earlier = earlier.to_str().expect("the path is UTF-8");
-    let storage = folder("same-formats");
+    let storage = folder("held-0.1.4");
     let mut cluster = Cluster::new(1);
     cluster.storage = Some(storage.clone());
     cluster.options = ["--hold-formats", "0.1.4"].map(String::from).into();
     let cluster = cluster.started();
 
     let address = cluster.client_addresses[0];
-    wait_until("the formats are final", || metric(address, "formats_final") == Some(1));
+    wait_until("the formats are held", || metric(address, "formats_held") == Some(1));
     assert_eq!(answer(address, "SADD before a b c"), ":3");
     assert_restores(earlier, &address.to_string(), &storage);
 }

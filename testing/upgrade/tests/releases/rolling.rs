@@ -77,14 +77,14 @@ fn held_formats_let_all_members_return_to_0_1_3_under_stable_log() {
 
 #[test]
 #[ignore = "slow"]
-fn all_members_return_to_0_1_4_from_final_formats() {
-    return_without_hold("0.1.4", None);
+fn held_formats_let_all_members_return_to_0_1_4() {
+    return_to("0.1.4", None);
 }
 
 #[test]
 #[ignore = "slow"]
-fn all_members_return_to_0_1_4_from_final_formats_under_stable_log() {
-    return_without_hold("0.1.4", Some("stable_log"));
+fn held_formats_let_all_members_return_to_0_1_4_under_stable_log() {
+    return_to("0.1.4", Some("stable_log"));
 }
 
 /// CI leaves these to `cargo run -p xtask -- deep releases`.
@@ -108,26 +108,6 @@ mod older_releases {
     fn a_rolling_upgrade_from_0_1_2_keeps_request_ids_and_a_state_on_disk() {
         upgrade_on_disk_from("0.1.2", None);
     }
-}
-
-/// For a release with the current formats. It reads directories that it has never written to.
-fn return_without_hold(release: &'static str, ordering: Option<&'static str>) {
-    let Some(earlier) = earlier_program(&format!("disk-replica-{release}")) else { return };
-    let current = Path::new(env!("CARGO_BIN_EXE_disk-replica"));
-    let name = format!("{release}-return-{}", ordering.unwrap_or("slots"));
-    let mut cluster = Cluster { ordering, ..Cluster::new(&name) };
-    cluster.start_all(current);
-    wait_until("the new log has switched to its ordering", || cluster.has_its_ordering());
-    wait_until("the formats are final", || cluster.admin(0).finalize_formats().is_ok());
-
-    (0..REPLICAS).for_each(|id| cluster.load(id));
-    cluster.retry_everywhere();
-    (0..2).for_each(|id| _ = cluster.ask(id, "snapshot", "written"));
-
-    // One member returns under load, and the others after a crash.
-    cluster.replace(0, &earlier);
-    crash_and_check(&mut cluster, &earlier);
-    cluster.retry_everywhere();
 }
 
 fn return_to(release: &'static str, ordering: Option<&'static str>) {
