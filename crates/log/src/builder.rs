@@ -137,8 +137,8 @@ impl Builder {
     }
 
     /// Keeps at least so many bytes of the log in memory for replicas that are behind, and twice as
-    /// many while one of them receives a snapshot. That must hold what is written during the
-    /// transfer. The default is 64 MB, and the minimum 1 MB.
+    /// many while one of them receives a snapshot. Further writes during the transfer go to the
+    /// data directory. The default is 64 MB, and the minimum 1 MB.
     pub fn retain_log(mut self, bytes: usize) -> Builder {
         self.settings.retained_log = bytes.clamp(1 << 20, usize::MAX / 4);
         self

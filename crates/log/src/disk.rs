@@ -111,6 +111,10 @@ impl Disk {
         Ok((disk, Past { snapshot, ..past }))
     }
 
+    pub(crate) fn directory(&self) -> &Path {
+        &self.files.directory
+    }
+
     pub(crate) fn lock_file(&self) -> std::path::PathBuf {
         self.files.lock_file()
     }

@@ -8,7 +8,7 @@
 //!   digest SLOT DIGEST                              of the last states of a bare state machine
 //!   state SLOT LAYOUT FIELDS DIGEST                 the same for a typed state
 //!   answers LAYOUT FIELDS SERIES SLOT:SUM,..        the running digest of a state on disk
-//!   protocol 5 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
+//!   protocol 6 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
 //!   formats FINALIZED HOLD LEARNERS                 protocols: the final one, the held one, the least one of its learners
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
@@ -18,6 +18,8 @@
 //!   stall NANOSECONDS                               how long a turn of the sender may take, unless they are quick
 //!   waiting                                         the sender waits, so a receiver with slow syncs probes its disk
 //!   unheard PROCESS,..  or  -                       the sender sends keepalives, and misses those of these members
+//!   pace BYTES                                      the log is to grow by at most so much each second, for a transfer
+//!   follows                                         the sender is a learner that will not join
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
 //!
@@ -266,6 +268,8 @@ pub(crate) struct Heartbeat {
     pub(crate) is_waiting: bool,
     /// `None` if the sender sends no keepalives.
     pub(crate) unheard: Option<Vec<usize>>,
+    pub(crate) pace: Option<u64>,
+    pub(crate) only_follows: bool,
     pub(crate) time: Option<u64>,
 }
 
@@ -371,6 +375,8 @@ impl Heartbeat {
                 ["unheard", members, ..] => {
                     beat.unheard = Some(members.split(',').flat_map(str::parse).collect())
                 }
+                ["pace", pace, ..] => beat.pace = Some(pace.parse().ok()?),
+                ["follows", ..] => beat.only_follows = true,
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
             }
@@ -445,6 +451,10 @@ impl fmt::Display for Heartbeat {
                 if members.is_empty() { "-".into() } else { members.join(",") }
             )?;
         }
+        self.pace.iter().try_for_each(|pace| writeln!(f, "pace {pace}"))?;
+        if self.only_follows {
+            writeln!(f, "follows")?;
+        }
         self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
     }
 }
@@ -457,7 +467,8 @@ mod tests {
     fn a_heartbeat_of_a_later_version_is_understood() {
         let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
                     leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
-                    state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\nwaiting\nunheard 0,2\n";
+                    state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\nwaiting\nunheard 0,2\n\
+                    pace 9\nfollows\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         for read in [text, &later] {
             assert_eq!(Heartbeat::parse(read).map(|beat| beat.to_string()).as_deref(), Some(text));

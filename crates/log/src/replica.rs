@@ -66,6 +66,7 @@ mod voting;
 
 pub use answers::Answered;
 pub use forwarding::ForwardReason;
+pub(crate) use log::Block;
 pub(crate) use own_storage::CommitTimer;
 pub(crate) use poll::RunEnd;
 pub(crate) use reads::Barrier;

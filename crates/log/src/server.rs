@@ -17,6 +17,7 @@
 //! | `handle`, `waiting` | what a protocol may ask of the replica; clients that wait until there is something for them |
 //! | `peers`, `messages` | how this server reaches the other replicas, and what it does with their messages |
 //! | `serving`, `streams`, `transfer` | serves replicas that are behind, with slots of the log or with the state |
+//! | `backlog`, `spool`, `brake` | keeps what is written during a transfer, and slows the writers if need be |
 //! | `catch_up` | gets this replica the log, or the state of another one, when it is behind |
 //! | `startup` | asks whether an earlier incarnation of a replica without stored votes may have voted |
 //! | `identity` | gives the cluster its identity, and checks the identity and the history of every other replica |
@@ -31,6 +32,8 @@
 //! | `operations` | transfers of the leadership, snapshots on demand, backups, new certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
 
+mod backlog;
+mod brake;
 mod catch_up;
 mod comparison;
 mod connections;
@@ -54,6 +57,7 @@ mod segment_run;
 mod segments;
 mod serving;
 mod shutdown;
+mod spool;
 mod stall_clock;
 mod startup;
 mod streams;
@@ -83,6 +87,7 @@ pub(crate) use segments::Recorded;
 pub(crate) use segments::Segmented;
 use serving::Outgoing;
 use shutdown::Shutdown;
+use spool::Spool;
 use startup::ASK_PEERS_AGAIN;
 use timing::Timing;
 use versions::Versions;
@@ -202,6 +207,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if let Some(why) = config.orderings.preferred.violation(replica.place().1) {
             config.events.emit(&Event::warn("ordering_unused").with("why", why));
         }
+        // The receivers of the last epoch have lost their connections.
+        replica.keep_surplus(false);
+        let spool = Spool::new(env, disk.as_ref().map(Disk::directory));
         Server {
             operations: Operations::new(config),
             events: Events::new(config.events.clone(), disk.as_ref()),
@@ -216,7 +224,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             heartbeats: Heartbeats::new(n),
             comparison: Comparison::default(),
             versions: Versions::default(),
-            outgoing: Outgoing::new(config.retained_log),
+            outgoing: Outgoing::new(config.retained_log, spool),
             catch_up: CatchUp::new((me.index() + 1) % n, n > 1),
             embedded: None,
             shutdown: Shutdown::new(config.stops.clone()),
@@ -538,7 +546,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             }
             FromClient::Gone => {
                 self.connections.all.remove(&client);
-                self.outgoing.is_gone(client);
+                self.outgoing.is_gone(client, self.now);
                 self.operations.is_gone(client);
                 self.waiting.remove(client);
                 self.replica.forget_reads(session_of(client));

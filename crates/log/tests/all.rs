@@ -25,5 +25,6 @@ mod service;
 mod sharing;
 mod space;
 mod subscriptions;
+mod transfer;
 mod versions;
 mod volatile;

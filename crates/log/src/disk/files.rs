@@ -7,6 +7,7 @@
 //! | `journals.2-9` | empty. Says that the journals before 9 were begun, and that those from 2 on end in filler |
 //! | `new.7`, `next.3` | a snapshot and a journal that are not ready |
 //! | `spare.2` | a large obsolete journal, kept for reuse: deleting a large file stalls the file system |
+//! | `backlog.700` | slots for a replica that takes the state of this one. A start removes them |
 //! | `reserve` | space that is given up when the disk is full |
 //! | `diverged` | the reason why no replica may start from this directory |
 //! | `unfinished` | the [command](crate::activity::Unfinished) at which the replica hangs or has failed |

@@ -6,7 +6,7 @@
 //!                                          └ none: the log does not go back so far ──► a snapshot, see `super::snapshots`
 //! ```
 
-use super::{QUIET, Replica, WINDOW};
+use super::{Block, QUIET, Replica, WINDOW};
 use crate::batch::Batch;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
@@ -66,13 +66,33 @@ impl<S: StateMachine> Replica<S> {
     /// Serves a replica that is behind: what the applied slots from `slot` on have decided, as
     /// [`Batch::bytes`], if they are still there.
     pub fn log_from(&self, slot: u64) -> Option<impl Iterator<Item = &[u8]>> {
-        let mut first = self.applied - self.log.len() as u64;
+        let mut first = self.first_retained();
         if injected(Bug::Truncated) {
             first = first.min(slot);
         }
         (first..=self.applied).contains(&slot).then(|| {
             self.log.skip((slot - first) as usize + usize::from(injected(Bug::LogShifted)))
         })
+    }
+
+    #[inline]
+    pub(crate) fn first_retained(&self) -> u64 {
+        self.applied - self.log.len() as u64
+    }
+
+    /// The length of the slots that were applied since the last snapshot was read.
+    pub(crate) fn log_bytes(&self) -> u64 {
+        self.log.total_bytes()
+    }
+
+    /// Whether old slots stay until they are [taken](Replica::take_surplus).
+    pub(crate) fn keep_surplus(&mut self, keeps: bool) {
+        self.log.keeps_surplus = keeps;
+    }
+
+    /// The oldest slots, after the number of the first, if they are no longer to be retained.
+    pub(crate) fn take_surplus(&mut self) -> Option<(u64, Block)> {
+        Some((self.first_retained(), self.log.take_surplus()?))
     }
 
     /// Keeps more of the log beside a large state, so that a short absence does not cost a transfer

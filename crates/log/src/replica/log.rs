@@ -116,16 +116,28 @@ pub(super) struct Log {
     pub retained: usize,
     /// How many of the last slots a journal has yet to read. They are kept whatever their size.
     pub(super) unjournaled: Option<usize>,
+    /// Blocks beyond the retained ones stay until they are [taken](Log::take_surplus).
+    pub(super) keeps_surplus: bool,
+    /// The length of all blocks that there have been, but for the last.
+    closed_bytes: u64,
 }
 
 impl Default for Log {
     fn default() -> Log {
-        Log { blocks: VecDeque::new(), slots: 0, retained: RETAINED, unjournaled: None }
+        Log {
+            blocks: VecDeque::new(),
+            slots: 0,
+            retained: RETAINED,
+            unjournaled: None,
+            keeps_surplus: false,
+            closed_bytes: 0,
+        }
     }
 }
 
+/// Consecutive slots.
 #[derive(Default)]
-struct Block {
+pub(crate) struct Block {
     bytes: Vec<u8>,
     /// Where each slot ends.
     ends: Vec<u32>,
@@ -141,14 +153,14 @@ impl Log {
 
     /// One more. The oldest ones go when there are more bytes than are to be kept without them.
     pub(super) fn push(&mut self, slot: &[u8], before: History) {
-        let block = BLOCK.min(self.retained / MIN_BLOCKS);
+        let block = self.block_bytes();
         if self.blocks.back().is_none_or(|last| last.bytes.len() + slot.len() > block) {
             let mut next = Block::default();
-            while self.blocks.len() > self.retained / block
-                && self.slots - self.blocks[0].ends.len() >= self.unjournaled.unwrap_or(0)
+            self.closed_bytes = self.total_bytes();
+            while !self.keeps_surplus
+                && let Some(oldest) = self.take_beyond(0)
             {
-                next = self.blocks.pop_front().expect("there are some");
-                self.slots -= next.ends.len();
+                next = oldest;
                 next.bytes.clear();
                 next.ends.clear();
                 next.histories.clear();
@@ -166,6 +178,29 @@ impl Log {
             self.unjournaled <= Some(self.slots),
             "slots are retained until they are journaled"
         );
+    }
+
+    #[inline]
+    fn block_bytes(&self) -> usize {
+        BLOCK.min(self.retained / MIN_BLOCKS)
+    }
+
+    /// The oldest block, if it is not retained. The last one is still being filled.
+    pub(super) fn take_surplus(&mut self) -> Option<Block> {
+        self.take_beyond(1)
+    }
+
+    fn take_beyond(&mut self, more_blocks: usize) -> Option<Block> {
+        let is_surplus = self.blocks.len() > self.retained / self.block_bytes() + more_blocks;
+        let journaled = self.slots - self.unjournaled.unwrap_or(0);
+        let oldest = self.blocks.pop_front_if(|oldest| is_surplus && oldest.len() <= journaled)?;
+        self.slots -= oldest.len();
+        Some(oldest)
+    }
+
+    /// The length of all slots that it has had.
+    pub(super) fn total_bytes(&self) -> u64 {
+        self.closed_bytes + self.blocks.back().map_or(0, Block::bytes) as u64
     }
 
     /// The hash of the log without its last `back` slots, if these are retained.
@@ -213,7 +248,44 @@ impl Log {
 }
 
 impl Block {
-    fn slot(&self, k: usize) -> &[u8] {
+    /// The number of slots.
+    pub(crate) fn len(&self) -> usize {
+        self.ends.len()
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        self.bytes.len()
+    }
+
+    pub(crate) fn history_before(&self, k: usize) -> Option<NonZeroU64> {
+        self.histories[k]
+    }
+
+    /// For each slot `hash 8 │ length 4 │ bytes`.
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let mut out = Vec::with_capacity(self.bytes() + 12 * self.len());
+        for (k, hash) in self.histories.iter().enumerate() {
+            out.extend_from_slice(&hash.map_or(0, u64::from).to_le_bytes());
+            out.extend_from_slice(&(self.slot(k).len() as u32).to_le_bytes());
+            out.extend_from_slice(self.slot(k));
+        }
+        out
+    }
+
+    pub(crate) fn decode(mut input: &[u8]) -> Option<Block> {
+        let mut block = Block { bytes: Vec::with_capacity(input.len()), ..Block::default() };
+        while let Some((hash, rest)) = input.split_first_chunk() {
+            let (length, rest) = rest.split_first_chunk()?;
+            let (slot, rest) = rest.split_at_checked(u32::from_le_bytes(*length) as usize)?;
+            block.bytes.extend_from_slice(slot);
+            block.ends.push(block.bytes.len() as u32);
+            block.histories.push(NonZeroU64::new(u64::from_le_bytes(*hash)));
+            input = rest;
+        }
+        Some(block)
+    }
+
+    pub(crate) fn slot(&self, k: usize) -> &[u8] {
         let start = k.checked_sub(1).map_or(0, |before| self.ends[before]);
         &self.bytes[start as usize..self.ends[k] as usize]
     }

@@ -26,6 +26,10 @@ const CAUGHT_UP: u64 = 300_000_000;
 /// take that of another one.
 pub(super) const SETTLED: u64 = 2_000_000_000;
 
+/// How long the offers of other replicas are declined while the [`Donor`] does not answer, in
+/// nanoseconds.
+const DONOR_TIMEOUT: u64 = 5 * SILENT;
+
 /// The pause after a failed transfer doubles so often, from [`ASK_AGAIN`] to 12.8 seconds.
 const MAX_DOUBLINGS: u32 = 7;
 
@@ -50,6 +54,21 @@ pub(super) struct CatchUp {
     old: OldParts,
     /// The latest segment for whose seal this replica has asked at once.
     sought_segment: u64,
+    donor: Option<Donor>,
+}
+
+/// The replica whose state this one has last taken. No other one has the
+/// [backlog](super::backlog), so each of them would begin a new transfer.
+struct Donor {
+    source: usize,
+    /// When the first offer since its last answer was declined.
+    awaited_since: Option<u64>,
+}
+
+impl Donor {
+    fn is_worth_waiting_for(&mut self, now: u64, delay: u64) -> bool {
+        now < *self.awaited_since.get_or_insert(now) + DONOR_TIMEOUT + delay
+    }
 }
 
 /// The state of another replica on its way.
@@ -109,7 +128,17 @@ impl CatchUp {
             failed_at: 0,
             old: OldParts::default(),
             sought_segment: 0,
+            donor: None,
         }
+    }
+
+    pub(super) fn has_donor(&self) -> bool {
+        self.donor.is_some()
+    }
+
+    /// This replica is as far as the others have reported.
+    pub(super) fn note_caught_up(&mut self) {
+        self.donor = None;
     }
 
     pub(super) fn is_fetching(&self) -> bool {
@@ -226,6 +255,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         };
         // If it was to have a snapshot, none is needed after all.
         catch_up.fetch.take_if(is_source);
+        if let Some(donor) = &mut catch_up.donor
+            && peers.list[donor.source].link == Some(from)
+        {
+            donor.awaited_since = None;
+        }
         if !catch_up.learns && catch_up.fetch.is_none() {
             replica.hold(false);
         }
@@ -326,6 +360,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if is_other || slot <= self.replica.applied() {
             return None;
         }
+        if let Some(donor) = self.catch_up.donor.as_mut().filter(|donor| donor.source != source)
+            && donor.is_worth_waiting_for(self.now, self.timing.answer_delay())
+        {
+            let donor = donor.source;
+            self.ask_for_log(donor);
+            return None;
+        }
+
+        self.catch_up.donor = None;
         self.replica.hold(true);
         let new =
             Fetch { source, coming: Coming::Nothing, ask_at: None, silent_at: 0, silences: 0 };
@@ -492,6 +535,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 Some(Received { head, reader, is_readable, .. }) => {
                     let unanswered = self.replica.adopt(&head, reader, is_readable);
                     self.has_state(unanswered);
+                    self.catch_up.donor = Some(Donor { source: fetch.source, awaited_since: None });
                 }
                 None => self.events.emit(
                     &Event::warn("snapshot").with("why", "its digest differs from the offered one"),

@@ -86,7 +86,7 @@ pub(super) struct Connections<C> {
     pub(super) by_session: BySession,
     /// Clients that are [held](Flow::is_held).
     pub(super) held: Vec<ClientId>,
-    /// More than [`WAITING`] bytes waited, and half of them still do.
+    /// More than [`WAITING`] bytes waited, and half of them still do; or the brake holds.
     pub(super) is_full: bool,
     /// What is to be sent.
     pub(super) out: Vec<(ClientId, Vec<u8>)>,
@@ -167,6 +167,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Reads again from clients that were held, once half of what they may have under way is
     /// answered. The one that was served longest ago goes first: a few may fill all there is.
     pub(super) fn listen_again(&mut self, clients: &mut impl Network) {
+        if let Some(brake) = &mut self.outgoing.brake
+            && brake.holds(self.replica.log_bytes(), self.now)
+        {
+            self.connections.is_full = true;
+            return;
+        }
         if self.replica.waiting() > WAITING / 2 {
             return;
         }

@@ -5,6 +5,7 @@
 //! [credentials](super::identity) of its sender. It is sent as a question about the members, which
 //! earlier releases answer with some text instead of closing the connection.
 
+use super::backlog::Kind;
 use super::connections::{Connection, Connections};
 use super::identity::Route;
 use super::messages::{frame, kind};
@@ -67,6 +68,8 @@ struct Contact {
     ending: Option<Report>,
     /// Its last answer lists this replica as a voter.
     counts_own_vote: bool,
+    /// What its backlog asks for.
+    pace: Option<u64>,
 }
 
 /// A heartbeat that is not answered yet.
@@ -169,6 +172,12 @@ impl Heartbeats {
         answering.filter_map(|contact| contact.report).all(|report| report.applied >= slots)
     }
 
+    /// What the replicas that answer ask for.
+    fn paces(&self, now: u64) -> impl Iterator<Item = u64> {
+        let answering = self.contacts.iter().filter(move |it| it.role(now) != Role::Silent);
+        answering.filter_map(|contact| contact.pace)
+    }
+
     /// Exchanges what is known of the delays with `timing`.
     fn update_timing(&mut self, timing: &mut Timing, now: u64) {
         for (who, contact) in self.contacts.iter_mut().enumerate() {
@@ -201,6 +210,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.expire_request();
         self.propose_charter();
         self.update_health();
+
+        let paces = self.heartbeats.paces(self.now);
+        let pace = paces.chain(self.outgoing.backlog.pace(&self.env, self.now)).min();
+        if let Some(event) = self.outgoing.set_pace(pace, self.replica.log_bytes(), self.now) {
+            self.events.emit(&event);
+        }
+
         self.timing.peers.ask_all(self.now);
         for to in self.others() {
             if let Some(link) =
@@ -256,6 +272,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let Server { replica, members, .. } = self;
         let (identity, applied) = (members.list[self.me.index()].peer, replica.applied());
         let slots = their_applied.filter(|theirs| *theirs < applied).into_iter().chain([applied]);
+        let backlog = &self.outgoing.backlog;
+        let history = |slot| replica.history_before(slot).or_else(|| backlog.history_before(slot));
         Heartbeat {
             from: Some(Sender { identity, applied, version: replica.machine().program_version() }),
             to: None,
@@ -268,9 +286,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }),
             formats: Some(self.format_report()),
             credentials: replica.credentials(),
-            histories: slots
-                .filter_map(|slot| Some((slot, replica.history_before(slot)?)))
-                .collect(),
+            histories: slots.filter_map(|slot| Some((slot, history(slot)?))).collect(),
             conflict: None,
             orderings: OrderingReport {
                 segment: replica.segment().first,
@@ -286,6 +302,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             unheard: (!replica.is_learner()).then(|| {
                 self.others().filter(|who| self.timing.misses_frames_of(*who, self.now)).collect()
             }),
+            pace: backlog.pace(&self.env, self.now),
+            only_follows: replica.is_learner() && !self.is_joiner(),
             time: None,
         }
     }
@@ -325,6 +343,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if let Some((sender, progress)) =
             beat.sender().filter(|(_, progress)| progress.role == Role::Learner)
         {
+            let kind = if beat.only_follows { Kind::Bystander } else { Kind::Joiner };
+            self.outgoing.backlog.note_kind(from, kind);
+
             learners.retain(|_, known| known.progress.identity != sender.identity);
             let behind = Some(self.replica.applied().saturating_sub(sender.applied));
             if learners.len() < LEARNERS {
@@ -394,6 +415,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         contact.protocol = beat.protocol();
         contact.orderings = Some(beat.orderings.clone());
         contact.ending = beat.ending;
+        contact.pace = beat.pace;
         contact.counts_own_vote = beat.replicas.get(self.me.index()).is_some_and(Progress::votes);
         let before = std::mem::replace(&mut contact.report, beat.from);
         if let Some(sender) = beat.from {
@@ -554,6 +576,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let reported = of_members.fold(self.heartbeats.learner_protocol(), u32::min);
         let protocol = self.replica.formats().writable(reported);
         let is_caught_up = is_ready && self.furthest_reported() <= Some(self.replica.applied());
+        if is_caught_up {
+            self.catch_up.note_caught_up();
+        }
         self.heartbeats.health = Health {
             is_ready,
             replicas: replicas.into(),

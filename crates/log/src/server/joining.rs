@@ -17,6 +17,9 @@ use heardof_net::NetError;
 
 /// A joiner may be this many slots behind a busy log.
 const MAX_LAG: u64 = 1024;
+/// The same after a transfer. The [backlog](super::backlog) ends with the epoch, so the retained log
+/// has to have the rest.
+const MAX_LAG_AFTER_TRANSFER: u64 = 256;
 
 /// The connections of a joiner break when it is added. So it accepts none unless joining takes
 /// longer than this, in nanoseconds; from then on an operator can see its progress.
@@ -77,12 +80,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let (applied, furthest, has_state) =
             (self.replica.applied(), self.furthest_reported(), self.has_durable_state());
         let is_loading = self.catch_up.is_fetching() || !has_state;
+        let max_lag = if self.catch_up.has_donor() { MAX_LAG_AFTER_TRANSFER } else { MAX_LAG };
         let joining = &mut self.peers.changes.joining;
         joining.target = joining.target.or(furthest);
         let is_near = joining
             .target
             .zip(furthest)
-            .is_some_and(|(target, furthest)| applied >= target && applied + MAX_LAG >= furthest);
+            .is_some_and(|(target, furthest)| applied >= target && applied + max_lag >= furthest);
         let is_prepared =
             is_near && !is_loading && self.replica.knows_epoch() || injected(Bug::JoinerUnprepared);
         if !is_prepared && (is_loading || applied > joining.applied) {

@@ -8,7 +8,10 @@
 //!              └──► OFFER  ◄── PARTS ──► PART, PART ..        a snapshot, for replicas of earlier versions: [`crate::snapshot`]
 //! ```
 
+use super::backlog::Backlog;
+use super::brake::Brake;
 use super::messages::{FOLLOW, frame, kind};
+use super::spool::Spool;
 use super::streams::{KEPT, Streams};
 use super::{Protocol, Server};
 use crate::disk::Disk;
@@ -34,6 +37,9 @@ pub(super) struct Outgoing {
     ranges: Vec<(ClientId, Range<u64>)>,
     /// The state for replicas that read it while it is written.
     pub(super) streams: Streams,
+    pub(super) backlog: Backlog,
+    /// Only while a replica asks for a pace.
+    pub(super) brake: Option<Brake>,
     /// When a replica last asked for the snapshot.
     used_at: u64,
     /// Learners that have the whole log, and the slot that each waits for.
@@ -45,13 +51,28 @@ pub(super) struct Outgoing {
 }
 
 impl Outgoing {
-    pub(super) fn new(retained: usize) -> Outgoing {
-        Outgoing { retained: retained as u64, ..Outgoing::default() }
+    pub(super) fn new(retained: usize, spool: Spool) -> Outgoing {
+        Outgoing { retained: retained as u64, backlog: Backlog::new(spool), ..Outgoing::default() }
     }
 
-    pub(super) fn is_gone(&mut self, client: ClientId) {
+    pub(super) fn is_gone(&mut self, client: ClientId, now: u64) {
+        self.backlog.is_gone(client, now);
         self.streams.is_gone(client);
         self.learners.remove(&client);
+    }
+
+    /// Applies the lowest pace that a replica asks for. Returns the event of a change.
+    pub(super) fn set_pace(
+        &mut self,
+        pace: Option<u64>,
+        log_bytes: u64,
+        now: u64,
+    ) -> Option<Event> {
+        let Some(pace) = pace else { return self.brake.take().map(|_| Event::info("pace_ended")) };
+        let event =
+            self.brake.is_none().then(|| Event::warn("paced").with("bytes_per_second", pace));
+        self.brake.get_or_insert(Brake::new(log_bytes, now)).set_pace(pace);
+        event
     }
 
     /// Whether there is something in memory that is as long as the state, or soon will be.
@@ -73,20 +94,24 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         // stop at the same slot each time it starts without data.
         let is_unreplayable =
             slot == 0 && self.replica.machine().has_voided() && !injected(Bug::VoidReplayed);
-        if is_unreplayable || slot < self.replica.applied() && self.replica.log_from(slot).is_none()
-        {
+        let spooled = self.outgoing.backlog.read(&self.env, slot);
+        let is_kept = spooled.is_some() || self.replica.log_from(slot).is_some();
+        if is_unreplayable || slot < self.replica.applied() && !is_kept {
             let resumed = body.last_chunk().copied().map(u64::from_le_bytes);
             return if body.is_empty() { self.offer(to) } else { self.offer_stream(to, resumed) };
         }
+
+        let old = spooled.iter().flat_map(|(block, at)| (*at..block.len()).map(|k| block.slot(k)));
+        let batches = old.chain(self.replica.log_from(slot).into_iter().flatten());
         let mut out = vec![];
-        for (batch, slot) in
-            self.replica.log_from(slot).into_iter().flatten().zip(slot..).take(2 * WINDOW as usize)
-        {
+        for (batch, slot) in batches.zip(slot..).take(2 * WINDOW as usize) {
             frame(&mut out, kind::DECIDED, &[&slot.to_le_bytes(), batch]);
             if out.len() > PORTION {
                 break;
             }
         }
+        self.outgoing.backlog.note_served(to, slot, out.len(), self.now);
+
         let time = self.replica.log_time().map_or(vec![], |time| time.to_le_bytes().to_vec());
         frame(&mut out, kind::NOTHING, &[&slot.to_le_bytes(), &time]);
         self.connections.out.push((to, out));
@@ -150,7 +175,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Sends the parts that were asked for, and frees what no replica asks for.
     pub(super) fn send_parts(&mut self, clients: &mut impl Network) {
-        let Outgoing { snapshot, used_at, ranges, streams, .. } = &mut self.outgoing;
+        let Outgoing { snapshot, used_at, ranges, streams, backlog, .. } = &mut self.outgoing;
         let ranges = std::mem::take(ranges);
         if let Some(snapshot) = snapshot.as_ref().and_then(Shared::get) {
             let digest = snapshot.id().digest.to_le_bytes();
@@ -166,7 +191,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if self.now > *used_at + KEPT {
             self.env.free(snapshot.take());
         }
-        streams.send(clients, self.now);
+        streams.send(clients, backlog, self.now);
         if let Some(why) = streams.close_failed(clients, &self.env, self.now) {
             self.events.emit(&Event::warn("copy_failed").with("why", why));
         }
@@ -175,13 +200,21 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 .emit(&Event::warn("copy_abandoned").with("why", "its receiver has stalled"));
         }
 
+        let has_backlog = backlog.is_needed();
+        if has_backlog {
+            let full_disks = self.disk.as_ref().map_or(0, |disk| disk.full);
+            if let Err(why) = backlog.turn(&self.env, &mut self.replica, full_disks, self.now) {
+                self.events.emit(&Event::warn("copy_abandoned").with("why", why));
+            }
+        }
+
         let state_bytes = self.disk.as_ref().map_or(0, Disk::snapshot_bytes).max(streams.furthest);
         // A state on disk may be far larger than the memory.
         let state_bytes = if self.replica.has_own_storage() { 0 } else { state_bytes };
         self.replica.retain_for(
             self.env.scaled(self.outgoing.retained),
             state_bytes,
-            self.outgoing.is_there(),
+            has_backlog || self.outgoing.is_there(),
         );
     }
 }

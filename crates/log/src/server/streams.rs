@@ -4,6 +4,7 @@
 //! Receivers share a frozen state in memory. A view of a state on disk has one writer at a time,
 //! which waits for its receiver, so each receiver gets its own.
 
+use super::backlog::Backlog;
 use super::messages::{frame, kind};
 use super::transfer::{SILENT, STALL_TIMEOUT, StateSender, StateSource};
 use super::{Protocol, Server};
@@ -98,13 +99,13 @@ impl Streams {
     }
 
     /// Sends what is written.
-    pub(super) fn send(&mut self, clients: &mut impl Network, now: u64) {
+    pub(super) fn send(&mut self, clients: &mut impl Network, backlog: &mut Backlog, now: u64) {
         let tells = now >= self.told_at;
         if tells {
             self.told_at = now + TOLD;
         }
         self.more = false;
-        for Stream { senders, used_at, .. } in &mut self.streams {
+        for Stream { source, senders, used_at, .. } in &mut self.streams {
             for sender in senders.iter_mut().filter(|sender| sender.waits()) {
                 clients.write(sender.to, |out| {
                     let has_more = sender.put(out);
@@ -113,6 +114,7 @@ impl Streams {
                     }
                     if has_more || out.is_empty() {
                         *used_at = now;
+                        backlog.note_transfer(sender.to, source.slot, self.furthest, now);
                     }
                     if tells && out.is_empty() {
                         sender.is_there(out);
@@ -178,7 +180,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let is_available =
             |stream: &Stream| stream.is_shared || own.contains(&Some(stream.source.id));
         let mut found = streams.iter().position(is_available).map(|at| streams.remove(at));
-        env.free(found.take_if(|stream| replica.log_from(stream.source.slot).is_none()));
+        let is_continued = |StateSource { slot, .. }: &StateSource| {
+            replica.log_from(*slot).is_some() || outgoing.backlog.contains(*slot)
+        };
+        env.free(found.take_if(|stream| !is_continued(&stream.source)));
 
         let stream = match (found, refusal) {
             (Some(stream), _) => Stream { used_at: *now, ..stream },

@@ -5,6 +5,7 @@ use super::system::START;
 use super::world::{Crash, Shape, World};
 use super::{Coverage, MS, TIMEOUT, run};
 use crate::RequestId;
+use crate::environment::lock;
 use crate::error::ReplicaError;
 use heardof_sim::platform::{Cut, End, Weather};
 use heardof_test_support::by_tier;
@@ -111,6 +112,53 @@ fn a_wrong_store_is_refused() {
         world.oracle.borrow().coverage.contains_key("refused stores")
     };
     assert!((0..40).any(is_refused));
+}
+
+/// The receiver pauses during the transfer, until its source has spooled the later writes.
+#[test]
+#[ignore = "slow"]
+fn a_backlog_spares_a_second_transfer_and_may_be_lost() {
+    let shape = Shape {
+        replicas: 3,
+        has_disks: true,
+        is_typed: true,
+        has_store: true,
+        size_divisor: 1 << 14,
+    };
+    let installs = |world: &World| lock(&world.hosts[1].volume).defects.installs;
+    let source = |world: &World| {
+        world.hosts.iter().position(|host| {
+            lock(&host.volume).names().iter().any(|name| name.contains("backlog."))
+        })
+    };
+
+    for seed in 0..by_tier(4, 80) {
+        let mut world = World::new(seed, shape);
+        world.make_whole();
+        world.crash(1, Crash::Process);
+        world.write_more(150);
+        world.start(1);
+        let has_begun = |world: &World| {
+            world.hosts.iter().any(|host| lock(&host.volume).defects.written_views > 0)
+        };
+        assert!(world.run_until(100 * TIMEOUT, has_begun), "seed {seed}");
+        world.hosts[1].machine.blocked_until.set(u64::MAX);
+
+        world.load = Some(5 * MS);
+        assert!(world.run_until(30_000 * MS, |world| source(world).is_some()), "seed {seed}");
+        let host = source(&world).expect("it was just found");
+        match seed % 4 {
+            0 => world.crash(host, Crash::Power),
+            1 => lock(&world.hosts[host].volume).is_full = true,
+            _ => {}
+        }
+        world.run_for(2 * TIMEOUT);
+
+        world.calm();
+        world.check();
+        assert!(seed % 4 < 2 || installs(&world) == 1, "seed {seed}: the transfer is repeated");
+        assert!(world.run_until(70_000 * MS, |world| source(world).is_none()), "seed {seed}");
+    }
 }
 
 /// About one random run in a hundred has each of these events, which is too rare for the sample.
