@@ -15,6 +15,9 @@
 //! `end 1` is the [seal](crate::seal): a batch without commands, whose `first` is `u64::MAX` and whose
 //! `origin` is a process id. Earlier releases take it for a gap and stop, so they acknowledge no
 //! later command either.
+//!
+//! `version 1` announces a [version](crate::versions): a signed batch without commands, whose `first`
+//! is `u64::MAX - 1` and whose `origin` is the version. Release 0.1.4 ignores it.
 
 use crate::payload::{Content, opaque};
 use heardof_core::value::{DecodeError, Value, take};
@@ -25,6 +28,7 @@ use std::sync::Arc;
 
 const UNSIGNED: u8 = 1;
 const SIGNED: u8 = 2;
+const ANNOUNCEMENT: u64 = u64::MAX - 1;
 /// The position of the first command in each format.
 const HEADER: usize = 1 + 8 + 8;
 const SIGNED_HEADER: usize = HEADER + 2 + size_of::<Signature>();
@@ -111,6 +115,14 @@ impl RawBatch {
 
     pub(crate) fn is_seal(&self) -> bool {
         self.first == u64::MAX
+    }
+
+    pub(crate) fn announcement(version: u64) -> RawBatch {
+        RawBatch::new(version, ANNOUNCEMENT, std::iter::empty())
+    }
+
+    pub(crate) fn announced_version(&self) -> Option<u64> {
+        (self.first == ANNOUNCEMENT && self.end == self.first).then_some(self.origin)
     }
 
     /// The command at `position`, which then moves to the next one. `None` at the end.

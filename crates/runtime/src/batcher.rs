@@ -8,6 +8,7 @@ use crate::inbox::{Ticket, timed_out};
 use crate::injected_bug::{Bug, injected};
 use crate::payload::Content;
 use crate::seal::Seal;
+use crate::versions::Vocabulary;
 use heardof_core::Pid;
 use heardof_core::value::{digest_bytes, encoded};
 use heardof_log::Error;
@@ -75,9 +76,14 @@ impl Batcher {
     }
 
     /// Makes it skip misnumbered batches. All batches have to pass the [notary](crate::notary).
-    pub(crate) fn expect_liars(&mut self, me: Pid) {
+    pub(crate) fn expect_liars(&mut self, me: Pid, vocabulary: Vocabulary) {
         self.signer = Some(me);
-        self.feed.expect_liars();
+        self.feed.expect_liars(vocabulary);
+    }
+
+    /// The following commands have this version.
+    pub(crate) fn set_version(&self, version: u64) {
+        self.feed.set_version(self.count, version);
     }
 
     /// Runs `applier` now, and after each commit.

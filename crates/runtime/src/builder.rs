@@ -4,12 +4,14 @@
 use crate::commands::Feed;
 use crate::decisions::{Members, Results};
 use crate::event::Event;
+use crate::halts::Halts;
 use crate::handle::{self, Instances, Mode, Runtime};
 use crate::inbox::Inbox;
 use crate::notary::{Notary, Pen, Urgency};
 use crate::payload::Payload;
 use crate::service::{Work, Worker};
 use crate::validator::{self, Validator};
+use crate::versions::{Decodes, Versions};
 use crate::{instances, long_lived};
 use heardof_core::assumptions::{self, Assumption, Guarantee, Kind};
 use heardof_core::describe::{Described, describe};
@@ -18,7 +20,7 @@ use heardof_core::ir::typed::Typed;
 use heardof_core::trace::Header;
 use heardof_core::value::digest_bytes;
 use heardof_core::{Faults, Pid, Process, Value};
-use heardof_log::shared::{PROOFS, channel, known, panic_message, random_number, thread};
+use heardof_log::shared::{PROOFS, channel, decode, known, panic_message, random_number, thread};
 use heardof_log::{Error, MAX_QUEUED, Pending};
 use heardof_net::{Cluster, Extensions, ServeOptions, TransportKind, behaviour, serve};
 use heardof_net::{directory, signers_digest, signing_keys};
@@ -47,6 +49,7 @@ pub struct Builder<P> {
     proof: Option<Vec<u8>>,
     allows_unproved: bool,
     urgency: Urgency,
+    earlier_commands: Vec<Decodes>,
     on_event: Box<dyn FnMut(&Event) + Send>,
     /// A `Judge<P::Input>`. The type of a builder has no bound that could name it.
     judge: Option<Box<dyn Any + Send>>,
@@ -74,6 +77,7 @@ impl<P: Described> Runtime<P> {
             proof: None,
             allows_unproved: false,
             urgency: Urgency::None,
+            earlier_commands: vec![],
             on_event,
             judge: None,
             algorithm: PhantomData,
@@ -156,6 +160,18 @@ impl<P: Described> Builder<P> {
     /// the rest fall behind until they are upgraded.
     pub fn require_signatures(self) -> Self {
         Builder { urgency: Urgency::Required, ..self }
+    }
+
+    /// Where members may lie: declares the type that the commands had in an earlier program. Call it
+    /// for each earlier type, the oldest first, whenever a program can decode more than the one
+    /// before. The types are the versions 1, 2, .., and each must decode all that the earlier ones do.
+    ///
+    /// The cluster [changes to a version](Runtime::command_version) when n − f members have it. Until
+    /// then, [`submit`](Runtime::submit) refuses its new commands, and all members skip those of a
+    /// faulty one. Afterwards the readers of an earlier program fail at such a command.
+    pub fn earlier_commands<T: Serialize + DeserializeOwned>(mut self) -> Self {
+        self.earlier_commands.push(|bytes| decode::<T>(bytes).is_ok());
+        self
     }
 
     /// Reports events to this function, on the thread of the process. The default prints them to
@@ -266,7 +282,9 @@ impl<P: Described> Builder<P> {
 
         let notary = match P::faults(&parameters) {
             Faults::Byzantine { at_most: faulty @ 1.. } => {
-                Some(Notary::new(me, faulty, pen(cluster, me, &checked.extensions), self.urgency))
+                let versions = Versions::new(self.earlier_commands.clone(), cluster.n(), faulty);
+                let pen = pen(cluster, me, &checked.extensions);
+                Some(Notary::new(me, faulty, pen, self.urgency, versions))
             }
             _ => None,
         };
@@ -290,7 +308,9 @@ impl<P: Described> Builder<P> {
         let members = Members::new(me, self.cluster.n(), P::faults(&parameters), passes_on);
         let directory = self.storage.as_deref().map(directory);
         let results = Results::new(members, &self.cluster.name, keys, directory);
-        let driver = instances::Driver::new(parameters, join, rotates, results, self.validator());
+        let halts = Halts::new(self.cluster.n());
+        let driver =
+            instances::Driver::new(parameters, join, rotates, results, self.validator(), halts);
         Ok(self.assemble(me, checked, seed, driver, Arc::default()))
     }
 

@@ -3,15 +3,23 @@
 
 use crate::batch::RawBatch;
 use crate::injected_bug::{Bug, injected};
+use crate::versions::{FIRST_VERSION, Vocabulary};
+use heardof_core::Pid;
 use heardof_log::shared::{self, Waiters, known, lock};
 use heardof_log::{Error, Pending};
 use serde::{Serialize, de::DeserializeOwned};
+use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::marker::PhantomData;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 /// The batches of the stream that have new commands, shared by all readers.
 #[derive(Default)]
-pub(crate) struct Feed(Mutex<State>);
+pub(crate) struct Feed {
+    state: Mutex<State>,
+    /// Only where a command may be any bytes that a faulty member has chosen.
+    vocabulary: OnceLock<Vocabulary>,
+}
 
 #[derive(Default)]
 struct State {
@@ -20,8 +28,8 @@ struct State {
     end: Option<Error>,
     /// The number of commands before the seal, if there is one.
     sealed_at: Option<u64>,
-    /// A command may be any bytes that a faulty member has chosen.
-    has_liars: bool,
+    /// Each later version, after the index of its first command.
+    versions: Vec<(u64, u64)>,
 }
 
 /// The new commands of a batch.
@@ -43,21 +51,51 @@ impl Run {
 impl Feed {
     /// Appends runs. Their readers learn of it when the result is dropped.
     pub(crate) fn extend(&self, runs: &[Run]) -> Wakeup {
-        let mut state = lock(&self.0);
+        let mut state = lock(&self.state);
         state.runs.extend_from_slice(runs);
         Wakeup(std::mem::take(&mut state.readers))
     }
 
-    pub(crate) fn expect_liars(&self) {
-        lock(&self.0).has_liars = true;
+    pub(crate) fn expect_liars(&self, vocabulary: Vocabulary) {
+        self.vocabulary.get_or_init(|| vocabulary);
+    }
+
+    pub(crate) fn set_version(&self, first: u64, version: u64) {
+        if version > self.version_at(first) {
+            lock(&self.state).versions.push((first, version));
+        }
+    }
+
+    pub(crate) fn version_at(&self, index: u64) -> u64 {
+        let state = lock(&self.state);
+        let last = state.versions.iter().rfind(|(first, _)| *first <= index);
+        last.map_or(FIRST_VERSION, |(_, version)| *version)
+    }
+
+    /// Whether all members skip this command at that index, although this program may decode it.
+    #[inline]
+    pub(crate) fn excludes(&self, index: u64, command: &[u8]) -> bool {
+        self.vocabulary.get().is_some_and(|known| known.excludes(self.version_at(index), command))
+    }
+
+    /// Whether all members skip a command that this program cannot decode. `signers` have signed
+    /// such commands.
+    #[cold]
+    fn check_skip(&self, index: u64, signers: usize, error: &dyn Display) -> Result<(), Error> {
+        let failure = format!("command {index} cannot be decoded: {error}");
+        let Some(known) = self.vocabulary.get().filter(|_| !injected(Bug::GarbageStops)) else {
+            return Err(Error::Failed(failure));
+        };
+        let objection = known.objection(self.version_at(index), signers);
+        objection.map_or(Ok(()), |why| Err(Error::Failed(format!("{failure}; {why}"))))
     }
 
     pub(crate) fn seal(&self, count: u64) {
-        lock(&self.0).sealed_at = Some(count);
+        lock(&self.state).sealed_at = Some(count);
     }
 
     pub(crate) fn end(&self, error: &Error) -> Wakeup {
-        let mut state = lock(&self.0);
+        let mut state = lock(&self.state);
         state.end = Some(error.clone());
         Wakeup(std::mem::take(&mut state.readers))
     }
@@ -81,6 +119,8 @@ pub struct Commands<T> {
     index: u64,
     /// The run that has it, and its position there.
     current: Option<(Run, usize)>,
+    /// The members that have signed commands that it cannot decode.
+    strangers: BTreeSet<Pid>,
     command: PhantomData<fn() -> T>,
 }
 
@@ -92,7 +132,7 @@ impl<T> std::fmt::Debug for Commands<T> {
 
 impl<T: Serialize + DeserializeOwned> Commands<T> {
     pub(crate) fn new(feed: Arc<Feed>) -> Commands<T> {
-        Commands { feed, index: 0, current: None, command: PhantomData }
+        Commands { feed, index: 0, current: None, strangers: BTreeSet::new(), command: PhantomData }
     }
 
     /// Continues at this index.
@@ -132,7 +172,8 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
     ///
     /// # Errors
     /// After the last command of a process that has ended. Also if the command cannot be decoded as
-    /// `T`. Only where members may lie is such a command skipped, together with its index.
+    /// `T`. Only where members may lie is such a command skipped, together with its index, unless the
+    /// cluster has a later [version](crate::Builder::earlier_commands).
     pub fn try_next(&mut self) -> Result<Option<(u64, T)>, Error> {
         loop {
             match self.step()? {
@@ -153,10 +194,12 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
         let bytes =
             run.batch.command(&mut after).expect("a run has a command for each of its indices");
         let command = match shared::decode(bytes) {
+            _ if self.feed.excludes(index, bytes) => None,
             Ok(command) => Some(command),
-            Err(_) if lock(&self.feed.0).has_liars && !injected(Bug::GarbageStops) => None,
             Err(error) => {
-                return Err(Error::Failed(format!("command {index} cannot be decoded: {error}")));
+                self.strangers.extend(run.batch.signer);
+                self.feed.check_skip(index, self.strangers.len(), &error)?;
+                None
             }
         };
         (*position, self.index) = (after, index + 1);
@@ -170,7 +213,7 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
     /// If this process knows of no seal, because the commands could then be incomplete. An item is
     /// an error if its command cannot be decoded as `T`.
     pub fn until_seal(mut self) -> Result<impl Iterator<Item = Result<T, Error>>, Error> {
-        let end = lock(&self.feed.0).sealed_at.ok_or_else(|| {
+        let end = lock(&self.feed.state).sealed_at.ok_or_else(|| {
             Error::Refused("this process knows of no seal; call `Runtime::seal` first".into())
         })?;
         Ok((self.index..end).filter_map(move |_| {
@@ -180,7 +223,7 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
     }
 
     fn find(&self) -> Result<Option<(Run, usize)>, Error> {
-        let state = lock(&self.feed.0);
+        let state = lock(&self.feed.state);
         let Some(run) =
             state.runs.get(state.runs.partition_point(|run| run.end() <= self.index)).cloned()
         else {
@@ -195,7 +238,7 @@ impl<T: Serialize + DeserializeOwned> Commands<T> {
 
     /// Completes when the feed may have the next command, or has ended.
     fn more(&self) -> Pending<()> {
-        let mut state = lock(&self.feed.0);
+        let mut state = lock(&self.feed.state);
         if state.end.is_some() || state.runs.last().is_some_and(|run| run.end() > self.index) {
             return known(Ok(()));
         }

@@ -54,6 +54,18 @@ pub enum Event {
         /// The file with the damage.
         file: PathBuf,
     },
+    /// An instance is undecided, and `validate` rejects a payload that this process holds in it, or
+    /// has rejected proposals for many phases. The process is not ready until the instance ends: see
+    /// [`propose_unchecked`](crate::Runtime::propose_unchecked).
+    Blocked {
+        /// The number of the instance.
+        instance: u64,
+    },
+    /// A [`propose`](crate::Runtime::propose) has failed, because `validate` rejects the decision.
+    RejectedDecision {
+        /// The number of the instance.
+        instance: u64,
+    },
 }
 
 impl fmt::Display for Event {
@@ -87,6 +99,16 @@ impl fmt::Display for Event {
             Event::DamagedDecision { instance, file } => {
                 write!(f, "{}: the result of instance {instance} is damaged", file.display())
             }
+            Event::Blocked { instance } => write!(
+                f,
+                "instance {instance} is undecided, and `validate` rejects payloads in it; if that \
+                 lasts, repair `validate` and call `propose_unchecked` at all members"
+            ),
+            Event::RejectedDecision { instance } => write!(
+                f,
+                "instance {instance} has decided a payload that `validate` rejects; \
+                 `propose_unchecked` returns it"
+            ),
             Event::Notice(notice) => write!(f, "{notice}"),
             Event::Refused(refused) => write!(f, "{refused}"),
             Event::MessageDropped(bytes) => {

@@ -5,14 +5,14 @@ use crate::batch::Batch;
 use crate::certificate::DecisionCertificate;
 use crate::commands::{Commands, Feed};
 use crate::inbox::{Inbox, Ticket};
-use crate::instances;
+use crate::instances::{self, Check};
 use crate::long_lived::{Job, Watcher, Wrap};
 use crate::outputs::{ELEMENTS_PER_FETCH, Outputs};
 use crate::payload;
 use heardof_core::Process;
 use heardof_core::value::{Value, encoded};
-use heardof_log::Pending;
 use heardof_log::shared::known;
+use heardof_log::{Error, Pending};
 use heardof_node::Health;
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use std::time::Duration;
 /// One process of a cluster that runs the algorithm `P`. Clones are handles of the same process,
 /// which ends when the last one is dropped.
 ///
-/// [`Error::is_not_executed`](crate::Error::is_not_executed) tells whether a failed request may
+/// [`Error::is_not_executed`] tells whether a failed request may
 /// have had an effect. A request fails at once if the [queue is full](Runtime::ready), and when its
 /// [time-out](Runtime::with_timeout) passes.
 pub struct Runtime<P: Process, M: Mode = LongLived> {
@@ -184,6 +184,11 @@ fn watch<P: Process, T: Send + 'static>(
     pending
 }
 
+#[cold]
+fn too_new() -> Error {
+    Error::Refused("the command is of a later version than n − f members have announced".into())
+}
+
 /// A replicated log: an algorithm whose requests are batches, and whose first `#[output]` of type
 /// `Vec` receives them, in elements of any type. That output must only grow, and of any two
 /// processes one must have a prefix of the other's. Prove both.
@@ -209,11 +214,19 @@ impl<T: Serialize + DeserializeOwned + 'static, P: Process<Request = Batch<T>>>
 
     fn enqueue(&self, command: &T) -> Pending<u64> {
         match payload::encode(command) {
+            // The version only grows, so a command that passes here counts wherever it lands.
+            Ok(bytes) if self.owner.feed.excludes(u64::MAX, &bytes) => known(Err(too_new())),
             Ok(bytes) => self.owner.inbox.push(bytes.len(), Some(self.timeout), |ticket| {
                 Job::Command(bytes, ticket, Wrap(Batch::of))
             }),
             Err(error) => known(Err(error)),
         }
+    }
+
+    /// Where members may lie: the [version](crate::Builder::earlier_commands) of the commands that
+    /// can be submitted here. It begins at 1, also in a new cluster, and never falls.
+    pub fn command_version(&self) -> u64 {
+        self.owner.feed.version_at(u64::MAX)
     }
 
     /// Reads the committed commands of all processes, from the first one on. After a restart it has
@@ -234,8 +247,8 @@ impl<T: Serialize + DeserializeOwned + 'static, P: Process<Request = Batch<T>>>
     /// waits, until f + 1 members have voted. It succeeds at the first of them.
     ///
     /// # Errors
-    /// [`Error::Refused`](crate::Error::Refused) names the process that has sealed first. After
-    /// [`Error::Unknown`](crate::Error::Unknown), call it again.
+    /// [`Error::Refused`] names the process that has sealed first. After
+    /// [`Error::Unknown`], call it again.
     pub fn seal(&self) -> Pending<()> {
         let pending = self.owner.inbox.push(0, Some(self.timeout), Job::Seal);
         self.owner.inbox.wake();
@@ -266,10 +279,30 @@ impl<P: Process> Runtime<P, Instances> {
     /// Without storage, the results of the last 65 536 instances are kept.
     ///
     /// # Errors
-    /// [`Error::Refused`](crate::Error::Refused) if this process has released or forgotten the
+    /// [`Error::Refused`] if this process has released or forgotten the
     /// result, or if it lacks the result and its peers have released it.
+    /// [`Error::Unknown`] after the time-out, and also if
+    /// [`validate`](crate::Builder::validate) rejects the decision.
     pub fn propose(&self, instance: u64, input: P::Input) -> Pending<P> {
-        self.send(input, |input, ticket| instances::Job::Propose { instance, input, ticket })
+        self.propose_with(instance, input, Check::Validated)
+    }
+
+    /// Ends an instance that [`validate`](crate::Builder::validate) keeps from a decision, once
+    /// n − f members call this. It is like [`propose`](Runtime::propose), but the process hears every
+    /// payload in this instance until it restarts, and completes with any decision.
+    ///
+    /// No input and no vote changes, so all members still get the same decision. **It may be
+    /// invalid**, or come from a faulty member. All members must treat it alike, for example as an
+    /// empty block if their check fails.
+    ///
+    /// # Errors
+    /// As for [`propose`](Runtime::propose). An input that starts the instance has to be valid.
+    pub fn propose_unchecked(&self, instance: u64, input: P::Input) -> Pending<P> {
+        self.propose_with(instance, input, Check::Waived)
+    }
+
+    fn propose_with(&self, instance: u64, input: P::Input, check: Check) -> Pending<P> {
+        self.send(input, |input, ticket| instances::Job::Propose { instance, input, check, ticket })
     }
 
     /// A certificate of the decision of an instance, for a [`Verifier`](crate::Verifier). Completes
@@ -277,7 +310,7 @@ impl<P: Process> Runtime<P, Instances> {
     /// start the instance.
     ///
     /// # Errors
-    /// [`Error::Refused`](crate::Error::Refused) if the process has no signing key, the instance is
+    /// [`Error::Refused`] if the process has no signing key, the instance is
     /// released or has halted without a decision, or the time-out passes.
     pub fn certificate(&self, instance: u64) -> Pending<DecisionCertificate> {
         self.send(instance, |instance, ticket| instances::Job::Certify { instance, ticket })

@@ -4,6 +4,7 @@
 use crate::certificate::DecisionCertificate;
 use crate::decisions::{Outcome, Results};
 use crate::event::Event;
+use crate::halts::Halts;
 use crate::inbox::Ticket;
 use crate::service::Work;
 use crate::validator::Validator;
@@ -21,9 +22,16 @@ const CERTIFICATE_TICK: u64 = 250_000_000;
 
 /// What handles ask of the process.
 pub enum Job<P: Process> {
-    Propose { instance: InstanceId, input: P::Input, ticket: Ticket<P> },
+    Propose { instance: InstanceId, input: P::Input, check: Check, ticket: Ticket<P> },
     Certify { instance: InstanceId, ticket: Ticket<DecisionCertificate> },
     Release { below: InstanceId, ticket: Ticket<()> },
+}
+
+/// Whether `validate` applies to the messages and the decision of an instance.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Check {
+    Validated,
+    Waived,
 }
 
 /// The input with which this process joins an instance that a peer has started.
@@ -32,9 +40,17 @@ pub(crate) type JoinWith<P> = Box<dyn FnMut(InstanceId) -> Option<<P as Process>
 /// The callers that wait for the result of an instance.
 struct Waiting<P> {
     tickets: Vec<Ticket<P>>,
+    /// These take any decision.
+    unchecked: Vec<Ticket<P>>,
     since: u64,
     /// The node has got one of their inputs, so the peers may decide it.
     is_offered: bool,
+}
+
+impl<P> Waiting<P> {
+    fn into_tickets(self) -> impl Iterator<Item = Ticket<P>> {
+        self.tickets.into_iter().chain(self.unchecked)
+    }
 }
 
 /// An instance that the node has reported as finished.
@@ -51,6 +67,7 @@ pub(crate) struct Driver<P: Process> {
     rotates: bool,
     results: Results<P>,
     validator: Validator<P::Input>,
+    halts: Halts,
     waiting: BTreeMap<InstanceId, Waiting<P>>,
     /// The inputs that wait until the process knows what its peers have released; `None`
     /// afterwards.
@@ -73,6 +90,7 @@ impl<P: Process> Driver<P> {
         rotates: bool,
         results: Results<P>,
         validator: Validator<P::Input>,
+        halts: Halts,
     ) -> Driver<P> {
         Driver {
             parameters,
@@ -80,6 +98,7 @@ impl<P: Process> Driver<P> {
             rotates,
             results,
             validator,
+            halts,
             waiting: BTreeMap::new(),
             held: Some(BTreeMap::new()),
             gathered_at: 0,
@@ -92,19 +111,27 @@ impl<P: Process> Driver<P> {
     }
 
     fn answer(&mut self, instance: InstanceId, answer: &Result<P, Error>) {
-        let tickets = self.waiting.remove(&instance).into_iter().flat_map(|each| each.tickets);
+        let tickets = self.waiting.remove(&instance).into_iter().flat_map(Waiting::into_tickets);
         tickets.for_each(|mut ticket| ticket.answer(answer.clone()));
     }
 
     /// Answers the proposals for an instance if it has a result. Returns whether it has finished.
     fn answer_proposals(&mut self, instance: InstanceId) -> bool {
-        let Some(Waiting { is_offered, .. }) = self.waiting.get(&instance) else { return true };
+        let Some(Waiting { is_offered, tickets, .. }) = self.waiting.get_mut(&instance) else {
+            return true;
+        };
         match self.results.result(instance) {
             Outcome::Unfinished => return false,
             Outcome::Pending => {}
             Outcome::Ready(Err(_)) if *is_offered => self.answer(instance, &Err(Error::Unknown)),
             Outcome::Ready(answer) => {
-                let answer = answer.and_then(|state| self.validator.confirm(instance, state));
+                if let Ok(state) = &answer
+                    && !tickets.is_empty()
+                    && !self.validator.confirm(instance, state)
+                {
+                    // Every other error would say that the input was not decided.
+                    tickets.drain(..).for_each(|mut ticket| ticket.answer(Err(Error::Unknown)));
+                }
                 self.answer(instance, &answer);
             }
         }
@@ -180,7 +207,9 @@ impl<P: Process> Driver<P> {
             self.results.finish(now, instance, round, state, told_by);
 
             // The log of the node has an own decision, so it is durable already.
-            if let Some(own) = outputs.filter(|_| told_by.is_none()) {
+            let is_valid = self.validator.finish(instance);
+            if let Some(own) = outputs.filter(|_| told_by.is_none() && is_valid) {
+                self.validator.note_accepted(instance);
                 self.answer(instance, &Ok(own));
             }
         }
@@ -291,10 +320,18 @@ impl<P: Process> Work<P> for Driver<P> {
             Job::Certify { instance: instance @ InstanceId::MAX, mut ticket } => {
                 ticket.answer(Err(reserved(instance)));
             }
-            Job::Propose { instance, input, mut ticket } => {
+            Job::Propose { instance, input, check, mut ticket } => {
                 ticket.is_overdue(now);
-                let new = Waiting { tickets: vec![], since: now, is_offered: false };
-                self.waiting.entry(instance).or_insert(new).tickets.push(ticket);
+                let new =
+                    Waiting { tickets: vec![], unchecked: vec![], since: now, is_offered: false };
+                let waiting = self.waiting.entry(instance).or_insert(new);
+                match check {
+                    Check::Validated => waiting.tickets.push(ticket),
+                    Check::Waived => waiting.unchecked.push(ticket),
+                }
+                if check == Check::Waived && !self.results.contains(instance) {
+                    self.validator.waive(instance);
+                }
                 self.start(instance, input, node, now);
             }
             Job::Certify { instance, mut ticket } => {
@@ -305,6 +342,7 @@ impl<P: Process> Work<P> for Driver<P> {
             Job::Release { below, mut ticket } => {
                 ticket.is_overdue(now);
                 self.results.release(below);
+                self.validator.release(below);
                 self.stopped = self.stopped.split_off(&below);
                 self.releasing.push((below, ticket));
             }
@@ -323,6 +361,7 @@ impl<P: Process> Work<P> for Driver<P> {
             self.answer_certificates(instance, now);
         }
         self.answer_releases(now);
+        self.halts.look(node, &self.validator, |instance| self.results.contains(instance), now);
         Ok(has_started || has_work)
     }
 
@@ -333,11 +372,13 @@ impl<P: Process> Work<P> for Driver<P> {
     }
 
     fn poll_event(&mut self) -> Option<Event> {
-        self.results.poll_event()
+        let event = self.results.poll_event().or_else(|| self.halts.poll_event());
+        event.or_else(|| self.validator.poll_event())
     }
 
     fn amend_health(&self, health: &mut Health) {
         self.results.amend_health(health);
+        health.is_ready &= self.halts.is_empty();
     }
 
     fn prepare_to_close(&mut self) {
@@ -351,7 +392,9 @@ impl<P: Process> Work<P> for Driver<P> {
 
     fn expire(&mut self, now: u64) {
         self.refuse_unobtainable(now);
-        self.waiting.retain(|_, waiting| expire(&mut waiting.tickets, now, || Error::Unknown));
+        self.waiting.retain(|_, Waiting { tickets, unchecked, .. }| {
+            expire(tickets, now, || Error::Unknown) | expire(unchecked, now, || Error::Unknown)
+        });
         self.certifying.retain(|instance, tickets| {
             let has_finished = self.results.contains(*instance);
             expire(tickets, now, || uncertified(*instance, has_finished))
@@ -386,7 +429,7 @@ impl<P: Process> Work<P> for Driver<P> {
 
     fn end(&mut self, error: &Error, unaccepted: Vec<Job<P>>) {
         let proposals =
-            std::mem::take(&mut self.waiting).into_values().flat_map(|each| each.tickets);
+            std::mem::take(&mut self.waiting).into_values().flat_map(Waiting::into_tickets);
         proposals.for_each(|mut ticket| ticket.answer(Err(Error::Unknown)));
         self.releasing.drain(..).for_each(|(_, mut ticket)| ticket.answer(Err(Error::Unknown)));
         let certifying = std::mem::take(&mut self.certifying).into_values().flatten();

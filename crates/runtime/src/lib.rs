@@ -34,6 +34,7 @@ mod certificate;
 mod commands;
 mod decisions;
 mod event;
+mod halts;
 mod handle;
 mod inbox;
 #[cfg(not(feature = "canaries"))]
@@ -52,6 +53,7 @@ mod service;
 #[doc(hidden)]
 pub mod simulation;
 mod validator;
+mod versions;
 
 pub use batch::Batch;
 pub use batcher::MAX_BATCH;

@@ -88,8 +88,8 @@ enum Open {
     Request(Ticket<()>),
     /// Without its signature.
     Batch(RawBatch),
-    /// See [`Offers::Introduction`].
-    Introduction,
+    /// An introduction or an announcement.
+    OfNotary(Offers),
 }
 
 pub(crate) struct Driver<P: Process> {
@@ -199,7 +199,7 @@ impl<P: Process> Driver<P> {
 
         let is_settled = match self.proposer.open() {
             Some(Open::Batch(batch)) => has_judged && self.batcher.is_settled(batch),
-            Some(Open::Introduction) => notary.offers(&self.batcher) != Offers::Introduction,
+            Some(Open::OfNotary(offered)) => notary.offers(&self.batcher) != *offered,
             Some(Open::Request(_)) | None => false,
         };
         if is_settled {
@@ -223,7 +223,7 @@ impl<P: Process> Driver<P> {
             (Progress::Delivered { .. }, Some(Open::Request(ticket))) => ticket.answer(Ok(())),
             (Progress::RetryDue, Some(Open::Batch(batch))) => self.batcher.was_read(batch),
             (Progress::Unread(_), Some(Open::Batch(batch))) if self.batcher.outdates(batch) => {}
-            (Progress::RetryDue, Some(Open::Introduction)) => {}
+            (Progress::RetryDue, Some(Open::OfNotary(_))) => {}
             _ => return,
         }
         self.proposer.close();
@@ -240,7 +240,11 @@ impl<P: Process> Driver<P> {
             Offers::Nothing => None,
             Offers::Introduction => {
                 let (batch, attempt) = notary.introduction(&mut self.batcher);
-                Some((batch, Open::Introduction, attempt))
+                Some((batch, Open::OfNotary(Offers::Introduction), attempt))
+            }
+            offered @ Offers::Announcement(version) => {
+                let (batch, attempt) = notary.announcement(version);
+                Some((batch, Open::OfNotary(offered), attempt))
             }
             Offers::Unsigned | Offers::Signed => {
                 let (batch, attempt) = self.batcher.batch()?;
@@ -307,7 +311,7 @@ impl<P: Process> Work<P> for Driver<P> {
 
         self.notary.take_if(|_| self.wrap.is_none());
         if let Some(notary) = &self.notary {
-            self.batcher.expect_liars(self.me);
+            self.batcher.expect_liars(self.me, notary.vocabulary());
             self.event = notary.begin(|keys| node.declare_signers(keys))?.map(Event::Unsigned);
         }
 

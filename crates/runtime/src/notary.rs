@@ -7,6 +7,7 @@
 //! | an unsigned seal | the same, but not in a cluster that was [founded](Provenance) with signatures |
 //! | an *introduction*: signed and empty | as the first one of its signer. Its origin becomes the signer's *salt* |
 //! | any other signed one | if the signature covers that salt. So a batch of an earlier cluster with the same name and keys does not |
+//! | an *announcement* | towards the [version](crate::versions) of the later commands |
 //! | a signed seal | as a vote. The votes of f + 1 members seal the stream |
 //!
 //! ```text
@@ -16,6 +17,7 @@
 use crate::batch::RawBatch;
 use crate::batcher::Batcher;
 use crate::injected_bug::{Bug, injected};
+use crate::versions::{Versions, Vocabulary};
 use heardof_core::Pid;
 use heardof_core::value::Value;
 use heardof_log::Error;
@@ -63,6 +65,8 @@ pub(crate) enum Offers {
     /// No command is signed before the introduction is in the stream. An unsigned copy of it could
     /// otherwise count too.
     Introduction,
+    /// The version of this program.
+    Announcement(u64),
     Signed,
 }
 
@@ -92,10 +96,19 @@ pub(crate) struct Notary {
     voters: Vec<Pid>,
     /// The salt that this process proposes for itself, once it has offered it.
     own_salt: Option<u64>,
+    versions: Versions,
+    /// Of the next announcement.
+    attempt: Attempt,
 }
 
 impl Notary {
-    pub(crate) fn new(me: Pid, faulty: usize, pen: Result<Pen, String>, urgency: Urgency) -> Self {
+    pub(crate) fn new(
+        me: Pid,
+        faulty: usize,
+        pen: Result<Pen, String>,
+        urgency: Urgency,
+        versions: Versions,
+    ) -> Self {
         Notary {
             me,
             faulty,
@@ -107,6 +120,8 @@ impl Notary {
             salts: BTreeMap::new(),
             voters: vec![],
             own_salt: None,
+            versions,
+            attempt: Attempt::First,
         }
     }
 
@@ -133,7 +148,9 @@ impl Notary {
         let is_urgent = self.has_switched || self.urgency > Urgency::None;
         match self.provenance {
             _ if batcher.seal.is_committed() || !self.backlog.is_empty() => Offers::Nothing,
-            _ if self.salts.contains_key(&self.me) => Offers::Signed,
+            _ if self.salts.contains_key(&self.me) => {
+                self.versions.unannounced(self.me).map_or(Offers::Signed, Offers::Announcement)
+            }
             Provenance::Undecided => Offers::Nothing,
             Provenance::Founded | Provenance::Inherited(KeySupport::All) => Offers::Introduction,
             Provenance::Inherited(KeySupport::Quorum) if is_urgent => Offers::Introduction,
@@ -148,6 +165,15 @@ impl Notary {
         let salt = *self.own_salt.get_or_insert_with(|| batcher.new_origin());
         let pen = self.pen.as_ref().expect("confirmed keys were read");
         (pen.sign(self.me, salt, &RawBatch::new(salt, 0, std::iter::empty())), attempt)
+    }
+
+    pub(crate) fn announcement(&mut self, version: u64) -> (RawBatch, Attempt) {
+        let attempt = std::mem::replace(&mut self.attempt, Attempt::Retry);
+        (self.present(&RawBatch::announcement(version)), attempt)
+    }
+
+    pub(crate) fn vocabulary(&self) -> Vocabulary {
+        self.versions.own.clone()
     }
 
     /// A batch of this process as it is offered.
@@ -227,6 +253,10 @@ impl Notary {
             return Ok(None);
         };
         if !pen.verify(signer, *salt, &batch) && !injected(Bug::OriginTrusted) {
+            return Ok(None);
+        }
+        if let Some(version) = batch.announced_version() {
+            batcher.set_version(self.versions.announce(signer, version));
             return Ok(None);
         }
         if !batch.is_seal() {

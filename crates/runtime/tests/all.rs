@@ -9,6 +9,7 @@ mod instances;
 mod ledger;
 mod log;
 mod proofs;
+mod repair;
 mod requests;
 mod safeguards;
 mod signed_log;

@@ -5,7 +5,7 @@ use heardof::core::describe::Described;
 use heardof::prelude::Value;
 use heardof_algorithms::{Hotstuff, Tendermint};
 use heardof_net::make_certificates;
-use heardof_runtime::{Instances, Payload, Runtime, TransportKind, Validity};
+use heardof_runtime::{Error, Instances, Payload, Runtime, TransportKind, Validity};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
@@ -122,7 +122,8 @@ fn a_member_does_not_report_what_only_its_peers_accept() {
 
     all((0..3).map(|id| members[id].propose(0, block(id, 10))).collect());
     members[3].certificate(0).wait().unwrap();
-    assert_says(members[3].propose(0, block(3, 10)), "has decided a payload that `validate`");
+    assert_eq!(members[3].propose(0, block(3, 10)).wait(), Err(Error::Unknown));
+    assert!(members[3].propose_unchecked(0, block(3, 10)).wait().unwrap().decision.is_some());
 }
 
 #[test]

@@ -8,6 +8,8 @@ use crate::support::{Site, all, assert_says};
 use echo_log::EchoLog;
 use heardof_net::make_certificates;
 use heardof_runtime::{Batch, Error, Event, Runtime};
+use heardof_test_support::wait_until;
+use serde::{Deserialize, Serialize};
 use std::sync::mpsc;
 use std::time::Duration;
 
@@ -82,4 +84,51 @@ fn a_cluster_signs_once_all_have_keys_and_then_needs_these() {
         site.on_disk::<EchoLog<Batch<String>>>(0).start(()),
         "restore the earlier signing keys",
     );
+}
+
+#[derive(PartialEq, Debug, Serialize, Deserialize)]
+enum Old {
+    Add,
+}
+
+#[derive(PartialEq, Debug, Serialize, Deserialize)]
+enum New {
+    Add,
+    Double,
+}
+
+#[test]
+#[ignore = "slow"]
+fn members_of_two_programs_skip_the_same_commands() {
+    let site = site("versions");
+    let builder = |id| site.on_disk::<EchoLog<Batch<New>>>(id);
+    let old = site.all(|id| site.on_disk::<EchoLog<Batch<Old>>>(id).start(()));
+    let upgrade = |id: usize| {
+        old[id].close().wait().unwrap();
+        builder(id).earlier_commands::<Old>().start(()).wait().unwrap()
+    };
+    assert_eq!(old[0].submit(Old::Add).wait(), Ok(0));
+
+    // p3 is faulty: it submits a new command too early.
+    let first = upgrade(1);
+    assert_says(first.submit(New::Double), "later version");
+    old[3].close().wait().unwrap();
+    let faulty = builder(3).start(()).wait().unwrap();
+    assert_eq!(faulty.submit(New::Double).wait(), Ok(1));
+    assert_eq!(first.submit(New::Add).wait(), Ok(2));
+    faulty.close().wait().unwrap();
+
+    let _others = [2, 3].map(upgrade);
+    wait_until("three members have the version", || first.command_version() == 2);
+    assert_eq!(first.submit(New::Double).wait(), Ok(3));
+
+    let mut outdated = old[0].commands().from(1);
+    assert_eq!(outdated.wait(), Ok((2, Old::Add)));
+    assert!(outdated.wait().unwrap_err().to_string().contains("upgrade this program"));
+
+    for member in [first, upgrade(0)].iter() {
+        let mut commands = member.commands();
+        let expected = [(0, New::Add), (2, New::Add), (3, New::Double)];
+        assert_eq!([(); 3].map(|()| commands.wait().unwrap()), expected);
+    }
 }

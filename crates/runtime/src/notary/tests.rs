@@ -4,6 +4,7 @@ use super::*;
 use crate::commands::Commands;
 use crate::inbox::Inbox;
 use crate::payload::{self, Content};
+use crate::versions::Decodes;
 use heardof_core::Set;
 use heardof_log::Pending;
 use heardof_sim::platform::keys_of;
@@ -44,9 +45,14 @@ struct Member {
 
 impl Member {
     fn new(provenance: Provenance) -> Member {
+        Member::with_earlier(provenance, vec![])
+    }
+
+    fn with_earlier(provenance: Provenance, earlier: Vec<Decodes>) -> Member {
+        let versions = Versions::new(earlier, 4, 1);
+        let notary = Notary::new(Pid::new(0), 1, Ok(pen("test")), Urgency::None, versions);
         let mut batcher = Batcher::new(OWN_ORIGIN);
-        batcher.expect_liars(Pid::new(0));
-        let notary = Notary::new(Pid::new(0), 1, Ok(pen("test")), Urgency::None);
+        batcher.expect_liars(Pid::new(0), notary.vocabulary());
         let mut member = Member { notary, batcher, provenance, inbox: Inbox::new(1 << 20) };
         member.read([]);
         member
@@ -58,14 +64,17 @@ impl Member {
         member
     }
 
-    /// Returns the commands so far, and `|` if they are sealed.
+    /// Returns the commands so far, `!` if their reader fails, and `|` if they are sealed.
     fn read<const N: usize>(&mut self, batches: [RawBatch; N]) -> String {
         let received = batches.map(|batch| RawBatch::parse(batch.bytes().to_vec()).unwrap());
         self.notary.commit(self.provenance, received.into(), &mut self.batcher).unwrap();
 
         let mut commands = Commands::<char>::new(self.batcher.feed.clone());
-        let letters = std::iter::from_fn(|| commands.try_next().unwrap()).map(|(_, letter)| letter);
-        letters.chain(self.batcher.seal.is_committed().then_some('|')).collect()
+        let letters = std::iter::from_fn(|| commands.try_next().ok()?).map(|(_, letter)| letter);
+        let mut text = String::from_iter(letters);
+        text.extend(commands.try_next().is_err().then_some('!'));
+        text.extend(self.batcher.seal.is_committed().then_some('|'));
+        text
     }
 
     fn submit(&mut self, letter: char) -> Pending<u64> {
@@ -193,8 +202,42 @@ fn signed_batches_wait_for_confirmed_keys_and_stop_a_process_without_any() {
     member.provenance = UPGRADING;
     assert_eq!(member.read([]), "ab");
 
-    let mut keyless = Notary::new(Pid::new(0), 1, Err("no p0.sign".into()), Urgency::None);
+    let versions = Versions::new(vec![], 4, 1);
+    let mut keyless =
+        Notary::new(Pid::new(0), 1, Err("no p0.sign".into()), Urgency::None, versions);
     let few = Provenance::Inherited(KeySupport::Few);
     let error = keyless.commit(few, stream().into(), &mut Batcher::new(7)).unwrap_err();
     assert!(error.to_string().contains("no p0.sign"), "{error}");
+}
+
+fn announcement(member: usize, version: u64) -> RawBatch {
+    by(member, RawBatch::announcement(version))
+}
+
+#[test]
+fn new_commands_count_from_the_announcement_of_the_third_member_on() {
+    let is_small = |bytes: &[u8]| heardof_log::shared::decode(bytes).is_ok_and(char::is_lowercase);
+    let mut member = Member::with_earlier(Provenance::Founded, vec![is_small]);
+    member.read([0, 1, 2, 3].map(introduction));
+    assert_eq!(member.offers(), Offers::Announcement(2));
+
+    let forged = RawBatch::announcement(2).signed(Pid::new(1), &[0; _]);
+    member.read([announcement(0, 2), announcement(3, 2), announcement(3, u64::MAX), forged]);
+    assert_eq!(member.read([by(3, unsigned(9, 0, "aB?"))]), "a");
+    assert_eq!(member.offers(), Offers::Signed);
+
+    member.read([announcement(1, 2), announcement(3, 0)]);
+    assert_eq!(member.read([by(3, unsigned(9, 3, "C?d"))]), "aCd");
+}
+
+#[test]
+fn an_outdated_program_stops_where_others_may_apply_a_command() {
+    let mut member = Member::introduced();
+    member.read([announcement(2, 2), announcement(3, 2)]);
+    assert_eq!(member.read([by(3, unsigned(9, 0, "?a"))]), "a");
+    assert_eq!(member.read([announcement(1, 2), by(3, unsigned(9, 2, "b?c"))]), "ab!");
+
+    // The new program has not declared its version.
+    let mut member = Member::introduced();
+    assert_eq!(member.read([by(3, unsigned(9, 0, "?a?")), by(2, unsigned(8, 0, "b?c"))]), "ab!");
 }

@@ -31,10 +31,12 @@ pub(super) enum Trick {
     UnsignedSeal,
     /// A vote for the seal under the name of a correct member.
     ForgedSeal,
+    /// It announces a version that no program has.
+    Version,
 }
 
 impl Trick {
-    pub(super) const ALL: [Trick; 10] = [
+    pub(super) const ALL: [Trick; 11] = [
         Trick::Impersonation,
         Trick::Unsigned,
         Trick::ForeignOrigin,
@@ -45,6 +47,7 @@ impl Trick {
         Trick::Seal,
         Trick::UnsignedSeal,
         Trick::ForgedSeal,
+        Trick::Version,
     ];
 
     /// Whether its command may be executed. An unsigned one counts before the first signed batch.
@@ -95,6 +98,7 @@ impl Forgery {
             Trick::Replay if stream.is_empty() => Batch::<Command>::default().0,
             Trick::Replay => random.pick(stream).0,
             Trick::EarlierCluster => pen.sign(victim, seed, &next),
+            Trick::Version => own(RawBatch::announcement(seed)),
             Trick::Seal => own(RawBatch::seal(forger)),
             Trick::UnsignedSeal => RawBatch::seal(victim),
             Trick::ForgedSeal => RawBatch::seal(victim).signed(victim, signature),

@@ -225,7 +225,7 @@ fn launch_log<P: Described<Input = (), Request = Batch<Command>>>(
     stream: fn(&P) -> &[Batch<Command>],
 ) -> Launched {
     let mut random = || machine.network.borrow_mut().random.number();
-    let builder = builder::<P>(machine, cluster);
+    let builder = builder::<P>(machine, cluster).earlier_commands::<Command>();
     let checked = checked::<P>(machine, || builder.check_long_lived());
     let prepared = builder.prepare(checked, (), &mut random);
 
