@@ -26,5 +26,6 @@ mod service;
 mod sharing;
 mod space;
 mod subscriptions;
+mod transfer;
 mod versions;
 mod volatile;
