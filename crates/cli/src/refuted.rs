@@ -488,9 +488,10 @@ fn strengthening(
         && runs.is_some_and(|runs| runs.scope.iter().any(|scope| scope.phases.is_some()))
     {
         let end = if stronger.ends_with('?') { "" } else { "." };
+        let n = heardof_check::run::role_sizes(algorithm, entry.fixed()).contended().max(3);
         stronger = format!(
             "{stronger}{end} The algorithm may also be wrong in a longer run: try `check` with \
-             `-n 3` and more `--phases`"
+             `-n {n}` and more `--phases`"
         );
     }
     if condition.kind == ConditionKind::Liveness

@@ -71,7 +71,7 @@ fn limits(assessment: &Assessment<Report>, searched: Option<&Searched>) -> Strin
     let cuts = Vec::from_iter(cuts.map(|cut| format!("{} ({})", cut.domain, cut.tried.join(", "))));
     let sampled = searched.and_then(|searched| searched.walks.last());
     let sampled =
-        sampled.map(|walked| format!("some longer runs, with up to {}", processes(walked.n)));
+        sampled.map(|walked| format!("some further runs, with up to {}", processes(walked.n)));
 
     let lines = [
         ("the runs include", contents.join("; ")),
