@@ -14,6 +14,8 @@ pub struct LongLived {
     pub(crate) rests: bool,
     /// See [`Node::allow_sleep`](crate::Node::allow_sleep).
     pub(crate) may_sleep: bool,
+    /// A call waits for a round trip before it can begin a phase.
+    pub(crate) has_barrier: bool,
     pub(crate) checks_amnesia: bool,
     pub(crate) defers_syncs: bool,
     /// The streams of all processes only grow, and are prefixes of each other.
@@ -64,6 +66,7 @@ impl LongLived {
             shortcuts,
             rests: true,
             may_sleep: false,
+            has_barrier: false,
             checks_amnesia: false,
             defers_syncs: false,
             is_replicated_log: false,

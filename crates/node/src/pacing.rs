@@ -248,6 +248,15 @@ impl Pacing {
         } else {
             LONGEST_REST
         });
+        if self.settings.has_barrier && self.offer != Offer::Waiting {
+            // An idle phase that begins during the question of a call would delay it by a whole phase.
+            return self
+                .links
+                .timeout()
+                .saturating_mul(2 << self.idle_phases.saturating_sub(1).min(4))
+                .min(longest);
+        }
+
         let doublings = self.idle_phases.saturating_sub(1).min(16);
         (self.links.round_timeout / SHORTEST_REST_DIVISOR)
             .max(1)

@@ -149,6 +149,7 @@ impl<P: Process> Node<P> {
         let barrier = Barrier::new(self.shared.config.n, life);
         let operations = Operations::new(object, view.map_err(Unserved::Stuck)?, barrier);
         self.shared.values.operations = Some(Box::new(operations));
+        self.shared.pacing.iter_mut().for_each(|pacing| pacing.settings.has_barrier = true);
         Ok(())
     }
 
