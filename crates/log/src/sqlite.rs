@@ -23,6 +23,7 @@ mod cursors;
 mod dates;
 mod defaults;
 mod error;
+mod evidence;
 mod files;
 mod functions;
 mod guard;

@@ -9,10 +9,10 @@
 //! All replicas have recorded the same statements up to the first finding, so they agree on it. A
 //! suspicion without a finding costs only time.
 
-use super::action::Action;
 use super::binding::{Handle, SqlError, SqlResult, quote};
 use super::bytecode::{HiddenColumn, Program};
 use super::error::{AUTH, CONSTRAINT_FOREIGNKEY, Cause, ERROR, tolerate};
+use super::evidence::{Cascades, Statement};
 use super::text;
 
 /// FTS5 appends the number of a cursor, which differs between replicas.
@@ -20,63 +20,6 @@ pub(super) const NO_CURSOR: &str = "no such cursor";
 /// The statements that can read rows. `EXPLAIN` of a pragma would take effect.
 const QUERIES: [&str; 8] =
     ["create", "delete", "insert", "replace", "select", "update", "values", "with"];
-
-/// How far the audit of a command has come.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) enum Stage {
-    Unsuspected,
-    Recording,
-    /// It has passed, or its rules have no audit.
-    #[default]
-    Done,
-}
-
-/// A statement that a command has executed.
-#[derive(Debug)]
-pub(super) struct Statement {
-    sql: String,
-    /// With the values in the place of the parameters.
-    bound: String,
-}
-
-impl Statement {
-    /// `expanded` comes from `sqlite3_expanded_sql`.
-    pub(super) fn new(sql: &str, expanded: &str) -> Statement {
-        Statement { sql: sql.into(), bound: text::separate_values(sql, expanded) }
-    }
-}
-
-/// The tables that the `DROP TABLE` statements of a command would change, if they have such rows.
-#[derive(Debug, Default)]
-pub(super) struct Cascades {
-    /// The table whose `DROP` is being compiled.
-    compiling: Option<String>,
-    /// Each dropped table with a table that it reaches.
-    reached: Vec<(String, String)>,
-}
-
-impl Cascades {
-    pub(super) fn on_action(&mut self, action: Action<'_>) {
-        match (action, &self.compiling) {
-            (Action::Drop(table), _) => self.compiling = Some(table.into()),
-            (Action::Delete(table) | Action::Update(table), Some(dropped))
-                if table != dropped && !table.starts_with("sqlite_") =>
-            {
-                self.reached.push((dropped.clone(), table.into()));
-            }
-            _ => {}
-        }
-    }
-
-    /// A virtual table may run other statements while the `DROP` is compiled.
-    pub(super) fn on_statement(&mut self, sql: &str) {
-        self.compiling.take_if(|_| text::begins_with(sql, &["drop"]));
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.reached.is_empty()
-    }
-}
 
 /// The connection during an audit.
 pub(super) trait Subject {

@@ -12,10 +12,11 @@
 //! | the open blob of an R-tree, which is a running statement | before a step that allows none |
 //! | `last_insert_rowid()`, `changes()`, pragmas | after each command |
 
-use super::audit::{Cascades, Subject};
+use super::audit::Subject;
 use super::binding::{Handle, Open, SqlResult, Value, quote};
 use super::cursors::VirtualTables;
 use super::error::tolerate;
+use super::evidence::Cascades;
 use super::functions::{Clock, Functions};
 use super::guard::{Guard, Mode};
 use std::cell::{Cell, RefCell};

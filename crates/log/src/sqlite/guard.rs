@@ -2,8 +2,8 @@
 //! and record what a command has done to the transaction.
 
 use super::action::{Action, Verdict};
-use super::audit::{Cascades, Stage, Statement};
 use super::cursors::{CursorUses, VirtualTables};
+use super::evidence::{Cascades, Stage, Statement};
 use super::rules::{Rules, Setting};
 use super::text::{self, ImplicitJoin, is_among};
 use crate::environment::lock;

@@ -12,12 +12,13 @@
 //! Nobody knows what a command does before it runs. If it changes the schema or takes long, it is
 //! undone and executed anew in another [`Setting`]. The same holds if it needs an [`Audit`].
 
-use super::audit::{Audit, Doubt, NO_CURSOR, Stage, Statement, Subject};
+use super::audit::{Audit, Doubt, NO_CURSOR, Subject};
 use super::binding::{Access, Handle, Open, SqlError, SqlResult, Value};
 use super::connection::{Connection, Proxy};
 use super::defaults::Defaults;
 use super::error::{ABORT, AUTH, BUSY, CONSTRAINT, CORRUPT, FULL, INTERRUPT, NOMEM, TOOBIG};
 use super::error::{Cause, Rejection};
+use super::evidence::{Stage, Statement};
 use super::functions::Clock;
 use super::guard::{Effects, Mode};
 use super::integrity;
