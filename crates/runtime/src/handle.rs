@@ -182,7 +182,7 @@ impl<P: Linearizable> Runtime<P, LongLived> {
     /// more than the algorithm. The calls of one process take turns.
     ///
     /// # Errors
-    /// [`Error::Unknown`](crate::Error::Unknown) if the algorithm has dropped or abandoned the
+    /// [`Error::Unknown`] if the algorithm has dropped or abandoned the
     /// operation, or has read it before the time-out. It may then take effect at any time, or never.
     pub fn call(&self, operation: P::Request) -> Pending<P::Answer> {
         self.send(operation, |operation, ticket| {
