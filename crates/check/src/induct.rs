@@ -172,7 +172,8 @@ pub fn assess_induction(
 
     let mut assessment =
         Assessment { report, requirements, incomplete, scope, cuts, contents: vec![] };
-    gaps::apply_to_induction(machine, given, &mut assessment);
+    let notes = gaps::apply_to_induction(machine, given, &mut assessment);
+    assessment.report.notes.extend(notes);
     Ok(assessment)
 }
 

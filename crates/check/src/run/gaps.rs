@@ -9,7 +9,6 @@ use super::contents::Contents;
 use super::search::probes::{short_checks, small_systems};
 use super::{Report, facts};
 use crate::fault::possible;
-use crate::induct::InductionReport;
 use crate::limits::Signals;
 use crate::options::{MAX_N, Options};
 use crate::requirement::{Assessment, Reason, Requirement, Status};
@@ -74,15 +73,15 @@ pub(super) fn apply(batch: Batch<'_>, rows: &[Outcome], assessment: &mut Assessm
 }
 
 /// The same for an induction. It takes every step that the assumptions admit, so it needs runs only
-/// for an element that one of them may prevent.
-pub(crate) fn apply_to_induction(
+/// for an element that one of them may prevent. Returns notes for its report.
+pub(crate) fn apply_to_induction<R>(
     machine: &dyn Machine,
     options: &Options,
-    assessment: &mut Assessment<InductionReport>,
-) {
+    assessment: &mut Assessment<R>,
+) -> Vec<String> {
     let text = Interpreted::of(machine);
     let has_claim = assessment.requirements.iter().any(|it| it.status == Status::Holds);
-    let Some(program) = text.program().ok().filter(|_| has_claim) else { return };
+    let Some(program) = text.program().ok().filter(|_| has_claim) else { return vec![] };
     let options = &Options { liveness: false, ..options.clone() };
     let facts = &facts(machine, options);
     // The induction may have used up the time limit. The work of these runs is bounded.
@@ -118,8 +117,8 @@ pub(crate) fn apply_to_induction(
         }
     }
 
-    assessment.report.notes.extend(audit.judge(&mut assessment.requirements));
     assessment.contents = audit.covered();
+    audit.judge(&mut assessment.requirements)
 }
 
 fn contents_of(rows: &[Outcome]) -> Contents {
