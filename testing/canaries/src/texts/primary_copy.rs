@@ -31,10 +31,18 @@ impl Round<PrimaryCopy> for Publish {
     fn send(p: &PrimaryCopy, _: &Context<(), Option<u8>>) -> Outbox<u8> {
         broadcast(p.value)
     }
-    /// In one round of eight, p0 waits for the others.
+    /// In one round of eight, p0 waits for the others. With more than three processes, the others
+    /// always wait, so that a majority lags.
     fn ready(_: &PrimaryCopy, mailbox: &Mailbox<u8>, ctx: &Context<(), Option<u8>>) -> Progress {
-        let is_quick = ctx.round() % 8 < 7 && mailbox.get(Pid::new(0)).is_some();
-        if is_quick || mailbox.len() == ctx.n() { Progress::GoAhead } else { Progress::Deadline }
+        let lags = ctx.n() > 3 && ctx.id() != Pid::new(0);
+        let is_quick = !lags && ctx.round() % 8 < 7 && mailbox.get(Pid::new(0)).is_some();
+        if is_quick || mailbox.len() == ctx.n() {
+            Progress::GoAhead
+        } else if ctx.n() > 3 {
+            Progress::Block
+        } else {
+            Progress::Deadline
+        }
     }
     fn update(p: &mut PrimaryCopy, mailbox: &Mailbox<u8>, ctx: &Context<(), Option<u8>>) {
         p.done = None;
