@@ -67,7 +67,8 @@ fn nothing_is_claimed_without_a_history_or_an_order() {
 #[ignore = "slow"]
 fn the_barrier_and_an_ordered_register_are_proved() {
     for source in by_tier(&[BARRIER][..], &[BARRIER, ORDERED]) {
-        expect(source, "prove a.rs --no-infer", 0, &["all proved", "a restart; a late message"]);
+        let words = ["all proved", "a late message arrives", "more than in `restart`"];
+        expect(source, "prove a.rs --no-infer", 0, &words);
     }
 }
 

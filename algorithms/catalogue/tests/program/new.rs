@@ -75,8 +75,7 @@ fn the_copy_has_only_what_the_crate_compiles() {
         .map(|entry| entry.expect("it is readable").file_name().display().to_string())
         .filter(|name| !tree.contains(&format!("/crates/{name})")))
         .collect();
-    // Without it, the feature `testing` would fail with an error of Cargo instead of our hint.
-    assert_eq!(unused, BTreeSet::from(["linear".into()]));
+    assert_eq!(unused, BTreeSet::new());
 }
 
 #[test]
