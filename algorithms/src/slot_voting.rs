@@ -3,7 +3,7 @@
 use heardof::prelude::*;
 
 /// Who leads phase 0, and whether phase 0 may skip the collection of estimates, as of
-/// [`LastVoting`](crate::LastVoting).
+/// `LastVoting`.
 #[derive(Data)]
 pub struct Leader {
     /// The coordinator of phase 0; phase φ is led by the φ-th process after it.
