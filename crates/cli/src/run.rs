@@ -181,6 +181,11 @@ pub fn certificates(args: &args::Certificates) -> Result<Verdict, Failure> {
         }
         issuance.renew(&cluster)?;
         println!("{folder}: renewed two files for each process, such as p0.pem and p0.key");
+    } else if has(heardof_net::AUTHORITY) && has("signers.pem") {
+        return Err(Failure::usage(format!(
+            "{folder} has certificates, which were not overwritten; to replace them, add --renew \
+             --days DAYS"
+        )));
     } else if has(heardof_net::AUTHORITY) {
         issuance.make(&cluster)?;
         println!(

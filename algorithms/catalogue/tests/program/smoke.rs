@@ -51,6 +51,25 @@ fn every_command_runs() {
 }
 
 #[test]
+fn certificates_are_replaced_only_by_a_renewal_with_a_lifetime() {
+    let here = folder("smoke-renewal");
+    let cluster = "cluster = 'smoke'\ntransport = 'tls'\n\
+                   [[process]]\nid = 0\naddress = '127.0.0.1:7100'\n";
+    fs::write(here.join("cluster.toml"), cluster).expect("the folder is writable");
+
+    for (options, expected_code, expected) in [
+        ("--days 30", 0, "valid for 30 days"),
+        ("--days 30", 2, "--renew"),
+        ("--renew", 2, "--days"),
+        ("--renew --days 60", 0, "valid for 60 days"),
+    ] {
+        let line = format!("certificates --cluster cluster.toml {options}");
+        let (code, output) = run(&here, &line, "");
+        assert!(code == Some(expected_code) && output.contains(expected), "{line}: {output}");
+    }
+}
+
+#[test]
 fn every_command_has_a_line() {
     let commands = super::help::commands();
 

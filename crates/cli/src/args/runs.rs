@@ -263,8 +263,8 @@ pub struct Certificates {
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..), brief = "The lifetime of the certificates")]
     pub days: Option<u16>,
     /// Replace the certificate and the key of every process, and keep the authority and the signing
-    /// keys. It needs ca.key
-    #[arg(long, brief = "Replace the certificates, and keep the authority")]
+    /// keys. It needs ca.key and --days
+    #[arg(long, requires = "days", brief = "Replace the certificates, and keep the authority")]
     pub renew: bool,
 }
 
