@@ -1,5 +1,6 @@
 //! How a replica is set up.
 
+use crate::events::{COMMAND_FAILED, UNPROVED};
 use crate::{Event, Location};
 use heardof_net::{Address, SharedThread};
 use std::fmt;
@@ -46,7 +47,8 @@ pub struct Config {
     /// over if it leads.
     pub ends: fn() -> bool,
     /// Receives events for the operator, on the replica's thread. The default prints the warnings
-    /// `unprotected`, `no_storage` and `panic_aborts` to standard error.
+    /// `unprotected`, `no_storage`, `panic_aborts`, `unproved` and `command_failed` to standard
+    /// error.
     pub on_event: fn(&Event),
 }
 
@@ -174,7 +176,7 @@ pub(crate) fn abort_warning() -> Option<Event> {
 }
 
 fn print_if_unsafe(event: &Event) {
-    if [UNPROTECTED, NO_STORAGE, PANIC_ABORTS].contains(&event.event) {
+    if [UNPROTECTED, NO_STORAGE, PANIC_ABORTS, UNPROVED, COMMAND_FAILED].contains(&event.event) {
         // A program without a standard error stream runs all the same.
         let _ = writeln!(std::io::stderr(), "heardof-log: {event}");
     }

@@ -3,6 +3,9 @@
 use std::fmt::{self, Display, Write as _};
 use std::sync::Arc;
 
+pub(crate) const COMMAND_FAILED: &str = "command_failed";
+pub(crate) const UNPROVED: &str = "unproved";
+
 /// The severity of an event.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Level {

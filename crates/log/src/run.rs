@@ -176,7 +176,7 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     config.listen.check(own).map_err(ReplicaError::Config)?;
     config.orderings.check().map_err(ReplicaError::Config)?;
     if let Some(why) = config.orderings.preferred.unproved() {
-        config.events.emit(&Event::warn("unproved").with("why", why));
+        config.events.emit(&Event::warn(crate::events::UNPROVED).with("why", why));
     }
     if config.storage.is_none() && !config.is_in_memory && admission.start == Start::Member {
         config.events.emit(&crate::config::storage_warning());

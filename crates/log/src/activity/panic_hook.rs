@@ -6,7 +6,7 @@
 //! that removes the record.
 
 use super::Activity;
-use crate::events::{Event, EventSink};
+use crate::events::{COMMAND_FAILED, Event, EventSink};
 use std::cell::{Cell, RefCell};
 use std::panic::{self, PanicHookInfo};
 use std::rc::{Rc, Weak};
@@ -73,14 +73,35 @@ impl PanicHook {
             Restart::LeavesOut => self.activity.unfinished.record_panic(position),
             Restart::Retries => self.activity.unfinished.record(position, &|| true),
         };
-        // Otherwise the replica reports the panic when it has caught it.
-        if cfg!(panic = "abort") {
+        // A skip needs the index, and a recovery that skips records no later command.
+        // A state in memory reports its panic when it has caught it, or after the restart.
+        if cfg!(panic = "abort") || self.restart == Restart::Retries {
             let why = info.payload_as_str().unwrap_or("no message");
-            let event = Event::warn("command_failed").with("index", position.index);
+            let event = Event::warn(COMMAND_FAILED).with("index", position.index);
             self.events.emit(&event.with("why", format_args!("it has panicked: {why}")));
             if let Err(error) = stored {
                 self.events.emit(&Event::warn("unfinished_not_stored").with("why", error));
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_index_to_skip_is_reported_before_the_process_can_abort() {
+        let (sender, events) = std::sync::mpsc::channel();
+        let sink = EventSink::new("a", Arc::new(move |event| _ = sender.send(event.to_string())));
+        let activity = Arc::new(Activity::default());
+        let _hook = PanicHook::install(activity.clone(), sink, Restart::Retries);
+
+        activity.enter_slot(1);
+        activity.enter_command(7);
+        assert!(panic::catch_unwind(|| panic!("a defect")).is_err());
+
+        let event = events.try_recv().expect("the hook has reported");
+        assert!(event.contains("event=command_failed index=7"), "{event}");
     }
 }

@@ -39,6 +39,9 @@ impl Error {
     /// Whether the same request may succeed later, at this replica or another one. Unless it
     /// [is not executed](Error::is_not_executed), a retry may execute a command twice;
     /// [`Log::submit_once`](crate::Log::submit_once) prevents that.
+    ///
+    /// After [`Failed`](Error::Failed) and [`Closed`](Error::Closed), only another replica can help.
+    /// So do not repeat `open` or a recovery until you have removed the cause that the error names.
     pub fn is_transient(&self) -> bool {
         match self {
             Error::Failed(_) | Error::Closed | Error::Unknown => true,
@@ -106,6 +109,12 @@ impl RequestError {
             RequestError::NotExecuted(error) => error.is_transient(),
             RequestError::IdReused | RequestError::TooOld | RequestError::AnswerLost => false,
         }
+    }
+
+    /// Whether this attempt has certainly changed nothing, and no earlier one is known or forgotten.
+    /// A command without an id can then be submitted again.
+    pub fn is_not_executed(&self) -> bool {
+        !matches!(self, RequestError::Unknown | RequestError::TooOld | RequestError::AnswerLost)
     }
 
     /// For a command without an id and a deadline.

@@ -2,7 +2,7 @@
 
 use super::fault::StateFault;
 use super::panics::CommandId;
-use crate::events::{Event, EventSink};
+use crate::events::{COMMAND_FAILED, Event, EventSink};
 use std::collections::BTreeSet;
 
 /// How many names of dropped fields are reported.
@@ -31,7 +31,7 @@ impl Warnings {
 
     /// `stored` is the result of writing the file `unfinished`.
     pub(super) fn failed(&self, index: u64, why: &StateFault, stored: std::io::Result<()>) {
-        self.events.emit(&Event::warn("command_failed").with("index", index).with("why", why));
+        self.events.emit(&Event::warn(COMMAND_FAILED).with("index", index).with("why", why));
         if let Err(error) = stored {
             self.not_stored(&error);
         }
