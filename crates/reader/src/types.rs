@@ -26,14 +26,23 @@ const VALUES: &str = "write `#[derive(Data)]` on it; the built-in values are boo
                       BTreeSet, BTreeMap and Duration";
 /// Types of the standard library, and what takes their place.
 const INSTEAD: [(&str, &str); 15] = [
-    ("VecDeque", "write `Vec<T>`, with `push(x)` and `remove(0)`"),
+    (
+        "VecDeque",
+        "write `Vec<T>`, with `push(x)` and `remove(0)`; see the book's recipes \
+         \"Loops and collections\" and \"A FIFO channel\"",
+    ),
     ("LinkedList", "write `Vec<T>`"),
     ("BinaryHeap", "write `BTreeSet<T>`, or a sorted `Vec<T>`"),
     (
         "HashMap",
-        "write `BTreeMap<K, V>` or `Map<K, V>`: the order of a hash table differs between runs",
+        "write `BTreeMap<K, V>` or `Map<K, V>`: the order of a hash table differs between runs; \
+         see the book's recipe \"Loops and collections\"",
     ),
-    ("HashSet", "write `BTreeSet<T>` or `Set<T>`: the order of a hash table differs between runs"),
+    (
+        "HashSet",
+        "write `BTreeSet<T>` or `Set<T>`: the order of a hash table differs between runs; \
+         see the book's recipe \"Loops and collections\"",
+    ),
     ("Box", "write the type itself: the language has no pointers"),
     ("Rc", "write the type itself: the language has no pointers"),
     ("Arc", "write the type itself: the language has no pointers"),

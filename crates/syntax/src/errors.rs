@@ -10,6 +10,11 @@ use quote::ToTokens;
 /// The way out that exists for every construct outside the subset of a round.
 pub const NATIVE: &str = "write `#[native(\"why\")]` on the item";
 
+/// A hint, followed by the book's recipe for `while`, recursion, `VecDeque` and `HashMap`.
+pub(crate) fn with_loops_recipe(help: &str) -> String {
+    format!("{help}; see the book's recipe \"Loops and collections\"")
+}
+
 /// The errors found so far.
 #[derive(Default)]
 pub struct Errors(Vec<syn::Error>);

@@ -1,7 +1,7 @@
 //! Checks on the shape of an item, apart from the bodies: the right kind of item, the right
 //! arguments for each mark, names that are free, no cycles among the functions of a block.
 
-use crate::errors::Errors;
+use crate::errors::{Errors, with_loops_recipe};
 use crate::lower::{Item, builtins};
 use crate::parse::attrs::KnownAttributes;
 use crate::parse::marks::{Mark, MarkKind};
@@ -112,6 +112,11 @@ pub fn arguments(mark: &Mark, sig: &Signature, errors: &mut Errors) -> bool {
         MarkKind::Resilience => {
             (matches!(found.as_slice(), ["usize", "&"]), "`(n: usize, q: &Parameters)`")
         }
+        MarkKind::Termination if found.len() > 1 => (
+            false,
+            "`(s: &System<Self>)`; for a claim about each client, see the book's recipe \
+             \"Every request is eventually served\"",
+        ),
         _ => (matches!(found.as_slice(), ["System"]), "`(s: &System<Self>)`"),
     };
     if !fits {
@@ -189,7 +194,7 @@ pub fn no_cycles(functions: &[(Ident, Vec<String>)], errors: &mut Errors) {
             errors.add(
                 name,
                 "recursion is outside the subset",
-                "express it with `all`, `any`, `count`, `map` or a quantifier",
+                with_loops_recipe("express it with `all`, `any`, `count`, `map` or a quantifier"),
             );
         }
     }

@@ -4,7 +4,7 @@ use super::expr::strip;
 use super::names::{self, Name, classify, hidden_member, hidden_name, without_arguments};
 use super::types::ascribed;
 use super::{HOLE, Item, Lower, Sibling, builtins, reject};
-use crate::errors::NATIVE;
+use crate::errors::{NATIVE, with_loops_recipe};
 use crate::sexp::{list, named, plain};
 use proc_macro2::Span;
 use syn::punctuated::Punctuated;
@@ -202,7 +202,7 @@ impl Lower<'_> {
             let help = format!(
                 "express it with a `for` loop, `all`, `any`, `count` or a quantifier, or {NATIVE}"
             );
-            self.errors.add(path, "recursion is outside the subset", help);
+            self.errors.add(path, "recursion is outside the subset", with_loops_recipe(&help));
         }
         hidden.segments.push(twin.into());
         if !self.helpers.contains(&hidden) {

@@ -2,7 +2,7 @@
 
 use super::builtins;
 use super::names::Name;
-use crate::errors::NATIVE;
+use crate::errors::{NATIVE, with_loops_recipe};
 use heardof_builtins::missing;
 use syn::{BinOp, Expr, Lit, Macro};
 
@@ -20,10 +20,15 @@ fn outside(what: &str, help: &str) -> Words {
     )
 }
 
+fn outside_with_recipe(what: &str, help: &str) -> Words {
+    let (message, help) = outside(what, help);
+    (message, with_loops_recipe(&help))
+}
+
 /// A kind of expression that is never accepted, or not where it stands.
 pub fn expression(e: &Expr) -> Words {
     match e {
-        Expr::While(_) | Expr::Loop(_) => outside(
+        Expr::While(_) | Expr::Loop(_) => outside_with_recipe(
             "`while` and `loop` are",
             "bound the number of iterations: `for _ in 0..limit { if done { break; } .. }`",
         ),
@@ -92,8 +97,10 @@ pub fn frozen(name: &str) -> Words {
 pub fn mutable_value() -> Words {
     words(
         "a mutable reference as a value is outside the subset",
-        "bind it directly with `let`, `if let` or `match`, in each branch by itself; to read \
-         only, borrow with `&`, `get` or `as_ref`",
+        with_loops_recipe(
+            "bind it directly with `let`, `if let` or `match`, in each branch by itself; to read \
+             only, borrow with `&`, `get` or `as_ref`",
+        ),
     )
 }
 
@@ -174,7 +181,7 @@ pub fn callee(name: &Name) -> Words {
         Name::Associated(owner, _)
             if matches!(owner.as_str(), "HashMap" | "HashSet" | "VecDeque") =>
         {
-            outside(&format!("`{owner}` is"), "write `BTreeMap`, `BTreeSet` or `Vec`")
+            outside_with_recipe(&format!("`{owner}` is"), "write `BTreeMap`, `BTreeSet` or `Vec`")
         }
         Name::Associated(owner, function) => outside(
             &format!("the associated function `{owner}::{function}` is"),
