@@ -2,6 +2,7 @@
 
 mod archive;
 mod book;
+mod counter;
 mod earlier;
 mod http;
 mod inventory;

@@ -38,6 +38,7 @@ const AT_HOME: [(&str, &[&str], &str); 10] = [
         &[
             "crates/net/",
             "crates/cli/src/explore/server.rs",
+            "examples/counter/",
             "examples/inventory/",
             "examples/kv/",
             "examples/sqlite/",

@@ -25,3 +25,27 @@ impl State for Counter {
         self.0
     }
 }
+
+/// The command of the chapter "A durable counter".
+#[derive(Debug, serde::Serialize, serde::Deserialize)]
+pub enum Command {
+    /// Raises the total.
+    Add {
+        /// By how much.
+        amount: u64,
+    },
+}
+
+/// A counter that takes a [`Command`], for the chapters that continue that example.
+#[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
+pub struct Total(Counter);
+
+impl State for Total {
+    type Command = Command;
+    type Answer = u64;
+    const ANSWERS: Answers<u64> = Answers::KEPT;
+
+    fn apply(&mut self, Command::Add { amount }: Command, entry: &Entry) -> u64 {
+        self.0.apply(amount, entry)
+    }
+}

@@ -29,7 +29,7 @@ fn expect(here: &Path, line: &str, code: i32, words: &[&str]) -> String {
 #[test]
 #[ignore = "slow"]
 fn late_messages_are_certified_and_the_bug_of_kafka_is_refuted() {
-    // The commands of the book prove Kafka too, so the sample certifies a smaller protocol.
+    // The transcripts prove Kafka too, so the sample certifies a smaller protocol.
     let correct = by_tier("verdicts/real_systems/late_same_sender_ok.rs", "systems/kafka_txn.rs");
     let Some(here) = with_source("late_certified", correct) else { return };
     expect(&here, "prove a.rs --certificates .", 0, &["all proved"]);

@@ -7,37 +7,18 @@ use super::markdown::{blocks, documents};
 use super::session::Session;
 use std::path::PathBuf;
 
-const STORE: [&str; 3] = [
-    "cargo run --release -p heardof-store -- --id 0 --peers \
-     127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients \
-     127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
-    "cargo run --release -p heardof-store -- --id 1 --peers \
-     127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients \
-     127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
-    "cargo run --release -p heardof-store -- --id 2 --peers \
-     127.0.0.1:7100,127.0.0.1:7101,127.0.0.1:7102 --clients \
-     127.0.0.1:6380,127.0.0.1:6381,127.0.0.1:6382",
-];
 const STARTED: &str = "crates/store/tests/service/ starts three of them, and speaks to them";
 
 /// What is shown and not run here, and why. What is neither run nor in this list is a failure, and
 /// so is an entry that nothing shows.
-const SKIPPED: [(&str, &str); 16] = [
-    (STORE[0], STARTED),
-    (STORE[1], STARTED),
-    (STORE[2], STARTED),
-    (
-        "heardof-store --join 127.0.0.1:6380 --peers 127.0.0.1:7103 --clients 127.0.0.1:6383 \
-         --storage data3",
-        STARTED,
-    ),
-    ("heardof-store --members 127.0.0.1:6380", STARTED),
-    ("heardof-store --members 127.0.0.1:6380 --remove 127.0.0.1:7100", STARTED),
-    ("curl http://127.0.0.1:6380/metrics", STARTED),
+const SKIPPED: [(&str, &str); 12] = [
+    ("heardof-store --certify certificates --config heardof-store.toml --days 365", STARTED),
     ("heardof-store --config heardof-store.toml --id 1", STARTED),
-    ("heardof-store --certify certificates --config heardof-store.toml", STARTED),
-    ("heardof-store --certificates certificates --config heardof-store.toml --id 1", STARTED),
-    ("redis-cli --tls --cacert certificates/ca.pem -p 6381 get greeting", STARTED),
+    ("redis-cli --tls --cacert certificates/ca.pem --askpass -h db2 -p 6380 ping", STARTED),
+    ("curl http://127.0.0.1:6380/metrics", STARTED),
+    ("heardof-store --members db1:6380", STARTED),
+    ("heardof-store --members db1:6380 --remove c", STARTED),
+    ("heardof-store --join db1:6380 --peers d=db4:7100 --clients db4:6380 --storage data", STARTED),
     (
         "heardof explore raft",
         "it serves until it is interrupted; tests/program/explore starts it, and uses its page",
@@ -78,13 +59,16 @@ fn is_skipped(line: &str) -> bool {
 const MOST_RUNS: usize = 5;
 
 /// Transcripts that only serve as tests.
-const TRANSCRIPTS: &str = "algorithms/catalogue/testdata/transcripts.txt";
+const TRANSCRIPTS: [&str; 2] = [
+    "algorithms/catalogue/testdata/transcripts.txt",
+    "algorithms/catalogue/testdata/kafka-transcript.txt",
+];
 
 #[test]
 #[ignore = "slow"]
 fn documents_show_what_the_program_prints() {
     let mut documents = documents();
-    documents.push(TRANSCRIPTS.into());
+    documents.extend(TRANSCRIPTS.map(String::from));
 
     let failed: Vec<&String> = std::thread::scope(|scope| {
         let threads: Vec<_> = documents

@@ -53,6 +53,19 @@ fn links_lead_somewhere() {
 }
 
 #[test]
+fn old_addresses_lead_somewhere() {
+    let summary = root().join("docs/book/src/SUMMARY.md");
+    let settings = fs::read_to_string(root().join("docs/book/book.toml")).expect("it is there");
+    let (_, redirects) = settings.split_once("[output.html.redirect]\n").expect("it has redirects");
+
+    for line in redirects.replace(".html", ".md").replace(['"', '/'], "").lines() {
+        let (old, new) = line.split_once(" = ").expect("a redirect has two addresses");
+        assert!(!resolves(&summary, old), "a redirect hides {old}");
+        assert!(resolves(&summary, new), "{old} leads to {new}, where nothing is");
+    }
+}
+
+#[test]
 fn a_missing_file_or_heading_is_noticed() {
     let readme = root().join("README.md");
     assert!(resolves(&readme, "#limits"));

@@ -2,7 +2,8 @@
 //!
 //! * `commands.rs`: their commands are run and print what is shown
 //! * `book.rs`: chapters, Rust blocks, messages of the compiler and copied source
-//! * `links.rs`: links and their anchors
+//! * `links.rs`: links and their anchors, and the redirects of old addresses
+//! * `recipes.rs`: the files of the recipes, and the errors that name them
 //!
 //! The commands of the example crate are run by `examples/tests/book.rs`; Rust examples are doc
 //! tests of `testing/book`.
@@ -29,4 +30,5 @@ mod book;
 mod commands;
 mod links;
 mod markdown;
+mod recipes;
 mod session;
