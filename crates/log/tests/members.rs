@@ -95,6 +95,22 @@ fn a_log_goes_on_from_one_folder() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_recovered_joiner_starts_without_its_contact() {
+    let founder = with_disks(1, &folder("recovered-founder"));
+    let joiner = with_disks(1, &folder("recovered-joiner")).remove(0);
+    let join = || Log::<Counters>::join(joiner.clone(), founder[0].client_addresses[0].clone());
+
+    let mut logs = open(&founder);
+    logs.push(join().wait().expect("it is added"));
+    assert_eq!(add(&logs[1], "a", 7), Ok(7));
+    logs.iter().rev().for_each(|log| log.close().wait().expect("it ends"));
+
+    Log::recover(&joiner, Counters::default()).expect("it has a log");
+    assert_eq!(add(&join().wait().expect("it is the only member"), "a", 1), Ok(8));
+}
+
+#[test]
 fn a_replica_without_a_usable_folder_is_not_added() {
     let folder = folder("unusable");
     let first = Config { storage: Some(folder.clone()), ..configs(1).remove(0) };

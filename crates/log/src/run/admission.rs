@@ -281,11 +281,10 @@ impl Admission {
             }
             None => {}
         }
-        // It has joined under an earlier release. The replica that it contacted then may be gone
-        // for good.
-        let has_joined = known.place(own).is_some_and(|me| known.list[me].life != 0);
+        // A member has no ticket after a recovery, or if it has joined under an earlier release.
+        // Its contact may be gone for good, so it starts as any member does.
         let reported = match self.reported_members(0) {
-            Err(_) if has_joined => return Ok(known),
+            Err(_) if known.place(own).is_some() => return Ok(known),
             reported => reported?,
         };
         let is_listed = reported.place(own).is_some();
