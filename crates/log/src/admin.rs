@@ -73,6 +73,13 @@ fn is_reconnecting(error: &io::Error) -> bool {
     )
 }
 
+/// A replica that expects TLS or another secret closes the connection without an answer.
+fn closed() -> io::Error {
+    let why = "the connection was closed; is this the client address of a running replica, and are \
+               secret and certificate right?";
+    io::Error::new(io::ErrorKind::UnexpectedEof, why)
+}
+
 /// One question, one answer.
 fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String> {
     let out = request(access, question);
@@ -88,6 +95,7 @@ fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String>
     let answer =
         match heardof_net::ask_at(address, access.certificate.as_ref(), &out, PATIENCE, is_over) {
             Ok(answer) if is_whole(&answer) => answer,
+            Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Err(closed()),
             Err(error) if error.kind() != io::ErrorKind::WouldBlock => return Err(error),
             _ => return Err(silent()),
         };

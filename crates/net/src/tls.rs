@@ -356,7 +356,7 @@ pub(crate) fn anybody(folder: &Path) -> Result<Arc<ClientConfig>, NetError> {
     let key = files.into_iter().filter(certificate).min();
     let key = key.ok_or_else(|| NetError::Certificate {
         path: folder.into(),
-        why: "expected a certificate and its key, found none".into(),
+        why: "expected the certificate and the key of a replica, found none".into(),
     })?;
     let certificate = key.with_extension("pem");
     let client = Credentials::read(&folder.join(AUTHORITY), &certificate, &key)?.client();

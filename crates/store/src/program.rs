@@ -84,17 +84,16 @@ fn recover(folder: &str, copies: Vec<String>, config: Config) -> Result<(), Erro
 }
 
 fn certify(folder: &str, replicas: &Config, issuance: Issuance) -> Result<(), Error> {
-    let names: Vec<_> = replicas
-        .locations()
-        .map_err(Error::Replicas)?
-        .iter()
-        .map(Location::certificate_names)
-        .collect();
+    let locations = replicas.locations().map_err(Error::Replicas)?;
+    let names: Vec<_> = locations.iter().map(Location::certificate_names).collect();
     issuance.issue(Path::new(folder), &names)?;
-    names
-        .iter()
-        .flat_map(|names| names.first()?.split('.').next())
-        .for_each(|name| println!("{folder}/{name}.pem"));
+
+    let stems = names.iter().flat_map(|names| names.first()?.split('.').next());
+    for (location, stem) in locations.iter().zip(stems) {
+        // Scripts read the standard output as a list of files.
+        eprintln!("note: for the member {}:", location.name());
+        println!("{folder}/{stem}.pem");
+    }
     eprintln!("note: the certificates are {issuance} (--days)");
     Ok(())
 }

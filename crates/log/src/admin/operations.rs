@@ -109,11 +109,7 @@ fn connection_error(error: io::Error) -> OperationError {
         ErrorKind::WouldBlock => {
             io::Error::new(ErrorKind::TimedOut, format!("no answer within {SILENCE_TIMEOUT:?}"))
         }
-        ErrorKind::UnexpectedEof => io::Error::new(
-            error.kind(),
-            "the connection was closed; is this the client address of a running replica, and are \
-             secret and certificate right?",
-        ),
+        ErrorKind::UnexpectedEof => super::closed(),
         _ => error,
     })
 }
