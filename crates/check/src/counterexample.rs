@@ -255,11 +255,11 @@ struct Act {
 }
 
 /// How a process reaches a local state.
-struct Way {
-    mailbox: Vec<Heard>,
-    draw: Draw,
-    has_drawn: bool,
-    ties: Vec<usize>,
+pub(crate) struct Way {
+    pub(crate) mailbox: Vec<Heard>,
+    pub(crate) draw: Draw,
+    pub(crate) has_drawn: bool,
+    pub(crate) ties: Vec<usize>,
 }
 
 impl Act {
@@ -434,7 +434,26 @@ impl Stepper<'_> {
         search.go(&mut vec![], row)?;
         let Some((_, chosen)) = search.best else { return Ok(None) };
         let chosen: Vec<&Act> = chosen.iter().zip(&acts).map(|(k, a)| &a[*k]).collect();
-        self.show(row, s, &chosen, good, next_round).map(Some)
+        self.show(row, s, &chosen, good, None).map(Some)
+    }
+
+    /// The round from `row` to `next` in which each process has the heard-of set, the safe set and
+    /// the coin of `hears`. One process may have a `fixed` way.
+    pub(crate) fn with_sets(
+        &mut self,
+        row: &[u32],
+        s: &Situation,
+        next: &[u32],
+        hears: &dyn Fn(usize) -> (u64, u64, Option<bool>),
+        fixed: Option<(usize, Way)>,
+    ) -> Result<Round, Stuck> {
+        let act = |process: usize| {
+            let (mask, safe, coin) = hears(process);
+            let proc = next[process];
+            Act { process, mask, safe, coin, proc, local: self.now(proc), disturbances: 0 }
+        };
+        let acts = Vec::from_iter(crate::hash::members(s.active).map(act));
+        Ok(self.show(row, s, &Vec::from_iter(&acts), false, fixed)?.round)
     }
 
     /// The first way to perform `act`, with as few late messages as possible.
@@ -464,11 +483,11 @@ impl Stepper<'_> {
         s: &Situation,
         chosen: &[&Act],
         good: bool,
-        next_round: usize,
+        mut fixed: Option<(usize, Way)>,
     ) -> Result<Concrete, Stuck> {
         let n = self.set.n;
         let mut next = row.to_vec();
-        next[n] = next_round as u32;
+        next[n] = self.next_round(s.round) as u32;
         let k = s.round % self.rounds;
         let name = self.set.machine.algorithm().rounds[k].name.clone();
         let (mut heard, mut coins, mut ties) =
@@ -481,8 +500,11 @@ impl Stepper<'_> {
             next[p] = act.proc;
             kernel &= act.mask;
             heard[p] = set_of(act.mask);
-            let Some(Way { mailbox, draw, has_drawn, ties: script }) = self.way(row, s, act)?
-            else {
+            let way = match fixed.take_if(|(process, _)| *process == p) {
+                Some((_, way)) => Some(way),
+                None => self.way(row, s, act)?,
+            };
+            let Some(Way { mailbox, draw, has_drawn, ties: script }) = way else {
                 continue;
             };
 

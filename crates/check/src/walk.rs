@@ -17,12 +17,15 @@ mod round;
 mod shapes;
 mod shrink;
 mod steady;
+mod survey;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use adversary::{Regime, inputs};
 pub(crate) use deviations::Prices;
 pub(crate) use random::Random;
+pub(crate) use survey::Surveyor;
+pub use survey::{Collector, Interest, LocalSetup, LocalStep};
 
 use crate::explore::{Broken, Explored, Found, Halt, Reach, explore};
 use crate::joint::Numbered;
@@ -118,23 +121,43 @@ impl<'w, 'm> Walker<'w, 'm> {
             .collect();
         stepper.sample_late_messages();
 
+        Walker {
+            has_searching_claim: has_searching_claim(stepper.set.text),
+            goals_only,
+            due,
+            ..Walker::without_claims((stepper, judge, rules), meter, quorums)
+        }
+    }
+
+    /// A walker whose runs end only where a step is stuck. It is offered every late message.
+    pub(crate) fn without_claims(
+        (stepper, judge, rules): (&'w mut Stepper<'m>, &'w mut Judge<'m>, &'w [Numbered]),
+        meter: &'w Meter,
+        quorums: Vec<usize>,
+    ) -> Self {
+        let due = (0..stepper.rounds).map(|k| (judge.together(k, vec![]), vec![])).collect();
         let past = stepper.set.origin.map_or(0, |state| state.round);
         let (horizon, adversary) =
             (stepper.set.phases * stepper.rounds - past, Adversary::new(stepper.set.n, quorums));
         Walker {
-            has_searching_claim: has_searching_claim(stepper.set.text),
+            has_searching_claim: false,
             stepper,
             judge,
             rules,
             meter,
             horizon,
-            goals_only,
+            goals_only: true,
             due,
             adversary,
             has_steady_walks: false,
             walks: 0,
             depth: 0,
         }
+    }
+
+    /// See [`Stepper::sample_late_messages`].
+    pub(crate) fn sample_late_messages(&mut self) {
+        self.stepper.sample_late_messages();
     }
 
     /// Walks from `inputs` until the meter shows `until`. A violation is shrunk, and returned as an

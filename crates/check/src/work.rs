@@ -8,6 +8,7 @@
 //! state with three scalars.
 
 use heardof_core::ir::Algorithm;
+use heardof_core::ir::adversary::visible;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::machine::{Interpreted, Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::Mailbox;
@@ -71,6 +72,12 @@ pub(crate) fn with_excess<T>(evaluate: impl FnOnce() -> T) -> (T, u64) {
     let before = Program::instances();
     let result = evaluate();
     (result, INSTANCE * (Program::instances() - before).saturating_sub(USUAL_INSTANCES))
+}
+
+/// The work of one call of the algorithm outside the engine, which passes it no hidden field.
+pub(crate) fn evaluation(state: &Datum, mailbox: &Mailbox<Datum>) -> u64 {
+    let size = nodes(&visible(state)) + mailbox.values().map(nodes).sum::<u64>();
+    (CALL + NODE * size) / 2
 }
 
 /// Whether the specification builds collections in nested loops, as a test of linearizability does.

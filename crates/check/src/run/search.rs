@@ -17,6 +17,8 @@ mod pool;
 pub(super) mod probes;
 mod sampler;
 mod schedule;
+#[doc(hidden)]
+pub mod survey;
 mod track;
 #[doc(hidden)]
 pub mod trial;

@@ -180,7 +180,7 @@ fn in_one_system(
 
 /// A random system. It has fewer phases if its parameters or forged messages, which may contain
 /// phases, are too many.
-fn system(
+pub(super) fn system(
     batch: Batch<'_>,
     n: usize,
     phases: usize,

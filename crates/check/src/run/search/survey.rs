@@ -1,0 +1,255 @@
+//! Plans the search for the steps of a test suite: all runs of few phases first, then random walks
+//! that grow longer. The result depends on the budget, and not on the clock. **No stable API.**
+//!
+//! Example: for Raft it shows every step of three phases with three processes, and samples longer
+//! runs with up to five.
+
+pub use crate::walk::{Collector, Interest, LocalSetup, LocalStep};
+
+use super::walks::{Style, system};
+use crate::coordinators::explored_machine;
+use crate::domain::Widened;
+use crate::explore::Halt;
+use crate::limits::Signals;
+use crate::options::{CheckError, Options, Values};
+use crate::quorums::boundaries;
+use crate::run::batch::{Batch, Worker};
+use crate::run::cases::{Size, admissible, cases, input_values};
+use crate::run::{facts, too_large};
+use crate::walk::{Surveyor, Walker, inputs};
+use crate::work::{Meter, Metered, PER_SECOND};
+use heardof_core::machine::{Interpreted, Machine};
+use std::time::Duration;
+
+/// The most phases of the exhaustive part, unless the options give a number.
+const MAX_EXHAUSTED_PHASES: usize = 8;
+
+/// The phases of the episodes of walks. Short runs make better tests, so they come first.
+const EPISODES: [usize; 16] = [2, 3, 3, 4, 4, 5, 6, 6, 8, 8, 10, 12, 16, 24, 48, 160];
+
+/// An episode divides its work among so many inputs.
+const INPUTS_PER_EPISODE: u64 = 6;
+
+/// The work for preparing a system or its first state.
+const WORK_PER_START: u64 = PER_SECOND / 20_000;
+
+/// What to search.
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// Sizes, parameters, values and phases. Without a number, the search chooses the phases.
+    pub options: Options,
+    /// Whether some walks take more values than the options say.
+    pub adds_values: bool,
+    /// The work, as the time that it takes in a release build.
+    pub budget: Duration,
+}
+
+/// What was searched with one number of processes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Extent {
+    /// The number of processes.
+    pub n: usize,
+    /// Every step of every run of so many phases was shown.
+    pub exhausted: usize,
+    /// The phases of the longest random walk.
+    pub sampled: usize,
+}
+
+/// Shows `collector` steps of `machine`, and returns the extent of each admitted size.
+///
+/// # Errors
+/// If the checker refuses the algorithm or the options, or if an error prevents every step.
+pub fn survey(
+    machine: &dyn Machine,
+    plan: &Plan,
+    collector: &mut dyn Collector,
+) -> Result<Vec<Extent>, CheckError> {
+    if let Some(explored) = explored_machine(machine)? {
+        return survey(&explored, plan, collector);
+    }
+    let options = &plan.options;
+    options.validate()?;
+
+    let mut facts = facts(machine, options);
+    facts.forbid_renaming("an implementation may treat processes differently");
+    let text = Interpreted::of(machine);
+    let batch = Batch::new(machine, &text, &facts, options, Signals::default());
+
+    let sizes = weighted_sizes(batch)?;
+    let total: u64 = sizes.iter().map(|(_, weight)| weight).sum();
+    let unit = u64::try_from(plan.budget.as_nanos()).unwrap_or(u64::MAX) / total;
+    let mut search = Survey { surveyor: Surveyor::new(collector), obstacle: None };
+
+    let mut extents = vec![];
+    for (n, weight) in sizes {
+        let exhausted = search.deepen(batch, n, unit * weight / 3);
+        let quota = unit * weight / 3 * 2 / EPISODES.len() as u64;
+        let sampled = search.walk(batch, n, quota, plan.adds_values);
+        extents.push(Extent { n, exhausted, sampled });
+    }
+    extents.sort_by_key(|extent| extent.n);
+
+    match search.obstacle {
+        Some(error) if search.surveyor.steps() == 0 => Err(error),
+        _ => Ok(extents),
+    }
+}
+
+/// The admitted sizes with their shares of the budget. The first is the smallest that has a
+/// majority, every role and every fault, so that it gets most of the tests.
+fn weighted_sizes(batch: Batch<'_>) -> Result<Vec<(usize, u64)>, CheckError> {
+    let Batch { machine, facts, options, .. } = batch;
+    let range = options.sizes(machine, facts, false)?;
+    let typical =
+        options.first_faulty(machine, facts)?.unwrap_or(0).max(facts.sizes.least()).max(3);
+
+    let mut sizes = vec![];
+    for n in range.clone() {
+        match admissible(machine, facts, options, n) {
+            Ok(all) => sizes.extend(all.first().map(|_| n)),
+            Err(CheckError::TooLarge { .. }) if options.n.is_none() && !sizes.is_empty() => {}
+            Err(error) => return Err(error),
+        }
+    }
+    sizes.sort_by_key(|n| (*n < typical, n.abs_diff(typical)));
+
+    let first = *sizes.first().ok_or(CheckError::NoParameters { n: *range.end() })?;
+    let weight = |n: usize| match n {
+        _ if n == first => 12,
+        _ if n > first => 4,
+        _ => 1,
+    };
+    Ok(sizes.into_iter().map(|n| (n, weight(n))).collect())
+}
+
+struct Survey<'c> {
+    surveyor: Surveyor<'c>,
+    /// The first reason, other than its budget, for which a part of the search ended.
+    obstacle: Option<CheckError>,
+}
+
+impl Survey<'_> {
+    /// Exhausts more and more phases within `quota`, and returns the most that it has finished.
+    fn deepen(&mut self, batch: Batch<'_>, n: usize, quota: u64) -> usize {
+        let meter = Meter::new(quota);
+        let most = batch.options.phases.unwrap_or(MAX_EXHAUSTED_PHASES);
+
+        let is_finished = |phases: &usize| {
+            let options = &Options { phases: Some(*phases), ..batch.options.clone() };
+            let result = self.level(Batch { options, ..batch }, n, &meter);
+            self.record(result, &meter).unwrap_or(false)
+        };
+        (1..=most).take_while(is_finished).count()
+    }
+
+    /// Returns whether the level has a run.
+    fn level(&mut self, batch: Batch<'_>, n: usize, meter: &Meter) -> Result<bool, CheckError> {
+        let Batch { machine, facts, options, .. } = batch;
+        let mut has_run = false;
+
+        // Later parameters and systems usually have more faults, and the budget may end early.
+        for parameters in admissible(machine, facts, options, n)?.iter().rev() {
+            for case in cases(machine, facts, options, n, parameters)?.iter().rev() {
+                with_walker(batch, &case.size, meter, &mut |walker| {
+                    for inputs in case.inputs.iter() {
+                        if meter.spend(WORK_PER_START) {
+                            return Err(Halt::States(0));
+                        }
+                        has_run |= self.surveyor.exhaust(walker, &inputs)?;
+                    }
+                    Ok(())
+                })?;
+            }
+        }
+        Ok(has_run)
+    }
+
+    /// Runs the episodes with `quota` each, and returns the phases of the longest walk.
+    fn walk(&mut self, batch: Batch<'_>, n: usize, quota: u64, adds_values: bool) -> usize {
+        let known = batch.options.values.count(n);
+        let widened = batch.facts.with_widened(Widened::Constants);
+        let mut rounds = 0;
+
+        for (index, phases) in EPISODES.into_iter().enumerate() {
+            // An `#[initial]` function may ask for unique inputs, or for certain constants.
+            let is_wide = adds_values && index > 0 && (index % 3 == 2 || rounds == 0);
+            let (values, facts) = match (is_wide, index % 2) {
+                (false, _) => (known, batch.facts),
+                (true, 0) => (known.max(n) + 1, batch.facts),
+                (true, _) => (known, &widened),
+            };
+            let options = &Options { values: Values::Fixed(values), ..batch.options.clone() };
+            let phases = options
+                .phases
+                .map_or(phases, |most| most.min(phases.max(most * (index + 1) / EPISODES.len())));
+
+            // The limit only ends a single walk that takes too long.
+            let meter = Meter::new(quota.saturating_mul(4));
+            let wider = Batch { options, facts, ..batch };
+            let result = self.episode(wider, (n, phases), (&meter, quota), &mut rounds);
+            self.record(result, &meter);
+        }
+        rounds.div_ceil(batch.machine.algorithm().rounds.len())
+    }
+
+    /// Walks in one random system, and raises `rounds` to the length of the longest walk.
+    fn episode(
+        &mut self,
+        batch: Batch<'_>,
+        (n, phases): (usize, usize),
+        (meter, quota): (&Meter, u64),
+        rounds: &mut usize,
+    ) -> Result<(), CheckError> {
+        let size = system(batch, n, phases, Style::Branching, &mut self.surveyor.random)?;
+        let Some(size) = size else { return Ok(()) };
+        let values = input_values(batch.machine, batch.facts, &size.bounds)?;
+        let quorums = boundaries(batch.text, n);
+        let share = if values.len() == 1 { quota } else { quota / INPUTS_PER_EPISODE };
+
+        with_walker(batch, &size, meter, &mut |walker| {
+            walker.sample_late_messages();
+            walker.has_steady_walks = phases > MAX_EXHAUSTED_PHASES;
+
+            let mut fruitless = 0;
+            while meter.spent() < quota && fruitless < INPUTS_PER_EPISODE {
+                meter.spend(WORK_PER_START);
+                let random = &mut self.surveyor.random;
+                let inputs = inputs(&values, n, size.fault.byzantine, &quorums, random);
+                let known = self.surveyor.steps();
+                let walks = walker.walks;
+
+                let result =
+                    self.surveyor.sample(walker, &inputs, quota.min(meter.spent() + share));
+                *rounds = walker.depth.max(*rounds);
+                result?;
+                fruitless += u64::from(walker.walks > walks && self.surveyor.steps() == known);
+            }
+            Ok(())
+        })
+    }
+
+    /// The result of a part of the search, unless it has ended early.
+    fn record<T>(&mut self, result: Result<T, CheckError>, meter: &Meter) -> Option<T> {
+        if meter.is_exceeded() {
+            return None;
+        }
+        result.map_err(|error| self.obstacle.get_or_insert(error)).ok()
+    }
+}
+
+fn with_walker(
+    batch: Batch<'_>,
+    size: &Size,
+    meter: &Meter,
+    work: &mut dyn FnMut(&mut Walker<'_, '_>) -> Result<(), Halt>,
+) -> Result<(), CheckError> {
+    let machine = &Metered::new(batch.machine, batch.text, size.n, meter);
+    let signals = Signals { meter: Some(meter), ..batch.signals };
+    let metered = Batch { machine, signals, ..batch };
+    meter.spend(WORK_PER_START);
+
+    let Worker { mut stepper, mut judge, phases } = metered.worker(size, batch.facts)?;
+    let parts = (&mut stepper, &mut judge, &phases.any[..]);
+    let mut walker = Walker::without_claims(parts, meter, boundaries(batch.text, size.n));
+    work(&mut walker).map_err(|halt| too_large(machine.algorithm(), size.n, halt))
+}

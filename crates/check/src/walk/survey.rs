@@ -1,0 +1,496 @@
+//! Shows a [`Collector`] the steps that single processes can take in reachable states, and builds a
+//! run through each step that it wants. No claim is evaluated.
+//!
+//! Example: a collector wants the step in which a candidate hears exactly one vote. It gets the run
+//! to that state, a round with that mailbox, and two random phases in which the effect can show.
+
+use super::adversary::ATTEMPTS;
+use super::round::{self, Act, Move};
+use super::shapes::Shapes;
+use super::{MAX_FRUITLESS_WALKS, Random, Step, Tree, Walker};
+use crate::counterexample::{Counterexample, Round, Way};
+use crate::explore::{Explored, Halt};
+use crate::fault::{Heard, subsets};
+use crate::hash::{FastMap, members};
+use crate::predicate::set_of;
+use crate::step::{Draw, Situation, Viewed};
+use crate::work::{self, evaluation};
+use heardof_core::ir::adversary::Choices;
+use heardof_core::ir::schedule;
+use heardof_core::{Datum, Mailbox, Pid};
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+/// A run goes on for so many phases after the step that it was built for.
+const SEQUEL_PHASES: usize = 2;
+
+/// In a state of a walk, a process tries so many heard-of sets, and as many mailboxes for each.
+const SAMPLES: usize = 2;
+
+/// What one process is given in one round.
+#[derive(Clone, Debug)]
+pub struct LocalStep {
+    /// The number of the round, from 0.
+    pub round: usize,
+    /// The coordinator of its phase.
+    pub coordinator: Pid,
+    /// The coin of the process.
+    pub coin: bool,
+    /// The request of the application.
+    pub request: Option<Datum>,
+    /// What the process receives.
+    pub mailbox: Mailbox<Datum>,
+    /// How `update`, and then `restart`, resolve ties and choices.
+    pub script: Vec<usize>,
+    /// The process restarts after its `update`.
+    pub restarts: bool,
+    /// A message is from an earlier phase.
+    pub has_late: bool,
+    /// A message is altered, or from a Byzantine process.
+    pub has_forged: bool,
+}
+
+/// What one process is given before the first round.
+#[derive(Clone, Debug)]
+pub struct LocalSetup {
+    /// The process.
+    pub id: Pid,
+    /// The number of processes.
+    pub n: usize,
+    /// The parameters, without a schedule.
+    pub parameters: Datum,
+    /// Its input.
+    pub input: Datum,
+}
+
+/// A collector's opinion of a step.
+#[derive(Clone, Copy, Debug)]
+pub struct Interest {
+    /// It wants a run with the step.
+    pub is_wanted: bool,
+    /// How many calls of an algorithm it took to decide that. They count towards the budget.
+    pub calls: u64,
+}
+
+/// Selects steps, and receives runs that contain them.
+pub trait Collector {
+    /// Whether the coins matter in this round.
+    fn reads_coin(&self, round: usize) -> bool;
+    /// Whether the requests matter in this round.
+    fn reads_request(&self, round: usize) -> bool;
+    /// Judges a step from `state`. A predicate that relates processes may still exclude it.
+    fn consider(&mut self, setup: &LocalSetup, state: &Datum, step: LocalStep) -> Interest;
+    /// Receives a run with the step that it has just wanted.
+    fn collect(&mut self, run: &Counterexample);
+}
+
+/// What lasts from one system to the next.
+pub(crate) struct Surveyor<'c> {
+    collector: &'c mut dyn Collector,
+    /// Hashes of the steps that the collector has seen.
+    seen: FastMap<u64, ()>,
+    pub(crate) random: Random,
+}
+
+/// A state whose steps are shown.
+#[derive(Clone, Copy)]
+struct Site<'a> {
+    explored: &'a Explored,
+    /// The edges of a [`Tree`]. Without them the search is exhaustive, and so are the steps.
+    edges: Option<&'a [(usize, Move)]>,
+    state: usize,
+    depth: usize,
+}
+
+/// A process that hears `mask`, of it `safe` as sent, in one situation of a state.
+#[derive(Clone, Copy)]
+struct Hearing<'a> {
+    site: Site<'a>,
+    s: &'a Situation,
+    way: usize,
+    p: usize,
+    mask: u64,
+    safe: u64,
+}
+
+impl<'c> Surveyor<'c> {
+    pub(crate) fn new(collector: &'c mut dyn Collector) -> Self {
+        Surveyor { collector, seen: FastMap::default(), random: Random::new(0) }
+    }
+
+    /// How many different steps were shown.
+    pub(crate) fn steps(&self) -> usize {
+        self.seen.len()
+    }
+
+    /// Shows every step of every run from `inputs`, breadth first. Returns whether there is a run.
+    pub(crate) fn exhaust(
+        &mut self,
+        walker: &mut Walker<'_, '_>,
+        inputs: &[Datum],
+    ) -> Result<bool, Halt> {
+        let Some(mut explored) = walker.start(inputs)? else { return Ok(false) };
+        let mut inboxes = FastMap::default();
+        let mut layer = 0..1;
+
+        for depth in 0..walker.horizon {
+            for state in layer.clone() {
+                let site = Site { explored: &explored, edges: None, state, depth };
+                self.visit(walker, site, &mut inboxes)?;
+            }
+            if depth + 1 == walker.horizon {
+                break;
+            }
+
+            for state in layer.clone() {
+                expand(walker, &mut explored, state)?;
+            }
+            layer = layer.end..explored.states.len();
+        }
+        Ok(true)
+    }
+
+    /// Shows some steps of each state of random walks from `inputs`, until the meter shows `until`.
+    pub(crate) fn sample(
+        &mut self,
+        walker: &mut Walker<'_, '_>,
+        inputs: &[Datum],
+        until: u64,
+    ) -> Result<(), Halt> {
+        let Some(explored) = walker.start(inputs)? else { return Ok(()) };
+        let shapes = Shapes::new(walker.has_steady_walks);
+        let mut tree = Tree { explored, edges: vec![(0, Move::default())], shapes };
+        let mut inboxes = FastMap::default();
+        let mut visited = 0;
+        let mut fruitless = 0;
+
+        while walker.meter.spent() < until && fruitless < MAX_FRUITLESS_WALKS {
+            // A walk that gets stuck just ends.
+            walker.walk(&mut tree, &mut self.random)?;
+            fruitless = if tree.edges.len() > visited { 0 } else { fruitless + 1 };
+
+            for (state, &(depth, _)) in tree.edges.iter().enumerate().skip(visited) {
+                let edges = Some(&tree.edges[..]);
+                if depth < walker.horizon {
+                    let site = Site { explored: &tree.explored, edges, state, depth };
+                    self.visit(walker, site, &mut inboxes)?;
+                }
+            }
+            visited = tree.edges.len();
+        }
+        Ok(())
+    }
+
+    /// `inboxes` counts how often a process has been in the same state with the same messages.
+    fn visit(
+        &mut self,
+        walker: &mut Walker<'_, '_>,
+        site: Site<'_>,
+        inboxes: &mut FastMap<[u64; 7], u32>,
+    ) -> Result<(), Halt> {
+        let row = site.explored.states.row(site.state);
+        let rule = &walker.rules[site.depth % walker.rules.len()].rule;
+        let is_sampled = site.edges.is_some();
+        let first = if is_sampled { self.random.below(u32::MAX as usize) } else { 0 };
+
+        for way in first.. {
+            Halt::poll(walker.stepper)?;
+            let (s, ways) = match walker.stepper.situation(row, way, rule.disturbance) {
+                Ok(found) => found,
+                Err(obstacle) => return Halt::unless_stuck(obstacle.into()).map(|_| ()),
+            };
+
+            for p in members(s.active) {
+                let (own, inbox) = (row[p].into(), s.incoming_numbers[p].into());
+                let key = [p as u64, s.round as u64, own, inbox, s.draws[p].0, s.active, s.kernel];
+                let visits = inboxes.entry(key).or_default();
+                *visits += 1;
+
+                // What other processes do matters only to a predicate.
+                let is_related = rule.reads_state || !rule.is_local();
+                let is_due = if is_sampled { visits.is_power_of_two() } else { *visits == 1 };
+                if is_due || is_related {
+                    self.visit_process(walker, Hearing { site, s: &s, way, p, mask: 0, safe: 0 })?;
+                }
+            }
+            if is_sampled || way + 1 >= ways {
+                break;
+            }
+        }
+        Halt::poll(walker.stepper)
+    }
+
+    fn visit_process(&mut self, walker: &mut Walker<'_, '_>, at: Hearing<'_>) -> Result<(), Halt> {
+        let Hearing { site, s, p, .. } = at;
+        let row = site.explored.states.row(site.state);
+        let local = walker.stepper.now(row[p]);
+        let rule = &walker.rules[site.depth % walker.rules.len()];
+        let system =
+            rule.rule.reads_state.then(|| walker.stepper.system(row, &site.explored.firsts));
+        let view = Viewed { system: system.as_ref() };
+        let Some(rule) = walker.stepper.past_guards(s, rule, &view) else { return Ok(()) };
+
+        // Whether a silent process is heard matters only to predicates and forgeries.
+        let speaking = walker.stepper.speaking(s);
+        let is_free = rule.rule.is_trivial() && walker.stepper.set.fault.is_benign();
+        let silent = members(speaking).filter(|q| is_free && s.incoming[p][*q] == 0);
+        let silent: u64 = silent.map(|q| 1 << q).sum();
+
+        let mut sets = vec![];
+        for mask in subsets(speaking & !silent).map(|mask| mask | silent) {
+            sets.extend(walker.stepper.safes(mask).into_iter().map(|safe| (mask, safe)));
+        }
+        let draws = self.draws(walker, at);
+
+        for (mask, safe) in self.some(site, sets) {
+            let mut admitted = draws.clone();
+            admitted.retain(|draw| {
+                let coin = rule.rule.coins.then_some(draw.coin);
+                let (id, sets) = (Pid::new(p), (mask, safe));
+                let stepper = &mut *walker.stepper;
+                rule.rule.is_trivial()
+                    || stepper
+                        .choice(id, s, local, sets, coin, &rule.rule, rule.number, &view)
+                        .is_ok_and(|choice| choice.is_some())
+            });
+
+            let mailboxes = walker.stepper.mailboxes(p, s, local, mask, safe);
+            walker.meter.spend(work::PATCH * mailboxes.len() as u64);
+            for heard in self.some(site, mailboxes) {
+                for draw in self.some(site, admitted.clone()) {
+                    Halt::poll(walker.stepper)?;
+                    self.show(walker, Hearing { mask, safe, ..at }, &heard, draw);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// All `items`, or a sample of them in a state of a walk.
+    fn some<T>(&mut self, site: Site<'_>, mut items: Vec<T>) -> Vec<T> {
+        if site.edges.is_none() || items.len() <= SAMPLES {
+            return items;
+        }
+        (0..SAMPLES).map(|_| items.swap_remove(self.random.below(items.len()))).collect()
+    }
+
+    /// The coins, requests and restarts that the round can tell apart.
+    fn draws(&self, walker: &Walker<'_, '_>, Hearing { s, p, .. }: Hearing<'_>) -> Vec<Draw> {
+        let requests = 0..=walker.stepper.set.requests.len();
+        let all = requests.flat_map(|request| [false, true].map(|coin| Draw { coin, request }));
+        let matters = |draw: &Draw| {
+            (!draw.coin || self.collector.reads_coin(s.round))
+                && (self.collector.reads_request(s.round)
+                    || choices(walker, *draw).request.is_none())
+        };
+        all.filter(|draw| s.draws[p].contains(*draw)).filter(matters).collect()
+    }
+
+    /// Shows the step with each way to resolve its choices, unless it is known or stuck.
+    fn show(&mut self, walker: &mut Walker<'_, '_>, at: Hearing<'_>, heard: &[Heard], draw: Draw) {
+        let Hearing { site, s, p, mask, safe, .. } = at;
+        let Choices { request, restarts, .. } = choices(walker, draw);
+        let stepper = &mut *walker.stepper;
+        let Ok(coordinator) = stepper.coordinator(site.depth) else { return };
+        let local = stepper.now(site.explored.states.row(site.state)[p]);
+        let state = stepper.locals.value(local).clone();
+
+        let message = |(q, m): &Heard| (Pid::new(*q), stepper.messages.value(m - 1).clone());
+        let step = LocalStep {
+            round: site.depth,
+            coordinator,
+            coin: draw.coin,
+            request,
+            mailbox: heard.iter().map(message).collect(),
+            script: vec![],
+            restarts,
+            has_late: stepper.disturbances(s, p, heard, draw) > usize::from(restarts),
+            has_forged: mask != safe,
+        };
+        let setup = LocalSetup {
+            id: Pid::new(p),
+            n: stepper.set.n,
+            parameters: schedule::given(stepper.set.parameters).clone(),
+            input: site.explored.inputs[p].clone(),
+        };
+
+        let key = fingerprint(walker, s, &setup, &state, &step);
+        walker.meter.spend(work::CALL);
+        if self.seen.insert(key, ()).is_some() {
+            return;
+        }
+
+        let runs = walker.stepper.runs(setup.id, s, local, heard, draw);
+        let mut is_settled = runs.is_ok();
+        for (next, script) in runs.into_iter().flat_map(|(runs, _)| runs) {
+            let chosen = LocalStep { script: script.clone(), ..step.clone() };
+            let (interest, excess) =
+                work::with_excess(|| self.collector.consider(&setup, &state, chosen));
+            walker.meter.spend(excess + interest.calls * evaluation(&state, &step.mailbox));
+            if !interest.is_wanted {
+                continue;
+            }
+
+            let way = Way { mailbox: heard.to_vec(), draw, has_drawn: true, ties: script };
+            match self.run_through(walker, at, next, way) {
+                Some(run) => self.collector.collect(&run),
+                None => is_settled = false,
+            }
+        }
+
+        // Another state, or a fresh budget, may admit the step.
+        if !is_settled {
+            self.seen.remove(&key);
+        }
+    }
+
+    /// A run in which the process reaches the local state `next` in this way.
+    fn run_through(
+        &mut self,
+        walker: &mut Walker<'_, '_>,
+        at: Hearing<'_>,
+        next: u32,
+        way: Way,
+    ) -> Option<Counterexample> {
+        let Site { explored, state, .. } = at.site;
+        let own = Act { mask: at.mask, safe: at.safe, coin: way.draw.coin, local: next };
+        let (chosen, mut row) = self.complete(walker, at, own)?;
+        let mut rounds = rounds_to(walker, at.site)?;
+        rounds.push(shown(walker, explored.states.row(state), &chosen, &row, Some((at.p, way)))?);
+
+        for _ in 0..SEQUEL_PHASES * walker.stepper.rounds {
+            let step = walker.advance(&row, &explored.firsts, None, &mut self.random);
+            let Ok((Step::To(next), chosen)) = step else { break };
+            let Some(round) = shown(walker, &row, &chosen, &next, None) else { break };
+            rounds.push(round);
+            row = next;
+        }
+        rounds.iter_mut().enumerate().for_each(|(number, round)| round.number = number);
+
+        let start = walker.stepper.system(explored.states.row(0), &explored.firsts);
+        Some(Counterexample {
+            n: start.now.len(),
+            parameters: start.parameters,
+            inputs: explored.inputs.clone(),
+            initially: start.first,
+            before: start.now,
+            rounds,
+            byzantine: set_of(walker.stepper.set.fault.byzantine),
+            stuck: None,
+        })
+    }
+
+    /// An admitted move in which the process performs `own`, and the row after it. The others hear
+    /// all, or the same processes, or what the adversary proposes.
+    fn complete(
+        &mut self,
+        walker: &mut Walker<'_, '_>,
+        Hearing { site, s, way, p, .. }: Hearing<'_>,
+        own: Act,
+    ) -> Option<(Move, Vec<u32>)> {
+        let Walker { stepper, adversary, rules, .. } = walker;
+        let row = site.explored.states.row(site.state);
+        let firsts = &site.explored.firsts;
+        let rule = &rules[site.depth % rules.len()];
+        let masks = [s.active, s.active & s.kernel, own.mask];
+
+        (0..masks.len() + ATTEMPTS).find_map(|attempt| {
+            let mut acts = vec![Act::default(); stepper.set.n];
+            if let Some(&mask) = masks.get(attempt) {
+                for q in members(s.active) {
+                    let now = stepper.now(row[q]);
+                    let calm = round::unforged_runs(stepper, s, q, now, mask, Draw::default());
+                    acts[q] = Act { mask, safe: mask, local: *calm.first().unwrap_or(&now), ..own };
+                }
+            } else {
+                let attempt = attempt - masks.len();
+                acts =
+                    adversary.propose(stepper, row, firsts, rule, attempt, &mut self.random)?.acts;
+            }
+
+            acts[p] = own;
+            let chosen = Move { way, acts };
+            let next = round::take(stepper, row, firsts, rule, &chosen).ok()??;
+            (stepper.now(next[p]) == own.local).then_some((chosen, next))
+        })
+    }
+}
+
+fn choices(walker: &Walker<'_, '_>, draw: Draw) -> Choices {
+    Choices::of(draw.request.checked_sub(1).map(|k| &walker.stepper.set.requests[k]))
+}
+
+/// Equal for steps that differ only in ghost fields, or in a round number that nothing reads.
+fn fingerprint(
+    walker: &Walker<'_, '_>,
+    s: &Situation,
+    setup: &LocalSetup,
+    state: &Datum,
+    step: &LocalStep,
+) -> u64 {
+    let set = &walker.stepper.set;
+    let mut hasher = DefaultHasher::new();
+    (setup.id, setup.n, &setup.parameters, s.round, step.coin, &step.request).hash(&mut hasher);
+    (step.restarts, step.has_late, step.has_forged).hash(&mut hasher);
+    (step.round == 0).then_some(&setup.input).hash(&mut hasher);
+    set.facts.uses_coordinator.then_some(step.coordinator).hash(&mut hasher);
+
+    let fields = set.machine.algorithm().fields.iter().filter(|field| !field.ghost);
+    fields.for_each(|field| state.field(field.name).hash(&mut hasher));
+    step.mailbox.iter().for_each(|message| message.hash(&mut hasher));
+    hasher.finish()
+}
+
+/// Adds the successors of a state. A stuck step is an error, because it hides the others.
+fn expand(walker: &mut Walker<'_, '_>, explored: &mut Explored, state: usize) -> Result<(), Halt> {
+    let Explored { states, parents, firsts, .. } = explored;
+    let row = states.row(state).to_vec();
+    let rule = &walker.rules[walker.stepper.round(&row) % walker.rules.len()];
+
+    let result = walker.stepper.successors(&row, firsts, rule, &mut |next, _| {
+        let (_, is_new) = states.insert(next);
+        parents.extend(is_new.then_some(state as u32));
+        walker.meter.expanded(1, is_new.into());
+    });
+    match result {
+        Ok(_) => Halt::poll(walker.stepper),
+        Err(trouble) => Err(Halt::Function("update", Halt::unless_stuck(trouble)?.why)),
+    }
+}
+
+/// The rounds from the first state to `site`.
+fn rounds_to(walker: &mut Walker<'_, '_>, site: Site<'_>) -> Option<Vec<Round>> {
+    let Explored { states, parents, firsts, .. } = site.explored;
+    let mut rounds = vec![];
+    let mut state = site.state;
+
+    while state != 0 {
+        let parent = parents[state] as usize;
+        let (row, next) = (states.row(parent), states.row(state));
+        let rule = &walker.rules[walker.stepper.round(row) % walker.rules.len()];
+        rounds.push(match site.edges {
+            Some(edges) => shown(walker, row, &edges[state].1, next, None)?,
+            None => walker.stepper.concrete(row, firsts, rule, next, true, false).ok()??.round,
+        });
+        state = parent;
+    }
+    rounds.reverse();
+    Some(rounds)
+}
+
+/// The round in which `chosen` leads from `row` to `next`.
+fn shown(
+    walker: &mut Walker<'_, '_>,
+    row: &[u32],
+    chosen: &Move,
+    next: &[u32],
+    fixed: Option<(usize, Way)>,
+) -> Option<Round> {
+    let rule = &walker.rules[walker.stepper.round(row) % walker.rules.len()].rule;
+    let (s, _) = walker.stepper.situation(row, chosen.way, rule.disturbance).ok()?;
+    let speaking = walker.stepper.speaking(&s);
+    let hears = |p: usize| {
+        let Act { mask, safe, coin, .. } = chosen.acts[p];
+        (mask & speaking, safe & mask & s.active, rule.coins.then_some(coin))
+    };
+    walker.stepper.with_sets(row, &s, next, &hears, fixed).ok().filter(|_| s.active != 0)
+}
