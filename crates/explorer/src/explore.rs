@@ -22,6 +22,7 @@ mod session;
 mod view;
 
 pub use action::{Reply, Request};
+pub use coverage::marks;
 pub use host::Host;
 pub use search::Bounds;
 pub use session::Session;

@@ -29,17 +29,7 @@ pub fn of_process(typed: &Arc<Typed>, before: &SystemData, round: &Round, p: Pid
     let code = &typed.rounds[before.round % typed.rounds.len()];
     let steps = [&code.send, &code.update];
 
-    let mut marks = Marks::new();
-    for body in typed.reachable(steps) {
-        marks.insert(body, Mark::default());
-        body.walk(&mut |e| {
-            let repeated = if let Node::For(each) = &e.node { Some(&each.body) } else { None };
-            for branch in branches(e).into_iter().chain(repeated) {
-                marks.insert(branch, Mark::default());
-            }
-        });
-    }
-
+    let marks = marks(typed, &steps);
     round.repeat_calls(&Program::marking(typed.clone(), &marks), before, p);
     let taken = marks.iter().filter(|(_, mark)| mark.take()).map(|(e, _)| *e).collect();
     let recording = Recording { marks, taken };
@@ -48,6 +38,21 @@ pub fn of_process(typed: &Arc<Typed>, before: &SystemData, round: &Round, p: Pid
     let helpers = typed.helpers.iter().map(|helper| (helper.name.clone(), helper));
     let functions = steps.into_iter().chain(helpers);
     functions.filter_map(|(name, function)| recording.coverage(name, function)).collect()
+}
+
+/// A mark for each body, branch and loop of these functions and their helpers.
+pub fn marks(typed: &Typed, functions: &[&Function]) -> Marks {
+    let mut marks = Marks::new();
+    for body in typed.reachable(functions.iter().copied()) {
+        marks.insert(body, Mark::default());
+        body.walk(&mut |e| {
+            let repeated = if let Node::For(each) = &e.node { Some(&each.body) } else { None };
+            for branch in branches(e).into_iter().chain(repeated) {
+                marks.insert(branch, Mark::default());
+            }
+        });
+    }
+    marks
 }
 
 /// The branches of `e` itself, in the order of the source.

@@ -78,6 +78,14 @@ impl ExtendedScenario {
         })
     }
 
+    /// Sets the coin of `p` in the round with this index, and how it resolves its ties and choices.
+    pub fn decide(&mut self, index: usize, p: Pid, coin: bool, script: &[usize]) {
+        let choices = &mut self.rounds[index].base;
+        choices.coins.remove(&p);
+        choices.coins.extend(coin.then_some(p));
+        choices.pick(p, script);
+    }
+
     /// Whether no statement is about late messages or restarts.
     pub(crate) fn is_plain(&self) -> bool {
         self.late == LateSetup::default() && self.rounds.iter().all(ExtendedChoices::is_plain)

@@ -19,12 +19,16 @@ use serde_json::{Map, Value, json};
 pub fn trace(model: &Model<'_>, run: &Run) -> String {
     let (algorithm, subject) = (model.algorithm(), &run.extended().subject);
     let is_extended = Extension::of(run.machine(model).algorithm()).is_some();
+    let setup = &run.extended().setup;
+    let correct = Pid::all(setup.n).filter(|p| !setup.faulty.contains(p));
+    let inputs = map(correct.filter_map(|p| Some((process(p), value(&run.input(model, p)?)))));
     let states: Vec<Map<String, Value>> = run
         .frames()
         .iter()
         .filter(|frame| !frame.is_stuck())
         .map(|frame| {
             let mut variables = state(algorithm, frame);
+            variables.insert("ho::input".into(), inputs.clone());
             variables.extend(is_extended.then(|| disturbances(frame)).into_iter().flatten());
             variables
         })
@@ -80,8 +84,18 @@ fn state(algorithm: &Algorithm, Frame { state, round, .. }: &Frame) -> Map<Strin
             }),
         ),
         (
+            "sent",
+            each(&|round, p| {
+                let message = |q| Some((process(q), value(round.sent(p, q)?)));
+                Some(map(Pid::all(state.now.len()).filter_map(message)))
+            }),
+        ),
+        (
             "coin",
-            each(&|round, p| round.tossed[p.index()].then(|| json!(round.sets.coins[p.index()]))),
+            each(&|round, p| {
+                let coin = round.sets.coins[p.index()];
+                (coin || round.tossed[p.index()]).then(|| json!(coin))
+            }),
         ),
         ("request", each(&|round, p| round.request(p).as_ref().map(value))),
         ("picks", each(&|round, p| Some(round.scripts[p.index()].iter().map(integer).collect()))),

@@ -5,21 +5,22 @@
 
 use super::extended::{ExtendedChoices, ExtendedScenario};
 use super::findings::{Finding, Kind, Role, function, role};
-use super::model::{Model, fields};
+use super::model::{Model, fields, value};
 use super::start::start_extended;
 use super::step::{Frame, step_extended};
 use super::text::address;
 use super::{Choices, Expectation, Scenario, Subject};
 use crate::Verdict;
-use heardof_core::Pid;
 use heardof_core::ir::SpecKind;
 use heardof_core::machine::Machine;
+use heardof_core::{Datum, Pid};
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
 /// Why the functions that return a [`Scenario`] cannot fail.
 const IS_PLAIN: &str = "a run with late messages or restarts is read as an `ExtendedScenario`";
 
+#[derive(Clone)]
 pub struct Run {
     scenario: ExtendedScenario,
     /// Its plain form, from the first use until the next edit.
@@ -80,6 +81,13 @@ impl Run {
         self.frames.as_deref().unwrap_or_default()
     }
 
+    /// The input of `p`; `None` if the run starts in given states.
+    pub fn input(&self, model: &Model<'_>, p: Pid) -> Option<Datum> {
+        let setup = Some(&self.scenario.setup).filter(|setup| setup.origin.is_none())?;
+        let text = setup.inputs.get(&p).map_or("()", String::as_str);
+        value(text, &model.algorithm().input, setup.n).ok()
+    }
+
     pub fn machine<'m>(&self, model: &'m Model<'_>) -> &'m dyn Machine {
         model.machine_extended(&self.scenario.setup, self.scenario.late.bound)
     }
@@ -103,7 +111,8 @@ impl Run {
         self.replace_extended(model, scenario.into());
     }
 
-    pub(crate) fn replace_extended(&mut self, model: &Model<'_>, scenario: ExtendedScenario) {
+    /// The same for a scenario that may have late messages and restarts.
+    pub fn replace_extended(&mut self, model: &Model<'_>, scenario: ExtendedScenario) {
         if scenario.setup != self.scenario.setup || scenario.late != self.scenario.late {
             *self = Run::new_extended(model, scenario);
             return;

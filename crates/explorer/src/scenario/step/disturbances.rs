@@ -72,12 +72,12 @@ pub(crate) fn earlier_messages<'a>(
 
 impl Round {
     /// The request of the application to `p`.
-    pub(crate) fn request(&self, p: Pid) -> Option<Datum> {
+    pub fn request(&self, p: Pid) -> Option<Datum> {
         self.passed(p).request
     }
 
     /// By sender and receiver: the messages that arrive in place of the current ones.
-    pub(crate) fn late(&self) -> BTreeMap<(Pid, Pid), Datum> {
+    pub fn late(&self) -> BTreeMap<(Pid, Pid), Datum> {
         let of_sender = |from: Pid| {
             self.passed(from).late.into_iter().map(move |(to, message)| ((from, to), message))
         };
@@ -85,7 +85,7 @@ impl Round {
     }
 
     /// The processes that restart after their `update`.
-    pub(crate) fn restarted(&self) -> Set<Pid> {
+    pub fn restarted(&self) -> Set<Pid> {
         Pid::all(self.requests.len()).filter(|p| self.passed(*p).restarts).collect()
     }
 
