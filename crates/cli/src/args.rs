@@ -1,6 +1,7 @@
 //! The arguments of every command, with examples and exit codes in its help.
 
 mod aids;
+mod conform;
 mod engine;
 mod explore;
 mod help;
@@ -10,6 +11,7 @@ mod runs;
 mod rustc;
 
 pub use aids::{Aids, Report};
+pub use conform::Conform;
 pub use engine::Engine;
 pub use explore::{Explore, Exports};
 pub use roles::{GivenRoles, Roles};
@@ -37,8 +39,8 @@ pub fn set_version(version: &'static str) {
     name = "heardof",
     version = VERSION.get().copied().unwrap_or(env!("CARGO_PKG_VERSION")),
     max_term_width = help::MAX_COLUMNS,
-    // The commands nearly fill a screen, so `-h` has one empty line less, and no options.
-    help_template = "{about}\n{usage-heading} {usage}\n\n{all-args}{after-help}",
+    // The commands fill a screen, so `-h` has two empty lines less, and no options.
+    help_template = "{about}\n{usage-heading} {usage}\n{all-args}{after-help}",
     disable_help_flag = true,
     disable_version_flag = true,
     args = help::flags(),
@@ -86,6 +88,10 @@ pub enum Command {
     ///
     /// It shows which n kill each mutant, and which mutants are proved correct.
     Mutants(Mutants),
+    /// Tests your own implementation against an algorithm
+    ///
+    /// It generates a test suite, and runs it on a program in any language.
+    Conform(Conform),
     /// Simulates the real node under every kind of fault
     Simulate(Simulate),
     /// Runs one process of a real cluster

@@ -50,26 +50,30 @@ impl<'a> Recorder<'a> {
     pub fn text(&self, assessment: &Assessment<Report>) -> String {
         let Some(bounds) = bounds(assessment) else { return String::new() };
         let mut out = String::new();
-        for branch in self.untaken() {
+        for line in self.lines() {
             if out.is_empty() {
                 out += &format!("branches that no explored run took ({bounds}):\n");
             }
-            let place = match self.file(branch) {
-                Some(file) => format!("{file}:{}:{}", branch.at.line, branch.at.column),
-                None => format!("line {}", branch.at.line),
-            };
-            let round = branch.round.as_ref().map_or(String::new(), |round| format!(" of {round}"));
-            out += &format!(
-                "  {place}: {}, in `{}`{round}\n",
-                description(branch.way),
-                branch.function
-            );
+            out += &format!("  {line}\n");
         }
         if self.branches.has_native() {
             out += "note: branches are not recorded in helpers, nor in a `send` or `update` that \
                     uses native code\n";
         }
         out
+    }
+
+    /// A description of each branch that no call has taken.
+    pub fn lines(&self) -> Vec<String> {
+        let line = |branch: &Branch| {
+            let place = match self.file(branch) {
+                Some(file) => format!("{file}:{}:{}", branch.at.line, branch.at.column),
+                None => format!("line {}", branch.at.line),
+            };
+            let round = branch.round.as_ref().map_or(String::new(), |round| format!(" of {round}"));
+            format!("{place}: {}, in `{}`{round}", description(branch.way), branch.function)
+        };
+        self.untaken().map(line).collect()
     }
 
     /// The field `branches` of `--json`.

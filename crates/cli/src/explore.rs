@@ -18,25 +18,15 @@ use std::time::Duration;
 const SEARCH_TIME: Duration = Duration::from_secs(10);
 
 pub fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Failure> {
-    let entry = match registry.named(std::slice::from_ref(&args.algorithm))?.as_slice() {
-        [entry] => *entry,
-        several => {
-            let names: Vec<&str> = several.iter().map(|entry| entry.argument()).collect();
-            return Err(Failure::usage(format!(
-                "{}: expected one algorithm, found several: write {}",
-                args.algorithm,
-                names.join(" or ")
-            )));
-        }
-    };
+    let entry = only_entry(registry, &args.algorithm)?;
     let model = scenario::model(registry, entry)?;
     if args.exports.any() {
-        let opened = opening::open(entry, &model, &subject(entry, args), args)?;
+        let opened = opening::open(entry, &model, &subject(entry, &args.algorithm), args)?;
         return export(&model, &opened, &args.exports).map(|()| Verdict::Holds);
     }
     // A port that is taken is reported before a search of minutes.
     let listener = server::listen(args.port)?;
-    let opened = opening::open(entry, &model, &subject(entry, args), args)?;
+    let opened = opening::open(entry, &model, &subject(entry, &args.algorithm), args)?;
     opened.remarks.iter().for_each(|remark| println!("{remark}"));
     let file =
         entry.file.as_ref().map(|_| source::parts(&args.algorithm).0).filter(|file| *file != "-");
@@ -46,8 +36,22 @@ pub fn explore(registry: &Registry, args: &args::Explore) -> Result<Verdict, Fai
     server::serve(listener, &entry.name, &mut session).map(|()| Verdict::Holds)
 }
 
-fn subject(entry: &Entry, args: &args::Explore) -> Subject {
-    let name = Path::new(source::parts(&args.algorithm).0)
+/// The one algorithm that a word of the command line names.
+pub fn only_entry<'a>(registry: &'a Registry, word: &str) -> Result<&'a Entry, Failure> {
+    match registry.named(&[word.to_string()])?.as_slice() {
+        [entry] => Ok(entry),
+        several => {
+            let names = Vec::from_iter(several.iter().map(|entry| entry.argument())).join(" or ");
+            Err(Failure::usage(format!(
+                "{word}: expected one algorithm, found several: write {names}"
+            )))
+        }
+    }
+}
+
+/// How a scenario names the algorithm that the command line calls `word`.
+pub fn subject(entry: &Entry, word: &str) -> Subject {
+    let name = Path::new(source::parts(word).0)
         .file_name()
         .map(|name| name.to_string_lossy().into_owned());
     Subject { algorithm: entry.name.clone(), file: name.filter(|_| entry.file.is_some()) }

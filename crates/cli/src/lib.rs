@@ -1,6 +1,6 @@
 //! The command line of Heardof for any set of algorithms:
-//! `new list explain check explore prove certify solve mutants simulate run cluster certificates
-//! replay bench demo completions`.
+//! `new list explain check explore prove certify solve mutants conform simulate run cluster
+//! certificates replay bench demo completions`.
 //!
 //! A crate gets all of it for its own algorithms with one line in its `main.rs`:
 //! `heardof::cli!(MyAlgorithm<u64>);`.
@@ -16,6 +16,7 @@ mod certify;
 mod check;
 mod cluster;
 mod completions;
+mod conform;
 mod counterexample;
 mod deadline;
 mod demo;
@@ -130,6 +131,7 @@ fn is_users(file: &str) -> bool {
         "crates/net",
         "crates/sim",
         "crates/cli",
+        "crates/conform",
         "crates/drivers",
         "crates/explorer",
     ]
@@ -152,6 +154,7 @@ fn dispatch(registry: &Registry, mut command: args::Command) -> Result<Verdict, 
         }
         args::Command::Solve(a) => solve::solve(&a),
         args::Command::Mutants(a) => mutants::mutants(registry, &a),
+        args::Command::Conform(a) => conform::conform(registry, &a),
         args::Command::Simulate(a) => simulate::simulate(registry, &a),
         args::Command::Run(a) => run::run(registry, &a),
         args::Command::Cluster(a) => cluster::cluster(registry, &a),

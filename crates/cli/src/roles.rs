@@ -12,7 +12,8 @@ use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::{Datum, Sort, roles};
 use heardof_explorer::parameters::constraint;
 
-/// Turns `--roles` into `-n` and `--param`. Afterwards only `check` and `mutants` read the flag.
+/// Turns `--roles` into `-n` and `--param`. Afterwards only `check`, `mutants` and `conform` read
+/// the flag.
 pub fn resolve(registry: &Registry, command: &mut Command) -> Result<(), Failure> {
     let parameter = |algorithms: &[String], given: &GivenRoles| {
         let [entry] = registry.named(algorithms)?[..] else {
@@ -54,6 +55,10 @@ pub fn resolve(registry: &Registry, command: &mut Command) -> Result<(), Failure
             args.n = Some(role_sizes(entry.machine.algorithm(), &[]).least().max(args.n()));
         }
         Command::Mutants(args) if let Some(given) = args.roles.roles.clone() => {
+            let n = size(&given, args.n.iter().all(|n| n.contains(&given.n())))?;
+            args.n = Some(n..=n);
+        }
+        Command::Conform(args) if let Some(given) = args.roles.roles.clone() => {
             let n = size(&given, args.n.iter().all(|n| n.contains(&given.n())))?;
             args.n = Some(n..=n);
         }

@@ -20,6 +20,7 @@ chapters! {
     Check = "../../../docs/book/src/check.md";
     Choose = "../../../docs/book/src/choose.md";
     Components = "../../../docs/book/src/components.md";
+    Conformance = "../../../docs/book/src/conformance.md";
     Counterexample = "../../../docs/book/src/counterexample.md";
     Embed = "../../../docs/book/src/embed.md";
     Errors = "../../../docs/book/src/errors.md";

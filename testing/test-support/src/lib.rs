@@ -35,6 +35,8 @@ pub enum Tool {
     Cvc5,
     /// `ip`, which creates network namespaces.
     Ip,
+    /// Runs the implementations that `conform` tests.
+    Python,
 }
 
 /// Returns the name under which the tool is on the `PATH`. If it is missing, calls [`not_tested`]
@@ -51,6 +53,7 @@ pub fn require(tool: Tool) -> Option<&'static str> {
         }
         Tool::Cvc5 => (&["cvc5"], "--version", "cvc5"),
         Tool::Ip => (&["ip"], "-Version", "iproute2"),
+        Tool::Python => (&["python3"], "--version", "python3"),
     };
     let runs = |name: &&str| {
         let status = Command::new(name)

@@ -4,6 +4,7 @@ mod as_written;
 mod bad_input;
 mod certificates;
 mod components;
+mod conformance;
 mod demo;
 mod documents;
 mod edits;

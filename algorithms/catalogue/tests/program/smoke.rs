@@ -4,7 +4,7 @@ use super::files::{folder, run};
 use std::fs;
 
 /// A command line and a part of its output. Later lines read the files of earlier ones.
-const LINES: [(&str, &str); 17] = [
+const LINES: [(&str, &str); 18] = [
     ("new guestbook", "created the crate"),
     ("list one_third_rule", "Consensus"),
     ("explain one_third_rule", "Exchange"),
@@ -15,6 +15,7 @@ const LINES: [(&str, &str); 17] = [
     ("certify proofs", "accepted"),
     ("solve formula.smt2", "unsat"),
     ("mutants two_phase_commit", "killed"),
+    ("conform two_phase_commit --budget 50ms", "written: two_phase_commit-suite"),
     ("simulate one_third_rule --seeds 20", "no run fails"),
     ("run one_third_rule --cluster cluster.toml --id 0 --input 7", "decision = Some(7)"),
     ("cluster one_third_rule -n 3", "0 mismatches"),

@@ -1,0 +1,189 @@
+//! `conform`: generates a test suite from an algorithm, writes it, and tests a program with it.
+//!
+//! Example: `heardof conform kafka.rs -- python3 broker.py`.
+
+mod failure;
+mod program;
+mod report;
+
+use crate::branches::Recorder;
+use crate::check::{no_parameters, parameters};
+use crate::registry::{Entry, Registry};
+use crate::show::{now, spinner};
+use crate::{Failure, Verdict, args, explore, roles, scenario};
+use heardof_check::run::search::survey::Plan;
+use heardof_check::{CheckError, Options, Values};
+use heardof_conform::{Cause, Coins, Error, Failed, Mutants, Suite, Tester};
+use heardof_explorer::scenario::model::Model;
+use heardof_explorer::scenario::run::Run;
+use heardof_explorer::scenario::{itf, text};
+use program::Program;
+use report::Report;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+pub fn conform(registry: &Registry, args: &args::Conform) -> Result<Verdict, Failure> {
+    let start = now();
+    let entry = explore::only_entry(registry, &args.algorithm)?;
+    if let Some(why) = entry.missing_text() {
+        return Err(Failure::usage(why));
+    } else if args.save.as_ref().is_some_and(|path| !scenario::is_scenario(path)) {
+        return Err(Failure::usage("--save: expected a name that ends in .scenario"));
+    }
+
+    // A program that does not exist is reported before the search.
+    let program = Program::start(&args.program, args.timeout)?;
+    let model = Model::interpreting(entry.machine.algorithm());
+    let mutants = Mutants::of(model.algorithm());
+    let job = Job { entry, args, model: &model, mutants: &mutants };
+
+    let mut report = Report::new(args, model.algorithm(), mutants.count());
+    let runs = match args.scenarios.as_slice() {
+        [] => job.generate(&mut report)?,
+        paths => paths.iter().map(|path| job.open(path, &mut report)).collect::<Result<_, _>>()?,
+    };
+
+    let default = program.is_none().then(|| PathBuf::from(format!("{}-suite", entry.name)));
+    if let Some(directory) = args.out.as_ref().or(default.as_ref()) {
+        job.export(&runs, directory)?;
+        report.written(directory);
+    }
+    if let Some(program) = program {
+        job.test(&runs, program, &mut report)?;
+    }
+    Ok(report.finish(start.elapsed()))
+}
+
+#[derive(Clone, Copy)]
+struct Job<'a> {
+    entry: &'a Entry,
+    args: &'a args::Conform,
+    model: &'a Model<'a>,
+    mutants: &'a Mutants,
+}
+
+impl Job<'_> {
+    fn generate(self, report: &mut Report<'_>) -> Result<Vec<Run>, Failure> {
+        let Job { entry, args, model, mutants } = self;
+        let mut parameters = parameters(model.plain(), &args.parameters)?;
+        if let Some(given) = &args.roles.roles {
+            parameters.push(roles::fixed(model.algorithm(), given)?);
+        }
+        let options = Options {
+            n: args.n.clone(),
+            values: args.values.map_or(Options::default().values, Values::Fixed),
+            phases: args.phases,
+            parameters,
+            ..Options::default()
+        };
+        let plan = Plan { options, adds_values: args.values.is_none(), budget: args.budget };
+
+        let bar = spinner(args.json);
+        let progress = |n, runs| bar.set_message(format!("{}: n = {n}, {runs} runs", entry.name));
+        let subject = explore::subject(entry, &args.algorithm);
+        let suite = Suite::generate((model, &subject), mutants, &plan, args.late, &progress);
+        bar.finish_and_clear();
+        let suite = suite.map_err(|error| self.refusal(error))?;
+
+        let recorder = Recorder::new(entry, true)?;
+        suite.repeat_calls(model, recorder.machine());
+        report.suite(&suite, &recorder.lines());
+        Ok(suite.runs)
+    }
+
+    fn refusal(self, error: Error) -> Failure {
+        match (error, &self.args.roles.roles) {
+            (Error::Check(CheckError::NoParameters { .. }), Some(given)) => {
+                roles::excluded(self.entry, given)
+            }
+            (Error::Check(CheckError::NoParameters { n }), None) => {
+                no_parameters(self.entry, n, &self.args.parameters)
+            }
+            (other, _) => Failure::usage(format!("{}: {other}", self.entry.name)),
+        }
+    }
+
+    /// The run of a scenario. If a part of it cannot be tested, the verdict is undecided.
+    fn open(self, path: &Path, report: &mut Report<'_>) -> Result<Run, Failure> {
+        let run = scenario::open(self.model, path, &scenario::read(path)?)?;
+        if run.extended().setup.origin.is_some() {
+            return Err(at(path, "expected no `start`, because a test begins with `init`"));
+        }
+
+        let obstacle = run.report(self.model).findings.into_iter().find(|(frame, finding)| {
+            let is_stuck = |k: usize| run.frames().get(k).is_none_or(|frame| frame.is_stuck());
+            frame.is_some_and(|k| is_stuck(k) || finding.kind.verdict() == Verdict::Undecided)
+        });
+        if let Some(finding) = obstacle {
+            report.doubt(format!("{}: {}", path.display(), run.sentence(self.model, &finding)));
+        }
+        Ok(run)
+    }
+
+    fn export(self, runs: &[Run], directory: &Path) -> Result<(), Failure> {
+        let files = |index: usize| {
+            let stem = format!("{}-{:03}", self.entry.name, index + 1);
+            ["itf.json", "scenario"].map(|ending| directory.join(format!("{stem}.{ending}")))
+        };
+        fs::create_dir_all(directory).map_err(|error| at(directory, error))?;
+
+        for (index, run) in runs.iter().enumerate() {
+            let scenario = text::print_extended(run.extended(), self.model.algorithm());
+            for (path, text) in files(index).iter().zip([itf::trace(self.model, run), scenario]) {
+                fs::write(path, text).map_err(|error| at(path, error))?;
+            }
+        }
+
+        // The rest of an earlier, larger suite would pass for a part of this one.
+        let stale = (runs.len()..).map(files).take_while(|[trace, _]| trace.exists());
+        for path in stale.flatten().filter(|path| path.exists()) {
+            fs::remove_file(&path).map_err(|error| at(&path, error))?;
+        }
+        Ok(())
+    }
+
+    fn test(
+        self,
+        runs: &[Run],
+        mut program: Program,
+        report: &mut Report<'_>,
+    ) -> Result<(), Failure> {
+        let coins = if self.args.own_coins { Coins::Own } else { Coins::Given };
+        let mut tester = Tester::new(self.model, coins);
+
+        let bar = spinner(self.args.json);
+        let counted = runs.iter().zip(1..).map(|(run, number)| {
+            bar.set_message(format!("{}: run {number} of {}", self.entry.name, runs.len()));
+            run
+        });
+        let result = tester.test(counted, &mut |line| program.ask(line));
+        bar.finish_and_clear();
+        result.map_err(|error| self.refusal(error))?;
+
+        let Some(failed) = tester.failed() else {
+            program
+                .finish()
+                .map_err(|why| Failure::usage(format!("after the last test: {why}")))?;
+            report.tally(tester.tally(), tester.kills(self.mutants));
+            return Ok(());
+        };
+
+        let saved = self.save(failed);
+        let text = failure::text(self.model, self.args, failed, &saved);
+        let Cause::Differs(difference) = &failed.cause else { return Err(Failure::usage(text)) };
+        report.difference(&text, failure::json(self.model, failed, difference, &saved));
+        Ok(())
+    }
+
+    fn save(self, failed: &Failed) -> Result<PathBuf, Failure> {
+        let default = || PathBuf::from(format!("{}-failure.scenario", self.entry.name));
+        let path = self.args.save.clone().unwrap_or_else(default);
+        let text = text::print_extended(failed.run.extended(), self.model.algorithm());
+        fs::write(&path, text).map_err(|error| at(&path, error))?;
+        Ok(path)
+    }
+}
+
+fn at(path: &Path, problem: impl std::fmt::Display) -> Failure {
+    Failure::usage(format!("{}: {problem}", path.display()))
+}

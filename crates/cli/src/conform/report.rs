@@ -1,0 +1,210 @@
+//! The report and the verdict of `conform`: lines as the results come, or one JSON object at the end.
+//!
+//! Example: `never compared: handled, messages of Ask`.
+
+use crate::{Verdict, args, brief, show};
+use heardof_check::run::search::survey::Extent;
+use heardof_check::scope::counted;
+use heardof_conform::{Part, Suite, Survival, Tally};
+use heardof_core::ir::Algorithm;
+use serde_json::{Value, json};
+use std::path::Path;
+use std::time::Duration;
+
+pub struct Report<'a> {
+    args: &'a args::Conform,
+    algorithm: &'a Algorithm,
+    mutants: usize,
+    figures: Value,
+    /// The reasons why a success is undecided.
+    doubts: Vec<String>,
+    outcome: Outcome,
+}
+
+enum Outcome {
+    Generated,
+    Passes { tests: usize, rounds: usize },
+    NothingCompared,
+    Differs,
+}
+
+impl<'a> Report<'a> {
+    pub fn new(args: &'a args::Conform, algorithm: &'a Algorithm, mutants: usize) -> Self {
+        let figures = json!({ "algorithm": algorithm.name, "mutants": mutants });
+        Report { args, algorithm, mutants, figures, doubts: vec![], outcome: Outcome::Generated }
+    }
+
+    fn say(&self, text: &str) {
+        if !self.args.json {
+            brief::print(text);
+        }
+    }
+
+    fn list(&self, title: &str, items: &[String]) {
+        if !items.is_empty() {
+            self.say(&format!("{title}: {}", items.join(", ")));
+        }
+    }
+
+    pub fn doubt(&mut self, reason: String) {
+        self.doubts.push(reason);
+    }
+
+    /// `untaken` describes the branches that no test takes.
+    pub fn suite(&mut self, suite: &Suite, untaken: &[String]) {
+        let rounds: usize = suite.runs.iter().map(|run| run.frames().len() - 1).sum();
+        let runs = counted(suite.runs.len(), "run");
+        self.say(&format!("{}: {runs}, {} in all", self.algorithm.name, counted(rounds, "round")));
+        suite.extents.iter().for_each(|extent| self.say(&searched(*extent)));
+
+        let included = Vec::from_iter(suite.included.iter().map(ToString::to_string));
+        self.list("the runs include", &included);
+        self.doubts.extend(suite.missing.iter().map(|element| format!("no test has {element}")));
+        for Extent { n, .. } in suite.extents.iter().filter(|_| self.args.n.is_some()) {
+            if suite.runs.iter().all(|run| run.extended().setup.n != *n) {
+                self.doubts.push(format!("no test has n = {n}"));
+            }
+        }
+
+        self.say(if untaken.is_empty() { "branches: all taken" } else { "branches not taken:" });
+        untaken.iter().for_each(|branch| self.say(&format!("  {branch}")));
+
+        let survivors = |wanted: Survival| {
+            let all = suite.survivors.iter().filter(|(survival, _)| *survival == wanted);
+            Vec::from_iter(all.map(|(_, name)| name))
+        };
+        let killed = self.mutants - suite.survivors.len();
+        self.say(&format!("mutants: {killed} of {} killed", self.mutants));
+        for (survival, why) in [
+            (Survival::Unreached, "different only in steps that no test leads them to"),
+            (Survival::Alike, "like the model in every searched step"),
+        ] {
+            match survivors(survival) {
+                names if names.is_empty() => {}
+                names if self.args.details => {
+                    self.say(&format!("  {} {why}:", names.len()));
+                    names.iter().for_each(|name| self.say(&format!("    {name}")));
+                }
+                names => self.say(&format!("  {} {why}; --details lists them", names.len())),
+            }
+        }
+
+        let extent =
+            |it: &Extent| json!({ "n": it.n, "exhausted": it.exhausted, "sampled": it.sampled });
+        self.figures["suite"] = json!({
+            "runs": suite.runs.len(),
+            "rounds": rounds,
+            "phases": Vec::from_iter(suite.extents.iter().map(extent)),
+            "included": included,
+            "untaken": untaken,
+            "killed": killed,
+            "unreached": survivors(Survival::Unreached),
+            "alike": survivors(Survival::Alike),
+        });
+    }
+
+    pub fn written(&mut self, directory: &Path) {
+        self.say(&format!("written: {}", directory.display()));
+        self.figures["written"] = json!(directory.display().to_string());
+    }
+
+    /// No test has failed. `killed` mutants would have.
+    pub fn tally(&mut self, tally: &Tally, killed: usize) {
+        let Tally { tests, rounds, diverted, shortened, undecided, .. } = *tally;
+        let [mut always, mut partly, mut never] = [vec![], vec![], vec![]];
+        for part in Part::all(self.algorithm) {
+            let name = part.name(self.algorithm);
+            match tally.parts.get(&part) {
+                None | Some((0, _)) => never.push(name),
+                Some((times, of)) if times < of => partly.push(format!("{name} ({times} of {of})")),
+                Some(_) => always.push(name),
+            }
+        }
+
+        let skipped = tally.skipped.iter().map(|(p, k)| format!("{p} in {}", counted(*k, "run")));
+        self.list("skipped", &Vec::from_iter(skipped));
+        self.list("compared", &always);
+        self.list("not always compared", &partly);
+        self.list("never compared", &never);
+        if diverted > 0 {
+            let tests = counted(diverted, "test");
+            self.say(&format!(
+                "other allowed choices: in {tests}, of which {shortened} ended early"
+            ));
+        }
+        self.say(&format!(
+            "these comparisons kill {killed} of {}",
+            counted(self.mutants, "mutant")
+        ));
+
+        if undecided > 0 {
+            let tests = counted(undecided, "test");
+            self.doubt(format!("in {tests} the model allows too many states; report more fields"));
+        }
+        self.outcome = match tally.has_compared {
+            true => Outcome::Passes { tests, rounds },
+            false => Outcome::NothingCompared,
+        };
+        self.figures["tests"] = json!({
+            "run": tests,
+            "rounds": rounds,
+            "skipped": tally.skipped.values().sum::<usize>(),
+            "other_choices": diverted,
+            "ended_early": shortened,
+            "compared": always,
+            "not_always_compared": partly,
+            "never_compared": never,
+            "killed": killed,
+        });
+    }
+
+    pub fn difference(&mut self, text: &str, figures: Value) {
+        // Wrapping would break the values and the command.
+        if !self.args.json {
+            println!("{text}");
+        }
+        self.figures["difference"] = figures;
+        self.outcome = Outcome::Differs;
+    }
+
+    pub fn finish(mut self, time: Duration) -> Verdict {
+        let (verdict, line) = match self.outcome {
+            Outcome::Differs => {
+                (Verdict::Violated, "fails: the program differs from the model".into())
+            }
+            Outcome::NothingCompared => {
+                (Verdict::Violated, "fails: no field and no message was compared".into())
+            }
+            _ if !self.doubts.is_empty() => {
+                (Verdict::Undecided, format!("undecided: {}", self.doubts.join("; ")))
+            }
+            Outcome::Generated => {
+                (Verdict::Holds, "generated; `-- PROGRAM` tests a program".into())
+            }
+            Outcome::Passes { tests, rounds } => {
+                let line =
+                    format!("passes {}, {}", counted(tests, "test"), counted(rounds, "round"));
+                (Verdict::Holds, line)
+            }
+        };
+
+        self.say(&format!("{line} ({:.2} s)", time.as_secs_f64()));
+        if self.args.json {
+            self.figures["undecided"] = json!(self.doubts);
+            println!("{}", show::json(verdict, time.as_secs_f64(), self.figures));
+        }
+        verdict
+    }
+}
+
+fn searched(Extent { n, exhausted, sampled }: Extent) -> String {
+    let all = format!("all runs of {}", counted(exhausted, "phase"));
+    let some = format!("some runs of up to {}", counted(sampled, "phase"));
+    let extent = match (exhausted, sampled) {
+        (0, 0) => "not finished, or without runs".into(),
+        (0, _) => some,
+        _ if sampled <= exhausted => all,
+        _ => format!("{all}, and {some}"),
+    };
+    format!("  searched n = {n}: {extent}")
+}
