@@ -18,6 +18,7 @@ Parts [default: all]:
                that CI leaves out
   users        Installs the packages, and compares the proof records of all test data with
                their compiled crates
+  conformance  Tests the leader election of the `raft` crate against its model
   benches      Type-checks benches/peers
 
 Options:
@@ -42,11 +43,12 @@ pub enum Part {
     Repetitions,
     Releases,
     Users,
+    Conformance,
     Benches,
 }
 
 impl Part {
-    const ALL: [Part; 8] = [
+    const ALL: [Part; 9] = [
         Part::Canaries,
         Part::Campaigns,
         Part::Fuzz,
@@ -54,6 +56,7 @@ impl Part {
         Part::Repetitions,
         Part::Releases,
         Part::Users,
+        Part::Conformance,
         Part::Benches,
     ];
 

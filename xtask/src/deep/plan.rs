@@ -13,6 +13,7 @@ use std::process::Command;
 const CANARIES: &str = "testing/canaries";
 const FUZZ: &str = "fuzz";
 const BENCHES: &str = "benches/peers";
+const ELECTION: &str = "examples/raft-election";
 const WORKSPACE: &str = ".";
 
 /// The package and the target of each program in [`CAMPAIGNS`], with the directory of its
@@ -97,7 +98,8 @@ pub fn steps(root: &Path, options: &Options) -> Result<Vec<Step>, String> {
             (Part::Repetitions, false) => repetitions(&cargo),
             (Part::Releases, false) => releases(&cargo),
             (Part::Users, false) => users(&cargo),
-            (Part::Repetitions | Part::Releases | Part::Users, true) => vec![],
+            (Part::Conformance, false) => conformance(&cargo),
+            (Part::Repetitions | Part::Releases | Part::Users | Part::Conformance, true) => vec![],
             (Part::Benches, false) => check(&cargo, BENCHES, "--locked --all-features"),
             // The feature adds only the program of openraft, and many dependencies.
             (Part::Benches, true) => check(&cargo, BENCHES, "--locked"),
@@ -212,6 +214,15 @@ fn users(cargo: &Cargo) -> Works {
         ("installed".into(), Work::Test(cargo.command("run --quiet -p xtask -- installed"))),
         ("identities".into(), Work::Test(cargo.command("run --quiet --example identities"))),
     ]
+}
+
+fn conformance(cargo: &Cargo) -> Works {
+    let build = cargo.command(&format!("build --locked --manifest-path {ELECTION}/Cargo.toml"));
+    let line = format!("--quiet --bin heardof -- conform {ELECTION}/election.rs --save");
+    let mut test = cargo.with_profile("run", WORKSPACE, &line);
+    test.arg(cargo.scratch().join("election.scenario"));
+    test.arg("--").arg(cargo.target.join("debug/raft-election"));
+    vec![("build".into(), Work::Setup(build)), ("raft".into(), Work::Test(test))]
 }
 
 fn check_algorithms(cargo: &Cargo) -> Works {
