@@ -110,7 +110,7 @@ const PROPOSER: &[&str] = &[
 const NO_PACKAGES: [&str; 3] = ["testing/", "examples/", "xtask/"];
 
 /// The crates without I/O.
-const WITHOUT_IO: [&str; 5] = ["builtins", "core", "explorer", "ir", "model"];
+const WITHOUT_IO: [&str; 6] = ["builtins", "conform", "core", "explorer", "ir", "model"];
 
 /// What those crates must not name.
 const IO: [&str; 7] =

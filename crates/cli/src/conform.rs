@@ -14,6 +14,7 @@ use crate::{Failure, Verdict, args, explore, roles, scenario};
 use heardof_check::run::search::survey::Plan;
 use heardof_check::{CheckError, Options, Values};
 use heardof_conform::{Cause, Coins, Error, Failed, Mutants, Suite, Tester};
+use heardof_core::typed::Effects;
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::Run;
 use heardof_explorer::scenario::{itf, text};
@@ -25,9 +26,8 @@ use std::path::{Path, PathBuf};
 pub fn conform(registry: &Registry, args: &args::Conform) -> Result<Verdict, Failure> {
     let start = now();
     let entry = explore::only_entry(registry, &args.algorithm)?;
-    if let Some(why) = entry.missing_text() {
-        return Err(Failure::usage(why));
-    } else if args.save.as_ref().is_some_and(|path| !scenario::is_scenario(path)) {
+    refuse_native_steps(entry)?;
+    if args.save.as_ref().is_some_and(|path| !scenario::is_scenario(path)) {
         return Err(Failure::usage("--save: expected a name that ends in .scenario"));
     }
 
@@ -52,6 +52,22 @@ pub fn conform(registry: &Registry, args: &args::Conform) -> Result<Verdict, Fai
         job.test(&runs, program, &mut report)?;
     }
     Ok(report.finish(start.elapsed()))
+}
+
+/// The tests come from the text, so they would leave out every step that calls native code.
+fn refuse_native_steps(entry: &Entry) -> Result<(), Failure> {
+    let typed = entry.program();
+    let rounds = typed.rounds.iter().flat_map(|round| [&round.send, &round.update]);
+    let others = [&typed.halted, &typed.coordinator, &typed.faults].into_iter().flatten();
+    let mut functions = rounds.chain([&typed.init]).chain(others);
+
+    match functions.find(|function| function.effects().contains(Effects::NATIVE)) {
+        Some(function) => Err(Failure::usage(format!(
+            "{}: `{}` uses `#[native]` code, from which no tests can be generated",
+            entry.name, function.name
+        ))),
+        None => Ok(()),
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -156,7 +172,7 @@ impl Job<'_> {
             bar.set_message(format!("{}: run {number} of {}", self.entry.name, runs.len()));
             run
         });
-        let result = tester.test(counted, &mut |line| program.ask(line));
+        let result = tester.test(counted, &mut |line| Ok(program.ask(line)?));
         bar.finish_and_clear();
         result.map_err(|error| self.refusal(error))?;
 

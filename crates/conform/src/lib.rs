@@ -26,4 +26,4 @@ pub use mutants::{Mutants, Survival};
 pub use oracle::{Coins, Difference};
 pub use protocol::Malformed;
 pub use suite::{Error, Suite};
-pub use tester::{Cause, Failed, Implementation, Tally, Tester};
+pub use tester::{Cause, Failed, Implementation, NoAnswer, Tally, Tester};

@@ -12,10 +12,12 @@ use heardof_core::{Datum, Pid};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::Run;
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 
 /// The program under test: takes a line, and returns the line that answers it.
-pub type Implementation<'a> = &'a mut dyn FnMut(&str) -> io::Result<String>;
+pub type Implementation<'a> = &'a mut dyn FnMut(&str) -> Result<String, NoAnswer>;
+
+/// Why the program has not answered.
+pub type NoAnswer = Box<dyn std::error::Error>;
 
 /// Why a test has failed.
 #[derive(Debug)]
@@ -25,7 +27,7 @@ pub enum Cause {
     /// This line is no answer.
     Malformed(String, Malformed),
     /// The program has not answered.
-    Silent(io::Error),
+    Silent(NoAnswer),
 }
 
 /// A failed test.

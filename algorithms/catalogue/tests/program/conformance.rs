@@ -155,6 +155,19 @@ fn the_report_names_what_is_not_covered() {
 }
 
 #[test]
+fn a_native_step_is_refused() {
+    let here = prepared(
+        "native",
+        &KAFKA.replace("= true;", "= false;").replacen(
+            "fn update",
+            "#[native(\"why\")] fn update",
+            1,
+        ),
+    );
+    expect(&here, "conform model.rs", 2, "`update` uses `#[native]` code");
+}
+
+#[test]
 fn the_same_file_gives_the_same_suite_in_place_of_an_earlier_one() {
     let here = prepared("same", LOTTERY);
     let generate = |flags: &str, directory: &str| {
