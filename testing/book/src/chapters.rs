@@ -20,6 +20,7 @@ chapters! {
     Check = "../../../docs/book/src/check.md";
     Choose = "../../../docs/book/src/choose.md";
     Components = "../../../docs/book/src/components.md";
+    Conformance = "../../../docs/book/src/conformance.md";
     Counter = "../../../docs/book/src/counter.md";
     Counterexample = "../../../docs/book/src/counterexample.md";
     DataLoss = "../../../docs/book/src/data-loss.md";
