@@ -1,4 +1,4 @@
-//! Kafka's transactions with the repair of KIP-890, from the book's chapter on late messages.
+//! Kafka's transactions with the repair of KIP-890.
 //!
 //! `heardof conform kafka.rs -- python3 broker.py` tests a broker against it.
 
