@@ -22,6 +22,7 @@
 //! | `failing_node`, `fallback` | algorithms that stall, halt or panic; the forced seals that follow |
 //! | `costs`, `thrift` | the syncs of reads and of an idle cluster; the pause when a member shuts down; the frames that a busy leader delays |
 //! | `oracle`, `lockstep`, `segments` | what must hold |
+//! | `digest` | one number for the behaviour of a run, which a refactoring must keep |
 //! | [`testing`] | the same world for a user's state |
 
 mod absence;
@@ -33,6 +34,7 @@ mod clients;
 #[cfg(test)]
 mod costs;
 mod defects;
+mod digest;
 mod driver;
 mod failing_node;
 mod fallback;
@@ -64,6 +66,7 @@ mod upgrade;
 mod volume;
 mod world;
 
+pub use digest::digest_of;
 pub use oracle::Coverage;
 pub use storm::run;
 #[cfg(any(test, feature = "canaries"))]

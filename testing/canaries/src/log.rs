@@ -4,26 +4,27 @@
 //! log-canaries 2000            each bug has to be found within so many seeds, and none where nothing is injected
 //! log-canaries campaign 0 20000   these seeds without a bug, on all cores; prints what the runs have covered
 //! log-canaries trace 17        one seed, with its events
+//! log-canaries digests 0 1000  the digest of each of these seeds, to compare before and after a refactoring
 //! log-canaries bug Twice 2000  only this bug
 //! ```
 //!
-//! `campaign` and `trace` take an ordering: `slots` (the default), `raft`, `stable_log`, `mixed`
-//! for changes among them, or `failing` for algorithms that stall, halt or panic. A kind of run may
-//! follow: `faults`, `resources` or `availability`. Without one they run all.
+//! `campaign`, `digests` and `trace` take an ordering: `slots` (the default), `raft`, `stable_log`,
+//! `mixed` for changes among them, or `failing` for algorithms that stall, halt or panic. A kind of
+//! run may follow: `faults`, `resources` or `availability`. Without one they run all.
 
 mod seeds;
 
 use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
 use heardof_log::injected_bug::{Bug, inject};
-use heardof_log::simulation::{Kind, ORDERINGS, run_ordered};
+use heardof_log::simulation::{Kind, ORDERINGS, digest_of, run_ordered};
 use heardof_node::injected_bug as node;
 use std::fmt;
 use std::panic::set_hook;
 use std::process::ExitCode;
 
 const USAGE: &str = "usage: log-canaries [SEEDS] | bug NAME SEEDS | campaign FIRST COUNT [ORDERING] \
-                     [KIND] | trace SEED [ORDERING] [KIND], for example: log-canaries campaign 0 \
-                     20000 raft faults";
+                     [KIND] | digests FIRST COUNT [ORDERING] [KIND] | trace SEED [ORDERING] \
+                     [KIND], for example: log-canaries campaign 0 20000 raft faults";
 
 /// The bugs that only a log with segments can have.
 const OF_SEGMENTS: [Bug; 7] = [
@@ -95,7 +96,7 @@ fn find_bugs(seeds: u64) -> bool {
 fn execute(words: &[&str]) -> Option<bool> {
     let (kinds, words) = seeds::split_kinds(words);
     let (ordering, words) = match words {
-        ["campaign" | "trace", .., last] if ORDERINGS.contains(last) => {
+        ["campaign" | "digests" | "trace", .., last] if ORDERINGS.contains(last) => {
             (*last, &words[..words.len() - 1])
         }
         _ => ("slots", words),
@@ -103,6 +104,17 @@ fn execute(words: &[&str]) -> Option<bool> {
     if let ["trace", seed] = words {
         let seed = seed.parse().ok()?;
         kinds.into_iter().for_each(|kind| _ = run_ordered(ordering, kind, seed, true));
+        return Some(true);
+    }
+
+    if let ["digests", first, count] = words {
+        let first: u64 = first.parse().ok()?;
+        for seed in (first..).take(count.parse().ok()?) {
+            for kind in &kinds {
+                let digest = digest_of(|| run_ordered(ordering, *kind, seed, false));
+                println!("{ordering} {} {seed} {digest:016x}", kind.name());
+            }
+        }
         return Some(true);
     }
 

@@ -88,11 +88,13 @@ pub fn all_pass(name: &str, run: Run<'_>, first: u64, count: u64) -> bool {
     failures.is_empty()
 }
 
-/// The kind that the last word of `campaign` or `trace` names, or else all; and the other words.
+/// The kind that the last word of a command names, or else all; and the other words.
 pub fn split_kinds<'a, 'w>(words: &'a [&'w str]) -> (Vec<Kind>, &'a [&'w str]) {
     let named = Kind::ALL.into_iter().find(|kind| words.last() == Some(&kind.name()));
     match (named, words) {
-        (Some(kind), ["campaign" | "trace", ..]) => (vec![kind], &words[..words.len() - 1]),
+        (Some(kind), ["campaign" | "digests" | "trace", ..]) => {
+            (vec![kind], &words[..words.len() - 1])
+        }
         _ => (Kind::ALL.to_vec(), words),
     }
 }

@@ -1,6 +1,7 @@
 //! The platform of a simulated replica. [`turn::serve`] runs the server on it, and yields to the
 //! world where a real replica waits for the network or the disk.
 
+use super::digest::{self, Effect};
 use super::failing_node::{FailingNode, SharedFlaw};
 use super::ledger::EXECUTED;
 use super::oracle::{Oracle, View};
@@ -285,6 +286,7 @@ impl<'a, 's, S: StateMachine, F: Protocol> Io for Process<'a, 's, S, F> {
         let mut frame = vec![];
         while let Some(to) = self.serving.poll_transmit(&mut frame) {
             if let Some(to) = self.peers[to.index()] {
+                digest::note(Effect::Frame, &[to as u64], &frame);
                 self.driver.network.borrow_mut().send_frame(from, to, &frame);
             }
         }
@@ -420,6 +422,9 @@ impl<'a> Connections<'a> {
 
     fn flush(&mut self) {
         std::mem::take(&mut self.unsent).into_iter().for_each(|(end, bytes)| {
+            if !bytes.is_empty() {
+                digest::note(Effect::Messages, &[end as u64], &bytes);
+            }
             self.driver.network.borrow_mut().send(end, self.driver.in_own_release(bytes))
         });
         std::mem::take(&mut self.hanging_up)
@@ -506,6 +511,7 @@ impl crate::network::Network for Connections<'_> {
 
     fn cut(&mut self, client: ClientId) {
         let Some(end) = self.by_id.remove(&client) else { return };
+        digest::note(Effect::Disconnect, &[end as u64], &[]);
         self.by_end.remove(&end);
         self.unsent.remove(&end);
         self.driver.network.borrow_mut().close(end);

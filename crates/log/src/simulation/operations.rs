@@ -1,6 +1,7 @@
 //! Transfers of the leadership, snapshots on demand and backups, through a handle or a connection,
 //! while anything goes wrong.
 
+use super::digest::Digested;
 use super::system::Process;
 use super::volume::{Mount, Volume};
 use super::world::{Crash, SECRET, World, address};
@@ -36,7 +37,7 @@ impl World {
         let system = Arc::new(Process::new(self.random.number()));
         Environment {
             system,
-            files: Arc::new(Mount::new(volume)),
+            files: Arc::new(Digested(Mount::new(volume))),
             size_divisor: self.shape.size_divisor,
         }
     }

@@ -2,6 +2,7 @@
 //! client gets them, and the rest at the end.
 
 use super::PEER_PORT;
+use super::digest::{self, Effect};
 use super::ledger::{Answer, Command, ID_LIFETIME, extend_hash};
 use super::lockstep::Recordings;
 use crate::batch::Record;
@@ -328,6 +329,7 @@ batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [
     }
 
     pub(super) fn answer(&mut self, now: u64, operation: usize, is_read: bool, answer: Answer) {
+        digest::note(Effect::Answer, &[now, operation as u64, answer.sum.into(), answer.hash], &[]);
         self.history[operation].returned = Some((now, answer.sum));
         self.silence.end(now);
         self.count(if is_read { "reads" } else { "writes" });
@@ -371,6 +373,7 @@ batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [
 
     /// The replica has said that the command was not executed, and will not be.
     pub(super) fn refuse(&mut self, operation: usize) {
+        digest::note(Effect::Refusal, &[operation as u64], &[]);
         self.refused.insert(operation);
     }
 

@@ -5,6 +5,7 @@
 
 use super::application::HasLedger;
 use super::defects::Deviation;
+use super::digest::{self, Effect};
 use super::ledger::{Answer, Command, Ledger};
 use super::volume::Mount;
 use crate::handle::StorageStep;
@@ -150,12 +151,14 @@ impl DiskState for Store {
                 None => records.remove(&key),
             };
         }
+        digest::note(Effect::Write, &[self.committed.index], b"store");
         self.mount.change()?.store.push(rmp_serde::to_vec(&self.committed)?.into());
         pass(&self.mount, StorageStep::Commit)
     }
 
     fn sync(&mut self) -> Result<u64, StorageError> {
         pass(&self.mount, StorageStep::Sync)?;
+        digest::note(Effect::Sync, &[], b"store");
         self.mount.change()?.store.sync();
         pass(&self.mount, StorageStep::Sync)?;
         Ok(self.committed.index)

@@ -3,7 +3,7 @@
 use super::ledger::{Command, ID_LIFETIME, request};
 use super::system::START;
 use super::world::{Crash, Shape, World};
-use super::{Coverage, MS, TIMEOUT, run};
+use super::{Coverage, MS, TIMEOUT, digest_of, run};
 use crate::RequestId;
 use crate::environment::lock;
 use crate::error::ReplicaError;
@@ -86,7 +86,11 @@ fn random_runs_lose_no_acknowledged_write() {
 
 #[test]
 fn a_run_depends_on_its_seed_alone() {
-    (0..6).for_each(|seed| assert_eq!(run(seed, false), run(seed, false), "seed {seed}"));
+    let digests = || [0, 1, 2, 3, 4, 5].map(|seed| digest_of(|| run(seed, false)));
+    let first = digests();
+
+    assert_eq!(first, digests());
+    assert!(first.windows(2).all(|pair| pair[0] != pair[1]), "{first:?}");
 }
 
 /// After a restart, a store has to derive the hashes of its log at earlier slots.

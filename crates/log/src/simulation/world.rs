@@ -2,6 +2,7 @@
 
 use super::application::{Access, Handle, Later, Launch, Started, poll};
 use super::clients::Clients;
+use super::digest::{self, Digested, Effect};
 use super::driver::{Driver, Machine};
 use super::failing_node::Algorithms;
 use super::ledger::{DELAYS, Ledger, PROGRAM, Program};
@@ -127,7 +128,8 @@ pub(super) fn address(first_port: u16, host: usize) -> SocketAddr {
     ([127, 0, 0, 1], first_port + host as u16).into()
 }
 
-fn print_event(event: &Event) {
+fn note_event(event: &Event) {
+    digest::note(Effect::Event, &[], event.to_string().as_bytes());
     TRACE.get().inspect(|(now, host)| {
         println!("{:9.3} ms  host {host}: {event}", *now as f64 / MS as f64)
     });
@@ -233,7 +235,7 @@ impl World {
             secret: SECRET.into(),
             compare_every: Duration::from_millis(500),
             ends: || IS_TERMINATED.get(),
-            on_event: print_event,
+            on_event: note_event,
             ..self.hosts[host].config.clone().unwrap_or_else(usual)
         };
         if !self.hosts[host].is_joiner {
@@ -269,7 +271,7 @@ impl World {
         let Host { machine, volume, .. } = &self.hosts[host];
         let env = Environment {
             system: process.clone(),
-            files: Arc::new(Mount::new(volume)),
+            files: Arc::new(Digested(Mount::new(volume))),
             size_divisor: self.shape.size_divisor,
         };
         let admission =
@@ -361,6 +363,7 @@ impl World {
         PROGRAM.set(*program);
         DELAYS.set(machine.delays.clone());
         IS_TERMINATED.set(*is_terminated);
+        digest::enter(self.now(), host);
         TRACE.set(self.is_traced.then(|| (self.now(), host)));
         running.iter().for_each(|(_, process)| process.set_time(self.now(), *skew));
     }
@@ -391,10 +394,9 @@ impl World {
             let crash = self.random.pick(&[Crash::Process, Crash::Power, Crash::Power]);
             self.crash(host, self.death.unwrap_or(crash));
         } else if let Poll::Ready(result) = ended {
-            self.trace(format_args!(
-                "host {host} exits: {:?}",
-                result.as_ref().map_err(ToString::to_string)
-            ));
+            let outcome = format!("{:?}", result.as_ref().map_err(ToString::to_string));
+            digest::note(Effect::Exit, &[], outcome.as_bytes());
+            self.trace(format_args!("host {host} exits: {outcome}"));
             self.remove_process(host);
             self.hosts[host].error = result.err();
         }
