@@ -7,8 +7,8 @@ mod operations;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use operations::read_answers;
 
+use crate::cluster::members::{CHANGE_TIMEOUT, Change, Member, Members};
 use crate::config::redacted;
-use crate::members::{CHANGE_TIMEOUT, Change, Member, Members};
 use crate::progress::{Heartbeat, Progress};
 use crate::server::{frame, hello, kind};
 use crate::{Config, Location};

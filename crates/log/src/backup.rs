@@ -8,9 +8,9 @@
 //! ```
 
 use crate::cluster::ClusterId;
-use crate::environment::Environment;
-use crate::fs::{File, FileSystem, Mode, parent};
 use crate::injected_bug::{Bug, injected};
+use crate::platform::environment::Environment;
+use crate::platform::fs::{File, FileSystem, Mode, parent};
 use crate::replica::HeadSplitter;
 use crate::snapshot::extend_checksum;
 use std::io::{self, BufRead, BufReader, ErrorKind, Read};

@@ -23,9 +23,8 @@
 //! Cheap to clone: rounds and the archive of the node share the bytes.
 
 use crate::cluster::Charter;
+use crate::cluster::members::Members;
 use crate::hex::{from_hex, to_hex};
-use crate::members::Members;
-use crate::segment::Marker;
 use heardof_core::datum::{Datum, Sort};
 use heardof_core::value::{DecodeError, Value, take};
 use heardof_core::{MAX_PROCESSES, Pid};
@@ -184,11 +183,12 @@ impl Batch {
         Batch::with_timed_text(origin, number, 0, text)
     }
 
-    pub(crate) fn with_marker(origin: u64, number: u64, time: u64, marker: &Marker) -> Batch {
-        Batch::with_timed_text(origin, number, time, marker)
-    }
-
-    fn with_timed_text(origin: u64, number: u64, time: u64, text: &dyn fmt::Display) -> Batch {
+    pub(crate) fn with_timed_text(
+        origin: u64,
+        number: u64,
+        time: u64,
+        text: &dyn fmt::Display,
+    ) -> Batch {
         let header = [
             &origin.to_le_bytes()[..],
             &number.to_le_bytes(),
@@ -214,24 +214,12 @@ impl Batch {
         (self.origin(), self.number())
     }
 
-    pub(crate) fn marker(&self) -> Option<Marker> {
-        Marker::parse(self.text()?)
-    }
-
-    /// Whether it ends the segment of an algorithm.
-    #[inline]
-    pub(crate) fn ends_segment(&self) -> bool {
-        !self.has_commands()
-            && (matches!(self.marker(), Some(Marker::Seal { .. } | Marker::Abandon { .. }))
-                || self.changes().is_some())
-    }
-
     #[inline]
     pub(crate) fn has_commands(&self) -> bool {
         self.0[16..18] != CHANGE.to_le_bytes()
     }
 
-    fn text(&self) -> Option<&str> {
+    pub(crate) fn text(&self) -> Option<&str> {
         if self.has_commands() { None } else { std::str::from_utf8(&self.0[HEADER..]).ok() }
     }
 

@@ -1,9 +1,11 @@
 //! Starts a replica with settings that a [`Config`] cannot hold.
 
-use crate::environment::Environment;
+mod import;
+
+use crate::config::settings::Settings;
 use crate::erased::BoxedMachine;
 use crate::handle::{Launcher, Machine};
-use crate::settings::Settings;
+use crate::platform::environment::Environment;
 use crate::{
     Address, Batches, Config, Copies, Error, Event, Inspection, LocalReplica, Log, Ordering,
     Pending, Protocol, Release, Replicated, RestoreError, Restored, Start, StateMachine,

@@ -3,14 +3,24 @@
 //! The leader proposes a [`Charter`] as soon as all members run a release that knows charters. The
 //! first one in the log counts. Until a replica knows the charter, it is recognised by the founders
 //! of its log. A restore or a recovery begins another cluster: see [`Fork`].
+//!
+//! | module | has |
+//! |---|---|
+//! | `members`, `directory` | who the members of an epoch are, and where they are |
+//! | `standing` | what a data directory records about its place in the cluster |
+//! | `formats` | which formats the cluster writes after an upgrade |
 
+pub(crate) mod directory;
 mod fork;
+pub(crate) mod formats;
+pub(crate) mod members;
+pub(crate) mod standing;
 
 pub(crate) use fork::{Fork, SKIPPED_SLOTS};
 pub(crate) use heardof_node::lineage::Founders;
 
-use crate::environment::System;
 use crate::injected_bug::{Bug, injected};
+use crate::platform::environment::System;
 use std::fmt;
 use std::num::NonZeroU64;
 use std::str::FromStr;
@@ -18,7 +28,7 @@ use std::str::FromStr;
 /// The version of the protocol between replicas that this release speaks. Charters exist since 2,
 /// commands with tag 2 since 3, groups and stamped journals since 4, forced seals since 5, and
 /// rules 2 in stamps since 6. Earlier releases report nothing. An operator can
-/// [hold](crate::formats) what is new from 5 on.
+/// [hold](crate::cluster::formats) what is new from 5 on.
 pub(crate) const PROTOCOL: u32 = 6;
 
 /// The identity of a cluster: a random number that is drawn once, and that all its replicas store.

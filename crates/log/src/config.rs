@@ -1,5 +1,8 @@
 //! How a replica is set up.
 
+mod cluster_file;
+pub(crate) mod settings;
+
 use crate::{Event, Location};
 use heardof_net::{Address, SharedThread};
 use std::fmt;

@@ -22,14 +22,14 @@ mod snapshots;
 pub(crate) use contents::{Contents, ReadLock, StoredSnapshot};
 pub(crate) use offline::{Purpose, Unfinished};
 
-use crate::directory::Location;
-use crate::ending::StoredVote;
-use crate::environment::{Environment, Job};
+use crate::cluster::directory::Location;
 use crate::error::ReplicaError;
-use crate::fs::{Lock, Mode};
 use crate::journal::{Journal, RoundEntry, Seat, StoredRounds, Write};
 use crate::machine::StateMachine;
 use crate::ordering::Orderings;
+use crate::ordering::ending::StoredVote;
+use crate::platform::environment::{Environment, Job};
+use crate::platform::fs::{Lock, Mode};
 use crate::replica::{CommitTimer, Past, Replica, Vote};
 use files::{Files, RESERVE, is_full};
 use heardof_net::NetError;

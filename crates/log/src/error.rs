@@ -2,7 +2,7 @@
 
 use crate::cluster::{ClusterId, Mismatch};
 use crate::machine::Fault;
-use crate::segment::{OrderingId, Segment};
+use crate::ordering::segment::{OrderingId, Segment};
 use heardof_net::NetError;
 use std::io;
 use std::path::{Path, PathBuf};

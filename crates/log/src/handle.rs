@@ -65,8 +65,8 @@ pub use status::{Status, Watch};
 pub use subscription::{Applied, Subscription};
 pub use waiters::Waiters;
 
+use crate::config::settings::Settings;
 use crate::encoding::{Format, encode_command, encode_noting_buffers};
-use crate::settings::Settings;
 use crate::{Address, Config, Metrics, Start};
 use answers::Block;
 use command::RecordKind;

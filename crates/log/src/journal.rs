@@ -28,11 +28,11 @@ pub use snapshot::{read_snapshot, write_snapshot};
 pub(crate) use snapshot::{visit_snapshot, write_snapshot_file};
 
 use crate::batch::Batch;
-use crate::ending::StoredVote;
+use crate::cluster::standing::Standing;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
+use crate::ordering::ending::StoredVote;
 use crate::replica::{Incarnations, Replica, Vote, WINDOW};
-use crate::standing::Standing;
 use heardof_core::Phase;
 use heardof_node::InstanceId;
 use heardof_node::storage::{self, Log, Owner};

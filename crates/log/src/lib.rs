@@ -89,42 +89,30 @@ mod backup;
 pub mod batch;
 mod builder;
 mod cluster;
-mod cluster_file;
 mod config;
-mod directory;
 mod disk;
 mod elapsed;
 mod encoding;
-mod ending;
-mod environment;
 mod erased;
 mod error;
 pub mod events;
-mod formats;
-mod frozen;
-mod fs;
 mod handle;
 mod hex;
-mod import;
 #[cfg(feature = "canaries")]
 pub mod injected_bug;
 #[cfg(not(feature = "canaries"))]
 mod injected_bug;
 pub mod journal;
 mod machine;
-mod members;
 mod metrics;
-mod network;
 mod obstacle;
 mod operation;
 mod ordering;
+mod platform;
 mod progress;
 pub mod replica;
 mod run;
-mod segment;
 pub mod server;
-mod sessions;
-mod settings;
 #[doc(hidden)]
 pub mod shared;
 #[cfg(any(test, feature = "testing"))]
@@ -133,18 +121,18 @@ pub mod simulation;
 pub mod snapshot;
 #[cfg(feature = "sqlite")]
 pub mod sqlite;
-mod standing;
 
 pub use activity::Hang;
 pub use backup::{Backup, BackupError};
 pub use batch::{Batch, MAX_COMMAND};
 pub use builder::Builder;
 pub use cluster::ClusterId;
+pub use cluster::directory::{Location, identity};
+pub use cluster::formats::{Formats, Release, UnknownRelease};
+pub use cluster::members::{Member, Members};
 pub use config::{Config, Setup, certificate_names};
-pub use directory::{Location, identity};
 pub use disk::Disk;
 pub use events::Event;
-pub use formats::{Formats, Release, UnknownRelease};
 pub use handle::{
     Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError,
 };
@@ -158,7 +146,6 @@ pub use heardof_node::{Unproved, UnprovedCause};
 pub use machine::{
     Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece,
 };
-pub use members::{Member, Members};
 pub use metrics::{Metrics, Sample};
 pub use operation::OperationError;
 pub use ordering::{Batches, Ordering};

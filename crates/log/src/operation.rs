@@ -10,8 +10,8 @@
 //! ```
 
 use crate::backup::{Backup, BackupError};
-use crate::environment::lock;
-use crate::members::CHANGE_TIMEOUT;
+use crate::cluster::members::CHANGE_TIMEOUT;
+use crate::platform::environment::lock;
 use crate::progress::Progress;
 use heardof_net::Certificates;
 use std::io;

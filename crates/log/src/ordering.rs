@@ -2,22 +2,23 @@
 //! log, as in `Ordering::of::<Raft<Batches>>()`.
 
 mod batches;
+pub(crate) mod ending;
 mod erased;
 mod proof;
+pub(crate) mod segment;
+pub(crate) mod stall_clock;
 
 pub use batches::Batches;
 pub(crate) use erased::{Algorithm, SegmentNode};
 
-use crate::error::ReplicaError;
-use crate::journal::{Seat, StoredRounds};
-use crate::segment::{OrderingId, Support};
 use erased::{Compiled, LogOf};
 use heardof_core::assumptions::{self, Assumption, Violation, network_predicates};
 use heardof_core::ir::typed::{Effects, Typed};
 use heardof_core::value::{digest_bytes, encoded};
 use heardof_core::{Described, Faults, Value, describe, ir};
-use heardof_node::{Config, LongLived, Unproved, agreed_stream, claims_append_only};
+use heardof_node::{LongLived, Unproved, agreed_stream, claims_append_only};
 use proof::Proof;
+use segment::{OrderingId, Support};
 use std::fmt;
 use std::sync::Arc;
 
@@ -274,22 +275,6 @@ impl Orderings {
     pub(crate) fn find(&self, wanted: &OrderingId) -> Option<&Arc<dyn Algorithm>> {
         let mut algorithms = self.all().filter_map(Ordering::algorithm);
         algorithms.find(|(id, _)| *id == wanted).map(|(_, algorithm)| algorithm)
-    }
-
-    /// A node that only shows the state after these rounds; `None` if no algorithm has written them.
-    pub(crate) fn resume_offline(
-        &self,
-        rounds: &StoredRounds,
-    ) -> Result<Option<Box<dyn SegmentNode>>, ReplicaError> {
-        let seat = rounds.seat.clone().filter(|seat| seat.segment.ordering.is_algorithm());
-        let Some(Seat { segment, me, n }) = seat else { return Ok(None) };
-        let Some(algorithm) = self.find(&segment.ordering) else {
-            return Err(ReplicaError::UnknownOrdering(segment.ordering));
-        };
-
-        let config = Config { park: true, ..Config::new("offline", segment.first, me, n) };
-        let node = algorithm.node(config, &mut rounds.for_node());
-        node.map(Some).map_err(|why| ReplicaError::Ordering { segment, why })
     }
 
     /// What the program can run with so many members.

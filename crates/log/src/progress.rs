@@ -28,12 +28,12 @@
 
 use crate::Location;
 use crate::activity::Hang;
+use crate::cluster::formats::{FormatReport, Formats};
 use crate::cluster::{ClusterId, Credentials, Founders};
-use crate::ending::Report;
-use crate::formats::{FormatReport, Formats};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
 use crate::obstacle::Obstacle;
-use crate::segment::{Cause, OrderingId, Segment, Support};
+use crate::ordering::ending::Report;
+use crate::ordering::segment::{Cause, OrderingId, OrderingReport, Segment, Support};
 use std::fmt;
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
@@ -207,15 +207,6 @@ impl Health {
     pub fn segment(&self) -> u64 {
         self.segment.first
     }
-}
-
-/// The first slot of a replica's segment, and the orderings that it can run.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct OrderingReport {
-    pub(crate) segment: u64,
-    pub(crate) support: Support,
-    /// An operator has asked it for the preferred ordering, although that is abandoned.
-    pub(crate) is_retrying: bool,
 }
 
 /// The sender of a heartbeat.

@@ -61,6 +61,7 @@ mod reads;
 mod recovery;
 mod relay;
 mod retry;
+mod sessions;
 mod snapshots;
 mod voting;
 
@@ -72,7 +73,6 @@ pub(crate) use poll::RunEnd;
 pub(crate) use reads::Barrier;
 pub use reads::CLOCK;
 pub use recovery::{Incarnations, Past, VOTES, Vote};
-pub(crate) use relay::STALL_TIMEOUTS;
 pub(crate) use snapshots::HeadSplitter;
 pub use voting::Begun;
 
@@ -89,14 +89,14 @@ use membership::Membership;
 use proposals::Proposals;
 use reads::Reads;
 use recovery::Recovery;
+use sessions::Sessions;
 use voting::Voting;
 
 use crate::batch::{Batch, MAX_COMMAND, Record};
+use crate::cluster::members::Members;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::members::Members;
-use crate::sessions::Sessions;
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;

@@ -22,11 +22,11 @@ pub use restore::{RestoreError, Restored};
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use skip::Skip;
 
-use crate::environment::Environment;
+use crate::config::settings::Settings;
 use crate::error::ReplicaError;
 use crate::operation::CloseOnDrop;
+use crate::platform::environment::Environment;
 use crate::server::{Ending, Parts, Segmented};
-use crate::settings::Settings;
 use crate::{Config, Event, Location, Members, Protocol, Server, Setup, StateMachine};
 use heardof_core::Pid;
 use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind, serve_on};

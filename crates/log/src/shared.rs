@@ -2,7 +2,8 @@
 //! `let (sender, pending) = channel()`. No stable API.
 
 use crate::encoding::{decode_command, encode_cbor_command};
-use crate::{Error, Pending, environment};
+use crate::platform::environment;
+use crate::{Error, Pending};
 use serde::{Serialize, de::DeserializeOwned};
 use std::sync::{Mutex, MutexGuard};
 

@@ -12,8 +12,8 @@
 //! If the replica finishes the command after all, also in a later run, it removes the file before
 //! it answers. Earlier releases ignore the file.
 
-use crate::environment::lock;
-use crate::fs::{FileSystem, parent};
+use crate::platform::environment::lock;
+use crate::platform::fs::{FileSystem, parent};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -180,7 +180,7 @@ impl Unfinished {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fs::OsFiles;
+    use crate::platform::fs::OsFiles;
 
     #[test]
     fn the_file_names_only_a_command_that_no_run_has_finished() {

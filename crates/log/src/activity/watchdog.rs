@@ -4,9 +4,9 @@
 //! It counts ticks and reads no clock, so a process that was suspended raises no alarm.
 
 use super::{Activity, Call, Hang, Observer};
-use crate::environment::{Periodic, System, TICK, Worker, lock};
 use crate::events::{Event, EventSink};
 use crate::obstacle::Obstacle;
+use crate::platform::environment::{Periodic, System, TICK, Worker, lock};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
@@ -191,7 +191,7 @@ impl Drop for Watchdog {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::environment::Environment;
+    use crate::platform::environment::Environment;
 
     /// A watchdog that only the test ticks.
     fn watchdog(limit: Duration) -> Watchdog {

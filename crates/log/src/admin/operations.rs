@@ -2,8 +2,8 @@
 
 use super::{Admin, PATIENCE, PAUSE, is_reconnecting, request};
 use crate::backup::{Backup, Writer};
-use crate::environment::Environment;
 use crate::operation::{Action, Answer, OperationError, Outcome, WAIT, parse_answer};
+use crate::platform::environment::Environment;
 use crate::server::{MAX_MESSAGE_BYTES, kind};
 use crate::snapshot::extend_checksum;
 use heardof_net::Deadline;

@@ -11,8 +11,8 @@
 //! ```
 
 use super::{Charter, ClusterId};
-use crate::environment::System;
 use crate::injected_bug::{Bug, injected};
+use crate::platform::environment::System;
 use std::fmt;
 
 const FORMAT: &str = "fork 1";
@@ -96,7 +96,7 @@ impl fmt::Display for Fork {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::environment::Environment;
+    use crate::platform::environment::Environment;
 
     #[test]
     fn a_chain_of_forks_is_refused_before_an_index_overflows() {

@@ -4,14 +4,14 @@
 use super::files::{DIVERGED, Files};
 use super::load::{Loaded, Loader, Restoring, load};
 use crate::activity::{Position, Unfinished};
-use crate::environment::Environment;
+use crate::cluster::standing::Standing;
 use crate::error::ReplicaError;
-use crate::fs::{File, Mode};
 use crate::journal::{SECTOR, StoredRounds, visit_snapshot};
 use crate::machine::StateMachine;
 use crate::ordering::Orderings;
+use crate::platform::environment::Environment;
+use crate::platform::fs::{File, Mode};
 use crate::replica::{HeadSplitter, Past, Replica};
-use crate::standing::Standing;
 use heardof_core::Pid;
 use heardof_net::NetError;
 use heardof_node::storage::{self, Owner, Refusal};

@@ -18,9 +18,9 @@
 pub(super) use heardof_net::files::is_full;
 
 use super::sizes::JOURNAL_BYTES;
-use crate::environment::Environment;
-use crate::fs::{File, Lock, Mode};
 use crate::journal::FILLER;
+use crate::platform::environment::Environment;
+use crate::platform::fs::{File, Lock, Mode};
 use heardof_core::Pid;
 use heardof_net::NetError;
 use std::io::{self, ErrorKind, SeekFrom};

@@ -3,9 +3,9 @@
 
 use super::files::{Files, fill, is_full};
 use super::sizes::JOURNAL_BYTES;
-use crate::environment::{Job, Worker, lock};
-use crate::fs::{File, Mode};
 use crate::journal::{FILLER, Generation, SECTOR, Stamper, TRAILER};
+use crate::platform::environment::{Job, Worker, lock};
+use crate::platform::fs::{File, Mode};
 use std::io::{self, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};

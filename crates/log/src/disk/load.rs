@@ -1,14 +1,14 @@
 //! Reads a data directory at a start. Nothing in it is changed, whatever is found.
 
 use super::files::Files;
+use crate::cluster::standing::Standing;
 use crate::error::ReplicaError;
-use crate::fs::{File, Mode};
 use crate::injected_bug::{Bug, injected};
 use crate::journal::{Reading, StoredRounds, Tail, visit_snapshot};
 use crate::machine::StateMachine;
 use crate::ordering::Orderings;
+use crate::platform::fs::{File, Mode};
 use crate::replica::{HeadSplitter, Past, Replica};
-use crate::standing::Standing;
 use heardof_net::NetError;
 use heardof_node::storage::{Owner, Refusal};
 use std::io;
@@ -72,7 +72,7 @@ impl<S: StateMachine> Loader for Restoring<'_, S> {
     /// The requests in the state of an algorithm take the place of votes. If the program lacks the
     /// algorithm or cannot resume it, the start of the segment reports that.
     fn preview_rounds(&mut self, rounds: &StoredRounds) {
-        if let Ok(Some(node)) = self.orderings.resume_offline(rounds) {
+        if let Ok(Some(node)) = rounds.resume_offline(self.orderings) {
             node.visit_state(&mut |request| {
                 request.0.iter().for_each(|batch| self.replica.preview_batch(batch))
             });

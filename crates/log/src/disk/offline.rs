@@ -14,12 +14,12 @@
 use super::Disk;
 use super::files::{Files, RECOVERING, RESTORING};
 use crate::cluster::Fork;
-use crate::environment::Environment;
 use crate::error::ReplicaError;
-use crate::fs::{Lock, Mode};
 use crate::injected_bug::{Bug, injected};
 use crate::journal::Reading;
 use crate::machine::StateMachine;
+use crate::platform::environment::Environment;
+use crate::platform::fs::{Lock, Mode};
 use crate::replica::Replica;
 use heardof_net::NetError;
 use heardof_node::storage::Owner;

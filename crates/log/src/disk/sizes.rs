@@ -2,8 +2,8 @@
 //! A log therefore begins with a small one, and each that is used up has a larger successor:
 //! 2, 8, 32, 32 .. MB.
 
-use crate::environment::Environment;
 use crate::journal::SECTOR;
+use crate::platform::environment::Environment;
 
 /// The size of the journals of a busy log. Only these are reused.
 pub(super) const JOURNAL_BYTES: u64 = 32 << 20;

@@ -3,12 +3,12 @@
 use super::Disk;
 use super::files::is_full;
 use super::sizes::{JOURNAL_BYTES, SWITCH_BYTES};
-use crate::environment::{Environment, Job};
 use crate::error::{MachineStep, ReplicaError};
-use crate::fs::Mode;
 use crate::injected_bug::{Bug, injected};
 use crate::journal::write_snapshot_file;
 use crate::machine::{FaultCell, StateMachine};
+use crate::platform::environment::{Environment, Job};
+use crate::platform::fs::Mode;
 use crate::replica::Replica;
 use heardof_net::NetError;
 use std::io;

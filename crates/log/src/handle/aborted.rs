@@ -12,7 +12,7 @@
 use super::panics::CommandId;
 use crate::activity::{Activity, PanicHook, Restart, Unfinished};
 use crate::events::EventSink;
-use crate::fs::FileSystem;
+use crate::platform::fs::FileSystem;
 use heardof_core::value::digest_bytes;
 use std::collections::BTreeMap;
 use std::io;

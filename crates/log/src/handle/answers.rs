@@ -2,7 +2,7 @@
 //! `let (giver, taker) = block.next(rest)`, `giver.give(answer)` completes `taker`.
 
 use crate::Error;
-use crate::environment::lock;
+use crate::platform::environment::lock;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 

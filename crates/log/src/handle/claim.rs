@@ -2,7 +2,7 @@
 //! a command only if `claim.take(Claimant::Log)` succeeds.
 
 use super::clock::Moment;
-use crate::environment::lock;
+use crate::platform::environment::lock;
 use heardof_net::Deadline;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;

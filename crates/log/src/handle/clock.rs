@@ -4,7 +4,7 @@
 //! The result errs towards the past: a date that is too early can only get an attempt refused,
 //! while one that is too late could get it executed twice. No wall clock is compared with another.
 
-use crate::environment::System;
+use crate::platform::environment::System;
 use std::sync::Arc;
 
 /// The clock of the log may be slower than this replica's by one part in so many. It slews by a

@@ -2,8 +2,8 @@
 
 use super::disk_state::{Damaged, DiskSnapshot};
 use super::fault::{StateFault, StorageStep, call};
-use crate::environment::lock;
 use crate::machine::digests::{Digest, DigestError, DigestJob};
+use crate::platform::environment::lock;
 use heardof_core::value::digest_bytes;
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -8,8 +8,8 @@ use super::pending::Pending;
 use super::state::Entry;
 use super::strings::Strings;
 use super::waiters::Waiters;
-use crate::environment::lock;
 use crate::injected_bug::{Bug, injected};
+use crate::platform::environment::lock;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 

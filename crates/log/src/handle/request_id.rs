@@ -1,7 +1,7 @@
 //! The identity of a command that may be sent more than once.
 
 use super::digest::CommandDigest;
-use crate::environment::random_number;
+use crate::platform::environment::random_number;
 use std::fmt;
 
 /// Identifies a command across retries, replicas and restarts: the name of a client, and a sequence

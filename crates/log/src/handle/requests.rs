@@ -13,8 +13,8 @@ use super::request::Reply;
 use super::request_id::{Attempt, TAG_2_PROTOCOL, Tag};
 use super::strings::Strings;
 use crate::encoding::Format;
-use crate::environment::System;
 use crate::injected_bug::{Bug, injected};
+use crate::platform::environment::System;
 use crate::{Error, RequestError};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -412,8 +412,8 @@ impl<A: 'static> Requests<A> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::environment::Environment;
     use crate::handle::questions::Question;
+    use crate::platform::environment::Environment;
     use crate::{Pending, Request};
     use std::collections::VecDeque;
     use std::time::Duration;

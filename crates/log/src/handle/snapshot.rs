@@ -8,8 +8,8 @@ use super::head::Head;
 use crate::encoding::{
     EncodeError, Format, Reader, Record, Source, Target, fingerprint, read_into, write_value,
 };
-use crate::environment::thread;
 use crate::machine::FaultCell;
+use crate::platform::environment::thread;
 use crate::{SnapshotReader, SnapshotWriter, State, TakePiece};
 use std::any::Any;
 use std::io::{self, BufRead, BufReader, Read, Write};

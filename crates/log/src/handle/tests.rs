@@ -3,7 +3,7 @@
 
 use super::{Launcher, Log};
 use crate::encoding::shapes::{hazard, samples, shape};
-use crate::environment::Environment;
+use crate::platform::environment::Environment;
 use crate::run::Admission;
 use crate::{Config, Entry, Error, Start, State};
 use heardof_net::{Scheduler, reserve_addresses};

@@ -12,11 +12,14 @@
 //! A checkpoint replaces all earlier entries. So the start of a segment deletes the one before it.
 
 use crate::batch::Batch;
-use crate::ending::StoredVote;
+use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
-use crate::segment::Segment;
+use crate::ordering::ending::StoredVote;
+use crate::ordering::segment::Segment;
+use crate::ordering::{Orderings, SegmentNode};
 use heardof_core::Pid;
 use heardof_core::value::{Value, decode_all};
+use heardof_node::Config;
 use heardof_node::storage::{Entry, Log};
 
 const FORMAT: u8 = 1;
@@ -63,6 +66,22 @@ impl StoredRounds {
     /// The first slot of that segment; 0 if there was none.
     pub(crate) fn first(&self) -> u64 {
         self.seat.as_ref().map_or(0, |seat| seat.segment.first)
+    }
+
+    /// A node that only shows the state after these rounds; `None` if no algorithm has written them.
+    pub(crate) fn resume_offline(
+        &self,
+        orderings: &Orderings,
+    ) -> Result<Option<Box<dyn SegmentNode>>, ReplicaError> {
+        let seat = self.seat.clone().filter(|seat| seat.segment.ordering.is_algorithm());
+        let Some(Seat { segment, me, n }) = seat else { return Ok(None) };
+        let Some(algorithm) = orderings.find(&segment.ordering) else {
+            return Err(ReplicaError::UnknownOrdering(segment.ordering));
+        };
+
+        let config = Config { park: true, ..Config::new("offline", segment.first, me, n) };
+        let node = algorithm.node(config, &mut self.for_node());
+        node.map(Some).map_err(|why| ReplicaError::Ordering { segment, why })
     }
 
     pub(crate) fn vote(&self) -> Option<StoredVote> {

@@ -2,8 +2,8 @@
 
 use super::MARK;
 use super::batches::visit_batches;
-use crate::fs::File;
 use crate::machine::TakePiece;
+use crate::platform::fs::File;
 use heardof_node::storage::{self, Entry, Owner, Refusal};
 use std::io;
 

@@ -1,4 +1,4 @@
-//! The [segment](crate::segment) that this replica is in, and what a seal changes. For example, a
+//! The [segment](crate::ordering::segment) that this replica is in, and what a seal changes. For example, a
 //! seal in slot 70 voids what later slots have decided, and segment 71 begins.
 
 use super::offers::Offers;
@@ -7,7 +7,7 @@ use super::{Replica, WINDOW};
 use crate::batch::{Batch, Record};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::segment::{Abandoned, Cause, Marker, OrderingId, Segment, Support};
+use crate::ordering::segment::{Abandoned, Cause, Marker, OrderingId, Segment, Support};
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;

@@ -10,10 +10,10 @@
 //! command of a session, so a command that is sent twice is executed once.
 
 use super::retry::{CommandId, Retry};
+use super::sessions::Sessions;
 use super::{Replica, WINDOW};
 use crate::batch::{Record, Records, put_command, speakers, whole};
 use crate::machine::StateMachine;
-use crate::sessions::Sessions;
 use heardof_node::limits::MAX_ROOM;
 use std::fmt;
 

@@ -9,10 +9,10 @@
 //! state.
 
 use super::retry::Route;
+use super::sessions::Sessions;
 use super::{FORWARDED, MOST, Replica, WINDOW};
 use crate::batch::{HEADER, ORIGIN_LENGTH, Record, Records, are_commands, put_origin};
 use crate::machine::StateMachine;
-use crate::sessions::Sessions;
 use heardof_core::Pid;
 use std::collections::VecDeque;
 

@@ -8,13 +8,13 @@
 use super::Replica;
 use super::chain::Chain;
 use super::recovery::Incarnations;
+use crate::cluster::formats::FormatState;
+use crate::cluster::members::{Member, Members};
+use crate::cluster::standing::{Standing, Ticket};
 use crate::cluster::{Charter, Credentials, Founders};
 use crate::error::ReplicaError;
-use crate::formats::FormatState;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::members::{Member, Members};
-use crate::standing::{Standing, Ticket};
 use heardof_core::Pid;
 use std::net::SocketAddr;
 

@@ -13,7 +13,7 @@ use super::retry::Route;
 use super::{MOST, Replica};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
-use crate::segment::Marker;
+use crate::ordering::segment::Marker;
 use heardof_node::meter::BULK;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

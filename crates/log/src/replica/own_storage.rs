@@ -8,10 +8,10 @@
 use super::Replica;
 use super::log::Log;
 use crate::batch::Batch;
+use crate::cluster::standing::Standing;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{CHECKPOINT, Committed, FaultCell, SnapshotWriter, StateMachine};
-use crate::standing::Standing;
 use std::net::SocketAddr;
 use std::sync::Arc;
 

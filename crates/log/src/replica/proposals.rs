@@ -3,7 +3,7 @@
 use super::{MOST, Replica, WINDOW};
 use crate::batch::{Batch, HEADER, ORIGIN_LENGTH, put_origin};
 use crate::machine::StateMachine;
-use crate::segment::Marker;
+use crate::ordering::segment::Marker;
 use heardof_algorithms_log::SlotVoting;
 use heardof_node::Node;
 use heardof_node::limits::MAX_ROOM;

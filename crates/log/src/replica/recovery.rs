@@ -14,11 +14,11 @@ use super::log::Log;
 use super::{Replica, WINDOW};
 use crate::batch::Batch;
 use crate::cluster::Fork;
-use crate::formats::ENDING_PROTOCOL;
+use crate::cluster::formats::ENDING_PROTOCOL;
+use crate::cluster::members::{Member, Members};
+use crate::cluster::standing::Standing;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::members::{Member, Members};
-use crate::standing::Standing;
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::process::{Process, Rounds};
 use heardof_core::{Phase, Pid};
@@ -352,9 +352,9 @@ impl<S: StateMachine> Replica<S> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::environment::Environment;
     use crate::machine::Plain;
-    use crate::segment::{Cause, OrderingId};
+    use crate::ordering::segment::{Cause, OrderingId};
+    use crate::platform::environment::Environment;
 
     #[test]
     fn a_new_history_cannot_hold_formats_that_its_state_has_left() {

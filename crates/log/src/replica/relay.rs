@@ -6,6 +6,7 @@
 
 use crate::batch::Batch;
 use crate::elapsed::Elapsed;
+use crate::ordering::stall_clock::STALL_TIMEOUTS;
 use std::collections::BTreeMap;
 
 /// Open batches are sent after so many time-outs. The pause then doubles, up to the maximum.
@@ -16,8 +17,6 @@ const MAX_PAUSE_TIMEOUTS: u64 = 32;
 const SLOW_PAUSE_TIMEOUTS: u64 = 24;
 /// A batch is carried for so many time-outs. Its sender may have withdrawn it, or may be gone.
 const CARRY_TIMEOUTS: u64 = 2 * MAX_PAUSE_TIMEOUTS;
-/// The algorithm has stalled if a batch is open for so many time-outs although a majority answers.
-pub(crate) const STALL_TIMEOUTS: u64 = 200;
 
 #[derive(Default)]
 pub(super) struct Relay {

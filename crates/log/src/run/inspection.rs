@@ -2,12 +2,12 @@
 
 use super::survey::{Run, Survey};
 use crate::cluster::ClusterId;
-use crate::directory::Directory;
+use crate::cluster::directory::Directory;
+use crate::config::settings::Settings;
 use crate::disk::{Contents, ReadLock};
-use crate::environment::Environment;
 use crate::error::ReplicaError;
-use crate::segment::OrderingId;
-use crate::settings::Settings;
+use crate::ordering::segment::OrderingId;
+use crate::platform::environment::Environment;
 use crate::{Location, Member, Vote};
 use heardof_net::NetError;
 use std::fmt;

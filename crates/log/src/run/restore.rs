@@ -5,10 +5,10 @@
 use crate::backup::{self, Backup, BackupError};
 use crate::cluster::{ClusterId, Fork};
 use crate::disk::Unfinished;
-use crate::environment::Environment;
 use crate::erased::BoxedMachine;
 use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
+use crate::platform::environment::Environment;
 use crate::{Batch, Config, Disk, Location, Replica, StateMachine};
 use heardof_core::Pid;
 use std::io::Read;

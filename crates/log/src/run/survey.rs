@@ -131,7 +131,7 @@ impl Run {
         orderings: &Orderings,
         term_of: Option<&TermOf>,
     ) -> Result<Run, ReplicaError> {
-        let node = orderings.resume_offline(rounds)?.expect("an algorithm has written the rounds");
+        let node = rounds.resume_offline(orderings)?.expect("an algorithm has written the rounds");
         // A node without a state would show no committed entry.
         let state = node.state().ok_or_else(|| ReplicaError::Ordering {
             segment: seat.segment.clone(),

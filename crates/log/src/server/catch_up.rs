@@ -3,7 +3,7 @@
 //!
 //! The other side is in [`super::serving`].
 
-use super::connections::Connections;
+use super::clients::connections::Connections;
 use super::messages::{FOLLOW, frame, kind};
 use super::transfer::{Received, SILENT, StateReceiver};
 use super::{Protocol, Server};
@@ -11,7 +11,7 @@ use crate::batch::Batch;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::platform::network::Network;
 use crate::snapshot::{Incoming, SnapshotId};
 use heardof_net::ClientId;
 
@@ -58,7 +58,7 @@ pub(super) struct CatchUp {
 }
 
 /// The replica whose state this one has last taken. No other one has the
-/// [backlog](super::backlog), so each of them would begin a new transfer.
+/// [backlog](super::serving::backlog), so each of them would begin a new transfer.
 struct Donor {
     source: usize,
     /// When the first offer since its last answer was declined.

@@ -5,9 +5,9 @@
 //! Without such a majority no state is known to be the right one, so the replicas warn and go on.
 
 use super::{Protocol, Server};
-use crate::environment::Job;
 use crate::error::ReplicaError;
 use crate::machine::digests::{AnswerSums, Digest, DigestError, Digests};
+use crate::platform::environment::Job;
 use crate::{Event, StateMachine};
 use std::collections::{BTreeMap, VecDeque};
 

@@ -5,7 +5,7 @@ use crate::disk::Disk;
 use crate::events::{Event, EventSink};
 use crate::machine::StateMachine;
 use crate::obstacle::{Obstacle, Reporter};
-use crate::segment::{Abandoned, OrderingId, Segment, Support};
+use crate::ordering::segment::{Abandoned, OrderingId, Segment, Support};
 use heardof_core::Pid;
 
 /// Where events go, and what was reported last.

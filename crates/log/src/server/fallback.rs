@@ -1,4 +1,4 @@
-//! Leaves an algorithm that stalls, halts or panics: connects the [forced seal](crate::ending) to the
+//! Leaves an algorithm that stalls, halts or panics: connects the [forced seal](crate::ordering::ending) to the
 //! disk, the heartbeats and the replica. For example, after a panic:
 //!
 //! ```text
@@ -6,16 +6,16 @@
 //!          └─► while a member is missing, the run restarts from its journal, as after a crash
 //! ```
 
-use super::stall_clock::{Conditions, StallClock};
 use super::{Protocol, Server};
 use crate::batch::Batch;
+use crate::cluster::formats::ENDING_PROTOCOL;
 use crate::disk::Disk;
-use crate::ending::{Ability, End, Ending, Report, Situation, StoredVote, Vote};
 use crate::error::ReplicaError;
 use crate::events::Event;
-use crate::formats::ENDING_PROTOCOL;
 use crate::machine::StateMachine;
-use crate::segment::{Cause, Segment};
+use crate::ordering::ending::{Ability, End, Ending, Report, Situation, StoredVote, Vote};
+use crate::ordering::segment::{Cause, Segment};
+use crate::ordering::stall_clock::{Conditions, StallClock};
 use heardof_node::lineage::is_majority;
 
 /// How often a member looks at the reports, without and with an attempt; in nanoseconds.
@@ -297,7 +297,7 @@ impl Fallback {
         }
 
         let mut batches = vec![];
-        match server.peers.changes.orderings.resume_offline(disk.rounds()) {
+        match disk.rounds().resume_offline(&server.peers.changes.orderings) {
             Ok(node) => {
                 let node = node.expect("a member without rounds has committed nothing");
                 node.visit_committed(0, &mut |request| batches.extend_from_slice(&request.0));

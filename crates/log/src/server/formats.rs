@@ -1,13 +1,13 @@
-//! Spreads holds and finalisations of the [formats](crate::formats) through the heartbeats.
+//! Spreads holds and finalisations of the [formats](crate::cluster::formats) through the heartbeats.
 //!
 //! For example, one member is started with a hold. The others store it with its first heartbeat,
 //! which is also the first that reports its new protocol. So none of them can finalise in between.
 
 use super::{Protocol, Server};
+use crate::cluster::formats::{FormatReport, FormatState, Formats, Release};
 use crate::cluster::{Credentials, PROTOCOL};
 use crate::error::ReplicaError;
 use crate::events::Event;
-use crate::formats::{FormatReport, FormatState, Formats, Release};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::operation::{Answer, OperationError, Outcome};

@@ -5,20 +5,19 @@
 //! [credentials](super::identity) of its sender. It is sent as a question about the members, which
 //! earlier releases answer with some text instead of closing the connection.
 
-use super::backlog::Kind;
-use super::connections::{Connection, Connections};
+use super::clients::connections::{Connection, Connections};
 use super::identity::Route;
 use super::messages::{frame, kind};
 use super::readiness::{Reach, Stage};
+use super::serving::backlog::Kind;
 use super::timing::Timing;
 use super::{Protocol, Server};
 use crate::cluster::PROTOCOL;
-use crate::ending::Report;
-use crate::network::Network;
 use crate::obstacle::Obstacle;
-use crate::progress::{
-    Callee, Epoch, Health, Heartbeat, Load, OrderingReport, Progress, Role, Sender,
-};
+use crate::ordering::ending::Report;
+use crate::ordering::segment::OrderingReport;
+use crate::platform::network::Network;
+use crate::progress::{Callee, Epoch, Health, Heartbeat, Load, Progress, Role, Sender};
 use crate::{Event, StateMachine};
 use heardof_core::Pid;
 use heardof_net::ClientId;

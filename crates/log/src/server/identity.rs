@@ -15,7 +15,7 @@ pub(super) use recognition::Route;
 
 use history::Histories;
 
-use super::connections::Connection;
+use super::clients::connections::Connection;
 use super::messages::kind;
 use super::{Protocol, Server};
 use crate::batch::Batch;
@@ -24,7 +24,7 @@ use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::platform::network::Network;
 use crate::progress::{Heartbeat, Role};
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::value::digest_bytes;

@@ -3,21 +3,21 @@
 //!
 //! By then it has checked that it can listen at its addresses, is accepted by the members, and has
 //! the state on its disk. So a replica that cannot work never counts towards a majority. Its
-//! [ticket](crate::standing::Ticket) lets it continue after a crash at any point.
+//! [ticket](crate::cluster::standing::Ticket) lets it continue after a crash at any point.
 
 use super::messages::kind;
 use super::{Protocol, Server};
+use crate::cluster::members::{CHANGE_TIMEOUT, Change};
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::members::{CHANGE_TIMEOUT, Change};
-use crate::network::Network;
+use crate::platform::network::Network;
 use heardof_net::NetError;
 
 /// A joiner may be this many slots behind a busy log.
 const MAX_LAG: u64 = 1024;
-/// The same after a transfer. The [backlog](super::backlog) ends with the epoch, so the retained log
+/// The same after a transfer. The [backlog](super::serving::backlog) ends with the epoch, so the retained log
 /// has to have the rest.
 const MAX_LAG_AFTER_TRANSFER: u64 = 256;
 

@@ -3,7 +3,7 @@
 //! Each replica connects to the client addresses of the others and sends its requests there. It
 //! trusts answers only on connections that it has opened.
 
-use super::connections::{Connection, Flow};
+use super::clients::connections::{Connection, Flow};
 use super::formats::Negotiation;
 use super::identity::Identity;
 use super::membership::Changes;
@@ -14,15 +14,15 @@ use super::versions::VERSION;
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::cluster::Credentials;
-use crate::directory::{Directory, Endpoints};
+use crate::cluster::directory::{Directory, Endpoints};
+use crate::cluster::members::Members;
+use crate::config::settings::{Listen, Settings};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::members::Members;
-use crate::network::Network;
 use crate::operation::Action;
+use crate::platform::network::Network;
 use crate::progress::Heartbeat;
 use crate::replica::{ForwardReason, Replica};
-use crate::settings::{Listen, Settings};
 use heardof_core::Pid;
 use heardof_core::value::{decode_all, encoded};
 use heardof_net::{Address, ClientId, Endpoint};

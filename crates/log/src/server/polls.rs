@@ -7,7 +7,7 @@
 use super::messages::{POLL, kind};
 use super::{Protocol, Server};
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::platform::network::Network;
 use crate::replica::RunEnd;
 use heardof_core::Pid;
 use heardof_net::ClientId;

@@ -114,7 +114,7 @@ pub trait ReplicaHandle {
     }
     /// A random number.
     fn random(&mut self) -> u64 {
-        crate::environment::random_number()
+        crate::platform::environment::random_number()
     }
     /// Unblocks another client. Returns whether it was blocked.
     fn unblock(&mut self, _client: u64, _why: Wake) -> bool {

@@ -1,4 +1,4 @@
-//! A server together with the algorithm of its [segment](crate::segment). For example, when the
+//! A server together with the algorithm of its [segment](crate::ordering::segment). For example, when the
 //! replica has applied and stored a seal that names Raft, a node of Raft starts from `init`.
 //!
 //! That node shares the connections of the slots' node. Its frames have a cluster name of their own,
@@ -9,11 +9,12 @@
 //! | a segment starts when all slots before it are durable | the entries of the last one, whose votes the start deletes |
 //! | no segment starts twice from `init`, or after a later one | the proof, in which no process forgets |
 //! | the replica that hears a later segment asks the sender for the log | progress: the others have left its rounds |
-//! | a frozen run takes no step, also after a restart | the reports for a [forced seal](crate::ending) |
+//! | a frozen run takes no step, also after a restart | the reports for a [forced seal](crate::ordering::ending) |
+
+mod segment_run;
+mod thrift;
 
 use super::fallback::Fallback;
-use super::segment_run::{RunError, SegmentRun};
-use super::thrift::{MAX_WAIT, Thrift};
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::cluster::ClusterId;
@@ -23,7 +24,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::journal::{RoundEntry, Seat};
 use crate::machine::StateMachine;
 use crate::ordering::SegmentNode;
-use crate::segment::{Cause, Segment};
+use crate::ordering::segment::{Cause, Segment};
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
@@ -32,9 +33,11 @@ use heardof_net::{ClientId, Clients, Extensions, FromClient, NetError, Refused, 
 use heardof_node::meter::Measurements;
 use heardof_node::turn::TurnTimes;
 use heardof_node::{Alarm, App, Config, InstanceId, Join, Node, Timing, wire};
+use segment_run::{RunError, SegmentRun};
 use std::collections::VecDeque;
 use std::path::PathBuf;
 use std::time::Duration;
+use thrift::{MAX_WAIT, Thrift};
 
 /// How many frames and bytes are kept for a segment that has not started here. A slow member starts
 /// it late, and would lag until the next seal if it missed a round.

@@ -3,27 +3,33 @@
 //!
 //! ```text
 //!   ASK slot ──┬──► DECIDED, DECIDED .. NOTHING
-//!              ├──► STREAM ◄── PARTS ──► PART, PART .. END    the state, while it is written: [`super::streams`]
+//!              ├──► STREAM ◄── PARTS ──► PART, PART .. END    the state, while it is written: [`streams`]
 //!              ├──► NO_COPY                                   the state cannot be copied now
 //!              └──► OFFER  ◄── PARTS ──► PART, PART ..        a snapshot, for replicas of earlier versions: [`crate::snapshot`]
 //! ```
 
-use super::backlog::Backlog;
-use super::brake::Brake;
+pub(super) mod backlog;
+mod brake;
+pub(super) mod frozen;
+pub(super) mod spool;
+mod streams;
+
 use super::messages::{FOLLOW, frame, kind};
-use super::spool::Spool;
-use super::streams::{KEPT, Streams};
 use super::{Protocol, Server};
 use crate::disk::Disk;
 use crate::events::Event;
-use crate::frozen::Shared;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::platform::network::Network;
 use crate::replica::{CommitTimer, WINDOW};
+use backlog::Backlog;
+use brake::Brake;
+use frozen::Shared;
 use heardof_net::ClientId;
+use spool::Spool;
 use std::collections::BTreeMap;
 use std::ops::Range;
+use streams::{KEPT, Streams};
 
 /// How many bytes of the log are sent to a replica that is behind before it asks again.
 const PORTION: usize = 1 << 20;

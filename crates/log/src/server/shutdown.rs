@@ -3,9 +3,9 @@
 
 use super::handover::Handover;
 use super::{Protocol, Server};
+use crate::config::settings::StopCondition;
 use crate::events::Event;
 use crate::machine::StateMachine;
-use crate::settings::StopCondition;
 use heardof_core::Pid;
 
 /// How many time-outs a replica that is to end has for what its clients wait for.

@@ -9,7 +9,7 @@ use super::messages::kind;
 use super::{Protocol, Server};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::platform::network::Network;
 use crate::replica::Incarnations;
 use heardof_net::ClientId;
 use std::collections::BTreeMap;

@@ -13,8 +13,8 @@ use super::catch_up::SETTLED;
 use super::{Protocol, Server};
 use crate::error::ReplicaError;
 use crate::machine::StateMachine;
+use crate::ordering::segment::{OrderingId, Support};
 use crate::progress::Progress;
-use crate::segment::{OrderingId, Support};
 use heardof_core::Pid;
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {

@@ -9,8 +9,8 @@
 //! those of [`Replica::snapshot`]. The state at the source is frozen: after a lost connection it is
 //! written again, and sent from the receiver's position.
 
-use crate::environment::{Environment, Job, Worker, lock};
 use crate::machine::{FaultCell, SnapshotReader, SnapshotWriter, StateMachine};
+use crate::platform::environment::{Environment, Job, Worker, lock};
 use crate::replica::Replica;
 use crate::server::{frame, kind};
 use crate::snapshot::{PART, extend_checksum};

@@ -7,7 +7,7 @@
 use super::messages::kind;
 use super::{Protocol, Server};
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::platform::network::Network;
 use crate::replica::Replica;
 use heardof_net::ClientId;
 use std::collections::BTreeSet;
@@ -18,7 +18,7 @@ pub(super) const VERSION: &str = "version-2";
 const ASK_AGAIN: u64 = 500_000_000;
 
 #[derive(Default)]
-pub(super) struct Versions {
+pub(crate) struct Versions {
     /// The replicas that are of this version.
     newer: BTreeSet<usize>,
     /// All others are.

@@ -6,12 +6,12 @@
 
 use super::driver::Driver;
 use super::ledger::{Answer, Bare, Command, Ledger};
+use crate::config::settings::Settings;
 use crate::erased::{BoxedMachine, BoxedProtocol};
 use crate::error::ReplicaError;
 use crate::handle::Launcher;
 use crate::operation::{Action, Outcome};
 use crate::run::{Admission, replicate};
-use crate::settings::Settings;
 use crate::{
     Applied, Error, Log, Operation, Pending, Replicated, Request, RequestId, StateMachine,
     SubscriptionError,

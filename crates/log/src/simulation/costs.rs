@@ -4,8 +4,8 @@
 use super::orderings::orderings_named;
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT};
-use crate::environment::lock;
 use crate::ordering::Orderings;
+use crate::platform::environment::lock;
 
 const ALGORITHMS: [&str; 2] = ["raft", "stable_log"];
 

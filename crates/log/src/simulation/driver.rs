@@ -7,8 +7,8 @@ use super::ledger::EXECUTED;
 use super::oracle::{Oracle, View};
 use super::volume::Volume;
 use super::{CLIENT_PORT, MS, PEER_PORT};
-use crate::environment::lock;
 use crate::ordering::Orderings;
+use crate::platform::environment::lock;
 use crate::server::Segmented;
 use crate::{Batch, Protocol, Release, Server, StateMachine};
 use heardof_algorithms_log::SlotVoting;
@@ -429,7 +429,7 @@ impl<'a> Connections<'a> {
         });
         std::mem::take(&mut self.hanging_up)
             .into_iter()
-            .for_each(|client| crate::network::Network::cut(self, client));
+            .for_each(|client| crate::platform::network::Network::cut(self, client));
     }
 
     /// Passes frames to the node, and notes the connections that have input.
@@ -467,7 +467,7 @@ impl<'a> Connections<'a> {
             let is_broken = network.borrow().sockets[end].is_broken;
             match used {
                 None => self.hanging_up.push(client),
-                Some(_) if is_broken => crate::network::Network::cut(self, client),
+                Some(_) if is_broken => crate::platform::network::Network::cut(self, client),
                 Some(used) => self.unread.extend((0 < used && used < bytes.len()).then_some(end)),
             }
         }
@@ -487,7 +487,7 @@ impl Drop for Connections<'_> {
     }
 }
 
-impl crate::network::Network for Connections<'_> {
+impl crate::platform::network::Network for Connections<'_> {
     fn bind(&mut self, _: Pid, address: Option<&Address>) -> Result<(), NetError> {
         self.accepts = address.is_some();
         Ok(())

@@ -7,7 +7,7 @@ use super::world::{Crash, World};
 use super::{MS, TIMEOUT};
 use crate::OperationError;
 use crate::operation::Action;
-use crate::replica::STALL_TIMEOUTS;
+use crate::ordering::stall_clock::STALL_TIMEOUTS;
 
 /// A stall has to be noticed first. That takes 160 s if a long message is open, which a node that
 /// hears no peer never confirms.

@@ -6,7 +6,7 @@ use super::digest::{self, Effect};
 use super::ledger::{Answer, Command, ID_LIFETIME, extend_hash};
 use super::lockstep::Recordings;
 use crate::batch::Record;
-use crate::segment::{Cause, Marker, OrderingId, Segment};
+use crate::ordering::segment::{Cause, Marker, OrderingId, Segment};
 use crate::{Applied, Batch, Entry, Member, Members, Replica, RequestId, StateMachine};
 use heardof_linear::{Object, Operation, broken};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -48,7 +48,7 @@ mod tests {
     use super::super::world::{Crash, Shape, World};
     use super::super::{MS, TIMEOUT};
     use super::*;
-    use crate::environment::lock;
+    use crate::platform::environment::lock;
     use heardof_sim::platform::{Conditions, Limits, Random, availability};
     use heardof_test_support::by_tier;
     use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -5,9 +5,9 @@ use super::ledger::Program;
 use super::volume::{Commits, Volume};
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT};
-use crate::environment::lock;
 use crate::error::ReplicaError;
 use crate::handle::StateFault;
+use crate::platform::environment::lock;
 
 /// Whether a start has failed because the store does not belong to the data directory.
 fn is_refusal(error: &ReplicaError) -> bool {

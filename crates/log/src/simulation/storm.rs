@@ -9,7 +9,7 @@ use super::oracle::Coverage;
 use super::world::{Crash, Host, Shape, World};
 use super::{MS, TIMEOUT};
 use crate::Ordering;
-use crate::environment::lock;
+use crate::platform::environment::lock;
 use heardof_sim::platform::{Cut, Random, Weather};
 
 const MAX_MEMBERS: usize = 6;

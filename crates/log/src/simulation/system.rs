@@ -2,7 +2,7 @@
 //! when a task runs.
 
 use super::MS;
-use crate::environment::{Periodic, System, Task, Worker, lock};
+use crate::platform::environment::{Periodic, System, Task, Worker, lock};
 use heardof_sim::platform::Random;
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};

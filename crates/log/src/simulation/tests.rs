@@ -5,8 +5,8 @@ use super::system::START;
 use super::world::{Crash, Shape, World};
 use super::{Coverage, MS, TIMEOUT, digest_of, run};
 use crate::RequestId;
-use crate::environment::lock;
 use crate::error::ReplicaError;
+use crate::platform::environment::lock;
 use heardof_sim::platform::{Cut, End, Weather};
 use heardof_test_support::by_tier;
 

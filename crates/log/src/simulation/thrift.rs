@@ -5,8 +5,8 @@ use super::ledger::{Command, request};
 use super::orderings::orderings_named;
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT};
-use crate::environment::lock;
 use crate::ordering::Orderings;
+use crate::platform::environment::lock;
 use heardof_sim::platform::{End, Weather};
 
 const ORDERINGS: [&str; 2] = ["slots", "stable_log"];

@@ -5,9 +5,9 @@ use super::absence::Order;
 use super::ledger::{Command, Program};
 use super::world::{Crash, World};
 use super::{MS, TIMEOUT};
-use crate::environment::lock;
 use crate::journal::Generation;
 use crate::operation::Action;
+use crate::platform::environment::lock;
 use crate::progress::Heartbeat;
 use crate::{Formats, OperationError, Release, RequestError};
 

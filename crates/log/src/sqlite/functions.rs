@@ -9,7 +9,7 @@ use super::dates;
 use super::error::ERROR;
 use super::guard::{Guard, Mode};
 use super::text::is_among;
-use crate::environment::lock;
+use crate::platform::environment::lock;
 use std::sync::{Arc, Mutex};
 
 /// What SQLite assumes of `CURRENT_TIMESTAMP`. Its own function is constant in a statement and yet

@@ -6,7 +6,7 @@ use super::cursors::{CursorUses, VirtualTables};
 use super::evidence::{Cascades, Stage, Statement};
 use super::rules::{Rules, Setting};
 use super::text::{self, ImplicitJoin, is_among};
-use crate::environment::lock;
+use crate::platform::environment::lock;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 

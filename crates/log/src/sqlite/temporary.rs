@@ -5,7 +5,7 @@
 //! names the directory of an open one. SQLite unlinks each file as soon as it has created it.
 
 use super::binding::{Access, Handle, Open, SqlResult, Value};
-use crate::environment::lock;
+use crate::platform::environment::lock;
 use std::path::Path;
 use std::sync::Mutex;
 

@@ -14,7 +14,7 @@
 
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::platform::network::Network;
 use crate::progress::Heartbeat;
 use crate::server::{Protocol, Server};
 use heardof_core::Pid;

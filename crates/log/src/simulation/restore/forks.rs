@@ -1,10 +1,10 @@
 //! Restores and recoveries at host 0: killed at any step, of the same data several times, and of
 //! each other's results.
 
-use crate::environment::lock;
 use crate::erased::BoxedMachine;
 use crate::handle::machine_at_rest;
 use crate::operation::{Action, Outcome};
+use crate::platform::environment::lock;
 use crate::run::{Skip, Sources, recover_directory};
 use crate::simulation::TIMEOUT;
 use crate::simulation::ledger::Ledger;

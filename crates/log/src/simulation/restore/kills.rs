@@ -4,12 +4,12 @@
 
 use super::alone;
 use super::forks::{Kill, Source};
-use crate::environment::lock;
 use crate::erased::BoxedMachine;
-use crate::fs::FileSystem;
 use crate::journal::Journal;
 use crate::machine::Plain;
 use crate::operation::Action;
+use crate::platform::environment::lock;
+use crate::platform::fs::FileSystem;
 use crate::run::restore;
 use crate::simulation::ledger::Ledger;
 use crate::simulation::operations::BACKUP;

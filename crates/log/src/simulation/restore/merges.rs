@@ -3,7 +3,7 @@
 
 use super::forks::Source;
 use crate::Members;
-use crate::environment::lock;
+use crate::platform::environment::lock;
 use crate::simulation::volume::Content;
 use crate::simulation::world::{Crash, World};
 use crate::simulation::{MS, TIMEOUT};

@@ -3,7 +3,7 @@
 
 use super::forks::Source;
 use crate::activity::Unfinished;
-use crate::environment::lock;
+use crate::platform::environment::lock;
 use crate::run::Skip;
 use crate::simulation::application::poll;
 use crate::simulation::defects::Obstacle;

@@ -8,7 +8,7 @@ use super::failure::Cause;
 use super::recorder::{self, Origin};
 use super::run::{Replay, Subject};
 use super::value::Value;
-use crate::environment::lock;
+use crate::platform::environment::lock;
 use crate::simulation::application::{HasLedger, Launch, Started};
 use crate::simulation::ledger::{Answer, Command, Ledger};
 use crate::{Answers, Commit, DiskSnapshot, DiskState, Entry, OnDisk, State, StorageError};

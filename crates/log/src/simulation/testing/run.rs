@@ -3,8 +3,8 @@
 
 use super::failure::{Cause, Failure};
 use super::recorder::{self, Draw, Observer, Recorder};
-use crate::environment::Environment;
 use crate::error::{MachineStep, ReplicaError};
+use crate::platform::environment::Environment;
 use crate::simulation::application::{Launch, Started};
 use crate::simulation::lockstep::Recordings;
 use crate::simulation::world::{Crash, Guest, Shape, World};

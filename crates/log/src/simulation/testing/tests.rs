@@ -1,7 +1,7 @@
 //! States with one defect each, and correct ones that look suspicious.
 
 use super::{Cause, Failure, Kit, Random, Summary};
-use crate::environment::{Environment, random_number};
+use crate::platform::environment::{Environment, random_number};
 use crate::{Commit, DiskSnapshot, DiskState, Entry, State, StateMachine, StorageError};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -3,7 +3,7 @@
 //!
 //! The simulation implements these traits, and so runs the code that ships.
 
-use crate::fs::{FileSystem, OsFiles};
+use super::fs::{FileSystem, OsFiles};
 use heardof_net::Deadline;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};

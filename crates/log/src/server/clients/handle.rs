@@ -1,34 +1,34 @@
 //! What the protocol of a client may ask of the replica.
 
 use super::connections::{Connections, Flow, WAITING, session_of};
-use super::versions::Versions;
 use super::waiting::Waiting;
-use super::{Figures, ReplicaHandle, Wake};
 use crate::batch::MAX_COMMAND;
 use crate::disk::Disk;
-use crate::frozen::in_memory;
 use crate::machine::StateMachine;
 use crate::progress::Health;
 use crate::replica::Replica;
+use crate::server::serving::frozen::in_memory;
+use crate::server::versions::Versions;
+use crate::server::{Figures, ReplicaHandle, Wake};
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
 use heardof_net::ClientId;
 use std::net::SocketAddr;
 
 /// The replica as one client sees it, for the time of a call.
-pub(super) struct Handle<'a, S> {
-    pub(super) replica: &'a mut Replica<S>,
-    pub(super) me: Pid,
-    pub(super) client: ClientId,
-    pub(super) flow: &'a mut Flow,
-    pub(super) waiting: &'a Waiting,
-    pub(super) state: ServerState<'a>,
-    pub(super) calls: Calls,
+pub(crate) struct Handle<'a, S> {
+    pub(crate) replica: &'a mut Replica<S>,
+    pub(crate) me: Pid,
+    pub(crate) client: ClientId,
+    pub(crate) flow: &'a mut Flow,
+    pub(crate) waiting: &'a Waiting,
+    pub(crate) state: ServerState<'a>,
+    pub(crate) calls: Calls,
 }
 
 /// What a protocol may learn of the server besides its replica.
 #[derive(Clone, Copy)]
-pub(super) struct ServerState<'a> {
+pub(crate) struct ServerState<'a> {
     health: &'a Health,
     /// See [`ReplicaHandle::version`].
     version: Option<u32>,
@@ -41,7 +41,7 @@ pub(super) struct ServerState<'a> {
 }
 
 impl<'a> ServerState<'a> {
-    pub(super) fn of<S: StateMachine, C>(
+    pub(crate) fn of<S: StateMachine, C>(
         replica: &Replica<S>,
         versions: &Versions,
         disk: Option<&Disk>,
@@ -60,13 +60,13 @@ impl<'a> ServerState<'a> {
 
 /// What the protocol has called for, besides commands.
 #[derive(Default)]
-pub(super) struct Calls {
+pub(crate) struct Calls {
     /// What the client is sent at once.
-    pub(super) said: Vec<u8>,
+    pub(crate) said: Vec<u8>,
     /// The client has sent a command that is too long.
-    pub(super) refused: bool,
+    pub(crate) refused: bool,
     /// Which other clients wait no longer.
-    pub(super) woken: Vec<(ClientId, Wake)>,
+    pub(crate) woken: Vec<(ClientId, Wake)>,
 }
 
 impl<S: StateMachine> ReplicaHandle for Handle<'_, S> {

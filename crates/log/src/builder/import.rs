@@ -1,8 +1,8 @@
 //! Creates a log from the commands of another system, for example
 //! `builder.import(state, runtime.commands().until_seal()?)`.
 
-use crate::environment::Environment;
 use crate::erased::BoxedMachine;
+use crate::platform::environment::Environment;
 use crate::run::Founding;
 use crate::{Builder, Config, Disk, Replicated, RestoreError};
 use std::fmt::Display;

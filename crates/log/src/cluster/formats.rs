@@ -11,7 +11,7 @@
 //! [`Health::protocol`](crate::Health::protocol) is at least that one. Nothing else has to know of
 //! a hold.
 
-use crate::cluster::PROTOCOL;
+use super::PROTOCOL;
 use std::fmt;
 use std::str::FromStr;
 

@@ -1,7 +1,7 @@
 //! Random schedules of the members, with old, lost and one-way reports, and with restarts.
 
 use super::*;
-use crate::segment::Cause;
+use crate::ordering::segment::Cause;
 use heardof_sim::platform::Random;
 
 const TIMEOUT: u64 = 100;

@@ -9,10 +9,10 @@
 //! cases the backlog asks for a *pace*, which each replica enforces with its [brake](super::brake).
 
 use super::spool::Spool;
-use super::transfer::STALL_TIMEOUT;
-use crate::environment::Environment;
 use crate::machine::StateMachine;
+use crate::platform::environment::Environment;
 use crate::replica::{Block, Replica, WINDOW};
+use crate::server::transfer::STALL_TIMEOUT;
 use heardof_net::ClientId;
 use std::collections::BTreeMap;
 use std::io;
@@ -37,7 +37,7 @@ const RESERVE_SECONDS: u64 = 30;
 const MIN_PACE: u64 = 64 << 10;
 
 #[derive(Default)]
-pub(super) struct Backlog {
+pub(crate) struct Backlog {
     receivers: BTreeMap<ClientId, Receiver>,
     spool: Spool,
     /// The most bytes of the state that a receiver has got.
@@ -58,7 +58,7 @@ struct Receiver {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(crate) enum Kind {
     Member,
     /// It may fall behind again while it stores the state, so it counts until it is added.
     Joiner,
@@ -76,7 +76,7 @@ struct Speed {
 
 /// Why the receivers have to begin again.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Loss {
+pub(crate) enum Loss {
     #[error("the writes during the transfer exceed {0} bytes")]
     Overflow(u64),
     #[error("the writes during the transfer cannot be stored: {0}")]
@@ -84,17 +84,17 @@ pub(super) enum Loss {
 }
 
 impl Backlog {
-    pub(super) fn new(spool: Spool) -> Backlog {
+    pub(crate) fn new(spool: Spool) -> Backlog {
         Backlog { spool, ..Backlog::default() }
     }
 
     #[inline]
-    pub(super) fn is_needed(&self) -> bool {
+    pub(crate) fn is_needed(&self) -> bool {
         !self.receivers.is_empty()
     }
 
     /// A receiver has been sent so many bytes of the state before `slot`.
-    pub(super) fn note_transfer(&mut self, to: ClientId, slot: u64, sent: u64, now: u64) {
+    pub(crate) fn note_transfer(&mut self, to: ClientId, slot: u64, sent: u64, now: u64) {
         self.state_bytes = self.state_bytes.max(sent);
         let installation = (self.state_bytes / INSTALLED_PER_SECOND).saturating_mul(SECOND);
         let expires_at = (now + STALL_TIMEOUT).saturating_add(installation);
@@ -103,7 +103,7 @@ impl Backlog {
     }
 
     /// A replica has been sent so many bytes of the log from `slot` on.
-    pub(super) fn note_served(&mut self, to: ClientId, slot: u64, bytes: usize, now: u64) {
+    pub(crate) fn note_served(&mut self, to: ClientId, slot: u64, bytes: usize, now: u64) {
         // A receiver may have a new connection.
         let is_continued = self.receivers.values().any(|receiver| receiver.slot == slot);
         if !self.receivers.contains_key(&to) && !self.contains(slot) && !is_continued {
@@ -123,23 +123,23 @@ impl Backlog {
         speed.bytes += bytes as u64;
     }
 
-    pub(super) fn note_kind(&mut self, client: ClientId, kind: Kind) {
+    pub(crate) fn note_kind(&mut self, client: ClientId, kind: Kind) {
         self.receivers.entry(client).and_modify(|receiver| receiver.kind = kind);
     }
 
-    pub(super) fn is_gone(&mut self, client: ClientId, now: u64) {
+    pub(crate) fn is_gone(&mut self, client: ClientId, now: u64) {
         self.receivers.entry(client).and_modify(|receiver| {
             receiver.expires_at = now + RECONNECT_TIMEOUT;
             receiver.kind = Kind::Bystander;
         });
     }
 
-    pub(super) fn contains(&self, slot: u64) -> bool {
+    pub(crate) fn contains(&self, slot: u64) -> bool {
         self.spool.slots().is_some_and(|slots| slots.contains(&slot))
     }
 
     /// The block with this slot, and the position in it.
-    pub(super) fn read(&mut self, env: &Environment, slot: u64) -> Option<(Arc<Block>, usize)> {
+    pub(crate) fn read(&mut self, env: &Environment, slot: u64) -> Option<(Arc<Block>, usize)> {
         let found = self.spool.read(slot);
         if found.is_none() && self.contains(slot) {
             self.spool.drop_before(env, u64::MAX);
@@ -148,7 +148,7 @@ impl Backlog {
     }
 
     /// As [`Replica::history_before`], so that a receiver compares its log before it takes slots.
-    pub(super) fn history_before(&self, slot: u64) -> Option<NonZeroU64> {
+    pub(crate) fn history_before(&self, slot: u64) -> Option<NonZeroU64> {
         let (block, position) = self.spool.peek(slot)?;
         block.history_before(position)
     }
@@ -156,7 +156,7 @@ impl Backlog {
     /// Takes the blocks that the replica no longer retains, and frees what no receiver needs.
     /// `full_disks`: how often the journal has lacked space.
     #[cold]
-    pub(super) fn turn<S: StateMachine>(
+    pub(crate) fn turn<S: StateMachine>(
         &mut self,
         env: &Environment,
         replica: &mut Replica<S>,
@@ -219,7 +219,7 @@ impl Backlog {
     }
 
     /// The bytes per second by which the log may grow; `None`: any.
-    pub(super) fn pace(&self, env: &Environment, now: u64) -> Option<u64> {
+    pub(crate) fn pace(&self, env: &Environment, now: u64) -> Option<u64> {
         let room = self.limit(env).saturating_sub(self.spool.bytes());
         let for_room = (room < self.spool.bytes()).then_some(room / RESERVE_SECONDS);
 

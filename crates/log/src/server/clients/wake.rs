@@ -2,15 +2,15 @@
 
 use super::connections::{Connection, Connections};
 use super::handle::{Calls, Handle, ServerState};
-use super::{Protocol, Server, Wake};
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::platform::network::Network;
+use crate::server::{Protocol, Server, Wake};
 use heardof_net::ClientId;
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Wakes the clients for which there may be something, and those whose time is over. Returns
     /// whether any of them tries.
-    pub(super) fn wake_waiting(&mut self) -> bool {
+    pub(crate) fn wake_waiting(&mut self) -> bool {
         let appeared = self.replica.appeared(!self.waiting.clients.is_empty());
         self.waiting.next.extend_from_slice(&appeared);
         self.waiting.recent = appeared;
@@ -24,7 +24,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         !ready.is_empty()
     }
 
-    pub(super) fn wake(&mut self, client: ClientId, why: Wake) {
+    pub(crate) fn wake(&mut self, client: ClientId, why: Wake) {
         let Server { replica, protocol, me, disk, waiting, versions, heartbeats, .. } = self;
         let state = ServerState::of(
             replica,
@@ -47,7 +47,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Notes which clients have begun to wait. Clients that have stopped waiting are read from
     /// again.
-    pub(super) fn update_waiting(&mut self, clients: &mut impl Network) {
+    pub(crate) fn update_waiting(&mut self, clients: &mut impl Network) {
         let mut begins = false;
         for client in std::mem::take(&mut self.waiting.turned) {
             let Some(Connection::Client(connection, flow)) = self.connections.all.get_mut(&client)

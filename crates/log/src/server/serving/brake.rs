@@ -9,7 +9,7 @@ const MAX_PAUSE: u64 = SECOND;
 /// Time without writes counts for later ones up to this, in nanoseconds.
 const MAX_CREDIT: u64 = SECOND / 5;
 
-pub(super) struct Brake {
+pub(crate) struct Brake {
     /// In bytes per second.
     pace: u64,
     log_bytes: u64,
@@ -20,17 +20,17 @@ pub(super) struct Brake {
 }
 
 impl Brake {
-    pub(super) fn new(log_bytes: u64, now: u64) -> Brake {
+    pub(crate) fn new(log_bytes: u64, now: u64) -> Brake {
         Brake { pace: u64::MAX, log_bytes, due_at: now, released_at: now }
     }
 
-    pub(super) fn set_pace(&mut self, pace: u64) {
+    pub(crate) fn set_pace(&mut self, pace: u64) {
         self.pace = pace.max(1);
     }
 
     /// Whether the clients have to wait, now that the log has had so many bytes.
     #[cold]
-    pub(super) fn holds(&mut self, log_bytes: u64, now: u64) -> bool {
+    pub(crate) fn holds(&mut self, log_bytes: u64, now: u64) -> bool {
         let growth = log_bytes.saturating_sub(std::mem::replace(&mut self.log_bytes, log_bytes));
         let start = self.due_at.max(now.saturating_sub(MAX_CREDIT));
         let due_at = start.saturating_add(growth.saturating_mul(SECOND) / self.pace);

@@ -3,10 +3,10 @@
 //! The index of a connection is its client's session in the log: the next client at that index
 //! continues the command numbers.
 
-use super::{Protocol, Server};
 use crate::cluster::Credentials;
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::platform::network::Network;
+use crate::server::{Protocol, Server};
 use heardof_net::ClientId;
 use std::collections::BTreeMap;
 
@@ -18,10 +18,10 @@ const AT_ONCE: (usize, usize) = (2, 4096);
 const UNKNOWN: usize = 32 * 1024;
 /// With so many bytes of commands waiting, no client is read from until half of them have gone.
 /// That is enough for the log to be busy; more would only wait longer.
-pub(super) const WAITING: usize = 1 << 20;
+pub(crate) const WAITING: usize = 1 << 20;
 
 /// What is at the other end of a connection.
-pub(super) enum Connection<C> {
+pub(crate) enum Connection<C> {
     /// It has not sent anything.
     New,
     /// Nor has this one, but its certificate is of the replicas' authority.
@@ -37,72 +37,72 @@ pub(super) enum Connection<C> {
 
 impl<C> Connection<C> {
     /// Whether a replica has opened it, and not an operator or a client.
-    pub(super) fn is_from_replica(&self) -> bool {
+    pub(crate) fn is_from_replica(&self) -> bool {
         matches!(self, Connection::Caller { credentials: Some(_), .. })
     }
 }
 
 /// What a client has under way.
 #[derive(Clone, Copy)]
-pub(super) struct Flow {
+pub(crate) struct Flow {
     /// The number of its first command in the session.
-    pub(super) first: u32,
+    pub(crate) first: u32,
     /// How many commands are not answered.
-    pub(super) open: usize,
+    pub(crate) open: usize,
     /// How long its answers are: the longest, slowly forgotten.
     length: usize,
     /// When commands of it were last taken.
-    pub(super) served_at: u64,
+    pub(crate) served_at: u64,
     /// It has enough under way, and is read from later.
-    pub(super) is_held: bool,
+    pub(crate) is_held: bool,
     /// It waits for something besides answers.
-    pub(super) waits: bool,
+    pub(crate) waits: bool,
 }
 
 impl Flow {
-    pub(super) fn new(first: u32) -> Flow {
+    pub(crate) fn new(first: u32) -> Flow {
         Flow { first, open: 0, length: UNKNOWN, served_at: 0, is_held: false, waits: false }
     }
 
     /// For commands whose answers are not sent.
-    pub(super) fn without_answers(first: u32) -> Flow {
+    pub(crate) fn without_answers(first: u32) -> Flow {
         Flow { length: 1, ..Flow::new(first) }
     }
 
     /// How many commands it may have under way.
-    pub(super) fn most(&self) -> usize {
+    pub(crate) fn most(&self) -> usize {
         (ANSWERS / self.length.max(1)).clamp(AT_ONCE.0, AT_ONCE.1)
     }
 
-    pub(super) fn answer(&mut self, length: usize) {
+    pub(crate) fn answer(&mut self, length: usize) {
         self.open = self.open.saturating_sub(1);
         self.length = length.max(self.length - self.length / 16);
     }
 }
 
 /// All connections, and what is to be done with them at the end of the turn.
-pub(super) struct Connections<C> {
-    pub(super) all: BTreeMap<ClientId, Connection<C>>,
-    pub(super) by_session: BySession,
+pub(crate) struct Connections<C> {
+    pub(crate) all: BTreeMap<ClientId, Connection<C>>,
+    pub(crate) by_session: BySession,
     /// Clients that are [held](Flow::is_held).
-    pub(super) held: Vec<ClientId>,
+    pub(crate) held: Vec<ClientId>,
     /// More than [`WAITING`] bytes waited, and half of them still do; or the brake holds.
-    pub(super) is_full: bool,
+    pub(crate) is_full: bool,
     /// What is to be sent.
-    pub(super) out: Vec<(ClientId, Vec<u8>)>,
+    pub(crate) out: Vec<(ClientId, Vec<u8>)>,
     /// Which connections are to be closed.
-    pub(super) hang_up: Vec<ClientId>,
+    pub(crate) hang_up: Vec<ClientId>,
     /// The connections beyond the limit of clients. Only replicas, operators and health checks are
     /// served there.
-    pub(super) overflow: Vec<ClientId>,
+    pub(crate) overflow: Vec<ClientId>,
 }
 
 /// The last connection of each session.
 #[derive(Default)]
-pub(super) struct BySession(Vec<ClientId>);
+pub(crate) struct BySession(Vec<ClientId>);
 
 impl BySession {
-    pub(super) fn put(&mut self, client: ClientId) {
+    pub(crate) fn put(&mut self, client: ClientId) {
         let session = session_of(client) as usize;
         if self.0.len() <= session {
             self.0.resize(session + 1, 0);
@@ -111,7 +111,7 @@ impl BySession {
     }
 
     #[inline]
-    pub(super) fn get(&self, session: u32) -> ClientId {
+    pub(crate) fn get(&self, session: u32) -> ClientId {
         self.0[session as usize]
     }
 }
@@ -131,13 +131,13 @@ impl<C> Default for Connections<C> {
 }
 
 impl<C> Connections<C> {
-    pub(super) fn count_clients(&self) -> usize {
+    pub(crate) fn count_clients(&self) -> usize {
         self.all.values().filter(|connection| matches!(connection, Connection::Client(..))).count()
     }
 
     /// Notes which connections are beyond the limit of clients, and keeps those of replicas.
     #[inline]
-    pub(super) fn update_overflow(&mut self, clients: &mut impl Network) {
+    pub(crate) fn update_overflow(&mut self, clients: &mut impl Network) {
         let is_replica = |client: &&ClientId| {
             matches!(
                 self.all.get(client),
@@ -150,7 +150,7 @@ impl<C> Connections<C> {
     }
 
     /// Sends what waits, and closes connections.
-    pub(super) fn flush(&mut self, clients: &mut impl Network) {
+    pub(crate) fn flush(&mut self, clients: &mut impl Network) {
         for (client, bytes) in std::mem::take(&mut self.out) {
             clients.send(client, &bytes);
         }
@@ -159,14 +159,14 @@ impl<C> Connections<C> {
 }
 
 /// The session of a connection.
-pub(super) fn session_of(client: ClientId) -> u32 {
+pub(crate) fn session_of(client: ClientId) -> u32 {
     heardof_net::clients::place(client) as u32
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Reads again from clients that were held, once half of what they may have under way is
     /// answered. The one that was served longest ago goes first: a few may fill all there is.
-    pub(super) fn listen_again(&mut self, clients: &mut impl Network) {
+    pub(crate) fn listen_again(&mut self, clients: &mut impl Network) {
         if let Some(brake) = &mut self.outgoing.brake
             && brake.holds(self.replica.log_bytes(), self.now)
         {

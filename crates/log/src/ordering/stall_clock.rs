@@ -2,8 +2,9 @@
 //! that. For example, the time in which a member is down does not count.
 
 use crate::elapsed::Elapsed;
-use crate::replica::STALL_TIMEOUTS;
 
+/// The algorithm has stalled if a batch is open for so many time-outs although a majority answers.
+pub(crate) const STALL_TIMEOUTS: u64 = 200;
 /// The clock runs so many times slower while a member transfers much. It does not stop, because a
 /// stalled algorithm may repeat a long request for ever.
 const TRANSFER_SLOWDOWN: u64 = 16;
@@ -12,7 +13,7 @@ const MAX_GAP: u64 = 250_000_000;
 
 /// What the algorithm has to work with.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Conditions {
+pub(crate) enum Conditions {
     /// A member is missing, its frames do not arrive, or its disk is full.
     Degraded,
     /// A member has long messages on their way, or is catching up.
@@ -21,7 +22,7 @@ pub(super) enum Conditions {
 }
 
 #[derive(Default)]
-pub(super) struct StallClock {
+pub(crate) struct StallClock {
     /// The number of the oldest own batch that is not committed.
     request: Option<u64>,
     elapsed: Elapsed,
@@ -30,7 +31,7 @@ pub(super) struct StallClock {
 
 impl StallClock {
     /// The time-out changes with the load, so each interval is measured in its own.
-    pub(super) fn advance(
+    pub(crate) fn advance(
         &mut self,
         now: u64,
         request: Option<u64>,
@@ -48,7 +49,7 @@ impl StallClock {
         }
     }
 
-    pub(super) fn has_stalled(&self) -> bool {
+    pub(crate) fn has_stalled(&self) -> bool {
         self.elapsed.exceeds(STALL_TIMEOUTS)
     }
 }

@@ -4,12 +4,12 @@
 //! Clients that wait for the same name retry in order: the next one is woken when the first has
 //! succeeded.
 
-use super::Wait;
+use crate::server::Wait;
 use heardof_net::ClientId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-pub(super) struct Waiter {
+pub(crate) struct Waiter {
     /// The client that came first has the smallest number.
     order: u64,
     names: Vec<Vec<u8>>,
@@ -21,32 +21,32 @@ pub(super) struct Waiter {
 
 /// All clients that wait.
 #[derive(Default)]
-pub(super) struct Waiting {
-    pub(super) clients: BTreeMap<ClientId, Waiter>,
+pub(crate) struct Waiting {
+    pub(crate) clients: BTreeMap<ClientId, Waiter>,
     names: BTreeMap<Vec<u8>, BTreeSet<(u64, ClientId)>>,
     ends: BTreeSet<(u64, ClientId)>,
     last: u64,
     /// Names that have appeared in this turn. A client that begins to wait for one may just have
     /// missed it.
-    pub(super) recent: Vec<Vec<u8>>,
+    pub(crate) recent: Vec<Vec<u8>>,
     /// Names for which the next client is to try.
-    pub(super) next: Vec<Vec<u8>>,
+    pub(crate) next: Vec<Vec<u8>>,
     /// Clients that may have begun to wait, or stopped.
-    pub(super) turned: Vec<ClientId>,
+    pub(crate) turned: Vec<ClientId>,
 }
 
 impl Waiting {
-    pub(super) fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.clients.values().filter(|waiter| !waiter.names.is_empty()).count()
     }
 
-    pub(super) fn has(&self, client: ClientId) -> bool {
+    pub(crate) fn has(&self, client: ClientId) -> bool {
         self.clients.get(&client).is_some_and(|waiter| !waiter.tries && !waiter.names.is_empty())
     }
 
     /// In how long a client has to be woken.
     #[inline]
-    pub(super) fn patience(&self, now: u64) -> Duration {
+    pub(crate) fn patience(&self, now: u64) -> Duration {
         match self.ends.first() {
             _ if !self.next.is_empty() || !self.turned.is_empty() => Duration::ZERO,
             Some((at, _)) => Duration::from_nanos(at.saturating_sub(now)),
@@ -54,7 +54,7 @@ impl Waiting {
         }
     }
 
-    pub(super) fn put(&mut self, client: ClientId, wait: &Wait<'_>, now: u64) {
+    pub(crate) fn put(&mut self, client: ClientId, wait: &Wait<'_>, now: u64) {
         if let Some(waiter) = self.clients.get_mut(&client) {
             waiter.tries = false;
             // These have appeared after it had tried, and before that was known.
@@ -78,7 +78,7 @@ impl Waiting {
     }
 
     /// It does not wait any more. Others may find what it has left.
-    pub(super) fn remove(&mut self, client: ClientId) {
+    pub(crate) fn remove(&mut self, client: ClientId) {
         let Some(waiter) = self.clients.remove(&client) else { return };
         for name in waiter.names {
             if let Some(all) = self.names.get_mut(&name) {
@@ -94,7 +94,7 @@ impl Waiting {
     }
 
     /// Which clients are to try now.
-    pub(super) fn ready(&mut self) -> Vec<ClientId> {
+    pub(crate) fn ready(&mut self) -> Vec<ClientId> {
         let mut ready = vec![];
         for name in std::mem::take(&mut self.next) {
             for (_, client) in self.names.get(&name).into_iter().flatten() {
@@ -109,7 +109,7 @@ impl Waiting {
     }
 
     /// The clients that wait for nothing that has a name.
-    pub(super) fn nameless(&self) -> Vec<ClientId> {
+    pub(crate) fn nameless(&self) -> Vec<ClientId> {
         self.clients
             .iter()
             .filter(|(_, waiter)| waiter.names.is_empty())
@@ -118,7 +118,7 @@ impl Waiting {
     }
 
     /// The clients whose time is over, but for those that just try.
-    pub(super) fn over(&self, now: u64) -> Vec<ClientId> {
+    pub(crate) fn over(&self, now: u64) -> Vec<ClientId> {
         let over = self.ends.range(..=(now, ClientId::MAX)).map(|(_, client)| *client);
         over.filter(|client| self.clients.get(client).is_some_and(|waiter| !waiter.tries)).collect()
     }

@@ -8,6 +8,7 @@
 //!
 //! A segment is named by its first slot. This file has its formats.
 
+use crate::batch::Batch;
 use std::fmt;
 use std::sync::Arc;
 
@@ -175,7 +176,7 @@ pub(crate) enum Marker {
     Seal { next: OrderingId, admits: Option<u64> },
     /// `barrier 1 QUESTION`: was created after the reads of that question began.
     Barrier { question: u64 },
-    /// `abandon 1 CAUSE`: a [forced seal](crate::ending). The slots follow.
+    /// `abandon 1 CAUSE`: a [forced seal](crate::ordering::ending). The slots follow.
     Abandon { cause: Cause },
 }
 
@@ -203,6 +204,24 @@ impl fmt::Display for Marker {
             Marker::Barrier { question } => write!(f, "barrier 1 {question}"),
             Marker::Abandon { cause } => write!(f, "abandon 1 {cause}"),
         }
+    }
+}
+
+impl Batch {
+    pub(crate) fn with_marker(origin: u64, number: u64, time: u64, marker: &Marker) -> Batch {
+        Batch::with_timed_text(origin, number, time, marker)
+    }
+
+    pub(crate) fn marker(&self) -> Option<Marker> {
+        Marker::parse(self.text()?)
+    }
+
+    /// Whether it ends the segment of an algorithm.
+    #[inline]
+    pub(crate) fn ends_segment(&self) -> bool {
+        !self.has_commands()
+            && (matches!(self.marker(), Some(Marker::Seal { .. } | Marker::Abandon { .. }))
+                || self.changes().is_some())
     }
 }
 
@@ -238,4 +257,13 @@ impl fmt::Display for Support {
         write!(f, "{}", self.preferred)?;
         self.accepted.iter().try_for_each(|ordering| write!(f, ",{ordering}"))
     }
+}
+
+/// The first slot of a replica's segment, and the orderings that it can run.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct OrderingReport {
+    pub(crate) segment: u64,
+    pub(crate) support: Support,
+    /// An operator has asked it for the preferred ordering, although that is abandoned.
+    pub(crate) is_retrying: bool,
 }

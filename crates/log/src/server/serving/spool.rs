@@ -1,8 +1,8 @@
 //! Consecutive blocks of the log that have left the memory. For example, the file `backlog.700` has
 //! the slots from 700 on. The files are never synced, and no later process reads them.
 
-use crate::environment::Environment;
-use crate::fs::{FileSystem, Mode};
+use crate::platform::environment::Environment;
+use crate::platform::fs::{FileSystem, Mode};
 use crate::replica::Block;
 use crate::snapshot::extend_checksum;
 use std::collections::VecDeque;
@@ -14,7 +14,7 @@ use std::sync::Arc;
 const PREFIX: &str = "backlog.";
 
 #[derive(Default)]
-pub(super) struct Spool {
+pub(crate) struct Spool {
     /// Without one, the blocks stay in memory.
     directory: Option<PathBuf>,
     parts: VecDeque<Part>,
@@ -45,7 +45,7 @@ impl Drop for Place {
 
 impl Spool {
     /// Removes what a crash has left in the directory.
-    pub(super) fn new(env: &Environment, directory: Option<&Path>) -> Spool {
+    pub(crate) fn new(env: &Environment, directory: Option<&Path>) -> Spool {
         if let Some(directory) = directory {
             let names = env.files.list(directory).unwrap_or_default();
             let is_own = |name: &&String| {
@@ -59,20 +59,20 @@ impl Spool {
         Spool { directory: directory.map(Path::to_path_buf), ..Spool::default() }
     }
 
-    pub(super) fn is_on_disk(&self) -> bool {
+    pub(crate) fn is_on_disk(&self) -> bool {
         self.directory.is_some()
     }
 
-    pub(super) fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.bytes
     }
 
     /// `None` if it is empty.
-    pub(super) fn slots(&self) -> Option<Range<u64>> {
+    pub(crate) fn slots(&self) -> Option<Range<u64>> {
         Some(self.parts.front()?.slots.start..self.parts.back()?.slots.end)
     }
 
-    pub(super) fn push(&mut self, env: &Environment, first: u64, block: Block) -> io::Result<()> {
+    pub(crate) fn push(&mut self, env: &Environment, first: u64, block: Block) -> io::Result<()> {
         assert!(self.slots().is_none_or(|slots| slots.end == first), "the blocks are consecutive");
         let slots = first..first + block.len() as u64;
         let bytes = block.bytes() as u64;
@@ -96,7 +96,7 @@ impl Spool {
     }
 
     /// Frees the blocks that have only earlier slots.
-    pub(super) fn drop_before(&mut self, env: &Environment, slot: u64) {
+    pub(crate) fn drop_before(&mut self, env: &Environment, slot: u64) {
         let count = self.parts.partition_point(|part| part.slots.end <= slot);
         if count > 0 {
             let dropped = Vec::from_iter(self.parts.drain(..count));
@@ -107,7 +107,7 @@ impl Spool {
     }
 
     /// The block with this slot, and the position in it. `None` also if its file is damaged.
-    pub(super) fn peek(&self, slot: u64) -> Option<(Arc<Block>, usize)> {
+    pub(crate) fn peek(&self, slot: u64) -> Option<(Arc<Block>, usize)> {
         let part = self.parts.get(self.parts.partition_point(|part| part.slots.end <= slot))?;
         let position = slot.checked_sub(part.slots.start)? as usize;
 
@@ -125,7 +125,7 @@ impl Spool {
     }
 
     /// The same for a caller that will ask for the next slots, too.
-    pub(super) fn read(&mut self, slot: u64) -> Option<(Arc<Block>, usize)> {
+    pub(crate) fn read(&mut self, slot: u64) -> Option<(Arc<Block>, usize)> {
         let (block, position) = self.peek(slot)?;
         self.cached = Some((slot - position as u64, block.clone()));
         Some((block, position))

@@ -11,7 +11,7 @@
 //! ```
 
 use crate::Member;
-use crate::fs::FileSystem;
+use crate::platform::fs::FileSystem;
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
 use heardof_net::{Address, Endpoint, NetError};
@@ -263,7 +263,7 @@ mod tests {
     fn a_learned_address_counts_until_the_configuration_changes() {
         let folder = std::env::temp_dir().join(format!("heardof-directory-{}", std::process::id()));
         std::fs::create_dir_all(&folder).expect("there is room");
-        let files = crate::environment::Environment::os().files;
+        let files = crate::platform::environment::Environment::os().files;
         let at = |host: &str| {
             Location::parse(&format!("a={host}:1"), &format!("{host}:2")).expect("addresses")
         };

@@ -1,7 +1,7 @@
 //! The membership, which the log itself decides. One replica joins or leaves at a time. From the
 //! next slot on, the members form a new cluster, whose processes ignore those of the old one.
 
-use crate::cluster::PROTOCOL;
+use super::PROTOCOL;
 use std::fmt::{self, Write as _};
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -10,11 +10,11 @@
 
 use super::connections::{Flow, session_of};
 use super::handle::{Calls, Handle, ServerState};
-use super::{Protocol, Requests, Server};
 use crate::events::Event;
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::platform::network::Network;
 use crate::replica::Answered;
+use crate::server::{Protocol, Requests, Server};
 use heardof_net::ClientId;
 
 /// A session of the program in the log.
@@ -25,11 +25,11 @@ struct Session {
 }
 
 /// One for commands and one for reads.
-pub(super) struct Sessions([Session; 2]);
+pub(crate) struct Sessions([Session; 2]);
 
 impl Sessions {
     /// Counts answers, if they are for one of these sessions.
-    pub(super) fn answered(&mut self, client: ClientId, answered: &[Answered]) -> bool {
+    pub(crate) fn answered(&mut self, client: ClientId, answered: &[Answered]) -> bool {
         let Some(session) = self.0.iter_mut().find(|session| session.client == client) else {
             return false;
         };
@@ -39,20 +39,20 @@ impl Sessions {
 
     /// The answers to what this session has under way are lost, and nothing is to wait for them.
     /// False: it is none of these sessions.
-    pub(super) fn forget(&mut self, client: ClientId) -> bool {
+    pub(crate) fn forget(&mut self, client: ClientId) -> bool {
         let session = self.0.iter_mut().find(|session| session.client == client);
         session.map(|session| session.flow.open = 0).is_some()
     }
 
     /// Whether a request waits that there is room for now.
-    pub(super) fn have_more(&self) -> bool {
+    pub(crate) fn have_more(&self) -> bool {
         self.0.iter().any(|session| session.has_more && session.flow.open < session.flow.most())
     }
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Gives the program its sessions, before the first client has one.
-    pub(super) fn begin_embedded(&mut self, clients: &mut impl Network) {
+    pub(crate) fn begin_embedded(&mut self, clients: &mut impl Network) {
         if self.embedded.is_some() {
             return;
         }
@@ -74,7 +74,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// Takes the program's requests of this turn.
-    pub(super) fn submit_embedded(&mut self) {
+    pub(crate) fn submit_embedded(&mut self) {
         if self.is_handing_over() {
             // Nothing would commit them. They stay in the queue, and fail as not executed.
             return;

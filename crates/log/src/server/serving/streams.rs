@@ -1,23 +1,23 @@
-//! Streams the state to lagging replicas: see [`super::transfer`]. Replicas of earlier versions
-//! get [snapshots](super::serving).
+//! Streams the state to lagging replicas: see [`crate::server::transfer`]. Replicas of earlier versions
+//! get [snapshots](crate::server::serving).
 //!
 //! Receivers share a frozen state in memory. A view of a state on disk has one writer at a time,
 //! which waits for its receiver, so each receiver gets its own.
 
 use super::backlog::Backlog;
-use super::messages::{frame, kind};
-use super::transfer::{SILENT, STALL_TIMEOUT, StateSender, StateSource};
-use super::{Protocol, Server};
-use crate::environment::Environment;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::platform::environment::Environment;
+use crate::platform::network::Network;
+use crate::server::messages::{frame, kind};
+use crate::server::transfer::{SILENT, STALL_TIMEOUT, StateSender, StateSource};
+use crate::server::{Protocol, Server};
 use heardof_net::ClientId;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// How long an unused frozen state is kept for the next request, in nanoseconds.
-pub(super) const KEPT: u64 = 3_000_000_000;
+pub(crate) const KEPT: u64 = 3_000_000_000;
 /// How often a replica hears that the next part is being written, in nanoseconds: less than it
 /// takes for [silence](SILENT).
 const TOLD: u64 = SILENT / 5;
@@ -27,7 +27,7 @@ const MAX_REASON_BYTES: usize = 1024;
 
 /// The state of this replica for others, and how far each of them has it.
 #[derive(Default)]
-pub(super) struct Streams {
+pub(crate) struct Streams {
     streams: Vec<Stream>,
     /// How many bytes of a state a replica was sent, at most.
     pub furthest: u64,
@@ -58,7 +58,7 @@ impl Stream {
 
 impl Streams {
     /// A replica asks for parts of a state. False: there is no such state.
-    pub(super) fn goes_on(
+    pub(crate) fn goes_on(
         &mut self,
         env: &Environment,
         to: ClientId,
@@ -83,23 +83,23 @@ impl Streams {
     }
 
     /// Whether the replica at the other end understands streams.
-    pub(super) fn knows(&self, client: ClientId) -> bool {
+    pub(crate) fn knows(&self, client: ClientId) -> bool {
         self.offered.contains_key(&client)
     }
 
-    pub(super) fn is_gone(&mut self, client: ClientId) {
+    pub(crate) fn is_gone(&mut self, client: ClientId) {
         for stream in &mut self.streams {
             stream.senders.retain(|sender| sender.to != client);
         }
         self.offered.remove(&client);
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.streams.is_empty()
     }
 
     /// Sends what is written.
-    pub(super) fn send(&mut self, clients: &mut impl Network, backlog: &mut Backlog, now: u64) {
+    pub(crate) fn send(&mut self, clients: &mut impl Network, backlog: &mut Backlog, now: u64) {
         let tells = now >= self.told_at;
         if tells {
             self.told_at = now + TOLD;
@@ -126,7 +126,7 @@ impl Streams {
     }
 
     /// Frees a state that could not be written, and tells its receivers. Returns the reason.
-    pub(super) fn close_failed(
+    pub(crate) fn close_failed(
         &mut self,
         clients: &mut impl Network,
         env: &Environment,
@@ -148,7 +148,7 @@ impl Streams {
     }
 
     /// Frees the states that no replica takes. Returns whether a receiver has stalled in one.
-    pub(super) fn close_idle(&mut self, env: &Environment, now: u64) -> bool {
+    pub(crate) fn close_idle(&mut self, env: &Environment, now: u64) -> bool {
         let is_idle = |stream: &mut Stream| {
             now > stream.used_at + if stream.is_unfinished() { STALL_TIMEOUT } else { KEPT }
         };
@@ -165,7 +165,7 @@ impl Streams {
     }
 
     /// Whether a replica waits for what is not written yet.
-    pub(super) fn wait(&self) -> bool {
+    pub(crate) fn wait(&self) -> bool {
         self.streams.iter().flat_map(|stream| &stream.senders).any(StateSender::waits)
     }
 }
@@ -173,7 +173,7 @@ impl Streams {
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Offers a state that is frozen already if the log goes on from there, or else the present
     /// one. `resumed` is the id of the state that the receiver has in part.
-    pub(super) fn offer_stream(&mut self, to: ClientId, resumed: Option<u64>) {
+    pub(crate) fn offer_stream(&mut self, to: ClientId, resumed: Option<u64>) {
         let Server { outgoing, replica, now, env, connections, .. } = self;
         let Streams { streams, offered, refusal, .. } = &mut outgoing.streams;
         let own = [resumed, offered.get(&to).copied()];

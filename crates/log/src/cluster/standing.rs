@@ -12,9 +12,9 @@
 //! A release refuses a journal with a line or a protocol that it does not know, and so cannot
 //! misread the newer formats beside it. A hold must not have that effect, so it is in the marks.
 
-use crate::cluster::{Charter, PROTOCOL};
-use crate::formats::FormatState;
-use crate::members::Member;
+use super::formats::FormatState;
+use super::members::Member;
+use super::{Charter, PROTOCOL};
 use std::fmt;
 
 const FORMAT: &str = "standing 1";

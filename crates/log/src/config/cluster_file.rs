@@ -1,8 +1,8 @@
 //! The configuration in a cluster file. For example, process 0 of the cluster `demo` at `db:7400` is
 //! the replica `p0@demo`, at `db:7400/votes` and `db:7400/log`, with a certificate for `p0.demo`.
 
+use crate::cluster::directory::{holder, identity};
 use crate::config::Config;
-use crate::directory::{holder, identity};
 use heardof_core::{MAX_PROCESSES, Pid};
 use heardof_net::{Address, Cluster, Endpoint, TransportKind};
 use std::net::SocketAddr;

@@ -9,7 +9,7 @@
 //! A ballot is `NUMBER.PROCESS`, and an accepted outcome `BALLOT:cancel` or `BALLOT:CAUSE:SLOT`. A
 //! missing value is `-`.
 
-use crate::segment::Cause;
+use crate::ordering::segment::Cause;
 use heardof_core::Pid;
 use std::fmt;
 

@@ -1,0 +1,14 @@
+//! The side of a server that faces its clients: for example, how many commands each may have open.
+//!
+//! | module | has |
+//! |---|---|
+//! | `connections` | all connections, and how much each client may have under way |
+//! | `embedded` | commands of the program that the replica is part of |
+//! | `handle` | what a protocol may ask of the replica |
+//! | `waiting`, `wake` | clients that wait until there is something for them |
+
+pub(super) mod connections;
+pub(super) mod embedded;
+pub(super) mod handle;
+pub(super) mod waiting;
+mod wake;
