@@ -40,7 +40,7 @@
 //! | `chain`, `offers`, `relay` | the segment, if an algorithm replaces the instances; what this replica asks it to commit, and through whom |
 //! | `clock` | the time of the log |
 //! | `checkpoints` | the slots at which replicas compare their states |
-//! | `integrity` | the hash of the applied log; the failure that has stopped this replica; its watchdog |
+//! | `integrity` | the hash of the applied log; the failure that has stopped this replica |
 
 mod answers;
 mod catch_up;
@@ -92,6 +92,7 @@ use recovery::Recovery;
 use sessions::Sessions;
 use voting::Voting;
 
+use crate::activity::{Activity, Watchdog};
 use crate::batch::{Batch, MAX_COMMAND, Record};
 use crate::cluster::members::Members;
 use crate::error::{MachineStep, ReplicaError};
@@ -102,6 +103,7 @@ use heardof_core::Pid;
 use heardof_node::Node;
 use std::fmt;
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 /// How many slots may be open at once.
 pub const WINDOW: u64 = 64;
@@ -141,6 +143,9 @@ pub struct Replica<S> {
     clock: Clock,
     checkpoints: Checkpoints,
     integrity: Integrity,
+    /// Which call of its state it is in.
+    activity: Arc<Activity>,
+    watchdog: Option<Arc<Watchdog>>,
 }
 
 /// What kinds of commands a slot had.
@@ -158,7 +163,7 @@ impl<S: StateMachine> Replica<S> {
     /// The replica at process `me` of `n`. No two replicas, and no two runs of one, have the same
     /// `incarnation`.
     pub fn new(me: Pid, n: usize, incarnation: u64, machine: S) -> Replica<S> {
-        let integrity = Integrity::new(machine.activity());
+        let activity = machine.activity();
         Replica {
             me,
             incarnation,
@@ -179,7 +184,9 @@ impl<S: StateMachine> Replica<S> {
             membership: Membership { n, ..Membership::default() },
             clock: Clock::default(),
             checkpoints: Checkpoints::default(),
-            integrity,
+            integrity: Integrity::default(),
+            activity,
+            watchdog: None,
         }
     }
 
@@ -389,9 +396,9 @@ impl<S: StateMachine> Replica<S> {
             .close(slot)
             .is_some_and(|number| (batch.origin(), batch.number()) != (self.incarnation, number));
         self.machine.enter_slot(slot);
-        self.integrity.activity.enter_slot(slot);
+        self.activity.enter_slot(slot);
         let Executed { own, foreign, has_gap } = self.execute(batch);
-        self.integrity.activity.leave_slot();
+        self.activity.leave_slot();
         if own || foreign {
             self.leadership.count_own_slot(!foreign);
         }

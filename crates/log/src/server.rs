@@ -65,12 +65,18 @@ use clients::handle::{Calls, Handle, ServerState};
 use clients::waiting::Waiting;
 use comparison::Comparison;
 use events::Events;
+use formats::Negotiation;
+use handover::Handover;
 use heartbeats::Heartbeats;
+use identity::{Histories, Identity};
+use joining::Joining;
+use membership::Changes;
 pub use messages::is_equal;
 pub(crate) use messages::{frame, hello, kind};
 use operations::Operations;
 pub(crate) use peers::MAX_MESSAGE_BYTES;
 use peers::Peers;
+use polls::Unanswered;
 pub use protocol::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use segments::Recorded;
@@ -78,7 +84,7 @@ pub(crate) use segments::Segmented;
 use serving::Outgoing;
 use serving::spool::Spool;
 use shutdown::Shutdown;
-use startup::ASK_PEERS_AGAIN;
+use startup::{ASK_PEERS_AGAIN, Startup};
 use timing::Timing;
 use versions::Versions;
 
@@ -90,9 +96,11 @@ use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::machine::StateMachine;
+use crate::ordering::Orderings;
 use crate::platform::environment::Environment;
 use crate::platform::network::Network;
-use crate::replica::{Replica, VOTES, WINDOW};
+use crate::progress::Health;
+use crate::replica::{CommitTimer, Replica, VOTES, WINDOW};
 use crate::{Config, Setup};
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
@@ -126,18 +134,41 @@ pub struct Server<S, F: Protocol> {
     me: Pid,
     /// The replicas of this epoch. A learner has added itself at the end.
     members: Members,
+
+    // Its clients.
     connections: Connections<F::Connection>,
     waiting: Waiting,
-    peers: Peers,
-    heartbeats: Heartbeats,
-    comparison: Comparison,
-    versions: Versions,
-    outgoing: Outgoing,
-    catch_up: CatchUp,
     /// Sessions of the embedding application.
     embedded: Option<Sessions>,
     operations: Operations,
+
+    // The other replicas.
+    peers: Peers,
+    heartbeats: Heartbeats,
+    identity: Identity,
+    histories: Histories,
+    comparison: Comparison,
+    versions: Versions,
+    formats: Negotiation,
+    polls: Unanswered,
+    outgoing: Outgoing,
+    catch_up: CatchUp,
+
+    // Its place among them.
+    /// What they have answered to a replica without stored votes.
+    startup: Startup,
+    joining: Joining,
+    changes: Changes,
     shutdown: Shutdown,
+
+    // Who orders the log.
+    /// What the program links.
+    orderings: Orderings,
+    handover: Handover,
+
+    /// For the own storage of a learner, which has no journal that would commit it.
+    commit_timer: CommitTimer,
+    health: Health,
     events: Events,
     timing: Timing,
     env: Environment,
@@ -169,7 +200,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             parts,
         );
         // Its caller goes on with the members of the log, so it cannot be redirected.
-        server.peers.changes.may_redirect = false;
+        server.changes.may_redirect = false;
         let (options, clients, name) =
             (server.options(), server.client_address(), server.name(me.index()));
         let served = Scheduler::block_on(async |on| {
@@ -202,7 +233,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         Server {
             operations: Operations::new(config),
             events: Events::new(config.events.clone(), disk.as_ref()),
-            peers: Peers::new(me, &members, directory, config, &replica, disk.is_some()),
+            peers: Peers::new(me, &members, directory, config),
+            identity: Identity::new(replica.credentials()),
+            histories: Histories::new(n),
+            formats: Negotiation::new(n, replica.formats(), config.hold),
+            changes: Changes::new(&replica, disk.is_some()),
+            startup: Startup::new(me.index() as u16, replica.life(), n),
             replica,
             disk,
             protocol,
@@ -216,6 +252,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             outgoing: Outgoing::new(config.retained_log, spool),
             catch_up: CatchUp::new((me.index() + 1) % n, n > 1),
             embedded: None,
+            polls: Unanswered::default(),
+            joining: Joining::default(),
+            orderings: config.orderings.clone(),
+            handover: Handover::default(),
+            commit_timer: CommitTimer::default(),
+            health: Health::default(),
             shutdown: Shutdown::new(config.stops.clone()),
             timing: Timing::new(config.timeout, me, n),
             env: env.clone(),
@@ -240,7 +282,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Where it accepts connections from its start. A joiner opens that port itself.
     pub(crate) fn client_address(&self) -> Option<Address> {
-        self.listen_address().filter(|_| !self.is_joiner())
+        self.peers.listen_address().filter(|_| !self.is_joiner())
     }
 
     /// How its node is set up.
@@ -278,9 +320,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             return Err(failure);
         }
-        let ending = match self.peers.changes.redirect.take() {
+        let ending = match self.changes.redirect.take() {
             _ if self.shutdown.is_draining() => Ending::Requested,
-            _ if self.peers.changes.is_retired => return Err(ReplicaError::Removed),
+            _ if self.changes.is_retired => return Err(ReplicaError::Removed),
             _ if self.replica.has_left_epoch() => Ending::NextEpoch,
             Some(members) => Ending::Redirected(members),
             None => Ending::Requested,
@@ -316,7 +358,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         {
             self.peers.ask_at = self.now + ASK_PEERS_AGAIN;
             match (self.replica.is_learner(), self.replica.has_left_epoch()) {
-                _ if self.peers.changes.is_retired => self.ask_who_has_moved(clients),
+                _ if self.changes.is_retired => self.ask_who_has_moved(clients),
                 (false, true) => self.ask_who_has_moved(clients),
                 (false, false) => self.ask_peers(clients),
                 (true, false) => self.ask_to_join(clients),
@@ -376,11 +418,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             now,
             waiting,
             versions,
-            heartbeats,
+            health,
             ..
         } = self;
-        let state =
-            ServerState::of(replica, versions, disk.as_ref(), connections, &heartbeats.health);
+        let state = ServerState::of(replica, versions, disk.as_ref(), connections, health);
         let Connections { all, by_session, held, is_full, out, overflow, .. } = connections;
         let connection = all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
@@ -459,7 +500,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         self.replica.activity().count_turn();
         self.update_timing(node, now);
         self.update_cluster_name(node);
-        while let Some((from, frame)) = self.peers.identity.histories.next_released() {
+        while let Some((from, frame)) = self.histories.next_released() {
             node.handle_frame(now, from, &frame, self);
         }
         let patience = self.timing.election_timeout();
@@ -484,13 +525,13 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     fn sync(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> Result<bool, NetError> {
         let is_postponed = self.postpones_snapshot();
         let Some(disk) = &mut self.disk else {
-            if self.outgoing.commit_timer.is_due(&self.replica, now, self.env.size_divisor) {
+            if self.commit_timer.is_due(&self.replica, now, self.env.size_divisor) {
                 self.replica.commit_storage();
             }
             return Ok(self.digest_committed());
         };
         disk.postpone(is_postponed);
-        disk.note_protocol(self.heartbeats.health.protocol);
+        disk.note_protocol(self.health.protocol);
         disk.is_closing = self.shutdown.is_draining();
         let durable = disk.persist(&mut self.replica, now)?;
         let has_paused = self.digest_committed();
@@ -502,8 +543,8 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
 
     #[inline]
     fn take_frame(&mut self, now: u64, from: Pid, frame: &[u8]) -> bool {
-        let is_of_cluster = self.peers.identity.is_named_in(frame);
-        if is_of_cluster || self.peers.identity.is_upgrading() {
+        let is_of_cluster = self.identity.is_named_in(frame);
+        if is_of_cluster || self.identity.is_upgrading() {
             self.timing.peers.note_frame(from);
         }
         !self.trusts_frames_of(from, now) && is_of_cluster && self.hold_frame(from, frame)
@@ -550,7 +591,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                         }
                     }
 
-                    self.peers.replace_link(to, None, self.now);
+                    self.replace_link(to, None);
                     self.heartbeats.link_is_gone(to);
                     self.timing.note_disconnect(peer, has_commands);
                     self.link_is_gone(to);
@@ -579,7 +620,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         }
         // A new cluster takes several turns to begin, which no message triggers if it has one
         // replica.
-        let is_beginning = self.peers.identity.is_upgrading() && self.now < catch_up::SETTLED;
+        let is_beginning = self.identity.is_upgrading() && self.now < catch_up::SETTLED;
         if self.outgoing.is_being_written() || self.catch_up.waits() || is_beginning {
             return SHORTEST_SLEEP;
         }

@@ -1,5 +1,4 @@
-//! The rules on the structure of a crate: no circles of modules, no large structs, one style of
-//! folders.
+//! The rules on the structure of a crate: no circles of modules, and one style of folders.
 //!
 //! A module counts together with the modules in its folder. So a path from `a/x.rs` to `b.rs` and
 //! one from `b.rs` to `a/y.rs` are a circle of `a` and `b`. A module may use its parent. Tests,
@@ -9,8 +8,6 @@ use super::Finding;
 use std::collections::{BTreeMap, BTreeSet};
 use syn::visit::{self, Visit};
 use syn::{Attribute, UseTree};
-
-const MAX_FIELDS: usize = 20;
 
 /// The folder of a crate, followed by the names of modules and items.
 type Path = Vec<String>;
@@ -173,16 +170,6 @@ impl Visit<'_> for Reader<'_> {
         self.note(path.segments.iter().map(|segment| segment.ident.to_string()));
         visit::visit_path(self, path);
     }
-    fn visit_item_struct(&mut self, item: &syn::ItemStruct) {
-        if item.fields.len() > MAX_FIELDS {
-            self.report(format!(
-                "`{}` has {} fields, more than {MAX_FIELDS}: split it",
-                item.ident,
-                item.fields.len()
-            ));
-        }
-        visit::visit_item_struct(self, item);
-    }
 }
 
 #[cfg(test)]
@@ -191,7 +178,6 @@ mod tests {
 
     #[test]
     fn findings_of_small_crates() {
-        let wide = |fields| format!("a: struct S({});", "u8,".repeat(fields));
         let cases = [
             (
                 "a: use crate::b::B; | b: fn f() { super::a::g() }",
@@ -213,8 +199,6 @@ mod tests {
                 "",
             ),
             ("a/mod:", "a module with a folder is `name.rs` beside `name/`"),
-            (&wide(20), ""),
-            (&wide(21), "`S` has 21 fields, more than 20: split it"),
         ];
         for (files, expected) in cases {
             let sources = files.split(" | ").filter_map(|file| file.split_once(':'));

@@ -16,20 +16,15 @@ use std::sync::Arc;
 /// A hash of all slots since the charter of the cluster; `None` before that.
 pub(crate) type History = Option<NonZeroU64>;
 
+#[derive(Default)]
 pub(super) struct Integrity {
     /// Covers the applied slots.
     pub(super) history: History,
     /// After a failure the replica applies nothing, answers no read, and writes no snapshot.
     failure: Option<ReplicaError>,
-    pub(super) activity: Arc<Activity>,
-    watchdog: Option<Arc<Watchdog>>,
 }
 
 impl Integrity {
-    pub(super) fn new(activity: Arc<Activity>) -> Integrity {
-        Integrity { history: None, failure: None, activity, watchdog: None }
-    }
-
     #[inline]
     pub(super) fn extend(&mut self, batch: &Batch) {
         if let Some(hash) = &mut self.history {
@@ -48,12 +43,12 @@ impl<S: StateMachine> Replica<S> {
     }
 
     pub(crate) fn activity(&self) -> &Arc<Activity> {
-        &self.integrity.activity
+        &self.activity
     }
 
     /// Keeps its watchdog running through all epochs.
     pub(crate) fn set_watchdog(&mut self, watchdog: Arc<Watchdog>) {
-        self.integrity.watchdog = Some(watchdog);
+        self.watchdog = Some(watchdog);
     }
 
     /// Shows the commands of a stored batch to the state machine.

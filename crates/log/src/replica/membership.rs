@@ -291,6 +291,8 @@ impl<S: StateMachine> Replica<S> {
             membership,
             clock,
             integrity,
+            activity,
+            watchdog,
             ..
         } = self;
         let (n, epoch) = (membership.members.list.len(), membership.members.epoch);
@@ -312,6 +314,8 @@ impl<S: StateMachine> Replica<S> {
                 ..membership
             },
             integrity,
+            activity,
+            watchdog,
             ..Replica::new(me, n, incarnation, machine)
         };
         next.proposals.next = applied;

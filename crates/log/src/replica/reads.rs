@@ -366,7 +366,7 @@ impl<S: StateMachine> Replica<S> {
         }
 
         let asked = std::mem::take(&mut self.reads.asked);
-        let outer = self.integrity.activity.enter_read();
+        let outer = self.activity.enter_read();
         for record in Records(&asked) {
             let Record::Command { session, bytes, .. } = record else { continue };
             let from = self.answers.bytes.len();
@@ -376,7 +376,7 @@ impl<S: StateMachine> Replica<S> {
             self.answers.push(session, self.commands.next_number(session), from);
             self.reads.sessions[session as usize].reads -= 1;
         }
-        self.integrity.activity.resume(outer);
+        self.activity.resume(outer);
         self.done_with(asked);
     }
 

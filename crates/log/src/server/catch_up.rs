@@ -181,10 +181,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if self.now >= self.catch_up.ask_at
             && self.catch_up.fetch.is_none()
             && (self.replica.is_behind() || self.replica.is_learner())
-            && self.has_others()
+            && self.peers.has_others()
         {
             // The replica that was asked before may have stopped.
-            self.ask_for_log(self.after(self.catch_up.source));
+            self.ask_for_log(self.peers.after(self.catch_up.source));
         }
         if self.now > CAUGHT_UP && self.catch_up.fetch.is_none() {
             self.replica.hold(false);
@@ -272,10 +272,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// memory, or may be soon. During a rolling upgrade it waits, too, so that it is written in the
     /// new format.
     pub(super) fn postpones_snapshot(&self) -> bool {
-        let is_upgrading = self.peers.identity.is_upgrading();
+        let is_upgrading = self.identity.is_upgrading();
         self.outgoing.is_there()
             || self.catch_up.fetch.is_some()
-            || self.has_others() && self.now < SETTLED
+            || self.peers.has_others() && self.now < SETTLED
             || is_upgrading
     }
 
@@ -346,7 +346,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
         let failed = std::mem::replace(&mut fetch.coming, Coming::Paused(self.now + pause));
         self.env.free(Some(failed));
-        fetch.source = self.after(fetch.source);
+        fetch.source = self.peers.after(fetch.source);
         self.catch_up.fetch = Some(fetch);
     }
 
@@ -469,7 +469,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 clients.cut(link);
             }
             if fetch.silences.is_multiple_of(2) {
-                fetch.source = self.after(fetch.source);
+                fetch.source = self.peers.after(fetch.source);
             }
             (fetch.ask_at, fetch.silent_at) =
                 (Some(self.now), self.now + SILENT + self.timing.answer_delay());

@@ -170,7 +170,7 @@ impl Fallback {
             server.timing.misses_frames_of(who, now)
                 || !server.timing.peers.unheard_by(who).is_empty()
         };
-        let conditions = if server.others().any(misses_frames) {
+        let conditions = if server.peers.others().any(misses_frames) {
             Conditions::Degraded
         } else {
             conditions(reports)
@@ -181,7 +181,7 @@ impl Fallback {
         let timeouts = ATTEMPT_TIMEOUTS * server.timing.timeout_for_all();
         let end = ending.step(&Situation {
             reports,
-            may_begin: server.heartbeats.health.protocol >= ENDING_PROTOCOL,
+            may_begin: server.health.protocol >= ENDING_PROTOCOL,
             now,
             timeout: timeouts.max(MIN_ATTEMPT) + server.timing.answer_delay(),
         });
@@ -263,7 +263,7 @@ impl Fallback {
         let is_able = (has_all || replica.supports_segment())
             && server.has_durable_state()
             && !server.catch_up.is_fetching()
-            && server.others().all(|who| server.is_answering(who));
+            && server.peers.others().all(|who| server.is_answering(who));
 
         let is_busy =
             timing.reading().queued_bytes > 0 || server.furthest_reported() > Some(applied);
@@ -297,7 +297,7 @@ impl Fallback {
         }
 
         let mut batches = vec![];
-        match disk.rounds().resume_offline(&server.peers.changes.orderings) {
+        match disk.rounds().resume_offline(&server.orderings) {
             Ok(node) => {
                 let node = node.expect("a member without rounds has committed nothing");
                 node.visit_committed(0, &mut |request| batches.extend_from_slice(&request.0));
@@ -340,7 +340,7 @@ impl Fallback {
     pub(super) fn note_close<S: StateMachine, F: Protocol>(&mut self, server: &mut Server<S, F>) {
         let first = server.replica.segment().first;
         let has_rounds = |disk: &Disk| disk.rounds().first() == first;
-        if server.heartbeats.health.protocol < ENDING_PROTOCOL
+        if server.health.protocol < ENDING_PROTOCOL
             || !server.replica.has_algorithm()
             || server.replica.has_failed()
             || !server.disk.as_ref().is_some_and(has_rounds)

@@ -86,8 +86,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Adopts what an admitted replica knows. `answerer` is the member that this one has called.
     pub(super) fn hear_formats(&mut self, beat: &Heartbeat, answerer: Option<usize>) {
         if let Some(who) = answerer {
-            self.peers.formats.reports[who] = beat.formats;
-            self.peers.formats.is_informed = true;
+            self.formats.reports[who] = beat.formats;
+            self.formats.is_informed = true;
         }
         let Some(FormatReport { state: theirs, .. }) = beat.formats else { return };
 
@@ -119,24 +119,24 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             own.finalize(limit.min(self.weakest().protocol));
             self.change_formats(own);
         }
-        self.peers.formats.announce(own, |event| self.events.emit(&event))
+        self.formats.announce(own, |event| self.events.emit(&event))
     }
 
     /// A member counts only while it answers: a silent one may be returning to an earlier release.
     fn weakest(&self) -> Weakest {
-        let Server { replica, heartbeats, peers, .. } = self;
+        let Server { replica, heartbeats, formats, .. } = self;
         // In another epoch, the cluster may have members that this replica does not know.
         if replica.charter().is_none() || !replica.knows_epoch() {
             return Weakest { protocol: 0, member: Some(self.me.index()) };
         }
 
-        let members = self.others().map(|who| {
+        let members = self.peers.others().map(|who| {
             let is_current =
                 self.is_answering(who) && heartbeats.epoch_of(who) == Some(self.members.epoch);
             let protocol = if is_current { heartbeats.protocol_of(who) } else { 0 };
             Weakest { protocol, member: Some(who) }
         });
-        let reports = peers.formats.reports.iter().flatten();
+        let reports = formats.reports.iter().flatten();
         let learners =
             reports.map(|report| report.learners).fold(heartbeats.learner_protocol(), u32::min);
         let all = members.chain([Weakest { protocol: learners, member: None }]);
@@ -148,10 +148,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let mut own = self.replica.formats();
         if own.formats() == Formats::Final {
             let has_heard = |who: usize| {
-                let report = self.peers.formats.reports[who];
+                let report = self.formats.reports[who];
                 report.is_some_and(|report| report.state.formats() == Formats::Final)
             };
-            let is_known = self.others().filter(|who| self.is_answering(*who)).all(has_heard);
+            let is_known = self.peers.others().filter(|who| self.is_answering(*who)).all(has_heard);
             return (is_known && self.has_durable_state()).then_some(Ok(Outcome::Done));
         }
 

@@ -28,13 +28,13 @@ pub(super) enum Handover {
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Whether this member reports that it no longer votes.
     pub(super) fn is_handing_over(&self) -> bool {
-        matches!(self.shutdown.handover, Handover::Announcing | Handover::Sealing { .. })
+        matches!(self.handover, Handover::Announcing | Handover::Sealing { .. })
     }
 
     /// Whether this member leaves the current segment to the others.
     #[inline]
     pub(super) fn has_left_rounds(&self) -> bool {
-        let Handover::Sealing { segment } = self.shutdown.handover else { return false };
+        let Handover::Sealing { segment } = self.handover else { return false };
         self.replica.has_algorithm() && segment < self.replica.segment().first
     }
 
@@ -44,23 +44,23 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let is_possible =
             self.replica.has_algorithm() && self.replica.is_member() && self.have_others(|_| true);
 
-        match self.shutdown.handover {
+        match self.handover {
             Handover::NotBegun => {
                 // Open requests come first, because they need the rounds.
-                if !is_possible || !self.heartbeats.health.is_ready || self.replica.open() > 0 {
+                if !is_possible || !self.health.is_ready || self.replica.open() > 0 {
                     return false;
                 }
-                self.shutdown.handover = Handover::Announcing;
+                self.handover = Handover::Announcing;
                 self.push_heartbeat();
             }
             _ if !is_possible => {
-                self.shutdown.handover = Handover::Abandoned;
+                self.handover = Handover::Abandoned;
                 return false;
             }
             Handover::Abandoned => return false,
             Handover::Announcing => {
                 if self.have_others(|who| !self.heartbeats.counts_own_vote(who)) {
-                    self.shutdown.handover = Handover::Sealing { segment: current };
+                    self.handover = Handover::Sealing { segment: current };
                     self.replica.demand_seal();
                 }
             }

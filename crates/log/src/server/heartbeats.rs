@@ -30,7 +30,6 @@ const EVERY: u64 = 200_000_000;
 const LEARNERS: usize = 64;
 
 pub(super) struct Heartbeats {
-    pub(super) health: Health,
     /// The algorithm of the segment is frozen here, or has failed.
     pub(super) is_suspended: bool,
     ending: Option<Report>,
@@ -101,7 +100,6 @@ impl Heartbeat {
 impl Heartbeats {
     pub(super) fn new(n: usize) -> Heartbeats {
         Heartbeats {
-            health: Health::default(),
             is_suspended: false,
             ending: None,
             contacts: vec![Contact::default(); n],
@@ -204,7 +202,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[cold]
     fn beat(&mut self, clients: &mut impl Network) {
         self.heartbeats.ask_at = self.now + EVERY;
-        self.peers.identity.histories.set_timeout(self.timing.timeout() + self.timing.allowance());
+        self.histories.set_timeout(self.timing.timeout() + self.timing.allowance());
         self.compare_states();
         self.expire_request();
         self.propose_charter();
@@ -217,7 +215,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
 
         self.timing.peers.ask_all(self.now);
-        for to in self.others() {
+        for to in self.peers.others() {
             if let Some(link) =
                 self.link(to, clients).filter(|_| self.heartbeats.contacts[to].asked.is_none())
             {
@@ -299,7 +297,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             stall: self.timing.reading().stall,
             is_waiting: self.timing.is_waiting(),
             unheard: (!replica.is_learner()).then(|| {
-                self.others().filter(|who| self.timing.misses_frames_of(*who, self.now)).collect()
+                self.peers
+                    .others()
+                    .filter(|who| self.timing.misses_frames_of(*who, self.now))
+                    .collect()
             }),
             pace: backlog.pace(&self.env, self.now),
             only_follows: replica.is_learner() && !self.is_joiner(),
@@ -571,14 +572,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
         let cluster = self.replica.charter().map(|charter| charter.id);
         let formats = self.negotiate_formats();
-        let of_members = self.others().map(|who| self.heartbeats.protocol_of(who));
+        let of_members = self.peers.others().map(|who| self.heartbeats.protocol_of(who));
         let reported = of_members.fold(self.heartbeats.learner_protocol(), u32::min);
         let protocol = self.replica.formats().writable(reported);
         let is_caught_up = is_ready && self.furthest_reported() <= Some(self.replica.applied());
         if is_caught_up {
             self.catch_up.note_caught_up();
         }
-        self.heartbeats.health = Health {
+        self.health = Health {
             is_ready,
             replicas: replicas.into(),
             verified,
@@ -588,11 +589,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             formats,
             is_caught_up,
             segment: self.replica.segment().clone(),
-            is_unproved: self
-                .peers
-                .changes
-                .orderings
-                .has_unproved(&self.replica.segment().ordering),
+            is_unproved: self.orderings.has_unproved(&self.replica.segment().ordering),
             is_switching,
             abandoned: self.replica.abandoned().cause_of(&self.replica.support().preferred),
             load: self.load(has_stalled),

@@ -11,9 +11,8 @@
 mod history;
 mod recognition;
 
+pub(super) use history::Histories;
 pub(super) use recognition::Route;
-
-use history::Histories;
 
 use super::clients::connections::Connection;
 use super::messages::kind;
@@ -47,7 +46,6 @@ const MAX_FOREIGN: usize = 64;
 pub(super) struct Identity {
     /// What this replica has last told the others.
     pub(super) own: Credentials,
-    pub(super) histories: Histories,
     naming: Naming,
     /// The digests of the cluster names that the node accepts.
     names: Vec<u64>,
@@ -77,10 +75,9 @@ enum Naming {
 }
 
 impl Identity {
-    pub(super) fn new(own: Credentials, n: usize) -> Identity {
+    pub(super) fn new(own: Credentials) -> Identity {
         Identity {
             own,
-            histories: Histories::new(n),
             naming: Naming::Unset,
             names: vec![],
             foreign: BTreeMap::new(),
@@ -106,7 +103,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[inline]
     pub(super) fn admits(&self, theirs: Option<&Credentials>) -> bool {
         let (announced, theirs) =
-            (&self.peers.identity.own, theirs.unwrap_or(&Credentials::EarlierRelease));
+            (&self.identity.own, theirs.unwrap_or(&Credentials::EarlierRelease));
         // The charter of a recognised cluster is adopted with its heartbeat.
         if let (None, Some(charter)) = (self.replica.charter(), theirs.charter()) {
             return self.has_founded(charter);
@@ -125,7 +122,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// them.
     #[inline]
     pub(super) fn announce_credentials(&mut self, clients: &mut impl Network) {
-        let is_current = match &self.peers.identity.own {
+        let is_current = match &self.identity.own {
             Credentials::Founded(founders) => {
                 self.replica.charter().is_none()
                     && founders.0.len() == self.replica.incarnations().0.len()
@@ -135,12 +132,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if is_current {
             return;
         }
-        self.peers.identity.own = self.replica.credentials();
+        self.identity.own = self.replica.credentials();
         self.replica
             .charter()
             .inspect(|charter| self.events.emit(&Event::info("cluster").with("id", charter.id)));
         self.update_health();
-        for to in self.others() {
+        for to in self.peers.others() {
             self.peers.list[to].link.inspect(|link| self.send_heartbeat(to, *link, clients));
         }
         let answer = self.heartbeat(None).to_frame();
@@ -157,7 +154,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if self.replica.charter().is_none()
             && self.replica.is_member()
             && self.replica.leader() == self.me
-            && self.others().all(is_upgraded)
+            && self.peers.others().all(is_upgraded)
         {
             let id = ClusterId::random(&*self.env.system);
             let mut founders = self.replica.founders();
@@ -204,24 +201,23 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn stop_for_conflict(&mut self, slot: u64) {
         self.events.emit(&Event::warn("conflict").with("slot", slot));
         self.replica.fail(ReplicaError::Conflict { slot });
-        self.peers.identity.conflict = Some((slot, self.now + CONFLICT_PERIOD));
+        self.identity.conflict = Some((slot, self.now + CONFLICT_PERIOD));
     }
 
     pub(super) fn is_reporting_conflict(&self) -> bool {
-        self.peers.identity.conflict.is_some_and(|(_, until)| self.now < until)
+        self.identity.conflict.is_some_and(|(_, until)| self.now < until)
     }
 
     /// Tells the others, so that they stop too. A replica that is behind cannot compare the hash,
     /// but one of an earlier release heeds only that.
     pub(super) fn report_conflict(&mut self, clients: &mut impl Network) {
-        let Some((slot, _)) =
-            self.peers.identity.conflict.filter(|_| self.now >= self.peers.ask_at)
+        let Some((slot, _)) = self.identity.conflict.filter(|_| self.now >= self.peers.ask_at)
         else {
             return;
         };
         self.peers.ask_at = self.now + REPEAT_CONFLICT;
         let text = Heartbeat { conflict: Some(slot), ..self.heartbeat(Some(slot)) }.to_string();
-        self.ask(self.others(), clients, kind::MEMBERS, &[&[0; 8], text.as_bytes()]);
+        self.ask(self.peers.others(), clients, kind::MEMBERS, &[&[0; 8], text.as_bytes()]);
     }
 
     #[cold]
@@ -234,7 +230,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let is_part = has_grown
             && !matches!(mismatch, Mismatch::Members(_))
             && is_listed(self.members.list[self.me.index()].peer)
-            && self.others().all(|who| self.is_among(who, theirs));
+            && self.peers.others().all(|who| self.is_among(who, theirs));
         // A restored cluster was created on purpose, perhaps under a name that the old members
         // still list.
         let is_restored = self.replica.credentials().restored_at().is_some();
@@ -243,7 +239,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             .charter()
             .map(|charter| charter.id)
             .filter(|_| is_part && is_listed(sender.identity) && !is_restored);
-        let foreign = &mut self.peers.identity.foreign;
+        let foreign = &mut self.identity.foreign;
         if (foreign.len() < MAX_FOREIGN || foreign.contains_key(&sender.identity))
             && foreign.insert(sender.identity, claim).is_none()
         {
@@ -287,14 +283,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     #[inline]
     pub(super) fn update_cluster_name(&mut self, node: &mut Node<SlotVoting<Batch>>) {
-        if self.peers.identity.naming != Naming::WithIdentity {
+        if self.identity.naming != Naming::WithIdentity {
             self.rename_cluster(node);
         }
     }
 
     fn rename_cluster(&mut self, node: &mut Node<SlotVoting<Batch>>) {
         let Some(charter) = self.replica.charter() else {
-            return self.peers.identity.naming = Naming::WithoutIdentity;
+            return self.identity.naming = Naming::WithoutIdentity;
         };
         let is_unaware = |who: usize| {
             self.is_answering(who)
@@ -303,9 +299,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                     .as_ref()
                     .is_some_and(|theirs| theirs.charter().is_none())
         };
-        let before = self.peers.identity.naming;
+        let before = self.identity.naming;
         let naming = match before {
-            Naming::WithoutIdentity | Naming::Accepting if self.others().any(is_unaware) => {
+            Naming::WithoutIdentity | Naming::Accepting if self.peers.others().any(is_unaware) => {
                 Naming::Accepting
             }
             Naming::WithoutIdentity | Naming::Accepting => {
@@ -317,7 +313,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if naming == before {
             return;
         }
-        self.peers.identity.naming = naming;
+        self.identity.naming = naming;
         let old = self.members.cluster();
         let new = if injected(Bug::IdentityUnchecked) {
             old.clone()
@@ -331,7 +327,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         };
         node.set_cluster(name, alias);
         let names = alias.into_iter().chain([name]);
-        self.peers.identity.names = names.map(|name| digest_bytes(name.as_bytes())).collect();
+        self.identity.names = names.map(|name| digest_bytes(name.as_bytes())).collect();
 
         // The protocol learns from the health that all members are upgraded.
         self.update_health();

@@ -48,12 +48,12 @@ pub(super) struct Joining {
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn is_joiner(&self) -> bool {
-        self.replica.is_learner() && self.disk.is_some() && !self.peers.changes.is_retired
+        self.replica.is_learner() && self.disk.is_some() && !self.changes.is_retired
     }
 
     /// Makes sure at once that the client port is free, and opens it after the quiet period.
     pub(super) fn open_port(&mut self, clients: &mut impl Network) -> Result<(), NetError> {
-        let (address, port) = (self.listen_address(), &mut self.peers.changes.joining.port);
+        let (address, port) = (self.peers.listen_address(), &mut self.joining.port);
         match *port {
             Port::Untried => clients
                 .bind(self.me, address.as_ref())
@@ -81,7 +81,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             (self.replica.applied(), self.furthest_reported(), self.has_durable_state());
         let is_loading = self.catch_up.is_fetching() || !has_state;
         let max_lag = if self.catch_up.has_donor() { MAX_LAG_AFTER_TRANSFER } else { MAX_LAG };
-        let joining = &mut self.peers.changes.joining;
+        let joining = &mut self.joining;
         joining.target = joining.target.or(furthest);
         let is_near = joining
             .target
@@ -110,7 +110,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let leader = self.replica.leader().index();
         let only = Some(leader)
             .filter(|leader| *leader < self.members.list.len() && self.is_answering(*leader));
-        let asked = self.others().filter(move |who| only.is_none_or(|leader| *who == leader));
+        let asked = self.peers.others().filter(move |who| only.is_none_or(|leader| *who == leader));
         self.ask(
             asked,
             clients,
@@ -123,7 +123,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn heard_reply(&mut self, reply: &str) {
         let Some(why) = reply.strip_prefix("error ") else { return };
         self.operations.refuse_removals(why);
-        if self.peers.changes.joining.has_asked {
+        if self.joining.has_asked {
             self.replica.fail(ReplicaError::JoinRefused(why.into()));
         }
     }

@@ -1,13 +1,11 @@
 //! Which replicas there are: requests to change that (see [`crate::admin`]), and how a replica
 //! leaves an epoch that has ended.
 
-use super::joining::Joining;
 use super::messages::kind;
 use super::versions::VERSION;
 use super::{Protocol, Server};
 use crate::cluster::members::{CHANGE_TIMEOUT, Member, Members};
 use crate::machine::StateMachine;
-use crate::ordering::Orderings;
 use crate::platform::network::Network;
 use crate::progress::{Heartbeat, Progress, Role};
 use crate::replica::Replica;
@@ -20,7 +18,6 @@ const REQUEST_LIFETIME: u64 = 1_000_000_000;
 
 /// The changes of members that concern this server.
 pub(super) struct Changes {
-    pub(super) joining: Joining,
     /// This replica was removed before it started, and only waits until the members know that.
     pub(super) is_retired: bool,
     /// The members of a later epoch, with which this replica is to continue.
@@ -28,24 +25,17 @@ pub(super) struct Changes {
     pub(super) may_redirect: bool,
     /// When the change that the leader wants to propose was last requested.
     requested_at: u64,
-    pub(super) orderings: Orderings,
 }
 
 impl Changes {
-    pub(super) fn new<S: StateMachine>(
-        replica: &Replica<S>,
-        has_disk: bool,
-        orderings: Orderings,
-    ) -> Changes {
+    pub(super) fn new<S: StateMachine>(replica: &Replica<S>, has_disk: bool) -> Changes {
         let is_joiner = replica.ticket().is_some_and(|ticket| ticket.admitted.is_none());
         let may_redirect = is_joiner || !replica.is_learner();
         Changes {
-            joining: Joining::default(),
             is_retired: has_disk && !may_redirect,
             redirect: None,
             may_redirect,
             requested_at: 0,
-            orderings,
         }
     }
 }
@@ -134,7 +124,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                         1,
                         "one member changes"
                     );
-                    self.peers.changes.requested_at = self.now;
+                    self.changes.requested_at = self.now;
                     self.replica.change(next);
                 }
                 "wait".into()
@@ -145,7 +135,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Why the current ordering cannot run with these members.
     fn ordering_excludes(&self, members: &Members) -> Option<String> {
         let ordering = &self.replica.segment().ordering;
-        match self.peers.changes.orderings.find(ordering) {
+        match self.orderings.find(ordering) {
             Some(algorithm) => algorithm.check(members.list.len()).err().map(|why| why.to_string()),
             None => ordering.is_algorithm().then(|| "this program lacks it".into()),
         }
@@ -196,10 +186,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     pub(super) fn expire_request(&mut self) {
-        if self.now > self.peers.changes.requested_at + REQUEST_LIFETIME
-            && self.peers.changes.requested_at > 0
+        if self.now > self.changes.requested_at + REQUEST_LIFETIME && self.changes.requested_at > 0
         {
-            self.peers.changes.requested_at = 0;
+            self.changes.requested_at = 0;
             self.replica.withdraw_change();
         }
     }
@@ -214,10 +203,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         else {
             return;
         };
-        if self.replica.is_member()
-            || self.replica.has_left_epoch()
-            || !self.peers.changes.may_redirect
-        {
+        if self.replica.is_member() || self.replica.has_left_epoch() || !self.changes.may_redirect {
             return;
         }
         let member = |replica: &Progress| {
@@ -239,19 +225,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 .filter_map(|replica| replica.location.as_ref())
                 .for_each(|location| _ = self.peers.directory.learn(location));
             self.store_directory();
-            self.peers.changes.redirect = Some(members);
+            self.changes.redirect = Some(members);
         }
     }
 
     /// Asks the other replicas whether they have gone on to the next epoch: they answer with the
     /// members that they know.
     pub(super) fn ask_who_has_moved(&mut self, clients: &mut impl Network) {
-        self.ask(self.others(), clients, kind::MEMBERS, &[&[0; 8]]);
+        self.ask(self.peers.others(), clients, kind::MEMBERS, &[&[0; 8]]);
     }
 
     /// A replica has answered with the members that it knows.
     pub(super) fn heard_members(&mut self, from: ClientId, theirs: &Members) {
-        let next_epoch = self.members.epoch + u64::from(!self.peers.changes.is_retired);
+        let next_epoch = self.members.epoch + u64::from(!self.changes.is_retired);
         if let Some(who) = self.peers.at(from).filter(|_| theirs.epoch >= next_epoch) {
             self.peers.list[who].has_moved = true;
         }
@@ -262,7 +248,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// last.
     #[inline]
     pub(super) fn may_go(&self) -> bool {
-        let Changes { is_retired, redirect, .. } = &self.peers.changes;
+        let Changes { is_retired, redirect, .. } = &self.changes;
         if !self.replica.has_left_epoch() && !is_retired {
             return redirect.is_some();
         }

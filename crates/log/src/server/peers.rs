@@ -4,12 +4,8 @@
 //! trusts answers only on connections that it has opened.
 
 use super::clients::connections::{Connection, Flow};
-use super::formats::Negotiation;
-use super::identity::Identity;
-use super::membership::Changes;
 use super::messages::{FOLLOW, HELLO, POLL, frame, hello, is_equal, kind};
-use super::polls::Unanswered;
-use super::startup::{PeerState, Startup};
+use super::startup::PeerState;
 use super::versions::VERSION;
 use super::{Protocol, Server};
 use crate::batch::Batch;
@@ -22,7 +18,7 @@ use crate::machine::StateMachine;
 use crate::operation::Action;
 use crate::platform::network::Network;
 use crate::progress::Heartbeat;
-use crate::replica::{ForwardReason, Replica};
+use crate::replica::ForwardReason;
 use heardof_core::Pid;
 use heardof_core::value::{decode_all, encoded};
 use heardof_net::{Address, ClientId, Endpoint};
@@ -44,12 +40,7 @@ pub(super) struct Peers {
     pub(super) are_certified: bool,
     /// When they are asked again how far they are, or which replicas there are.
     pub(super) ask_at: u64,
-    pub(super) identity: Identity,
-    pub(super) formats: Negotiation,
-    pub(super) changes: Changes,
-    /// What they have answered to a replica without stored votes.
-    pub(super) startup: Startup,
-    pub(super) polls: Unanswered,
+    me: usize,
     listen: Listen,
 }
 
@@ -66,13 +57,11 @@ pub(super) struct Peer {
 }
 
 impl Peers {
-    pub(super) fn new<S: StateMachine>(
+    pub(super) fn new(
         me: Pid,
         members: &Members,
         directory: Directory,
         config: &Settings,
-        replica: &Replica<S>,
-        has_disk: bool,
     ) -> Peers {
         let peer = |member| {
             let endpoints = Endpoints::default();
@@ -86,21 +75,32 @@ impl Peers {
             secret: config.secret.clone(),
             are_certified: config.certificates.is_some(),
             ask_at: 0,
-            identity: Identity::new(replica.credentials(), members.list.len()),
-            formats: Negotiation::new(members.list.len(), replica.formats(), config.hold),
-            changes: Changes::new(replica, has_disk, config.orderings.clone()),
-            startup: Startup::new(me.index() as u16, replica.life(), members.list.len()),
-            polls: Unanswered::default(),
+            me: me.index(),
             listen: config.listen.clone(),
         }
     }
 
-    /// The connection to a replica has ended. If it has answered there, it may have restarted.
-    pub(super) fn replace_link(&mut self, to: usize, link: Option<ClientId>, now: u64) {
-        self.list[to].link = link;
-        if self.list[to].credentials.take().is_some() {
-            self.identity.histories.forget(to, now);
-        }
+    /// Where this replica listens for clients.
+    pub(super) fn listen_address(&self) -> Option<Address> {
+        self.listen.clients.clone().or_else(|| self.list[self.me].endpoints.clients.address())
+    }
+
+    /// Whether there are other replicas.
+    #[inline]
+    pub(super) fn has_others(&self) -> bool {
+        self.list.len() > 1
+    }
+
+    /// The process ids of the other replicas.
+    pub(super) fn others(&self) -> impl Iterator<Item = usize> + use<> {
+        let me = self.me;
+        (0..self.list.len()).filter(move |other| *other != me)
+    }
+
+    /// The next replica, not this one.
+    pub(super) fn after(&self, who: usize) -> usize {
+        let (next, n) = (who + 1, self.list.len());
+        if next % n == self.me { (next + 1) % n } else { next % n }
     }
 
     /// Which replica this server has reached over a connection.
@@ -138,34 +138,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.peers.list.iter().enumerate().map(endpoint).collect()
     }
 
-    /// Where this replica listens for clients.
-    pub(super) fn listen_address(&self) -> Option<Address> {
-        self.peers
-            .listen
-            .clients
-            .clone()
-            .or_else(|| self.peers.list[self.me.index()].endpoints.clients.address())
-    }
-
     pub(super) fn name(&self, who: usize) -> String {
         self.peers.directory.name(&self.members.list[who])
-    }
-
-    /// Whether there are other replicas.
-    pub(super) fn has_others(&self) -> bool {
-        self.peers.list.len() > 1
-    }
-
-    /// The process ids of the other replicas.
-    pub(super) fn others(&self) -> impl Iterator<Item = usize> + use<S, F> {
-        let me = self.me.index();
-        (0..self.peers.list.len()).filter(move |other| *other != me)
-    }
-
-    /// The next replica, not this one.
-    pub(super) fn after(&self, who: usize) -> usize {
-        let (next, n) = (who + 1, self.peers.list.len());
-        if next % n == self.me.index() { (next + 1) % n } else { next % n }
     }
 
     /// Takes the messages of another replica. `answers`: over a connection that this one has
@@ -234,7 +208,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             kind::ASK => self.serve_log(from, word, body),
             kind::PARTS => self.asked_for_parts(from, word, body)?,
-            kind::REACH if body == [POLL] => self.peers.polls.push(from, word),
+            kind::REACH if body == [POLL] => self.polls.push(from, word),
             kind::REACH => {
                 self.replica.offer_barrier(word);
                 if let Some(reach) = self.replica.reach() {
@@ -352,7 +326,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let batches = self.replica.batches_to_relay(self.timing.timeout(), MAX_MESSAGE_BYTES / 2);
         if !batches.is_empty() {
             let voters = self.replica.voters().to_vec();
-            let others = self.others().filter(|who| voters.contains(&Pid::new(*who)));
+            let others = self.peers.others().filter(|who| voters.contains(&Pid::new(*who)));
             let first = self.replica.segment().first.to_le_bytes();
             self.ask(others, clients, kind::CARRY, &[&first, &encoded(&batches)]);
         }
@@ -368,6 +342,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             kind::REACH,
             &[&question.to_le_bytes()],
         );
+    }
+
+    /// The connection to a replica has ended. If it has answered there, it may have restarted.
+    pub(super) fn replace_link(&mut self, to: usize, link: Option<ClientId>) {
+        let peer = &mut self.peers.list[to];
+        peer.link = link;
+        if peer.credentials.take().is_some() {
+            self.histories.forget(to, self.now);
+        }
     }
 
     /// A connection for a request: a new one if the last request was not answered for long.
@@ -393,7 +376,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let peer = &self.peers.list[to];
         if peer.link.is_none() {
             let link = clients.call(Pid::new(to), &peer.endpoints.clients).ok()?;
-            self.peers.replace_link(to, Some(link), self.now);
+            self.replace_link(to, Some(link));
             clients.send(link, &hello(&self.peers.secret));
             self.connections.all.insert(link, Connection::Called);
             self.send_heartbeat(to, link, clients);

@@ -34,7 +34,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn report_run(&mut self, end: Option<RunEnd>) {
         let end = end.map(|end| RunEnd { slot: end.slot.max(self.replica.applied()), ..end });
         self.replica.prepare_polls(end, self.timing.poll_timeout());
-        if !self.peers.polls.0.is_empty() {
+        if !self.polls.0.is_empty() {
             self.answer_polls(end);
         }
     }
@@ -44,7 +44,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         // The reader waits until it has applied what this replica reports.
         self.replica.hurry();
 
-        while let Some((to, question)) = self.peers.polls.0.pop() {
+        while let Some((to, question)) = self.polls.0.pop() {
             // No algorithm orders the segment that begins at slot 0.
             let RunEnd { segment, slot } = end.unwrap_or(RunEnd { segment: 0, slot: 0 });
             let [question, slot, segment] = [question, slot, segment].map(u64::to_le_bytes);
@@ -55,7 +55,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[inline]
     pub(super) fn send_poll(&mut self, clients: &mut impl Network) {
         if let Some(question) = self.replica.take_poll() {
-            self.ask(self.others(), clients, kind::REACH, &[&question.to_le_bytes(), &[POLL]]);
+            self.ask(
+                self.peers.others(),
+                clients,
+                kind::REACH,
+                &[&question.to_le_bytes(), &[POLL]],
+            );
         }
     }
 

@@ -291,7 +291,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
     fn start_run(&mut self, segment: Segment, is_durable: bool, now: u64) {
         let (me, n) = self.server.replica.place();
         let (name, _) = self.cluster().expect("the charter precedes the first seal").clone();
-        let Server { replica, disk, peers, timing, env, .. } = &mut *self.server;
+        let Server { replica, disk, orderings, timing, env, .. } = &mut *self.server;
         let config = Config {
             // The node would keep the server's current time-out as its minimum for the whole
             // segment. It continues the measurements of the last node instead.
@@ -306,7 +306,6 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
             ..Config::new(&name, segment.first, me, n)
         };
 
-        let orderings = &peers.changes.orderings;
         let algorithm = orderings.find(&segment.ordering).expect("a member supports its segment");
         let stored =
             disk.as_ref().map(Disk::rounds).filter(|rounds| rounds.first() == segment.first);
@@ -413,7 +412,7 @@ impl<S: StateMachine, F: Protocol> App<Slots> for Segmented<'_, S, F> {
 
 impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
     fn turn(&mut self, node: &mut Node<Slots>, now: u64) -> bool {
-        while let Some((from, frame)) = self.server.peers.identity.histories.next_released() {
+        while let Some((from, frame)) = self.server.histories.next_released() {
             if !self.take_frame(now, from, &frame) {
                 node.handle_frame(now, from, &frame, self);
             }

@@ -21,7 +21,7 @@ use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::platform::network::Network;
-use crate::replica::{CommitTimer, WINDOW};
+use crate::replica::WINDOW;
 use backlog::Backlog;
 use brake::Brake;
 use frozen::Shared;
@@ -52,8 +52,6 @@ pub(super) struct Outgoing {
     pub(super) learners: BTreeMap<ClientId, u64>,
     /// How many bytes of the log are kept at least.
     retained: u64,
-    /// For the own storage of a learner, which has no journal that would commit it.
-    pub(super) commit_timer: CommitTimer,
 }
 
 impl Outgoing {

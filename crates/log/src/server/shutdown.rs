@@ -1,7 +1,6 @@
 //! Graceful shutdown: the replica answers its clients' open requests, and hands over if it leads.
 //! Under an algorithm every member [hands over](super::handover).
 
-use super::handover::Handover;
 use super::{Protocol, Server};
 use crate::config::settings::StopCondition;
 use crate::events::Event;
@@ -15,7 +14,6 @@ const LAST: u32 = 10;
 pub(super) struct Shutdown {
     is_requested: StopCondition,
     stage: Stage,
-    pub(super) handover: Handover,
 }
 
 enum Stage {
@@ -35,7 +33,7 @@ struct Draining {
 
 impl Shutdown {
     pub(super) fn new(is_requested: StopCondition) -> Shutdown {
-        Shutdown { is_requested, stage: Stage::Running, handover: Handover::default() }
+        Shutdown { is_requested, stage: Stage::Running }
     }
 
     #[inline]
@@ -58,14 +56,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             Stage::Running => Draining { began: self.now, asked_at: self.now, asked: 0 },
             Stage::Draining(draining) => draining,
         };
-        let leads = self.has_others()
+        let leads = self.peers.has_others()
             && self.replica.is_member()
             && self.replica.leader() == self.me
             && !self.replica.has_algorithm();
         if leads && (draining.asked == 0 || self.now - draining.asked_at >= timeout) {
             // If it still leads after a time-out, something else was decided.
             let successor = self.timing.peers.timely().cycle().nth(draining.asked);
-            self.replica.hand_over(successor.unwrap_or(Pid::new(self.after(self.me.index()))));
+            self.replica
+                .hand_over(successor.unwrap_or(Pid::new(self.peers.after(self.me.index()))));
             draining.asked += 1;
             draining.asked_at = self.now;
         }

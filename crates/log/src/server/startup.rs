@@ -105,22 +105,22 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// replica from taking part.
     pub(super) fn ask_peers(&mut self, clients: &mut impl Network) {
         let own = self.replica.incarnation().to_le_bytes();
-        if !self.replica.knows_place() && !self.has_others() {
+        if !self.replica.knows_place() && !self.peers.has_others() {
             if self.may_found() {
                 self.begin_log(Incarnations([(0, self.replica.life())].into()));
             }
         } else if !self.replica.knows_place() {
-            self.ask(self.others(), clients, kind::WHERE, &[&own]);
+            self.ask(self.peers.others(), clients, kind::WHERE, &[&own]);
             // It has to apply the seal that admits it, which a snapshot would skip.
             if self.replica.has_algorithm()
                 && !self.catch_up.is_fetching()
                 && self.has_durable_state()
             {
-                self.ask(self.others(), clients, kind::COMMANDS, &[&own]);
+                self.ask(self.peers.others(), clients, kind::COMMANDS, &[&own]);
             }
         } else if !self.replica.is_member() && !self.replica.has_algorithm() {
             // Not the leader alone: it may be gone, or be this replica.
-            self.ask(self.others(), clients, kind::COMMANDS, &[&own]);
+            self.ask(self.peers.others(), clients, kind::COMMANDS, &[&own]);
         }
     }
 
@@ -154,10 +154,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if self.replica.knows_place() || is_of_other_epoch {
             return;
         }
-        match self.peers.startup.heard(who, state) {
-            Some(Start::First(incarnations))
-                if self.peers.startup.has_begun() || self.may_found() =>
-            {
+        match self.startup.heard(who, state) {
+            Some(Start::First(incarnations)) if self.startup.has_begun() || self.may_found() => {
                 self.begin_log(incarnations)
             }
             Some(Start::Again(applied)) => self.replica.take_part_beyond(applied),
@@ -172,7 +170,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let is_blank = self.members.epoch == 0
             && self.replica.applied() == 0
             && self.replica.charter().is_none();
-        has_waited && is_blank && self.peers.changes.redirect.is_none()
+        has_waited && is_blank && self.changes.redirect.is_none()
     }
 
     fn begin_log(&mut self, incarnations: Incarnations) {

@@ -51,20 +51,24 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn dissenter(&self) -> Option<usize> {
         let preferred = &self.replica.support().preferred;
         let agrees = |theirs: Option<&Support>| theirs.is_some_and(|of| of.preferred == *preferred);
-        self.others().zip(self.supports()).find(|(_, theirs)| !agrees(*theirs)).map(|(who, _)| who)
+        self.peers
+            .others()
+            .zip(self.supports())
+            .find(|(_, theirs)| !agrees(*theirs))
+            .map(|(who, _)| who)
     }
 
     /// A request counts only in its segment, because the algorithm may have failed again since.
     fn is_retry_requested(&self) -> bool {
         let first = self.replica.segment().first;
-        let mut reports = self.others().filter_map(|who| self.heartbeats.orderings_of(who));
+        let mut reports = self.peers.others().filter_map(|who| self.heartbeats.orderings_of(who));
         self.replica.is_retrying()
             || reports.any(|theirs| theirs.is_retrying && theirs.segment == first)
     }
 
     /// What each other member supports, if it answers.
     fn supports(&self) -> impl Iterator<Item = Option<&Support>> {
-        self.others().map(|who| {
+        self.peers.others().map(|who| {
             let report = self.heartbeats.orderings_of(who).filter(|_| self.is_answering(who));
             report.map(|report| &report.support)
         })
@@ -79,7 +83,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
         // The last report of a silent member counts, because it may have stopped for this reason.
         let segment = replica.segment();
-        let reports = self.others().filter_map(|who| heartbeats.orderings_of(who));
+        let reports = self.peers.others().filter_map(|who| heartbeats.orderings_of(who));
         let lacking = reports.filter(|theirs| {
             theirs.segment == segment.first && !theirs.support.includes(&segment.ordering)
         });

@@ -59,7 +59,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         self.versions.ask_at = self.now + ASK_AGAIN;
         let others: Vec<usize> =
-            self.others().filter(|other| !self.versions.newer.contains(other)).collect();
+            self.peers.others().filter(|other| !self.versions.newer.contains(other)).collect();
         self.versions.all = others.is_empty();
         self.ask(others.into_iter(), clients, kind::MEMBERS, &[&[0; 8], VERSION.as_bytes()]);
     }

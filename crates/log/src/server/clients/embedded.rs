@@ -88,14 +88,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             waiting,
             versions,
             embedded,
-            heartbeats,
+            health,
             ..
         } = self;
         let (Some(Sessions(sessions)), Some(program)) = (embedded, protocol.embedded()) else {
             return;
         };
-        let state =
-            ServerState::of(replica, versions, disk.as_ref(), connections, &heartbeats.health);
+        let state = ServerState::of(replica, versions, disk.as_ref(), connections, health);
         for (Session { client, flow, has_more }, kind) in
             sessions.iter_mut().zip([Requests::Commands, Requests::Reads])
         {

@@ -25,14 +25,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     pub(crate) fn wake(&mut self, client: ClientId, why: Wake) {
-        let Server { replica, protocol, me, disk, waiting, versions, heartbeats, .. } = self;
-        let state = ServerState::of(
-            replica,
-            versions,
-            disk.as_ref(),
-            &self.connections,
-            &heartbeats.health,
-        );
+        let Server { replica, protocol, me, disk, waiting, versions, health, .. } = self;
+        let state = ServerState::of(replica, versions, disk.as_ref(), &self.connections, health);
         let Connections { all, out, .. } = &mut self.connections;
         let Some(Connection::Client(connection, flow)) = all.get_mut(&client) else { return };
         let mut handle =

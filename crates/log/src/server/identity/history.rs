@@ -72,7 +72,7 @@ impl Peer {
 }
 
 impl Histories {
-    pub(super) fn new(n: usize) -> Histories {
+    pub(in crate::server) fn new(n: usize) -> Histories {
         Histories {
             peers: vec![Peer::new(0); n],
             max_silence: SILENT,
@@ -144,7 +144,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Whether the frames of this replica count at once.
     #[inline]
     pub(in crate::server) fn trusts_frames_of(&mut self, from: Pid, now: u64) -> bool {
-        self.peers.identity.histories.hear(from.index(), now)
+        self.histories.hear(from.index(), now)
     }
 
     /// Keeps an untrusted frame of this cluster until the comparison. Returns false for a hello,
@@ -156,19 +156,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             && wire::decode(frame)
                 .is_ok_and(|frame| frame.header.sender == from && !frame.sections.is_empty());
         if is_held {
-            self.peers.identity.histories.hold(from.index(), frame);
+            self.histories.hold(from.index(), frame);
         }
         is_held
     }
 
     /// Whether slots and snapshots from this replica count.
     pub(in crate::server) fn trusts_log_of(&self, who: usize) -> bool {
-        !self.peers.identity.histories.peers[who].is_unknown() || !self.checks_histories()
+        !self.histories.peers[who].is_unknown() || !self.checks_histories()
     }
 
     /// Compares the logs by a heartbeat that answers on the connection to this replica.
     pub(in crate::server) fn compare_answer(&mut self, who: usize, beat: &Heartbeat) {
-        let histories = &mut self.peers.identity.histories;
+        let histories = &mut self.histories;
         histories.hear(who, self.now);
         let is_current = match histories.peers[who].verdict {
             Verdict::Unknown { since } => beat.time.is_some_and(|asked_at| asked_at >= since),
@@ -185,7 +185,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// counts only if the caller cannot be asked.
     pub(in crate::server) fn compare_call(&mut self, who: usize, beat: &Heartbeat) {
         let can_be_asked = self.peers.list[who].credentials.is_some();
-        let histories = &mut self.peers.identity.histories;
+        let histories = &mut self.histories;
         histories.hear(who, self.now);
         if !histories.peers[who].is_unknown() || !can_be_asked {
             self.compare_history(who, beat, self.replica.applied());
@@ -201,12 +201,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             match self.replica.history_before(*slot) {
                 Some(own) if own == *hash => agrees |= *slot >= theirs.min(min_slots),
                 // The hash of a learner stops no member, but its slots do not count either.
-                Some(_) => return self.peers.identity.histories.forget(who, self.now),
+                Some(_) => return self.histories.forget(who, self.now),
                 None => {}
             }
         }
 
-        let histories = &mut self.peers.identity.histories;
+        let histories = &mut self.histories;
         if agrees {
             histories.agree(who);
         } else if histories.peers[who].verdict != Verdict::Agreed && beat.to.is_none() {
@@ -221,12 +221,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Asks the replicas whose frames wait for a comparison, once in each time-out.
     #[inline]
     pub(in crate::server) fn ask_for_histories(&mut self, clients: &mut impl Network) {
-        if !std::mem::take(&mut self.peers.identity.histories.has_new_frames) {
+        if !std::mem::take(&mut self.histories.has_new_frames) {
             return;
         }
 
-        for who in self.others() {
-            let peer = &mut self.peers.identity.histories.peers[who];
+        for who in self.peers.others() {
+            let peer = &mut self.histories.peers[who];
             if !peer.held.is_empty() && self.now >= peer.ask_at {
                 peer.ask_at = self.now.saturating_add(self.timing.timeout());
                 self.ask_for_history(who, clients);

@@ -57,7 +57,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return true;
         }
         if route != Route::Answer {
-            return self.others().all(|who| self.is_among(who, theirs));
+            return self.peers.others().all(|who| self.is_among(who, theirs));
         }
 
         // The cluster has shrunk to some of these members, so this replica has to learn that it is
