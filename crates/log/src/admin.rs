@@ -9,8 +9,8 @@ pub(crate) use operations::read_answers;
 
 use crate::cluster::members::{CHANGE_TIMEOUT, Change, Member, Members};
 use crate::config::redacted;
+use crate::message::{self, Envelope, Message, hello};
 use crate::progress::{Heartbeat, Progress};
-use crate::server::{frame, hello, kind};
 use crate::{Config, Location};
 use heardof_net::{Address, Deadline, NetError};
 use std::fmt;
@@ -59,7 +59,7 @@ impl Access {
 /// What a connection with this question begins with.
 pub(crate) fn request(access: &Access, question: &str) -> Vec<u8> {
     let mut out = hello(&access.secret);
-    frame(&mut out, kind::MEMBERS, &[&[0; 8], question.as_bytes()]);
+    Message::Text(question).encode(&mut out);
     out
 }
 
@@ -76,9 +76,7 @@ fn is_reconnecting(error: &io::Error) -> bool {
 /// One question, one answer.
 fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String> {
     let out = request(access, question);
-    let length =
-        |answer: &[u8]| answer.first_chunk().map(|length| 4 + u32::from_le_bytes(*length) as usize);
-    let is_whole = |answer: &[u8]| length(answer).is_some_and(|length| answer.len() >= length);
+    let is_whole = |answer: &[u8]| message::split(answer).is_some();
     // The time-out of the socket does not end an answer that trickles in.
     let deadline = Deadline::after(PATIENCE);
     let is_over =
@@ -91,8 +89,8 @@ fn ask(access: &Access, address: &Address, question: &str) -> io::Result<String>
             Err(error) if error.kind() != io::ErrorKind::WouldBlock => return Err(error),
             _ => return Err(silent()),
         };
-    let text = answer.get(4 + 1 + 8..).unwrap_or_default();
-    String::from_utf8(text.to_vec()).map_err(|_| io::Error::other("the answer is not valid UTF-8"))
+    let text = message::split(&answer).and_then(|(first, _)| Envelope::new(first)?.text());
+    text.map(String::from).ok_or_else(|| io::Error::other("the answer is not valid UTF-8"))
 }
 
 /// Requests to the replica at a client address. All of them block, and fail if no replica answers

@@ -104,6 +104,7 @@ pub mod injected_bug;
 mod injected_bug;
 pub mod journal;
 mod machine;
+mod message;
 mod metrics;
 mod obstacle;
 mod operation;

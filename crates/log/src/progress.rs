@@ -274,6 +274,10 @@ pub(crate) struct Epoch {
 }
 
 impl Heartbeat {
+    pub(crate) fn protocol(&self) -> u32 {
+        self.epoch.map_or(0, |epoch| epoch.protocol)
+    }
+
     /// Whether a message about the members is a heartbeat.
     pub(crate) fn is_in(body: &[u8]) -> bool {
         body.starts_with(MARK.as_bytes())

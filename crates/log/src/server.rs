@@ -35,20 +35,23 @@
 mod catch_up;
 mod clients;
 mod comparison;
+mod dispatch;
 mod events;
 mod fallback;
+mod fetching;
 mod formats;
 mod handover;
+mod health;
 mod heartbeats;
 mod identity;
 mod joining;
 mod membership;
-mod messages;
 mod operations;
+mod peer_table;
 mod peers;
-mod polls;
 mod protocol;
 mod readiness;
+mod reads;
 mod segments;
 mod serving;
 mod shutdown;
@@ -64,20 +67,19 @@ use clients::embedded::Sessions;
 use clients::handle::{Calls, Handle, ServerState};
 use clients::waiting::Waiting;
 use comparison::Comparison;
+pub use dispatch::is_equal;
 use events::Events;
 use formats::Negotiation;
 use handover::Handover;
-use heartbeats::Heartbeats;
+use heartbeats::Schedule;
 use identity::{Histories, Identity};
 use joining::Joining;
 use membership::Changes;
-pub use messages::is_equal;
-pub(crate) use messages::{frame, hello, kind};
 use operations::Operations;
-pub(crate) use peers::MAX_MESSAGE_BYTES;
+use peer_table::PeerTable;
 use peers::Peers;
-use polls::Unanswered;
 pub use protocol::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
+use reads::UnansweredPolls;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use segments::Recorded;
 pub(crate) use segments::Segmented;
@@ -96,6 +98,7 @@ use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::machine::StateMachine;
+use crate::message::Side;
 use crate::ordering::Orderings;
 use crate::platform::environment::Environment;
 use crate::platform::network::Network;
@@ -144,13 +147,14 @@ pub struct Server<S, F: Protocol> {
 
     // The other replicas.
     peers: Peers,
-    heartbeats: Heartbeats,
+    table: PeerTable,
+    heartbeats: Schedule,
     identity: Identity,
     histories: Histories,
     comparison: Comparison,
     versions: Versions,
     formats: Negotiation,
-    polls: Unanswered,
+    polls: UnansweredPolls,
     outgoing: Outgoing,
     catch_up: CatchUp,
 
@@ -165,6 +169,9 @@ pub struct Server<S, F: Protocol> {
     /// What the program links.
     orderings: Orderings,
     handover: Handover,
+    ending: Option<crate::ordering::ending::Report>,
+    /// The algorithm of the segment was frozen here, or had failed, at the last look.
+    is_suspended: bool,
 
     /// For the own storage of a learner, which has no journal that would commit it.
     commit_timer: CommitTimer,
@@ -246,16 +253,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             connections: Connections::default(),
             waiting: Waiting::default(),
             members,
-            heartbeats: Heartbeats::new(n),
+            table: PeerTable::new(me, n),
+            heartbeats: Schedule::default(),
             comparison: Comparison::default(),
             versions: Versions::default(),
             outgoing: Outgoing::new(config.retained_log, spool),
-            catch_up: CatchUp::new((me.index() + 1) % n, n > 1),
+            catch_up: CatchUp::new(me.index(), n),
             embedded: None,
-            polls: Unanswered::default(),
+            polls: UnansweredPolls::default(),
             joining: Joining::default(),
             orderings: config.orderings.clone(),
             handover: Handover::default(),
+            ending: None,
+            is_suspended: false,
             commit_timer: CommitTimer::default(),
             health: Health::default(),
             shutdown: Shutdown::new(config.stops.clone()),
@@ -344,7 +354,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.listen_again(clients);
         self.announce_credentials(clients);
         self.serve_learners();
-        self.send_heartbeats(clients);
+        if self.heartbeats.take_due(self.now) {
+            self.beat(clients);
+        }
         self.ask_for_histories(clients);
         self.connections.flush(clients);
         self.operate(clients);
@@ -365,9 +377,23 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 (true, true) => {}
             }
         }
-        self.send_question(clients);
+        if let Some(source) = self.catch_up.take_question() {
+            self.ask_for_log(source, clients);
+        }
         self.send_parts(clients);
-        self.fetch_more(clients);
+        if self.catch_up.is_fetching() {
+            self.advance_fetch(clients);
+        }
+    }
+
+    /// Whether a snapshot for the disk should wait: something else as large as the state is in
+    /// memory, or may be soon. During a rolling upgrade it waits, too, so that it is written in the
+    /// new format.
+    fn postpones_snapshot(&self) -> bool {
+        self.outgoing.is_there()
+            || self.catch_up.is_fetching()
+            || self.peers.has_others() && self.now < catch_up::SETTLED
+            || self.identity.is_upgrading()
     }
 
     fn answer_clients(&mut self, clients: &mut impl Network) {
@@ -406,7 +432,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Takes what a connection has sent. Returns how many bytes are used; `None`: the connection is
     /// to be closed.
-    fn client_says(&mut self, client: ClientId, bytes: &[u8]) -> Option<usize> {
+    fn handle_client_bytes(&mut self, client: ClientId, bytes: &[u8]) -> Option<usize> {
         let Server {
             replica,
             protocol,
@@ -428,14 +454,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             *connection = connection.identified(bytes, peers, replica.next(session_of(client)))?;
             by_session.put(client);
             if let Connection::Caller { .. } = connection {
-                return self.replica_says(client, false, &bytes[1..]).map(|used| used + 1);
+                return self
+                    .handle_messages(client, Side::Caller, &bytes[1..])
+                    .map(|used| used + 1);
             }
         }
         let (connection, flow) = match connection {
             Connection::Client(connection, flow) => (connection, flow),
-            Connection::Called => return self.replica_says(client, true, bytes),
+            Connection::Called => return self.handle_messages(client, Side::Callee, bytes),
             Connection::New | Connection::Certified | Connection::Caller { .. } => {
-                return self.replica_says(client, false, bytes);
+                return self.handle_messages(client, Side::Caller, bytes);
             }
         };
         if shutdown.is_draining() || overflow.contains(&client) && !protocol.is_health_check(bytes)
@@ -569,7 +597,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     fn client(&mut self, client: ClientId, what: FromClient<'_>) -> Option<usize> {
         match what {
             FromClient::Bytes(_) if self.replica.has_failed() => Some(0),
-            FromClient::Bytes(bytes) => self.client_says(client, bytes),
+            FromClient::Bytes(bytes) => self.handle_client_bytes(client, bytes),
             FromClient::Vouched => {
                 self.connections.all.entry(client).or_insert(Connection::Certified);
                 None
@@ -584,7 +612,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                     let peer = Pid::new(to);
                     let has_commands = peer == self.replica.forwards_to();
                     // A dead replica refuses each new connection, which is no news.
-                    if self.heartbeats.is_reporting(to) {
+                    if self.table.is_reporting(to) {
                         self.timing.peers.note_disconnect(to);
                         if has_commands {
                             self.replica.note_lost_route();
@@ -592,9 +620,9 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                     }
 
                     self.replace_link(to, None);
-                    self.heartbeats.link_is_gone(to);
+                    self.table.note_disconnect(to);
                     self.timing.note_disconnect(peer, has_commands);
-                    self.link_is_gone(to);
+                    self.catch_up.note_disconnect(to, self.now);
                 }
                 None
             }

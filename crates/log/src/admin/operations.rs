@@ -2,9 +2,9 @@
 
 use super::{Admin, PATIENCE, PAUSE, is_reconnecting, request};
 use crate::backup::{Backup, Writer};
+use crate::message::{Envelope, MAX_MESSAGE_BYTES, MIN_MESSAGE_BYTES, Message, Side};
 use crate::operation::{Action, Answer, OperationError, Outcome, WAIT, parse_answer};
 use crate::platform::environment::Environment;
-use crate::server::{MAX_MESSAGE_BYTES, kind};
 use crate::snapshot::extend_checksum;
 use heardof_net::Deadline;
 use std::io::{self, BufReader, ErrorKind, Read};
@@ -132,7 +132,7 @@ pub(crate) fn read_answers(
         let mut length = [0; 4];
         stream.read_exact(&mut length).map_err(connection_error)?;
         let length = u32::from_le_bytes(length) as usize;
-        if !(1 + 8..=MAX_MESSAGE_BYTES).contains(&length) {
+        if !(MIN_MESSAGE_BYTES..=MAX_MESSAGE_BYTES).contains(&length) {
             return Err(invalid(
                 "the answer is not that of a replica; is this its client address, and does it use \
                  TLS?",
@@ -140,20 +140,23 @@ pub(crate) fn read_answers(
         }
         message.resize(length, 0);
         stream.read_exact(&mut message).map_err(connection_error)?;
-        let body = &message[1 + 8..];
-        let rest = body.strip_prefix(&u64::to_le_bytes(received));
-        match (message[0], rest, writer.as_mut()) {
-            (kind::MEMBERS, ..) if body == WAIT.as_bytes() => {}
-            (kind::MEMBERS, ..) => return parse_answer(&String::from_utf8_lossy(body)),
-            (kind::PART, Some(part), Some(writer)) => {
+
+        let damaged = || invalid("the answer was damaged on its way");
+        let envelope = Envelope::new(&message).ok_or_else(damaged)?;
+        match (envelope.decode(Side::Callee), writer.as_mut()) {
+            (Some(Message::Text(WAIT)), _) => {}
+            _ if let Some(text) = envelope.text() => return parse_answer(text),
+            (Some(Message::Part { place, bytes: part, .. }), Some(writer)) if place == received => {
                 (received, digest) = (received + part.len() as u64, extend_checksum(digest, part));
                 writer.put(part)?;
                 on_progress(received);
             }
-            (kind::END, Some(theirs), Some(_)) if theirs == digest.to_le_bytes() => {
+            (Some(Message::StreamEnd { length, digest: theirs, .. }), Some(_))
+                if (length, theirs) == (received, digest) =>
+            {
                 return Ok(Outcome::Backup(writer.expect("it has just matched").finish()?));
             }
-            _ => return Err(invalid("the answer was damaged on its way")),
+            _ => return Err(damaged()),
         }
     }
 }

@@ -153,8 +153,7 @@ impl Fallback {
         self.due_at = now + IDLE_PERIOD;
         let segment = server.replica.segment().clone();
         self.note_segment(&segment);
-        server.heartbeats.is_suspended =
-            self.is_suspended(segment.first, server.disk.as_ref(), now);
+        server.is_suspended = self.is_suspended(segment.first, server.disk.as_ref(), now);
         if !self.enter(server, now) {
             return;
         }
@@ -163,7 +162,9 @@ impl Fallback {
             self.due_at = now + ATTEMPT_PERIOD;
             return;
         };
-        let reports = server.heartbeats.exchange_endings(own, server.me, now);
+        server.ending = Some(own);
+        let mut reports: Vec<_> = server.table.endings(own.vote.segment, now).collect();
+        reports[server.me.index()] = Some(own);
         let reports = &reports[..server.replica.place().1];
         let request = server.replica.request().next().map(Batch::number);
         let misses_frames = |who| {
@@ -189,7 +190,7 @@ impl Fallback {
         let applied = server.replica.applied();
         let is_ahead = |report: &Option<Report>| report.and_then(|of| of.end) > Some(applied);
         if let Some(source) = reports.iter().position(is_ahead) {
-            server.ask_soon(source);
+            server.catch_up.ask_soon(source, server.time());
         }
         if ending.is_open() && is_majority(reports.iter().flatten().count(), reports.len()) {
             self.due_at = now + ATTEMPT_PERIOD;
@@ -263,10 +264,10 @@ impl Fallback {
         let is_able = (has_all || replica.supports_segment())
             && server.has_durable_state()
             && !server.catch_up.is_fetching()
-            && server.peers.others().all(|who| server.is_answering(who));
+            && server.peers.others().all(|who| server.table.is_answering(who, server.now));
 
         let is_busy =
-            timing.reading().queued_bytes > 0 || server.furthest_reported() > Some(applied);
+            timing.reading().queued_bytes > 0 || server.table.furthest(server.now) > Some(applied);
         let failure = self.failure.as_ref().map(|failure| failure.cause);
 
         let report = Report {

@@ -67,7 +67,7 @@ struct Weakest {
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn format_report(&self) -> FormatReport {
-        FormatReport { state: self.replica.formats(), learners: self.heartbeats.learner_protocol() }
+        FormatReport { state: self.replica.formats(), learners: self.table.learner_protocol() }
     }
 
     /// Takes the credentials from a member that cannot read the final formats, so that it is
@@ -124,21 +124,21 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// A member counts only while it answers: a silent one may be returning to an earlier release.
     fn weakest(&self) -> Weakest {
-        let Server { replica, heartbeats, formats, .. } = self;
+        let Server { replica, table, formats, .. } = self;
         // In another epoch, the cluster may have members that this replica does not know.
         if replica.charter().is_none() || !replica.knows_epoch() {
             return Weakest { protocol: 0, member: Some(self.me.index()) };
         }
 
         let members = self.peers.others().map(|who| {
-            let is_current =
-                self.is_answering(who) && heartbeats.epoch_of(who) == Some(self.members.epoch);
-            let protocol = if is_current { heartbeats.protocol_of(who) } else { 0 };
+            let is_current = self.table.is_answering(who, self.now)
+                && table.epoch_of(who) == Some(self.members.epoch);
+            let protocol = if is_current { table.protocol_of(who) } else { 0 };
             Weakest { protocol, member: Some(who) }
         });
         let reports = formats.reports.iter().flatten();
         let learners =
-            reports.map(|report| report.learners).fold(heartbeats.learner_protocol(), u32::min);
+            reports.map(|report| report.learners).fold(table.learner_protocol(), u32::min);
         let all = members.chain([Weakest { protocol: learners, member: None }]);
         all.min_by_key(|replica| replica.protocol).expect("the learners are listed")
     }
@@ -151,7 +151,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 let report = self.formats.reports[who];
                 report.is_some_and(|report| report.state.formats() == Formats::Final)
             };
-            let is_known = self.peers.others().filter(|who| self.is_answering(*who)).all(has_heard);
+            let is_known = self
+                .peers
+                .others()
+                .filter(|who| self.table.is_answering(*who, self.now))
+                .all(has_heard);
             return (is_known && self.has_durable_state()).then_some(Ok(Outcome::Done));
         }
 

@@ -59,7 +59,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             Handover::Abandoned => return false,
             Handover::Announcing => {
-                if self.have_others(|who| !self.heartbeats.counts_own_vote(who)) {
+                if self.have_others(|who| !self.table.counts_own_vote(who)) {
                     self.handover = Handover::Sealing { segment: current };
                     self.replica.demand_seal();
                 }
@@ -68,7 +68,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             Handover::Sealing { segment } => {
                 // The others may have to fetch the seal from this member.
                 let has_seal = |voter: &Pid| {
-                    let report = self.heartbeats.orderings_of(voter.index());
+                    let report = self.table.orderings_of(voter.index());
                     *voter == self.me || report.is_some_and(|theirs| theirs.segment > segment)
                 };
                 if self.replica.voters().iter().all(has_seal) {

@@ -15,7 +15,6 @@ pub(super) use history::Histories;
 pub(super) use recognition::Route;
 
 use super::clients::connections::Connection;
-use super::messages::kind;
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::cluster::{Charter, ClusterId, Credentials, Mismatch};
@@ -23,6 +22,7 @@ use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
+use crate::message::Message;
 use crate::platform::network::Network;
 use crate::progress::{Heartbeat, Role};
 use heardof_algorithms_log::SlotVoting;
@@ -140,7 +140,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         for to in self.peers.others() {
             self.peers.list[to].link.inspect(|link| self.send_heartbeat(to, *link, clients));
         }
-        let answer = self.heartbeat(None).to_frame();
+        let answer = Message::Heartbeat(self.heartbeat(None).into()).to_bytes();
         self.connections
             .all
             .iter()
@@ -216,8 +216,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return;
         };
         self.peers.ask_at = self.now + REPEAT_CONFLICT;
-        let text = Heartbeat { conflict: Some(slot), ..self.heartbeat(Some(slot)) }.to_string();
-        self.ask(self.peers.others(), clients, kind::MEMBERS, &[&[0; 8], text.as_bytes()]);
+        let beat = Heartbeat { conflict: Some(slot), ..self.heartbeat(Some(slot)) };
+        self.ask(self.peers.others(), clients, &Message::Heartbeat(beat.into()));
     }
 
     #[cold]
@@ -293,7 +293,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return self.identity.naming = Naming::WithoutIdentity;
         };
         let is_unaware = |who: usize| {
-            self.is_answering(who)
+            self.table.is_answering(who, self.now)
                 && self.peers.list[who]
                     .credentials
                     .as_ref()

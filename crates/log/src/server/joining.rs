@@ -5,13 +5,13 @@
 //! the state on its disk. So a replica that cannot work never counts towards a majority. Its
 //! [ticket](crate::cluster::standing::Ticket) lets it continue after a crash at any point.
 
-use super::messages::kind;
 use super::{Protocol, Server};
 use crate::cluster::members::{CHANGE_TIMEOUT, Change};
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
+use crate::message::Message;
 use crate::platform::network::Network;
 use heardof_net::NetError;
 
@@ -78,7 +78,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return self.replica.fail(ReplicaError::Removed);
         }
         let (applied, furthest, has_state) =
-            (self.replica.applied(), self.furthest_reported(), self.has_durable_state());
+            (self.replica.applied(), self.table.furthest(self.now), self.has_durable_state());
         let is_loading = self.catch_up.is_fetching() || !has_state;
         let max_lag = if self.catch_up.has_donor() { MAX_LAG_AFTER_TRANSFER } else { MAX_LAG };
         let joining = &mut self.joining;
@@ -108,15 +108,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         // If the leader is silent, the request makes the others elect a new one.
         let leader = self.replica.leader().index();
-        let only = Some(leader)
-            .filter(|leader| *leader < self.members.list.len() && self.is_answering(*leader));
+        let only = Some(leader).filter(|leader| {
+            *leader < self.members.list.len() && self.table.is_answering(*leader, self.now)
+        });
         let asked = self.peers.others().filter(move |who| only.is_none_or(|leader| *who == leader));
-        self.ask(
-            asked,
-            clients,
-            kind::MEMBERS,
-            &[&[0; 8], Change::Add(ticket.member).request().as_bytes()],
-        );
+        self.ask(asked, clients, &Message::ChangeMembers(&Change::Add(ticket.member).request()));
     }
 
     /// A member has answered a request to change the members with something else than the members.

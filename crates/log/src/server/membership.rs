@@ -1,11 +1,10 @@
 //! Which replicas there are: requests to change that (see [`crate::admin`]), and how a replica
 //! leaves an epoch that has ended.
 
-use super::messages::kind;
-use super::versions::VERSION;
 use super::{Protocol, Server};
 use crate::cluster::members::{CHANGE_TIMEOUT, Member, Members};
 use crate::machine::StateMachine;
+use crate::message::Message;
 use crate::platform::network::Network;
 use crate::progress::{Heartbeat, Progress, Role};
 use crate::replica::Replica;
@@ -75,16 +74,11 @@ impl fmt::Display for Refusal {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// Answers which replicas there are, or begins to change that.
-    pub(super) fn answer_members(&mut self, to: ClientId, question: &str) {
-        let answer = match question {
-            VERSION => VERSION.into(),
-            _ if question.contains(' ') => self.change_members(question),
-            // A removed replica exits on this answer, so the change has to survive a crash here.
-            _ if self.credentials_at(to).is_some() && !self.has_durable_state() => return,
-            _ => self.replica.members().to_string(),
-        };
-        self.send(to, kind::MEMBERS, &[&[0; 8], answer.as_bytes()]);
+    pub(super) fn answer_members(&mut self, to: ClientId) {
+        // A removed replica exits on this answer, so the change has to survive a crash here.
+        if self.credentials_at(to).is_none() || self.has_durable_state() {
+            self.connections.send(to, &Message::Members(self.replica.members().clone()));
+        }
     }
 
     pub(super) fn has_durable_state(&self) -> bool {
@@ -232,13 +226,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Asks the other replicas whether they have gone on to the next epoch: they answer with the
     /// members that they know.
     pub(super) fn ask_who_has_moved(&mut self, clients: &mut impl Network) {
-        self.ask(self.peers.others(), clients, kind::MEMBERS, &[&[0; 8]]);
+        self.ask(self.peers.others(), clients, &Message::AskMembers);
     }
 
     /// A replica has answered with the members that it knows.
-    pub(super) fn heard_members(&mut self, from: ClientId, theirs: &Members) {
+    pub(super) fn heard_members(&mut self, who: usize, theirs: &Members) {
         let next_epoch = self.members.epoch + u64::from(!self.changes.is_retired);
-        if let Some(who) = self.peers.at(from).filter(|_| theirs.epoch >= next_epoch) {
+        if theirs.epoch >= next_epoch {
             self.peers.list[who].has_moved = true;
         }
     }

@@ -8,7 +8,6 @@
 //! | finalize | needs none | every member that answers knows of it |
 //! | snapshot | needs none | the data directory has one with all that was applied at the request |
 
-use super::messages::{frame, kind};
 use super::transfer::{STALL_TIMEOUT, StateSender, StateSource};
 use super::{Protocol, Server};
 use crate::backup::Writer;
@@ -17,10 +16,11 @@ use crate::config::settings::{Settings, StopCondition};
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{FaultCell, SnapshotWriter, StateMachine};
+use crate::message::Message;
 use crate::operation::{Action, Answer, Control, OperationError, Outcome, WAIT, format_answer};
 use crate::platform::environment::Environment;
 use crate::platform::network::Network;
-use crate::replica::Barrier;
+use crate::replica::{Barrier, ForwardReason};
 use crate::{Backup, identity};
 use heardof_core::Pid;
 use heardof_net::{ClientId, SHORTEST_SLEEP};
@@ -183,7 +183,7 @@ fn unwritable(fault: &FaultCell) -> OperationError {
 }
 
 fn send_text(clients: &mut impl Network, to: ClientId, text: &str) {
-    clients.write(to, |out| frame(out, kind::MEMBERS, &[&[0; 8], text.as_bytes()]));
+    clients.write(to, |out| Message::Text(text).encode(out));
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
@@ -296,12 +296,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return fail(OperationError::Refused(why.into()));
         }
         if leader != self.me {
-            self.ask(
-                [leader.index()].into_iter(),
-                clients,
-                kind::MEMBERS,
-                &[&[0; 8], request.as_bytes()],
-            );
+            self.ask([leader.index()], clients, &Message::ChangeMembers(&request));
         }
         Step::Wait
     }
@@ -332,12 +327,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             true => {
                 // A silent leader has to be replaced first.
                 self.replica.demand_progress();
-                self.ask(
-                    [leader.index()].into_iter(),
-                    clients,
-                    kind::LEAD,
-                    &[&(successor as u64).to_le_bytes()],
-                );
+                let lead = Message::Forward {
+                    reason: ForwardReason::Lead,
+                    incarnation: successor as u64,
+                    records: &[],
+                };
+                self.ask([leader.index()], clients, &lead);
             }
             false => {}
         }

@@ -1,34 +1,26 @@
-//! The other replicas: how this one reaches them, and what it does with their messages.
+//! The links to the other replicas, and the commands that go over them.
 //!
 //! Each replica connects to the client addresses of the others and sends its requests there. It
 //! trusts answers only on connections that it has opened.
 
 use super::clients::connections::{Connection, Flow};
-use super::messages::{FOLLOW, HELLO, POLL, frame, hello, is_equal, kind};
-use super::startup::PeerState;
-use super::versions::VERSION;
 use super::{Protocol, Server};
-use crate::batch::Batch;
 use crate::cluster::Credentials;
 use crate::cluster::directory::{Directory, Endpoints};
 use crate::cluster::members::Members;
 use crate::config::settings::{Listen, Settings};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::operation::Action;
+use crate::message::{HELLO, MAX_MESSAGE_BYTES, Message, hello};
 use crate::platform::network::Network;
-use crate::progress::Heartbeat;
-use crate::replica::ForwardReason;
 use heardof_core::Pid;
-use heardof_core::value::{decode_all, encoded};
+use heardof_core::value::encoded;
 use heardof_net::{Address, ClientId, Endpoint};
 
 /// How long a replica may owe an answer before it is called anew, in nanoseconds. After a while
 /// without a network, a connection is silent for as long again: the system tries it less and less
 /// often.
 const SILENT: u64 = 1_000_000_000;
-/// How long a message is at most. What announces more is none.
-pub(crate) const MAX_MESSAGE_BYTES: usize = 512 * 1024;
 
 /// What this server knows of all replicas, itself included, by process id.
 pub(super) struct Peers {
@@ -97,26 +89,20 @@ impl Peers {
         (0..self.list.len()).filter(move |other| *other != me)
     }
 
-    /// The next replica, not this one.
-    pub(super) fn after(&self, who: usize) -> usize {
-        let (next, n) = (who + 1, self.list.len());
-        if next % n == self.me { (next + 1) % n } else { next % n }
+    pub(super) fn note_answer(&mut self, who: usize) {
+        self.list[who].owes_since = None;
+    }
+
+    /// Ends the connection to a replica. The next message opens a new one.
+    pub(super) fn cut(&mut self, who: usize, clients: &mut impl Network) {
+        if let Some(link) = self.list[who].link.take() {
+            clients.cut(link);
+        }
     }
 
     /// Which replica this server has reached over a connection.
     pub(super) fn at(&self, link: ClientId) -> Option<usize> {
         self.list.iter().position(|peer| peer.link == Some(link))
-    }
-}
-
-/// Why commands come with a message of this kind.
-fn forward_reason(kind: u8) -> Option<ForwardReason> {
-    match kind {
-        kind::COMMANDS => Some(ForwardReason::Propose),
-        kind::AFRESH => Some(ForwardReason::Afresh),
-        kind::PASS_ON => Some(ForwardReason::PassOn),
-        kind::LEAD => Some(ForwardReason::Lead),
-        _ => None,
     }
 }
 
@@ -142,161 +128,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.peers.directory.name(&self.members.list[who])
     }
 
-    /// Takes the messages of another replica. `answers`: over a connection that this one has
-    /// opened.
-    pub(super) fn replica_says(
-        &mut self,
-        from: ClientId,
-        answers: bool,
-        bytes: &[u8],
-    ) -> Option<usize> {
-        if answers && let Some(who) = self.peers.at(from) {
-            self.peers.list[who].owes_since = None;
-        }
-        let mut rest = bytes;
-        while let Some((head, more)) = rest.split_first_chunk::<4>()
-            && let Some((body, more)) = more.split_at_checked(u32::from_le_bytes(*head) as usize)
-        {
-            let (kind, body) = body.split_first()?;
-            let (word, body) = body.split_first_chunk::<8>()?;
-            if let Some(Connection::Caller { is_trusted: is_trusted @ false, .. }) =
-                self.connections.all.get_mut(&from)
-            {
-                // Nothing else before it.
-                *is_trusted = *kind == kind::SECRET && is_equal(body, self.peers.secret.as_bytes());
-                if !*is_trusted {
-                    return None;
-                }
-            }
-            let word = u64::from_le_bytes(*word);
-            let credentials = self.credentials_at(from);
-            let is_heartbeat = *kind == kind::MEMBERS && Heartbeat::is_in(body);
-            // An operator shows no credentials, and the earliest release answers a heartbeat with
-            // other text.
-            let needs_none = matches!(*kind, kind::SECRET | kind::MEMBERS) && credentials.is_none();
-            match (is_heartbeat || needs_none || self.admits(credentials), answers) {
-                _ if self.replica.has_failed() => break,
-                (true, true) => self.answered(from, *kind, word, body)?,
-                (true, false) => self.asked(from, *kind, word, body)?,
-                (false, _) if credentials.is_none() => return None,
-                (false, _) => {}
-            }
-            rest = more;
-        }
-        if answers
-            && !rest.is_empty()
-            && let Some(who) = self.peers.at(from)
-        {
-            self.catch_up.note_arriving(who, self.now + self.timing.answer_delay());
-        }
-
-        let announced =
-            rest.first_chunk::<4>().map_or(0, |length| u32::from_le_bytes(*length) as usize);
-        (announced <= MAX_MESSAGE_BYTES).then_some(bytes.len() - rest.len())
-    }
-
-    /// A request of another replica, or commands. `None`: it is no message.
-    fn asked(&mut self, from: ClientId, kind: u8, word: u64, body: &[u8]) -> Option<()> {
-        if let Some(reason) = forward_reason(kind) {
-            self.replica.receive(reason, word, body);
-            return Some(());
-        }
-        match kind {
-            kind::SECRET => {}
-            kind::ASK if body == [FOLLOW] && word >= self.replica.applied() => {
-                _ = self.outgoing.learners.insert(from, word)
-            }
-            kind::ASK => self.serve_log(from, word, body),
-            kind::PARTS => self.asked_for_parts(from, word, body)?,
-            kind::REACH if body == [POLL] => self.polls.push(from, word),
-            kind::REACH => {
-                self.replica.offer_barrier(word);
-                if let Some(reach) = self.replica.reach() {
-                    self.send(from, kind::REACHED, &[&word.to_le_bytes(), &reach.to_le_bytes()]);
-                }
-            }
-            kind::CARRY => self.replica.carry(word, decode_all(body).ok()?),
-            kind::WHERE => self.answer_where(from),
-            kind::MEMBERS => {
-                let text = std::str::from_utf8(body).ok()?;
-                match (Heartbeat::parse(text), Action::parse(text)) {
-                    (Some(beat), _) => self.answer_heartbeat(from, beat)?,
-                    (None, Some(action)) => self.operations.request(from, action, self.now)?,
-                    (None, None) => self.answer_members(from, text),
-                }
-            }
-            _ => return None,
-        }
-        Some(())
-    }
-
-    /// What a replica answers that this one has called. `None`: it is no answer.
-    fn answered(&mut self, from: ClientId, kind: u8, word: u64, body: &[u8]) -> Option<()> {
-        match kind {
-            kind::DECIDED | kind::SNAPSHOT | kind::OFFER | kind::STREAM
-                if !self.peers.at(from).is_some_and(|who| self.trusts_log_of(who)) => {}
-            kind::NOTHING => {
-                if let Some(time) = body.first_chunk() {
-                    self.replica.hear_time(u64::from_le_bytes(*time));
-                }
-                self.log_ended(from);
-            }
-            kind::DECIDED => self.learn(word, Batch::from_bytes(body).ok()?),
-            kind::SNAPSHOT => self.old_part(from, word, body)?,
-            kind::OFFER => self.offered(from, word, body)?,
-            kind::PART => self.part_came(word, body)?,
-            kind::STREAM => self.offered_stream(from, word, body)?,
-            kind::NO_COPY => self.source_has_failed(from, &String::from_utf8_lossy(body)),
-            kind::END => self.stream_ends(word, body)?,
-            kind::REACHED => self.heard_reach(from, word, body)?,
-            kind::MEMBERS if body == VERSION.as_bytes() => self.is_newer(from),
-            kind::MEMBERS => {
-                let text = std::str::from_utf8(body).ok()?;
-                match (Members::parse(text), Heartbeat::parse(text)) {
-                    (Some(members), _) => self.heard_members(from, &members),
-                    (None, None)
-                        if self
-                            .peers
-                            .at(from)
-                            .is_some_and(|who| self.heartbeats.is_reporting(who)) =>
-                    {
-                        self.heard_reply(text)
-                    }
-                    (None, beat) => self.heard_heartbeat(from, beat),
-                }
-            }
-            kind::HERE => {
-                let (who, body) = body.split_first_chunk()?;
-                self.heard_where(
-                    from,
-                    u16::from_le_bytes(*who),
-                    PeerState::from_bytes(word, body)?,
-                );
-            }
-            // Over such a connection a replica may ask, too.
-            _ => return self.asked(from, kind, word, body),
-        }
-        Some(())
-    }
-
-    /// Sends a message over this connection at the end of the turn.
-    pub(super) fn send(&mut self, to: ClientId, kind: u8, parts: &[&[u8]]) {
-        let mut out = vec![];
-        frame(&mut out, kind, parts);
-        self.connections.out.push((to, out));
-    }
-
     /// Sends a message to each of these replicas.
     pub(super) fn ask(
         &mut self,
-        peers: impl Iterator<Item = usize>,
+        peers: impl IntoIterator<Item = usize>,
         clients: &mut impl Network,
-        kind: u8,
-        parts: &[&[u8]],
+        message: &Message<'_>,
     ) {
         for to in peers {
             if let Some(link) = self.link(to, clients) {
-                clients.write(link, |out| frame(out, kind, parts));
+                clients.write(link, |out| message.encode(out));
             }
         }
     }
@@ -307,14 +148,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return;
         }
         while let Some((to, reason, incarnation, records)) = self.replica.forward() {
-            let kind = match reason {
-                ForwardReason::Propose => kind::COMMANDS,
-                ForwardReason::Afresh => kind::AFRESH,
-                ForwardReason::PassOn => kind::PASS_ON,
-                ForwardReason::Lead => kind::LEAD,
-            };
-            let mut out = vec![];
-            frame(&mut out, kind, &[&incarnation.to_le_bytes(), records]);
+            let out = Message::Forward { reason, incarnation, records }.to_bytes();
             if let Some(link) = self.link(to.index(), clients) {
                 clients.send(link, &out);
             }
@@ -327,21 +161,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if !batches.is_empty() {
             let voters = self.replica.voters().to_vec();
             let others = self.peers.others().filter(|who| voters.contains(&Pid::new(*who)));
-            let first = self.replica.segment().first.to_le_bytes();
-            self.ask(others, clients, kind::CARRY, &[&first, &encoded(&batches)]);
+            let segment = self.replica.segment().first;
+            self.ask(others, clients, &Message::Carry { segment, batches: &encoded(&batches) });
         }
-    }
-
-    /// Asks the other replicas what reads have to wait for.
-    pub(super) fn ask_for_reads(&mut self, clients: &mut impl Network) {
-        self.send_poll(clients);
-        let (question, peers) = self.replica.questions();
-        self.ask(
-            peers.into_iter().map(Pid::index),
-            clients,
-            kind::REACH,
-            &[&question.to_le_bytes()],
-        );
     }
 
     /// The connection to a replica has ended. If it has answered there, it may have restarted.

@@ -2,10 +2,10 @@
 //! back so far.
 //!
 //! ```text
-//!   ASK slot ──┬──► DECIDED, DECIDED .. NOTHING
-//!              ├──► STREAM ◄── PARTS ──► PART, PART .. END    the state, while it is written: [`streams`]
-//!              ├──► NO_COPY                                   the state cannot be copied now
-//!              └──► OFFER  ◄── PARTS ──► PART, PART ..        a snapshot, for replicas of earlier versions: [`crate::snapshot`]
+//!   AskLog ──┬──► Decided, Decided .. LogEnd
+//!            ├──► OfferStream   ◄── AskParts ──► Part .. StreamEnd   the state, while it is written: `streams`
+//!            ├──► NoCopy                                             the state cannot be copied now
+//!            └──► OfferSnapshot ◄── AskParts ──► Part ..             a snapshot, for replicas of earlier versions: `frozen`
 //! ```
 
 pub(super) mod backlog;
@@ -14,12 +14,12 @@ pub(super) mod frozen;
 pub(super) mod spool;
 mod streams;
 
-use super::messages::{FOLLOW, frame, kind};
 use super::{Protocol, Server};
 use crate::disk::Disk;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
+use crate::message::{Asker, Message};
 use crate::platform::network::Network;
 use crate::replica::WINDOW;
 use backlog::Backlog;
@@ -92,8 +92,8 @@ impl Outgoing {
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
-    /// A replica asks for the log from this slot on. `body` is the rest of its question.
-    pub(super) fn serve_log(&mut self, to: ClientId, slot: u64, body: &[u8]) {
+    /// A replica asks for the log from this slot on.
+    pub(super) fn serve_log(&mut self, to: ClientId, slot: u64, asker: Asker) {
         // A repaired program would execute a void command, and cannot always undo it. It would then
         // stop at the same slot each time it starts without data.
         let is_unreplayable =
@@ -101,23 +101,25 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let spooled = self.outgoing.backlog.read(&self.env, slot);
         let is_kept = spooled.is_some() || self.replica.log_from(slot).is_some();
         if is_unreplayable || slot < self.replica.applied() && !is_kept {
-            let resumed = body.last_chunk().copied().map(u64::from_le_bytes);
-            return if body.is_empty() { self.offer(to) } else { self.offer_stream(to, resumed) };
+            return match asker {
+                Asker::EarlierRelease => self.offer(to),
+                Asker::Behind { resumed } => self.offer_stream(to, resumed),
+                Asker::Learner => self.offer_stream(to, None),
+            };
         }
 
         let old = spooled.iter().flat_map(|(block, at)| (*at..block.len()).map(|k| block.slot(k)));
         let batches = old.chain(self.replica.log_from(slot).into_iter().flatten());
         let mut out = vec![];
         for (batch, slot) in batches.zip(slot..).take(2 * WINDOW as usize) {
-            frame(&mut out, kind::DECIDED, &[&slot.to_le_bytes(), batch]);
+            Message::Decided { slot, batch }.encode(&mut out);
             if out.len() > PORTION {
                 break;
             }
         }
         self.outgoing.backlog.note_served(to, slot, out.len(), self.now);
 
-        let time = self.replica.log_time().map_or(vec![], |time| time.to_le_bytes().to_vec());
-        frame(&mut out, kind::NOTHING, &[&slot.to_le_bytes(), &time]);
+        Message::LogEnd { slot, time: self.replica.log_time() }.encode(&mut out);
         self.connections.out.push((to, out));
     }
 
@@ -128,7 +130,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.outgoing.learners.iter().find(|(_, slot)| **slot < self.replica.applied())
         {
             self.outgoing.learners.remove(&to);
-            self.serve_log(to, slot, &[FOLLOW]);
+            self.serve_log(to, slot, Asker::Learner);
         }
     }
 
@@ -147,25 +149,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             env.spawn(write);
             snapshot
         });
-        let id = snapshot.get().map_or(vec![], |snapshot| snapshot.id().to_bytes());
-        let slot = snapshot.slot.to_le_bytes();
-        self.send(to, kind::OFFER, &[&slot, &id]);
+        let id = snapshot.get().map(|snapshot| snapshot.id());
+        self.connections.send(to, &Message::OfferSnapshot { slot: snapshot.slot, id });
     }
 
-    /// A replica asks for `from 8 │ to 8` of a snapshot, or of a stream.
-    pub(super) fn asked_for_parts(
-        &mut self,
-        to: ClientId,
-        digest: u64,
-        range: &[u8],
-    ) -> Option<()> {
-        let (from, end) = range.split_first_chunk()?;
-        let range = u64::from_le_bytes(*from)..u64::from_le_bytes(end.try_into().ok()?);
-        if self.outgoing.streams.goes_on(&self.env, to, digest, &range, self.now) {
-            return Some(());
+    /// A replica asks for these bytes of a stream, or of the snapshot with the digest `id`.
+    pub(super) fn serve_parts(&mut self, to: ClientId, id: u64, range: Range<u64>) {
+        if self.outgoing.streams.goes_on(&self.env, to, id, &range, self.now) {
+            return;
         }
         let snapshot = self.outgoing.snapshot.as_ref().and_then(Shared::get);
-        if snapshot.is_some_and(|snapshot| snapshot.id().digest == digest) {
+        if snapshot.is_some_and(|snapshot| snapshot.id().digest == id) {
             self.outgoing.used_at = self.now;
             self.outgoing.ranges.push((to, range));
         } else if self.outgoing.streams.knows(to) || self.credentials_at(to).is_some() {
@@ -174,7 +168,6 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         } else {
             self.offer(to);
         }
-        Some(())
     }
 
     /// Sends the parts that were asked for, and frees what no replica asks for.
@@ -182,13 +175,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let Outgoing { snapshot, used_at, ranges, streams, backlog, .. } = &mut self.outgoing;
         let ranges = std::mem::take(ranges);
         if let Some(snapshot) = snapshot.as_ref().and_then(Shared::get) {
-            let digest = snapshot.id().digest.to_le_bytes();
+            let id = snapshot.id().digest;
             for (to, range) in ranges {
                 clients.write(to, |out| {
                     out.reserve((range.end.saturating_sub(range.start)).min(5 << 20) as usize);
-                    snapshot.parts(range).for_each(|(place, part)| {
-                        frame(out, kind::PART, &[&digest, &place.to_le_bytes(), part])
-                    });
+                    snapshot
+                        .parts(range)
+                        .for_each(|(place, bytes)| Message::Part { id, place, bytes }.encode(out));
                 });
             }
         }

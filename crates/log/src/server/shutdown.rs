@@ -63,8 +63,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if leads && (draining.asked == 0 || self.now - draining.asked_at >= timeout) {
             // If it still leads after a time-out, something else was decided.
             let successor = self.timing.peers.timely().cycle().nth(draining.asked);
-            self.replica
-                .hand_over(successor.unwrap_or(Pid::new(self.peers.after(self.me.index()))));
+            let next = Pid::new((self.me.index() + 1) % self.members.list.len());
+            self.replica.hand_over(successor.unwrap_or(next));
             draining.asked += 1;
             draining.asked_at = self.now;
         }
@@ -73,7 +73,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         // A slow replica that misses the last slots of this one would wait a long time-out for them.
         let is_needed = draining.asked > 0
             && self.timing.timeout_for_all() > self.timing.configured()
-            && !self.heartbeats.have_all_applied(self.replica.term_start(), self.now);
+            && !self.table.have_all_applied(self.replica.term_start(), self.now);
         let hands_over = self.hand_over_segment();
         let deadline = draining.began + u64::from(LAST) * self.timing.timeout_for_all();
         let has_ended = !leads && !hands_over && !is_needed && open == 0 || self.now >= deadline;

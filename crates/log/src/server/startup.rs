@@ -5,12 +5,12 @@
 //! may start at the same time and stop at any time: the test below covers all interleavings for
 //! three replicas.
 
-use super::messages::kind;
 use super::{Protocol, Server};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
+use crate::message::{Message, PeerState};
 use crate::platform::network::Network;
-use crate::replica::Incarnations;
+use crate::replica::{ForwardReason, Incarnations};
 use heardof_net::ClientId;
 use std::collections::BTreeMap;
 
@@ -22,29 +22,6 @@ const ASK_BACK: u64 = 2_000_000;
 /// beyond the configured replicas, and these may have lost their data. Its other members then call
 /// within three heartbeats.
 const FOUNDING_DELAY: u64 = 600_000_000;
-
-/// What a replica answers to one that has started.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-pub(super) struct PeerState {
-    pub incarnation: u64,
-    /// How many slots it has applied, if it remembers all its votes.
-    pub applied: Option<u64>,
-    /// The incarnations with which the log began, if it knows.
-    pub first: Incarnations,
-}
-
-impl PeerState {
-    /// `slots applied 8, or all ones │ incarnations`
-    pub fn to_bytes(&self) -> Vec<u8> {
-        [&self.applied.unwrap_or(u64::MAX).to_le_bytes()[..], &self.first.to_bytes()].concat()
-    }
-
-    pub fn from_bytes(incarnation: u64, bytes: &[u8]) -> Option<PeerState> {
-        let (applied, first) = bytes.split_first_chunk()?;
-        let applied = Some(u64::from_le_bytes(*applied)).filter(|applied| *applied != u64::MAX);
-        Some(PeerState { incarnation, applied, first: Incarnations::from_bytes(first)? })
-    }
-}
 
 /// What follows from the answers.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -104,29 +81,31 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Asks the other replicas how far they are, and then for the slots to pass that keep this
     /// replica from taking part.
     pub(super) fn ask_peers(&mut self, clients: &mut impl Network) {
-        let own = self.replica.incarnation().to_le_bytes();
+        let incarnation = self.replica.incarnation();
+        let demand = Message::Forward { reason: ForwardReason::Propose, incarnation, records: &[] };
+
         if !self.replica.knows_place() && !self.peers.has_others() {
             if self.may_found() {
                 self.begin_log(Incarnations([(0, self.replica.life())].into()));
             }
         } else if !self.replica.knows_place() {
-            self.ask(self.peers.others(), clients, kind::WHERE, &[&own]);
+            self.ask(self.peers.others(), clients, &Message::AskPosition { incarnation });
             // It has to apply the seal that admits it, which a snapshot would skip.
             if self.replica.has_algorithm()
                 && !self.catch_up.is_fetching()
                 && self.has_durable_state()
             {
-                self.ask(self.peers.others(), clients, kind::COMMANDS, &[&own]);
+                self.ask(self.peers.others(), clients, &demand);
             }
         } else if !self.replica.is_member() && !self.replica.has_algorithm() {
             // Not the leader alone: it may be gone, or be this replica.
-            self.ask(self.peers.others(), clients, kind::COMMANDS, &[&own]);
+            self.ask(self.peers.others(), clients, &demand);
         }
     }
 
     /// Answers how far this replica is, if it remembers all its votes, or that it has just started,
     /// too.
-    pub(super) fn answer_where(&mut self, to: ClientId) {
+    pub(super) fn answer_position(&mut self, to: ClientId) {
         let remembers = self.replica.is_member();
         if !self.replica.knows_place() && self.may_found() {
             self.peers.ask_at = self.peers.ask_at.min(self.now + ASK_BACK);
@@ -137,19 +116,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 applied: remembers.then_some(self.replica.has_applied()),
                 first: self.replica.incarnations().clone(),
             };
-            let me = (self.me.index() as u16).to_le_bytes();
-            self.send(to, kind::HERE, &[&state.incarnation.to_le_bytes(), &me, &state.to_bytes()]);
+            let process = self.me.index() as u16;
+            self.connections.send(to, &Message::Position { process, state });
         }
     }
 
     /// Another replica has answered how far it is.
-    pub(super) fn heard_where(&mut self, from: ClientId, who: u16, state: PeerState) {
+    pub(super) fn heard_position(&mut self, callee: Option<usize>, who: u16, state: PeerState) {
         // Only a majority of this epoch bounds the slots of this epoch. A replica that is behind
         // first catches up.
-        let is_of_other_epoch = self
-            .peers
-            .at(from)
-            .and_then(|at| self.heartbeats.epoch_of(at))
+        let is_of_other_epoch = callee
+            .and_then(|at| self.table.epoch_of(at))
             .is_some_and(|epoch| epoch != self.members.epoch);
         if self.replica.knows_place() || is_of_other_epoch {
             return;
@@ -211,7 +188,6 @@ mod tests {
             applied: place.as_ref().map(|_| 7),
             first: place.clone().unwrap_or_default(),
         };
-        let state = PeerState::from_bytes(incarnation, &state.to_bytes()).expect("it is whole");
         world[who].place = match world[who].startup.heard(whom as u16, state) {
             Some(Start::First(incarnations)) => {
                 assert!(!world[who].voted, "it votes again where it has voted: {world:?}");

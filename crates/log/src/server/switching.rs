@@ -61,7 +61,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// A request counts only in its segment, because the algorithm may have failed again since.
     fn is_retry_requested(&self) -> bool {
         let first = self.replica.segment().first;
-        let mut reports = self.peers.others().filter_map(|who| self.heartbeats.orderings_of(who));
+        let mut reports = self.peers.others().filter_map(|who| self.table.orderings_of(who));
         self.replica.is_retrying()
             || reports.any(|theirs| theirs.is_retrying && theirs.segment == first)
     }
@@ -69,26 +69,27 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// What each other member supports, if it answers.
     fn supports(&self) -> impl Iterator<Item = Option<&Support>> {
         self.peers.others().map(|who| {
-            let report = self.heartbeats.orderings_of(who).filter(|_| self.is_answering(who));
+            let report =
+                self.table.orderings_of(who).filter(|_| self.table.is_answering(who, self.now));
             report.map(|report| &report.support)
         })
     }
 
     /// Whether so many members lack the algorithm that the others cannot commit a seal.
     fn is_stranded(&self) -> bool {
-        let Server { replica, heartbeats, .. } = self;
+        let Server { replica, table, .. } = self;
         if replica.supports_segment() || replica.is_learner() || !replica.knows_epoch() {
             return false;
         }
 
         // The last report of a silent member counts, because it may have stopped for this reason.
         let segment = replica.segment();
-        let reports = self.peers.others().filter_map(|who| heartbeats.orderings_of(who));
+        let reports = self.peers.others().filter_map(|who| table.orderings_of(who));
         let lacking = reports.filter(|theirs| {
             theirs.segment == segment.first && !theirs.support.includes(&segment.ordering)
         });
         self.now > SETTLED
-            && self.furthest_reported() <= Some(replica.applied())
+            && self.table.furthest(self.now) <= Some(replica.applied())
             && 2 * (1 + lacking.count()) >= replica.place().1
     }
 }

@@ -8,6 +8,7 @@ mod peers;
 mod upload;
 mod wait;
 
+use super::catch_up::Time;
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
@@ -352,7 +353,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[cold]
     fn follow_verdicts(&mut self, news: &News, now: u64) {
         if news.is_relieved {
-            self.catch_up.shorten_deadlines(now + self.timing.answer_delay());
+            self.catch_up.shorten_deadlines(Time { now, ..self.time() });
             self.heartbeats.hurry();
         }
         if news.is_worth_telling {

@@ -10,9 +10,9 @@
 //! written again, and sent from the receiver's position.
 
 use crate::machine::{FaultCell, SnapshotReader, SnapshotWriter, StateMachine};
+use crate::message::Message;
 use crate::platform::environment::{Environment, Job, Worker, lock};
 use crate::replica::Replica;
-use crate::server::{frame, kind};
 use crate::snapshot::{PART, extend_checksum};
 use heardof_net::ClientId;
 use std::ops::Range;
@@ -71,13 +71,7 @@ impl StateSource {
 
     /// What a replica is told that asks for the log and needs this state.
     pub(crate) fn offer(&self) -> Vec<u8> {
-        let mut out = vec![];
-        frame(
-            &mut out,
-            kind::STREAM,
-            &[&self.slot.to_le_bytes(), &self.id.to_le_bytes(), &self.head.to_le_bytes()],
-        );
-        out
+        Message::OfferStream { slot: self.slot, id: self.id, head: self.head }.to_bytes()
     }
 
     /// Writes the messages with all parts from a place on. With each piece comes the place after
@@ -87,7 +81,7 @@ impl StateSource {
         let mut put = |part: &[u8], out: &mut Vec<u8>| {
             digest = extend_checksum(digest, part);
             if place >= from {
-                frame(out, kind::PART, &[&self.id.to_le_bytes(), &u64::to_le_bytes(place), part]);
+                Message::Part { id: self.id, place, bytes: part }.encode(out);
             }
             place += part.len() as u64;
             // Sending fails if the state is no longer needed.
@@ -110,11 +104,7 @@ impl StateSource {
             parts.iter().all(|part| put(part, &mut out))
         };
         if (self.state)(&mut take) && (rest.is_empty() || put(&rest, &mut out)) {
-            frame(
-                &mut out,
-                kind::END,
-                &[&self.id.to_le_bytes(), &place.to_le_bytes(), &digest.to_le_bytes()],
-            );
+            Message::StreamEnd { id: self.id, length: place, digest }.encode(&mut out);
             // As above.
             let _ = pieces.send((u64::MAX, out));
         }
@@ -188,7 +178,7 @@ impl StateSender {
 
     /// Says that the next part is being written, which may take long: an empty one.
     pub(crate) fn is_there(&self, out: &mut Vec<u8>) {
-        frame(out, kind::PART, &[&self.id.to_le_bytes(), &self.sent.to_le_bytes()]);
+        Message::Part { id: self.id, place: self.sent, bytes: &[] }.encode(out);
     }
 
     /// Whether something was asked for and not sent.
@@ -370,6 +360,7 @@ mod tests {
     use super::*;
     use crate::batch::{Batch, put_command};
     use crate::machine::Plain;
+    use crate::message::{Envelope, Side};
     use heardof_core::Pid;
 
     /// A replica that has applied so many slots, with a command each.
@@ -424,8 +415,9 @@ mod tests {
                 let (message, more) = more.split_at_mut(u32::from_le_bytes(*length) as usize);
                 (rest, count) = (more, count + 1);
                 let (id, place) = (word(&message[1..], 0), word(&message[1..], 1));
-                if message[0] == kind::END {
-                    receiver.ends(id, place, word(&message[1..], 2));
+                let decoded = Envelope::new(message).and_then(|it| it.decode(Side::Callee));
+                if let Some(Message::StreamEnd { id, length, digest }) = decoded {
+                    receiver.ends(id, length, digest);
                     continue;
                 }
                 if changed == Some(count) {

@@ -4,17 +4,14 @@
 //! A log that replicas of an earlier version began allows only their commands until every replica
 //! has reported the current version.
 
-use super::messages::kind;
 use super::{Protocol, Server};
 use crate::machine::StateMachine;
+use crate::message::Message;
 use crate::platform::network::Network;
 use crate::replica::Replica;
-use heardof_net::ClientId;
 use std::collections::BTreeSet;
 
-/// The question and its answer. Replicas of earlier versions answer with the list of the replicas.
-pub(super) const VERSION: &str = "version-2";
-/// How often it is asked, in nanoseconds.
+/// How often the replicas are asked, in nanoseconds.
 const ASK_AGAIN: u64 = 500_000_000;
 
 #[derive(Default)]
@@ -30,6 +27,12 @@ pub(crate) struct Versions {
 }
 
 impl Versions {
+    pub(super) fn note_newer(&mut self, who: Option<usize>) {
+        self.newer.extend(who);
+        // It is looked at again at once.
+        self.ask_at = 0;
+    }
+
     /// See [`ReplicaHandle::version`](super::ReplicaHandle::version).
     pub(super) fn of<S: StateMachine>(&self, replica: &Replica<S>) -> Option<u32> {
         match replica.machine().version() {
@@ -61,12 +64,6 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let others: Vec<usize> =
             self.peers.others().filter(|other| !self.versions.newer.contains(other)).collect();
         self.versions.all = others.is_empty();
-        self.ask(others.into_iter(), clients, kind::MEMBERS, &[&[0; 8], VERSION.as_bytes()]);
-    }
-
-    pub(super) fn is_newer(&mut self, from: ClientId) {
-        self.versions.newer.extend(self.peers.at(from));
-        // It is looked at again at once.
-        self.versions.ask_at = 0;
+        self.ask(others, clients, &Message::AskVersion);
     }
 }

@@ -13,10 +13,10 @@ use super::volume::{Mount, Volume};
 use super::{CLIENT_PORT, MS, PEER_PORT, TIMEOUT};
 use crate::config::settings::Settings;
 use crate::error::ReplicaError;
+use crate::message::{Message, hello};
 use crate::platform::environment::{Environment, lock};
 use crate::progress::Heartbeat;
 use crate::run::{Admission, Contact};
-use crate::server::{frame, hello, kind};
 use crate::{Config, Event, Members, OnDisk, Ordering, Start};
 use heardof_sim::platform::{Network, Random, Weather};
 use std::cell::{Cell, RefCell};
@@ -206,7 +206,7 @@ impl World {
     /// Sends a request as an operator does, and returns the answer if it comes soon.
     pub(super) fn ask(&mut self, host: usize, question: &str) -> Option<String> {
         let mut out = hello(SECRET);
-        frame(&mut out, kind::MEMBERS, &[&[0; 8], question.as_bytes()]);
+        Message::Text(question).encode(&mut out);
         let end = self.network.borrow_mut().connect(None, host);
         self.network.borrow_mut().send(end, out);
         let is_over = |world: &World| {

@@ -6,7 +6,7 @@ use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 
-/// See `crates/log/src/server/peers.rs`.
+/// See `crates/log/src/message.rs`.
 const ASK: u8 = 2;
 const DECIDED: u8 = 3;
 const WHERE: u8 = 5;

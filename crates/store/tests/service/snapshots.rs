@@ -12,7 +12,7 @@ use std::io::{BufRead, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::time::Duration;
 
-/// See `crates/log/src/server/peers.rs`.
+/// See `crates/log/src/message.rs`.
 const ASK: u8 = 2;
 const OLD_PART: u8 = 4;
 const WHERE: u8 = 5;

@@ -5,6 +5,7 @@
 
 use crate::cluster::Credentials;
 use crate::machine::StateMachine;
+use crate::message::Message;
 use crate::platform::network::Network;
 use crate::server::{Protocol, Server};
 use heardof_net::ClientId;
@@ -147,6 +148,11 @@ impl<C> Connections<C> {
         self.overflow.iter().filter(is_replica).for_each(|client| clients.keep(*client));
         self.overflow.clear();
         self.overflow.extend(clients.overflow());
+    }
+
+    /// Sends a message at the end of the turn.
+    pub(crate) fn send(&mut self, to: ClientId, message: &Message<'_>) {
+        self.out.push((to, message.to_bytes()));
     }
 
     /// Sends what waits, and closes connections.

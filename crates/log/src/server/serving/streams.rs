@@ -7,9 +7,9 @@
 use super::backlog::Backlog;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
+use crate::message::Message;
 use crate::platform::environment::Environment;
 use crate::platform::network::Network;
-use crate::server::messages::{frame, kind};
 use crate::server::transfer::{SILENT, STALL_TIMEOUT, StateSender, StateSource};
 use crate::server::{Protocol, Server};
 use heardof_net::ClientId;
@@ -136,9 +136,8 @@ impl Streams {
         let stream = self.streams.remove(self.streams.iter().position(has_failed)?);
         let why = stream.source.fault.reason();
 
-        let mut message = vec![];
         let reason = &why.as_bytes()[..why.len().min(MAX_REASON_BYTES)];
-        frame(&mut message, kind::NO_COPY, &[&[0; 8], reason]);
+        let message = Message::NoCopy(reason).to_bytes();
         for sender in stream.senders.iter().filter(|sender| !sender.has_sent_all()) {
             clients.send(sender.to, &message);
         }

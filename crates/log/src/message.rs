@@ -1,0 +1,422 @@
+//! The messages that replicas and operators send to the client address of a replica, with their only
+//! encoder and decoder. For example, `Message::AskReach { question: 7 }` is
+//!
+//! ```text
+//!   length 4 │ kind 1 │ word 8 │ body
+//!   9        │ 9      │ 7      │
+//! ```
+//!
+//! A receiver splits off an [`Envelope`], checks its sender, and only then decodes it. Votes do not
+//! come this way, but over the connections of [`heardof_net::serve`].
+
+#[cfg(test)]
+mod tests;
+
+use crate::cluster::members::Members;
+use crate::operation::Action;
+use crate::progress::Heartbeat;
+use crate::replica::{ForwardReason, Incarnations, RunEnd};
+use crate::snapshot::SnapshotId;
+use std::ops::Range;
+
+/// The first byte of a connection between replicas: no protocol of clients begins with it.
+pub(crate) const HELLO: u8 = 0;
+/// The lengths that a message may announce.
+pub(crate) const MIN_MESSAGE_BYTES: usize = 1 + 8;
+pub(crate) const MAX_MESSAGE_BYTES: usize = 512 * 1024;
+
+/// A request, or the answer to one.
+#[derive(PartialEq, Eq, Debug)]
+pub(crate) enum Message<'a> {
+    /// The first message, if the replicas have a secret.
+    Secret(&'a [u8]),
+    /// Question and answer have this form. A release without heartbeats answers with other text.
+    Heartbeat(Box<Heartbeat>),
+
+    /// Commands of the sender's clients.
+    Forward { reason: ForwardReason, incarnation: u64, records: &'a [u8] },
+    /// Encoded batches, to be offered to the algorithm of this segment.
+    Carry { segment: u64, batches: &'a [u8] },
+
+    /// For reads: before which slot may you have voted? Under an algorithm it asks for a marker.
+    AskReach { question: u64 },
+    /// The sender has voted in no slot from this one on.
+    Reach { question: u64, slot: u64 },
+    /// For reads under an algorithm: where do your committed entries end? Release 0.1.3 takes it
+    /// for `AskReach`, whose marker answers the read as well.
+    Poll { question: u64 },
+    /// Without a live run there is no end.
+    PollReport { question: u64, end: Option<RunEnd> },
+
+    /// From a replica without stored votes: how far are you?
+    AskPosition { incarnation: u64 },
+    /// How far this process is.
+    Position { process: u16, state: PeerState },
+
+    /// What was decided from this slot on?
+    AskLog { slot: u64, asker: Asker },
+    /// One slot of the answer.
+    Decided { slot: u64, batch: &'a [u8] },
+    /// That was all from this slot on. `time` is that of the log, if it is known.
+    LogEnd { slot: u64, time: Option<u64> },
+    /// The log does not go back so far, and the state can be had while it is written. `head` bytes
+    /// precede the state of the machine.
+    OfferStream { slot: u64, id: u64, head: u64 },
+    /// The same for a release without streams. The snapshot has no id while it is being written.
+    OfferSnapshot { slot: u64, id: Option<SnapshotId> },
+    /// Why the state cannot be copied now. An earlier release closes the connection, and so turns
+    /// to another replica, too.
+    NoCopy(&'a [u8]),
+    /// Send these bytes of the stream with this id, or of the snapshot with this digest.
+    AskParts { id: u64, range: Range<u64> },
+    /// An empty part says that the next one is being written.
+    Part { id: u64, place: u64, bytes: &'a [u8] },
+    /// These were all parts of a stream.
+    StreamEnd { id: u64, length: u64, digest: u64 },
+    /// A part of a snapshot of this length. The earliest release sends all of them unasked.
+    OldPart { length: u64, place: u64, bytes: &'a [u8] },
+
+    /// Which replicas are there? Any unknown word asks that, too.
+    AskMembers,
+    /// The members after what the sender has applied.
+    Members(Members),
+    /// Add or remove a member.
+    ChangeMembers(&'a str),
+    /// Do you know the commands of version 2? An earlier version answers with the members.
+    AskVersion,
+    /// The sender knows them.
+    Version,
+    /// The request of an operator.
+    Operation(Action),
+    /// Any other reply, such as `wait`. An operator's tool also sends its requests as plain text.
+    Text(&'a str),
+}
+
+/// Who asks for the log.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Asker {
+    /// It understands no streams.
+    EarlierRelease,
+    /// It may have a part of the stream with this id.
+    Behind { resumed: Option<u64> },
+    /// The answer waits until there is a new slot.
+    Learner,
+}
+
+/// What a replica answers to one that has started.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub(crate) struct PeerState {
+    pub(crate) incarnation: u64,
+    /// How many slots it has applied, if it remembers all its votes.
+    pub(crate) applied: Option<u64>,
+    /// The incarnations with which the log began, if it knows.
+    pub(crate) first: Incarnations,
+}
+
+/// Which end of a connection has sent a message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Side {
+    /// It has opened the connection, and may only ask.
+    Caller,
+    /// The receiver has called it, and so believes its answers.
+    Callee,
+}
+
+/// A message that is not decoded yet.
+#[derive(Clone, Copy)]
+pub(crate) struct Envelope<'a> {
+    kind: u8,
+    word: u64,
+    body: &'a [u8],
+}
+
+mod kind {
+    pub(super) const PROPOSE: u8 = 1;
+    pub(super) const ASK_LOG: u8 = 2;
+    pub(super) const DECIDED: u8 = 3;
+    pub(super) const OLD_PART: u8 = 4;
+    pub(super) const ASK_POSITION: u8 = 5;
+    pub(super) const POSITION: u8 = 6;
+    pub(super) const TEXT: u8 = 7;
+    pub(super) const SECRET: u8 = 8;
+    pub(super) const ASK_REACH: u8 = 9;
+    pub(super) const REACH: u8 = 10;
+    pub(super) const LOG_END: u8 = 11;
+    pub(super) const PASS_ON: u8 = 12;
+    pub(super) const AFRESH: u8 = 13;
+    pub(super) const LEAD: u8 = 14;
+    pub(super) const OFFER_SNAPSHOT: u8 = 15;
+    pub(super) const ASK_PARTS: u8 = 16;
+    pub(super) const PART: u8 = 17;
+    pub(super) const OFFER_STREAM: u8 = 18;
+    pub(super) const STREAM_END: u8 = 19;
+    pub(super) const NO_COPY: u8 = 20;
+    pub(super) const CARRY: u8 = 21;
+}
+
+/// The bodies that tell messages of one kind apart.
+const BEHIND: &[u8] = &[1];
+const LEARNER: &[u8] = &[2];
+const POLL: &[u8] = &[1];
+const VERSION: &str = "version-2";
+
+/// What a connection with a replica begins with.
+pub(crate) fn hello(secret: &str) -> Vec<u8> {
+    let mut out = vec![HELLO];
+    if !secret.is_empty() {
+        Message::Secret(secret.as_bytes()).encode(&mut out);
+    }
+    out
+}
+
+/// The length that the first message announces, once that has arrived.
+#[inline]
+pub(crate) fn announced_length(bytes: &[u8]) -> Option<usize> {
+    bytes.first_chunk().map(|length| u32::from_le_bytes(*length) as usize)
+}
+
+/// The first message without its length, if it is whole, and the bytes after it.
+#[inline]
+pub(crate) fn split(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
+    bytes.get(4..)?.split_at_checked(announced_length(bytes)?)
+}
+
+impl Message<'_> {
+    pub(crate) fn to_bytes(&self) -> Vec<u8> {
+        let mut out = vec![];
+        self.encode(&mut out);
+        out
+    }
+
+    pub(crate) fn encode(&self, out: &mut Vec<u8>) {
+        match *self {
+            Message::Secret(secret) => put(out, kind::SECRET, &[0], secret),
+            Message::Heartbeat(ref beat) => put_text(out, &beat.to_string()),
+
+            Message::Forward { reason, incarnation, records } => {
+                let kind = match reason {
+                    ForwardReason::Propose => kind::PROPOSE,
+                    ForwardReason::Afresh => kind::AFRESH,
+                    ForwardReason::PassOn => kind::PASS_ON,
+                    ForwardReason::Lead => kind::LEAD,
+                };
+                put(out, kind, &[incarnation], records);
+            }
+            Message::Carry { segment, batches } => put(out, kind::CARRY, &[segment], batches),
+
+            Message::AskReach { question } => put(out, kind::ASK_REACH, &[question], &[]),
+            Message::Reach { question, slot } => put(out, kind::REACH, &[question, slot], &[]),
+            Message::Poll { question } => put(out, kind::ASK_REACH, &[question], POLL),
+            Message::PollReport { question, end } => {
+                // No algorithm orders the segment that begins at slot 0.
+                let RunEnd { segment, slot } = end.unwrap_or(RunEnd { segment: 0, slot: 0 });
+                put(out, kind::REACH, &[question, slot, segment], &[]);
+            }
+
+            Message::AskPosition { incarnation } => {
+                put(out, kind::ASK_POSITION, &[incarnation], &[])
+            }
+            Message::Position { process, ref state } => {
+                let applied = state.applied.unwrap_or(u64::MAX).to_le_bytes();
+                let body = [&process.to_le_bytes()[..], &applied, &state.first.to_bytes()].concat();
+                put(out, kind::POSITION, &[state.incarnation], &body);
+            }
+
+            Message::AskLog { slot, asker } => {
+                let body = match asker {
+                    Asker::EarlierRelease => &[][..],
+                    Asker::Behind { resumed: None } => BEHIND,
+                    Asker::Behind { resumed: Some(id) } => &[BEHIND, &id.to_le_bytes()].concat(),
+                    Asker::Learner => LEARNER,
+                };
+                put(out, kind::ASK_LOG, &[slot], body);
+            }
+            Message::Decided { slot, batch } => put(out, kind::DECIDED, &[slot], batch),
+            Message::LogEnd { slot, time: None } => put(out, kind::LOG_END, &[slot], &[]),
+            Message::LogEnd { slot, time: Some(time) } => {
+                put(out, kind::LOG_END, &[slot, time], &[])
+            }
+            Message::OfferStream { slot, id, head } => {
+                put(out, kind::OFFER_STREAM, &[slot, id, head], &[])
+            }
+            Message::OfferSnapshot { slot, id } => {
+                put(out, kind::OFFER_SNAPSHOT, &[slot], &id.map_or(vec![], SnapshotId::to_bytes))
+            }
+            Message::NoCopy(why) => put(out, kind::NO_COPY, &[0], why),
+            Message::AskParts { id, ref range } => {
+                put(out, kind::ASK_PARTS, &[id, range.start, range.end], &[])
+            }
+            Message::Part { id, place, bytes } => put(out, kind::PART, &[id, place], bytes),
+            Message::StreamEnd { id, length, digest } => {
+                put(out, kind::STREAM_END, &[id, length, digest], &[])
+            }
+            Message::OldPart { length, place, bytes } => {
+                put(out, kind::OLD_PART, &[length, place], bytes)
+            }
+
+            Message::AskMembers => put_text(out, ""),
+            Message::Members(ref members) => put_text(out, &members.to_string()),
+            Message::AskVersion | Message::Version => put_text(out, VERSION),
+            Message::Operation(ref action) => {
+                put_text(out, &action.request().expect("only handles ask for the other actions"))
+            }
+            Message::ChangeMembers(text) | Message::Text(text) => put_text(out, text),
+        }
+    }
+}
+
+impl<'a> Envelope<'a> {
+    /// Takes a message without its length. `None`: it is too short.
+    #[inline]
+    pub(crate) fn new(message: &'a [u8]) -> Option<Envelope<'a>> {
+        let (&kind, mut body) = message.split_first()?;
+        let word = take_word(&mut body)?;
+        Some(Envelope { kind, word, body })
+    }
+
+    pub(crate) fn secret(&self) -> Option<&'a [u8]> {
+        (self.kind == kind::SECRET).then_some(self.body)
+    }
+
+    /// The text of a heartbeat, of the members, or of a reply.
+    pub(crate) fn text(&self) -> Option<&'a str> {
+        if self.kind == kind::TEXT { std::str::from_utf8(self.body).ok() } else { None }
+    }
+
+    #[inline]
+    pub(crate) fn is_heartbeat(&self) -> bool {
+        self.kind == kind::TEXT && Heartbeat::is_in(self.body)
+    }
+
+    /// An operator shows no credentials, and the earliest release answers a heartbeat without them.
+    #[inline]
+    pub(crate) fn may_be_anonymous(&self) -> bool {
+        matches!(self.kind, kind::SECRET | kind::TEXT)
+    }
+
+    /// Whether it brings or offers slots of the sender's log.
+    #[inline]
+    pub(crate) fn has_history(&self) -> bool {
+        matches!(
+            self.kind,
+            kind::DECIDED | kind::OLD_PART | kind::OFFER_SNAPSHOT | kind::OFFER_STREAM
+        )
+    }
+
+    /// `None`: it is malformed, or an answer from a caller.
+    #[inline]
+    pub(crate) fn decode(self, sender: Side) -> Option<Message<'a>> {
+        let Envelope { kind, word, mut body } = self;
+        let forward = |reason| Message::Forward { reason, incarnation: word, records: self.body };
+
+        Some(match kind {
+            kind::SECRET => Message::Secret(body),
+            kind::TEXT => decode_text(self.text()?, sender),
+            kind::PROPOSE => forward(ForwardReason::Propose),
+            kind::AFRESH => forward(ForwardReason::Afresh),
+            kind::PASS_ON => forward(ForwardReason::PassOn),
+            kind::LEAD => forward(ForwardReason::Lead),
+            kind::CARRY => Message::Carry { segment: word, batches: body },
+            kind::ASK_REACH if body == POLL => Message::Poll { question: word },
+            kind::ASK_REACH => Message::AskReach { question: word },
+            kind::ASK_POSITION => Message::AskPosition { incarnation: word },
+            kind::ASK_LOG => {
+                let asker = match body {
+                    [] => Asker::EarlierRelease,
+                    LEARNER => Asker::Learner,
+                    _ => Asker::Behind {
+                        resumed: body.last_chunk().copied().map(u64::from_le_bytes),
+                    },
+                };
+                Message::AskLog { slot: word, asker }
+            }
+            kind::ASK_PARTS => {
+                Message::AskParts { id: word, range: take_word(&mut body)?..last_word(body)? }
+            }
+
+            // The other kinds are answers.
+            _ if sender == Side::Caller => return None,
+            kind::REACH => {
+                let slot = take_word(&mut body)?;
+                match take_word(&mut body) {
+                    None => Message::Reach { question: word, slot },
+                    Some(segment) => {
+                        let end = (segment > 0).then_some(RunEnd { segment, slot });
+                        Message::PollReport { question: word, end }
+                    }
+                }
+            }
+            kind::POSITION => {
+                let (process, mut body) = body.split_first_chunk()?;
+                let applied = Some(take_word(&mut body)?).filter(|applied| *applied != u64::MAX);
+                let first = Incarnations::from_bytes(body)?;
+                let state = PeerState { incarnation: word, applied, first };
+                Message::Position { process: u16::from_le_bytes(*process), state }
+            }
+            kind::DECIDED => Message::Decided { slot: word, batch: body },
+            kind::LOG_END => Message::LogEnd { slot: word, time: take_word(&mut body) },
+            kind::OFFER_STREAM => Message::OfferStream {
+                slot: word,
+                id: take_word(&mut body)?,
+                head: last_word(body)?,
+            },
+            kind::OFFER_SNAPSHOT if body.is_empty() => {
+                Message::OfferSnapshot { slot: word, id: None }
+            }
+            kind::OFFER_SNAPSHOT => {
+                Message::OfferSnapshot { slot: word, id: Some(SnapshotId::from_bytes(word, body)?) }
+            }
+            kind::NO_COPY => Message::NoCopy(body),
+            kind::PART => Message::Part { id: word, place: take_word(&mut body)?, bytes: body },
+            kind::STREAM_END => Message::StreamEnd {
+                id: word,
+                length: take_word(&mut body)?,
+                digest: last_word(body)?,
+            },
+            kind::OLD_PART => {
+                Message::OldPart { length: word, place: take_word(&mut body)?, bytes: body }
+            }
+            _ => return None,
+        })
+    }
+}
+
+/// These messages share a kind, because every release answers any text, whereas an unknown kind
+/// ends the connection.
+fn decode_text(text: &str, sender: Side) -> Message<'_> {
+    match sender {
+        _ if let Some(beat) = Heartbeat::parse(text) => Message::Heartbeat(beat.into()),
+        Side::Caller if let Some(action) = Action::parse(text) => Message::Operation(action),
+        Side::Caller if text == VERSION => Message::AskVersion,
+        Side::Caller if text.contains(' ') => Message::ChangeMembers(text),
+        Side::Caller => Message::AskMembers,
+        Side::Callee if text == VERSION => Message::Version,
+        Side::Callee => Members::parse(text).map_or(Message::Text(text), Message::Members),
+    }
+}
+
+#[inline]
+fn put(out: &mut Vec<u8>, kind: u8, words: &[u64], rest: &[u8]) {
+    let length = 1 + 8 * words.len() + rest.len();
+    out.reserve(4 + length);
+    out.extend_from_slice(&(length as u32).to_le_bytes());
+    out.push(kind);
+    words.iter().for_each(|word| out.extend_from_slice(&word.to_le_bytes()));
+    out.extend_from_slice(rest);
+}
+
+fn put_text(out: &mut Vec<u8>, text: &str) {
+    put(out, kind::TEXT, &[0], text.as_bytes());
+}
+
+#[inline]
+fn take_word(bytes: &mut &[u8]) -> Option<u64> {
+    let (word, rest) = bytes.split_first_chunk()?;
+    *bytes = rest;
+    Some(u64::from_le_bytes(*word))
+}
+
+#[inline]
+fn last_word(bytes: &[u8]) -> Option<u64> {
+    bytes.try_into().ok().map(u64::from_le_bytes)
+}

@@ -1,0 +1,123 @@
+//! The bytes of every message. Earlier releases send and expect them, so no row may change.
+
+use super::Message::*;
+use super::{
+    Action, Asker, Envelope, ForwardReason, Incarnations, Message, PeerState, RunEnd, Side,
+    SnapshotId, split,
+};
+
+/// A kind, its words, and the bytes after them.
+type Golden<'a> = (u8, &'a [u64], &'a [u8]);
+
+fn bytes((kind, words, rest): Golden<'_>) -> Vec<u8> {
+    let words: Vec<u8> = words.iter().flat_map(|word| word.to_le_bytes()).collect();
+    let message = [&[kind][..], &words, rest].concat();
+    [&(message.len() as u32).to_le_bytes()[..], &message].concat()
+}
+
+fn decode(bytes: &[u8], sender: Side) -> Option<Message<'_>> {
+    Envelope::new(split(bytes)?.0)?.decode(sender)
+}
+
+fn check(message: &Message<'_>, golden: Golden<'_>, sender: Side) {
+    let golden = bytes(golden);
+    assert_eq!(message.to_bytes(), golden, "{message:?}");
+    assert_eq!(decode(&golden, sender).as_ref(), Some(message));
+    assert!((0..golden.len()).all(|end| split(&golden[..end]).is_none()), "{message:?}");
+}
+
+#[test]
+fn either_side_may_send_a_request() {
+    let forward = |reason| Forward { reason, incarnation: 5, records: b"r" };
+    let ask_log = |asker| AskLog { slot: 5, asker };
+    let table: [(Message<'_>, Golden<'_>); _] = [
+        (Secret(b"sesame"), (8, &[0], b"sesame")),
+        (Heartbeat(Box::default()), (7, &[0], b"heartbeat 1\n")),
+        (forward(ForwardReason::Propose), (1, &[5], b"r")),
+        (forward(ForwardReason::PassOn), (12, &[5], b"r")),
+        (forward(ForwardReason::Afresh), (13, &[5], b"r")),
+        (forward(ForwardReason::Lead), (14, &[5], b"r")),
+        (Carry { segment: 5, batches: b"b" }, (21, &[5], b"b")),
+        (AskReach { question: 5 }, (9, &[5], &[])),
+        (Poll { question: 5 }, (9, &[5], &[1])),
+        (AskPosition { incarnation: 5 }, (5, &[5], &[])),
+        (ask_log(Asker::EarlierRelease), (2, &[5], &[])),
+        (ask_log(Asker::Behind { resumed: None }), (2, &[5], &[1])),
+        (ask_log(Asker::Behind { resumed: Some(6) }), (2, &[5], &[1, 6, 0, 0, 0, 0, 0, 0, 0])),
+        (ask_log(Asker::Learner), (2, &[5], &[2])),
+        (AskParts { id: 5, range: 6..7 }, (16, &[5, 6, 7], &[])),
+    ];
+    for (message, golden) in table {
+        check(&message, golden, Side::Caller);
+        check(&message, golden, Side::Callee);
+    }
+}
+
+#[test]
+fn only_a_callee_may_send_an_answer() {
+    let id = Some(SnapshotId { slot: 5, length: 6, part: 7, digest: 8 });
+    let end = Some(RunEnd { segment: 6, slot: 7 });
+    let blank = PeerState { incarnation: 5, ..PeerState::default() };
+    let state = PeerState { applied: Some(6), first: Incarnations([(1, 7)].into()), ..blank };
+    let position = [[2, 0, 6, 0, 0, 0, 0, 0, 0, 0], [1, 0, 7, 0, 0, 0, 0, 0, 0, 0]].concat();
+    let no_position = [2, 0, 255, 255, 255, 255, 255, 255, 255, 255];
+
+    let table: [(Message<'_>, Golden<'_>); _] = [
+        (Reach { question: 5, slot: 6 }, (10, &[5, 6], &[])),
+        (PollReport { question: 5, end }, (10, &[5, 7, 6], &[])),
+        (PollReport { question: 5, end: None }, (10, &[5, 0, 0], &[])),
+        (Position { process: 2, state }, (6, &[5], &position)),
+        (Position { process: 2, state: blank }, (6, &[5], &no_position)),
+        (Decided { slot: 5, batch: b"b" }, (3, &[5], b"b")),
+        (LogEnd { slot: 5, time: None }, (11, &[5], &[])),
+        (LogEnd { slot: 5, time: Some(6) }, (11, &[5, 6], &[])),
+        (OfferStream { slot: 5, id: 6, head: 7 }, (18, &[5, 6, 7], &[])),
+        (OfferSnapshot { slot: 5, id: None }, (15, &[5], &[])),
+        (OfferSnapshot { slot: 5, id }, (15, &[5, 6], &[7, 0, 0, 0, 8, 0, 0, 0, 0, 0, 0, 0])),
+        (NoCopy(b"full"), (20, &[0], b"full")),
+        (Part { id: 5, place: 6, bytes: b"p" }, (17, &[5, 6], b"p")),
+        (StreamEnd { id: 5, length: 6, digest: 7 }, (19, &[5, 6, 7], &[])),
+        (OldPart { length: 5, place: 6, bytes: b"p" }, (4, &[5, 6], b"p")),
+    ];
+    for (message, golden) in table {
+        check(&message, golden, Side::Callee);
+        assert_eq!(decode(&bytes(golden), Side::Caller), None, "{message:?}");
+    }
+}
+
+#[test]
+fn the_meaning_of_a_text_depends_on_its_sender() {
+    for (sender, text, message) in [
+        (Side::Caller, "", AskMembers),
+        (Side::Caller, "version-2", AskVersion),
+        (Side::Caller, "remove 127.0.0.1:1", ChangeMembers("remove 127.0.0.1:1")),
+        (Side::Caller, "operation:transfer:a b", Operation(Action::Transfer("a b".into()))),
+        (Side::Callee, "version-2", Version),
+        (Side::Callee, "epoch 0\n", Members(Default::default())),
+        (Side::Callee, "error no disks", Text("error no disks")),
+    ] {
+        check(&message, (7, &[0], text.as_bytes()), sender);
+    }
+    assert_eq!(decode(&bytes((7, &[0], b"operation:later")), Side::Caller), Some(AskMembers));
+}
+
+#[test]
+fn a_malformed_message_is_refused() {
+    let table: [Golden<'_>; _] = [
+        (0, &[5], &[]),
+        (22, &[5], &[]),
+        (1, &[], &[0; 7]),
+        (4, &[5], &[0; 7]),
+        (6, &[5], &[0; 11]),
+        (7, &[0], &[255]),
+        (10, &[5], &[]),
+        (15, &[5, 6], &[0; 12]),
+        (16, &[5, 6, 7], &[0]),
+        (17, &[5], &[]),
+        (18, &[5, 6], &[]),
+        (19, &[5, 6, 7, 8], &[]),
+    ];
+    for golden in table {
+        assert_eq!(decode(&bytes(golden), Side::Callee), None, "{golden:?}");
+    }
+}

@@ -1,0 +1,187 @@
+//! Admits the [messages](crate::message) of replicas and operators, and passes each to its handler.
+//! For example, commands from a replica of another cluster are dropped before they are decoded.
+
+use super::catch_up::Offer;
+use super::clients::connections::Connection;
+use super::{Protocol, Server};
+use crate::batch::Batch;
+use crate::machine::StateMachine;
+use crate::message::{self, Asker, Envelope, MAX_MESSAGE_BYTES, Message, Side};
+use crate::progress::Heartbeat;
+use heardof_core::Pid;
+use heardof_core::value::decode_all;
+use heardof_net::ClientId;
+
+/// Whether two secrets are the same. How long it takes does not tell where they differ.
+pub fn is_equal(one: &[u8], other: &[u8]) -> bool {
+    one.len() == other.len()
+        && one.iter().zip(other).fold(0, |differ, (a, b)| differ | (a ^ b)) == 0
+}
+
+/// What happens to a message before it is decoded.
+enum Admission {
+    Handle,
+    Ignore,
+    Close,
+}
+
+impl<S: StateMachine, F: Protocol> Server<S, F> {
+    /// Returns how many bytes are used; `None`: the connection is to be closed.
+    pub(super) fn handle_messages(
+        &mut self,
+        from: ClientId,
+        sender: Side,
+        bytes: &[u8],
+    ) -> Option<usize> {
+        let callee = if sender == Side::Callee { self.peers.at(from) } else { None };
+        if let Some(who) = callee {
+            self.peers.note_answer(who);
+        }
+
+        let mut rest = bytes;
+        while let Some((first, more)) = message::split(rest) {
+            let envelope = Envelope::new(first)?;
+            if let Some(Connection::Caller { is_trusted: is_trusted @ false, .. }) =
+                self.connections.all.get_mut(&from)
+            {
+                // Nothing may precede the secret.
+                envelope
+                    .secret()
+                    .filter(|secret| is_equal(secret, self.peers.secret.as_bytes()))?;
+                *is_trusted = true;
+            }
+            if self.replica.has_failed() {
+                break;
+            }
+
+            match self.admission(from, sender, &envelope) {
+                Admission::Handle => self.dispatch(from, callee, envelope.decode(sender)?)?,
+                Admission::Ignore => {}
+                Admission::Close => return None,
+            }
+            rest = more;
+        }
+
+        if let Some(who) = callee.filter(|_| !rest.is_empty()) {
+            self.catch_up.note_arriving(who, self.time());
+        }
+        (message::announced_length(rest) <= Some(MAX_MESSAGE_BYTES))
+            .then_some(bytes.len() - rest.len())
+    }
+
+    #[inline]
+    fn admission(&self, from: ClientId, sender: Side, envelope: &Envelope<'_>) -> Admission {
+        let credentials = self.credentials_at(from);
+        let is_compared = || self.peers.at(from).is_some_and(|who| self.trusts_log_of(who));
+
+        match credentials {
+            // It brings its own credentials.
+            _ if envelope.is_heartbeat() => Admission::Handle,
+            None if envelope.may_be_anonymous() => Admission::Handle,
+            None if !self.admits(None) => Admission::Close,
+            Some(_) if !self.admits(credentials) => Admission::Ignore,
+            _ if sender == Side::Callee && envelope.has_history() && !is_compared() => {
+                Admission::Ignore
+            }
+            _ => Admission::Handle,
+        }
+    }
+
+    /// `callee` is the sender, if this connection is the present link to it. `None`: the connection
+    /// is to be closed.
+    #[inline]
+    fn dispatch(
+        &mut self,
+        from: ClientId,
+        callee: Option<usize>,
+        message: Message<'_>,
+    ) -> Option<()> {
+        match (message, callee) {
+            (Message::Secret(_), _) => {}
+            (Message::Heartbeat(beat), Some(who)) => self.heard_heartbeat(who, *beat),
+            (Message::Heartbeat(beat), None) => self.answer_heartbeat(from, *beat)?,
+
+            // Commands.
+            (Message::Forward { reason, incarnation, records }, _) => {
+                self.replica.receive(reason, incarnation, records)
+            }
+            (Message::Carry { segment, batches }, _) => {
+                self.replica.carry(segment, decode_all(batches).ok()?)
+            }
+
+            // Reads.
+            (Message::AskReach { question }, _) => self.answer_reach(from, question),
+            (Message::Reach { question, slot }, Some(who)) => {
+                self.replica.reached(Pid::new(who), question, slot)
+            }
+            (Message::Poll { question }, _) => self.polls.push(from, question),
+            (Message::PollReport { question, end }, Some(who)) => {
+                self.replica.hear_report(Pid::new(who), question, end)
+            }
+
+            // The start without stored votes.
+            (Message::AskPosition { .. }, _) => self.answer_position(from),
+            (Message::Position { process, state }, _) => {
+                self.heard_position(callee, process, state)
+            }
+
+            // The sender is behind.
+            (Message::AskLog { slot, asker: Asker::Learner }, _)
+                if slot >= self.replica.applied() =>
+            {
+                self.outgoing.learners.insert(from, slot);
+            }
+            (Message::AskLog { slot, asker }, _) => self.serve_log(from, slot, asker),
+            (Message::AskParts { id, range }, _) => self.serve_parts(from, id, range),
+
+            // This replica is behind.
+            (Message::Decided { slot, batch }, _) => {
+                self.learn(slot, Batch::from_bytes(batch).ok()?)
+            }
+            (Message::LogEnd { time, .. }, _) => self.heard_log_end(callee, time),
+            (Message::OfferStream { slot, id, head }, Some(who)) => {
+                self.heard_offer(who, Offer::Stream { slot, id, head })
+            }
+            (Message::OfferSnapshot { slot, id }, Some(who)) => {
+                self.heard_offer(who, Offer::Snapshot { slot, id })
+            }
+            (Message::NoCopy(why), Some(who)) => self.heard_offer(who, Offer::NoCopy(why)),
+            (Message::Part { id, place, bytes }, _) => self.heard_part(id, place, bytes),
+            (Message::StreamEnd { id, length, digest }, _) => {
+                self.catch_up.end_stream(id, length, digest)
+            }
+            (Message::OldPart { length, place, bytes }, _) => {
+                self.heard_old_part(from, length, place, bytes)
+            }
+
+            // Members, versions and operations.
+            (Message::AskMembers, _) => self.answer_members(from),
+            (Message::Members(members), Some(who)) => self.heard_members(who, &members),
+            (Message::ChangeMembers(request), _) => {
+                let reply = self.change_members(request);
+                self.connections.send(from, &Message::Text(&reply));
+            }
+            (Message::AskVersion, _) => self.connections.send(from, &Message::Version),
+            (Message::Version, _) => self.versions.note_newer(callee),
+            (Message::Operation(action), _) => self.operations.request(from, action, self.now)?,
+            (Message::Text(reply), Some(who)) if self.table.is_reporting(who) => {
+                self.heard_reply(reply)
+            }
+            // A release without heartbeats has answered one.
+            (Message::Text(_), Some(who)) => self.heard_heartbeat(who, Heartbeat::default()),
+
+            // Late answers on a link that this replica has given up.
+            (
+                Message::Reach { .. }
+                | Message::PollReport { .. }
+                | Message::OfferStream { .. }
+                | Message::OfferSnapshot { .. }
+                | Message::NoCopy(_)
+                | Message::Members(_)
+                | Message::Text(_),
+                None,
+            ) => {}
+        }
+        Some(())
+    }
+}

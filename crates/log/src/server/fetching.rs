@@ -1,0 +1,198 @@
+//! Carries out the decisions of [`CatchUp`](super::CatchUp): for example, it sends the question for
+//! the log, and gives the slots of the answer to the replica. The other side is [`super::serving`].
+
+use super::catch_up::{Offer, Response, Step, Time, Transfer};
+use super::clients::connections::Connections;
+use super::transfer::{Received, StateReceiver};
+use super::{Protocol, Server};
+use crate::batch::Batch;
+use crate::events::Event;
+use crate::injected_bug::{Bug, injected};
+use crate::machine::StateMachine;
+use crate::message::{Asker, Message};
+use crate::platform::network::Network;
+use crate::snapshot::Incoming;
+use heardof_net::ClientId;
+
+impl<S: StateMachine, F: Protocol> Server<S, F> {
+    pub(super) fn time(&self) -> Time {
+        Time { now: self.now, answer_delay: self.timing.answer_delay() }
+    }
+
+    /// A learner has no other way to get slots, so it always asks. After its start, a replica holds
+    /// its own commands back until it is clear whether it is behind.
+    #[inline]
+    pub(super) fn look_whether_behind(&mut self) {
+        if self.catch_up.may_ask(self.now)
+            && (self.replica.is_behind() || self.replica.is_learner())
+        {
+            self.catch_up.ask_next(self.time());
+        }
+        if self.catch_up.releases_commands(self.now) {
+            self.replica.hold(false);
+        }
+    }
+
+    /// A member is in the segment with this first slot, in which this replica does not vote yet.
+    pub(super) fn note_segment_of(&mut self, source: usize, first: u64) {
+        if !self.catch_up.seek_seal(source, first, self.replica.segment().first, self.time()) {
+            self.replica.note_behind();
+        }
+    }
+
+    pub(super) fn ask_for_log(&mut self, source: usize, clients: &mut impl Network) {
+        let Some(link) = self.lively_link(source, clients) else { return };
+        if self.catch_up.take_comparison() {
+            self.ask_for_history(source, clients);
+        }
+
+        let slot = self.replica.applied();
+        let asker = if self.replica.is_learner() {
+            Asker::Learner
+        } else {
+            Asker::Behind { resumed: None }
+        };
+        clients.write(link, |out| Message::AskLog { slot, asker }.encode(out));
+    }
+
+    /// A replica has sent what a slot has decided.
+    pub(super) fn learn(&mut self, slot: u64, batch: Batch) {
+        // Since the comparison, other replicas may have filled the first slots of this answer.
+        if self.replica.contradicts(slot, &batch)
+            && self.checks_histories()
+            && !injected(Bug::ConflictIgnored)
+        {
+            return self.stop_for_conflict(slot + 1);
+        }
+
+        self.replica.learn(slot, batch);
+        self.catch_up.note_slot(self.time());
+    }
+
+    pub(super) fn heard_log_end(&mut self, source: Option<usize>, log_time: Option<u64>) {
+        if let Some(time) = log_time {
+            self.replica.hear_time(time);
+        }
+        if self.catch_up.note_log_end(source) {
+            self.replica.hold(false);
+        }
+    }
+
+    pub(super) fn heard_offer(&mut self, source: usize, offer: Offer<'_>) {
+        match self.catch_up.consider(source, offer, self.replica.applied(), self.time()) {
+            Response::Decline => return,
+            Response::Continue => return self.replica.hold(true),
+            Response::Begin => self.replica.hold(true),
+        }
+
+        let event = Event::info("takes_snapshot");
+        let event = match offer {
+            Offer::Stream { slot, id, head } => {
+                let reader = self.replica.machine().snapshot_reader();
+                let receiver = StateReceiver::new(&self.env, slot, id, head, reader);
+                self.catch_up.receive(Transfer::Stream(receiver));
+                event.with("slot", slot)
+            }
+            Offer::Snapshot { slot, id } => {
+                let id = id.expect("the transfer of a snapshot begins when that is written");
+                self.catch_up.receive(Transfer::Parts(Incoming::new(id)));
+                event.with("slot", slot).with("bytes", id.length)
+            }
+            Offer::NoCopy(why) => {
+                let why = String::from_utf8_lossy(why);
+                return self
+                    .give_up_fetch(source, &format!("the source cannot copy its state: {why}"));
+            }
+        };
+        self.events.emit(&event.with("from", self.name(source)));
+    }
+
+    pub(super) fn heard_part(&mut self, id: u64, place: u64, bytes: &[u8]) {
+        let Some(parts) = self.catch_up.put_part(id, place, bytes, self.time()) else { return };
+        match parts.into_whole() {
+            Some(snapshot) => self.install_snapshot(&snapshot),
+            None => self.events.emit(&wrong_digest()),
+        }
+    }
+
+    pub(super) fn heard_old_part(&mut self, from: ClientId, length: u64, place: u64, bytes: &[u8]) {
+        if place == 0 {
+            self.catch_up.begin_old_parts(from, |other| self.connections.all.contains_key(&other));
+        }
+        if let Some(snapshot) = self.catch_up.put_old_part(from, length, place, bytes, self.now) {
+            self.install_snapshot(&snapshot);
+        }
+    }
+
+    #[cold]
+    pub(super) fn advance_fetch(&mut self, clients: &mut impl Network) {
+        let slot = self.replica.applied();
+        match self.catch_up.step(slot, self.time()) {
+            Step::Wait => {}
+            Step::Discard(transfer) => self.env.free(Some(transfer)),
+            Step::Fail { source, why } => {
+                // The source frees its copy when the connection ends.
+                self.peers.cut(source, clients);
+                self.give_up_fetch(source, &format!("this replica cannot store the state: {why}"));
+            }
+            Step::Install { source, receiver } => {
+                let Some(Received { head, reader, is_readable, .. }) = receiver.into_state() else {
+                    return self.events.emit(&wrong_digest());
+                };
+                let unanswered = self.replica.adopt(&head, reader, is_readable);
+                self.finish_install(unanswered);
+                self.catch_up.note_installed(source);
+            }
+            Step::AskLog { source, resumed, silent } => {
+                if let Some(silent) = silent {
+                    self.peers.cut(silent, clients);
+                }
+                self.ask_for_history(source, clients);
+                self.ask(
+                    [source],
+                    clients,
+                    &Message::AskLog { slot, asker: Asker::Behind { resumed } },
+                );
+            }
+            Step::AskParts { source } => {
+                while let Some((id, range)) = self.catch_up.next_range() {
+                    self.ask([source], clients, &Message::AskParts { id, range });
+                }
+            }
+        }
+    }
+
+    /// The own state is unchanged, so the replica goes on with it.
+    fn give_up_fetch(&mut self, source: usize, why: &str) {
+        let event = Event::warn("waits_for_state").with("from", self.name(source));
+        self.events.emit(&event.with("why", why));
+        self.env.free(Some(self.catch_up.give_up(self.replica.applied(), self.now)));
+    }
+
+    fn install_snapshot(&mut self, snapshot: &[u8]) {
+        self.events.emit(&Event::info("restores").with("bytes", snapshot.len()));
+        let unanswered = self.replica.restore(snapshot);
+        self.finish_install(unanswered);
+    }
+
+    /// This replica has the state of another one. The clients of these sessions have commands in it
+    /// whose answers are lost.
+    fn finish_install(&mut self, unanswered: Option<Vec<u32>>) {
+        // Otherwise the replica has failed.
+        let Some(unanswered) = unanswered else { return };
+        let Connections { by_session, hang_up, .. } = &mut self.connections;
+        for client in unanswered.into_iter().map(|session| by_session.get(session)) {
+            if !self.embedded.as_mut().is_some_and(|sessions| sessions.forget(client)) {
+                hang_up.push(client);
+            }
+        }
+
+        self.events.emit(&Event::info("has_snapshot").with("slot", self.replica.applied()));
+        // Its log can be compared with those of the others again.
+        self.heartbeats.hurry();
+    }
+}
+
+fn wrong_digest() -> Event {
+    Event::warn("snapshot").with("why", "its digest differs from the offered one")
+}

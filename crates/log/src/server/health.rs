@@ -1,0 +1,117 @@
+//! Derives the [`Health`] of a replica from its parts, after each heartbeat. For example, it is not
+//! ready while it fetches a state.
+
+use super::readiness::{Reach, Stage};
+use super::{Protocol, Server};
+use crate::machine::StateMachine;
+use crate::obstacle::Obstacle;
+use crate::progress::{Health, Load, Progress, Role};
+
+impl<S: StateMachine, F: Protocol> Server<S, F> {
+    /// The members in their order, and then the learners.
+    pub(super) fn progress(&self) -> Vec<Progress> {
+        let lags = self.table.lags(self.role(), self.replica.applied(), self.now);
+        let members = self.members.list.iter().zip(lags).map(|(member, (role, behind))| {
+            let location = self.peers.directory.locate(member);
+            Progress { identity: member.peer, location, role, behind }
+        });
+        members.chain(self.table.learners()).collect()
+    }
+
+    pub(super) fn update_health(&mut self) {
+        self.table.update(self.now, |who| self.timing.silence_of(who, self.now));
+        let all = 0..self.members.list.len();
+        self.timing.note_heartbeats(all.filter(|who| self.table.is_answering(*who, self.now)));
+
+        let replicas = self.progress();
+        let place @ (_, n) = self.replica.place();
+        let reach = Reach::new(&replicas[..n], |who| self.timing.is_blocked(who, place, self.now));
+        let is_switching = self.choose_ordering(&replicas, reach.has_majority());
+
+        let has_stalled = self.replica.has_stalled();
+        if has_stalled {
+            self.events.report_stall(self.replica.applied(), self.replica.segment());
+        }
+        self.events.report_abandoned(self.replica.abandoned(), self.replica.support());
+        let obstacle = self.obstacle(&reach, has_stalled);
+        self.events.report_wait(self.now, obstacle.as_ref());
+        let is_ready = obstacle.is_none();
+
+        let (verified, differing) = (self.comparison.verified, self.comparison.differing());
+        let cluster = self.replica.charter().map(|charter| charter.id);
+        let formats = self.negotiate_formats();
+        let of_members = self.peers.others().map(|who| self.table.protocol_of(who));
+        let reported = of_members.fold(self.table.learner_protocol(), u32::min);
+        let protocol = self.replica.formats().writable(reported);
+        let is_caught_up =
+            is_ready && self.table.furthest(self.now) <= Some(self.replica.applied());
+        if is_caught_up {
+            self.catch_up.note_caught_up();
+        }
+        self.health = Health {
+            is_ready,
+            replicas: replicas.into(),
+            verified,
+            differing,
+            cluster,
+            protocol,
+            formats,
+            is_caught_up,
+            segment: self.replica.segment().clone(),
+            is_unproved: self.orderings.has_unproved(&self.replica.segment().ordering),
+            is_switching,
+            abandoned: self.replica.abandoned().cause_of(&self.replica.support().preferred),
+            load: self.load(has_stalled),
+            hang: None,
+            obstacle,
+        };
+    }
+
+    fn role(&self) -> Role {
+        match self.replica.is_member() {
+            true if self.is_handing_over() => Role::Closing,
+            true if self.replica.leader() == self.me => Role::Leader,
+            true => Role::Follower,
+            false if self.replica.is_learner() => Role::Learner,
+            false => Role::Starting,
+        }
+    }
+
+    fn obstacle(&self, reach: &Reach<'_>, has_stalled: bool) -> Option<Obstacle> {
+        let Server { replica, disk, catch_up, .. } = self;
+        let stage =
+            if catch_up.is_fetching() || replica.has_algorithm() && !self.has_durable_state() {
+                Stage::Fetching
+            } else if replica.is_learner() && disk.is_some() {
+                // It is about to be added, or was removed.
+                Stage::Joining
+            } else if replica.knows_log() {
+                Stage::Serving
+            } else if replica.knows_place() || replica.is_learner() {
+                Stage::Joining
+            } else {
+                Stage::Starting
+            };
+
+        let is_suspended = self.is_suspended && replica.has_algorithm();
+        let is_stuck = replica.open() > 0 && self.timing.is_stuck();
+        let obstacle = reach
+            .obstacle(stage)
+            .or((has_stalled || is_suspended).then_some(Obstacle::Ordering))
+            .or(is_stuck.then_some(Obstacle::Commit))?;
+        Some(if self.env.system.lacks_descriptors() { Obstacle::Descriptors } else { obstacle })
+    }
+
+    fn load(&self, has_stalled: bool) -> Load {
+        let reading = self.timing.reading();
+        Load {
+            sync: if self.disk.is_some() { self.timing.sync() } else { 0 },
+            timeout: self.timing.timeout(),
+            slow_turns: reading.slow_turns,
+            queued_bytes: reading.queued_bytes,
+            seals: self.replica.seals(),
+            stalls: self.events.stalls(),
+            has_stalled,
+        }
+    }
+}

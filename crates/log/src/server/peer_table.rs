@@ -1,0 +1,338 @@
+//! What each replica has last reported in a heartbeat, and whether that still counts. For example, a
+//! member that has not answered for two seconds is silent, and its report for a forced seal is void.
+//!
+//! Of a member, only answers count, because this replica knows whom it has called. Learners are
+//! known from their calls.
+
+use crate::cluster::PROTOCOL;
+use crate::ordering::ending::Report;
+use crate::ordering::segment::OrderingReport;
+use crate::progress::{Epoch, Heartbeat, Progress, Role, Sender};
+use heardof_core::Pid;
+use heardof_net::ClientId;
+use heardof_node::lineage::SILENT;
+use std::collections::BTreeMap;
+
+/// How many learners are listed.
+const MAX_LEARNERS: usize = 64;
+
+pub(super) struct PeerTable {
+    me: usize,
+    /// By process id.
+    contacts: Vec<Contact>,
+    learners: BTreeMap<ClientId, Learner>,
+}
+
+/// A learner that has called.
+struct Learner {
+    progress: Progress,
+    called_at: u64,
+    protocol: u32,
+}
+
+/// What is known of another replica.
+#[derive(Clone, Default)]
+struct Contact {
+    asked: Option<Question>,
+    /// When it last answered on the connection that there is, and with which role.
+    answered: Option<(u64, Role)>,
+    report: Option<Sender>,
+    /// How many slots it was behind this replica then, and how many ahead.
+    behind: u64,
+    ahead: u64,
+    /// The epoch that it has reported on the connection that there is.
+    epoch: Option<Epoch>,
+    /// How much longer than usual it may be silent, because disks or links are slow.
+    delay: u64,
+    /// The protocol that it has last reported, on any connection.
+    protocol: u32,
+    orderings: Option<OrderingReport>,
+    ending: Option<Report>,
+    /// Its last answer lists this replica as a voter.
+    counts_own_vote: bool,
+    /// What its backlog asks for.
+    pace: Option<u64>,
+}
+
+/// A heartbeat that is not answered yet.
+#[derive(Clone, Copy)]
+struct Question {
+    sent_at: u64,
+    /// How many slots were applied here then.
+    applied: u64,
+}
+
+impl Contact {
+    fn role(&self, now: u64) -> Role {
+        let is_recent = |(at, _): &(u64, Role)| now < (at + SILENT).saturating_add(self.delay);
+        self.answered.filter(is_recent).map_or(Role::Silent, |(_, role)| role)
+    }
+}
+
+/// What it is told.
+impl PeerTable {
+    pub(super) fn new(me: Pid, n: usize) -> PeerTable {
+        assert!(me.index() < n, "a replica is in its own table");
+        PeerTable {
+            me: me.index(),
+            contacts: vec![Contact::default(); n],
+            learners: BTreeMap::new(),
+        }
+    }
+
+    /// A heartbeat leaves while so many slots are applied here.
+    pub(super) fn note_question(&mut self, who: usize, applied: u64, now: u64) {
+        self.contacts[who].asked = Some(Question { sent_at: now, applied });
+    }
+
+    /// Returns the round trip, if the heartbeat answers the open question.
+    pub(super) fn note_answer(
+        &mut self,
+        who: usize,
+        beat: &Heartbeat,
+        applied: u64,
+        now: u64,
+    ) -> Option<u64> {
+        let contact = &mut self.contacts[who];
+        // A replica that reports an epoch also sends heartbeats that answer no question; those have
+        // no time.
+        let is_answered =
+            |question: &mut Question| beat.epoch.is_none() || beat.time == Some(question.sent_at);
+        let question = contact.asked.take_if(is_answered);
+
+        let role = beat.sender().map_or(Role::Earlier, |(_, progress)| progress.role);
+        contact.answered = Some((now, role));
+        contact.report = beat.from;
+        contact.epoch = beat.epoch;
+        contact.protocol = beat.protocol();
+        contact.orderings = Some(beat.orderings.clone());
+        contact.ending = beat.ending;
+        contact.pace = beat.pace;
+        contact.counts_own_vote = beat.replicas.get(self.me).is_some_and(Progress::votes);
+
+        if let Some(sender) = beat.from {
+            // Slots that were applied during the round trip are no lag of either side.
+            let applied_before = question.map_or(applied, |question| question.applied);
+            contact.behind = applied_before.saturating_sub(sender.applied);
+            contact.ahead = sender.applied.saturating_sub(applied);
+        }
+        question.map(|question| now - question.sent_at)
+    }
+
+    /// The replica is silent until it answers again.
+    pub(super) fn note_disconnect(&mut self, who: usize) {
+        let contact = &mut self.contacts[who];
+        contact.asked = None;
+        contact.answered = None;
+        contact.epoch = None;
+    }
+
+    pub(super) fn note_learner(
+        &mut self,
+        from: ClientId,
+        progress: Progress,
+        protocol: u32,
+        now: u64,
+    ) {
+        assert_eq!(progress.role, Role::Learner, "only learners are known from their calls");
+        self.learners.retain(|_, known| known.progress.identity != progress.identity);
+        if self.learners.len() < MAX_LEARNERS {
+            self.learners.insert(from, Learner { progress, called_at: now, protocol });
+        }
+    }
+
+    /// Forgets silent learners, and takes how much longer than usual each member may be silent.
+    pub(super) fn update(&mut self, now: u64, delay_of: impl Fn(usize) -> u64) {
+        self.learners.retain(|_, learner| now < learner.called_at + SILENT);
+        for (who, contact) in self.contacts.iter_mut().enumerate() {
+            contact.delay = delay_of(who);
+        }
+    }
+}
+
+/// What follows for one replica.
+impl PeerTable {
+    pub(super) fn is_answering(&self, who: usize, now: u64) -> bool {
+        self.contacts[who].role(now) != Role::Silent
+    }
+
+    pub(super) fn owes_answer(&self, who: usize) -> bool {
+        self.contacts[who].asked.is_some()
+    }
+
+    /// Its last report, on any connection.
+    pub(super) fn report_of(&self, who: usize) -> Option<Sender> {
+        self.contacts[who].report
+    }
+
+    /// Whether a replica answers heartbeats with heartbeats.
+    pub(super) fn is_reporting(&self, who: usize) -> bool {
+        self.contacts[who].answered.is_some_and(|(_, role)| role != Role::Earlier)
+    }
+
+    /// The epoch of a replica, if its release reports that. It does not change while a connection
+    /// lasts.
+    pub(super) fn epoch_of(&self, who: usize) -> Option<u64> {
+        self.contacts[who].epoch.map(|epoch| epoch.number)
+    }
+
+    /// The protocol that a replica has last reported, on any connection; 0 if it has not.
+    pub(super) fn protocol_of(&self, who: usize) -> u32 {
+        self.contacts[who].protocol
+    }
+
+    /// What a replica has last reported, on any connection.
+    pub(super) fn orderings_of(&self, who: usize) -> Option<&OrderingReport> {
+        self.contacts[who].orderings.as_ref()
+    }
+
+    /// Whether a replica has last reported that this one votes.
+    pub(super) fn counts_own_vote(&self, who: usize) -> bool {
+        self.contacts[who].counts_own_vote
+    }
+
+    /// Whether a call shows it frozen in a later ballot than its last answer has.
+    pub(super) fn is_newly_frozen(&self, who: usize, call: &Heartbeat) -> bool {
+        let ballot = |report: Report| (report.vote.segment, report.vote.promised);
+        let frozen = call.ending.filter(|theirs| theirs.vote.is_frozen);
+        frozen.map(ballot) > self.contacts[who].ending.map(ballot)
+    }
+}
+
+/// What follows for all.
+impl PeerTable {
+    /// By process id: the role, and how many slots the furthest replica is ahead. This replica has
+    /// the role `own`, and has applied so many slots.
+    pub(super) fn lags(
+        &self,
+        own: Role,
+        applied: u64,
+        now: u64,
+    ) -> impl Iterator<Item = (Role, Option<u64>)> {
+        let own_lag = self.answering(now).map(|contact| contact.ahead).max().unwrap_or(0);
+        let furthest = applied.saturating_add(own_lag);
+
+        self.contacts.iter().enumerate().map(move |(who, contact)| {
+            let role = contact.role(now);
+            let lag = |last: Sender| match role {
+                Role::Silent => furthest.saturating_sub(last.applied),
+                _ => (own_lag - contact.ahead).saturating_add(contact.behind),
+            };
+            if who == self.me { (own, Some(own_lag)) } else { (role, contact.report.map(lag)) }
+        })
+    }
+
+    pub(super) fn learners(&self) -> impl Iterator<Item = Progress> {
+        self.learners.values().map(|learner| learner.progress.clone())
+    }
+
+    /// The least protocol of this replica and of the learners that call it.
+    pub(super) fn learner_protocol(&self) -> u32 {
+        self.learners.values().map(|learner| learner.protocol).fold(PROTOCOL, u32::min)
+    }
+
+    /// The most slots that a replica which answers has reported as applied.
+    pub(super) fn furthest(&self, now: u64) -> Option<u64> {
+        self.answering(now).map(|contact| contact.report.map_or(0, |report| report.applied)).max()
+    }
+
+    /// Whether every replica that answers has reported that it has applied so many slots.
+    pub(super) fn have_all_applied(&self, slots: u64, now: u64) -> bool {
+        self.answering(now)
+            .filter_map(|contact| contact.report)
+            .all(|report| report.applied >= slots)
+    }
+
+    /// What the backlogs of the replicas that answer ask for.
+    pub(super) fn paces(&self, now: u64) -> impl Iterator<Item = u64> {
+        self.answering(now).filter_map(|contact| contact.pace)
+    }
+
+    /// By process id: the reports for the forced seal of this segment, from those that answer.
+    pub(super) fn endings(&self, segment: u64, now: u64) -> impl Iterator<Item = Option<Report>> {
+        self.contacts.iter().map(move |contact| {
+            let current = contact.ending.filter(|theirs| theirs.vote.segment == segment);
+            current.filter(|_| contact.role(now) != Role::Silent)
+        })
+    }
+
+    fn answering(&self, now: u64) -> impl Iterator<Item = &Contact> {
+        self.contacts.iter().filter(move |contact| contact.role(now) != Role::Silent)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// An answer in the segment 70.
+    fn beat(role: &str, applied: u64, time: u64) -> Heartbeat {
+        let text = format!(
+            "heartbeat 1\nfrom 127.0.0.1:1 {applied} 0\nreplica 127.0.0.1:1 {role} 0\n\
+             protocol 6 0 2\nending 70 0.0 - free able idle - -\ntime {time}\n"
+        );
+        Heartbeat::parse(&text).expect("a heartbeat")
+    }
+
+    #[test]
+    fn a_report_counts_while_it_is_recent_and_its_link_lasts() {
+        // Its age, the excused delay, whether the link has ended, and whether it counts.
+        for case @ (age, delay, is_cut, counts) in [
+            (SILENT - 1, 0, false, true),
+            (SILENT, 0, false, false),
+            (SILENT, 1, false, true),
+            (0, 0, true, false),
+        ] {
+            let mut table = PeerTable::new(Pid::new(0), 2);
+            table.note_answer(1, &beat("leader", 80, 0), 80, 0);
+            table.update(age, |_| delay);
+            if is_cut {
+                table.note_disconnect(1);
+            }
+
+            assert_eq!(table.is_answering(1, age), counts, "{case:?}");
+            assert_eq!(table.furthest(age), counts.then_some(80), "{case:?}");
+            assert_eq!(table.have_all_applied(81, age), !counts, "{case:?}");
+            assert_eq!(table.endings(70, age).flatten().count(), usize::from(counts), "{case:?}");
+            assert_eq!(table.endings(71, age).flatten().count(), 0, "{case:?}");
+            assert_eq!(table.protocol_of(1), 6, "{case:?}");
+        }
+    }
+
+    #[test]
+    fn slots_of_the_round_trip_are_no_lag() {
+        // The question leaves at time 5 with 80 slots, and a heartbeat comes at time 8 with 90.
+        for case @ (theirs, time, round_trip, lags) in [
+            (85, 5, Some(3), [0, 0]),
+            (78, 5, Some(3), [0, 2]),
+            (94, 5, Some(3), [4, 0]),
+            (85, 4, None, [0, 5]),
+        ] {
+            let mut table = PeerTable::new(Pid::new(0), 2);
+            table.note_question(1, 80, 5);
+            assert_eq!(table.note_answer(1, &beat("leader", theirs, time), 90, 8), round_trip);
+
+            let found: Vec<_> =
+                table.lags(Role::Follower, 90, 8).flat_map(|(_, lag)| lag).collect();
+            assert_eq!(found, lags, "{case:?}");
+            assert_eq!(table.owes_answer(1), round_trip.is_none(), "{case:?}");
+        }
+    }
+
+    #[test]
+    fn a_learner_is_listed_once_while_it_calls() {
+        // Of 100 connections: how many learners they have, their age, and how many are listed.
+        for (count, age, listed) in [(2, 0, 2), (100, 0, MAX_LEARNERS), (2, SILENT, 0)] {
+            let mut table = PeerTable::new(Pid::new(0), 1);
+            for from in 0..100 {
+                let mut progress = beat("learner", 0, 0).replicas.remove(0);
+                progress.identity.set_port(from % count);
+                table.note_learner(from.into(), progress, 3, 0);
+            }
+            table.update(age, |_| 0);
+
+            assert_eq!(table.learners().count(), listed);
+            assert_eq!(table.learner_protocol(), if listed > 0 { 3 } else { PROTOCOL });
+        }
+    }
+}
