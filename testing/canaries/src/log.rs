@@ -19,7 +19,7 @@ use heardof_log::injected_bug::{Bug, inject};
 use heardof_log::simulation::{Kind, ORDERINGS, digest_of, run_ordered};
 use heardof_node::injected_bug as node;
 use std::fmt;
-use std::panic::set_hook;
+use std::panic::{catch_unwind, set_hook};
 use std::process::ExitCode;
 
 const USAGE: &str = "usage: log-canaries [SEEDS] | bug NAME SEEDS | campaign FIRST COUNT [ORDERING] \
@@ -92,6 +92,20 @@ fn find_bugs(seeds: u64) -> bool {
     missed + false_alarms == 0
 }
 
+/// Returns whether all runs pass.
+fn print_digests(ordering: &str, kinds: &[Kind], first: u64, count: u64) -> bool {
+    let mut all_pass = true;
+    for seed in first..first + count {
+        for kind in kinds {
+            let digest = catch_unwind(|| digest_of(|| run_ordered(ordering, *kind, seed, false)));
+            all_pass &= digest.is_ok();
+            let digest = digest.map_or("failed".into(), |digest| format!("{digest:016x}"));
+            println!("{ordering} {} {seed} {digest}", kind.name());
+        }
+    }
+    all_pass
+}
+
 /// Whether the result is as expected; `None` for wrong arguments.
 fn execute(words: &[&str]) -> Option<bool> {
     let (kinds, words) = seeds::split_kinds(words);
@@ -108,14 +122,7 @@ fn execute(words: &[&str]) -> Option<bool> {
     }
 
     if let ["digests", first, count] = words {
-        let first: u64 = first.parse().ok()?;
-        for seed in (first..).take(count.parse().ok()?) {
-            for kind in &kinds {
-                let digest = digest_of(|| run_ordered(ordering, *kind, seed, false));
-                println!("{ordering} {} {seed} {digest:016x}", kind.name());
-            }
-        }
-        return Some(true);
+        return Some(print_digests(ordering, &kinds, first.parse().ok()?, count.parse().ok()?));
     }
 
     // A panic is what is looked for.
