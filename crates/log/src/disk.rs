@@ -28,6 +28,7 @@ use crate::journal::{Journal, RoundEntry, Seat, StoredRounds, Write};
 use crate::machine::StateMachine;
 use crate::ordering::Orderings;
 use crate::ordering::ending::StoredVote;
+use crate::ordering::life::Stored;
 use crate::platform::environment::{Environment, Job};
 use crate::platform::fs::{Lock, Mode};
 use crate::replica::{CommitTimer, Past, Replica, Vote};
@@ -223,6 +224,16 @@ impl Disk {
     pub(crate) fn has_slots_before(&self, slot: u64) -> bool {
         let is_written = self.current.as_ref().is_some_and(|(journal, _)| journal.sealed() >= slot);
         is_written && !self.snapshots.has_gap() && self.stuck.is_none()
+    }
+
+    /// What it has for the segment with this first slot.
+    pub(crate) fn stored(&self, first: u64) -> Stored {
+        Stored {
+            has_seal: self.has_slots_before(first),
+            rounds_of: self.rounds.first(),
+            vote: self.rounds.vote().filter(|stored| stored.vote.segment == first),
+            is_synced: self.has_written_rounds(),
+        }
     }
 
     pub(crate) fn rounds(&self) -> &StoredRounds {

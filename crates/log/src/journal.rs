@@ -252,8 +252,8 @@ impl Journal {
             || self.size > MUCH
             || replica.applied() + AHEAD / 2 > self.reserved;
         // Without it a restart before the first vote would count as the loss of the disk.
-        let has_place =
-            replica.votes_from() != self.votes_from || *replica.standing() != self.standing;
+        let has_place = replica.votes_from() != self.votes_from
+            || *replica.membership.standing() != self.standing;
         // A removed replica exits when the others have stored the change.
         let has_members = self.sealed_epoch != replica.members().epoch;
         // The next segment starts only after its seal is durable.
@@ -275,8 +275,8 @@ impl Journal {
             self.tells_lives = true;
             self.log.put_parts(LIVES, None, &[&replica.incarnations().to_bytes()]);
         }
-        if *replica.standing() != self.standing {
-            self.standing = replica.standing().clone();
+        if *replica.membership.standing() != self.standing {
+            self.standing = replica.membership.standing().clone();
             self.log.put_parts(STANDING, None, &[self.standing.to_string().as_bytes()]);
         }
         (self.sealed, self.sealed_epoch) = (self.noted, replica.members().epoch);

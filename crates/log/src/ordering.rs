@@ -1,9 +1,25 @@
 //! What decides the order of the commands: the built-in slots, or an algorithm for a replicated
 //! log, as in `Ordering::of::<Raft<Batches>>()`.
+//!
+//! This file has what a program links. The modules have the rules, without I/O:
+//!
+//! | module | decides |
+//! |---|---|
+//! | `segment`, `chain` | which segment a seal begins, and which algorithms are abandoned |
+//! | `choice` | which ordering the next seal names |
+//! | `life` | when the algorithm of a segment starts, stops and restarts at one member |
+//! | `handover` | how a member that shuts down leaves its rounds |
+//! | `fallback`, `stall_clock` | when a member complains about the algorithm, and what it reports |
+//! | `ending` | when it freezes, and where the forced seal ends the segment |
 
 mod batches;
+pub(crate) mod chain;
+pub(crate) mod choice;
 pub(crate) mod ending;
 mod erased;
+pub(crate) mod fallback;
+pub(crate) mod handover;
+pub(crate) mod life;
 mod proof;
 pub(crate) mod segment;
 pub(crate) mod stall_clock;

@@ -27,7 +27,8 @@
 //! | module | what it owns |
 //! |---|---|
 //! | `commands`, `retry`, `answers` | own clients' commands until they are applied, when they count as lost, and the answers |
-//! | `reads`, `poll` | reads of own clients, which need no slot; the same under an algorithm |
+//! | `reads` | reads of own clients, which need no slot; the same under an algorithm |
+//! | `sessions` | which commands were executed |
 //! | `forwarding` | commands on their way to the leader, and those of other replicas' clients |
 //! | `proposals` | what this replica proposes while it leads |
 //! | `leadership` | which replica leads which slot; silent leaders, candidates and successors |
@@ -36,18 +37,18 @@
 //! | `log`, `catch_up` | what slots have decided; serving a replica that is behind, and learning when this one is |
 //! | `snapshots` | all that is applied, for a replica that is further behind, and for the disk |
 //! | `own_storage` | the commits of a state machine that keeps its state on disk |
-//! | `membership` | which replicas there are, and how that changes |
-//! | `chain`, `offers`, `relay` | the segment, if an algorithm replaces the instances; what this replica asks it to commit, and through whom |
+//! | `membership`, `epochs` | which replicas there are, and how that changes |
+//! | `seals`, `offers`, `relay` | what a new segment changes; what this replica asks its algorithm to commit, and through whom |
 //! | `clock` | the time of the log |
 //! | `checkpoints` | the slots at which replicas compare their states |
 //! | `integrity` | the hash of the applied log; the failure that has stopped this replica |
 
 mod answers;
 mod catch_up;
-mod chain;
 mod checkpoints;
 mod clock;
 mod commands;
+mod epochs;
 mod forwarding;
 mod integrity;
 mod leadership;
@@ -55,12 +56,12 @@ mod log;
 mod membership;
 mod offers;
 mod own_storage;
-mod poll;
 mod proposals;
 mod reads;
 mod recovery;
 mod relay;
 mod retry;
+mod seals;
 mod sessions;
 mod snapshots;
 mod voting;
@@ -69,9 +70,8 @@ pub use answers::Answered;
 pub use forwarding::ForwardReason;
 pub(crate) use log::Block;
 pub(crate) use own_storage::CommitTimer;
-pub(crate) use poll::RunEnd;
-pub(crate) use reads::Barrier;
 pub use reads::CLOCK;
+pub(crate) use reads::{Barrier, RunEnd};
 pub use recovery::{Incarnations, Past, VOTES, Vote};
 pub(crate) use snapshots::HeadSplitter;
 pub use voting::Begun;
@@ -86,8 +86,9 @@ use integrity::Integrity;
 use leadership::Leadership;
 use log::{Decisions, Log};
 use membership::Membership;
+use offers::Offers;
 use proposals::Proposals;
-use reads::Reads;
+use reads::{Question, ReadQueue};
 use recovery::Recovery;
 use sessions::Sessions;
 use voting::Voting;
@@ -98,11 +99,14 @@ use crate::cluster::members::Members;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
+use crate::ordering::chain::{Boundary, Chain};
+use crate::ordering::choice::Choice;
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
 use std::fmt;
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::sync::Arc;
 
 /// How many slots may be open at once.
@@ -132,14 +136,20 @@ pub struct Replica<S> {
     log: Log,
     commands: Commands,
     answers: Answers,
-    reads: Reads,
+    pub(crate) reads: ReadQueue,
+    pub(crate) question: Question,
     forwarded: Forwarded,
     proposals: Proposals,
     leadership: Leadership,
     voting: Voting,
     recovery: Recovery,
     catch_up: CatchUp,
-    membership: Membership,
+    pub(crate) membership: Membership,
+    pub(crate) chain: Chain,
+    pub(crate) choice: Choice,
+    offers: Offers,
+    /// Slots after a seal whose instances may still run.
+    void_slots: Range<u64>,
     clock: Clock,
     checkpoints: Checkpoints,
     integrity: Integrity,
@@ -174,14 +184,19 @@ impl<S: StateMachine> Replica<S> {
             log: Log::default(),
             commands: Commands::default(),
             answers: Answers::default(),
-            reads: Reads::new(incarnation),
+            reads: ReadQueue::default(),
+            question: Question::after(incarnation),
             forwarded: Forwarded::default(),
             proposals: Proposals::default(),
             leadership: Leadership::new(me, incarnation),
             voting: Voting::default(),
             recovery: Recovery::default(),
             catch_up: CatchUp::default(),
-            membership: Membership { n, ..Membership::default() },
+            membership: Membership::new(n),
+            chain: Chain::default(),
+            choice: Choice::default(),
+            offers: Offers::default(),
+            void_slots: 0..0,
             clock: Clock::default(),
             checkpoints: Checkpoints::default(),
             integrity: Integrity::default(),
@@ -192,7 +207,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Its process id, and the number of replicas.
     pub(crate) fn place(&self) -> (Pid, usize) {
-        (self.me, self.membership.n)
+        (self.me, self.membership.n())
     }
 
     /// The number of this run of the replica, by which its commands are known.
@@ -212,7 +227,7 @@ impl<S: StateMachine> Replica<S> {
     #[inline]
     fn may_vote_in(&self, slot: u64) -> bool {
         self.recovery.participation.includes(slot)
-            && self.knows_epoch()
+            && self.membership.knows_epoch()
             && !self.is_learner()
             && !self.has_failed()
             && self.supports_segment()
@@ -222,13 +237,14 @@ impl<S: StateMachine> Replica<S> {
     /// members.
     #[inline]
     pub(crate) fn is_learner(&self) -> bool {
-        self.me.index() == self.membership.n
+        self.me.index() == self.membership.n()
     }
 
     /// Whether it is a member, or a learner that has caught up since its start.
     #[inline]
     pub(crate) fn knows_log(&self) -> bool {
-        self.is_member() || self.is_learner() && self.knows_epoch() && !self.commands.on_hold
+        self.is_member()
+            || self.is_learner() && self.membership.knows_epoch() && !self.commands.on_hold
     }
 
     /// The state as far as it is applied here.
@@ -298,7 +314,7 @@ impl<S: StateMachine> Replica<S> {
         }
         let with_transfers = patience.saturating_add(self.leadership.timer.allowance);
         self.catch_up.turn(now, with_transfers, has_applied);
-        self.clock.pass(now, self.membership.n == 1);
+        self.clock.pass(now, self.membership.n() == 1);
         self.catch_up.is_behind |= self.clock.asks(now);
         if self.recovery.is_needed() {
             self.resume(node, now);
@@ -371,11 +387,11 @@ impl<S: StateMachine> Replica<S> {
         }
         if !batch.has_commands() {
             match (batch.changes(), batch.charter()) {
-                (Some(members), _) if members.epoch == self.membership.members.epoch + 1 => {
+                (Some(members), _) if members.epoch == self.membership.members().epoch + 1 => {
                     return self.apply_change(members);
                 }
                 // The leader has proposed it more than once.
-                (Some(_), _) => self.renew_segment(),
+                (Some(_), _) => self.apply_boundary(Boundary::ChangeOfMembers),
                 (None, Some(charter)) => self.apply_charter(charter),
                 (None, None) => match batch.marker() {
                     Some(marker) => self.apply_marker(marker, batch.origin()),

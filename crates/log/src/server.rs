@@ -8,27 +8,23 @@
 //! Replicas are each other's clients: a connection whose first byte is 0 carries commands for the
 //! leader, and the log for a replica that is behind.
 //!
-//! Each part of a [`Server`] is a type in a module of its own:
+//! A [`Server`] gathers facts for its parts, and carries out what they decide:
 //!
 //! | module | what it does |
 //! |---|---|
-//! | `connections` | all connections, and how much each client may have under way |
-//! | `embedded` | commands of the program that the replica is part of |
-//! | `handle`, `waiting` | what a protocol may ask of the replica; clients that wait until there is something for them |
-//! | `peers`, `messages` | how this server reaches the other replicas, and what it does with their messages |
-//! | `serving`, `streams`, `transfer` | serves replicas that are behind, with slots of the log or with the state |
-//! | `backlog`, `spool`, `brake` | keeps what is written during a transfer, and slows the writers if need be |
-//! | `catch_up` | gets this replica the log, or the state of another one, when it is behind |
+//! | `clients`, `protocol` | connections and their limits; what a protocol may ask of the replica |
+//! | `peers`, `dispatch` | the links to the other replicas; the handler of each message |
+//! | `heartbeats`, `peer_table` | asks the others how far they are; keeps their reports |
+//! | `timing`, `comparison` | how long they take; whether they have the same state |
+//! | `health`, `readiness` | whether commands can reach a majority, and what is in their way |
+//! | `catch_up`, `fetching` | decides how to get the log or a state when this replica is behind; does so |
+//! | `serving`, `transfer` | serves replicas that are behind; streams a state |
+//! | `reads` | sends and answers the questions of reads |
 //! | `startup` | asks whether an earlier incarnation of a replica without stored votes may have voted |
 //! | `identity` | gives the cluster its identity, and checks the identity and the history of every other replica |
 //! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
 //! | `formats` | holds the formats of an earlier release, and finalises those of this one |
-//! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
-//! | `readiness` | whether commands can reach a majority, and what is in their way |
-//! | `segments`, `segment_run`, `switching` | runs an algorithm in the place of the slots; chooses the ordering |
-//! | `fallback`, `stall_clock` | leaves an algorithm that stalls, halts or panics |
-//! | `polls`, `handover` | reads under an algorithm; how a member that shuts down leaves its rounds |
-//! | `thrift` | batches the frames for followers that a majority does not need |
+//! | `segments` | runs an algorithm in the place of the slots, by the rules in the crate's `ordering` |
 //! | `operations` | transfers of the leadership, snapshots on demand, backups, new certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
 
@@ -37,10 +33,8 @@ mod clients;
 mod comparison;
 mod dispatch;
 mod events;
-mod fallback;
 mod fetching;
 mod formats;
-mod handover;
 mod health;
 mod heartbeats;
 mod identity;
@@ -56,7 +50,6 @@ mod segments;
 mod serving;
 mod shutdown;
 mod startup;
-mod switching;
 mod timing;
 mod transfer;
 mod versions;
@@ -70,7 +63,6 @@ use comparison::Comparison;
 pub use dispatch::is_equal;
 use events::Events;
 use formats::Negotiation;
-use handover::Handover;
 use heartbeats::Schedule;
 use identity::{Histories, Identity};
 use joining::Joining;
@@ -100,6 +92,8 @@ use crate::events::Event;
 use crate::machine::StateMachine;
 use crate::message::Side;
 use crate::ordering::Orderings;
+use crate::ordering::fallback::Fallback;
+use crate::ordering::handover::Handover;
 use crate::platform::environment::Environment;
 use crate::platform::network::Network;
 use crate::progress::Health;
@@ -169,7 +163,7 @@ pub struct Server<S, F: Protocol> {
     /// What the program links.
     orderings: Orderings,
     handover: Handover,
-    ending: Option<crate::ordering::ending::Report>,
+    fallback: Fallback,
     /// The algorithm of the segment was frozen here, or had failed, at the last look.
     is_suspended: bool,
 
@@ -243,7 +237,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             peers: Peers::new(me, &members, directory, config),
             identity: Identity::new(replica.credentials()),
             histories: Histories::new(n),
-            formats: Negotiation::new(n, replica.formats(), config.hold),
+            formats: Negotiation::new(n, replica.membership.formats(), config.hold),
             changes: Changes::new(&replica, disk.is_some()),
             startup: Startup::new(me.index() as u16, replica.life(), n),
             replica,
@@ -264,7 +258,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             joining: Joining::default(),
             orderings: config.orderings.clone(),
             handover: Handover::default(),
-            ending: None,
+            fallback: Fallback::new(me),
             is_suspended: false,
             commit_timer: CommitTimer::default(),
             health: Health::default(),

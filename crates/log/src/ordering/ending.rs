@@ -241,6 +241,8 @@ impl Ending {
         self.ability() == Ability::Able && situation.is_promising()
     }
 
+    /// A member freezes while the ballot that it has promised has no outcome and has not expired, if
+    /// all members report that they are able to. It need not have a complaint of its own.
     fn freeze(&mut self, situation: &Situation<'_>) {
         self.vote.is_frozen |= self.is_undecided()
             && !self.has_expired(situation, self.attempt_length(situation))

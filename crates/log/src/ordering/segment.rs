@@ -267,3 +267,12 @@ pub(crate) struct OrderingReport {
     /// An operator has asked it for the preferred ordering, although that is abandoned.
     pub(crate) is_retrying: bool,
 }
+
+#[cfg(test)]
+impl OrderingId {
+    /// The slots, or an algorithm with any other name.
+    pub(crate) fn named(name: &str) -> OrderingId {
+        OrderingId::parse(name)
+            .unwrap_or(OrderingId::Algorithm { name: name.into(), fingerprint: 1 })
+    }
+}

@@ -5,6 +5,14 @@
 //!   behind ──► asks another replica ──► `log_from` ──► `learn`
 //!                                          └ none: the log does not go back so far ──► a snapshot, see `super::snapshots`
 //! ```
+//!
+//! A replica suspects that it is behind if
+//!
+//! - it hears of a slot beyond its window or in which it may not vote, or of a later segment;
+//! - it applies nothing for [`QUIET`] time-outs, or for three while something waits;
+//! - a replica has reported more slots, and their logs cannot be compared;
+//! - the others may go on without it: its run has stopped, it is slow, or it hears no majority;
+//! - it does not know the time of the log.
 
 use super::{Block, QUIET, Replica, WINDOW};
 use crate::batch::Batch;

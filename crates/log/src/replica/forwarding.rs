@@ -188,7 +188,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// The first other replica from this process id on.
     pub(super) fn next_other(&self, from: usize) -> Pid {
-        let n = self.membership.n;
+        let n = self.membership.n();
         let other = (0..n).map(|k| (from + k) % n).find(|k| *k != self.me.index());
         Pid::new(other.unwrap_or(0))
     }
@@ -219,7 +219,7 @@ impl<S: StateMachine> Replica<S> {
         if self.has_algorithm() && !self.is_member() {
             // The sender turns to the next replica.
         } else if self.has_algorithm() && records.is_empty() {
-            self.membership.chain.offers.applicant = Some(incarnation);
+            self.offers.applicant = Some(incarnation);
         } else if records.is_empty() {
             if self.proposer() == self.me || self.leader_of(self.applied) == self.me {
                 self.proposals.empty_slots = WINDOW;

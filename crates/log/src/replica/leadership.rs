@@ -210,7 +210,7 @@ impl Leadership {
 impl<S: StateMachine> Replica<S> {
     /// The leader that was elected last. It may lead from a slot on that is not applied yet.
     pub fn leader(&self) -> Pid {
-        self.membership.chain.leader().unwrap_or_else(|| self.leadership.last().leader)
+        self.acting_leader().unwrap_or_else(|| self.leadership.last().leader)
     }
 
     /// The first slot of that leader, unless an algorithm orders the log.
@@ -328,7 +328,7 @@ impl<S: StateMachine> Replica<S> {
     /// Another replica asks to lead. A replica that does not lead any more has nothing to hand
     /// over.
     pub(super) fn asked_to_hand_over(&mut self, successor: u64) {
-        if self.leader() == self.me && successor < self.membership.n as u64 {
+        if self.leader() == self.me && successor < self.membership.n() as u64 {
             self.hand_over(Pid::new(successor as usize));
         }
     }

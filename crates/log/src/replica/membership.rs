@@ -5,398 +5,322 @@
 //!   epoch 1                               │ slots 43 ..
 //! ```
 
-use super::Replica;
-use super::chain::Chain;
-use super::recovery::Incarnations;
 use crate::cluster::formats::FormatState;
 use crate::cluster::members::{Member, Members};
 use crate::cluster::standing::{Standing, Ticket};
-use crate::cluster::{Charter, Credentials, Founders};
-use crate::error::ReplicaError;
+use crate::cluster::{Charter, Credentials, Mismatch};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
 use heardof_core::Pid;
 use std::net::SocketAddr;
 
 /// How many removed joiners are remembered.
 const MAX_REMOVED: usize = 1024;
 
-/// Which replicas there are.
 #[derive(Default)]
-pub(super) struct Membership {
-    /// How many there are in the epoch of this replica.
-    pub(super) n: usize,
-    /// The epoch in which this replica takes part.
-    pub(super) epoch: u64,
-    /// The replicas after what is applied.
-    pub(super) members: Members,
-    /// The replicas that this one proposes, if it leads.
-    pub(super) proposed: Option<Members>,
-    pub(super) proposed_charter: Option<Charter>,
+pub(crate) struct Membership {
+    /// The epoch in which this replica takes part, and how many members that has.
+    epoch: u64,
+    n: usize,
+    /// Those that answer and vote, if they are a majority.
+    voters: Vec<Pid>,
+    /// The members after what is applied. They may be of an earlier or a later epoch.
+    members: Members,
     /// The [lives](Member::life) of the last joiners that were removed. One that never learned that
     /// it was added must not ask again.
-    pub(super) removed: Vec<u64>,
-    pub(super) standing: Standing,
-    pub(super) chain: Chain,
+    removed: Vec<u64>,
+    standing: Standing,
+    /// What this replica proposes, if it leads.
+    proposed_change: Option<Members>,
+    proposed_charter: Option<Charter>,
 }
 
-impl<S: StateMachine> Replica<S> {
-    /// The same replica in the epoch of these members: those with which the log begins, or that it
-    /// is to join.
-    #[must_use]
-    pub fn in_epoch(mut self, members: &Members) -> Replica<S> {
-        self.membership.epoch = members.epoch;
-        if members.epoch == 0 {
-            self.membership.members = members.clone();
-        }
-        self
+/// This replica, just before it learns of other members.
+#[derive(Clone, Copy)]
+pub(super) struct Voter {
+    pub(super) me: Pid,
+    /// It has not reached the slot from which on it may vote.
+    pub(super) is_waiting: bool,
+}
+
+/// Whether this replica still knows from which slot on it may vote.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[must_use]
+pub(super) enum Place {
+    Kept,
+    /// Another incarnation may have voted in its name, so it has to ask the others.
+    Lost,
+}
+
+/// The epoch and its members.
+impl Membership {
+    pub(super) fn new(n: usize) -> Membership {
+        Membership { n, ..Membership::default() }
     }
 
-    /// Returns the replica after a crash, and its cluster: the members `told` by others, or those
-    /// that it knew, if they are newer. `own` is its address for the others.
-    ///
-    /// A replica that has joined may have a state from before the slot that added it: it must not
-    /// conclude that it was removed. A replica that knows it is a member stays with the members it
-    /// knows, because all replicas may have lost the later slots; they then decide those again.
-    #[must_use]
-    pub fn rejoin(mut self, told: &Members, own: SocketAddr) -> (Replica<S>, Members) {
-        let known = &self.membership.members;
-        let is_new = known.place(own).is_none() && known.epoch < told.epoch;
-        let members = if known.list.is_empty() || is_new {
-            self = self.in_epoch(told);
-            told.clone()
-        } else {
-            known.clone()
-        };
-        if let Some(me) = members.place(own) {
-            self.seat(Pid::new(me), &members);
-        }
-        (self, members)
+    #[inline]
+    pub(super) fn epoch(&self) -> u64 {
+        self.epoch
     }
 
-    /// Makes this replica process `me` among these members, which may be of a later epoch than its
-    /// state. A learner comes after them.
-    pub(crate) fn seat(&mut self, me: Pid, members: &Members) {
-        (self.me, self.membership.n, self.membership.epoch) =
-            (me, members.list.len(), members.epoch);
-        if members.epoch == 0 && self.membership.members.list.is_empty() {
-            self.membership.members = members.clone();
-        }
-        self.leadership.set_me(me, self.incarnation);
+    #[inline]
+    pub(super) fn n(&self) -> usize {
+        self.n
     }
 
-    /// The replicas after what is applied here.
-    pub fn members(&self) -> &Members {
-        &self.membership.members
+    #[inline]
+    pub(super) fn members(&self) -> &Members {
+        &self.members
     }
 
-    /// The epoch in which this replica takes part.
-    pub fn epoch(&self) -> u64 {
-        self.membership.epoch
+    pub(crate) fn removed(&self) -> &[u64] {
+        &self.removed
     }
 
-    /// Whether it has applied the slot with which its epoch begins, and not that of the next.
+    #[inline]
+    pub(crate) fn voters(&self) -> &[Pid] {
+        &self.voters
+    }
+
+    /// Returns whether they have changed.
+    pub(super) fn set_voters(&mut self, voters: Vec<Pid>) -> bool {
+        assert!(voters.iter().all(|voter| voter.index() < self.n), "only members vote");
+        std::mem::replace(&mut self.voters, voters) != self.voters
+    }
+
+    /// Whether the slot with which its epoch begins is applied, and not that of the next.
     #[inline]
     pub(crate) fn knows_epoch(&self) -> bool {
-        self.membership.members.epoch == self.membership.epoch || injected(Bug::JoinsEarly)
+        self.members.epoch == self.epoch || injected(Bug::JoinsEarly)
     }
 
-    /// Whether the replicas have changed: this one has nothing to do any more in the old epoch.
     #[inline]
-    pub fn has_left_epoch(&self) -> bool {
-        self.membership.members.epoch > self.membership.epoch
+    pub(super) fn has_left_epoch(&self) -> bool {
+        self.members.epoch > self.epoch
     }
 
-    /// Proposes to change the replicas to these, if this one leads.
-    pub fn change(&mut self, members: Members) {
-        self.membership.proposed = Some(members);
+    /// Enters the epoch of these members. Only the first members are not in the log.
+    pub(super) fn enter(&mut self, members: &Members) {
+        self.epoch = members.epoch;
+        if members.epoch == 0 {
+            self.members = members.clone();
+        }
     }
 
-    /// Drops a change that has not got a slot yet.
-    pub(crate) fn withdraw_change(&mut self) {
-        self.membership.proposed = None;
+    /// The same with their number. It keeps first members that it knows already.
+    pub(super) fn seat(&mut self, members: &Members) {
+        self.n = members.list.len();
+        self.epoch = members.epoch;
+        if self.members.list.is_empty() {
+            self.enter(members);
+        }
     }
 
-    /// The slot that was applied last has decided these members.
-    pub(super) fn apply_change(&mut self, members: Members) {
-        let Membership { members: before, removed, proposed, .. } = &mut self.membership;
-        assert_eq!(members.epoch, before.epoch + 1, "the log passes through every epoch");
-        removed.extend(
-            before
-                .list
-                .iter()
-                .filter(|member| member.life != 0 && !members.list.contains(member))
-                .map(|member| member.life),
-        );
-        removed.drain(..removed.len().saturating_sub(MAX_REMOVED));
-        *proposed = None;
-        self.leadership.begin_epoch(self.applied);
-        self.set_members(members, self.applied - 1);
-        self.renew_segment();
+    /// Enters the epoch of the applied members.
+    pub(super) fn follow_log(&mut self) {
+        self.epoch = self.members.epoch;
     }
 
-    /// Takes the members of a slot or a snapshot. Until then the slots before `applied` were
-    /// applied.
-    pub(super) fn set_members(&mut self, members: Members, applied: u64) {
-        let own = self
-            .membership
-            .members
-            .list
-            .get(self.me.index())
-            .copied()
-            .filter(|_| self.knows_epoch());
-        self.membership.members = members;
-        // Where it may vote was derived from a majority of the epoch that has ended. An earlier
-        // incarnation may have voted in the next.
-        let was_waiting = !self.recovery.participation.includes(applied);
+    pub(super) fn next_epoch(self) -> Membership {
+        let Membership { members, removed, standing, .. } = self;
+        Membership {
+            epoch: members.epoch,
+            n: members.list.len(),
+            members,
+            removed,
+            standing,
+            ..Membership::default()
+        }
+    }
+
+    /// Makes this replica the only member of another cluster, with the same formats.
+    pub(super) fn begin_history(&mut self, own: Member, epoch: u64) {
+        self.members = Members { epoch, list: vec![own] };
+        self.voters.clear();
+        self.removed.clear();
+        self.standing = Standing { formats: self.formats(), ..Standing::default() };
+    }
+
+    /// A slot has decided these members.
+    pub(super) fn apply(&mut self, members: Members, voter: Voter) -> Place {
+        assert_eq!(members.epoch, self.members.epoch + 1, "the log passes through every epoch");
+        let gone = self.members.list.iter().filter(|member| !members.list.contains(member));
+        self.removed.extend(gone.map(|member| member.life).filter(|life| *life != 0));
+        self.removed.drain(..self.removed.len().saturating_sub(MAX_REMOVED));
+
+        self.proposed_change = None;
+        self.replace(members, voter)
+    }
+
+    /// A snapshot has these members.
+    pub(super) fn restore(&mut self, members: Members, removed: Vec<u64>, voter: Voter) -> Place {
+        self.removed = removed;
+        self.replace(members, voter)
+    }
+
+    fn replace(&mut self, members: Members, Voter { me, is_waiting }: Voter) -> Place {
+        let own = self.members.list.get(me.index()).copied().filter(|_| self.knows_epoch());
+        self.members = members;
+        let as_joiner = self.check_ticket();
+
         // It was removed, and another replica of its name has joined.
-        let is_replaced = own.is_some_and(|own| {
-            self.member_named(own.peer).is_some_and(|member| member.life != own.life)
-        });
-        if self.has_left_epoch() && (was_waiting || is_replaced) {
-            self.forget_place();
-        }
-        self.check_ticket();
+        let is_replaced =
+            own.is_some_and(|own| self.named(own.peer).is_some_and(|new| new.life != own.life));
+        // The slot that it waits for was derived from a majority of the epoch that has ended. An
+        // earlier incarnation may have voted in the next.
+        if self.has_left_epoch() && (is_waiting || is_replaced) { Place::Lost } else { as_joiner }
     }
 
-    fn member_named(&self, identity: SocketAddr) -> Option<Member> {
-        self.membership.members.list.iter().copied().find(|member| member.peer == identity)
+    fn named(&self, identity: SocketAddr) -> Option<Member> {
+        self.members.list.iter().copied().find(|member| member.peer == identity)
+    }
+}
+
+/// What waits for a slot.
+impl Membership {
+    pub(super) fn propose_change(&mut self, members: Members) {
+        self.proposed_change = Some(members);
     }
 
-    /// Notes that a joiner has become a member.
-    fn check_ticket(&mut self) {
-        let epoch = self.membership.members.epoch;
-        let Some(ticket) =
-            self.ticket().filter(|ticket| ticket.admitted.is_none() && ticket.epoch <= epoch)
-        else {
-            return;
-        };
-        let Some(member) = self.member_named(ticket.member.peer) else { return };
-        self.membership.standing.ticket = Some(Ticket { admitted: Some(epoch), ..ticket });
-        if member.life != ticket.member.life {
-            // The request was that of an earlier replica of this name.
-            self.forget_place();
-        }
+    pub(crate) fn propose_charter(&mut self, charter: Charter) {
+        self.proposed_charter = Some(charter);
     }
 
+    #[inline]
+    pub(super) fn has_proposal(&self) -> bool {
+        self.proposed_change.is_some() || self.proposed_charter.is_some()
+    }
+
+    #[inline]
+    pub(super) fn change(&self) -> Option<&Members> {
+        self.proposed_change.as_ref()
+    }
+
+    /// The change gets its slot, or is withdrawn.
+    #[inline]
+    pub(crate) fn take_change(&mut self) -> Option<Members> {
+        self.proposed_change.take()
+    }
+
+    #[inline]
+    pub(super) fn take_charter(&mut self) -> Option<Charter> {
+        self.proposed_charter.take()
+    }
+}
+
+/// What the data directory records.
+impl Membership {
+    #[inline]
     pub(crate) fn standing(&self) -> &Standing {
-        &self.membership.standing
+        &self.standing
     }
 
+    /// Takes the standing of a journal. Returns the charter that the state has had.
+    pub(super) fn restore_standing(&mut self, standing: Standing) -> Option<Charter> {
+        std::mem::replace(&mut self.standing, standing).charter
+    }
+
+    #[inline]
     pub(crate) fn formats(&self) -> FormatState {
-        self.membership.standing.formats
+        self.standing.formats
     }
 
     pub(crate) fn set_formats(&mut self, formats: FormatState) {
         assert!(formats.finalized() >= self.formats().finalized(), "final formats stay final");
-        self.membership.standing.formats = formats;
+        self.standing.formats = formats;
     }
 
-    pub(super) fn restore_standing(&mut self, standing: Standing) {
-        let in_state = std::mem::replace(&mut self.membership.standing, standing).charter;
-        in_state.into_iter().for_each(|charter| self.adopt_charter(charter));
-        if injected(Bug::TicketLost) && self.membership.standing.ticket.take().is_some() {
-            self.forget_place();
-        }
-        if injected(Bug::RemovedRejoins)
-            && let Some(ticket) = self.ticket().filter(|ticket| {
-                ticket.admitted.is_some() && self.member_named(ticket.member.peer).is_none()
-            })
-        {
-            self.request_membership(
-                Member { life: self.incarnation, ..ticket.member },
-                self.membership.members.epoch,
-            );
-        }
-        self.check_ticket();
+    pub(super) fn set_life(&mut self, life: u64) {
+        self.standing.life = Some(life);
     }
 
-    /// Gives a new data directory its number.
-    pub(crate) fn begin_life(&mut self) {
-        self.membership.standing.life = Some(self.incarnation);
-    }
-
-    /// The number by which others know this replica where a log begins.
-    pub(crate) fn life(&self) -> u64 {
-        self.membership.standing.life.unwrap_or(self.incarnation)
-    }
-
-    /// Makes a replica that has never voted a joiner of a cluster in this epoch.
-    pub(crate) fn request_membership(&mut self, member: Member, epoch: u64) {
-        self.membership.standing.life = Some(member.life);
-        self.membership.standing.ticket = Some(Ticket { member, epoch, admitted: None });
-        self.begin_log(Incarnations::default());
+    /// Keeps the first charter. Any later one has to be of the same cluster.
+    pub(super) fn adopt_charter(&mut self, charter: Charter) -> Result<(), Mismatch> {
+        self.proposed_charter = None;
+        let own = self.standing.charter.get_or_insert_with(|| charter.clone()).clone();
+        Credentials::Chartered(own).admit(&Credentials::Chartered(charter))
     }
 
     pub(crate) fn ticket(&self) -> Option<Ticket> {
-        self.membership.standing.ticket
+        self.standing.ticket
     }
 
-    /// Whether a joiner with this life was removed.
-    pub(crate) fn was_removed(&self, life: u64) -> bool {
-        self.membership.removed.contains(&life)
+    /// This replica wants to join a cluster that is in this epoch.
+    pub(super) fn issue_ticket(&mut self, member: Member, epoch: u64) {
+        self.set_life(member.life);
+        self.standing.ticket = Some(Ticket { member, epoch, admitted: None });
     }
 
-    #[inline]
-    pub(crate) fn charter(&self) -> Option<&Charter> {
-        self.membership.standing.charter.as_ref()
-    }
+    /// Notes that a joiner has become a member.
+    pub(super) fn check_ticket(&mut self) -> Place {
+        let epoch = self.members.epoch;
+        let is_open = |ticket: &Ticket| ticket.admitted.is_none() && ticket.epoch <= epoch;
+        let Some(ticket) = self.ticket().filter(is_open) else { return Place::Kept };
+        let Some(member) = self.named(ticket.member.peer) else { return Place::Kept };
 
-    pub(crate) fn founders(&self) -> Founders {
-        Founders(self.incarnations().0.values().copied().collect())
-    }
-
-    pub(crate) fn credentials(&self) -> Credentials {
-        self.charter()
-            .cloned()
-            .map_or_else(|| Credentials::Founded(self.founders()), Credentials::Chartered)
-    }
-
-    /// Proposes a charter, if this replica leads.
-    pub(crate) fn propose_charter(&mut self, charter: Charter) {
-        self.membership.proposed_charter = Some(charter);
-    }
-
-    /// Only the first charter in the log counts.
-    pub(super) fn apply_charter(&mut self, charter: Charter) {
-        if self.integrity.history.is_none() {
-            self.integrity.history = Some(charter.first_history());
-            self.adopt_charter(charter);
-        }
-    }
-
-    /// Takes the charter from the log, a snapshot, a journal or a heartbeat.
-    pub(crate) fn adopt_charter(&mut self, charter: Charter) {
-        self.membership.proposed_charter = None;
-        let own = self.membership.standing.charter.get_or_insert_with(|| charter.clone()).clone();
-        if let Err(mismatch) = Credentials::Chartered(own).admit(&Credentials::Chartered(charter)) {
-            self.fail(ReplicaError::OtherCluster(mismatch));
-        }
-    }
-
-    /// The replica with what it has applied, as process `me` of the new cluster. No replica has
-    /// voted there, and clients have to send again what was under way. `incarnation` as for
-    /// [`new`](Replica::new).
-    #[must_use]
-    pub fn next_epoch(self, me: Pid, incarnation: u64) -> Replica<S> {
-        let Replica {
-            machine,
-            sessions,
-            applied,
-            log,
-            decisions,
-            leadership,
-            voting,
-            recovery,
-            membership,
-            clock,
-            integrity,
-            activity,
-            watchdog,
-            ..
-        } = self;
-        let (n, epoch) = (membership.members.list.len(), membership.members.epoch);
-        let mut next = Replica {
-            sessions,
-            applied,
-            log,
-            decisions: decisions.next_epoch(),
-            leadership: leadership.next_epoch(me, incarnation),
-            voting: voting.next_epoch(),
-            recovery: recovery.next_epoch(),
-            clock: clock.next_epoch(),
-            membership: Membership {
-                n,
-                epoch,
-                proposed: None,
-                proposed_charter: None,
-                chain: membership.chain.next_epoch(),
-                ..membership
-            },
-            integrity,
-            activity,
-            watchdog,
-            ..Replica::new(me, n, incarnation, machine)
-        };
-        next.proposals.next = applied;
-        next.recall();
-        next
-    }
-
-    /// Like [`next_epoch`](Replica::next_epoch), for a replica that does not vote and has heard of
-    /// a later epoch than its state has.
-    pub(crate) fn skip_to_epoch(
-        mut self,
-        me: Pid,
-        members: &Members,
-        incarnation: u64,
-    ) -> Replica<S> {
-        if !self.recovery.participation.includes(self.applied) {
-            self.forget_place();
-        }
-        let mut next = self.next_epoch(me, incarnation);
-        next.seat(me, members);
-        next
+        self.standing.ticket = Some(Ticket { admitted: Some(epoch), ..ticket });
+        // With another life, the request was that of an earlier replica of this name.
+        if member.life == ticket.member.life { Place::Kept } else { Place::Lost }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::Place::{Kept, Lost};
     use super::*;
-    use crate::machine::Plain;
+
+    /// The member 21 has the port 2 and the life 1.
+    fn member(code: u16) -> Member {
+        let address = ([127, 0, 0, 1], code / 10).into();
+        Member { peer: address, door: address, life: (code % 10).into() }
+    }
+
+    fn members(epoch: u64, codes: &[u16]) -> Members {
+        Members { epoch, list: codes.iter().copied().map(member).collect() }
+    }
+
+    fn among(codes: &[u16]) -> Membership {
+        let mut membership = Membership::default();
+        membership.seat(&members(0, codes));
+        membership
+    }
 
     #[test]
-    fn a_replica_that_has_recovered_knows_its_cluster() {
-        let at = |port: u16| SocketAddr::from(([127, 0, 0, 1], port));
-        let members = |epoch, ports: &[u16]| Members {
-            epoch,
-            list: ports.iter().map(|p| Member { peer: at(*p), door: at(*p), life: 0 }).collect(),
-        };
-        // The members on its disk, those that others know, its address, and the epoch and process
-        // id with which it goes on.
-        let table = [
-            (
-                "it has lived before, and knows better",
-                members(1, &[1, 2, 3]),
-                members(0, &[1, 2]),
-                3,
-                (1, Some(2)),
-            ),
-            (
-                "it has joined, and learned nothing yet",
-                members(0, &[]),
-                members(1, &[1, 2]),
-                2,
-                (1, Some(1)),
-            ),
-            (
-                "it has joined, and has the state of before",
-                members(0, &[1]),
-                members(1, &[1, 2]),
-                2,
-                (1, Some(1)),
-            ),
-            (
-                "the others have moved, and perhaps forgotten it",
-                members(0, &[1, 2]),
-                members(1, &[2, 3]),
-                2,
-                (0, Some(1)),
-            ),
-            ("it has been removed", members(2, &[1]), members(0, &[1, 2]), 2, (2, None)),
-        ];
-        for (case, known, told, own, (epoch, place)) in table {
-            let mut replica = Replica::new(Pid::new(0), 1, 7, Plain::default());
-            replica.membership =
-                Membership { epoch: known.epoch, members: known.clone(), ..replica.membership };
-            let (replica, members) = replica.rejoin(&told, at(own));
-            let found = (replica.epoch(), members.place(at(own)));
-            assert_eq!((found, members.epoch), ((epoch, place), epoch), "{case}");
-            assert!(
-                place.is_none_or(|place| replica.me == Pid::new(place)
-                    && replica.membership.n == members.list.len()),
-                "{case}"
-            );
+    fn a_member_loses_its_place_if_another_incarnation_may_have_voted() {
+        // The member 21 takes a snapshot with these members.
+        for case @ (epoch, codes, is_waiting, place) in [
+            (0, &[10, 21][..], true, Kept),
+            (1, &[10, 21, 31], false, Kept),
+            (1, &[10, 21, 31], true, Lost),
+            (1, &[10], false, Kept),
+            (2, &[10, 22], false, Lost),
+        ] {
+            let mut membership = among(&[10, 21]);
+            let voter = Voter { me: Pid::new(1), is_waiting };
+            assert_eq!(membership.restore(members(epoch, codes), vec![], voter), place, "{case:?}");
+            assert_eq!(membership.has_left_epoch(), epoch > 0, "{case:?}");
+
+            let next = membership.next_epoch();
+            assert_eq!((next.knows_epoch(), next.n()), (true, codes.len()), "{case:?}");
+        }
+    }
+
+    #[test]
+    fn a_change_admits_a_joiner_and_remembers_a_removed_one() {
+        // The joiner 31 has asked in this epoch, and applies the members of epoch 1.
+        for case @ (asked_in, codes, admitted, place, removed) in [
+            (0, &[10, 27, 31][..], Some(1), Kept, &[][..]),
+            (0, &[10, 27, 32], Some(1), Lost, &[]),
+            (2, &[10, 27, 32], None, Kept, &[]),
+            (0, &[10], None, Kept, &[7]),
+            (0, &[27], None, Kept, &[]),
+        ] {
+            let mut membership = among(&[10, 27]);
+            membership.issue_ticket(member(31), asked_in);
+
+            let voter = Voter { me: Pid::new(2), is_waiting: false };
+            assert_eq!(membership.apply(members(1, codes), voter), place, "{case:?}");
+            assert_eq!(membership.ticket().and_then(|it| it.admitted), admitted, "{case:?}");
+            assert_eq!(membership.removed(), removed, "{case:?}");
         }
     }
 }

@@ -10,6 +10,7 @@
 
 use super::relay::Relay;
 use super::retry::Route;
+use super::seals::padding;
 use super::{MOST, Replica};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
@@ -70,13 +71,13 @@ impl<S: StateMachine> Replica<S> {
     /// The own batches that the algorithm has yet to commit.
     #[inline]
     pub(crate) fn request(&self) -> impl Iterator<Item = &Batch> {
-        let offers = &self.membership.chain.offers;
+        let offers = &self.offers;
         offers.open.iter().skip_while(|batch| offers.is_committed(batch))
     }
 
     /// The same, after those that it [carries](super::relay) for other members.
     pub(crate) fn uncommitted(&self) -> impl Iterator<Item = &Batch> {
-        let offers = &self.membership.chain.offers;
+        let offers = &self.offers;
         offers.relay.carried().filter(|batch| !offers.is_committed(batch)).chain(self.request())
     }
 
@@ -91,31 +92,31 @@ impl<S: StateMachine> Replica<S> {
 
     /// Whether the algorithm runs phase after phase here without reading the request.
     pub(crate) fn set_passed_over(&mut self, is_passed_over: bool) {
-        self.membership.chain.offers.relay.set_passed_over(is_passed_over);
+        self.offers.relay.set_passed_over(is_passed_over);
     }
 
     /// The algorithm has committed this request.
     pub(crate) fn note_request(&mut self, request: &[Batch]) {
         if request.last().is_some_and(|last| last.origin() == self.incarnation) {
-            self.membership.chain.offers.relay.is_needed = false;
+            self.offers.relay.is_needed = false;
         }
     }
 
     /// The algorithm has committed a batch, so the next request need not wait for the disk.
     pub(crate) fn note_committed(&mut self, batch: &Batch) {
-        let last = self.membership.chain.offers.committed.entry(batch.origin()).or_default();
+        let last = self.offers.committed.entry(batch.origin()).or_default();
         *last = batch.number().max(*last);
     }
 
     /// The run restarts from its journal, which may revoke commits that were not durable.
     pub(crate) fn forget_commits(&mut self) {
-        self.membership.chain.offers.committed.clear();
+        self.offers.committed.clear();
     }
 
     /// Whether it has open batches, or has had some since the last turn of the relay.
     #[inline]
     pub(crate) fn has_offers(&self) -> bool {
-        let offers = &self.membership.chain.offers;
+        let offers = &self.offers;
         !offers.open.is_empty() || !offers.relay.is_idle()
     }
 
@@ -123,8 +124,8 @@ impl<S: StateMachine> Replica<S> {
     /// ones: a crash may revoke that commit, and a request must have no gap.
     pub(crate) fn batches_to_relay(&mut self, timeout: u64, max_bytes: usize) -> Vec<Batch> {
         self.withdraw_seal();
-        let waits = self.request().next().is_some() && !self.voters().is_empty();
-        let Offers { open, relay, .. } = &mut self.membership.chain.offers;
+        let waits = self.request().next().is_some() && !self.membership.voters().is_empty();
+        let Offers { open, relay, .. } = &mut self.offers;
         let oldest = open.front().filter(|_| waits).map(Batch::number);
 
         // A slow member is not heard. Its long batches can wait: its delegate has their commands.
@@ -147,13 +148,13 @@ impl<S: StateMachine> Replica<S> {
     pub(crate) fn carry(&mut self, first: u64, batches: Vec<Batch>) {
         // A seal is valid only in the segment for which it was made.
         if self.has_algorithm() && self.is_member() && self.segment().first == first {
-            self.membership.chain.offers.relay.carry(batches, self.leadership.timer.awake);
+            self.offers.relay.carry(batches, self.leadership.timer.awake);
         }
     }
 
     /// Whether the algorithm leaves an own batch uncommitted for long, although a majority answers.
     pub(crate) fn has_stalled(&self) -> bool {
-        self.membership.chain.offers.relay.has_stalled()
+        self.offers.relay.has_stalled()
     }
 
     /// A batch is being applied. A request has no gaps, so the earlier ones were applied, too.
@@ -163,7 +164,7 @@ impl<S: StateMachine> Replica<S> {
             return;
         }
 
-        let open = &mut self.membership.chain.offers.open;
+        let open = &mut self.offers.open;
         while open.pop_front_if(|batch| batch.number() <= applied.number()).is_some() {}
 
         // The algorithm takes requests here again, whereas the relay may be gone.
@@ -174,35 +175,30 @@ impl<S: StateMachine> Replica<S> {
 
     /// Has a barrier committed for the reads of this question, if an algorithm orders the log.
     pub(crate) fn offer_barrier(&mut self, question: u64) {
-        if self.has_algorithm()
-            && self.is_member()
-            && self.membership.chain.offers.barriers.len() < MAX_BARRIERS
-        {
-            self.membership.chain.offers.barriers.insert(question);
+        if self.has_algorithm() && self.is_member() && self.offers.barriers.len() < MAX_BARRIERS {
+            self.offers.barriers.insert(question);
         }
     }
 
     /// Has the current segment of an algorithm sealed.
     pub(crate) fn demand_seal(&mut self) {
-        self.membership.chain.offers.needs_seal = true;
+        self.offers.needs_seal = true;
     }
 
     /// Adds what waits to the [request](Replica::request). `is_full`: the segment is due for a seal.
     pub(crate) fn extend_request(&mut self, is_full: bool) {
         self.withdraw_seal();
-        if self.membership.chain.offers.is_sealing {
+        if self.offers.is_sealing {
             return;
         }
 
         // Wall clocks differ, so only one member may start the clock of the log from its own.
-        let leads = self.membership.chain.leader() == Some(self.me);
+        let leads = self.acting_leader() == Some(self.me);
         let starts_clock = leads && self.clock.is_guessing();
         let time = if starts_clock { self.clock.time } else { self.clock.known().unwrap_or(0) };
 
-        if !self.membership.chain.offers.barriers.is_empty()
-            && self.request().count() < MAX_REQUEST_BATCHES
-        {
-            for question in std::mem::take(&mut self.membership.chain.offers.barriers) {
+        if !self.offers.barriers.is_empty() && self.request().count() < MAX_REQUEST_BATCHES {
+            for question in std::mem::take(&mut self.offers.barriers) {
                 self.push_offer(|origin, number| {
                     Batch::with_marker(origin, number, time, &Marker::Barrier { question })
                 });
@@ -210,7 +206,7 @@ impl<S: StateMachine> Replica<S> {
         }
         self.offer_commands(time);
 
-        let offers = &mut self.membership.chain.offers;
+        let offers = &mut self.offers;
         let is_demanded = std::mem::take(&mut offers.needs_entry)
             | self.leadership.demand.take().is_some()
             | (starts_clock && offers.open.is_empty());
@@ -223,15 +219,14 @@ impl<S: StateMachine> Replica<S> {
     /// Stops offering a change of the members or the ordering that is no longer wanted. An algorithm
     /// that has read it may still commit it.
     fn withdraw_seal(&mut self) {
-        let chain = &mut self.membership.chain;
         let is_withdrawn = |seal: &mut Batch| match seal.marker() {
             Some(Marker::Seal { next, .. }) => {
-                next != chain.segment.ordering && chain.switch != Some(next)
+                next != self.chain.segment().ordering && self.choice.switch() != Some(&next)
             }
-            _ => self.membership.proposed != seal.changes(),
+            _ => self.membership.change() != seal.changes().as_ref(),
         };
-        chain.offers.is_sealing =
-            chain.offers.is_sealing && chain.offers.open.pop_back_if(is_withdrawn).is_none();
+        self.offers.is_sealing =
+            self.offers.is_sealing && self.offers.open.pop_back_if(is_withdrawn).is_none();
     }
 
     fn offer_commands(&mut self, time: u64) {
@@ -242,19 +237,19 @@ impl<S: StateMachine> Replica<S> {
         {
             self.proposals.number += 1;
             let batch = self.next_commands(self.proposals.number, time);
-            self.membership.chain.offers.push(batch);
+            self.offers.push(batch);
         }
     }
 
     fn offer_seal(&mut self, is_full: bool, time: u64) {
-        let chain = &self.membership.chain;
-        let admits = chain.offers.applicant;
-        if let Some(members) = self.membership.proposed.clone() {
+        let switch = self.choice.switch();
+        let admits = self.offers.applicant;
+        if let Some(members) = self.membership.change().cloned() {
             self.push_offer(|origin, number| Batch::change(origin, number, &members));
-        } else if is_full || chain.offers.needs_seal || admits.is_some() || chain.switch.is_some() {
-            let next = chain.switch.as_ref().unwrap_or(&chain.segment.ordering).clone();
+        } else if is_full || self.offers.needs_seal || admits.is_some() || switch.is_some() {
+            let next = switch.unwrap_or(&self.chain.segment().ordering).clone();
             if !next.is_algorithm() {
-                for _ in chain.padding(self.applied) {
+                for _ in padding(self.segment(), self.applied) {
                     self.push_offer(|origin, number| Batch::new(origin, number, None, time, &[]));
                 }
             }
@@ -263,11 +258,11 @@ impl<S: StateMachine> Replica<S> {
         } else {
             return;
         }
-        self.membership.chain.offers.is_sealing = true;
+        self.offers.is_sealing = true;
     }
 
     fn push_offer(&mut self, batch: impl FnOnce(u64, u64) -> Batch) {
         self.proposals.number += 1;
-        self.membership.chain.offers.push(batch(self.incarnation, self.proposals.number));
+        self.offers.push(batch(self.incarnation, self.proposals.number));
     }
 }

@@ -85,10 +85,9 @@ impl<S: StateMachine> Replica<S> {
         !self.commands.are_sent()
             || !self.forwarded.to_propose.is_empty()
             || self.proposals.empty_slots > 0
-            || self.membership.proposed.is_some()
-            || self.membership.proposed_charter.is_some()
+            || self.membership.has_proposal()
             || self.leadership.successor.is_some()
-            || self.membership.chain.switch.is_some()
+            || self.choice.switch().is_some()
     }
 
     #[inline]
@@ -114,10 +113,10 @@ impl<S: StateMachine> Replica<S> {
     /// commands.
     fn next_batch(&mut self, slot: u64) -> Batch {
         let (incarnation, number) = (self.incarnation, self.proposals.number);
-        if let Some(charter) = self.membership.proposed_charter.take() {
+        if let Some(charter) = self.membership.take_charter() {
             return Batch::with_text(incarnation, number, &charter);
         }
-        if let Some(members) = self.membership.proposed.take() {
+        if let Some(members) = self.membership.take_change() {
             // If the slot decides something else, the change has to be asked for again.
             return Batch::change(incarnation, number, &members);
         }
@@ -126,7 +125,7 @@ impl<S: StateMachine> Replica<S> {
             self.proposals.open.push_back(Proposal { slot, number, bytes: 0 });
             return Batch::new(incarnation, number, None, 0, &[]);
         }
-        if let Some(next) = self.membership.chain.switch.take() {
+        if let Some(next) = self.choice.take_switch() {
             let seal = Marker::Seal { next, admits: None };
             return Batch::with_marker(incarnation, number, self.clock.time, &seal);
         }
@@ -151,7 +150,7 @@ impl<S: StateMachine> Replica<S> {
         records.resize(HEADER, 0);
         // Clients of a busy leader would leave no room for those of other replicas: in most slots
         // these come first.
-        if turn % self.membership.n as u64 != self.me.index() as u64 {
+        if turn % self.membership.n() as u64 != self.me.index() as u64 {
             self.forwarded.to_propose.fill(&mut records, &mut self.sessions);
         }
         let is_first = records.len() == HEADER;

@@ -15,7 +15,7 @@ use super::{Replica, WINDOW};
 use crate::batch::Batch;
 use crate::cluster::Fork;
 use crate::cluster::formats::ENDING_PROTOCOL;
-use crate::cluster::members::{Member, Members};
+use crate::cluster::members::Member;
 use crate::cluster::standing::Standing;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
@@ -211,7 +211,7 @@ impl<S: StateMachine> Replica<S> {
         {
             self.apply(&batch);
         }
-        self.membership.epoch = self.membership.members.epoch;
+        self.membership.follow_log();
     }
 
     /// Goes on with what an earlier incarnation has left.
@@ -235,13 +235,16 @@ impl<S: StateMachine> Replica<S> {
             Recovery { participation: Participation::From(fork.slot), ..Recovery::default() };
         self.leadership.begin_epoch(fork.slot);
 
-        self.membership.members = Members { epoch: fork.epoch, list: vec![own] };
-        self.membership.removed.clear();
-        self.membership.chain.restart();
-        self.membership.standing = Standing { formats: self.formats(), ..Standing::default() };
+        self.membership.begin_history(own, fork.epoch);
+        self.chain.restart();
+        self.choice = Default::default();
+        self.offers = Default::default();
+        self.void_slots = 0..0;
         // A backup has no standing. If its head needs final formats, a hold would promise too much.
-        if !self.abandoned().is_empty() {
-            self.membership.standing.formats.finalize(ENDING_PROTOCOL);
+        if !self.chain.abandoned().is_empty() {
+            let mut formats = self.membership.formats();
+            formats.finalize(ENDING_PROTOCOL);
+            self.membership.set_formats(formats);
         }
         self.integrity.history = None;
         self.apply_charter(fork.charter.clone());
@@ -311,7 +314,7 @@ impl<S: StateMachine> Replica<S> {
     /// leader.
     pub(super) fn has_voted_before(&self, slot: u64) -> bool {
         let Recovery { votes, led_before, .. } = &self.recovery;
-        votes.get(&slot).is_some_and(|vote| vote.epoch == self.membership.epoch)
+        votes.get(&slot).is_some_and(|vote| vote.epoch == self.membership.epoch())
             || slot < *led_before && self.leader_of(slot) == self.me
     }
 
@@ -320,13 +323,17 @@ impl<S: StateMachine> Replica<S> {
     /// algorithm orders the log, all instances are void.
     pub(super) fn is_void(&self, slot: u64) -> bool {
         self.has_algorithm()
-            || self.recovery.votes.get(&slot).is_some_and(|vote| vote.epoch > self.membership.epoch)
+            || self
+                .recovery
+                .votes
+                .get(&slot)
+                .is_some_and(|vote| vote.epoch > self.membership.epoch())
     }
 
     /// With what to go on in a slot in which an earlier incarnation has spoken: the phase, and the
     /// estimate with its phase. Without a vote that is `batch`.
     pub(super) fn recover_vote(&mut self, slot: u64, batch: Batch) -> (u64, Option<Phase>, Batch) {
-        let epoch = self.membership.epoch;
+        let epoch = self.membership.epoch();
         let voted = self.recovery.votes.remove(&slot).filter(|vote| vote.epoch == epoch);
         let Vote { round, ts, x, .. } =
             voted.unwrap_or(Vote { epoch, round: 0, ts: None, x: batch });
@@ -336,7 +343,7 @@ impl<S: StateMachine> Replica<S> {
     /// Goes on with the slots in which an earlier incarnation has voted, and with those that other
     /// replicas have opened.
     pub(super) fn resume(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
-        let (epoch, end) = (self.membership.epoch, self.applied + WINDOW);
+        let (epoch, end) = (self.membership.epoch(), self.applied + WINDOW);
         let Recovery { votes, called, .. } = &mut self.recovery;
         *votes = votes.split_off(&self.applied);
         let mut slots: Vec<u64> = votes
@@ -353,6 +360,7 @@ impl<S: StateMachine> Replica<S> {
 mod tests {
     use super::*;
     use crate::machine::Plain;
+    use crate::ordering::chain::Boundary;
     use crate::ordering::segment::{Cause, OrderingId};
     use crate::platform::environment::Environment;
 
@@ -363,10 +371,11 @@ mod tests {
         for has_abandoned in [false, true] {
             let mut replica = Replica::new(Pid::new(0), 1, 7, Plain::default());
             if has_abandoned {
-                replica.membership.chain.abandoned.insert(OrderingId::Slots, Cause::Stall);
+                replica.chain.apply(Boundary::Seal(OrderingId::named("raft")), 0);
+                replica.chain.apply(Boundary::ForcedSeal(Cause::Stall), 1);
             }
             replica.begin_history(Member { peer: address, door: address, life: 0 }, &fork, 0);
-            assert_eq!(replica.formats().excludes(ENDING_PROTOCOL - 1), has_abandoned);
+            assert_eq!(replica.membership.formats().excludes(ENDING_PROTOCOL - 1), has_abandoned);
         }
     }
 }

@@ -219,14 +219,14 @@ impl<S: StateMachine> Replica<S> {
             put(numbers.len() as u64);
             numbers.iter().for_each(|last| put((*last).into()));
         }
-        let mut members = self.membership.members.to_string();
+        let mut members = self.membership.members().to_string();
         if let Some(charter) = self.charter() {
             let history = self.integrity.history.map_or(0, u64::from);
             let removed: String =
-                self.membership.removed.iter().map(|life| format!(" {life}")).collect();
+                self.membership.removed().iter().map(|life| format!(" {life}")).collect();
             let format = match self.segment() {
-                segment if !self.abandoned().is_empty() => {
-                    format!("{FORMAT_WITH_ABANDONED}{}\n{segment}\n", self.abandoned())
+                segment if !self.chain.abandoned().is_empty() => {
+                    format!("{FORMAT_WITH_ABANDONED}{}\n{segment}\n", self.chain.abandoned())
                 }
                 Segment { first: 0, .. } => FORMAT.into(),
                 segment => format!("{FORMAT_WITH_SEGMENT}{segment}\n"),
@@ -307,11 +307,13 @@ impl<S: StateMachine> Replica<S> {
         self.decisions.skip(before, applied - before);
         (self.applied, self.sessions, self.log, self.clock.log) =
             (applied, sessions, Log::default(), time);
-        (self.integrity.history, self.membership.removed) = (history, removed);
+        self.integrity.history = history;
         self.leadership.set_terms(terms);
-        self.set_members(members, before);
-        self.enter_segment(segment, before);
-        self.membership.chain.abandoned = abandoned;
+        let place = self.membership.restore(members, removed, self.voter(before));
+        self.update_place(place);
+        if let Some(ended) = self.chain.restore(segment, abandoned) {
+            self.enter_segment(&ended, before);
+        }
         self.proposals.skip_to(applied);
         let mut unanswered: BTreeMap<u32, usize> = BTreeMap::new();
         self.commands
@@ -345,7 +347,7 @@ mod tests {
             let mut source = new();
             source.apply_charter("cluster a 1".parse().expect("a charter"));
             source.applied = applied;
-            source.membership.chain.segment.first = first;
+            source.chain.restore(Segment { first, ..Segment::default() }, Abandoned::default());
             assert_eq!(new().restore(&source.snapshot()).is_some(), is_taken, "{applied}, {first}");
         }
     }

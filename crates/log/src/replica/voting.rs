@@ -114,7 +114,7 @@ impl<S: StateMachine> App<SlotVoting<Batch>> for Replica<S> {
     fn keep(&mut self, slot: InstanceId, round: u64, state: &SlotVoting<Batch>) {
         self.voting.to_store.push((
             slot,
-            Vote { epoch: self.membership.epoch, round, ts: state.ts, x: state.x.clone() },
+            Vote { epoch: self.membership.epoch(), round, ts: state.ts, x: state.x.clone() },
         ));
     }
 

@@ -121,8 +121,11 @@ impl Admission {
         let (place, n) = (members.place(self.own.identity()), members.list.len());
         let place = match self.start {
             Start::Learner(_) => place.is_none().then_some(n),
-            Start::Member | Start::Join(_) => place
-                .or(replica.ticket().is_some_and(|ticket| ticket.admitted.is_none()).then_some(n)),
+            Start::Member | Start::Join(_) => place.or(replica
+                .membership
+                .ticket()
+                .is_some_and(|ticket| ticket.admitted.is_none())
+                .then_some(n)),
         };
         place.map(Pid::new)
     }
@@ -187,9 +190,9 @@ impl Admission {
             replica.begin_life();
         }
         if let Some(release) = config.hold {
-            let mut formats = replica.formats();
+            let mut formats = replica.membership.formats();
             formats.hold_at(release.protocol());
-            replica.set_formats(formats);
+            replica.membership.set_formats(formats);
         }
         if let Some(Ok(contact)) = &self.contact {
             match replica.credentials().admit(&contact.heartbeat.credentials) {
@@ -252,6 +255,7 @@ impl Admission {
     ) -> Result<Members, ReplicaError> {
         let known = replica.members();
         if replica
+            .membership
             .ticket()
             .is_some_and(|ticket| ticket.admitted.is_none_or(|epoch| known.epoch < epoch))
         {
@@ -269,7 +273,7 @@ impl Admission {
         replica: &mut Replica<S>,
     ) -> Result<Members, ReplicaError> {
         let (known, own) = (replica.members().clone(), self.own.identity());
-        match replica.ticket() {
+        match replica.membership.ticket() {
             // It stays with the members that it knows: all replicas may have lost later slots, and
             // then need its vote to decide them again.
             Some(Ticket { admitted: Some(epoch), .. }) if known.epoch >= epoch => return Ok(known),
@@ -302,7 +306,7 @@ impl Admission {
             return Ok(known);
         } else if !is_listed {
             return Err(ReplicaError::Removed);
-        } else if replica.standing().life.is_some() {
+        } else if replica.membership.standing().life.is_some() {
             // The listed member may be a later replica of this name. Only earlier releases add a
             // joiner without a ticket.
             replica.forget_place();

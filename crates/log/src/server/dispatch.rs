@@ -116,7 +116,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             (Message::Poll { question }, _) => self.polls.push(from, question),
             (Message::PollReport { question, end }, Some(who)) => {
-                self.replica.hear_report(Pid::new(who), question, end)
+                self.replica.question.hear_report(Pid::new(who), question, end)
             }
 
             // The start without stored votes.

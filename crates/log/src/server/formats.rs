@@ -67,7 +67,10 @@ struct Weakest {
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn format_report(&self) -> FormatReport {
-        FormatReport { state: self.replica.formats(), learners: self.table.learner_protocol() }
+        FormatReport {
+            state: self.replica.membership.formats(),
+            learners: self.table.learner_protocol(),
+        }
     }
 
     /// Takes the credentials from a member that cannot read the final formats, so that it is
@@ -75,7 +78,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn screen_release(&self, mut beat: Heartbeat) -> Heartbeat {
         let is_member = beat.sender().is_some_and(|(_, sender)| sender.role != Role::Learner);
         if is_member
-            && self.replica.formats().excludes(beat.protocol())
+            && self.replica.membership.formats().excludes(beat.protocol())
             && self.replica.credentials().admit(&beat.credentials).is_ok()
         {
             beat.credentials = Credentials::EarlierRelease;
@@ -91,7 +94,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         let Some(FormatReport { state: theirs, .. }) = beat.formats else { return };
 
-        let mut own = self.replica.formats();
+        let mut own = self.replica.membership.formats();
         if let Some(hold) = theirs.hold().filter(|_| !injected(Bug::HoldNotShared)) {
             own.hold_at(hold);
         }
@@ -106,15 +109,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     fn change_formats(&mut self, formats: FormatState) {
-        if formats != self.replica.formats() {
-            self.replica.set_formats(formats);
+        if formats != self.replica.membership.formats() {
+            self.replica.membership.set_formats(formats);
             self.heartbeats.hurry();
         }
     }
 
     /// Finalises what no hold keeps back. Returns the formats for the health.
     pub(super) fn negotiate_formats(&mut self) -> Formats {
-        let mut own = self.replica.formats();
+        let mut own = self.replica.membership.formats();
         if let Some(limit) = own.next_automatic() {
             own.finalize(limit.min(self.weakest().protocol));
             self.change_formats(own);
@@ -126,7 +129,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     fn weakest(&self) -> Weakest {
         let Server { replica, table, formats, .. } = self;
         // In another epoch, the cluster may have members that this replica does not know.
-        if replica.charter().is_none() || !replica.knows_epoch() {
+        if replica.charter().is_none() || !replica.membership.knows_epoch() {
             return Weakest { protocol: 0, member: Some(self.me.index()) };
         }
 
@@ -145,7 +148,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// One step of an operator's finalisation, which has begun at this time. `None`: it goes on.
     pub(super) fn step_finalization(&mut self, started_at: u64) -> Option<Answer> {
-        let mut own = self.replica.formats();
+        let mut own = self.replica.membership.formats();
         if own.formats() == Formats::Final {
             let has_heard = |who: usize| {
                 let report = self.formats.reports[who];

@@ -1,11 +1,15 @@
 //! Derives the [`Health`] of a replica from its parts, after each heartbeat. For example, it is not
 //! ready while it fetches a state.
 
+use super::catch_up::SETTLED;
 use super::readiness::{Reach, Stage};
 use super::{Protocol, Server};
+use crate::error::ReplicaError;
 use crate::machine::StateMachine;
 use crate::obstacle::Obstacle;
+use crate::ordering::choice::{self, Decision};
 use crate::progress::{Health, Load, Progress, Role};
+use heardof_core::Pid;
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// The members in their order, and then the learners.
@@ -26,13 +30,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let replicas = self.progress();
         let place @ (_, n) = self.replica.place();
         let reach = Reach::new(&replicas[..n], |who| self.timing.is_blocked(who, place, self.now));
-        let is_switching = self.choose_ordering(&replicas, reach.has_majority());
+        let voters = Pid::all(n).filter(|q| replicas[q.index()].votes());
+        self.replica.set_voters(if reach.has_majority() { voters.collect() } else { vec![] });
+        let is_switching = self.choose_ordering() == Decision::Switch;
 
         let has_stalled = self.replica.has_stalled();
         if has_stalled {
             self.events.report_stall(self.replica.applied(), self.replica.segment());
         }
-        self.events.report_abandoned(self.replica.abandoned(), self.replica.support());
+        self.events.report_abandoned(self.replica.chain.abandoned(), self.replica.choice.support());
         let obstacle = self.obstacle(&reach, has_stalled);
         self.events.report_wait(self.now, obstacle.as_ref());
         let is_ready = obstacle.is_none();
@@ -42,7 +48,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let formats = self.negotiate_formats();
         let of_members = self.peers.others().map(|who| self.table.protocol_of(who));
         let reported = of_members.fold(self.table.learner_protocol(), u32::min);
-        let protocol = self.replica.formats().writable(reported);
+        let protocol = self.replica.membership.formats().writable(reported);
         let is_caught_up =
             is_ready && self.table.furthest(self.now) <= Some(self.replica.applied());
         if is_caught_up {
@@ -60,16 +66,36 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             segment: self.replica.segment().clone(),
             is_unproved: self.orderings.has_unproved(&self.replica.segment().ordering),
             is_switching,
-            abandoned: self.replica.abandoned().cause_of(&self.replica.support().preferred),
+            abandoned: self.replica.choice.abandonment(&self.replica.chain),
             load: self.load(has_stalled),
             hang: None,
             obstacle,
         };
     }
 
+    fn choose_ordering(&mut self) -> Decision {
+        let Server { replica, table, now, .. } = self;
+        let facts = choice::Facts {
+            chain: &replica.chain,
+            others: &table.orderings(*now),
+            is_whole: replica.membership.voters().len() == replica.place().1
+                && replica.charter().is_some(),
+            is_current: !replica.is_learner()
+                && replica.membership.knows_epoch()
+                && *now > SETTLED
+                && table.furthest(*now) <= Some(replica.applied()),
+        };
+
+        let decision = replica.choice.review(&facts);
+        if decision == Decision::Stranded {
+            replica.fail(ReplicaError::UnknownOrdering(replica.segment().ordering.clone()));
+        }
+        decision
+    }
+
     fn role(&self) -> Role {
         match self.replica.is_member() {
-            true if self.is_handing_over() => Role::Closing,
+            true if self.handover.is_closing() => Role::Closing,
             true if self.replica.leader() == self.me => Role::Leader,
             true => Role::Follower,
             false if self.replica.is_learner() => Role::Learner,
@@ -109,7 +135,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             timeout: self.timing.timeout(),
             slow_turns: reading.slow_turns,
             queued_bytes: reading.queued_bytes,
-            seals: self.replica.seals(),
+            seals: self.replica.chain.seals(),
             stalls: self.events.stalls(),
             has_stalled,
         }

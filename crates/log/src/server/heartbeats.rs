@@ -11,7 +11,6 @@ use super::serving::backlog::Kind;
 use super::{Protocol, Server};
 use crate::cluster::PROTOCOL;
 use crate::message::Message;
-use crate::ordering::segment::OrderingReport;
 use crate::platform::network::Network;
 use crate::progress::{Callee, Epoch, Heartbeat, Progress, Role, Sender};
 use crate::{Event, StateMachine};
@@ -119,12 +118,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             credentials: replica.credentials(),
             histories: slots.filter_map(|slot| Some((slot, history(slot)?))).collect(),
             conflict: None,
-            orderings: OrderingReport {
-                segment: replica.segment().first,
-                support: replica.support().clone(),
-                is_retrying: replica.is_retrying(),
-            },
-            ending: self.ending.filter(|own| own.vote.segment == replica.segment().first),
+            orderings: replica.choice.report(&replica.chain),
+            ending: self.fallback.report(replica.segment().first),
             stall: self.timing.reading().stall,
             is_waiting: self.timing.is_waiting(),
             unheard: (!replica.is_learner()).then(|| {

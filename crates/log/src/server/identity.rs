@@ -162,7 +162,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             if !founders.0.is_empty() {
                 founders.0.push(self.configuration_digest());
             }
-            self.replica.propose_charter(Charter { id, founders });
+            self.replica.membership.propose_charter(Charter { id, founders });
         }
     }
 

@@ -68,12 +68,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Asks the leader to add this learner, if it is a joiner and has caught up.
     pub(super) fn ask_to_join(&mut self, clients: &mut impl Network) {
-        let Some(ticket) = self.replica.ticket() else { return };
+        let Some(ticket) = self.replica.membership.ticket() else { return };
         if let Err(error) = self.open_port(clients) {
             return self.replica.fail(error.into());
         }
-        if self.replica.knows_epoch()
-            && (ticket.admitted.is_some() || self.replica.was_removed(ticket.member.life))
+        if self.replica.membership.knows_epoch()
+            && (ticket.admitted.is_some()
+                || self.replica.membership.removed().contains(&ticket.member.life))
         {
             return self.replica.fail(ReplicaError::Removed);
         }
@@ -87,8 +88,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             .target
             .zip(furthest)
             .is_some_and(|(target, furthest)| applied >= target && applied + max_lag >= furthest);
-        let is_prepared =
-            is_near && !is_loading && self.replica.knows_epoch() || injected(Bug::JoinerUnprepared);
+        let is_prepared = is_near && !is_loading && self.replica.membership.knows_epoch()
+            || injected(Bug::JoinerUnprepared);
         if !is_prepared && (is_loading || applied > joining.applied) {
             joining.progressed_at = self.now;
         }

@@ -28,7 +28,7 @@ pub(super) struct Changes {
 
 impl Changes {
     pub(super) fn new<S: StateMachine>(replica: &Replica<S>, has_disk: bool) -> Changes {
-        let is_joiner = replica.ticket().is_some_and(|ticket| ticket.admitted.is_none());
+        let is_joiner = replica.membership.ticket().is_some_and(|ticket| ticket.admitted.is_none());
         let may_redirect = is_joiner || !replica.is_learner();
         Changes {
             is_retired: has_disk && !may_redirect,
@@ -153,10 +153,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                     _ if protocol.is_empty() && self.replica.charter().is_some() => {
                         Err(Refusal::EarlierRelease)
                     }
-                    _ if self.replica.formats().excludes(protocol_in(protocol)) => {
+                    _ if self.replica.membership.formats().excludes(protocol_in(protocol)) => {
                         Err(Refusal::EarlierRelease)
                     }
-                    member if self.replica.was_removed(member.life) => Err(Refusal::WasRemoved),
+                    member if self.replica.membership.removed().contains(&member.life) => {
+                        Err(Refusal::WasRemoved)
+                    }
                     member => Ok(Some(members.with(member))),
                 }
             }
@@ -183,7 +185,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if self.now > self.changes.requested_at + REQUEST_LIFETIME && self.changes.requested_at > 0
         {
             self.changes.requested_at = 0;
-            self.replica.withdraw_change();
+            self.replica.membership.take_change();
         }
     }
 

@@ -229,7 +229,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     fn step(&mut self, task: &mut Task, clients: &mut impl Network) -> Step {
         let is_late = self.now > task.started_at + CHANGE_TIMEOUT.as_nanos() as u64;
         // The process ids of this server are those of the replica's members only within its epoch.
-        let is_in_epoch = self.replica.knows_epoch() && !self.replica.has_left_epoch();
+        let is_in_epoch = self.replica.membership.knows_epoch() && !self.replica.has_left_epoch();
         match (&mut task.action, task.stage.clone()) {
             (Action::ReloadCertificates, _) => return Step::Answer(self.reload_certificates()),
             (Action::Snapshot, _) => return self.step_snapshot(&mut task.stage),
@@ -242,11 +242,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 return Step::Answer(Ok(Outcome::Done));
             }
             (Action::RetryOrdering, Stage::Current { .. })
-                if self
-                    .replica
-                    .abandoned()
-                    .cause_of(&self.replica.support().preferred)
-                    .is_none() =>
+                if self.replica.choice.abandonment(&self.replica.chain).is_none() =>
             {
                 return Step::Answer(Ok(Outcome::Done));
             }
@@ -256,10 +252,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             (Action::FinalizeFormats, _) => {
                 return self.step_finalization(task.started_at).map_or(Step::Wait, Step::Answer);
             }
-            (_, Stage::New) => task.stage = Stage::Barrier(self.replica.request_barrier()),
+            (_, Stage::New) => task.stage = Stage::Barrier(self.replica.reads.request_barrier()),
             _ => {}
         }
-        if matches!(task.stage, Stage::Barrier(barrier) if self.replica.has_passed(barrier) || injected(Bug::BackupWithoutBarrier))
+        if matches!(task.stage, Stage::Barrier(barrier) if self.replica.reads.has_passed(barrier) || injected(Bug::BackupWithoutBarrier))
         {
             task.stage = Stage::Current { since: self.now, applied: self.replica.applied() };
         }
@@ -341,8 +337,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     fn step_retry(&mut self, since: u64) -> Step {
         let learner = self.replica.is_learner().then_some(self.me.index());
-        match learner.or_else(|| self.dissenter()) {
-            None => self.replica.retry_ordering(),
+        match learner.or_else(|| self.replica.choice.dissenter(&self.table.orderings(self.now))) {
+            None => self.replica.choice.retry(),
             Some(who) if self.now > since + SUCCESSOR_TIMEOUT => {
                 return fail(OperationError::NotUnanimous(self.name(who)));
             }

@@ -5,7 +5,9 @@
 //! known from their calls.
 
 use crate::cluster::PROTOCOL;
+use crate::ordering::choice;
 use crate::ordering::ending::Report;
+use crate::ordering::handover::Voter;
 use crate::ordering::segment::OrderingReport;
 use crate::progress::{Epoch, Heartbeat, Progress, Role, Sender};
 use heardof_core::Pid;
@@ -181,14 +183,10 @@ impl PeerTable {
         self.contacts[who].protocol
     }
 
-    /// What a replica has last reported, on any connection.
-    pub(super) fn orderings_of(&self, who: usize) -> Option<&OrderingReport> {
-        self.contacts[who].orderings.as_ref()
-    }
-
-    /// Whether a replica has last reported that this one votes.
-    pub(super) fn counts_own_vote(&self, who: usize) -> bool {
-        self.contacts[who].counts_own_vote
+    /// What a hand-over has to know of it.
+    pub(super) fn voter(&self, who: usize) -> Voter {
+        let Contact { counts_own_vote, ref orderings, .. } = self.contacts[who];
+        Voter { counts_own_vote, segment: orderings.as_ref().map_or(0, |report| report.segment) }
     }
 
     /// Whether a call shows it frozen in a later ballot than its last answer has.
@@ -254,6 +252,16 @@ impl PeerTable {
             let current = contact.ending.filter(|theirs| theirs.vote.segment == segment);
             current.filter(|_| contact.role(now) != Role::Silent)
         })
+    }
+
+    /// What the choice of an ordering has to know of the others.
+    pub(super) fn orderings(&self, now: u64) -> Vec<choice::Peer<'_>> {
+        let peer = |process: usize| choice::Peer {
+            process,
+            report: self.contacts[process].orderings.as_ref(),
+            is_answering: self.is_answering(process, now),
+        };
+        (0..self.contacts.len()).filter(|who| *who != self.me).map(peer).collect()
     }
 
     fn answering(&self, now: u64) -> impl Iterator<Item = &Contact> {

@@ -159,7 +159,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn relay(&mut self, clients: &mut impl Network) {
         let batches = self.replica.batches_to_relay(self.timing.timeout(), MAX_MESSAGE_BYTES / 2);
         if !batches.is_empty() {
-            let voters = self.replica.voters().to_vec();
+            let voters = self.replica.membership.voters().to_vec();
             let others = self.peers.others().filter(|who| voters.contains(&Pid::new(*who)));
             let segment = self.replica.segment().first;
             self.ask(others, clients, &Message::Carry { segment, batches: &encoded(&batches) });

@@ -30,7 +30,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[inline]
     pub(super) fn report_run(&mut self, end: Option<RunEnd>) {
         let end = end.map(|end| RunEnd { slot: end.slot.max(self.replica.applied()), ..end });
-        self.replica.prepare_polls(end, self.timing.poll_timeout());
+        self.replica.question.prepare_polls(end, self.timing.poll_timeout());
         if !self.polls.0.is_empty() {
             self.answer_polls(end);
         }
@@ -56,7 +56,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Asks the other replicas what reads have to wait for.
     #[inline]
     pub(super) fn ask_for_reads(&mut self, clients: &mut impl Network) {
-        if let Some(question) = self.replica.take_poll() {
+        if let Some(question) = self.replica.question.take_poll() {
             self.ask(self.peers.others(), clients, &Message::Poll { question });
         }
 

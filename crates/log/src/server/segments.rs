@@ -4,17 +4,14 @@
 //! That node shares the connections of the slots' node. Its frames have a cluster name of their own,
 //! and the first slot of the segment in the place of the fingerprint.
 //!
-//! | rule | protects |
-//! |---|---|
-//! | a segment starts when all slots before it are durable | the entries of the last one, whose votes the start deletes |
-//! | no segment starts twice from `init`, or after a later one | the proof, in which no process forgets |
-//! | the replica that hears a later segment asks the sender for the log | progress: the others have left its rounds |
-//! | a frozen run takes no step, also after a restart | the reports for a [forced seal](crate::ordering::ending) |
+//! [`Life`] decides when it runs. A replica that hears a later segment asks the sender for the log,
+//! because the others have left its rounds.
 
+mod early;
+mod forced_seal;
 mod segment_run;
 mod thrift;
 
-use super::fallback::Fallback;
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::cluster::ClusterId;
@@ -24,7 +21,9 @@ use crate::injected_bug::{Bug, injected};
 use crate::journal::{RoundEntry, Seat};
 use crate::machine::StateMachine;
 use crate::ordering::SegmentNode;
+use crate::ordering::life::{self, Life, Stored};
 use crate::ordering::segment::{Cause, Segment};
+use early::EarlyFrames;
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
@@ -39,11 +38,6 @@ use std::path::PathBuf;
 use std::time::Duration;
 use thrift::{MAX_WAIT, Thrift};
 
-/// How many frames and bytes are kept for a segment that has not started here. A slow member starts
-/// it late, and would lag until the next seal if it missed a round.
-const MAX_EARLY_FRAMES: usize = 4096;
-const MAX_EARLY_BYTES: usize = 4 << 20;
-
 type Slots = SlotVoting<Batch>;
 type WrapNode = Box<dyn Fn(Box<dyn SegmentNode>) -> Box<dyn SegmentNode>>;
 
@@ -54,22 +48,29 @@ pub(crate) enum Recorded {
     Rounds { first: u64, records: Vec<Record> },
 }
 
+#[inline]
+fn record_rounds(recorded: &mut Option<Vec<Recorded>>, run: &mut SegmentRun) {
+    if let Some(recorded) = recorded.as_mut().filter(|_| !run.records.is_empty()) {
+        let records = std::mem::take(&mut run.records);
+        recorded.push(Recorded::Rounds { first: run.first(), records });
+    }
+}
+
+/// Why a run does not start.
+enum StartError {
+    /// Its stored rounds cannot be used.
+    Journal(String),
+    /// `init` has panicked, before any message.
+    Init(String),
+}
+
 /// The service of one epoch. It is no part of [`Server`], which may be sent to another thread.
 pub(crate) struct Segmented<'a, S, F: Protocol> {
     pub(crate) server: &'a mut Server<S, F>,
-    run: Option<SegmentRun>,
-    /// A frozen run without a journal. One with a journal is dropped, and restarts from that.
-    paused: Option<SegmentRun>,
-    fallback: Fallback,
-    is_closed: bool,
-    /// The first slot of the last segment that was started, or left without a start. It is less
-    /// while a dropped run waits for its restart.
-    started: u64,
+    life: Life<SegmentRun>,
     /// The cluster name in the frames, and its digest, once the cluster has an identity.
     cluster: Option<(String, u64)>,
-    /// Frames of segments that have not started, with their first slots.
-    early: VecDeque<(u64, Pid, Vec<u8>)>,
-    early_bytes: usize,
+    early: EarlyFrames,
     /// The last frames of a run that has ended.
     parting: VecDeque<(Pid, Vec<u8>)>,
     /// What the last run has measured, until another node orders.
@@ -78,25 +79,23 @@ pub(crate) struct Segmented<'a, S, F: Protocol> {
     pub(crate) recorded: Option<Vec<Recorded>>,
     /// Lets the simulation make an algorithm fail.
     pub(crate) wrap_node: Option<WrapNode>,
+    /// Why the algorithm has last failed here, for the simulation.
+    pub(crate) failure: Option<String>,
 }
 
 impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
     pub(crate) fn new(server: &'a mut Server<S, F>) -> Self {
         Segmented {
             thrift: Thrift::new(server.members.list.len()),
+            life: Life::new(server.disk.is_some()),
             server,
-            run: None,
-            paused: None,
-            fallback: Fallback::default(),
-            is_closed: false,
-            started: 0,
             cluster: None,
-            early: VecDeque::new(),
-            early_bytes: 0,
+            early: EarlyFrames::default(),
             parting: VecDeque::new(),
             measurements: None,
             recorded: None,
             wrap_node: None,
+            failure: None,
         }
     }
 
@@ -122,112 +121,78 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         &mut self,
         step: impl FnOnce(&mut SegmentRun, &mut Server<S, F>) -> Result<(), RunError>,
     ) {
-        let Some(run) = &mut self.run else { return };
+        let Some(run) = self.life.run_mut() else { return };
         let result = step(run, self.server);
-        if let Some(recorded) = self.recorded.as_mut().filter(|_| !run.records.is_empty()) {
-            let records = std::mem::take(&mut run.records);
-            recorded.push(Recorded::Rounds { first: run.first(), records });
-        }
+        record_rounds(&mut self.recorded, run);
         if let Err(error) = result {
-            match error.cause() {
-                Some(cause) => self.complain(cause, error.to_string()),
-                None => self.fail(error.to_string()),
-            }
+            self.handle_run_error(&error);
         }
     }
 
-    /// The algorithm has failed here. For the others that is a crash.
     #[cold]
-    fn complain(&mut self, cause: Cause, why: String) {
-        let first = self.run.as_ref().map(SegmentRun::first);
-        self.stop_run();
-        self.paused = None;
-
-        let Server { replica, events, now, .. } = &*self.server;
-        let current = replica.segment();
-        if first.is_none_or(|first| first == current.first) {
-            events.emit(&self.fallback.note_failure(current.clone(), cause, why, *now));
+    fn handle_run_error(&mut self, error: &RunError) {
+        if let Some(cause) = error.cause() {
+            let end = self.prepare_stop();
+            self.complain(cause, error.to_string(), end);
+        } else {
+            self.life.end();
+            self.stop_replica(error.to_string());
         }
     }
 
-    /// Why the algorithm has last failed here.
-    #[cfg(any(test, feature = "testing"))]
-    pub(crate) fn failure(&self) -> Option<&str> {
-        self.fallback.failure()
-    }
-
-    #[cfg(any(test, feature = "testing"))]
-    pub(crate) fn is_frozen(&self) -> bool {
-        self.fallback.is_frozen(self.server.replica.segment().first, self.server.disk.as_ref())
-    }
-
-    #[cfg(any(test, feature = "testing"))]
-    pub(crate) fn holds_rounds(&self) -> bool {
-        self.run.is_some() && self.thrift.holds_frames()
-    }
-
-    /// Keeps the run from taking steps within its segment.
-    fn stop_run(&mut self) {
-        let Some(mut run) = self.run.take() else { return };
-        if self.server.disk.is_none() {
-            // A member without a disk answers only what its own run or a peer has applied.
-            self.fallback.note_stop(run.first(), Some(run.next_slot()));
-            self.paused = Some(run);
-            return;
-        }
-
-        self.fallback.note_stop(run.first(), run.committed_end());
-        self.measurements = Some(run.meter().measurements());
-        self.started = run.first() - 1;
-    }
-
-    /// Takes a step of the forced seal, and stops or resumes the run accordingly.
-    #[cold]
-    fn supervise(&mut self, now: u64) {
-        self.fallback.step(self.server, now);
-
-        let first = self.server.replica.segment().first;
-        self.paused.take_if(|run| run.first() != first);
-        if self.fallback.is_frozen(first, self.server.disk.as_ref()) {
-            self.end_stale_run();
-            self.drive(|run, server| run.store(server.disk.as_mut()));
-            self.stop_run();
-        } else if let Some(run) = self.paused.take() {
-            self.fallback.note_start(first);
-            self.run = Some(run);
-        }
-        self.fallback.store(self.server);
-    }
-
-    /// Ends the rounds before the last sync. For the others that is a crash.
-    #[cold]
-    fn close(&mut self) {
-        self.is_closed = true;
-        self.stop_run();
-        self.fallback.note_close(self.server);
-    }
-
-    #[cold]
-    fn fail(&mut self, why: String) {
-        self.run = None;
+    fn stop_replica(&mut self, why: String) {
         let segment = self.server.replica.segment().clone();
         self.server.replica.fail(ReplicaError::Ordering { segment, why });
     }
 
-    /// Ends the run if the replica has left its segment. For the others that is a crash.
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) fn holds_rounds(&self) -> bool {
+        self.life.run().is_some() && self.thrift.holds_frames()
+    }
+
+    /// The first slot of the replica's segment.
+    #[inline]
+    fn first(&self) -> u64 {
+        self.server.replica.segment().first
+    }
+
+    fn stored(&self) -> Option<Stored> {
+        self.server.disk.as_ref().map(|disk| disk.stored(self.first()))
+    }
+
+    /// The run is about to stop within its segment. Returns the slot from which on it has committed
+    /// nothing, if that is known.
+    fn prepare_stop(&mut self) -> Option<u64> {
+        let run = self.life.run_mut()?;
+        if self.server.disk.is_none() {
+            // A member without a disk answers only what its own run or a peer has applied.
+            return Some(run.next_slot());
+        }
+
+        self.measurements = Some(run.meter().measurements());
+        run.committed_end()
+    }
+
+    /// Ends the run if the replica has left its segment.
     #[inline]
     fn end_stale_run(&mut self) {
-        let replica = &self.server.replica;
         let is_stale =
-            |run: &SegmentRun| run.first() != replica.segment().first || !replica.is_member();
-        if self.run.as_ref().is_some_and(is_stale) {
+            |run: &SegmentRun| run.first() != self.first() || !self.server.replica.is_member();
+        if self.life.run().is_some_and(is_stale) {
             self.end_run();
         }
     }
 
+    #[cold]
     fn end_run(&mut self) {
         self.drive(|run, server| run.store(server.disk.as_mut()));
-        let Some(mut run) = self.run.take() else { return };
+        if let Some(run) = self.life.end() {
+            self.retire(run);
+        }
+    }
+
+    /// Keeps the measurements and the last frames of a run.
+    fn retire(&mut self, mut run: SegmentRun) {
         self.measurements = Some(run.meter().measurements());
         let mut frame = vec![];
         while let Some(to) = run.poll_transmit(&mut frame) {
@@ -237,58 +202,67 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
 
     #[inline]
     fn may_start(&self) -> bool {
-        let Server { replica, disk, now, .. } = &*self.server;
-        let first = replica.segment().first;
-        let is_stored = |disk: &Disk| {
-            // A node takes the rounds from which it restarts for durable.
-            let rounds = disk.rounds().first();
-            (disk.has_slots_before(first) || injected(Bug::StartedBeforeDurable))
-                && (rounds < first || rounds == first && disk.has_written_rounds())
-        };
-        self.started < first
-            && !self.is_closed
-            && replica.is_member()
-            && !replica.has_left_epoch()
-            && !self.server.has_left_rounds()
-            && disk.as_ref().is_none_or(is_stored)
-            && !self.fallback.is_suspended(first, disk.as_ref(), *now)
+        // Nearly all turns end at the first condition, and gather no facts.
+        self.life.awaits(self.first()) && self.life.may_start(&self.start_facts())
+    }
+
+    #[cold]
+    fn start_facts(&self) -> life::Facts {
+        let Server { replica, handover, now, .. } = &*self.server;
+        life::Facts {
+            first: self.first(),
+            takes_part: replica.is_member()
+                && !replica.has_left_epoch()
+                && !handover.skips(replica.segment()),
+            is_frozen: self.is_frozen(),
+            stored: self.stored(),
+            now: *now,
+        }
     }
 
     #[cold]
     fn start(&mut self, slots: &mut Node<Slots>, now: u64) {
-        let Server { replica, disk, .. } = &mut *self.server;
+        let facts = self.start_facts();
+        let Server { replica, disk, fallback, .. } = &mut *self.server;
         let segment = replica.segment().clone();
-        self.started = segment.first;
-        self.fallback.note_segment(&segment);
+        fallback.note_segment(&segment);
         if !segment.ordering.is_algorithm() {
             let (me, n) = replica.place();
             let seat = Seat { segment, me, n };
             self.measurements.take().into_iter().for_each(|last| slots.meter().resume(now, last));
             // An empty checkpoint deletes the rounds of the last algorithm.
             disk.iter_mut().for_each(|disk| disk.store_round(&seat, RoundEntry::default()));
-            return;
+            return self.life.start(&facts, None);
         }
         assert!(
             replica.votes_from().is_some_and(|from| from <= segment.first),
             "a member remembers all its votes in its segment"
         );
 
-        let is_durable = disk.is_some();
         replica.forget_commits();
-        self.fallback.note_start(segment.first);
         self.measurements.get_or_insert_with(|| slots.meter().measurements());
-        self.start_run(segment, is_durable, now);
-        let Some(run) = &mut self.run else { return };
-        self.early.retain(|(first, from, frame)| {
-            if *first == run.first() {
-                run.handle_frame(now, *from, frame);
+        match self.new_run(segment, facts.stored.is_some(), now) {
+            Ok(mut run) => {
+                self.early
+                    .release(facts.first, |from, frame| _ = run.handle_frame(now, from, frame));
+                self.life.start(&facts, Some(run));
             }
-            *first > run.first()
-        });
-        self.early_bytes = self.early.iter().map(|(_, _, frame)| frame.len()).sum();
+            Err(error) => {
+                self.life.start(&facts, None);
+                match error {
+                    StartError::Journal(why) => self.stop_replica(why),
+                    StartError::Init(why) => self.complain(Cause::Panic, why, Some(facts.first)),
+                }
+            }
+        }
     }
 
-    fn start_run(&mut self, segment: Segment, is_durable: bool, now: u64) {
+    fn new_run(
+        &mut self,
+        segment: Segment,
+        is_durable: bool,
+        now: u64,
+    ) -> Result<SegmentRun, StartError> {
         let (me, n) = self.server.replica.place();
         let (name, _) = self.cluster().expect("the charter precedes the first seal").clone();
         let Server { replica, disk, orderings, timing, env, .. } = &mut *self.server;
@@ -313,56 +287,45 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
         let seat = Seat { segment: segment.clone(), me, n };
         if stored.is_some_and(|rounds| rounds.seat.as_ref() != Some(&seat)) {
             let why = "it has run with another list of members; restore the earlier configuration";
-            return self.fail(why.into());
+            return Err(StartError::Journal(why.into()));
         }
 
         let node = algorithm.node(config, &mut stored.iter().flat_map(|rounds| rounds.for_node()));
-        match node {
-            Ok(node) => {
-                let node = self.wrap_node.iter().fold(node, |node, wrap| wrap(node));
-                let run = self.run.insert(SegmentRun::new(seat, node, orderings.segment_bytes));
-                run.meter().resume(now, self.measurements.take().unwrap_or_default());
-                run.update_needed_turn(replica);
-                run.start(replica, now);
-                if let Some(recorded) = &mut self.recorded {
-                    recorded.push(Recorded::Start { segment, is_resumed });
-                }
-            }
-            Err(why) if is_resumed => self.fail(why),
-            // `init` has panicked, before any message.
-            Err(why) => {
-                self.started = segment.first - 1;
-                self.fallback.note_stop(segment.first, Some(segment.first));
-                self.complain(Cause::Panic, why);
-            }
+        let node = node.map_err(if is_resumed { StartError::Journal } else { StartError::Init })?;
+        let node = self.wrap_node.iter().fold(node, |node, wrap| wrap(node));
+
+        let mut run = SegmentRun::new(seat, node, orderings.segment_bytes);
+        run.meter().resume(now, self.measurements.take().unwrap_or_default());
+        run.update_needed_turn(replica);
+        run.start(replica, now);
+        if let Some(recorded) = &mut self.recorded {
+            recorded.push(Recorded::Start { segment, is_resumed });
         }
+        Ok(run)
     }
 
     /// Takes a valid frame of a segment that does not run here.
     #[cold]
     fn handle_other_segment(&mut self, now: u64, first: u64, from: Pid, frame: &[u8]) {
-        if first > self.started {
-            self.early_bytes += frame.len();
-            while (self.early.len() >= MAX_EARLY_FRAMES || self.early_bytes > MAX_EARLY_BYTES)
-                && let Some((_, _, oldest)) = self.early.pop_front()
-            {
-                self.early_bytes -= oldest.len();
-            }
-            self.early.push_back((first, from, frame.to_vec()));
+        if self.life.awaits(first) {
+            self.early.push(first, from, frame);
             self.server.note_segment_of(from.index(), first);
-        } else if first == self.server.replica.segment().first {
+        } else if first == self.first() {
             // Its own run has stopped, and the others go on.
             self.server.replica.note_behind();
         } else if injected(Bug::DeletedSegmentVotes)
             && self.server.replica.has_algorithm()
             // Each answer is a late frame for others, so answering all of them would never end.
             && self.server.env.system.random().is_multiple_of(32)
-            && let Some(current) = self.run.take()
+            && self.life.run().is_some()
         {
-            self.start_run(Segment { first, ..self.server.replica.segment().clone() }, false, now);
-            self.run.iter_mut().for_each(|run| _ = run.handle_frame(now, from, frame));
-            self.end_run();
-            self.run = Some(current);
+            let deleted = Segment { first, ..self.server.replica.segment().clone() };
+            let Ok(mut run) = self.new_run(deleted, false, now) else { return };
+            run.handle_frame(now, from, frame);
+            if run.store(self.server.disk.as_mut()).is_ok() {
+                record_rounds(&mut self.recorded, &mut run);
+                self.retire(run);
+            }
         }
     }
 
@@ -381,7 +344,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
             self.thrift.suspend();
         }
 
-        if let Some(run) = &mut self.run {
+        if let Some(run) = self.life.run_mut() {
             run.note_idle_peers(self.thrift.is_active());
             self.thrift.set_surplus(|member| run.is_spare(member));
         } else if replica.has_algorithm() {
@@ -390,7 +353,7 @@ impl<'a, S: StateMachine, F: Protocol> Segmented<'a, S, F> {
     }
 
     fn has_synced(&self) -> bool {
-        self.run.as_ref().is_some_and(SegmentRun::awaits_disk)
+        self.life.run().is_some_and(SegmentRun::awaits_disk)
             && self.server.disk.as_ref().is_some_and(Disk::has_written_rounds)
     }
 }
@@ -430,10 +393,10 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             }
             Ok(())
         });
-        if self.server.replica.has_algorithm() && now >= self.fallback.due_at() {
+        if self.server.replica.has_algorithm() && now >= self.server.fallback.due_at() {
             self.supervise(now);
         }
-        self.server.report_run(self.run.as_ref().and_then(SegmentRun::end));
+        self.server.report_run(self.life.run().and_then(SegmentRun::end));
         let goes_on = self.server.turn(node, now);
 
         self.end_stale_run();
@@ -454,7 +417,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
     }
 
     fn sync(&mut self, node: &mut Node<Slots>, now: u64) -> Result<bool, NetError> {
-        let has_offered = self.run.as_mut().is_some_and(|run| run.handle_sent(now));
+        let has_offered = self.life.run_mut().is_some_and(|run| run.handle_sent(now));
         if has_offered {
             self.drive(|run, server| run.store(server.disk.as_mut()));
         }
@@ -471,7 +434,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
     }
 
     fn note_turn(&mut self, node: &mut Node<Slots>, times: TurnTimes) -> bool {
-        let meter = self.run.as_mut().map_or(node.meter(), SegmentRun::meter);
+        let meter = self.life.run_mut().map_or(node.meter(), SegmentRun::meter);
         self.server.timing.end_turn(meter, times)
     }
 
@@ -491,7 +454,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
         if !self.server.trusts_frames_of(from, now) && self.server.hold_frame(from, frame) {
             return true;
         }
-        if let Some(run) = self.run.as_mut().filter(|run| run.first() == first) {
+        if let Some(run) = self.life.run_mut().filter(|run| run.first() == first) {
             self.thrift.note_segment_frame(from, frame);
             return run.handle_frame(now, from, frame);
         }
@@ -516,7 +479,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
                 *frame = parting;
                 return Some(to);
             }
-            self.run.as_mut()?.poll_transmit(frame)
+            self.life.run_mut()?.poll_transmit(frame)
         })
     }
 
@@ -525,12 +488,12 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
         if self.thrift.holds_frames() {
             patience = patience.min(Duration::from_nanos(MAX_WAIT));
         }
-        if self.run.is_none() && !self.server.replica.has_algorithm() {
+        if self.life.run().is_none() && !self.server.replica.has_algorithm() {
             return patience;
         }
 
-        let due_at = self.run.as_ref().map_or(u64::MAX, SegmentRun::due_at);
-        let mut pause = due_at.min(self.fallback.wakes_at()).saturating_sub(self.server.now);
+        let due_at = self.life.run().map_or(u64::MAX, SegmentRun::due_at);
+        let mut pause = due_at.min(self.server.fallback.wakes_at()).saturating_sub(self.server.now);
         if self.server.replica.request().next().is_some() {
             // The replica's timers count longer pauses as a suspension of the process.
             pause = pause.min(self.server.timing.election_timeout() / 2);

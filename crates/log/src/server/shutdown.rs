@@ -1,10 +1,11 @@
 //! Graceful shutdown: the replica answers its clients' open requests, and hands over if it leads.
-//! Under an algorithm every member [hands over](super::handover).
+//! Under an algorithm every member [hands over](crate::ordering::handover).
 
 use super::{Protocol, Server};
 use crate::config::settings::StopCondition;
 use crate::events::Event;
 use crate::machine::StateMachine;
+use crate::ordering::handover::{self, Step};
 use heardof_core::Pid;
 
 /// How many time-outs a replica that is to end has for what its clients wait for.
@@ -87,5 +88,30 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             );
         }
         has_ended
+    }
+
+    /// Takes the next step of the hand-over. Returns whether this member has to stay for more.
+    #[cold]
+    fn hand_over_segment(&mut self) -> bool {
+        let Server { replica, table, health, me, .. } = &*self;
+        let others = replica.membership.voters().iter().filter(|voter| *voter != me);
+        let others: Vec<_> = others.map(|voter| table.voter(voter.index())).collect();
+        let facts = handover::Facts {
+            segment: (replica.has_algorithm() && replica.is_member())
+                .then_some(replica.segment().first),
+            is_idle: health.is_ready && replica.open() == 0,
+            members: replica.place().1,
+            others: &others,
+        };
+
+        match self.handover.step(&facts) {
+            Step::Leave => return false,
+            Step::AwaitSeal => return true,
+            Step::Announce => self.push_heartbeat(),
+            Step::DemandSeal => self.replica.demand_seal(),
+            Step::Ask => {}
+        }
+        self.heartbeats.hurry();
+        true
     }
 }

@@ -366,7 +366,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.timing.upload.lose();
         }
 
-        let quicker = self.timing.peers.timely().find(|q| self.replica.voters().contains(q));
+        let quicker =
+            self.timing.peers.timely().find(|q| self.replica.membership.voters().contains(q));
         self.replica.set_delegate(quicker.filter(|_| news.pace != Pace::Timely));
         if let Some(successor) = quicker
             && news.pace == Pace::LastinglySlow

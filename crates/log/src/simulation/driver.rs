@@ -228,7 +228,8 @@ impl<S: StateMachine, F: Protocol> Process<'_, '_, S, F> {
         let recorded = service.recorded.as_mut().map(std::mem::take).unwrap_or_default();
         machine.is_frozen.set(service.is_frozen());
         machine.holds_rounds.set(service.holds_rounds());
-        if let Some(why) = service.failure().filter(|_| !oracle.borrow().seals.allows_failures) {
+        if let Some(why) = service.failure.take().filter(|_| !oracle.borrow().seals.allows_failures)
+        {
             panic!("the algorithm has failed at host {host}: {why}");
         }
 

@@ -57,7 +57,7 @@ impl View {
             has_identity: replica.charter().is_some(),
             segment: replica.segment().clone(),
             has_forgotten: replica.votes_from().is_none_or(|from| from > replica.segment().first),
-            has_abandoned: replica.abandoned().cause_of(&replica.support().preferred).is_some(),
+            has_abandoned: replica.choice.abandonment(&replica.chain).is_some(),
         }
     }
 }

@@ -75,7 +75,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Takes the program's requests of this turn.
     pub(crate) fn submit_embedded(&mut self) {
-        if self.is_handing_over() {
+        if self.handover.is_closing() {
             // Nothing would commit them. They stay in the queue, and fail as not executed.
             return;
         }

@@ -143,9 +143,10 @@ impl SegmentRun {
     /// Enters the first round. That round has the request already.
     pub(super) fn start<S: StateMachine>(&mut self, replica: &mut Replica<S>, now: u64) {
         let (me, n) = replica.place();
-        if !replica.voters().is_empty() {
+        if !replica.membership.voters().is_empty() {
             // Otherwise each segment would wait for a silent member anew.
-            let absent = Pid::all(n).filter(|q| *q != me && !replica.voters().contains(q));
+            let absent =
+                Pid::all(n).filter(|q| *q != me && !replica.membership.voters().contains(q));
             absent.for_each(|peer| self.node.suspect(peer));
         }
         if let Some(proposal) = self.next_proposal(replica, now) {
@@ -285,7 +286,7 @@ impl SegmentRun {
             self.proposer.close();
         }
 
-        self.proposer.set_majority(!replica.voters().is_empty());
+        self.proposer.set_majority(!replica.membership.voters().is_empty());
         let progress = self.proposer.progress(&*self.node, now);
         if let Progress::Unread(_) = progress {
             let round = self.node.round().unwrap_or(0);

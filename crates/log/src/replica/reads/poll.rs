@@ -12,7 +12,7 @@
 //! | the reports are void when the reader leaves the segment | the next one may have answered more |
 //! | a poll has a deadline | a member may be down, and a crash may revoke a reported entry |
 //!
-//! If a poll fails, the [read](super::reads) waits for a marker. After a missed deadline reads offer
+//! If a poll fails, the [read](super::question) waits for a marker. After a missed deadline reads offer
 //! their markers at once, until a poll is complete in time again.
 
 use crate::injected_bug::{Bug, injected};

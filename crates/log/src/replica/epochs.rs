@@ -1,0 +1,284 @@
+//! What a replica does when its [membership](super::membership) changes. For example, it keeps its
+//! state and its log for the next epoch, and drops all that was under way.
+
+use super::Replica;
+use super::membership::{Place, Voter};
+use super::recovery::Incarnations;
+use crate::cluster::members::{Member, Members};
+use crate::cluster::standing::{Standing, Ticket};
+use crate::cluster::{Charter, Credentials, Founders};
+use crate::error::ReplicaError;
+use crate::injected_bug::{Bug, injected};
+use crate::machine::StateMachine;
+use crate::ordering::chain::Boundary;
+use heardof_core::Pid;
+use std::net::SocketAddr;
+
+impl<S: StateMachine> Replica<S> {
+    /// The same replica in the epoch of these members: those with which the log begins, or that it
+    /// is to join.
+    #[must_use]
+    pub fn in_epoch(mut self, members: &Members) -> Replica<S> {
+        self.membership.enter(members);
+        self
+    }
+
+    /// Returns the replica after a crash, and its cluster: the members `told` by others, or those
+    /// that it knew, if they are newer. `own` is its address for the others.
+    ///
+    /// A replica that has joined may have a state from before the slot that added it: it must not
+    /// conclude that it was removed. A replica that knows it is a member stays with the members it
+    /// knows, because all replicas may have lost the later slots; they then decide those again.
+    #[must_use]
+    pub fn rejoin(mut self, told: &Members, own: SocketAddr) -> (Replica<S>, Members) {
+        let known = self.membership.members();
+        let is_new = known.place(own).is_none() && known.epoch < told.epoch;
+        let members = if known.list.is_empty() || is_new {
+            self = self.in_epoch(told);
+            told.clone()
+        } else {
+            known.clone()
+        };
+        if let Some(me) = members.place(own) {
+            self.seat(Pid::new(me), &members);
+        }
+        (self, members)
+    }
+
+    /// Makes this replica process `me` among these members, which may be of a later epoch than its
+    /// state. A learner comes after them.
+    pub(crate) fn seat(&mut self, me: Pid, members: &Members) {
+        self.me = me;
+        self.membership.seat(members);
+        self.leadership.set_me(me, self.incarnation);
+    }
+
+    /// The replicas after what is applied here.
+    pub fn members(&self) -> &Members {
+        self.membership.members()
+    }
+
+    /// The epoch in which this replica takes part.
+    pub fn epoch(&self) -> u64 {
+        self.membership.epoch()
+    }
+
+    /// Whether the replicas have changed: this one has nothing to do any more in the old epoch.
+    #[inline]
+    pub fn has_left_epoch(&self) -> bool {
+        self.membership.has_left_epoch()
+    }
+
+    /// Proposes to change the replicas to these, if this one leads.
+    pub fn change(&mut self, members: Members) {
+        self.membership.propose_change(members);
+    }
+
+    /// The slot that was applied last has decided these members.
+    pub(super) fn apply_change(&mut self, members: Members) {
+        self.leadership.begin_epoch(self.applied);
+        let place = self.membership.apply(members, self.voter(self.applied - 1));
+        self.update_place(place);
+        self.apply_boundary(Boundary::ChangeOfMembers);
+    }
+
+    /// This replica when it had applied so many slots.
+    pub(super) fn voter(&self, applied: u64) -> Voter {
+        Voter { me: self.me, is_waiting: !self.recovery.participation.includes(applied) }
+    }
+
+    pub(super) fn update_place(&mut self, place: Place) {
+        if place == Place::Lost {
+            self.forget_place();
+        }
+    }
+
+    pub(super) fn restore_standing(&mut self, mut standing: Standing) {
+        if injected(Bug::TicketLost) && standing.ticket.take().is_some() {
+            self.forget_place();
+        }
+        if let Some(in_state) = self.membership.restore_standing(standing) {
+            self.adopt_charter(in_state);
+        }
+        if injected(Bug::RemovedRejoins)
+            && let Some(Ticket { member, admitted: Some(_), .. }) = self.membership.ticket()
+            && self.members().place(member.peer).is_none()
+        {
+            self.request_membership(
+                Member { life: self.incarnation, ..member },
+                self.members().epoch,
+            );
+        }
+
+        let place = self.membership.check_ticket();
+        self.update_place(place);
+    }
+
+    /// Gives a new data directory its number.
+    pub(crate) fn begin_life(&mut self) {
+        self.membership.set_life(self.incarnation);
+    }
+
+    /// The number by which others know this replica where a log begins.
+    pub(crate) fn life(&self) -> u64 {
+        self.membership.standing().life.unwrap_or(self.incarnation)
+    }
+
+    /// Makes a replica that has never voted a joiner of a cluster in this epoch.
+    pub(crate) fn request_membership(&mut self, member: Member, epoch: u64) {
+        self.membership.issue_ticket(member, epoch);
+        self.begin_log(Incarnations::default());
+    }
+
+    #[inline]
+    pub(crate) fn charter(&self) -> Option<&Charter> {
+        self.membership.standing().charter.as_ref()
+    }
+
+    pub(crate) fn founders(&self) -> Founders {
+        Founders(self.incarnations().0.values().copied().collect())
+    }
+
+    pub(crate) fn credentials(&self) -> Credentials {
+        self.charter()
+            .cloned()
+            .map_or_else(|| Credentials::Founded(self.founders()), Credentials::Chartered)
+    }
+
+    /// Only the first charter in the log counts.
+    pub(super) fn apply_charter(&mut self, charter: Charter) {
+        if self.integrity.history.is_none() {
+            self.integrity.history = Some(charter.first_history());
+            self.adopt_charter(charter);
+        }
+    }
+
+    /// Takes the charter from the log, a snapshot, a journal or a heartbeat.
+    pub(crate) fn adopt_charter(&mut self, charter: Charter) {
+        if let Err(mismatch) = self.membership.adopt_charter(charter) {
+            self.fail(ReplicaError::OtherCluster(mismatch));
+        }
+    }
+
+    /// The replica with what it has applied, as process `me` of the new cluster. No replica has
+    /// voted there, and clients have to send again what was under way. `incarnation` as for
+    /// [`new`](Replica::new).
+    #[must_use]
+    pub fn next_epoch(self, me: Pid, incarnation: u64) -> Replica<S> {
+        let Replica {
+            machine,
+            sessions,
+            applied,
+            log,
+            decisions,
+            leadership,
+            voting,
+            recovery,
+            membership,
+            chain,
+            clock,
+            integrity,
+            activity,
+            watchdog,
+            ..
+        } = self;
+        let membership = membership.next_epoch();
+        let n = membership.n();
+        let mut next = Replica {
+            sessions,
+            applied,
+            log,
+            decisions: decisions.next_epoch(),
+            leadership: leadership.next_epoch(me, incarnation),
+            voting: voting.next_epoch(),
+            recovery: recovery.next_epoch(),
+            clock: clock.next_epoch(),
+            membership,
+            chain,
+            integrity,
+            activity,
+            watchdog,
+            ..Replica::new(me, n, incarnation, machine)
+        };
+        next.proposals.next = applied;
+        next.recall();
+        next
+    }
+
+    /// Like [`next_epoch`](Replica::next_epoch), for a replica that does not vote and has heard of
+    /// a later epoch than its state has.
+    pub(crate) fn skip_to_epoch(
+        mut self,
+        me: Pid,
+        members: &Members,
+        incarnation: u64,
+    ) -> Replica<S> {
+        if !self.recovery.participation.includes(self.applied) {
+            self.forget_place();
+        }
+        let mut next = self.next_epoch(me, incarnation);
+        next.seat(me, members);
+        next
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::Plain;
+
+    #[test]
+    fn a_replica_that_has_recovered_knows_its_cluster() {
+        let at = |port: u16| SocketAddr::from(([127, 0, 0, 1], port));
+        let members = |epoch, ports: &[u16]| Members {
+            epoch,
+            list: ports.iter().map(|p| Member { peer: at(*p), door: at(*p), life: 0 }).collect(),
+        };
+        // The members on its disk, those that others know, its address, and the epoch and process
+        // id with which it goes on.
+        let table = [
+            (
+                "it has lived before, and knows better",
+                members(1, &[1, 2, 3]),
+                members(0, &[1, 2]),
+                3,
+                (1, Some(2)),
+            ),
+            (
+                "it has joined, and learned nothing yet",
+                members(0, &[]),
+                members(1, &[1, 2]),
+                2,
+                (1, Some(1)),
+            ),
+            (
+                "it has joined, and has the state of before",
+                members(0, &[1]),
+                members(1, &[1, 2]),
+                2,
+                (1, Some(1)),
+            ),
+            (
+                "the others have moved, and perhaps forgotten it",
+                members(0, &[1, 2]),
+                members(1, &[2, 3]),
+                2,
+                (0, Some(1)),
+            ),
+            ("it has been removed", members(2, &[1]), members(0, &[1, 2]), 2, (2, None)),
+        ];
+        for (case, known, told, own, (epoch, place)) in table {
+            let mut replica = Replica::new(Pid::new(0), 1, 7, Plain::default());
+            _ = replica.membership.restore(known, vec![], replica.voter(0));
+            replica.membership.follow_log();
+            let (replica, members) = replica.rejoin(&told, at(own));
+            let found = (replica.epoch(), members.place(at(own)));
+            assert_eq!((found, members.epoch), ((epoch, place), epoch), "{case}");
+            assert!(
+                place.is_none_or(|place| replica.me == Pid::new(place)
+                    && replica.membership.n() == members.list.len()),
+                "{case}"
+            );
+        }
+    }
+}
