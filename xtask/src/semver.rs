@@ -25,6 +25,8 @@ const TOOL: &str = "cargo-semver-checks";
 const TOOL_VERSION: &str = "0.51.0";
 /// The optional features with a stable API. Others stay off, so an item cannot move behind one.
 const STABLE_FEATURES: [&str; 3] = ["cli", "sqlite", "testing"];
+/// Reveals what is stable but left out of the documentation. The tool does not check hidden items.
+const INTERNALS_FEATURE: &str = "doc-internals";
 const RUSTDOC_FLAGS: &str = "-Z unstable-options --output-format=json --document-private-items \
                              --document-hidden-items --cap-lints=allow";
 
@@ -141,7 +143,8 @@ fn document(sources: &Path, target: &Path, crates: &Path) -> Result<(), String> 
         let Some((name, library)) = package["name"].as_str().zip(published_library(package)) else {
             continue;
         };
-        let features = STABLE_FEATURES.iter().filter(|name| package["features"][name].is_array());
+        let wanted = STABLE_FEATURES.iter().chain([&INTERNALS_FEATURE]);
+        let features = wanted.filter(|name| package["features"][name].is_array());
         doc.args(["-p", name]).args(features.map(|feature| format!("-F{name}/{feature}")));
         files.push(format!("{library}.json"));
     }

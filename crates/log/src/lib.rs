@@ -58,34 +58,28 @@
 //! Each answer is one that a single copy of the state could have given, at a moment between
 //! question and answer (linearizability).
 //!
-//! A state that keeps its own storage implements [`DiskState`]. [`Log::submit_once`] retries a
-//! command safely, and [`Log::subscribe`] follows the applied ones. [`Builder`] has the settings
-//! beyond a [`Config`], such as [your own algorithm](Builder::ordered_by) for the order of commands.
+//! # Where to look
 //!
-//! A server that speaks a protocol of its own on its sockets implements [`StateMachine`] and
-//! [`Protocol`] instead, and calls [`run()`].
-//!
-//! | module | has |
+//! | to | use |
 //! |---|---|
-//! | `handle` | [`Log`]: typed commands and answers, from any thread |
-//! | `encoding` | the bytes of typed commands and snapshots |
-//! | `run` | the life of a replica: its start, its epochs, its end; restores and recoveries |
-//! | [`server`] | its connections. A follower that is behind is served in `server/serving.rs` |
-//! | [`replica`] | its part in the log, without I/O |
-//! | `ordering`, `segment` | an algorithm in the place of the built-in slots, and the segments that it runs in |
-//! | `disk`, [`journal`] | what it stores |
-//! | `activity` | finds a replica that hangs in its state |
-//! | `directory`, `progress` | where the other replicas are, and how far |
-//! | `cluster`, `standing` | the identity of the cluster, and the place of a data directory in it |
-//! | `environment`, `fs`, `network` | the traits behind which the operating system is; `simulation` implements them, too |
-//! | `testing` | the test kit for your state, with the cargo feature of that name |
-//! | `cluster_file`, `import` | a configuration and commands that come from a runtime |
-//! | [`admin`] | requests of an operator |
-//! | `operation`, `backup` | what a handle or an operator asks of a running replica; the file of a backup |
+//! | start a replica | [`Log::open`] with a [`Config`]; [`Builder`] for further settings; [`Start`] to join a cluster |
+//! | define the state | [`State`] in memory; [`DiskState`] with its own storage; the module `sqlite` |
+//! | write and read | [`Log::propose`], [`Log::read`], [`Error`] |
+//! | retry a command safely | [`Log::submit_once`], [`RequestId`] |
+//! | follow the applied commands | [`Log::subscribe`] |
+//! | monitor it | [`Status`], [`Health`], [`Metrics`], [`Event`] |
+//! | operate a cluster from outside | [`admin`], [`Backup`] |
+//! | order the commands with your own algorithm | [`Builder::ordered_by`], [`Ordering`] |
+//! | test your state under faults | the module `testing` |
+//! | speak your own protocol on its sockets | [`StateMachine`], [`Protocol`], [`run()`] |
+//!
+//! The modules `sqlite` and `testing` need the cargo features of their names. The layers below this
+//! API, such as `Replica` and `Server`, are public too. The feature `doc-internals` documents them.
 
 mod activity;
 pub mod admin;
 mod backup;
+#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
 pub mod batch;
 mod builder;
 mod cluster;
@@ -102,6 +96,7 @@ mod hex;
 pub mod injected_bug;
 #[cfg(not(feature = "canaries"))]
 mod injected_bug;
+#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
 pub mod journal;
 mod machine;
 mod message;
@@ -111,28 +106,31 @@ mod operation;
 mod ordering;
 mod platform;
 mod progress;
+#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
 pub mod replica;
 mod run;
+#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
 pub mod server;
 #[doc(hidden)]
 pub mod shared;
 #[cfg(any(test, feature = "testing"))]
 #[doc(hidden)]
 pub mod simulation;
+#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
 pub mod snapshot;
 #[cfg(feature = "sqlite")]
 pub mod sqlite;
 
 pub use activity::Hang;
 pub use backup::{Backup, BackupError};
-pub use batch::{Batch, MAX_COMMAND};
+#[doc(inline)]
+pub use batch::MAX_COMMAND;
 pub use builder::Builder;
 pub use cluster::ClusterId;
 pub use cluster::directory::{Location, identity};
 pub use cluster::formats::{Formats, Release, UnknownRelease};
 pub use cluster::members::{Member, Members};
 pub use config::{Config, Setup, certificate_names};
-pub use disk::Disk;
 pub use events::Event;
 pub use handle::{
     Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError,
@@ -151,17 +149,26 @@ pub use metrics::{Metrics, Sample};
 pub use operation::OperationError;
 pub use ordering::{Batches, Ordering};
 pub use progress::{Health, Progress, Role};
-pub use replica::{
-    Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW,
-};
 pub use run::{Copies, Inspection, RestoreError, Restored};
 pub use run::{Start, join, recover, run, run_as};
-pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Server, Wait, Wake};
+#[doc(inline)]
+pub use server::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
 #[cfg(any(test, feature = "testing"))]
 #[doc(inline)]
 pub use simulation::testing;
 
+// A plain `doc(hidden)` would exempt the internals from the check of the API, and from the lint for
+// missing documentation.
+#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
+pub use {
+    batch::Batch,
+    disk::Disk,
+    replica::{Answered, Begun, ForwardReason, Incarnations, Past, Replica, VOTES, Vote, WINDOW},
+    server::Server,
+};
+
 /// Identifies the version of the log. Replicas with another fingerprint are refused.
+#[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
 pub fn fingerprint() -> u64 {
     heardof_core::trace::fingerprint::<heardof_algorithms_log::SlotVoting<Batch>>("log 3")
 }

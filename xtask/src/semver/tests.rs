@@ -16,7 +16,8 @@ const REEXPORTS: &str = "
 const GATED: &str = "
     #[cfg(feature = \"cli\")] pub fn with_cli() {}
     #[cfg(feature = \"sqlite\")] pub fn with_sqlite() {}
-    #[cfg(feature = \"testing\")] pub fn with_testing() {}";
+    #[cfg(feature = \"testing\")] pub fn with_testing() {}
+    #[cfg_attr(not(feature = \"doc-internals\"), doc(hidden))] pub fn internal() {}";
 
 /// The merged rustdoc JSON of a workspace with these two libraries.
 fn api(directory: &Path, version: &str, old: &str, new: &str) -> Result<PathBuf, String> {
@@ -25,7 +26,7 @@ fn api(directory: &Path, version: &str, old: &str, new: &str) -> Result<PathBuf,
     };
     let rest = "
         dependencies.new.path = 'new'
-        features = { cli = [], sqlite = [], testing = [] }
+        features = { cli = [], sqlite = [], testing = [], doc-internals = [] }
         [workspace]";
     empty_directory(directory)?;
     write(&directory.join("Cargo.toml"), manifest("old", rest))?;
@@ -69,6 +70,7 @@ fn a_moved_item_passes_and_a_break_in_it_fails() -> Result<(), String> {
         ("pub fn with_cli", "fn with_cli", "old::with_cli"),
         ("pub fn with_sqlite", "fn with_sqlite", "old::with_sqlite"),
         ("pub fn with_testing", "fn with_testing", "old::with_testing"),
+        ("pub fn internal", "fn internal", "old::internal"),
     ];
     let edit =
         |text: String| breaks.iter().fold(text, |text, (from, to, _)| text.replace(from, to));
