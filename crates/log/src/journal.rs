@@ -28,11 +28,11 @@ pub use snapshot::{read_snapshot, write_snapshot};
 pub(crate) use snapshot::{visit_snapshot, write_snapshot_file};
 
 use crate::batch::Batch;
-use crate::ending::StoredVote;
+use crate::cluster::standing::Standing;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
+use crate::ordering::ending::StoredVote;
 use crate::replica::{Incarnations, Replica, Vote, WINDOW};
-use crate::standing::Standing;
 use heardof_core::Phase;
 use heardof_node::InstanceId;
 use heardof_node::storage::{self, Log, Owner};
@@ -252,8 +252,8 @@ impl Journal {
             || self.size > MUCH
             || replica.applied() + AHEAD / 2 > self.reserved;
         // Without it a restart before the first vote would count as the loss of the disk.
-        let has_place =
-            replica.votes_from() != self.votes_from || *replica.standing() != self.standing;
+        let has_place = replica.votes_from() != self.votes_from
+            || *replica.membership.standing() != self.standing;
         // A removed replica exits when the others have stored the change.
         let has_members = self.sealed_epoch != replica.members().epoch;
         // The next segment starts only after its seal is durable.
@@ -275,8 +275,8 @@ impl Journal {
             self.tells_lives = true;
             self.log.put_parts(LIVES, None, &[&replica.incarnations().to_bytes()]);
         }
-        if *replica.standing() != self.standing {
-            self.standing = replica.standing().clone();
+        if *replica.membership.standing() != self.standing {
+            self.standing = replica.membership.standing().clone();
             self.log.put_parts(STANDING, None, &[self.standing.to_string().as_bytes()]);
         }
         (self.sealed, self.sealed_epoch) = (self.noted, replica.members().epoch);

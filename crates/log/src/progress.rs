@@ -28,12 +28,12 @@
 
 use crate::Location;
 use crate::activity::Hang;
+use crate::cluster::formats::{FormatReport, Formats};
 use crate::cluster::{ClusterId, Credentials, Founders};
-use crate::ending::Report;
-use crate::formats::{FormatReport, Formats};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
 use crate::obstacle::Obstacle;
-use crate::segment::{Cause, OrderingId, Segment, Support};
+use crate::ordering::ending::Report;
+use crate::ordering::segment::{Cause, OrderingId, OrderingReport, Segment, Support};
 use std::fmt;
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
@@ -209,15 +209,6 @@ impl Health {
     }
 }
 
-/// The first slot of a replica's segment, and the orderings that it can run.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct OrderingReport {
-    pub(crate) segment: u64,
-    pub(crate) support: Support,
-    /// An operator has asked it for the preferred ordering, although that is abandoned.
-    pub(crate) is_retrying: bool,
-}
-
 /// The sender of a heartbeat.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Sender {
@@ -283,6 +274,10 @@ pub(crate) struct Epoch {
 }
 
 impl Heartbeat {
+    pub(crate) fn protocol(&self) -> u32 {
+        self.epoch.map_or(0, |epoch| epoch.protocol)
+    }
+
     /// Whether a message about the members is a heartbeat.
     pub(crate) fn is_in(body: &[u8]) -> bool {
         body.starts_with(MARK.as_bytes())

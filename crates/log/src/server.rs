@@ -8,102 +8,96 @@
 //! Replicas are each other's clients: a connection whose first byte is 0 carries commands for the
 //! leader, and the log for a replica that is behind.
 //!
-//! Each part of a [`Server`] is a type in a module of its own:
+//! A [`Server`] gathers facts for its parts, and carries out what they decide:
 //!
 //! | module | what it does |
 //! |---|---|
-//! | `connections` | all connections, and how much each client may have under way |
-//! | `embedded` | commands of the program that the replica is part of |
-//! | `handle`, `waiting` | what a protocol may ask of the replica; clients that wait until there is something for them |
-//! | `peers`, `messages` | how this server reaches the other replicas, and what it does with their messages |
-//! | `serving`, `streams`, `transfer` | serves replicas that are behind, with slots of the log or with the state |
-//! | `backlog`, `spool`, `brake` | keeps what is written during a transfer, and slows the writers if need be |
-//! | `catch_up` | gets this replica the log, or the state of another one, when it is behind |
+//! | `clients`, `protocol` | connections and their limits; what a protocol may ask of the replica |
+//! | `peers`, `dispatch` | the links to the other replicas; the handler of each message |
+//! | `heartbeats`, `peer_table` | asks the others how far they are; keeps their reports |
+//! | `timing`, `comparison` | how long they take; whether they have the same state |
+//! | `health`, `readiness` | whether commands can reach a majority, and what is in their way |
+//! | `catch_up`, `fetching` | decides how to get the log or a state when this replica is behind; does so |
+//! | `serving`, `transfer` | serves replicas that are behind; streams a state |
+//! | `reads` | sends and answers the questions of reads |
 //! | `startup` | asks whether an earlier incarnation of a replica without stored votes may have voted |
 //! | `identity` | gives the cluster its identity, and checks the identity and the history of every other replica |
 //! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
 //! | `formats` | holds the formats of an earlier release, and finalises those of this one |
-//! | `heartbeats`, `timing`, `comparison` | how far the others are and where; how long they take; whether they have the same state |
-//! | `readiness` | whether commands can reach a majority, and what is in their way |
-//! | `segments`, `segment_run`, `switching` | runs an algorithm in the place of the slots; chooses the ordering |
-//! | `fallback`, `stall_clock` | leaves an algorithm that stalls, halts or panics |
-//! | `polls`, `handover` | reads under an algorithm; how a member that shuts down leaves its rounds |
-//! | `thrift` | batches the frames for followers that a majority does not need |
+//! | `segments` | runs an algorithm in the place of the slots, by the rules in the crate's `ordering` |
 //! | `operations` | transfers of the leadership, snapshots on demand, backups, new certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
 
-mod backlog;
-mod brake;
 mod catch_up;
+mod clients;
 mod comparison;
-mod connections;
-mod embedded;
+mod dispatch;
 mod events;
-mod fallback;
+mod fetching;
 mod formats;
-mod handle;
-mod handover;
+mod health;
 mod heartbeats;
 mod identity;
 mod joining;
 mod membership;
-mod messages;
 mod operations;
+mod peer_table;
 mod peers;
-mod polls;
 mod protocol;
 mod readiness;
-mod segment_run;
+mod reads;
 mod segments;
 mod serving;
 mod shutdown;
-mod spool;
-mod stall_clock;
 mod startup;
-mod streams;
-mod switching;
-mod thrift;
 mod timing;
 mod transfer;
 mod versions;
-mod waiting;
-mod wake;
 
 use catch_up::CatchUp;
+use clients::connections::{Connection, Connections, WAITING, session_of};
+use clients::embedded::Sessions;
+use clients::handle::{Calls, Handle, ServerState};
+use clients::waiting::Waiting;
 use comparison::Comparison;
-use connections::{Connection, Connections, WAITING, session_of};
-use embedded::Sessions;
+pub use dispatch::is_equal;
 use events::Events;
-use handle::{Calls, Handle, ServerState};
-use heartbeats::Heartbeats;
-pub use messages::is_equal;
-pub(crate) use messages::{frame, hello, kind};
+use formats::Negotiation;
+use heartbeats::Schedule;
+use identity::{Histories, Identity};
+use joining::Joining;
+use membership::Changes;
 use operations::Operations;
-pub(crate) use peers::MAX_MESSAGE_BYTES;
+use peer_table::PeerTable;
 use peers::Peers;
 pub use protocol::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
+use reads::UnansweredPolls;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use segments::Recorded;
 pub(crate) use segments::Segmented;
 use serving::Outgoing;
+use serving::spool::Spool;
 use shutdown::Shutdown;
-use spool::Spool;
-use startup::ASK_PEERS_AGAIN;
+use startup::{ASK_PEERS_AGAIN, Startup};
 use timing::Timing;
 use versions::Versions;
-use waiting::Waiting;
 
 use crate::batch::{Batch, MAX_COMMAND};
-use crate::directory::Directory;
+use crate::cluster::directory::Directory;
+use crate::cluster::members::Members;
+use crate::config::settings::Settings;
 use crate::disk::Disk;
-use crate::environment::Environment;
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::machine::StateMachine;
-use crate::members::Members;
-use crate::network::Network;
-use crate::replica::{Replica, VOTES, WINDOW};
-use crate::settings::Settings;
+use crate::message::Side;
+use crate::ordering::Orderings;
+use crate::ordering::fallback::Fallback;
+use crate::ordering::handover::Handover;
+use crate::platform::environment::Environment;
+use crate::platform::network::Network;
+use crate::progress::Health;
+use crate::replica::{CommitTimer, Replica, VOTES, WINDOW};
 use crate::{Config, Setup};
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
@@ -137,18 +131,45 @@ pub struct Server<S, F: Protocol> {
     me: Pid,
     /// The replicas of this epoch. A learner has added itself at the end.
     members: Members,
+
+    // Its clients.
     connections: Connections<F::Connection>,
     waiting: Waiting,
-    peers: Peers,
-    heartbeats: Heartbeats,
-    comparison: Comparison,
-    versions: Versions,
-    outgoing: Outgoing,
-    catch_up: CatchUp,
     /// Sessions of the embedding application.
     embedded: Option<Sessions>,
     operations: Operations,
+
+    // The other replicas.
+    peers: Peers,
+    table: PeerTable,
+    heartbeats: Schedule,
+    identity: Identity,
+    histories: Histories,
+    comparison: Comparison,
+    versions: Versions,
+    formats: Negotiation,
+    polls: UnansweredPolls,
+    outgoing: Outgoing,
+    catch_up: CatchUp,
+
+    // Its place among them.
+    /// What they have answered to a replica without stored votes.
+    startup: Startup,
+    joining: Joining,
+    changes: Changes,
     shutdown: Shutdown,
+
+    // Who orders the log.
+    /// What the program links.
+    orderings: Orderings,
+    handover: Handover,
+    fallback: Fallback,
+    /// The algorithm of the segment was frozen here, or had failed, at the last look.
+    is_suspended: bool,
+
+    /// For the own storage of a learner, which has no journal that would commit it.
+    commit_timer: CommitTimer,
+    health: Health,
     events: Events,
     timing: Timing,
     env: Environment,
@@ -180,7 +201,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             parts,
         );
         // Its caller goes on with the members of the log, so it cannot be redirected.
-        server.peers.changes.may_redirect = false;
+        server.changes.may_redirect = false;
         let (options, clients, name) =
             (server.options(), server.client_address(), server.name(me.index()));
         let served = Scheduler::block_on(async |on| {
@@ -213,7 +234,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         Server {
             operations: Operations::new(config),
             events: Events::new(config.events.clone(), disk.as_ref()),
-            peers: Peers::new(me, &members, directory, config, &replica, disk.is_some()),
+            peers: Peers::new(me, &members, directory, config),
+            identity: Identity::new(replica.credentials()),
+            histories: Histories::new(n),
+            formats: Negotiation::new(n, replica.membership.formats(), config.hold),
+            changes: Changes::new(&replica, disk.is_some()),
+            startup: Startup::new(me.index() as u16, replica.life(), n),
             replica,
             disk,
             protocol,
@@ -221,12 +247,21 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             connections: Connections::default(),
             waiting: Waiting::default(),
             members,
-            heartbeats: Heartbeats::new(n),
+            table: PeerTable::new(me, n),
+            heartbeats: Schedule::default(),
             comparison: Comparison::default(),
             versions: Versions::default(),
             outgoing: Outgoing::new(config.retained_log, spool),
-            catch_up: CatchUp::new((me.index() + 1) % n, n > 1),
+            catch_up: CatchUp::new(me.index(), n),
             embedded: None,
+            polls: UnansweredPolls::default(),
+            joining: Joining::default(),
+            orderings: config.orderings.clone(),
+            handover: Handover::default(),
+            fallback: Fallback::new(me),
+            is_suspended: false,
+            commit_timer: CommitTimer::default(),
+            health: Health::default(),
             shutdown: Shutdown::new(config.stops.clone()),
             timing: Timing::new(config.timeout, me, n),
             env: env.clone(),
@@ -251,7 +286,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Where it accepts connections from its start. A joiner opens that port itself.
     pub(crate) fn client_address(&self) -> Option<Address> {
-        self.listen_address().filter(|_| !self.is_joiner())
+        self.peers.listen_address().filter(|_| !self.is_joiner())
     }
 
     /// How its node is set up.
@@ -289,9 +324,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             return Err(failure);
         }
-        let ending = match self.peers.changes.redirect.take() {
+        let ending = match self.changes.redirect.take() {
             _ if self.shutdown.is_draining() => Ending::Requested,
-            _ if self.peers.changes.is_retired => return Err(ReplicaError::Removed),
+            _ if self.changes.is_retired => return Err(ReplicaError::Removed),
             _ if self.replica.has_left_epoch() => Ending::NextEpoch,
             Some(members) => Ending::Redirected(members),
             None => Ending::Requested,
@@ -313,7 +348,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.listen_again(clients);
         self.announce_credentials(clients);
         self.serve_learners();
-        self.send_heartbeats(clients);
+        if self.heartbeats.take_due(self.now) {
+            self.beat(clients);
+        }
         self.ask_for_histories(clients);
         self.connections.flush(clients);
         self.operate(clients);
@@ -327,16 +364,30 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         {
             self.peers.ask_at = self.now + ASK_PEERS_AGAIN;
             match (self.replica.is_learner(), self.replica.has_left_epoch()) {
-                _ if self.peers.changes.is_retired => self.ask_who_has_moved(clients),
+                _ if self.changes.is_retired => self.ask_who_has_moved(clients),
                 (false, true) => self.ask_who_has_moved(clients),
                 (false, false) => self.ask_peers(clients),
                 (true, false) => self.ask_to_join(clients),
                 (true, true) => {}
             }
         }
-        self.send_question(clients);
+        if let Some(source) = self.catch_up.take_question() {
+            self.ask_for_log(source, clients);
+        }
         self.send_parts(clients);
-        self.fetch_more(clients);
+        if self.catch_up.is_fetching() {
+            self.advance_fetch(clients);
+        }
+    }
+
+    /// Whether a snapshot for the disk should wait: something else as large as the state is in
+    /// memory, or may be soon. During a rolling upgrade it waits, too, so that it is written in the
+    /// new format.
+    fn postpones_snapshot(&self) -> bool {
+        self.outgoing.is_there()
+            || self.catch_up.is_fetching()
+            || self.peers.has_others() && self.now < catch_up::SETTLED
+            || self.identity.is_upgrading()
     }
 
     fn answer_clients(&mut self, clients: &mut impl Network) {
@@ -375,7 +426,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Takes what a connection has sent. Returns how many bytes are used; `None`: the connection is
     /// to be closed.
-    fn client_says(&mut self, client: ClientId, bytes: &[u8]) -> Option<usize> {
+    fn handle_client_bytes(&mut self, client: ClientId, bytes: &[u8]) -> Option<usize> {
         let Server {
             replica,
             protocol,
@@ -387,25 +438,26 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             now,
             waiting,
             versions,
-            heartbeats,
+            health,
             ..
         } = self;
-        let state =
-            ServerState::of(replica, versions, disk.as_ref(), connections, &heartbeats.health);
+        let state = ServerState::of(replica, versions, disk.as_ref(), connections, health);
         let Connections { all, by_session, held, is_full, out, overflow, .. } = connections;
         let connection = all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
             *connection = connection.identified(bytes, peers, replica.next(session_of(client)))?;
             by_session.put(client);
             if let Connection::Caller { .. } = connection {
-                return self.replica_says(client, false, &bytes[1..]).map(|used| used + 1);
+                return self
+                    .handle_messages(client, Side::Caller, &bytes[1..])
+                    .map(|used| used + 1);
             }
         }
         let (connection, flow) = match connection {
             Connection::Client(connection, flow) => (connection, flow),
-            Connection::Called => return self.replica_says(client, true, bytes),
+            Connection::Called => return self.handle_messages(client, Side::Callee, bytes),
             Connection::New | Connection::Certified | Connection::Caller { .. } => {
-                return self.replica_says(client, false, bytes);
+                return self.handle_messages(client, Side::Caller, bytes);
             }
         };
         if shutdown.is_draining() || overflow.contains(&client) && !protocol.is_health_check(bytes)
@@ -470,7 +522,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         self.replica.activity().count_turn();
         self.update_timing(node, now);
         self.update_cluster_name(node);
-        while let Some((from, frame)) = self.peers.identity.histories.next_released() {
+        while let Some((from, frame)) = self.histories.next_released() {
             node.handle_frame(now, from, &frame, self);
         }
         let patience = self.timing.election_timeout();
@@ -495,13 +547,13 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     fn sync(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> Result<bool, NetError> {
         let is_postponed = self.postpones_snapshot();
         let Some(disk) = &mut self.disk else {
-            if self.outgoing.commit_timer.is_due(&self.replica, now, self.env.size_divisor) {
+            if self.commit_timer.is_due(&self.replica, now, self.env.size_divisor) {
                 self.replica.commit_storage();
             }
             return Ok(self.digest_committed());
         };
         disk.postpone(is_postponed);
-        disk.note_protocol(self.heartbeats.health.protocol);
+        disk.note_protocol(self.health.protocol);
         disk.is_closing = self.shutdown.is_draining();
         let durable = disk.persist(&mut self.replica, now)?;
         let has_paused = self.digest_committed();
@@ -513,8 +565,8 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
 
     #[inline]
     fn take_frame(&mut self, now: u64, from: Pid, frame: &[u8]) -> bool {
-        let is_of_cluster = self.peers.identity.is_named_in(frame);
-        if is_of_cluster || self.peers.identity.is_upgrading() {
+        let is_of_cluster = self.identity.is_named_in(frame);
+        if is_of_cluster || self.identity.is_upgrading() {
             self.timing.peers.note_frame(from);
         }
         !self.trusts_frames_of(from, now) && is_of_cluster && self.hold_frame(from, frame)
@@ -539,7 +591,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     fn client(&mut self, client: ClientId, what: FromClient<'_>) -> Option<usize> {
         match what {
             FromClient::Bytes(_) if self.replica.has_failed() => Some(0),
-            FromClient::Bytes(bytes) => self.client_says(client, bytes),
+            FromClient::Bytes(bytes) => self.handle_client_bytes(client, bytes),
             FromClient::Vouched => {
                 self.connections.all.entry(client).or_insert(Connection::Certified);
                 None
@@ -554,17 +606,17 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                     let peer = Pid::new(to);
                     let has_commands = peer == self.replica.forwards_to();
                     // A dead replica refuses each new connection, which is no news.
-                    if self.heartbeats.is_reporting(to) {
+                    if self.table.is_reporting(to) {
                         self.timing.peers.note_disconnect(to);
                         if has_commands {
                             self.replica.note_lost_route();
                         }
                     }
 
-                    self.peers.replace_link(to, None, self.now);
-                    self.heartbeats.link_is_gone(to);
+                    self.replace_link(to, None);
+                    self.table.note_disconnect(to);
                     self.timing.note_disconnect(peer, has_commands);
-                    self.link_is_gone(to);
+                    self.catch_up.note_disconnect(to, self.now);
                 }
                 None
             }
@@ -590,7 +642,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         }
         // A new cluster takes several turns to begin, which no message triggers if it has one
         // replica.
-        let is_beginning = self.peers.identity.is_upgrading() && self.now < catch_up::SETTLED;
+        let is_beginning = self.identity.is_upgrading() && self.now < catch_up::SETTLED;
         if self.outgoing.is_being_written() || self.catch_up.waits() || is_beginning {
             return SHORTEST_SLEEP;
         }

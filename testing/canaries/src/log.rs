@@ -4,26 +4,27 @@
 //! log-canaries 2000            each bug has to be found within so many seeds, and none where nothing is injected
 //! log-canaries campaign 0 20000   these seeds without a bug, on all cores; prints what the runs have covered
 //! log-canaries trace 17        one seed, with its events
+//! log-canaries digests 0 1000  the digest of each of these seeds, to compare before and after a refactoring
 //! log-canaries bug Twice 2000  only this bug
 //! ```
 //!
-//! `campaign` and `trace` take an ordering: `slots` (the default), `raft`, `stable_log`, `mixed`
-//! for changes among them, or `failing` for algorithms that stall, halt or panic. A kind of run may
-//! follow: `faults`, `resources` or `availability`. Without one they run all.
+//! `campaign`, `digests` and `trace` take an ordering: `slots` (the default), `raft`, `stable_log`,
+//! `mixed` for changes among them, or `failing` for algorithms that stall, halt or panic. A kind of
+//! run may follow: `faults`, `resources` or `availability`. Without one they run all.
 
 mod seeds;
 
 use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
 use heardof_log::injected_bug::{Bug, inject};
-use heardof_log::simulation::{Kind, ORDERINGS, run_ordered};
+use heardof_log::simulation::{Kind, ORDERINGS, digest_of, run_ordered};
 use heardof_node::injected_bug as node;
 use std::fmt;
-use std::panic::set_hook;
+use std::panic::{catch_unwind, set_hook};
 use std::process::ExitCode;
 
 const USAGE: &str = "usage: log-canaries [SEEDS] | bug NAME SEEDS | campaign FIRST COUNT [ORDERING] \
-                     [KIND] | trace SEED [ORDERING] [KIND], for example: log-canaries campaign 0 \
-                     20000 raft faults";
+                     [KIND] | digests FIRST COUNT [ORDERING] [KIND] | trace SEED [ORDERING] \
+                     [KIND], for example: log-canaries campaign 0 20000 raft faults";
 
 /// The bugs that only a log with segments can have.
 const OF_SEGMENTS: [Bug; 7] = [
@@ -91,11 +92,25 @@ fn find_bugs(seeds: u64) -> bool {
     missed + false_alarms == 0
 }
 
+/// Returns whether all runs pass.
+fn print_digests(ordering: &str, kinds: &[Kind], first: u64, count: u64) -> bool {
+    let mut all_pass = true;
+    for seed in first..first + count {
+        for kind in kinds {
+            let digest = catch_unwind(|| digest_of(|| run_ordered(ordering, *kind, seed, false)));
+            all_pass &= digest.is_ok();
+            let digest = digest.map_or("failed".into(), |digest| format!("{digest:016x}"));
+            println!("{ordering} {} {seed} {digest}", kind.name());
+        }
+    }
+    all_pass
+}
+
 /// Whether the result is as expected; `None` for wrong arguments.
 fn execute(words: &[&str]) -> Option<bool> {
     let (kinds, words) = seeds::split_kinds(words);
     let (ordering, words) = match words {
-        ["campaign" | "trace", .., last] if ORDERINGS.contains(last) => {
+        ["campaign" | "digests" | "trace", .., last] if ORDERINGS.contains(last) => {
             (*last, &words[..words.len() - 1])
         }
         _ => ("slots", words),
@@ -104,6 +119,10 @@ fn execute(words: &[&str]) -> Option<bool> {
         let seed = seed.parse().ok()?;
         kinds.into_iter().for_each(|kind| _ = run_ordered(ordering, kind, seed, true));
         return Some(true);
+    }
+
+    if let ["digests", first, count] = words {
+        return Some(print_digests(ordering, &kinds, first.parse().ok()?, count.parse().ok()?));
     }
 
     // A panic is what is looked for.

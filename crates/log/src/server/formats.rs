@@ -1,13 +1,13 @@
-//! Spreads holds and finalisations of the [formats](crate::formats) through the heartbeats.
+//! Spreads holds and finalisations of the [formats](crate::cluster::formats) through the heartbeats.
 //!
 //! For example, one member is started with a hold. The others store it with its first heartbeat,
 //! which is also the first that reports its new protocol. So none of them can finalise in between.
 
 use super::{Protocol, Server};
+use crate::cluster::formats::{FormatReport, FormatState, Formats, Release};
 use crate::cluster::{Credentials, PROTOCOL};
 use crate::error::ReplicaError;
 use crate::events::Event;
-use crate::formats::{FormatReport, FormatState, Formats, Release};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::operation::{Answer, OperationError, Outcome};
@@ -67,7 +67,10 @@ struct Weakest {
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn format_report(&self) -> FormatReport {
-        FormatReport { state: self.replica.formats(), learners: self.heartbeats.learner_protocol() }
+        FormatReport {
+            state: self.replica.membership.formats(),
+            learners: self.table.learner_protocol(),
+        }
     }
 
     /// Takes the credentials from a member that cannot read the final formats, so that it is
@@ -75,7 +78,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn screen_release(&self, mut beat: Heartbeat) -> Heartbeat {
         let is_member = beat.sender().is_some_and(|(_, sender)| sender.role != Role::Learner);
         if is_member
-            && self.replica.formats().excludes(beat.protocol())
+            && self.replica.membership.formats().excludes(beat.protocol())
             && self.replica.credentials().admit(&beat.credentials).is_ok()
         {
             beat.credentials = Credentials::EarlierRelease;
@@ -86,12 +89,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Adopts what an admitted replica knows. `answerer` is the member that this one has called.
     pub(super) fn hear_formats(&mut self, beat: &Heartbeat, answerer: Option<usize>) {
         if let Some(who) = answerer {
-            self.peers.formats.reports[who] = beat.formats;
-            self.peers.formats.is_informed = true;
+            self.formats.reports[who] = beat.formats;
+            self.formats.is_informed = true;
         }
         let Some(FormatReport { state: theirs, .. }) = beat.formats else { return };
 
-        let mut own = self.replica.formats();
+        let mut own = self.replica.membership.formats();
         if let Some(hold) = theirs.hold().filter(|_| !injected(Bug::HoldNotShared)) {
             own.hold_at(hold);
         }
@@ -106,52 +109,56 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     fn change_formats(&mut self, formats: FormatState) {
-        if formats != self.replica.formats() {
-            self.replica.set_formats(formats);
+        if formats != self.replica.membership.formats() {
+            self.replica.membership.set_formats(formats);
             self.heartbeats.hurry();
         }
     }
 
     /// Finalises what no hold keeps back. Returns the formats for the health.
     pub(super) fn negotiate_formats(&mut self) -> Formats {
-        let mut own = self.replica.formats();
+        let mut own = self.replica.membership.formats();
         if let Some(limit) = own.next_automatic() {
             own.finalize(limit.min(self.weakest().protocol));
             self.change_formats(own);
         }
-        self.peers.formats.announce(own, |event| self.events.emit(&event))
+        self.formats.announce(own, |event| self.events.emit(&event))
     }
 
     /// A member counts only while it answers: a silent one may be returning to an earlier release.
     fn weakest(&self) -> Weakest {
-        let Server { replica, heartbeats, peers, .. } = self;
+        let Server { replica, table, formats, .. } = self;
         // In another epoch, the cluster may have members that this replica does not know.
-        if replica.charter().is_none() || !replica.knows_epoch() {
+        if replica.charter().is_none() || !replica.membership.knows_epoch() {
             return Weakest { protocol: 0, member: Some(self.me.index()) };
         }
 
-        let members = self.others().map(|who| {
-            let is_current =
-                self.is_answering(who) && heartbeats.epoch_of(who) == Some(self.members.epoch);
-            let protocol = if is_current { heartbeats.protocol_of(who) } else { 0 };
+        let members = self.peers.others().map(|who| {
+            let is_current = self.table.is_answering(who, self.now)
+                && table.epoch_of(who) == Some(self.members.epoch);
+            let protocol = if is_current { table.protocol_of(who) } else { 0 };
             Weakest { protocol, member: Some(who) }
         });
-        let reports = peers.formats.reports.iter().flatten();
+        let reports = formats.reports.iter().flatten();
         let learners =
-            reports.map(|report| report.learners).fold(heartbeats.learner_protocol(), u32::min);
+            reports.map(|report| report.learners).fold(table.learner_protocol(), u32::min);
         let all = members.chain([Weakest { protocol: learners, member: None }]);
         all.min_by_key(|replica| replica.protocol).expect("the learners are listed")
     }
 
     /// One step of an operator's finalisation, which has begun at this time. `None`: it goes on.
     pub(super) fn step_finalization(&mut self, started_at: u64) -> Option<Answer> {
-        let mut own = self.replica.formats();
+        let mut own = self.replica.membership.formats();
         if own.formats() == Formats::Final {
             let has_heard = |who: usize| {
-                let report = self.peers.formats.reports[who];
+                let report = self.formats.reports[who];
                 report.is_some_and(|report| report.state.formats() == Formats::Final)
             };
-            let is_known = self.others().filter(|who| self.is_answering(*who)).all(has_heard);
+            let is_known = self
+                .peers
+                .others()
+                .filter(|who| self.table.is_answering(*who, self.now))
+                .all(has_heard);
             return (is_known && self.has_durable_state()).then_some(Ok(Outcome::Done));
         }
 

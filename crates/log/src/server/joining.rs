@@ -3,21 +3,21 @@
 //!
 //! By then it has checked that it can listen at its addresses, is accepted by the members, and has
 //! the state on its disk. So a replica that cannot work never counts towards a majority. Its
-//! [ticket](crate::standing::Ticket) lets it continue after a crash at any point.
+//! [ticket](crate::cluster::standing::Ticket) lets it continue after a crash at any point.
 
-use super::messages::kind;
 use super::{Protocol, Server};
+use crate::cluster::members::{CHANGE_TIMEOUT, Change};
 use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
-use crate::members::{CHANGE_TIMEOUT, Change};
-use crate::network::Network;
+use crate::message::Message;
+use crate::platform::network::Network;
 use heardof_net::NetError;
 
 /// A joiner may be this many slots behind a busy log.
 const MAX_LAG: u64 = 1024;
-/// The same after a transfer. The [backlog](super::backlog) ends with the epoch, so the retained log
+/// The same after a transfer. The [backlog](super::serving::backlog) ends with the epoch, so the retained log
 /// has to have the rest.
 const MAX_LAG_AFTER_TRANSFER: u64 = 256;
 
@@ -48,12 +48,12 @@ pub(super) struct Joining {
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn is_joiner(&self) -> bool {
-        self.replica.is_learner() && self.disk.is_some() && !self.peers.changes.is_retired
+        self.replica.is_learner() && self.disk.is_some() && !self.changes.is_retired
     }
 
     /// Makes sure at once that the client port is free, and opens it after the quiet period.
     pub(super) fn open_port(&mut self, clients: &mut impl Network) -> Result<(), NetError> {
-        let (address, port) = (self.listen_address(), &mut self.peers.changes.joining.port);
+        let (address, port) = (self.peers.listen_address(), &mut self.joining.port);
         match *port {
             Port::Untried => clients
                 .bind(self.me, address.as_ref())
@@ -68,27 +68,28 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Asks the leader to add this learner, if it is a joiner and has caught up.
     pub(super) fn ask_to_join(&mut self, clients: &mut impl Network) {
-        let Some(ticket) = self.replica.ticket() else { return };
+        let Some(ticket) = self.replica.membership.ticket() else { return };
         if let Err(error) = self.open_port(clients) {
             return self.replica.fail(error.into());
         }
-        if self.replica.knows_epoch()
-            && (ticket.admitted.is_some() || self.replica.was_removed(ticket.member.life))
+        if self.replica.membership.knows_epoch()
+            && (ticket.admitted.is_some()
+                || self.replica.membership.removed().contains(&ticket.member.life))
         {
             return self.replica.fail(ReplicaError::Removed);
         }
         let (applied, furthest, has_state) =
-            (self.replica.applied(), self.furthest_reported(), self.has_durable_state());
+            (self.replica.applied(), self.table.furthest(self.now), self.has_durable_state());
         let is_loading = self.catch_up.is_fetching() || !has_state;
         let max_lag = if self.catch_up.has_donor() { MAX_LAG_AFTER_TRANSFER } else { MAX_LAG };
-        let joining = &mut self.peers.changes.joining;
+        let joining = &mut self.joining;
         joining.target = joining.target.or(furthest);
         let is_near = joining
             .target
             .zip(furthest)
             .is_some_and(|(target, furthest)| applied >= target && applied + max_lag >= furthest);
-        let is_prepared =
-            is_near && !is_loading && self.replica.knows_epoch() || injected(Bug::JoinerUnprepared);
+        let is_prepared = is_near && !is_loading && self.replica.membership.knows_epoch()
+            || injected(Bug::JoinerUnprepared);
         if !is_prepared && (is_loading || applied > joining.applied) {
             joining.progressed_at = self.now;
         }
@@ -108,22 +109,18 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         // If the leader is silent, the request makes the others elect a new one.
         let leader = self.replica.leader().index();
-        let only = Some(leader)
-            .filter(|leader| *leader < self.members.list.len() && self.is_answering(*leader));
-        let asked = self.others().filter(move |who| only.is_none_or(|leader| *who == leader));
-        self.ask(
-            asked,
-            clients,
-            kind::MEMBERS,
-            &[&[0; 8], Change::Add(ticket.member).request().as_bytes()],
-        );
+        let only = Some(leader).filter(|leader| {
+            *leader < self.members.list.len() && self.table.is_answering(*leader, self.now)
+        });
+        let asked = self.peers.others().filter(move |who| only.is_none_or(|leader| *who == leader));
+        self.ask(asked, clients, &Message::ChangeMembers(&Change::Add(ticket.member).request()));
     }
 
     /// A member has answered a request to change the members with something else than the members.
     pub(super) fn heard_reply(&mut self, reply: &str) {
         let Some(why) = reply.strip_prefix("error ") else { return };
         self.operations.refuse_removals(why);
-        if self.peers.changes.joining.has_asked {
+        if self.joining.has_asked {
             self.replica.fail(ReplicaError::JoinRefused(why.into()));
         }
     }

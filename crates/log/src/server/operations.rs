@@ -8,19 +8,19 @@
 //! | finalize | needs none | every member that answers knows of it |
 //! | snapshot | needs none | the data directory has one with all that was applied at the request |
 
-use super::messages::{frame, kind};
 use super::transfer::{STALL_TIMEOUT, StateSender, StateSource};
 use super::{Protocol, Server};
 use crate::backup::Writer;
-use crate::environment::Environment;
+use crate::cluster::members::{CHANGE_TIMEOUT, Change};
+use crate::config::settings::{Settings, StopCondition};
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::{FaultCell, SnapshotWriter, StateMachine};
-use crate::members::{CHANGE_TIMEOUT, Change};
-use crate::network::Network;
+use crate::message::Message;
 use crate::operation::{Action, Answer, Control, OperationError, Outcome, WAIT, format_answer};
-use crate::replica::Barrier;
-use crate::settings::{Settings, StopCondition};
+use crate::platform::environment::Environment;
+use crate::platform::network::Network;
+use crate::replica::{Barrier, ForwardReason};
 use crate::{Backup, identity};
 use heardof_core::Pid;
 use heardof_net::{ClientId, SHORTEST_SLEEP};
@@ -183,7 +183,7 @@ fn unwritable(fault: &FaultCell) -> OperationError {
 }
 
 fn send_text(clients: &mut impl Network, to: ClientId, text: &str) {
-    clients.write(to, |out| frame(out, kind::MEMBERS, &[&[0; 8], text.as_bytes()]));
+    clients.write(to, |out| Message::Text(text).encode(out));
 }
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
@@ -229,7 +229,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     fn step(&mut self, task: &mut Task, clients: &mut impl Network) -> Step {
         let is_late = self.now > task.started_at + CHANGE_TIMEOUT.as_nanos() as u64;
         // The process ids of this server are those of the replica's members only within its epoch.
-        let is_in_epoch = self.replica.knows_epoch() && !self.replica.has_left_epoch();
+        let is_in_epoch = self.replica.membership.knows_epoch() && !self.replica.has_left_epoch();
         match (&mut task.action, task.stage.clone()) {
             (Action::ReloadCertificates, _) => return Step::Answer(self.reload_certificates()),
             (Action::Snapshot, _) => return self.step_snapshot(&mut task.stage),
@@ -242,11 +242,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 return Step::Answer(Ok(Outcome::Done));
             }
             (Action::RetryOrdering, Stage::Current { .. })
-                if self
-                    .replica
-                    .abandoned()
-                    .cause_of(&self.replica.support().preferred)
-                    .is_none() =>
+                if self.replica.choice.abandonment(&self.replica.chain).is_none() =>
             {
                 return Step::Answer(Ok(Outcome::Done));
             }
@@ -256,10 +252,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             (Action::FinalizeFormats, _) => {
                 return self.step_finalization(task.started_at).map_or(Step::Wait, Step::Answer);
             }
-            (_, Stage::New) => task.stage = Stage::Barrier(self.replica.request_barrier()),
+            (_, Stage::New) => task.stage = Stage::Barrier(self.replica.reads.request_barrier()),
             _ => {}
         }
-        if matches!(task.stage, Stage::Barrier(barrier) if self.replica.has_passed(barrier) || injected(Bug::BackupWithoutBarrier))
+        if matches!(task.stage, Stage::Barrier(barrier) if self.replica.reads.has_passed(barrier) || injected(Bug::BackupWithoutBarrier))
         {
             task.stage = Stage::Current { since: self.now, applied: self.replica.applied() };
         }
@@ -296,12 +292,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return fail(OperationError::Refused(why.into()));
         }
         if leader != self.me {
-            self.ask(
-                [leader.index()].into_iter(),
-                clients,
-                kind::MEMBERS,
-                &[&[0; 8], request.as_bytes()],
-            );
+            self.ask([leader.index()], clients, &Message::ChangeMembers(&request));
         }
         Step::Wait
     }
@@ -332,12 +323,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             true => {
                 // A silent leader has to be replaced first.
                 self.replica.demand_progress();
-                self.ask(
-                    [leader.index()].into_iter(),
-                    clients,
-                    kind::LEAD,
-                    &[&(successor as u64).to_le_bytes()],
-                );
+                let lead = Message::Forward {
+                    reason: ForwardReason::Lead,
+                    incarnation: successor as u64,
+                    records: &[],
+                };
+                self.ask([leader.index()], clients, &lead);
             }
             false => {}
         }
@@ -346,8 +337,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     fn step_retry(&mut self, since: u64) -> Step {
         let learner = self.replica.is_learner().then_some(self.me.index());
-        match learner.or_else(|| self.dissenter()) {
-            None => self.replica.retry_ordering(),
+        match learner.or_else(|| self.replica.choice.dissenter(&self.table.orderings(self.now))) {
+            None => self.replica.choice.retry(),
             Some(who) if self.now > since + SUCCESSOR_TIMEOUT => {
                 return fail(OperationError::NotUnanimous(self.name(who)));
             }

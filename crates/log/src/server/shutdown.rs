@@ -1,11 +1,11 @@
 //! Graceful shutdown: the replica answers its clients' open requests, and hands over if it leads.
-//! Under an algorithm every member [hands over](super::handover).
+//! Under an algorithm every member [hands over](crate::ordering::handover).
 
-use super::handover::Handover;
 use super::{Protocol, Server};
+use crate::config::settings::StopCondition;
 use crate::events::Event;
 use crate::machine::StateMachine;
-use crate::settings::StopCondition;
+use crate::ordering::handover::{self, Step};
 use heardof_core::Pid;
 
 /// How many time-outs a replica that is to end has for what its clients wait for.
@@ -15,7 +15,6 @@ const LAST: u32 = 10;
 pub(super) struct Shutdown {
     is_requested: StopCondition,
     stage: Stage,
-    pub(super) handover: Handover,
 }
 
 enum Stage {
@@ -35,7 +34,7 @@ struct Draining {
 
 impl Shutdown {
     pub(super) fn new(is_requested: StopCondition) -> Shutdown {
-        Shutdown { is_requested, stage: Stage::Running, handover: Handover::default() }
+        Shutdown { is_requested, stage: Stage::Running }
     }
 
     #[inline]
@@ -58,14 +57,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             Stage::Running => Draining { began: self.now, asked_at: self.now, asked: 0 },
             Stage::Draining(draining) => draining,
         };
-        let leads = self.has_others()
+        let leads = self.peers.has_others()
             && self.replica.is_member()
             && self.replica.leader() == self.me
             && !self.replica.has_algorithm();
         if leads && (draining.asked == 0 || self.now - draining.asked_at >= timeout) {
             // If it still leads after a time-out, something else was decided.
             let successor = self.timing.peers.timely().cycle().nth(draining.asked);
-            self.replica.hand_over(successor.unwrap_or(Pid::new(self.after(self.me.index()))));
+            let next = Pid::new((self.me.index() + 1) % self.members.list.len());
+            self.replica.hand_over(successor.unwrap_or(next));
             draining.asked += 1;
             draining.asked_at = self.now;
         }
@@ -74,7 +74,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         // A slow replica that misses the last slots of this one would wait a long time-out for them.
         let is_needed = draining.asked > 0
             && self.timing.timeout_for_all() > self.timing.configured()
-            && !self.heartbeats.have_all_applied(self.replica.term_start(), self.now);
+            && !self.table.have_all_applied(self.replica.term_start(), self.now);
         let hands_over = self.hand_over_segment();
         let deadline = draining.began + u64::from(LAST) * self.timing.timeout_for_all();
         let has_ended = !leads && !hands_over && !is_needed && open == 0 || self.now >= deadline;
@@ -88,5 +88,30 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             );
         }
         has_ended
+    }
+
+    /// Takes the next step of the hand-over. Returns whether this member has to stay for more.
+    #[cold]
+    fn hand_over_segment(&mut self) -> bool {
+        let Server { replica, table, health, me, .. } = &*self;
+        let others = replica.membership.voters().iter().filter(|voter| *voter != me);
+        let others: Vec<_> = others.map(|voter| table.voter(voter.index())).collect();
+        let facts = handover::Facts {
+            segment: (replica.has_algorithm() && replica.is_member())
+                .then_some(replica.segment().first),
+            is_idle: health.is_ready && replica.open() == 0,
+            members: replica.place().1,
+            others: &others,
+        };
+
+        match self.handover.step(&facts) {
+            Step::Leave => return false,
+            Step::AwaitSeal => return true,
+            Step::Announce => self.push_heartbeat(),
+            Step::DemandSeal => self.replica.demand_seal(),
+            Step::Ask => {}
+        }
+        self.heartbeats.hurry();
+        true
     }
 }

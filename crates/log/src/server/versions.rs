@@ -4,21 +4,18 @@
 //! A log that replicas of an earlier version began allows only their commands until every replica
 //! has reported the current version.
 
-use super::messages::kind;
 use super::{Protocol, Server};
 use crate::machine::StateMachine;
-use crate::network::Network;
+use crate::message::Message;
+use crate::platform::network::Network;
 use crate::replica::Replica;
-use heardof_net::ClientId;
 use std::collections::BTreeSet;
 
-/// The question and its answer. Replicas of earlier versions answer with the list of the replicas.
-pub(super) const VERSION: &str = "version-2";
-/// How often it is asked, in nanoseconds.
+/// How often the replicas are asked, in nanoseconds.
 const ASK_AGAIN: u64 = 500_000_000;
 
 #[derive(Default)]
-pub(super) struct Versions {
+pub(crate) struct Versions {
     /// The replicas that are of this version.
     newer: BTreeSet<usize>,
     /// All others are.
@@ -30,6 +27,12 @@ pub(super) struct Versions {
 }
 
 impl Versions {
+    pub(super) fn note_newer(&mut self, who: Option<usize>) {
+        self.newer.extend(who);
+        // It is looked at again at once.
+        self.ask_at = 0;
+    }
+
     /// See [`ReplicaHandle::version`](super::ReplicaHandle::version).
     pub(super) fn of<S: StateMachine>(&self, replica: &Replica<S>) -> Option<u32> {
         match replica.machine().version() {
@@ -59,14 +62,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         self.versions.ask_at = self.now + ASK_AGAIN;
         let others: Vec<usize> =
-            self.others().filter(|other| !self.versions.newer.contains(other)).collect();
+            self.peers.others().filter(|other| !self.versions.newer.contains(other)).collect();
         self.versions.all = others.is_empty();
-        self.ask(others.into_iter(), clients, kind::MEMBERS, &[&[0; 8], VERSION.as_bytes()]);
-    }
-
-    pub(super) fn is_newer(&mut self, from: ClientId) {
-        self.versions.newer.extend(self.peers.at(from));
-        // It is looked at again at once.
-        self.versions.ask_at = 0;
+        self.ask(others, clients, &Message::AskVersion);
     }
 }

@@ -1,13 +1,14 @@
 //! The platform of a simulated replica. [`turn::serve`] runs the server on it, and yields to the
 //! world where a real replica waits for the network or the disk.
 
+use super::digest::{self, Effect};
 use super::failing_node::{FailingNode, SharedFlaw};
 use super::ledger::EXECUTED;
 use super::oracle::{Oracle, View};
 use super::volume::Volume;
 use super::{CLIENT_PORT, MS, PEER_PORT};
-use crate::environment::lock;
 use crate::ordering::Orderings;
+use crate::platform::environment::lock;
 use crate::server::Segmented;
 use crate::{Batch, Protocol, Release, Server, StateMachine};
 use heardof_algorithms_log::SlotVoting;
@@ -227,7 +228,8 @@ impl<S: StateMachine, F: Protocol> Process<'_, '_, S, F> {
         let recorded = service.recorded.as_mut().map(std::mem::take).unwrap_or_default();
         machine.is_frozen.set(service.is_frozen());
         machine.holds_rounds.set(service.holds_rounds());
-        if let Some(why) = service.failure().filter(|_| !oracle.borrow().seals.allows_failures) {
+        if let Some(why) = service.failure.take().filter(|_| !oracle.borrow().seals.allows_failures)
+        {
             panic!("the algorithm has failed at host {host}: {why}");
         }
 
@@ -285,6 +287,7 @@ impl<'a, 's, S: StateMachine, F: Protocol> Io for Process<'a, 's, S, F> {
         let mut frame = vec![];
         while let Some(to) = self.serving.poll_transmit(&mut frame) {
             if let Some(to) = self.peers[to.index()] {
+                digest::note(Effect::Frame, &[to as u64], &frame);
                 self.driver.network.borrow_mut().send_frame(from, to, &frame);
             }
         }
@@ -420,11 +423,14 @@ impl<'a> Connections<'a> {
 
     fn flush(&mut self) {
         std::mem::take(&mut self.unsent).into_iter().for_each(|(end, bytes)| {
+            if !bytes.is_empty() {
+                digest::note(Effect::Messages, &[end as u64], &bytes);
+            }
             self.driver.network.borrow_mut().send(end, self.driver.in_own_release(bytes))
         });
         std::mem::take(&mut self.hanging_up)
             .into_iter()
-            .for_each(|client| crate::network::Network::cut(self, client));
+            .for_each(|client| crate::platform::network::Network::cut(self, client));
     }
 
     /// Passes frames to the node, and notes the connections that have input.
@@ -462,7 +468,7 @@ impl<'a> Connections<'a> {
             let is_broken = network.borrow().sockets[end].is_broken;
             match used {
                 None => self.hanging_up.push(client),
-                Some(_) if is_broken => crate::network::Network::cut(self, client),
+                Some(_) if is_broken => crate::platform::network::Network::cut(self, client),
                 Some(used) => self.unread.extend((0 < used && used < bytes.len()).then_some(end)),
             }
         }
@@ -482,7 +488,7 @@ impl Drop for Connections<'_> {
     }
 }
 
-impl crate::network::Network for Connections<'_> {
+impl crate::platform::network::Network for Connections<'_> {
     fn bind(&mut self, _: Pid, address: Option<&Address>) -> Result<(), NetError> {
         self.accepts = address.is_some();
         Ok(())
@@ -506,6 +512,7 @@ impl crate::network::Network for Connections<'_> {
 
     fn cut(&mut self, client: ClientId) {
         let Some(end) = self.by_id.remove(&client) else { return };
+        digest::note(Effect::Disconnect, &[end as u64], &[]);
         self.by_end.remove(&end);
         self.unsent.remove(&end);
         self.driver.network.borrow_mut().close(end);

@@ -1,14 +1,15 @@
 //! Transfers of the leadership, snapshots on demand and backups, through a handle or a connection,
 //! while anything goes wrong.
 
+use super::digest::Digested;
 use super::system::Process;
 use super::volume::{Mount, Volume};
 use super::world::{Crash, SECRET, World, address};
 use super::{MS, PEER_PORT, TIMEOUT};
 use crate::admin::{Access, read_answers, request};
 use crate::backup::{self, Writer};
-use crate::environment::{Environment, lock};
 use crate::operation::{Action, Answer, Outcome};
+use crate::platform::environment::{Environment, lock};
 use crate::{Operation, OperationError};
 use heardof_sim::platform::{Cut, End};
 use std::io::ErrorKind;
@@ -36,7 +37,7 @@ impl World {
         let system = Arc::new(Process::new(self.random.number()));
         Environment {
             system,
-            files: Arc::new(Mount::new(volume)),
+            files: Arc::new(Digested(Mount::new(volume))),
             size_divisor: self.shape.size_divisor,
         }
     }

@@ -2,10 +2,11 @@
 //! client gets them, and the rest at the end.
 
 use super::PEER_PORT;
+use super::digest::{self, Effect};
 use super::ledger::{Answer, Command, ID_LIFETIME, extend_hash};
 use super::lockstep::Recordings;
 use crate::batch::Record;
-use crate::segment::{Cause, Marker, OrderingId, Segment};
+use crate::ordering::segment::{Cause, Marker, OrderingId, Segment};
 use crate::{Applied, Batch, Entry, Member, Members, Replica, RequestId, StateMachine};
 use heardof_linear::{Object, Operation, broken};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -56,7 +57,7 @@ impl View {
             has_identity: replica.charter().is_some(),
             segment: replica.segment().clone(),
             has_forgotten: replica.votes_from().is_none_or(|from| from > replica.segment().first),
-            has_abandoned: replica.abandoned().cause_of(&replica.support().preferred).is_some(),
+            has_abandoned: replica.choice.abandonment(&replica.chain).is_some(),
         }
     }
 }
@@ -328,6 +329,7 @@ batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [
     }
 
     pub(super) fn answer(&mut self, now: u64, operation: usize, is_read: bool, answer: Answer) {
+        digest::note(Effect::Answer, &[now, operation as u64, answer.sum.into(), answer.hash], &[]);
         self.history[operation].returned = Some((now, answer.sum));
         self.silence.end(now);
         self.count(if is_read { "reads" } else { "writes" });
@@ -371,6 +373,7 @@ batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [
 
     /// The replica has said that the command was not executed, and will not be.
     pub(super) fn refuse(&mut self, operation: usize) {
+        digest::note(Effect::Refusal, &[operation as u64], &[]);
         self.refused.insert(operation);
     }
 

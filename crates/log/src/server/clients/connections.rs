@@ -1,0 +1,201 @@
+//! The connections of a server, and the limits on each client's requests in flight.
+//!
+//! The index of a connection is its client's session in the log: the next client at that index
+//! continues the command numbers.
+
+use crate::cluster::Credentials;
+use crate::machine::StateMachine;
+use crate::message::Message;
+use crate::platform::network::Network;
+use crate::server::{Protocol, Server};
+use heardof_net::ClientId;
+use std::collections::BTreeMap;
+
+/// How many bytes of answers a client may wait for at once.
+const ANSWERS: usize = 512 * 1024;
+/// How many commands it may have under way in any case, and at most.
+const AT_ONCE: (usize, usize) = (2, 4096);
+/// How long an answer is assumed to be before there was one.
+const UNKNOWN: usize = 32 * 1024;
+/// With so many bytes of commands waiting, no client is read from until half of them have gone.
+/// That is enough for the log to be busy; more would only wait longer.
+pub(crate) const WAITING: usize = 1 << 20;
+
+/// What is at the other end of a connection.
+pub(crate) enum Connection<C> {
+    /// It has not sent anything.
+    New,
+    /// Nor has this one, but its certificate is of the replicas' authority.
+    Certified,
+    /// A client, with what its protocol keeps.
+    Client(C, Flow),
+    /// A replica that has called this one, and may ask. It is trusted if it knows the secret of the
+    /// replicas, or they have none. An operator is such a caller, too, but shows no credentials.
+    Caller { is_trusted: bool, credentials: Option<Box<Credentials>> },
+    /// A replica that this one has called: its answers are believed.
+    Called,
+}
+
+impl<C> Connection<C> {
+    /// Whether a replica has opened it, and not an operator or a client.
+    pub(crate) fn is_from_replica(&self) -> bool {
+        matches!(self, Connection::Caller { credentials: Some(_), .. })
+    }
+}
+
+/// What a client has under way.
+#[derive(Clone, Copy)]
+pub(crate) struct Flow {
+    /// The number of its first command in the session.
+    pub(crate) first: u32,
+    /// How many commands are not answered.
+    pub(crate) open: usize,
+    /// How long its answers are: the longest, slowly forgotten.
+    length: usize,
+    /// When commands of it were last taken.
+    pub(crate) served_at: u64,
+    /// It has enough under way, and is read from later.
+    pub(crate) is_held: bool,
+    /// It waits for something besides answers.
+    pub(crate) waits: bool,
+}
+
+impl Flow {
+    pub(crate) fn new(first: u32) -> Flow {
+        Flow { first, open: 0, length: UNKNOWN, served_at: 0, is_held: false, waits: false }
+    }
+
+    /// For commands whose answers are not sent.
+    pub(crate) fn without_answers(first: u32) -> Flow {
+        Flow { length: 1, ..Flow::new(first) }
+    }
+
+    /// How many commands it may have under way.
+    pub(crate) fn most(&self) -> usize {
+        (ANSWERS / self.length.max(1)).clamp(AT_ONCE.0, AT_ONCE.1)
+    }
+
+    pub(crate) fn answer(&mut self, length: usize) {
+        self.open = self.open.saturating_sub(1);
+        self.length = length.max(self.length - self.length / 16);
+    }
+}
+
+/// All connections, and what is to be done with them at the end of the turn.
+pub(crate) struct Connections<C> {
+    pub(crate) all: BTreeMap<ClientId, Connection<C>>,
+    pub(crate) by_session: BySession,
+    /// Clients that are [held](Flow::is_held).
+    pub(crate) held: Vec<ClientId>,
+    /// More than [`WAITING`] bytes waited, and half of them still do; or the brake holds.
+    pub(crate) is_full: bool,
+    /// What is to be sent.
+    pub(crate) out: Vec<(ClientId, Vec<u8>)>,
+    /// Which connections are to be closed.
+    pub(crate) hang_up: Vec<ClientId>,
+    /// The connections beyond the limit of clients. Only replicas, operators and health checks are
+    /// served there.
+    pub(crate) overflow: Vec<ClientId>,
+}
+
+/// The last connection of each session.
+#[derive(Default)]
+pub(crate) struct BySession(Vec<ClientId>);
+
+impl BySession {
+    pub(crate) fn put(&mut self, client: ClientId) {
+        let session = session_of(client) as usize;
+        if self.0.len() <= session {
+            self.0.resize(session + 1, 0);
+        }
+        self.0[session] = client;
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, session: u32) -> ClientId {
+        self.0[session as usize]
+    }
+}
+
+impl<C> Default for Connections<C> {
+    fn default() -> Connections<C> {
+        Connections {
+            all: BTreeMap::new(),
+            by_session: BySession::default(),
+            held: vec![],
+            is_full: false,
+            out: vec![],
+            hang_up: vec![],
+            overflow: vec![],
+        }
+    }
+}
+
+impl<C> Connections<C> {
+    pub(crate) fn count_clients(&self) -> usize {
+        self.all.values().filter(|connection| matches!(connection, Connection::Client(..))).count()
+    }
+
+    /// Notes which connections are beyond the limit of clients, and keeps those of replicas.
+    #[inline]
+    pub(crate) fn update_overflow(&mut self, clients: &mut impl Network) {
+        let is_replica = |client: &&ClientId| {
+            matches!(
+                self.all.get(client),
+                Some(Connection::Caller { is_trusted: true, credentials: Some(_) })
+            )
+        };
+        self.overflow.iter().filter(is_replica).for_each(|client| clients.keep(*client));
+        self.overflow.clear();
+        self.overflow.extend(clients.overflow());
+    }
+
+    /// Sends a message at the end of the turn.
+    pub(crate) fn send(&mut self, to: ClientId, message: &Message<'_>) {
+        self.out.push((to, message.to_bytes()));
+    }
+
+    /// Sends what waits, and closes connections.
+    pub(crate) fn flush(&mut self, clients: &mut impl Network) {
+        for (client, bytes) in std::mem::take(&mut self.out) {
+            clients.send(client, &bytes);
+        }
+        self.hang_up.drain(..).for_each(|client| clients.hang_up(client));
+    }
+}
+
+/// The session of a connection.
+pub(crate) fn session_of(client: ClientId) -> u32 {
+    heardof_net::clients::place(client) as u32
+}
+
+impl<S: StateMachine, F: Protocol> Server<S, F> {
+    /// Reads again from clients that were held, once half of what they may have under way is
+    /// answered. The one that was served longest ago goes first: a few may fill all there is.
+    pub(crate) fn listen_again(&mut self, clients: &mut impl Network) {
+        if let Some(brake) = &mut self.outgoing.brake
+            && brake.holds(self.replica.log_bytes(), self.now)
+        {
+            self.connections.is_full = true;
+            return;
+        }
+        if self.replica.waiting() > WAITING / 2 {
+            return;
+        }
+        let Connections { all, held, is_full, .. } = &mut self.connections;
+        *is_full = false;
+        let mut next = vec![];
+        held.retain(|client| match all.get_mut(client) {
+            Some(Connection::Client(_, flow)) => {
+                flow.is_held = 2 * flow.open > flow.most();
+                if !flow.is_held {
+                    next.push((flow.served_at, *client));
+                }
+                flow.is_held
+            }
+            _ => false,
+        });
+        next.sort_unstable();
+        next.into_iter().for_each(|(_, client)| clients.listen(client));
+    }
+}

@@ -1,0 +1,129 @@
+//! Commands of the program that a replica is part of. They need no connection: the program puts
+//! them into a queue of its own, and wakes the replica.
+//!
+//! ```text
+//!   program ──► its queue ──► [`Embedded::submit`] ──► replica ──► [`StateMachine::apply`](crate::StateMachine::apply)
+//! ```
+//!
+//! Answers do not come back this way: the state machine belongs to the program, so the program sees
+//! each command when it is executed.
+
+use super::connections::{Flow, session_of};
+use super::handle::{Calls, Handle, ServerState};
+use crate::events::Event;
+use crate::machine::StateMachine;
+use crate::platform::network::Network;
+use crate::replica::Answered;
+use crate::server::{Protocol, Requests, Server};
+use heardof_net::ClientId;
+
+/// A session of the program in the log.
+struct Session {
+    client: ClientId,
+    flow: Flow,
+    has_more: bool,
+}
+
+/// One for commands and one for reads.
+pub(crate) struct Sessions([Session; 2]);
+
+impl Sessions {
+    /// Counts answers, if they are for one of these sessions.
+    pub(crate) fn answered(&mut self, client: ClientId, answered: &[Answered]) -> bool {
+        let Some(session) = self.0.iter_mut().find(|session| session.client == client) else {
+            return false;
+        };
+        answered.iter().for_each(|answered| session.flow.answer(answered.to - answered.from));
+        true
+    }
+
+    /// The answers to what this session has under way are lost, and nothing is to wait for them.
+    /// False: it is none of these sessions.
+    pub(crate) fn forget(&mut self, client: ClientId) -> bool {
+        let session = self.0.iter_mut().find(|session| session.client == client);
+        session.map(|session| session.flow.open = 0).is_some()
+    }
+
+    /// Whether a request waits that there is room for now.
+    pub(crate) fn have_more(&self) -> bool {
+        self.0.iter().any(|session| session.has_more && session.flow.open < session.flow.most())
+    }
+}
+
+impl<S: StateMachine, F: Protocol> Server<S, F> {
+    /// Gives the program its sessions, before the first client has one.
+    pub(crate) fn begin_embedded(&mut self, clients: &mut impl Network) {
+        if self.embedded.is_some() {
+            return;
+        }
+        let Some(program) = self.protocol.embedded() else { return };
+        match clients.waker() {
+            Ok(waker) => program.begin(waker),
+            // The next turn tries again.
+            Err(error) => return self.events.emit(&Event::warn("no_waker").with("why", error)),
+        }
+        self.embedded = Some(Sessions([(); 2].map(|()| {
+            let client = clients.reserve();
+            self.connections.by_session.put(client);
+            Session {
+                client,
+                flow: Flow::without_answers(self.replica.next(session_of(client))),
+                has_more: true,
+            }
+        })));
+    }
+
+    /// Takes the program's requests of this turn.
+    pub(crate) fn submit_embedded(&mut self) {
+        if self.handover.is_closing() {
+            // Nothing would commit them. They stay in the queue, and fail as not executed.
+            return;
+        }
+        let Server {
+            replica,
+            protocol,
+            connections,
+            me,
+            disk,
+            waiting,
+            versions,
+            embedded,
+            health,
+            ..
+        } = self;
+        let (Some(Sessions(sessions)), Some(program)) = (embedded, protocol.embedded()) else {
+            return;
+        };
+        let state = ServerState::of(replica, versions, disk.as_ref(), connections, health);
+        for (Session { client, flow, has_more }, kind) in
+            sessions.iter_mut().zip([Requests::Commands, Requests::Reads])
+        {
+            let mut handle = Handle {
+                replica: &mut *replica,
+                me: *me,
+                client: *client,
+                flow,
+                waiting,
+                state,
+                calls: Calls::default(),
+            };
+            *has_more = program.submit(kind, &mut handle);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lost_answers_take_no_room() {
+        let session = |client| Session { client, flow: Flow::without_answers(1), has_more: false };
+        let mut sessions = Sessions([session(7), session(8)]);
+        sessions.0[1].flow.open = sessions.0[1].flow.most();
+        sessions.0[1].has_more = true;
+        assert!(!sessions.have_more());
+        assert!(!sessions.forget(9) && !sessions.have_more());
+        assert!(sessions.forget(8) && sessions.have_more());
+    }
+}

@@ -1,0 +1,137 @@
+//! What the protocol of a client may ask of the replica.
+
+use super::connections::{Connections, Flow, WAITING, session_of};
+use super::waiting::Waiting;
+use crate::batch::MAX_COMMAND;
+use crate::disk::Disk;
+use crate::machine::StateMachine;
+use crate::progress::Health;
+use crate::replica::Replica;
+use crate::server::serving::frozen::in_memory;
+use crate::server::versions::Versions;
+use crate::server::{Figures, ReplicaHandle, Wake};
+use heardof_core::Pid;
+use heardof_core::value::digest_bytes;
+use heardof_net::ClientId;
+use std::net::SocketAddr;
+
+/// The replica as one client sees it, for the time of a call.
+pub(crate) struct Handle<'a, S> {
+    pub(crate) replica: &'a mut Replica<S>,
+    pub(crate) me: Pid,
+    pub(crate) client: ClientId,
+    pub(crate) flow: &'a mut Flow,
+    pub(crate) waiting: &'a Waiting,
+    pub(crate) state: ServerState<'a>,
+    pub(crate) calls: Calls,
+}
+
+/// What a protocol may learn of the server besides its replica.
+#[derive(Clone, Copy)]
+pub(crate) struct ServerState<'a> {
+    health: &'a Health,
+    /// See [`ReplicaHandle::version`].
+    version: Option<u32>,
+    /// How many connections there are.
+    connections: usize,
+    /// How often the disk was full.
+    full_disk: u64,
+    /// So many commands wait that no client is to have more executed.
+    is_full: bool,
+}
+
+impl<'a> ServerState<'a> {
+    pub(crate) fn of<S: StateMachine, C>(
+        replica: &Replica<S>,
+        versions: &Versions,
+        disk: Option<&Disk>,
+        connections: &Connections<C>,
+        health: &'a Health,
+    ) -> ServerState<'a> {
+        ServerState {
+            health,
+            version: versions.of(replica),
+            connections: connections.all.len(),
+            full_disk: disk.map_or(0, |disk| disk.full),
+            is_full: connections.is_full,
+        }
+    }
+}
+
+/// What the protocol has called for, besides commands.
+#[derive(Default)]
+pub(crate) struct Calls {
+    /// What the client is sent at once.
+    pub(crate) said: Vec<u8>,
+    /// The client has sent a command that is too long.
+    pub(crate) refused: bool,
+    /// Which other clients wait no longer.
+    pub(crate) woken: Vec<(ClientId, Wake)>,
+}
+
+impl<S: StateMachine> ReplicaHandle for Handle<'_, S> {
+    #[inline]
+    fn submit(&mut self, command: &[u8]) {
+        self.calls.refused |= command.len() > MAX_COMMAND;
+        if self.calls.refused {
+            return;
+        }
+        self.flow.open += 1;
+        self.replica.submit(session_of(self.client), command);
+    }
+    #[inline]
+    fn room(&self) -> usize {
+        if self.state.is_full || self.replica.waiting() > WAITING {
+            0
+        } else {
+            self.flow.most().saturating_sub(self.flow.open)
+        }
+    }
+    fn say(&mut self, bytes: &[u8]) {
+        self.calls.said.extend_from_slice(bytes);
+    }
+    fn leads(&self) -> bool {
+        self.replica.leader() == self.me
+    }
+    fn leader(&self) -> Option<SocketAddr> {
+        self.replica.members().list.get(self.replica.leader().index()).map(|member| member.peer)
+    }
+    fn figures(&self) -> Figures {
+        let (replica, members) = (&*self.replica, self.replica.members());
+        Figures {
+            applied: replica.applied(),
+            replicas: members.list.len(),
+            epoch: members.epoch,
+            leads: self.leads(),
+            takes_part: replica.is_member(),
+            connections: self.state.connections,
+            open: replica.open(),
+            full_disk: self.state.full_disk,
+        }
+    }
+    fn health(&self) -> Option<&Health> {
+        Some(self.state.health)
+    }
+    fn digest(&self) -> u64 {
+        let mut state = vec![];
+        self.replica.machine().snapshot(&mut state);
+        digest_bytes(&state)
+    }
+    fn client(&self) -> u64 {
+        self.client
+    }
+    fn waiting(&self) -> usize {
+        self.waiting.count()
+    }
+    fn version(&self) -> Option<u32> {
+        self.state.version
+    }
+    fn memory(&self) -> Option<u64> {
+        in_memory().map(|bytes| bytes as u64)
+    }
+    fn unblock(&mut self, client: u64, why: Wake) -> bool {
+        let waits = self.waiting.has(client);
+        self.calls.woken.extend(waits.then_some((client, why)));
+        waits
+    }
+}
