@@ -8,7 +8,8 @@
 //!
 //! Every answered entry is durably committed at some member, but perhaps at only one. So `End` needs
 //! the reports of all. A majority suffices to choose an outcome, so a member that fails during an
-//! attempt does not leave the others frozen. A later ballot may replace `Cancel`.
+//! attempt does not leave the others frozen. A later ballot may replace `Cancel`. After `End`, the
+//! freeze ends with its segment.
 //!
 //! There are no messages besides [`Report`]s, which the heartbeats repeat. The proposal of a ballot
 //! is what its coordinator has accepted.

@@ -10,7 +10,7 @@
 //! |---|---|
 //! | takes part | it remembers its votes in the segment, and has stored the slots before that |
 //! | complains | its run has panicked, halted or sent too long a message; or an own request has [stalled](super::stall_clock) |
-//! | is able to freeze | it hears all others, has its state on disk, fetches none, and can find out what it has committed |
+//! | is able to freeze | it hears all others, has its state on disk, fetches none, can find out what it has committed, and does not pause after a cancelled attempt |
 //! | reports its end | it is frozen, and has applied and stored all that it has committed |
 
 use super::ending::{Ability, End, Ending, Report, Situation, StoredVote, Vote};

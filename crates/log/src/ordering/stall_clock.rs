@@ -1,9 +1,9 @@
 //! Decides when an algorithm has stalled: it leaves a request open although nothing else explains
-//! that. For example, the time in which a member is down does not count.
+//! that. For example, the clock begins again after a member was down.
 
 use crate::elapsed::Elapsed;
 
-/// The algorithm has stalled if a batch is open for so many time-outs although a majority answers.
+/// The algorithm has stalled if a batch is open for so many time-outs although all members answer.
 pub(crate) const STALL_TIMEOUTS: u64 = 200;
 /// The clock runs so many times slower while a member transfers much. It does not stop, because a
 /// stalled algorithm may repeat a long request for ever.

@@ -62,7 +62,7 @@ impl CatchUp {
 
 impl<S: StateMachine> Replica<S> {
     /// Whether this replica is to ask another one for the log: there may be more than it can catch
-    /// up with by itself.
+    /// up with by itself. Each suspicion is reported once.
     pub fn is_behind(&mut self) -> bool {
         std::mem::take(&mut self.catch_up.is_behind)
     }

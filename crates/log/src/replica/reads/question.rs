@@ -71,7 +71,7 @@ pub(super) struct Facts {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Step {
     Wait,
-    /// A member under an algorithm offers the marker with this number.
+    /// A member under an algorithm offers the marker with this number. Any other replica waits.
     OfferMarker(u64),
     Answer,
     /// The same after a marker, which has also moved the clock of the log.
