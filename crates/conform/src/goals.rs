@@ -16,10 +16,15 @@ use heardof_core::{Datum, Faults, Pid, Program, roles};
 use heardof_explorer::explore::marks;
 use heardof_explorer::scenario::model::Model;
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::Arc;
 
 /// Up to this size, each process has to take each branch: a model may give jobs to fixed ids.
 const MAX_NAMED_PROCESSES: usize = 3;
+
+/// The last phases of a few long tests, in which a wrong field has time to reach a message. They
+/// are ranges because the search extends a run beyond the step that was wanted.
+const LONG_TESTS: [Range<usize>; 4] = [8..12, 12..16, 20..24, 44..48];
 
 /// The indices of a role and of a branch. A program may implement only one of the roles.
 type RoleBranch = (Option<u32>, usize);
@@ -34,6 +39,8 @@ pub(crate) enum Goal {
     Situation { branch: RoleBranch, field: usize, kind: u32, changes: bool, is_alone: bool },
     /// A declared element occurs in this round of the phase, which changes the state or keeps it.
     Element { element: Element, place: usize, changes: bool },
+    /// A test ends in this one of [`LONG_TESTS`].
+    Length(usize),
     /// The mutant fails if it reports everything.
     Mutant(usize),
     /// It fails if it reports only its messages.
@@ -110,6 +117,11 @@ impl<'a> Goals<'a> {
         let mut open = vec![];
         let mut add = |goal| open.extend((!self.has(&goal)).then_some(goal));
         let mut before = script.first_state();
+
+        let last_phase = script.steps.last().map_or(0, |step| step.round / algorithm.rounds.len());
+        if let Some(index) = LONG_TESTS.iter().position(|phases| phases.contains(&last_phase)) {
+            add(Goal::Length(index));
+        }
 
         // The model has a result for each call of a case.
         for (call, reaction) in script.play(&self.marked).flatten() {

@@ -29,7 +29,7 @@ pub enum Malformed {
     /// Leaving this part out may stand for an empty value, which would then never be compared.
     #[error(
         "{0}: reported in one phase of a test and left out in another; also report an empty \
-         value, such as null or {{}}"
+         value, such as {{}} for no messages or null for `None`"
     )]
     Omitted(String),
 }

@@ -23,7 +23,7 @@ pub struct Report<'a> {
 
 enum Outcome {
     Generated,
-    Passes { tests: usize, rounds: usize },
+    Passes { tests: usize, rounds: usize, never: usize },
     NothingCompared,
     Differs,
 }
@@ -142,7 +142,7 @@ impl<'a> Report<'a> {
             self.doubt(format!("in {tests} the model allows too many states; report more fields"));
         }
         self.outcome = match tally.has_compared {
-            true => Outcome::Passes { tests, rounds },
+            true => Outcome::Passes { tests, rounds, never: never.len() },
             false => Outcome::NothingCompared,
         };
         self.figures["tests"] = json!({
@@ -172,18 +172,22 @@ impl<'a> Report<'a> {
             Outcome::Differs => {
                 (Verdict::Violated, "fails: the program differs from the model".into())
             }
-            Outcome::NothingCompared => {
-                (Verdict::Violated, "fails: no field and no message was compared".into())
-            }
+            Outcome::NothingCompared => (
+                Verdict::Violated,
+                "fails: no field and no message was compared, at most silence".into(),
+            ),
             _ if !self.doubts.is_empty() => {
                 (Verdict::Undecided, format!("undecided: {}", self.doubts.join("; ")))
             }
             Outcome::Generated => {
                 (Verdict::Holds, "generated; `-- PROGRAM` tests a program".into())
             }
-            Outcome::Passes { tests, rounds } => {
-                let line =
+            Outcome::Passes { tests, rounds, never } => {
+                let mut line =
                     format!("passes {}, {}", counted(tests, "test"), counted(rounds, "round"));
+                if never > 0 {
+                    line += &format!("; {} never compared", counted(never, "item"));
+                }
                 (Verdict::Holds, line)
             }
         };
