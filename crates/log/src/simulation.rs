@@ -1,6 +1,6 @@
 //! Whole clusters in virtual time, for the tests of this crate and for `testing/canaries`.
 //!
-//! Each replica runs the code that ships, from [`Admission`](crate::run::Admission) to the handle.
+//! Each replica runs the code that ships, from `Admission` to the handle.
 //! Only what the operating system provides is simulated. A run depends on nothing but its seed:
 //! `run(7, true)` repeats it.
 //!

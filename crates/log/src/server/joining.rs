@@ -17,8 +17,8 @@ use heardof_net::NetError;
 
 /// A joiner may be this many slots behind a busy log.
 const MAX_LAG: u64 = 1024;
-/// The same after a transfer. The [backlog](super::serving::backlog) ends with the epoch, so the retained log
-/// has to have the rest.
+/// The same after a transfer. The [backlog](super::serving::backlog) ends with the epoch, so
+/// the retained log has to have the rest.
 const MAX_LAG_AFTER_TRANSFER: u64 = 256;
 
 /// The connections of a joiner break when it is added. So it accepts none unless joining takes

@@ -1,5 +1,5 @@
-//! A server together with the algorithm of its [segment](crate::ordering::segment). For example, when the
-//! replica has applied and stored a seal that names Raft, a node of Raft starts from `init`.
+//! A server together with the algorithm of its [segment](crate::ordering::segment). For example,
+//! when the replica has applied and stored a seal that names Raft, a node of Raft starts from `init`.
 //!
 //! That node shares the connections of the slots' node. Its frames have a cluster name of their own,
 //! and the first slot of the segment in the place of the fingerprint.
