@@ -39,6 +39,7 @@ mod sets;
 mod sums;
 #[cfg(test)]
 mod tests;
+mod triggers;
 mod values;
 
 use crate::clause::Clauses;
@@ -49,13 +50,14 @@ use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use count::LastResort;
 use emit::Emitter;
 use heardof_lean::{LeanCollect, LeanSort};
-use instances::{Bounds, Instance, Instances, Rank};
+use instances::{Bounds, Found, Instance, Instances, Rank};
 use model::{Model, Value};
 pub use needed::{needed, needed_parts};
 use price::Pricer;
 use relevant::{Generations, Relevant, Walk};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+use triggers::{Scene, Triggers};
 
 /// The preferred name of the probe. If a symbol of the problem has this name, the probe's gets a
 /// suffix.
@@ -212,6 +214,7 @@ pub struct Engine<'a> {
     meter: Meter,
     facts: Vec<Fact>,
     instances: Instances,
+    triggers: Option<Triggers>,
     generations: Generations,
     /// Witness lemmas that were given.
     given: BTreeSet<LemmaKey>,
@@ -265,6 +268,7 @@ impl<'a> Engine<'a> {
             meter,
             facts: Vec::new(),
             instances: Instances::new(classes),
+            triggers: None,
             generations,
             given: BTreeSet::new(),
             unprimed,
@@ -272,6 +276,13 @@ impl<'a> Engine<'a> {
             someone,
             figures: Figures::default(),
         })
+    }
+
+    /// Makes the run prefer the instances that the goal leads to. **No stable API.**
+    #[doc(hidden)]
+    pub fn follow_triggers(&mut self) {
+        self.triggers = Some(Triggers::default());
+        self.options.levels += TRIGGERS_AHEAD;
     }
 
     fn late(&self) -> bool {
@@ -308,12 +319,20 @@ impl<'a> Engine<'a> {
             }
             let mut model = self.model()?;
             let mut realised = 0;
+            // Otherwise young instances would keep the counting of old sets waiting.
+            if self.triggers.is_some() {
+                level = 0;
+            }
             loop {
                 self.figures.level = level;
                 let (found, next) = self.improve(
                     &mut model,
                     level,
-                    if realised < MAX_REALISED { LastResort::Realise } else { LastResort::Stop },
+                    if realised < MAX_REALISED && self.triggers.is_none() {
+                        LastResort::Realise
+                    } else {
+                        LastResort::Stop
+                    },
                 )?;
                 if found {
                     break;
@@ -350,20 +369,7 @@ impl<'a> Engine<'a> {
         last: LastResort,
     ) -> Result<(bool, Option<Model>), SolverError> {
         let mut relevant = self.relevant(model);
-        let Some(found) = self.instances.look(
-            self.terms,
-            self.clauses,
-            model,
-            &relevant,
-            &Bounds {
-                level,
-                most: self.options.most,
-                counted: self.options.counted,
-                definitions: &self.generations.numbering.computed,
-                meter: &self.meter,
-                budget: self.options.budget,
-            },
-        ) else {
+        let Some(found) = self.look(model, &relevant, level) else {
             return Ok((false, None));
         };
         if !found.falsified.is_empty() {
@@ -384,6 +390,31 @@ impl<'a> Engine<'a> {
             }
             counted => counted,
         })
+    }
+
+    /// The instances to choose from; `None` when the budget is used up.
+    fn look(&mut self, model: &mut Model, relevant: &Relevant, level: u32) -> Option<Found> {
+        let mut bounds = Bounds {
+            level,
+            most: self.options.most,
+            counted: self.options.counted,
+            definitions: &[],
+            meter: &self.meter,
+            budget: self.options.budget,
+        };
+
+        if let Some(triggers) = &mut self.triggers {
+            let generations = &mut self.generations;
+            let scene = Scene { terms: self.terms, model, generations, relevant, bounds: &bounds };
+            let found = triggers.look(self.clauses, self.instances.done(), scene)?;
+            if !found.falsified.is_empty() || level < TRIGGERS_AHEAD {
+                return Some(found);
+            }
+            bounds.level -= TRIGGERS_AHEAD;
+        }
+
+        bounds.definitions = &self.generations.numbering.computed;
+        self.instances.look(self.terms, self.clauses, model, relevant, &bounds)
     }
 
     /// The false instances of the lowest cost.
@@ -468,6 +499,8 @@ impl<'a> Engine<'a> {
     }
 }
 
+/// By how many levels triggered instances come before all others.
+const TRIGGERS_AHEAD: u32 = 2;
 /// How often a model's cardinalities are made real at one level.
 const MAX_REALISED: usize = 4;
 

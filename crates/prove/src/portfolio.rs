@@ -88,6 +88,8 @@ pub(crate) enum Manner {
     /// With the witnesses of the hypotheses for those that the goal asks for: see
     /// [`Clauses::keep_witnesses`](crate::clause::Clauses::keep_witnesses).
     Kept,
+    /// Backwards from the goal, by the triggers of the clauses.
+    Triggered,
 }
 
 /// What decides which attempts suit a condition.
@@ -101,6 +103,10 @@ pub(crate) struct Profile {
     pub assumes_value_counts: bool,
     /// It speaks of sequences, maps or sets of records.
     pub keyed: bool,
+    /// It has the summary of a loop.
+    pub has_summary: bool,
+    /// It has a collection for each pair of processes, such as their messages.
+    pub has_channels: bool,
     /// Its goal is a lemma.
     pub is_lemma: bool,
     pub has_lemmas: bool,
@@ -115,6 +121,13 @@ pub(crate) struct Profile {
     pub defined: bool,
     /// A proof by the solver's quantifiers is as welcome as any.
     pub hasty: bool,
+}
+
+impl Profile {
+    /// Whether its clauses have too many variables to try all combinations of terms.
+    fn needs_triggers(&self) -> bool {
+        self.keyed && (self.has_summary || self.has_channels)
+    }
 }
 
 /// An attempt, its shares of the time, and the conditions that get it.
@@ -133,6 +146,13 @@ const GLANCE: &[Entry] = &[
     (Attempt::Values(Focus::Sizes, Manner::Sizes), 12, |p| {
         p.counts_values && p.has_lemmas && !p.is_lemma
     }),
+    (Attempt::Conjuncts(Cone::Universal, Manner::Triggered), 2, |p| {
+        p.needs_triggers() && !p.counts
+    }),
+    (Attempt::Conjuncts(Cone::Wide, Manner::Triggered), 160, |p| {
+        p.has_summary && p.has_channels && !p.counts
+    }),
+    (Attempt::Conjuncts(Cone::Universal, Manner::Triggered), 8, |p| p.needs_triggers() && !p.counts),
     (Attempt::Ground(Slice::Lemmas, Manner::Plain), 4, |p| p.has_lemmas && !p.keyed),
     (Attempt::Ground(Slice::Lemmas, Manner::Plain), 1, |p| p.has_lemmas && p.keyed),
     (Attempt::Ground(Slice::Universal, Manner::Plain), 1, |p| !p.keyed && !p.counts),
@@ -143,6 +163,7 @@ const GLANCE: &[Entry] = &[
     (Attempt::Core(2, Manner::Heavy), 3, |_| true),
     (Attempt::Quantified, 1, |p| p.hasty && !p.counts),
     (Attempt::Core(3, Manner::Plain), 4, |p| !p.parametric || p.keyed),
+    (Attempt::Conjuncts(Cone::Universal, Manner::Triggered), 1, |p| p.keyed),
 ];
 /// One pass of attempts, each a stage of its own. Passes follow each other, each with another seed
 /// and [`GROWTH`] times as long, until the time is up: the random factor is large, so that a
@@ -154,6 +175,8 @@ const PASS: &[Entry] = &[
     (Attempt::Conjuncts(Cone::Wide, Manner::Plain), 4, |p| p.keyed),
     (Attempt::Finite(3), 8, |p| p.keyed),
     (Attempt::Quantified, 4, |p| p.hasty && p.keyed && !p.counts),
+    (Attempt::Conjuncts(Cone::Universal, Manner::Triggered), 24, |p| p.needs_triggers()),
+    (Attempt::Conjuncts(Cone::Wide, Manner::Triggered), 24, |p| p.needs_triggers()),
     (Attempt::Core(2, Manner::Heavy), 12, |p| p.keyed),
     (Attempt::Core(3, Manner::Heavy), 16, |p| p.keyed),
     (Attempt::Conjuncts(Cone::Universal, Manner::Heavy), 20, |p| p.keyed),
@@ -219,7 +242,7 @@ impl Manner {
     pub(crate) fn options(self, budget: Duration) -> Options {
         let plain = Options { budget, ..Options::default() };
         match self {
-            Manner::Plain | Manner::Sizes | Manner::Kept => plain,
+            Manner::Plain | Manner::Sizes | Manner::Kept | Manner::Triggered => plain,
             Manner::Heavy => plain.heavy(),
             Manner::Few => Options { most: 8, ..plain },
             Manner::Strict => Options { strict_witnesses: true, ..plain },

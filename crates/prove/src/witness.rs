@@ -21,8 +21,12 @@ mod event;
 mod horizon;
 mod mentions;
 mod model;
+mod runs;
 mod starts;
 mod walk;
+
+#[doc(hidden)]
+pub use runs::random_runs;
 
 use crate::requirement::{Requirement, Status};
 use elements::Elements;

@@ -66,7 +66,9 @@ impl Engine<'_> {
             return Ok((true, None));
         }
         let mut counted = self.counted(model, relevant, level);
-        let values = self.counts_values(relevant, level);
+        // The iterations of a loop over a set would each get a witness, without end.
+        let is_early = self.triggers.is_some() && level < self.options.levels;
+        let values = !is_early && self.counts_values(relevant, level);
         if counted.context.sets.is_empty() && !values {
             return Ok((false, None));
         }
@@ -266,6 +268,11 @@ impl Engine<'_> {
         relevant: &Relevant,
         level: u32,
     ) -> Vec<(super::Instance, Term)> {
+        // Triggers are for clauses with too many instances. A witness triggers those that matter.
+        if self.triggers.is_some() {
+            return vec![];
+        }
+
         let mut pool: BTreeMap<Sort, Vec<(Term, u32)>> = BTreeMap::new();
         for (&sort, terms) in &relevant.terms {
             let mut list: Vec<(u32, Term)> = terms.iter().map(|(&t, &g)| (g, t)).collect();

@@ -59,7 +59,7 @@ const EVALUATION: Duration = Duration::from_nanos(50);
 
 impl Bounds<'_> {
     /// Counts what was done, and says whether it was too much.
-    fn used_up(&self, model: &mut Model) -> bool {
+    pub fn used_up(&self, model: &mut Model) -> bool {
         self.meter.add(EVALUATION * std::mem::take(&mut model.computed));
         self.meter.exceeds(self.budget)
     }
@@ -96,6 +96,11 @@ impl Instances {
             classes.adopt(constant, place);
         }
     }
+    /// The asserted instances.
+    pub fn done(&self) -> &BTreeSet<Instance> {
+        &self.done
+    }
+
     /// Marks an instance as asserted.
     pub fn enter(&mut self, instance: Instance) {
         self.done.insert(instance);

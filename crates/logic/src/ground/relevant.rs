@@ -176,7 +176,7 @@ fn is_second_step(terms: &Terms, term: Term) -> bool {
 
 /// How many generations a sum is older than its summands. `len − 1` is as old as `len`, but
 /// `k + 1`, `k + 2`, .. is no endless chain of one generation.
-fn age_of_sum(terms: &Terms, sum: Term) -> u32 {
+pub fn age_of_sum(terms: &Terms, sum: Term) -> u32 {
     let (summands, constant) = linear(terms, sum);
     let count =
         summands.values().fold(0u64, |count, factor| count.saturating_add(factor.unsigned_abs()));

@@ -14,6 +14,7 @@
 //! decides the result. So the loop is its body for that one item, the winner, of which an axiom
 //! says that it beats all others.
 
+mod answers;
 mod candidates;
 mod cells;
 mod induction;

@@ -6,16 +6,20 @@
 //! that of `ATOM`, and all atoms share the variables i, j, m and k. Nothing here is a verdict: what the search finds is
 //! lowered and proved like any written invariant.
 //!
+//! A variable with another name in the place of k stands for a message, which may have parts.
+//!
 //! Example: the atom `s[i].x == s[j].x` is `x(i) = x(j)` before a round, and `x_(i) = x_(j)` after
 //! it.
 
 use super::bounds::check_value;
 use super::conditions::{Assembly, Draft, after};
 use super::dependencies::{Basis, Conclusion};
-use super::eval::{Eval, closure, trouble};
+use super::eval::{Eval, Obligation, closure, trouble};
+use super::nested::filler;
 use super::record::{Meaning, Reserved, Selector, Whole};
+use super::substitute::as_terms;
 use super::symbols::scalar;
-use super::value::{Faults, Value};
+use super::value::{Faults, Value, keys};
 use super::world::{Helper, Lowered, Place};
 use super::{LIMITS, with_conditions};
 use crate::condition::{Condition, ConditionKind};
@@ -24,8 +28,9 @@ use crate::limit;
 use crate::origin::Origin;
 use crate::requirement::Subject;
 use crate::term::{Fun, Sort, Term, Terms, Var};
+use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind};
-use heardof_core::typed::{Lambda, Pattern, Spec, SystemOp, Typed};
+use heardof_core::typed::{Expr, Lambda, Node, Pattern, Spec, SystemOp, Typed};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An algorithm as a transition system, with atoms.
@@ -39,6 +44,8 @@ pub struct Open {
     pub third: Option<Var>,
     /// k, if an atom has it.
     pub key: Option<Var>,
+    /// By the name of a variable for messages, the variables for their parts.
+    pub messages: BTreeMap<String, Vec<Var>>,
     /// That none of these processes is Byzantine.
     pub correct: Term,
     /// In the order of their functions. An atom is `None` if it has no formula, or may be
@@ -112,6 +119,11 @@ pub struct OpenSymbols {
     pub altered: Option<Term>,
     /// Whether processes may be Byzantine.
     pub is_byzantine: bool,
+    /// The sets of sent messages before and after a round, each with the round that sends them and
+    /// their sort. The arguments are the sender, the receiver and the parts of a message.
+    pub histories: BTreeMap<Fun, (usize, heardof_core::Sort)>,
+    /// What a message has in the place of a process that its variant lacks.
+    pub no_process: Option<Term>,
 }
 
 /// Lowers `algorithm`, whose last `atoms` functions of the specification are atoms.
@@ -139,6 +151,7 @@ struct Shared {
     processes: [Var; 2],
     third: Option<Var>,
     key: Option<Var>,
+    messages: BTreeMap<String, Vec<Var>>,
     correct: Term,
 }
 
@@ -168,7 +181,7 @@ impl<'a> Assembly<'a> {
         let follow: Vec<Term> = processes.into_iter().chain(third).map(follows).collect();
         let correct = self.world.terms.and(follow);
 
-        let mut shared = Shared { processes, third, key: None, correct };
+        let mut shared = Shared { processes, third, key: None, messages: BTreeMap::new(), correct };
         let atoms: Vec<Option<OpenAtom>> =
             functions.iter().map(|function| self.atom(function, &mut shared).ok()).collect();
         let before: Vec<Term> =
@@ -195,13 +208,23 @@ impl<'a> Assembly<'a> {
             });
         }
         let initial = self.initial_hypotheses(&before)?;
-        let Shared { processes, third, key, correct } = shared;
-        let (goals, symbols) = (self.open_goals(), self.open_symbols());
+        let Shared { processes, third, key, messages, correct } = shared;
+        let goals = self.open_goals();
+        let mut symbols = self.open_symbols();
+        if symbols
+            .histories
+            .values()
+            .any(|(_, sort)| sort.any(&|it| *it == heardof_core::Sort::Pid))
+        {
+            symbols.no_process = Some(filler(&mut self.world.terms, Sort::Process));
+        }
+
         Ok(Open {
             terms: self.world.terms.clone(),
             processes,
             third,
             key,
+            messages,
             correct,
             atoms,
             initial,
@@ -243,17 +266,8 @@ impl<'a> Assembly<'a> {
             .call_of(SystemOp::ForallValue)
             .map(|operands| closure(&operands[1]))
             .transpose()?;
-        if let Some(keyed) = keyed {
-            let sort = self
-                .algorithm
-                .sort(&keyed.params[0].1)
-                .and_then(|sort| scalar(&self.world.abstracted(&sort)));
-            let Some(sort) = sort else { return trouble(at, "the key of an atom is a scalar") };
-            let key = *shared.key.get_or_insert_with(|| self.world.terms.variable("k", sort));
-            if self.world.terms.variable_sort(key) != sort {
-                return trouble(at, "the keys of all atoms have one sort");
-            }
-        }
+        let key = keyed.map(|keyed| self.key_of(keyed, shared)).transpose()?;
+
         let mut eval = Eval::new(&mut self.world);
         eval.systems = places.map(Some);
         spec.function
@@ -264,11 +278,10 @@ impl<'a> Assembly<'a> {
         eval.scope.extend(shared.processes.into_iter().chain(shared.third));
         eval.assume(shared.correct);
 
-        let innermost = |eval: &mut Eval<'_, 'a>| match keyed.zip(shared.key) {
+        let innermost = |eval: &mut Eval<'_, 'a>| match keyed.zip(key) {
             None => eval.eval(&third.unwrap_or(pair).body),
-            Some((keyed, key)) => {
-                eval.scope.push(key);
-                let key = Value::Scalar(eval.terms().var(key));
+            Some((keyed, (variables, key))) => {
+                eval.scope.extend(variables);
                 eval.apply(at, keyed, vec![key])
             }
         };
@@ -285,11 +298,51 @@ impl<'a> Assembly<'a> {
         let formula = eval.as_scalar(at, value)?;
 
         // An atom takes its constant ids from the program, which needs them to exist too.
-        if eval.obligations.iter().any(|obligation| obligation.what != "pid") {
+        // The same goes for the only member of a role, whose obligations have no line.
+        let algorithm = eval.world.algorithm;
+        let is_member = |e: &Expr| matches!(e.node, Node::Call(callee, _) if algorithm.function(callee).name == "Roles::only");
+        let unwraps = |e: &Expr| matches!(e.node, Node::Builtin(op, _) if matches!(op.name(), "unwrap" | "expect"));
+        let is_of_role = |obligation: &Obligation| {
+            pair.body.any(&is_member)
+                && !pair.body.any(&unwraps)
+                && obligation.at.line == 0
+                && matches!(obligation.what, "assert" | "unwrap")
+        };
+        if eval.obligations.iter().any(|it| it.what != "pid" && !is_of_role(it)) {
             return trouble(at, "an atom is defined in every state");
         }
         let formula = eliminate(&mut self.world.terms, formula);
         check_value(&self.world.terms, at, &Value::Scalar(formula)).map(|()| formula)
+    }
+
+    /// The key or the message that the closure of an atom binds, after its variables.
+    fn key_of(&mut self, keyed: &Lambda, shared: &mut Shared) -> Lowered<(Vec<Var>, Value)> {
+        let at = keyed.body.at;
+        let (pattern, ty) = &keyed.params[0];
+        let Some(data) = self.algorithm.sort(ty).map(|sort| self.world.abstracted(&sort)) else {
+            return trouble(at, "the key of an atom has a sort");
+        };
+        let terms = &mut self.world.terms;
+
+        if let Pattern::Bind(message) = pattern
+            && &*message.name != "k"
+        {
+            let Ok(fresh) = keys::variables(terms, &data) else {
+                return trouble(at, "the message of an atom has parts");
+            };
+            let variables = shared.messages.entry(message.name.to_string()).or_insert(fresh);
+            let parts = as_terms(terms, variables);
+            return Ok((variables.clone(), keys::decode(terms, &data, &parts)));
+        }
+
+        let Some(sort) = scalar(&data) else {
+            return trouble(at, "the key of an atom is a scalar");
+        };
+        let key = *shared.key.get_or_insert_with(|| terms.variable("k", sort));
+        if terms.variable_sort(key) != sort {
+            return trouble(at, "the keys of all atoms have one sort");
+        }
+        Ok((vec![key], Value::Scalar(terms.var(key))))
     }
 
     /// The hypotheses of a draft, and the facts about their symbols and about those of `atoms`.
@@ -365,7 +418,19 @@ impl<'a> Assembly<'a> {
             is_byzantine: matches!(self.world.faults, Faults::Byzantine(_)),
             ..OpenSymbols::default()
         };
+        let source = &self.algorithm.source;
+        let extension = Extension::of(source);
+        let histories = extension.as_ref().map_or(&[][..], Extension::histories);
+
         for (&fun, meaning) in &meanings {
+            if let Meaning::Part { of: Whole::State { .. }, path, .. } = meaning
+                && let Some(Selector::Field(field)) = path.first()
+                && let Some(round) =
+                    histories.iter().position(|it| it == source.fields[*field].name)
+            {
+                symbols.histories.insert(fun, (round, source.rounds[round].message.clone()));
+            }
+
             match meaning {
                 Meaning::Part { of: Whole::State { copy: 0 }, path, leaf } => {
                     let next = Meaning::Part {

@@ -18,7 +18,7 @@ use crate::portfolio::{self, Attempt, Manner, Profile};
 use crate::slice::{counts_values, keeps_a_claim};
 use crate::solve::{Refutation, quantified};
 use crate::solver::{Solver, SolverError};
-use crate::term::{Term, Terms};
+use crate::term::{Role, Sort, Term, Terms};
 use crate::ways::Way;
 use heardof_logic::keys;
 use std::collections::BTreeMap;
@@ -46,6 +46,8 @@ const OUT_OF_TIME: &str = "out of time";
 /// solver may need more, and everything else takes longer still.
 const PATIENCE: u32 = 4;
 
+/// An attempt with triggers gets at most this fraction of the work for a condition.
+const TRIGGERS_SHARE: u32 = 3;
 /// The least that an attempt counts for, whatever it finds out.
 const ATTEMPT: Duration = Duration::from_millis(1);
 
@@ -212,6 +214,8 @@ impl Formulas {
             counts_values: has_value_count(condition.goal),
             assumes_value_counts: assumptions.iter().any(|h| has_value_count(h.formula)),
             keyed,
+            has_summary: assumptions.iter().any(|h| matches!(h.origin(), Origin::Iterations(_))),
+            has_channels: keyed && has_channels(&terms, &assumptions),
             is_lemma: condition.name.starts_with("lemma/"),
             has_lemmas: assumptions.iter().any(|h| matches!(h.origin(), Origin::Lemma(_))),
             has_steps: !condition.steps.is_empty(),
@@ -335,6 +339,9 @@ impl Run<'_> {
                 self.ground(&focus.of(terms, self.condition, refuted), manner, seed, budget)
             }
             Attempt::Conjuncts(cone, manner) => {
+                // Triggers come first, and must leave time for a counterexample.
+                let most = self.settings.timeout / TRIGGERS_SHARE;
+                let budget = if manner == Manner::Triggered { budget.min(most) } else { budget };
                 self.ground(&cone.of(terms, self.condition, pieces), manner, seed, budget)
             }
             Attempt::Core(n, manner) => {
@@ -517,6 +524,13 @@ fn by_quantifiers(
     })
 }
 
+fn has_channels(terms: &Terms, assumptions: &[Hypothesis]) -> bool {
+    terms.occurring(&formulas_of(assumptions)).into_iter().any(|fun| {
+        let symbol = terms.symbol(fun);
+        symbol.role == Role::State && matches!(symbol.arguments[..], [_, Sort::Process, _, ..])
+    })
+}
+
 /// Whether a cardinality or n occurs.
 fn counts(terms: &Terms, formula: Term) -> bool {
     let n = terms.find("n");
@@ -538,7 +552,7 @@ fn by_instances(
     match manner {
         Manner::Sizes => clauses.hide_values(&mut terms),
         Manner::Kept => clauses.keep_witnesses(&terms, formulas.len() - 1),
-        Manner::Plain | Manner::Heavy | Manner::Few | Manner::Strict => {}
+        Manner::Plain | Manner::Heavy | Manner::Few | Manner::Strict | Manner::Triggered => {}
     }
 
     let options = manner.options(budget);
@@ -552,7 +566,11 @@ fn by_instances(
     }
     let [first, second] = solvers;
     let mut engine = Engine::new(&mut terms, &mut clauses, (first, second), options)?;
+    if manner == Manner::Triggered {
+        engine.follow_triggers();
+    }
     let outcome = engine.run()?;
+
     let figures = engine.figures;
     Ok(match outcome {
         Outcome::Proved(facts) => Ok(Method::Ground {

@@ -101,6 +101,13 @@ pub(super) fn infer(
             }
         }
     }
+
+    // As conditional ones they add no condition, so stored certificates stay complete.
+    for order in search.of_cursors() {
+        if search.has_evident_step(&order) {
+            search.found.conditional.push(order);
+        }
+    }
     search.found
 }
 
@@ -116,15 +123,12 @@ impl Search<'_, '_> {
         }
         self.tested.push(order.clone());
 
-        let trace = self.trace;
-        let World { terms, facts, .. } = &mut *self.world;
-        let step = order.step(terms, trace);
-        let mut premises = vec![trace.segment.guard(terms)];
-        premises.extend(instances(terms, facts, step));
         let is_trusted = injected(Bug::LoopStepSkipped) && is_ranking(order);
-        if !is_trusted && !follows(terms, step, premises) {
+        if !is_trusted && !self.has_evident_step(order) {
             return false;
         }
+        let trace = self.trace;
+        let terms = &mut self.world.terms;
 
         // The symbols of these two states stand for any states here.
         let [a, b] = [&trace.before, &trace.result];
@@ -138,6 +142,41 @@ impl Search<'_, '_> {
             self.found.evident.push(order.clone());
         }
         true
+    }
+
+    fn has_evident_step(&mut self, order: &Order) -> bool {
+        let World { terms, facts, .. } = &mut *self.world;
+        let step = order.step(terms, self.trace);
+        let mut premises = vec![self.trace.segment.guard(terms)];
+        premises.extend(instances(terms, facts, step));
+        follows(terms, step, premises)
+    }
+
+    /// A counter that selects the keys to add or to remove stays on one side of each key.
+    fn of_cursors(&mut self) -> Vec<Order> {
+        let trace = self.trace;
+        let mut counters = self.counters();
+        counters.retain(|counter| trace.keys(*counter).is_empty());
+        let terms = &mut self.world.terms;
+        let reads = trace.cells.reads(terms);
+
+        let mut orders = vec![];
+        for &cell in &trace.traced {
+            let (&[key], Sort::Bool) = (trace.keys(cell), terms.sort(reads[cell])) else {
+                continue;
+            };
+            let key = terms.var(key);
+            for read in trace.cells.read_in(terms, &[trace.step[cell]]) {
+                let cursor = reads[read];
+                if counters.contains(&read) && terms.sort(cursor) == terms.sort(key) {
+                    let sides =
+                        [terms.lt(cursor, key), terms.le(cursor, key), terms.lt(key, cursor)];
+                    orders
+                        .extend(sides.map(|side| Order::Stable(terms.implies(reads[cell], side))));
+                }
+            }
+        }
+        orders
     }
 
     /// The ways in which one cell may be monotone, the strongest first.

@@ -8,6 +8,7 @@
 //! Worked example: `a < b ∧ b < c ⇒ a < c` has three cases, and in the last the bounds `a − b ≤ −1`
 //! and `b − c ≤ −1` decide `a < c`.
 
+use super::answers::Question;
 use crate::lower::reserved::Reserved;
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use heardof_core::context::Coin;
@@ -54,25 +55,33 @@ fn decide(terms: &Terms, formula: Term, theory: Theory, max_work: u32) -> bool {
     let identities: Vec<Fun> = reserved.filter_map(|symbol| terms.find(&symbol.name())).collect();
     let mut search = Search::new(terms, &identities);
     let mut cases = vec![Case::default()];
-    let mut has_probed = false;
-    while let Some(mut case) = cases.pop() {
-        if !has_probed && search.work > WORK_BEFORE_PROBES {
-            has_probed = true;
+    let mut question = None;
+    let answer = loop {
+        let Some(mut case) = cases.pop() else { break true };
+        if question.is_none() && search.work > WORK_BEFORE_PROBES {
+            let long = question.insert(Question::new(terms, formula, &identities, max_work));
+            if let Some(answer) = long.recall() {
+                return answer;
+            }
+
             // The search would come to the same case, so the probes change no result.
             let mut probes = Search::new(terms, &identities);
             if (0..PROBES).any(|seed| probes.probe_fails(formula, theory, seed)) {
-                return false;
+                break false;
             }
         }
+
         match search.closes(&mut case, formula, theory) {
             Ok(true) => {}
             Err(Some(atom)) if search.work < max_work => {
                 cases.extend([true, false].map(|truth| case.with(atom, truth)))
             }
-            Ok(false) | Err(_) => return false,
+            Ok(false) | Err(_) => break false,
         }
-    }
-    true
+    };
+
+    question.into_iter().for_each(|question| question.remember(answer));
+    answer
 }
 
 /// Identifies a [`Form`].
