@@ -16,9 +16,12 @@
 //! A literal has a cost, which is low for what people write and the prover proves easily, and a
 //! [`Tier`].
 
+mod bounds;
 mod collections;
 mod conjunctions;
+mod design;
 mod images;
+mod messages;
 mod operand;
 mod phrases;
 mod processes;
@@ -55,6 +58,9 @@ pub(crate) enum Breadth {
     Types,
     /// Also the expressions of the program, processes with stored ids, and counts of conjunctions.
     Program,
+    /// Those of the types and the expressions, and those about old messages, roles and timers. Its
+    /// clauses are tested in long runs.
+    Design,
     /// Those of the types and the expressions, for three processes.
     Triples,
 }
@@ -120,6 +126,8 @@ pub(crate) struct Atom {
     pub reason: Option<String>,
     /// If it is a property, and so a whole clause.
     pub property: Option<Property>,
+    /// If it speaks of an old message from i to j: the round of that.
+    pub message: Option<usize>,
 }
 
 impl Atom {
@@ -155,7 +163,7 @@ pub(crate) fn atoms(
     Scope { span, breadth, properties }: Scope<'_>,
     is_valid: &dyn Fn(&[String]) -> Vec<bool>,
 ) -> Vec<Atom> {
-    let sorts = Sorts::of(typed);
+    let sorts = Sorts::of(typed, breadth);
     let mut operands = vocabulary::operands(typed, &sorts, open, breadth);
     let probe = |operand: &Operand| {
         if operand.root == Root::Variable {
@@ -181,7 +189,13 @@ pub(crate) fn atoms(
         limits: threshold::limits(&typed.source, open),
         atoms: vec![],
     };
-    generator.all(&operands, span, breadth);
+    if breadth == Breadth::Design {
+        generator.design(typed, &operands);
+    } else {
+        generator.all(&operands, span, breadth);
+        // These would multiply the atoms, which only the long runs make affordable.
+        generator.atoms.retain(|atom| !atom.texts[1].contains(".only("));
+    }
     properties.iter().for_each(|property| generator.property(property));
     if !generator.limits.is_empty() {
         generator.images(&operands, &images::counted_sorts(typed), span);
@@ -322,6 +336,7 @@ impl Generator {
             definition: None,
             reason: None,
             property: None,
+            message: None,
         });
     }
 

@@ -10,7 +10,7 @@ use crate::naming::Function;
 use crate::source::{extended, joined};
 use heardof_core::ir::Algorithm;
 use heardof_lean::LeanCollect;
-use heardof_prove::condition::{Condition, Hypothesis};
+use heardof_prove::condition::{Condition, Hypothesis, Problem};
 use heardof_prove::lower::lower_within;
 use heardof_prove::origin::Origin;
 use heardof_prove::prove::{self, Method, Verdict};
@@ -24,13 +24,46 @@ use std::time::Duration;
 /// The work of a condition that the first attempt settles.
 const LEAST_WORK: Duration = Duration::from_millis(30);
 
+/// That of one which a later attempt settles, unless the limit is short.
+const USUAL_WORK: Duration = Duration::from_millis(500);
+
 /// An estimate of the work that a proof has taken. Unlike its time, it is the same in every run.
 fn work(proof: &prove::Proof, timeout: Duration) -> Duration {
     match (&proof.verdict, proof.way) {
         (Verdict::Unknown(_), _) => timeout,
-        (_, Some(_)) => timeout / 8,
+        (_, Some(_)) => USUAL_WORK.min(timeout / 8),
         (_, None) => LEAST_WORK.min(timeout),
     }
+}
+
+/// Proves as many conditions at a time as the budget could pay for. Those beyond it stay unknown.
+fn within_budget(
+    problem: &Problem,
+    settings: &prove::Settings,
+    budget: &Budget<'_>,
+    report: &(dyn Fn(&prove::Proof) + Sync),
+) -> Result<Vec<prove::Proof>, SolverError> {
+    let mut part = problem.clone();
+    let mut proofs = vec![];
+    while proofs.len() < problem.conditions.len() && !budget.left_for_proofs().is_zero() {
+        let affordable = budget.left_for_proofs().div_duration_f64(settings.timeout) as usize;
+        part.conditions =
+            problem.conditions[proofs.len()..].iter().take(affordable.max(1)).cloned().collect();
+        for proof in prove::prove(&part, settings, report)? {
+            budget.spend(work(&proof, settings.timeout));
+            proofs.push(proof);
+        }
+    }
+
+    let skipped = problem.conditions[proofs.len()..].iter().map(|condition| prove::Proof {
+        name: condition.name.clone(),
+        kind: condition.kind,
+        verdict: Verdict::Unknown("the budget is spent".into()),
+        way: None,
+        time: Duration::ZERO,
+    });
+    proofs.extend(skipped);
+    Ok(proofs)
 }
 
 /// A condition without a proof.
@@ -124,8 +157,12 @@ impl<'a> Prover<'a> {
                 proof.name
             ))
         };
-        let proofs =
-            prove::prove(&problem, &prove::Settings { solver, seed, threads, timeout }, &report)?;
+        let proofs = within_budget(
+            &problem,
+            &prove::Settings { solver, seed, threads, timeout },
+            self.budget,
+            &report,
+        )?;
         // A function without a formula has no condition that could fail.
         let judged = lowering.requirements.judge(&|_| Some(Outcome::Proved));
         let uncovered = judged.iter().filter(|(_, status)| matches!(status, Status::NotCovered(_)));
@@ -134,7 +171,6 @@ impl<'a> Prover<'a> {
             .map(|f| lacking(&f))
             .collect();
         for (condition, proof) in problem.conditions.iter().zip(proofs) {
-            self.budget.spend(work(&proof, timeout));
             let refuted = match proof.verdict {
                 Verdict::Proved(method) => {
                     let hypotheses = if let Method::Ground { assumptions, .. } = &method {

@@ -13,8 +13,15 @@ const PROPAGATION_NANOS: u64 = 100;
 const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 /// An inference that takes more work than this asks whether it should go on.
 const QUICK: Duration = Duration::from_secs(5);
+/// By how much the last proofs may exceed the budget.
+const OVERDRAFT: Duration = Duration::from_secs(15);
 /// Keeps the clock from ending a small budget on a busy machine.
 const ALLOWANCE: Duration = Duration::from_secs(30);
+
+/// Work in the unit of a search.
+pub(crate) fn propagations(work: Duration) -> u64 {
+    work.as_nanos() as u64 / PROPAGATION_NANOS
+}
 
 pub(crate) struct Budget<'a> {
     total: Cell<Duration>,
@@ -48,6 +55,11 @@ impl<'a> Budget<'a> {
     pub fn left(&self) -> Duration {
         self.meter.left(self.total.get())
     }
+    /// The same for the prover, which may finish a conjecture that the search has found in time.
+    pub fn left_for_proofs(&self) -> Duration {
+        self.meter.left(self.total.get().saturating_add(OVERDRAFT))
+    }
+
     pub fn is_spent(&self) -> bool {
         self.left().is_zero()
     }

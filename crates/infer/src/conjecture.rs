@@ -16,6 +16,10 @@ use std::collections::{BTreeMap, BTreeSet};
 const WORK: u64 = 250_000_000;
 /// The same in the later passes.
 const LATER_WORK: u64 = 120_000_000;
+/// The same in the pass for designs, which has only one level.
+const DESIGN_WORK: u64 = 500_000_000;
+/// The work of a glance at all requirements.
+const GLANCE_WORK: u64 = 40_000_000;
 /// The same for a stage of progress, which is not the purpose of the search.
 const LIVENESS_WORK: u64 = 30_000_000;
 /// The same for the clauses that are inductive by themselves.
@@ -67,13 +71,19 @@ pub(crate) struct Conjecturer<'a> {
     account: Account<'a>,
     pub search: Search<'a>,
     groups: Vec<Group>,
+    /// The work at which the search for all requirements ends.
+    limit: u64,
 }
 
 impl<'a> Conjecturer<'a> {
     pub fn new(system: &'a System, budget: &'a Budget<'a>) -> Self {
         let search = Search::new(system);
         let is_liveness = |goal: &OpenGoal| goal.condition.kind == ConditionKind::Liveness;
-        let work = if system.breadth == Breadth::Types { WORK } else { LATER_WORK };
+        let work = match system.breadth {
+            Breadth::Types => WORK,
+            Breadth::Design => DESIGN_WORK,
+            Breadth::Program | Breadth::Triples => LATER_WORK,
+        };
         let mut groups: Vec<((bool, &Option<String>), Group)> = vec![];
         for (number, goal) in system.open.goals.iter().enumerate() {
             let key = (is_liveness(goal), &goal.requirement);
@@ -100,6 +110,9 @@ impl<'a> Conjecturer<'a> {
             {
                 group.level = Some(Level { tier: Tier::Inputs, has_counts: false });
             }
+            if system.breadth == Breadth::Design {
+                group.level = Some(Level { tier: Tier::Inputs, has_counts: true });
+            }
         }
         // Definedness comes first, because the formulas of a round say nothing true without it.
         groups.lean_sort_by_key(|((is_liveness, requirement), _)| {
@@ -109,6 +122,7 @@ impl<'a> Conjecturer<'a> {
             system,
             account: budget.account(),
             search,
+            limit: u64::MAX,
             groups: groups.into_iter().map(|(_, group)| group).collect(),
         }
     }
@@ -117,8 +131,19 @@ impl<'a> Conjecturer<'a> {
         &self.search.clauses()[clause]
     }
 
+    /// The first conjecture, if little work finds one for all requirements.
+    pub fn glance(&mut self) -> Option<Conjecture> {
+        self.limit = self.search.work() + GLANCE_WORK;
+        let conjecture = self.conjecture();
+        self.limit = u64::MAX;
+        self.lacking(&conjecture).is_empty().then_some(conjecture)
+    }
+
     /// Searches, or goes on after the search was told something new.
     pub fn conjecture(&mut self) -> Conjecture {
+        // Building the small systems is work too, even if none is left to ask.
+        self.account.goes_on(self.search.work(), || "building small systems".into());
+
         // A later requirement may replace the support of a clause that an earlier one needs too.
         let mut revisions = None;
         while revisions.replace(self.search.revisions()) != Some(self.search.revisions()) {
@@ -155,7 +180,7 @@ impl<'a> Conjecturer<'a> {
         if group.level != Some(level) {
             return;
         }
-        let limit = self.search.work() + group.work;
+        let limit = self.limit.min(self.search.work() + group.work);
         let outcome = group.conditions.iter().try_for_each(|&condition| {
             let name = &self.system.open.goals[condition].condition.name;
             let go_on = |search: &Search<'_>| {
@@ -168,7 +193,8 @@ impl<'a> Conjecturer<'a> {
             // After a lack of work, a level with the same clauses continues the search.
             group.failed.extend((failure == Failure::NoClauses).then_some(level));
             let is_new = |next: Level| {
-                !group.failed.iter().any(|failed| self.search.includes(*failed, next))
+                self.system.breadth != Breadth::Design
+                    && !group.failed.iter().any(|failed| self.search.includes(*failed, next))
             };
             group.level = Level::ALL.into_iter().find(|next| *next > level && is_new(*next));
         }

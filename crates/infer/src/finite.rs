@@ -9,11 +9,14 @@
 mod circuit;
 mod ground;
 mod instance;
+mod linear;
+mod messages;
 mod number;
 mod ranges;
 mod sample;
 mod sat;
+mod smt;
 
-pub(crate) use instance::{Instance, Outcome, Question, Side, Stage};
+pub(crate) use instance::{Instance, Layout, MessageVariable, Outcome, Question, Side, Stage};
 pub(crate) use ranges::{Dimensions, Size, subterms};
 pub(crate) use sample::Walker;

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `atoms`, `system` | conditions on two or three processes and a key, from the types and the text of the algorithm |
 //! | `finite` | the algorithm with few processes, for a SAT solver |
+//! | `histories`, `runs` | its sent messages, and its long random runs |
 //! | `rows`, `search`, `conjecture` | short clauses over the atoms that are inductive there and imply the requirements |
 //! | `naming`, `rust` | the clauses as Rust, and that as IR |
 //! | `attempt`, `lemmas`, `refine` | their proof for every n, with lemmas or other clauses where the prover fails |
@@ -24,6 +25,7 @@ mod budget;
 mod complete;
 mod conjecture;
 mod finite;
+mod histories;
 mod influence;
 // The test harness would count as a user of the deprecated modules.
 #[cfg_attr(not(test), deprecated(note = "the search by templates was replaced by `find`"))]
@@ -34,6 +36,7 @@ mod naming;
 mod passes;
 mod refine;
 mod rows;
+mod runs;
 mod rust;
 mod search;
 pub mod source;

@@ -163,11 +163,12 @@ impl<'a> Clause<'a> {
             self.conclusions.iter().map(|(atom, sign)| atom.texts[*sign].clone()).collect();
         let mut body = Body { wrappers: vec![], premises, conclusions };
         if let Some(binder) = self.guard.and_then(|guard| guard.binder.as_ref()) {
-            let is_used = mentions(&body.line(), "k");
-            body.wrap(&if is_used {
+            let message = self.guard.filter(|guard| guard.message.is_some());
+            let variable = message.map_or("k", |guard| &guard.subjects[0]);
+            body.wrap(&if mentions(&body.line(), variable) {
                 binder.clone()
             } else {
-                binder.replace("|&k|", "|_|").replace("|k|", "|_|")
+                rust::rename(binder, variable, "_").replace("|&_|", "|_|")
             });
         }
 

@@ -4,6 +4,9 @@
 //! first has found to be inductive by themselves are kept: they make a counterexample to induction
 //! show what is really missing.
 //!
+//! The pass for designs comes early if the algorithm has the features that need it. For other
+//! algorithms with roles it comes last.
+//!
 //! If all requirements have invariants, a termination without stages gets [some](crate::stages).
 //!
 //! Example: the ring election has no invariant about two processes, and is proved in the last pass.
@@ -12,13 +15,14 @@ use crate::atoms::{Breadth, Scope, Span};
 use crate::attempt::Prover;
 use crate::budget::Budget;
 use crate::naming::Function;
-use crate::refine::refine;
+use crate::refine::{glance, refine};
 use crate::source::{extended, joined};
 use crate::stages;
 use crate::system::System;
 use crate::written::Property;
 use crate::{End, Found, Settings};
 use heardof_core::ir::Algorithm;
+use heardof_core::roles;
 use heardof_lean::LeanCollect;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::solver::SolverError;
@@ -40,13 +44,21 @@ pub(crate) fn search(
         Ok(system) => system,
         Err(reason) => return Ok(Found::nothing(algorithm, End::Unsupported(reason))),
     };
-    let (mut found, spare) = refine(algorithm, &system, settings, budget)?;
+    let is_design = system.suggests_design();
+    let (mut found, spare) = match is_design {
+        true => design_first(algorithm, &system, properties, settings, budget)?,
+        false => refine(algorithm, &system, settings, budget)?,
+    };
     let atoms = system.atoms.len();
     let lacks_stages = stages::are_lacking(algorithm, &system);
     drop(system);
 
     for breadth in [Breadth::Program, Breadth::Triples] {
         let End::Lacking(names) = &found.end else { break };
+        // If even the smallest system was too large, more atoms cannot help.
+        if found.left.searched == 0 {
+            break;
+        }
         budget.ask_caller();
         if !budget.goes_on(|| "searching with more atoms".into()) {
             found.end = End::OutOfTime(names.clone());
@@ -62,6 +74,14 @@ pub(crate) fn search(
         }
     }
 
+    if !is_design
+        && roles::parameter(&algorithm.parameters).is_some()
+        && matches!(found.end, End::Lacking(_))
+        && let Some(more) = design(&found.algorithm, properties, settings, budget)?
+    {
+        found = combined(found, more);
+    }
+
     if found.end == End::Complete && lacks_stages {
         let progress = progress(&found.algorithm, scope(Breadth::Types), settings, budget)?;
         if let Some(more) = progress {
@@ -71,6 +91,44 @@ pub(crate) fn search(
         keep(&mut found, spare, settings, budget)?;
     }
     Ok(found)
+}
+
+/// The first pass, with that for designs before all but its first seconds.
+fn design_first(
+    algorithm: &Algorithm,
+    system: &System,
+    properties: &[Property],
+    settings: &Settings,
+    budget: &Budget<'_>,
+) -> Result<(Found, Vec<Function>), SolverError> {
+    let quick = match glance(algorithm, system, settings, budget)? {
+        Some(result) if result.0.end == End::Complete => return Ok(result),
+        result => result,
+    };
+
+    match (design(algorithm, properties, settings, budget)?, quick) {
+        (Some(found), _) if !matches!(found.end, End::Lacking(_)) => Ok((found, vec![])),
+        (_, Some(result)) => Ok(result),
+        (_, None) => refine(algorithm, system, settings, budget),
+    }
+}
+
+/// The pass for designs, if there is work left for it.
+fn design(
+    algorithm: &Algorithm,
+    properties: &[Property],
+    settings: &Settings,
+    budget: &Budget<'_>,
+) -> Result<Option<Found>, SolverError> {
+    budget.ask_caller();
+    if !budget.goes_on(|| "searching with long runs".into()) {
+        return Ok(None);
+    }
+    let Ok(system) = System::of_design(algorithm, properties, &settings.solver, budget) else {
+        return Ok(None);
+    };
+
+    Ok(Some(refine(algorithm, &system, settings, budget)?.0))
 }
 
 /// Stages of progress and their invariants, if the prover proves termination with them.

@@ -29,6 +29,8 @@ const MAX_CONJECTURES: usize = 6;
 const MAX_SPLITS: usize = 2;
 /// The best conjecture gets so many times the work for each condition that is left.
 const PATIENCE: u32 = 4;
+/// The same for each condition of a design, which gets no lemmas.
+const DESIGN_PATIENCE: u32 = 4;
 /// An unknown condition may be false for this n, the first with two processes outside a majority.
 /// With collections, the search begins with smaller systems, and the prover refutes too slowly.
 const SUSPECTED_SIZE: u32 = 5;
@@ -85,16 +87,44 @@ pub(crate) fn refine(
     settings: &Settings,
     budget: &Budget<'_>,
 ) -> Result<(Found, Vec<Function>), SolverError> {
+    let mut conjecturer = Conjecturer::new(system, budget);
+    let first = conjecturer.conjecture();
+    refine_from(algorithm, system, (conjecturer, first), settings, budget)
+}
+
+/// The same, if the search is quick to find clauses for all requirements.
+pub(crate) fn glance(
+    algorithm: &Algorithm,
+    system: &System,
+    settings: &Settings,
+    budget: &Budget<'_>,
+) -> Result<Option<(Found, Vec<Function>)>, SolverError> {
+    let mut conjecturer = Conjecturer::new(system, budget);
+    let Some(first) = conjecturer.glance() else { return Ok(None) };
+    refine_from(algorithm, system, (conjecturer, first), settings, budget).map(Some)
+}
+
+fn refine_from<'a>(
+    algorithm: &'a Algorithm,
+    system: &'a System,
+    (conjecturer, first): (Conjecturer<'a>, Conjecture),
+    settings: &'a Settings,
+    budget: &'a Budget<'a>,
+) -> Result<(Found, Vec<Function>), SolverError> {
     let mut refiner = Refiner {
         algorithm,
         system,
-        conjecturer: Conjecturer::new(system, budget),
+        conjecturer,
         prover: Prover::new(algorithm, settings, budget),
         budget,
-        timeout: settings.condition,
+        timeout: settings.condition.saturating_mul(if system.breadth == Breadth::Design {
+            DESIGN_PATIENCE
+        } else {
+            1
+        }),
         rejected: BTreeSet::new(),
     };
-    let mut best = refiner.best()?;
+    let mut best = refiner.best(first)?;
 
     // A refuted conjecture held only because the numbers of the small systems are small.
     let is_refuted = best.open.iter().any(|open| open.refuted.is_some());
@@ -140,8 +170,7 @@ pub(crate) fn refine(
 
 impl Refiner<'_> {
     /// The conjecture with which the prover gets furthest.
-    fn best(&mut self) -> Result<Candidate, SolverError> {
-        let first = self.conjecturer.conjecture();
+    fn best(&mut self, first: Conjecture) -> Result<Candidate, SolverError> {
         let mut best = self.candidate(first)?;
         let mut is_new = self.feed_back(&best);
         for _ in 1..MAX_CONJECTURES {
@@ -175,8 +204,9 @@ impl Refiner<'_> {
 
     /// Tells the search what the prover could not prove. Returns whether that changes anything.
     fn feed_back(&mut self, candidate: &Candidate) -> bool {
+        let suspected = (self.system.breadth != Breadth::Design).then_some(SUSPECTED_SIZE);
         let sizes: BTreeSet<u32> =
-            candidate.open.iter().map(|open| open.refuted.unwrap_or(SUSPECTED_SIZE)).lean_collect();
+            candidate.open.iter().filter_map(|open| open.refuted.or(suspected)).lean_collect();
         if sizes.into_iter().any(|n| self.conjecturer.enlarge(n)) {
             return true;
         }
@@ -225,7 +255,10 @@ impl Refiner<'_> {
             )?;
         }
         for _ in 0..MAX_SPLITS {
+            // The lemmas lack the atoms of a design.
             if !candidate.open.iter().any(|open| open.has_round)
+                || self.system.breadth == Breadth::Design
+                || self.budget.is_spent()
                 || candidate.open.iter().any(|open| open.refuted.is_some())
                 || !self.split(&mut candidate)?
             {

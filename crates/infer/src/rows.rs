@@ -67,13 +67,20 @@ pub(crate) enum Key {
     Of(usize),
     /// As a number of an unknown dimension.
     Any,
+    /// It has an old message of this round in the place of the key.
+    Message(usize),
 }
 
 impl Key {
+    pub fn message(self) -> Option<usize> {
+        if let Key::Message(round) = self { Some(round) } else { None }
+    }
+
     /// Whether the atom may occur in a clause whose guard uses the key like this.
     fn fits(self, guard: Key) -> bool {
         match (self, guard) {
             (Key::Of(own), Key::Of(other)) => own == other,
+            (Key::Message(_), _) | (_, Key::Message(_)) => self == Key::Absent || self == guard,
             _ => self == Key::Absent || guard != Key::Absent,
         }
     }

@@ -17,10 +17,11 @@ mod inductive;
 mod minimal;
 mod screening;
 
-use crate::atoms::{Atom, Kind, Tier};
+use crate::atoms::{Atom, Breadth, Kind, Tier};
 use crate::finite::{Instance, Outcome, Question, Side, Size, Stage, Walker};
 use crate::influence::Influence;
 use crate::rows::{Allowed, Grammar, Literal, Row};
+use crate::runs::Runs;
 use crate::rust::mentions;
 use crate::system::System;
 use heardof_prove::condition::{ConditionKind, Hypothesis};
@@ -34,6 +35,8 @@ const SAMPLING_WORK: u64 = 3_000_000;
 const FRUITLESS_RUNS: usize = 25;
 /// The phases of a random run, or the rounds if a phase has only one.
 const SAMPLED_PHASES: usize = 5;
+/// How many rows of the long runs each round has at first.
+const FIRST_ROWS: usize = 100;
 /// No clause costs so much.
 const MAX_COST: u32 = 150;
 /// What a literal costs more if it reads a field that has no influence on the goal.
@@ -87,13 +90,21 @@ enum Settled {
     Fails,
 }
 
+/// Where the rows of reachable states come from.
+enum Source {
+    /// Random runs of the small systems.
+    Walks(Walker),
+    /// Long runs of the algorithm, once they are needed.
+    Runs(Option<Box<Runs>>),
+}
+
 pub(crate) struct Search<'a> {
     system: &'a System,
     instances: Vec<Instance<'a>>,
     /// How many of them the search has begun with. The others were added by [`Self::add_size`].
     first_sizes: usize,
     influence: Influence,
-    walker: Walker,
+    source: Source,
     /// By round, the rows of reachable states.
     sampled: Vec<Allowed>,
     is_sampled: bool,
@@ -127,14 +138,19 @@ impl<'a> Search<'a> {
         let allowed = vec![Allowed::default(); system.open.rounds.len()];
         let grammar = system.grammar(Tier::Core, &[], |_| true);
         let (banned, clauses, checked, supports, counting, established) = Default::default();
-        let (instances, walker, level, sampled) =
-            (system.instances(), Walker::new(), Level::ALL[0], allowed.clone());
+        let instances = system.instances();
+        let level = Level::ALL[0];
+        let sampled = allowed.clone();
+        let source = match system.breadth {
+            Breadth::Design => Source::Runs(None),
+            _ => Source::Walks(Walker::new()),
+        };
         let grammars = [grammar.clone(), grammar];
         let mut search = Search {
             system,
             first_sizes: instances.len(),
             instances,
-            walker,
+            source,
             sampled,
             allowed,
             level,
@@ -158,12 +174,21 @@ impl<'a> Search<'a> {
 
     /// Takes random runs of each small system, which is put off until the first clause is needed.
     fn sample(&mut self, go_on: &dyn Fn(&Self) -> bool) {
+        if let Source::Runs(runs) = &mut self.source {
+            *runs = self.system.runs(self.instances.iter().map(|it| it.size)).map(Box::new);
+            for (round, allowed) in self.allowed.iter_mut().enumerate() {
+                allowed
+                    .extend(runs.iter_mut().flat_map(|it| it.sample(round, FIRST_ROWS)).collect());
+            }
+        }
+
         for instance in 0..self.instances.len() {
             let (limit, mut fruitless) = (self.work() + SAMPLING_WORK, 0);
             while fruitless < FRUITLESS_RUNS
                 && self.work() < limit
                 && go_on(self)
-                && self.walker.start(&mut self.instances[instance])
+                && let Source::Walks(walker) = &mut self.source
+                && walker.start(&mut self.instances[instance])
             {
                 let rounds = SAMPLED_PHASES * self.allowed.len();
                 fruitless =
@@ -175,7 +200,10 @@ impl<'a> Search<'a> {
 
     /// The work so far, in propagations of the solver.
     pub fn work(&self) -> u64 {
-        self.work + self.instances.iter().map(Instance::work).sum::<u64>()
+        let runs = if let Source::Runs(Some(runs)) = &self.source { runs.work() } else { 0 };
+        runs + self.system.wasted()
+            + self.work
+            + self.instances.iter().map(Instance::work).sum::<u64>()
     }
     pub fn revisions(&self) -> u64 {
         self.revisions
@@ -376,6 +404,9 @@ impl<'a> Search<'a> {
                     .copied()
                     .chain(alive.into_iter().filter(|clause| !support.contains(clause)))
                     .collect();
+                if self.system.breadth == Breadth::Design {
+                    self.presume(goal, needed, &mut assumed);
+                }
                 let core = loop {
                     if !go_on(self) {
                         return Err(Failure::OutOfWork);
@@ -545,7 +576,8 @@ impl<'a> Search<'a> {
                 ((round + 1) % rounds, Side::after(round, rounds))
             });
             new += self.allowed[round].extend(instance.rows(side));
-            if step == steps || !self.walker.step(instance, round, previous.is_none()) {
+            let Source::Walks(walker) = &mut self.source else { break };
+            if step == steps || !walker.step(instance, round, previous.is_none()) {
                 break;
             }
             previous = Some(round);

@@ -2,6 +2,11 @@
 //!
 //! Example: [`inserted`] turns `impl A {}` into `impl A {`, the functions, and `}`.
 
+mod fields;
+
+pub use fields::{SentField, sent_fields, with_fields};
+
+use crate::histories::History;
 use crate::{Function, rust};
 use heardof_core::ir::{Algorithm, Pos, SpecKind, components, sorts};
 use proc_macro2::LineColumn;
@@ -24,6 +29,9 @@ pub enum SourceError {
     /// No `impl` names its type at this place.
     #[error("no `#[spec]` block begins at {0}")]
     NoBlock(Pos),
+    /// The file lacks the state or the round of this `#[sent]` field.
+    #[error("the state and its round must be in this file, or the state needs the field `{0}`")]
+    NoField(String),
 }
 
 /// The sources of functions, one after the other.
@@ -38,7 +46,8 @@ pub fn joined<'a>(functions: impl IntoIterator<Item = &'a Function>) -> String {
 /// If `source` has anything else, or does not fit the algorithm.
 pub fn extended(algorithm: &Algorithm, source: &str) -> Result<Algorithm, SourceError> {
     let mut extended = algorithm.clone();
-    for spec in rust::read(source).map_err(SourceError::Unreadable)? {
+    let histories = History::all(algorithm);
+    for mut spec in rust::read(source).map_err(SourceError::Unreadable)? {
         if !matches!(
             spec.kind,
             SpecKind::Invariant(_) | SpecKind::Lemma { .. } | SpecKind::Progress { .. }
@@ -48,6 +57,7 @@ pub fn extended(algorithm: &Algorithm, source: &str) -> Result<Algorithm, Source
         if extended.all_functions().any(|function| function.name == spec.name) {
             return Err(SourceError::Taken(spec.name));
         }
+        histories.iter().for_each(|history| _ = history.resolve(&mut spec));
         extended.specs.push(spec);
     }
     components::expand_marks(&mut extended);

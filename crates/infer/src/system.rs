@@ -6,19 +6,27 @@
 #[cfg(test)]
 mod tests;
 
-use crate::atoms::{Atom, Breadth, Scope, Span, Tier, atoms, halted};
+use crate::atoms::{Atom, Breadth, Kind, Scope, Span, Tier, atoms, halted};
 use crate::budget::Budget;
-use crate::finite::{Dimensions, Instance, Size};
+use crate::finite::{Dimensions, Instance, Layout, MessageVariable, Size, subterms};
+use crate::histories::History;
+use crate::runs::Runs;
+use heardof_prove::origin::Origin;
+use heardof_prove::solver::Choice;
+
 use crate::rows::{Grammar, Key, Literal};
 use crate::rust;
+use crate::written::Property;
 use heardof_check::run::role_sizes;
 use heardof_core::ir::{Algorithm, SpecText};
 use heardof_core::typed::Typed;
 use heardof_lean::LeanSort;
+use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::{Open, OpenAtom, open};
 use heardof_prove::slice::counts_values;
 use heardof_prove::term::{Sort, Term, TermNode};
-use std::collections::BTreeSet;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The most atoms that are lowered. The dearest are the first to go.
@@ -35,8 +43,12 @@ pub(crate) struct System {
     pub open: Open,
     pub atoms: Vec<Atom>,
     pub breadth: Breadth,
-    /// How each atom uses the key.
-    keys: Vec<Key>,
+    layout: Layout,
+    /// For [`Breadth::Design`], the algorithm with a function for each atom.
+    probed: Option<Algorithm>,
+    /// The sizes that have turned out too large, and the work that this took.
+    too_large: RefCell<Vec<Size>>,
+    wasted: Cell<u64>,
     pub dimensions: Dimensions,
     /// That i has halted, and that j has, as far as these are atoms.
     pub halted: Vec<(&'static str, Literal)>,
@@ -44,6 +56,8 @@ pub(crate) struct System {
     nonzero: Vec<Term>,
     /// The fewest processes among which each role has two.
     contended: i64,
+    /// For [`Breadth::Design`], the numbers of processes that have runs.
+    admitted: Vec<i64>,
 }
 
 impl System {
@@ -73,7 +87,9 @@ impl System {
         let (atoms, functions): (Vec<Atom>, Vec<SpecText>) =
             read.filter_map(|(atom, function)| Some((atom, function?))).unzip();
         let mut open = open(&with(algorithm, &functions), atoms.len())?;
+        let is_design = breadth == Breadth::Design;
         let dimensions = Dimensions::of(&open);
+        let dimensions = if is_design { dimensions.for_design() } else { dimensions };
         let mut seen = BTreeSet::new();
         let is_useful = |atom: &Atom, formula: Term| {
             !matches!(open.terms.node(formula), TermNode::Bool(_))
@@ -81,13 +97,14 @@ impl System {
         };
         let lowered = atoms
             .into_iter()
+            .zip(functions)
             .zip(&open.atoms)
             .filter_map(|(atom, formulas)| Some((atom, (*formulas)?)));
-        let kept = lowered.filter(|(atom, formulas)| {
+        let kept = lowered.filter(|((atom, _), formulas)| {
             let formula = formulas.before.unwrap_or(formulas.after[0]);
             is_useful(atom, formula) && (seen.insert(formula) || atom.binder.is_some())
         });
-        let (atoms, formulas): (Vec<Atom>, Vec<_>) =
+        let ((atoms, functions), formulas): ((Vec<Atom>, Vec<_>), Vec<_>) =
             kept.map(|(atom, formulas)| (atom, Some(formulas))).unzip();
         open.atoms = formulas;
         let numbers: Vec<_> =
@@ -102,14 +119,102 @@ impl System {
             Some((process, Literal { atom, positive: true }))
         };
         let halted = ["i", "j"].into_iter().filter_map(has_halted).collect();
-        let keys = keys(&open, &dimensions, &atoms);
+        let layout = Layout {
+            keys: keys(&open, &dimensions, &atoms),
+            variables: message_variables(&open, &atoms),
+            solver: None,
+        };
+        let probed = is_design.then(|| with(algorithm, &functions));
+        let admitted =
+            (1..=MAX_PROCESSES).filter(|n| is_design && Runs::exist(&typed, *n)).collect();
         let contended = role_sizes(algorithm, &[]).contended() as i64;
-        Ok(System { open, atoms, breadth, keys, dimensions, halted, nonzero, contended })
+        Ok(System {
+            open,
+            atoms,
+            breadth,
+            layout,
+            probed,
+            too_large: RefCell::default(),
+            wasted: Cell::new(0),
+            dimensions,
+            halted,
+            nonzero,
+            contended,
+            admitted,
+        })
+    }
+
+    /// The system for [`Breadth::Design`], which may need the solver for its numbers.
+    pub fn of_design(
+        algorithm: &Algorithm,
+        properties: &[Property],
+        solver: &Choice,
+        budget: &Budget<'_>,
+    ) -> Result<System, String> {
+        let scope = Scope { span: Span::State, breadth: Breadth::Design, properties };
+        let mut system = System::new(algorithm, scope, budget)?;
+        system.layout.solver = system.dimensions.has_large_constants().then(|| solver.clone());
+        Ok(system)
+    }
+
+    /// Whether it has what only the atoms of [`Breadth::Design`] describe well: late messages,
+    /// large constants, a summarised loop, or a claim that some collection has an entry.
+    pub fn suggests_design(&self) -> bool {
+        let terms = &self.open.terms;
+        let conditions = || self.open.goals.iter().map(|goal| &goal.condition);
+        let claims_entry = |term| match terms.node(term) {
+            TermNode::Exists(variables, _) => {
+                variables.iter().any(|it| terms.variable_sort(*it).is_number())
+            }
+            _ => false,
+        };
+        let claims = conditions().filter(|it| it.kind == ConditionKind::Property).map(|it| it.goal);
+
+        !self.open.symbols.histories.is_empty()
+            || self.dimensions.has_large_constants()
+            || conditions()
+                .flat_map(|it| &it.hypotheses)
+                .any(|h| matches!(h.origin(), Origin::Iterations(_)))
+            || self.dimensions.has_keys()
+                && subterms(terms, &Vec::from_iter(claims)).into_iter().any(claims_entry)
+    }
+
+    /// For [`Breadth::Design`], long runs with the two largest of these sizes.
+    pub fn runs(&self, sizes: impl Iterator<Item = Size>) -> Option<Runs> {
+        let sizes = Vec::from_iter(BTreeSet::from_iter(sizes.map(|size| size.n)));
+        Runs::new(self.probed.as_ref()?, &self.atoms, &sizes[sizes.len().saturating_sub(2)..])
+    }
+
+    /// The work for the small systems that were too large, in propagations.
+    pub fn wasted(&self) -> u64 {
+        self.wasted.get()
+    }
+
+    /// Up to three processes, or up to those among which each role has two, as far as the
+    /// constraints admit them. One more if processes are counted.
+    fn design_instances(&self) -> Vec<Instance<'_>> {
+        let mut instances = vec![];
+        // In the least system with a quorum, some clauses hold only for want of another process.
+        let counts = self.atoms.iter().any(|atom| atom.kind == Kind::Count);
+        let usual = self.contended.max(3);
+        let largest = if counts { usual + 1 } else { usual };
+
+        for n in 1..=MAX_PROCESSES {
+            if (n <= largest || instances.is_empty()) && self.admitted.contains(&n) {
+                let longest = if n <= usual || instances.is_empty() { 2 } else { 1 };
+                instances.extend(self.instance(Size { n, longest }, &instances));
+            }
+        }
+        instances
     }
 
     /// The small systems in ascending order: up to five processes, and the first larger ones in
     /// which a further parameter, such as the number of faults, can be positive.
     pub fn instances(&self) -> Vec<Instance<'_>> {
+        if self.breadth == Breadth::Design {
+            return self.design_instances();
+        }
+
         let sizes: &[(i64, i64)] = match (self.dimensions.has_keys(), self.breadth) {
             (true, _) => &[(1, 2), (2, 2), (3, 2), (2, 3), (4, 1)],
             (false, Breadth::Triples) => &[(1, 1), (2, 1), (3, 1), (4, 1)],
@@ -145,7 +250,16 @@ impl System {
     /// `None` if it is too large, or the `others` have used up the memory.
     pub fn instance(&self, size: Size, others: &[Instance<'_>]) -> Option<Instance<'_>> {
         let has_room = others.iter().map(Instance::nodes).sum::<usize>() < MAX_NODES;
-        has_room.then(|| Instance::new(&self.open, &self.dimensions, size).ok())?
+        let mut too_large = self.too_large.borrow_mut();
+        if !has_room || too_large.iter().any(|it| it.n <= size.n && it.longest <= size.longest) {
+            return None;
+        }
+
+        let note = |work: &u64| {
+            too_large.push(size);
+            self.wasted.set(self.wasted.get() + work);
+        };
+        Instance::new(&self.open, &self.dimensions, &self.layout, size).inspect_err(note).ok()
     }
 
     /// Whether a clause limits a number of values.
@@ -168,7 +282,7 @@ impl System {
         };
         Grammar {
             costs: self.atoms.iter().map(costs).collect(),
-            keys: self.keys.clone(),
+            keys: self.layout.keys.clone(),
             guards: (0..self.atoms.len())
                 .filter(|atom| self.atoms[*atom].binder.is_some())
                 .collect(),
@@ -185,6 +299,9 @@ impl System {
 fn keys(open: &Open, dimensions: &Dimensions, atoms: &[Atom]) -> Vec<Key> {
     let mut places = vec![];
     let mut key = |(atom, formulas): (&Atom, &OpenAtom)| {
+        if let Some(round) = atom.message {
+            return Key::Message(round);
+        }
         let Some(variable) = open.key.filter(|_| atom.is_keyed()) else { return Key::Absent };
         let Some(place) = dimensions.of_key(&open.terms, formulas.after[0], variable) else {
             return Key::Any;
@@ -195,6 +312,16 @@ fn keys(open: &Open, dimensions: &Dimensions, atoms: &[Atom]) -> Vec<Key> {
         places.iter().position(|known| *known == place).map_or(Key::Any, Key::Of)
     };
     atoms.iter().zip(open.atoms.iter().flatten()).map(&mut key).collect()
+}
+
+fn message_variables(open: &Open, atoms: &[Atom]) -> BTreeMap<usize, MessageVariable> {
+    let variable = |(guard, atom): (usize, &Atom)| {
+        let round = atom.message.filter(|_| atom.binder.is_some())?;
+        let (&history, _) = open.symbols.histories.iter().find(|(_, (own, _))| *own == round)?;
+        let parts = open.messages.get(&atom.subjects[0])?.clone();
+        Some((round, MessageVariable { history, parts, guard }))
+    };
+    atoms.iter().enumerate().filter_map(variable).collect()
 }
 
 fn is_count(open: &Open, fun: heardof_prove::term::Fun) -> bool {
@@ -216,8 +343,14 @@ fn functions(algorithm: &Algorithm, conditions: &[String], span: Span) -> Vec<Op
     } else {
         ("old", "old: &System<Self>, new: &System<Self>")
     };
+    let histories = History::all(algorithm);
     let function = |(number, condition): (usize, &String)| {
         let mut body = condition.clone();
+        for history in histories.iter().filter(|it| rust::mentions(condition, &it.variable)) {
+            // The guard gives the variable its type.
+            let typed = format!("let _ = false && {}; {body}", history.guard());
+            body = format!("s.forall_value(|{}| {{ {typed} }})", history.variable);
+        }
         for (variable, quantifier) in [("k", "forall_value"), ("m", "forall")] {
             if rust::mentions(condition, variable) {
                 body = format!("{system}.{quantifier}(|{variable}| {body})");
@@ -232,6 +365,9 @@ fn functions(algorithm: &Algorithm, conditions: &[String], span: Span) -> Vec<Op
     };
     let mut functions: Vec<Option<SpecText>> =
         conditions.iter().enumerate().map(function).collect();
+    for function in functions.iter_mut().flatten() {
+        histories.iter().for_each(|history| _ = history.resolve(function));
+    }
     keep_well_typed(algorithm, &mut functions);
     functions
 }

@@ -4,7 +4,7 @@
 #[path = "../../../../xtask/src/suite/strip.rs"]
 mod strip;
 
-use heardof_test_support::{REPEATABLE, not_tested};
+use heardof_test_support::{REPEATABLE, by_tier, not_tested};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -119,6 +119,55 @@ fn standard_protocols_are_proved_and_certified_without_invariants() {
         };
         directory.expect("prove a.rs --certificates proofs", 0, &["all proved, for every n, with"]);
         directory.expect("certify proofs a.rs --complete", 0, &["0 rejected"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn designs_are_proved_and_certified_without_invariants() {
+    let all = ["leader_lease", "kafka_txn_late", "snapshot_store", "cassandra_lwt"];
+    for design in by_tier(&all[..1], &all[..]) {
+        let Some(directory) = Directory::copy("testdata/suite", "design", design, |text| text)
+        else {
+            return;
+        };
+        directory.expect("prove a.rs --certificates proofs", 0, &["all proved, for every n, with"]);
+        directory.expect("certify proofs a.rs --complete", 0, &["0 rejected"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn write_adds_the_sent_fields_and_their_invariants_fail_with_a_bug() {
+    let Some(directory) = Directory::copy("testdata/suite", "sent", "redlock", |text| text) else {
+        return;
+    };
+    directory.expect("prove a.rs --write --budget 10m", 0, &["written to a.rs", "all proved"]);
+
+    let source = directory.source();
+    assert!(source.contains("#[sent(Grant)]\n    pub sent_grant: Set<(Pid, u64)>,"), "{source}");
+    let forgetful = replace("key: None, busy_for: TTL", "key: None, busy_for: 0")(source);
+    fs::write(directory.0.join("a.rs"), forgetful).expect("it is writable");
+    directory.expect("prove a.rs --no-hints --only inductive/Acquire", 1, &[]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn designs_are_proved_with_written_invariants() {
+    let all = [
+        "snapshot_store",
+        "lamport_mutex",
+        "leader_lease",
+        "redlock",
+        "cassandra_lwt",
+        "elastic_tombstone",
+    ];
+    for design in by_tier(&all[..2], &all[..]) {
+        let folder = "testdata/suite/with-invariants";
+        let Some(directory) = Directory::copy(folder, "written", design, |text| text) else {
+            return;
+        };
+        directory.expect("prove a.rs", 0, &["all proved"]);
     }
 }
 

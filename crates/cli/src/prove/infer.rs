@@ -13,7 +13,7 @@ use crate::stage::stage;
 use crate::{Failure, Verdict, args};
 use heardof_check::scope::counted;
 use heardof_core::ir::{Algorithm, SpecKind};
-use heardof_infer::source::joined;
+use heardof_infer::source::{joined, sent_fields};
 use heardof_infer::{End, Found, Settings, find_with_texts};
 use heardof_prove::prove;
 use heardof_prove::requirement::{Requirement, Status};
@@ -186,7 +186,10 @@ impl Inferred {
             Storage::Writable => ", which --write adds to the file".into(),
             Storage::PrintedOnly => ", for the `#[spec]` block".into(),
         };
-        format!("{}{place}:\n\n{}", self.amount(), joined(&self.found.functions))
+        let source = joined(&self.found.functions);
+        let fields = sent_fields(&self.found.algorithm, &source);
+        let notes = fields.iter().map(|field| format!("    // The state needs `{field}`.\n"));
+        format!("{}{place}:\n\n{}{source}", self.amount(), String::from_iter(notes))
     }
 
     /// Where the inferred functions are, or how to get them.

@@ -83,6 +83,16 @@ impl Generator {
         }
     }
 
+    /// That `collection` has `key`, if it is a collection of such keys.
+    pub(super) fn lookups(&mut self, collection: &Operand, key: &Operand) {
+        if let Some(collection) = Collection::of(collection)
+            && *collection.key == key.sort
+            && key.form != Form::Test
+        {
+            self.membership(&collection, key);
+        }
+    }
+
     fn membership(&mut self, collection: &Collection<'_>, element: &Operand) {
         let text = if element.is_optional() {
             format!("{}.is_some_and(|a| {})", element.borrowed(), collection.has("a"))

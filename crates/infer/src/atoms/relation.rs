@@ -81,3 +81,17 @@ pub(super) fn near(a: &Operand, b: &Operand, distance: &str) -> Texts {
     }
     texts
 }
+
+/// A condition on a process q, and its words.
+pub(super) struct Test {
+    pub texts: Texts,
+    pub word: String,
+}
+
+impl Test {
+    pub fn and(&self, other: &Test) -> Test {
+        let fails = format!("{} || {}", self.texts[0], other.texts[0]);
+        let passes = format!("{} && {}", self.texts[1], other.texts[1]);
+        Test { texts: [fails, passes], word: format!("{}_and_{}", self.word, other.word) }
+    }
+}

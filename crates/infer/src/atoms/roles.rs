@@ -3,6 +3,7 @@
 //! Example: `enum Role { Store, Writer }` gives `s.parameters().is(@, Role::Store)`. If the program
 //! calls `only(Role::Store)`, that process is an operand too.
 
+use super::Breadth;
 use super::operand::{Operand, Root};
 use crate::rust;
 use heardof_core::describe::snake_case;
@@ -10,7 +11,7 @@ use heardof_core::typed::{Constructor, Expr, Node, Typed};
 use heardof_core::{Sort, roles};
 
 /// The operands that read the parameter with the roles, if there is one.
-pub(super) fn operands(typed: &Typed) -> Vec<Operand> {
+pub(super) fn operands(typed: &Typed, breadth: Breadth) -> Vec<Operand> {
     let parameters = &typed.source.parameters;
     let Some((field, sort)) = roles::parameter(parameters) else { return vec![] };
     let Some(Sort::Enum(ty, variants)) = sort.as_roles() else { return vec![] };
@@ -23,7 +24,16 @@ pub(super) fn operands(typed: &Typed) -> Vec<Operand> {
     for (index, (variant, _)) in variants.iter().enumerate() {
         let role = format!("{ty}::{variant}");
         let name = snake_case(variant);
-        all.push(Operand::test(format!("{roles}.is(@, {role})"), &name, Root::State));
+        // An algorithm has only those methods of `Roles` that it calls.
+        let has = |method: &str| typed.helpers.iter().any(|helper| helper.name == method);
+        let test = match breadth {
+            Breadth::Design if !has("Roles::is") && has("Roles::of") => {
+                format!("matches!({roles}.of(@), {role})")
+            }
+            Breadth::Design if !has("Roles::is") => format!("{roles}.members({role}).contains(&@)"),
+            _ => format!("{roles}.is(@, {role})"),
+        };
+        all.push(Operand::test(test, &name, Root::State));
         if is_argument(typed, "Roles::count", index) {
             let text = format!("{roles}.count({role})");
             all.push(Operand::new(text, format!("{name}_count"), Sort::Nat, Root::Global));

@@ -4,6 +4,7 @@
 //! The typed program has `u64` where the source has a type parameter `V`. So a sort that
 //! instantiates a parameter is treated as that parameter: it is not `Copy`, and has no parts.
 
+use super::Breadth;
 use heardof_core::Sort;
 use heardof_core::typed::{Expr, PidOp, Typed};
 use std::collections::BTreeMap;
@@ -26,7 +27,7 @@ pub(super) struct Sorts {
 }
 
 impl Sorts {
-    pub fn of(typed: &Typed) -> Sorts {
+    pub fn of(typed: &Typed, breadth: Breadth) -> Sorts {
         let generics = typed
             .source
             .type_parameters()
@@ -46,13 +47,17 @@ impl Sorts {
             sorts.ordered.push(Sort::Pid);
         }
 
+        // `Roles::only` orders the processes, but has only one to choose from.
+        if breadth == Breadth::Design && typed.source.parameters.has_roles() {
+            sorts.ordered.retain(|sort| *sort != Sort::Pid);
+        }
         let mut uses = BTreeMap::new();
-        sorts.count_keys(&typed.source.state, &mut uses);
+        sorts.count_keys(&typed.source.state, breadth, &mut uses);
         sorts.key = uses.into_iter().max_by_key(|(_, count)| *count).map(|(sort, _)| sort);
         sorts
     }
 
-    fn count_keys(&self, sort: &Sort, uses: &mut BTreeMap<Sort, usize>) {
+    fn count_keys(&self, sort: &Sort, breadth: Breadth, uses: &mut BTreeMap<Sort, usize>) {
         let (key, inner): (Option<&Sort>, Vec<&Sort>) = match sort {
             _ if self.is_generic(sort) => return,
             _ if let Some(element) = sort.as_sequence() => (Some(&Sort::Nat), vec![element]),
@@ -61,12 +66,16 @@ impl Sorts {
             Sort::Option(content) => (None, vec![content]),
             Sort::Tuple(items) => (None, items.iter().collect()),
             Sort::Struct(_, fields) => (None, fields.iter().map(|(_, sort)| sort).collect()),
+            Sort::Enum(_, variants) if breadth == Breadth::Design => (
+                None,
+                variants.iter().flat_map(|(_, fields)| fields).map(|(_, sort)| sort).collect(),
+            ),
             _ => return,
         };
         if let Some(key @ (Sort::Nat | Sort::Word(_) | Sort::Text | Sort::Phase)) = key {
             *uses.entry(key.clone()).or_default() += 1;
         }
-        inner.into_iter().for_each(|sort| self.count_keys(sort, uses));
+        inner.into_iter().for_each(|sort| self.count_keys(sort, breadth, uses));
     }
 
     /// The sort of the variable `k`: that of the keys of most collections, apart from processes.

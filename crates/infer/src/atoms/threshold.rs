@@ -37,6 +37,15 @@ pub(super) struct Threshold {
 }
 
 impl Threshold {
+    /// More than half of a number.
+    pub fn majority_of(number: &str) -> Threshold {
+        Threshold { factor: 2, rest: ([(number.to_string(), -1)].into(), 0), is_complement: false }
+    }
+
+    pub fn is_two(&self) -> bool {
+        self.factor == 1 && self.rest == (BTreeMap::new(), -1)
+    }
+
     /// That enough processes `q` pass a test.
     pub fn of_processes(&self, [fails, passes]: &Texts) -> Texts {
         let mut rest = self.rest.clone();

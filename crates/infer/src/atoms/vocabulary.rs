@@ -51,7 +51,8 @@ pub(super) fn operands(
             )
             .collect::<Vec<_>>(),
     );
-    for field in fields().filter(|field| !is_constant_at_first(typed, field.name)) {
+    let has_inputs = breadth != Breadth::Design || algorithm.input != Sort::Unit;
+    for field in fields().filter(|field| has_inputs && !is_constant_at_first(typed, field.name)) {
         let text = format!("s.initially(@).{}", rust::member(field.name));
         all.extend(parts(
             Operand::new(
@@ -72,7 +73,7 @@ pub(super) fn operands(
             Root::Variable,
         )
     }));
-    all.extend(globals(typed, sorts));
+    all.extend(globals(typed, sorts, breadth));
     all.extend(processes::constants(typed));
 
     let stored = processes::stored(typed, sorts, &all);
@@ -108,7 +109,7 @@ fn predicates(typed: &Typed) -> Vec<Operand> {
     typed.helpers[..typed.source.functions.len()].iter().filter_map(predicate).collect()
 }
 
-fn globals(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
+fn globals(typed: &Typed, sorts: &Sorts, breadth: Breadth) -> Vec<Operand> {
     let has = |effects| typed.visibly_has(typed.all_functions(), effects);
     let calls = |op: PhaseOp| {
         typed
@@ -147,7 +148,7 @@ fn globals(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
         let plain = fields.iter().filter(|(_, sort)| sort.as_roles().is_none());
         all.extend(plain.flat_map(|field| parts(parameter(field), sorts)));
     }
-    all.extend(super::roles::operands(typed));
+    all.extend(super::roles::operands(typed, breadth));
     all
 }
 

@@ -4,6 +4,7 @@
 //! [`Wire::FALSE`] without a gate.
 
 use rustc_hash::FxHashMap;
+use std::collections::BTreeMap;
 use std::ops::Not;
 use std::rc::Rc;
 
@@ -41,16 +42,44 @@ impl Not for Wire {
     }
 }
 
+/// Variables with their factors, and a constant. Like all of a small system it only guides the
+/// search, so its arithmetic may saturate.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) struct Linear {
+    /// A variable has the number of a node of the circuit.
+    pub factors: BTreeMap<usize, i64>,
+    pub constant: i64,
+}
+
+/// What an input of the circuit stands for.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(super) enum Meaning {
+    /// Any integer.
+    Unknown,
+    /// The first sum if the wire is true, otherwise the second.
+    Choice(Wire, Linear, Linear),
+    /// That the sum is at most 0.
+    Bound(Linear),
+}
+
 /// Node 0 is the constant false. A gate comes after its operands.
 pub(super) struct Circuit {
     /// The operands of each gate; `None` for an input.
     nodes: Vec<Option<Rc<[Wire]>>>,
     gates: FxHashMap<Rc<[Wire]>, Wire>,
+    /// The inputs that stand for arithmetic, in both directions.
+    meanings: BTreeMap<usize, Meaning>,
+    meant: BTreeMap<Meaning, Wire>,
 }
 
 impl Circuit {
     pub fn new() -> Circuit {
-        Circuit { nodes: vec![None], gates: FxHashMap::default() }
+        Circuit {
+            nodes: vec![None],
+            gates: FxHashMap::default(),
+            meanings: BTreeMap::new(),
+            meant: BTreeMap::new(),
+        }
     }
     pub fn len(&self) -> usize {
         self.nodes.len()
@@ -61,6 +90,21 @@ impl Circuit {
     pub fn input(&mut self) -> Wire {
         self.push(None)
     }
+    /// An input with a meaning. Equal ones are shared, except for unknowns.
+    pub fn arithmetic(&mut self, meaning: Meaning) -> Wire {
+        if let Some(known) = self.meant.get(&meaning).filter(|_| meaning != Meaning::Unknown) {
+            return *known;
+        }
+        let input = self.input();
+        self.meanings.insert(input.node(), meaning.clone());
+        self.meant.insert(meaning, input);
+        input
+    }
+
+    pub fn meaning(&self, node: usize) -> Option<&Meaning> {
+        self.meanings.get(&node)
+    }
+
     fn push(&mut self, operands: Option<Rc<[Wire]>>) -> Wire {
         self.nodes.push(operands);
         Wire((self.nodes.len() as u32 - 1) << 1)
@@ -100,10 +144,15 @@ impl Circuit {
     }
 
     /// Extends `values`, which are those of the first nodes, to the first `end` nodes.
-    pub fn evaluate(&self, values: &mut Vec<bool>, end: usize, input: impl Fn(usize) -> bool) {
+    pub fn evaluate(
+        &self,
+        values: &mut Vec<bool>,
+        end: usize,
+        input: impl Fn(usize, &[bool]) -> bool,
+    ) {
         for node in values.len()..end {
             let value = match &self.nodes[node] {
-                None => node > 0 && input(node),
+                None => node > 0 && input(node, values),
                 Some(operands) => operands.iter().all(|wire| wire.value(values)),
             };
             values.push(value);

@@ -7,15 +7,17 @@
 //! Example: with n = 2, `x(coord)` is the entry `x(0)` if `coord = 0`, and otherwise the entry
 //! `x(1)`.
 
-use super::circuit::{Circuit, Wire};
+use super::circuit::{Circuit, Linear, Wire};
+use super::messages::messages;
 use super::number::{Number, select};
-use super::ranges::{Dimensions, Size};
+use super::ranges::{Dimensions, Size, subterms};
 use heardof_prove::lower::open::Open;
 use heardof_prove::slice::{counts_values, is_image_size};
 use heardof_prove::term::{Fun, Role, Sort, Term, TermNode, Var};
 use rustc_hash::FxHashMap;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
+use std::rc::Rc;
 
 /// The most nodes of a circuit, and the most remembered subterms.
 const MAX_NODES: usize = 2_000_000;
@@ -23,6 +25,9 @@ const MAX_NODES: usize = 2_000_000;
 const MAX_VALUES: usize = 256;
 /// The most free variables of a subterm. Their values are the bytes of a `u128`.
 const MAX_FREE_VARIABLES: usize = 16;
+
+/// The arguments of a history before the parts of a message: the sender and the receiver.
+const LINK: usize = 2;
 
 /// A formula is too large for this size, or has a set as an argument or a variable.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -34,20 +39,33 @@ type Grounded<T> = Result<T, Unsupported>;
 pub(super) enum Value {
     Truth(Wire),
     Number(Number),
+    Unbounded(Rc<Linear>),
 }
 
 impl Value {
-    /// A truth value is 0 or 1.
+    /// A truth value is 0 or 1. The value must have bounds.
     pub fn number(&self) -> Number {
         match self {
             Value::Truth(wire) => Number::of_truth(*wire),
             Value::Number(number) => number.clone(),
+            Value::Unbounded(_) => unreachable!("callers treat unbounded numbers first"),
         }
     }
     fn truth(&self) -> Wire {
         match self {
             Value::Truth(wire) => *wire,
-            Value::Number(number) => number.at_least(1),
+            _ => self.number().at_least(1),
+        }
+    }
+
+    fn is_unbounded(&self) -> bool {
+        matches!(self, Value::Unbounded(_))
+    }
+
+    fn linear(&self, circuit: &mut Circuit) -> Linear {
+        match self {
+            Value::Unbounded(sum) => Linear::clone(sum),
+            _ => Linear::of(circuit, &self.number()),
         }
     }
 }
@@ -66,6 +84,20 @@ pub(super) struct Grounder<'a> {
     pub opaque: Wire,
     /// The sizes of images by the wires of their members, which equal formulas share.
     images: BTreeMap<Vec<Wire>, Number>,
+    /// What each set of sent messages can have, in ascending order.
+    messages: BTreeMap<Fun, Rc<[Vec<i64>]>>,
+    /// The quantifiers that were looked at.
+    quantifiers: FxHashMap<Term, Rc<Quantifier>>,
+    /// How many values were computed.
+    pub computed: u64,
+}
+
+/// The variables of a quantifier.
+struct Quantifier {
+    /// Those that are parts of a sent message, and all values that they have together.
+    parts: Vec<Var>,
+    values: BTreeSet<Vec<i64>>,
+    others: Vec<Var>,
 }
 
 impl<'a> Grounder<'a> {
@@ -76,7 +108,36 @@ impl<'a> Grounder<'a> {
         let opaque = if has_laws { circuit.input() } else { Wire::FALSE };
 
         let (tables, bindings, known, images) = Default::default();
-        Grounder { open, dimensions, size, circuit, tables, bindings, known, opaque, images }
+        let mut grounder = Grounder {
+            open,
+            dimensions,
+            size,
+            circuit,
+            tables,
+            bindings,
+            known,
+            opaque,
+            images,
+            messages: BTreeMap::new(),
+            quantifiers: FxHashMap::default(),
+            computed: 0,
+        };
+        for &history in open.symbols.histories.keys() {
+            let all = grounder.messages_of(history, 0);
+            grounder.messages.extend(all.map(|all| (history, all.into())));
+        }
+        grounder
+    }
+
+    /// The messages of a history, with numbers up to `margin` beyond their ranges.
+    pub fn messages_of(&self, history: Fun, margin: i64) -> Option<Vec<Vec<i64>>> {
+        let (_, message) = self.open.symbols.histories.get(&history)?;
+        let sorts = self.open.terms.symbol(history).arguments.iter().enumerate();
+        let mut ranges = sorts.skip(LINK).map(|(position, sort)| {
+            let range = self.dimensions.of_argument(history, position, *sort, self.size);
+            *range.start()..=range.end() + if sort.is_number() { margin } else { 0 }
+        });
+        messages(message, &mut ranges)
     }
 
     pub fn bind(&mut self, variable: Var, value: i64) {
@@ -99,7 +160,8 @@ impl<'a> Grounder<'a> {
         Ok(self.value(formula)?.truth())
     }
     fn number(&mut self, term: Term) -> Grounded<Number> {
-        Ok(self.value(term)?.number())
+        let value = self.value(term)?;
+        if value.is_unbounded() { Err(Unsupported) } else { Ok(value.number()) }
     }
 
     fn value(&mut self, term: Term) -> Grounded<Value> {
@@ -117,6 +179,7 @@ impl<'a> Grounder<'a> {
         if let Some(known) = self.known.get(&key) {
             return Ok(known.clone());
         }
+        self.computed += 1;
         let value = self.compute(term)?;
         self.known.insert(key, value.clone());
         Ok(value)
@@ -128,6 +191,12 @@ impl<'a> Grounder<'a> {
             TermNode::Bool(value) => Value::Truth(Wire::constant(*value)),
             TermNode::Int(value) => Value::Number(Number::constant(*value)),
             TermNode::Var(variable) => Value::Number(Number::constant(self.bindings[variable])),
+            _ if self.open.symbols.no_process == Some(term) => Value::Number(Number::constant(0)),
+            TermNode::App(fun, arguments)
+                if self.open.symbols.identities.contains(fun) && arguments.len() == 1 =>
+            {
+                self.value(arguments[0])?
+            }
             TermNode::App(fun, arguments) => {
                 let arguments = self.numbers(arguments)?;
                 self.apply(*fun, &arguments)
@@ -152,20 +221,26 @@ impl<'a> Grounder<'a> {
             },
             TermNode::Eq(a, b) => Value::Truth(match (self.value(*a)?, self.value(*b)?) {
                 (Value::Truth(a), Value::Truth(b)) => self.circuit.same(a, b),
+                (x, y) if x.is_unbounded() || y.is_unbounded() => {
+                    let both = [self.at_most(*a, *b)?, self.at_most(*b, *a)?];
+                    self.circuit.and(both)
+                }
                 (a, b) => a.number().equals(&mut self.circuit, &b.number()),
             }),
             TermNode::Le(a, b) => Value::Truth(self.at_most(*a, *b)?),
             TermNode::Lt(a, b) => Value::Truth(!self.at_most(*b, *a)?),
-            TermNode::Add(parts) => {
-                let parts = self.numbers(parts)?;
-                Value::Number(self.sum(parts)?)
-            }
-            TermNode::Mul(factor, number) => Value::Number(self.number(*number)?.times(*factor)),
+            TermNode::Add(parts) => self.add(parts)?,
+            TermNode::Mul(factor, number) => match self.value(*number)? {
+                Value::Unbounded(sum) => {
+                    Value::Unbounded(Linear::default().plus(*factor, &sum).into())
+                }
+                value => Value::Number(value.number().times(*factor)),
+            },
             TermNode::Forall(variables, body) => {
-                Value::Truth(self.for_all(variables, *body, true)?)
+                Value::Truth(self.quantify(term, variables, *body, true)?)
             }
             TermNode::Exists(variables, body) => {
-                Value::Truth(!self.for_all(variables, *body, false)?)
+                Value::Truth(!self.quantify(term, variables, *body, false)?)
             }
             TermNode::Member(element, set) => {
                 let element = self.number(*element)?;
@@ -191,8 +266,21 @@ impl<'a> Grounder<'a> {
         }
     }
     fn at_most(&mut self, a: Term, b: Term) -> Grounded<Wire> {
-        let (a, b) = (self.number(a)?, self.number(b)?);
-        Ok(a.at_most(&mut self.circuit, &b))
+        let sides = [self.value(a)?, self.value(b)?];
+        if sides.iter().any(Value::is_unbounded) {
+            let [a, b] = sides.map(|side| side.linear(&mut self.circuit));
+            return Ok(a.at_most(&mut self.circuit, &b));
+        }
+        Ok(sides[0].number().at_most(&mut self.circuit, &sides[1].number()))
+    }
+
+    fn add(&mut self, parts: &[Term]) -> Grounded<Value> {
+        let parts = parts.iter().map(|part| self.value(*part)).collect::<Grounded<Vec<_>>>()?;
+        if parts.iter().any(Value::is_unbounded) {
+            let add = |sum: Linear, part: &Value| sum.plus(1, &part.linear(&mut self.circuit));
+            return Ok(Value::Unbounded(parts.iter().fold(Linear::default(), add).into()));
+        }
+        Ok(Value::Number(self.sum(parts.iter().map(Value::number).collect())?))
     }
     fn sum(&mut self, parts: Vec<Number>) -> Grounded<Number> {
         let add = |sum: Number, part: Number| {
@@ -215,6 +303,57 @@ impl<'a> Grounder<'a> {
         }
         Ok(self.circuit.and(wires))
     }
+    /// As [`Self::for_all`], for the quantifier `term`. The parts of a sent message vary together.
+    fn quantify(
+        &mut self,
+        term: Term,
+        variables: &[Var],
+        body: Term,
+        value: bool,
+    ) -> Grounded<Wire> {
+        if self.messages.is_empty() {
+            return self.for_all(variables, body, value);
+        }
+        let quantifier = self
+            .quantifiers
+            .get(&term)
+            .cloned()
+            .unwrap_or_else(|| self.quantifier(variables, body).into());
+        self.quantifiers.insert(term, quantifier.clone());
+
+        let bound =
+            quantifier.parts.iter().filter_map(|part| Some((*part, *self.bindings.get(part)?)));
+        let outer = Vec::from_iter(bound);
+        let result = self.all(quantifier.values.iter(), |this, values| {
+            this.bindings.extend(quantifier.parts.iter().copied().zip(values.iter().copied()));
+            this.for_all(&quantifier.others, body, value)
+        });
+        self.bindings.extend(outer);
+        result
+    }
+
+    fn quantifier(&self, variables: &[Var], body: Term) -> Quantifier {
+        let terms = &self.open.terms;
+        let of_message = |term| {
+            let TermNode::App(history, arguments) = terms.node(term) else { return None };
+            let own = |(position, argument): (usize, &Term)| match terms.node(*argument) {
+                TermNode::Var(part) if variables.contains(part) => Some((position, *part)),
+                _ => None,
+            };
+            let (positions, parts): (Vec<_>, Vec<_>) =
+                arguments.iter().skip(LINK).enumerate().filter_map(own).unzip();
+
+            // With the margin, a step that would send a larger number is impossible.
+            let all = self.messages_of(*history, 1).filter(|_| !parts.is_empty())?;
+            let values = all.iter().map(|it| positions.iter().map(|k| it[*k]).collect()).collect();
+            let others = variables.iter().copied().filter(|it| !parts.contains(it)).collect();
+            Some(Quantifier { parts, values, others })
+        };
+        let plain =
+            || Quantifier { parts: vec![], values: [vec![]].into(), others: variables.to_vec() };
+        subterms(terms, &[body]).into_iter().find_map(of_message).unwrap_or_else(plain)
+    }
+
     /// Whether `body` has this truth value for all values of the variables.
     fn for_all(&mut self, variables: &[Var], body: Term, value: bool) -> Grounded<Wire> {
         let Some((&variable, rest)) = variables.split_first() else {
@@ -284,6 +423,14 @@ impl<'a> Grounder<'a> {
                 cases.into_iter().map(|(condition, value)| (condition, value.truth())).collect();
             return Value::Truth(select(&mut self.circuit, &cases));
         }
+        if cases.iter().any(|(_, value)| value.is_unbounded()) {
+            let mut result = cases[0].1.linear(&mut self.circuit);
+            for (condition, value) in &cases[1..] {
+                let value = value.linear(&mut self.circuit);
+                result = Linear::choose(&mut self.circuit, *condition, value, result);
+            }
+            return Value::Unbounded(result.into());
+        }
         let cases: Vec<(Wire, Number)> =
             cases.into_iter().map(|(condition, value)| (condition, value.number())).collect();
         Value::Number(Number::select(&mut self.circuit, &cases))
@@ -298,7 +445,7 @@ impl<'a> Grounder<'a> {
             [] if let Some((_, least)) = symbols.large.filter(|(large, _)| *large == fun) => {
                 Value::Number(Number::constant(least))
             }
-            [number] if symbols.identities.contains(&fun) => Value::Number(number.clone()),
+
             [a, b] if symbols.below == Some(fun) => {
                 let each_bit = (0..self.size.lattice_bits()).map(|bit| {
                     let [in_a, in_b] = [a, b].map(|element| self.has_bit(element, bit));
@@ -320,6 +467,9 @@ impl<'a> Grounder<'a> {
     }
     /// Chooses among the entries whose first arguments are `key`.
     fn look_up(&mut self, fun: Fun, arguments: &[Number], key: &mut Vec<i64>) -> Value {
+        if !self.may_be_sent(fun, key) {
+            return Value::Truth(Wire::FALSE);
+        }
         let Some(argument) = arguments.get(key.len()) else { return self.entry(fun, key) };
         let mut cases = vec![];
         for value in argument.values() {
@@ -331,6 +481,14 @@ impl<'a> Grounder<'a> {
             key.pop();
         }
         if argument.as_constant().is_some() { cases.swap_remove(0).1 } else { self.select(cases) }
+    }
+
+    /// False if `fun` is a history, and no message begins with these arguments.
+    fn may_be_sent(&self, fun: Fun, key: &[i64]) -> bool {
+        self.messages.get(&fun).zip(key.get(LINK..)).is_none_or(|(all, start)| {
+            let next = all.partition_point(|message| message[..] < *start);
+            all.get(next).is_some_and(|message| message.starts_with(start))
+        })
     }
 
     /// One entry of a table. For a set, the last argument is the element.
@@ -347,14 +505,16 @@ impl<'a> Grounder<'a> {
                 .map(|(k, sort)| self.dimensions.of_argument(fun, k, *sort, self.size));
             let elements =
                 symbol.result.element().map(|sort| self.dimensions.of_result(fun, sort, self.size));
-            let is_in_range =
-                keys.chain(elements).zip(key).all(|(range, value)| range.contains(value));
+            let is_in_range = self.messages.contains_key(&fun)
+                || keys.chain(elements).zip(key).all(|(range, value)| range.contains(value));
             // Collections have no key outside of the ranges.
             Value::Truth(if is_in_range || symbol.role == Role::Aggregate {
                 self.circuit.input()
             } else {
                 Wire::FALSE
             })
+        } else if self.dimensions.is_unbounded(fun) {
+            Value::Unbounded(Linear::unknown(&mut self.circuit).into())
         } else {
             Value::Number(Number::unknown(
                 &mut self.circuit,

@@ -7,13 +7,43 @@ use super::circuit::Wire;
 use super::ground::{Grounder, Unsupported};
 use super::ranges::{Dimensions, Size};
 use super::sat::{Answer, Sat};
-use crate::rows::{Literal, Row};
+use super::smt::Smt;
+use crate::budget::propagations;
+use crate::rows::{Key, Literal, Row};
 use heardof_prove::lower::open::Open;
-use heardof_prove::term::Term;
+use heardof_prove::solver::Choice;
+use heardof_prove::term::{Fun, Term, Var};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The work of grounding one subterm, in propagations.
 const GROUNDING_WORK: u64 = 8;
+
+/// The most atoms at all points together.
+const MAX_WIRES: usize = 8_000_000;
+
+/// What the small systems of one algorithm share besides its formulas.
+pub(crate) struct Layout {
+    /// How each atom uses the key.
+    pub keys: Vec<Key>,
+    /// By round, the variable for its old messages.
+    pub variables: BTreeMap<usize, MessageVariable>,
+    /// The solver for unbounded numbers, if there are some.
+    pub solver: Option<Choice>,
+}
+
+pub(crate) struct MessageVariable {
+    pub history: Fun,
+    pub parts: Vec<Var>,
+    /// The atom that says that it was sent.
+    pub guard: usize,
+}
+
+impl Layout {
+    /// The round of the message that a clause speaks of.
+    fn message(&self, clause: &[Literal]) -> Option<usize> {
+        clause.iter().find_map(|literal| self.keys[literal.atom].message())
+    }
+}
 
 /// What a question is about. Each stage has a solver of its own.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -65,9 +95,12 @@ pub(crate) enum Outcome {
     Unknown,
 }
 
-/// Values of i, j, m and k.
+/// Values of i, j and m, and of k or a message.
 struct Point {
     processes: [i64; 3],
+    /// The round of its message.
+    message: Option<usize>,
+    element: Vec<(Var, i64)>,
     correct: Wire,
     /// The wire of each atom, by side.
     atoms: [Vec<Wire>; 3],
@@ -77,10 +110,13 @@ pub(crate) struct Instance<'a> {
     pub size: Size,
     pub(super) open: &'a Open,
     pub(super) grounder: Grounder<'a>,
+    layout: &'a Layout,
     points: Vec<Point>,
     /// By side, how many nodes of the circuit its atoms need.
     ends: [usize; 3],
     solvers: BTreeMap<Stage, Sat>,
+    /// Takes their place where numbers are unbounded.
+    smt: Option<Smt>,
     /// The wire that says that a clause holds at all points.
     clauses: BTreeMap<(Vec<Literal>, Side), Wire>,
     /// The stage of the last satisfying assignment, and the values of the nodes that were needed so
@@ -92,59 +128,104 @@ pub(crate) struct Instance<'a> {
 
 impl<'a> Instance<'a> {
     /// Every atom of `open` has a formula.
+    ///
+    /// # Errors
+    /// If it is too large: the work that was wasted, in propagations.
     pub fn new(
         open: &'a Open,
         dimensions: &'a Dimensions,
+        layout: &'a Layout,
         size: Size,
-    ) -> Result<Self, Unsupported> {
-        let mut grounder = Grounder::new(open, dimensions, size);
-        let keys: Vec<i64> = open.key.map_or(Ok(0..=0), |key| grounder.range(key))?.collect();
-        let thirds = if open.third.is_some() { size.n } else { 1 };
-        let pairs = (0..size.n).flat_map(|i| (0..size.n).map(move |j| [i, j]));
-        let triples = pairs.flat_map(|[i, j]| (0..thirds).map(move |m| [i, j, m]));
-        let places: Vec<([i64; 3], i64)> =
-            triples.flat_map(|triple| keys.iter().map(move |key| (triple, *key))).collect();
-        let mut points: Vec<Point> = places
-            .iter()
-            .map(|&(processes, _)| Point {
-                processes,
-                correct: Wire::TRUE,
-                atoms: Default::default(),
-            })
-            .collect();
-        let mut ends = [0; 3];
-        for side in [Side::Before, Side::Within, Side::Ending] {
-            let is_used = side != Side::Within || open.rounds.len() > 1;
-            for (point, (processes, key)) in points.iter_mut().zip(&places).filter(|_| is_used) {
-                let bindings = open
-                    .processes
-                    .into_iter()
-                    .chain(open.third)
-                    .zip(*processes)
-                    .chain(open.key.map(|variable| (variable, *key)));
-                bindings.for_each(|(variable, value)| grounder.bind(variable, value));
-                point.correct = grounder.truth(open.correct)?;
-                for atom in open.atoms.iter().flatten() {
-                    let formula = if side == Side::Before {
-                        atom.before
-                    } else {
-                        Some(atom.after[side as usize - 1])
-                    };
-                    point.atoms[side as usize]
-                        .push(formula.map_or(Ok(Wire::FALSE), |formula| grounder.truth(formula))?);
-                }
+    ) -> Result<Self, u64> {
+        let mut instance = Instance {
+            size,
+            open,
+            layout,
+            grounder: Grounder::new(open, dimensions, size),
+            points: vec![],
+            ends: [0; 3],
+            solvers: BTreeMap::new(),
+            smt: layout.solver.as_ref().map(|choice| Smt::start(choice).ok_or(0u64)).transpose()?,
+            clauses: BTreeMap::new(),
+            model: (Stage::Initial, vec![]),
+            work: 0,
+        };
+        match instance.ground() {
+            Ok(()) => Ok(instance),
+            Err(Unsupported) => {
+                Err((instance.grounder.computed + instance.nodes() as u64) * GROUNDING_WORK)
             }
-            ends[side as usize] = grounder.circuit.len();
         }
-        let work = grounder.forget() as u64 * GROUNDING_WORK;
-        let (solvers, clauses, model) =
-            (BTreeMap::new(), BTreeMap::new(), (Stage::Initial, vec![]));
-        let mut instance =
-            Instance { size, open, grounder, points, ends, solvers, clauses, model, work };
-        for stage in (0..open.rounds.len()).map(Stage::Through).chain([Stage::Initial]) {
-            instance.hypotheses(stage)?;
+    }
+
+    fn ground(&mut self) -> Result<(), Unsupported> {
+        self.points = self.blank_points()?;
+        for side in [Side::Before, Side::Within, Side::Ending] {
+            if side != Side::Within || self.open.rounds.len() > 1 {
+                (0..self.points.len()).try_for_each(|point| self.ground_atoms(point, side))?;
+            }
+            self.ends[side as usize] = self.grounder.circuit.len();
         }
-        Ok(instance)
+        self.work = self.grounder.forget() as u64 * GROUNDING_WORK;
+
+        for stage in (0..self.open.rounds.len()).map(Stage::Through).chain([Stage::Initial]) {
+            self.hypotheses(stage)?;
+        }
+        Ok(())
+    }
+
+    fn blank_points(&self) -> Result<Vec<Point>, Unsupported> {
+        let mut elements = vec![];
+        match self.open.key {
+            Some(key) => {
+                elements.extend(self.grounder.range(key)?.map(|value| (None, vec![(key, value)])))
+            }
+            None => elements.push((None, vec![])),
+        }
+        for (round, MessageVariable { history, parts, .. }) in &self.layout.variables {
+            for message in self.grounder.messages_of(*history, 0).ok_or(Unsupported)? {
+                elements.push((Some(*round), parts.iter().copied().zip(message).collect()));
+            }
+        }
+
+        let n = self.size.n;
+        let thirds = if self.open.third.is_some() { n } else { 1 };
+        let pairs = (0..n).flat_map(|i| (0..n).map(move |j| [i, j]));
+        let mut points = vec![];
+        for processes in pairs.flat_map(|[i, j]| (0..thirds).map(move |m| [i, j, m])) {
+            for (message, element) in elements.iter().cloned() {
+                points.push(Point {
+                    processes,
+                    message,
+                    element,
+                    correct: Wire::TRUE,
+                    atoms: Default::default(),
+                });
+            }
+        }
+        if points.len() * self.open.atoms.len() > MAX_WIRES { Err(Unsupported) } else { Ok(points) }
+    }
+
+    /// An atom is false at a point that lacks its key or its message.
+    fn ground_atoms(&mut self, point: usize, side: Side) -> Result<(), Unsupported> {
+        let Instance { open, grounder, .. } = self;
+        let point = &mut self.points[point];
+        let processes = open.processes.into_iter().chain(open.third).zip(point.processes);
+        for (variable, value) in processes.chain(point.element.iter().copied()) {
+            grounder.bind(variable, value);
+        }
+        point.correct = grounder.truth(open.correct)?;
+
+        for (atom, key) in open.atoms.iter().flatten().zip(&self.layout.keys) {
+            let formula = match side {
+                _ if *key != Key::Absent && key.message() != point.message => None,
+                Side::Before => atom.before,
+                _ => Some(atom.after[side as usize - 1]),
+            };
+            point.atoms[side as usize]
+                .push(formula.map_or(Ok(Wire::FALSE), |it| grounder.truth(it))?);
+        }
+        Ok(())
     }
 
     /// The size of its circuit, which its memory is proportional to.
@@ -154,7 +235,9 @@ impl<'a> Instance<'a> {
 
     /// The work so far, in propagations.
     pub fn work(&self) -> u64 {
-        self.work + self.solvers.values().map(Sat::propagations).sum::<u64>()
+        self.work
+            + self.solvers.values().map(Sat::propagations).sum::<u64>()
+            + self.smt.as_ref().map_or(0, |smt| propagations(smt.work()))
     }
 
     /// Whether the answer to `question` is yes at a stage where the `assumed` clauses hold at
@@ -206,7 +289,12 @@ impl<'a> Instance<'a> {
     pub fn rows(&mut self, side: Side) -> Vec<Row> {
         self.evaluate(self.ends[side as usize]);
         let nodes = &self.model.1;
-        let correct = self.points.iter().filter(|point| point.correct.value(nodes));
+        let is_sent = |point: &Point, round| {
+            point.atoms[side as usize][self.layout.variables[&round].guard].value(nodes)
+        };
+        let correct = self.points.iter().filter(|point| {
+            point.correct.value(nodes) && point.message.is_none_or(|round| is_sent(point, round))
+        });
         let mut rows: Vec<Row> = correct
             .map(|point| Row::new(point.atoms[side as usize].iter().map(|atom| atom.value(nodes))))
             .collect();
@@ -219,15 +307,23 @@ impl<'a> Instance<'a> {
     /// The values of the first `end` nodes in the last satisfying assignment.
     pub(super) fn evaluate(&mut self, end: usize) -> &[bool] {
         let (stage, nodes) = &mut self.model;
-        let solver = &self.solvers[stage];
+        let circuit = &self.grounder.circuit;
         self.work += end.saturating_sub(nodes.len()) as u64 / 8;
-        self.grounder.circuit.evaluate(nodes, end, |node| solver.input(node));
+        if let Some(smt) = &self.smt {
+            circuit.evaluate(nodes, end, |node, earlier| smt.input(circuit, node, earlier));
+        } else {
+            let solver = &self.solvers[stage];
+            circuit.evaluate(nodes, end, |node, _| solver.input(node));
+        }
         nodes
     }
 
     pub(super) fn solve(&mut self, stage: Stage, assumptions: &[Wire]) -> Answer {
         self.model.0 = stage;
         self.model.1.clear();
+        if let Some(smt) = &mut self.smt {
+            return smt.solve(&self.grounder.circuit, assumptions).unwrap_or(Answer::GivenUp);
+        }
         self.solvers
             .entry(stage)
             .or_insert_with(Sat::new)
@@ -262,14 +358,22 @@ impl<'a> Instance<'a> {
                 vec![vec![!self.grounder.truth(goal)?]]
             }
             Question::Clause(literals, side) => {
+                let message = self.layout.message(literals);
                 let representatives = self
                     .points
                     .iter()
+                    .filter(|point| point.message == message)
                     .filter(|point| matches!(point.processes, [0, 0, ..=1] | [0, 1, ..=2]));
                 let mut failures: Vec<Vec<Wire>> =
                     representatives.map(|point| point.failure(literals, side).collect()).collect();
                 failures.sort_unstable();
                 failures.dedup();
+                // The messages are too many for a question each.
+                if message.is_some() || self.smt.is_some() {
+                    let circuit = &mut self.grounder.circuit;
+                    let each = Vec::from_iter(failures.into_iter().map(|wires| circuit.and(wires)));
+                    failures = vec![vec![circuit.or(each)]];
+                }
                 failures
             }
         };
@@ -277,10 +381,12 @@ impl<'a> Instance<'a> {
     }
 
     fn clause(&mut self, literals: &[Literal], side: Side) -> Wire {
-        let (circuit, points) = (&mut self.grounder.circuit, &self.points);
+        let circuit = &mut self.grounder.circuit;
+        let message = self.layout.message(literals);
+        let points = self.points.iter().filter(|point| point.message == message);
         *self.clauses.entry((literals.to_vec(), side)).or_insert_with(|| {
             let each: Vec<Wire> =
-                points.iter().map(|point| !circuit.and(point.failure(literals, side))).collect();
+                points.map(|point| !circuit.and(point.failure(literals, side))).collect();
             circuit.and(each)
         })
     }

@@ -150,7 +150,7 @@ mod tests {
         let mut seen = BTreeSet::new();
         for bits in 0..1u32 << inputs.len() {
             let mut nodes = vec![];
-            circuit.evaluate(&mut nodes, circuit.len(), |node| {
+            circuit.evaluate(&mut nodes, circuit.len(), |node, _| {
                 inputs.iter().position(|n| *n == node).is_some_and(|k| bits >> k & 1 == 1)
             });
             let (x, y) = (a.value(&nodes), b.value(&nodes));

@@ -52,6 +52,10 @@ pub(crate) struct Dimensions {
     calculated: BTreeSet<Place>,
     /// The dimensions that are compared with a negative numeral.
     negative: BTreeSet<Place>,
+    /// The dimensions that are no keys, and that the algorithm combines with large constants.
+    large: BTreeSet<Place>,
+    /// Whether they are those of [`Dimensions::for_design`].
+    is_design: bool,
     /// Whether some numbers are keys, and whether these are compared with counts.
     has_keys: bool,
     /// The symbol of the round, if the phase has one too, and the rounds of a phase.
@@ -94,6 +98,8 @@ impl Dimensions {
             ordered,
             calculated,
             negative,
+            large: BTreeSet::new(),
+            is_design: false,
             has_keys,
             round,
         };
@@ -116,6 +122,11 @@ impl Dimensions {
                     self.calculated.insert(class);
                 }
 
+                let is_bounded =
+                    self.classes.is_key(class) || class == self.classes.of(Place::Count);
+                if !is_bounded && [a, b].iter().any(|side| has_large_constant(terms, *side)) {
+                    self.large.insert(class);
+                }
                 for numeral in [a, b].into_iter().flat_map(|side| numerals(terms, side)) {
                     if numeral < 0 {
                         self.negative.insert(class);
@@ -133,6 +144,20 @@ impl Dimensions {
             }
             _ => {}
         }
+    }
+
+    /// Numbers with large constants have no bounds, counters of all dimensions are comparable, and
+    /// the range of a value does not depend on n.
+    pub fn for_design(self) -> Dimensions {
+        Dimensions { is_design: true, ..self }
+    }
+
+    pub fn has_large_constants(&self) -> bool {
+        !self.large.is_empty()
+    }
+
+    pub(super) fn is_unbounded(&self, fun: Fun) -> bool {
+        self.is_design && self.large.contains(&self.classes.of(Place::Result(fun)))
     }
 
     pub fn has_keys(&self) -> bool {
@@ -161,7 +186,10 @@ impl Dimensions {
                 let is_ordered =
                     |class| self.ordered.contains(class) || self.calculated.contains(class);
 
-                classes.len() <= 1
+                let are_counters = self.is_design
+                    && is_value
+                    && classes.iter().all(|class| self.calculated.contains(class));
+                (classes.len() <= 1 || are_counters)
                     && (!orders || classes.iter().all(is_ordered))
                     && (!(has_value && has_numeral && is_generic) || classes.iter().all(is_number))
             }
@@ -246,11 +274,21 @@ impl Dimensions {
                 self.classes.is_key(Place::Count).then(|| *self.at(Place::Count, sort, size).end());
             let longest =
                 if sort == Sort::Int && self.has_keys { size.longest } else { *range.end() };
-            range = 0..=longest.max(counts.unwrap_or(0));
+            let of_keys = self
+                .numerals
+                .iter()
+                .filter(|(class, _)| self.is_design && self.classes.is_key(**class));
+            let named = of_keys.map(|(_, numeral)| self.beyond(*numeral));
+            range = 0..=named.chain(counts).fold(longest, i64::max);
         }
         *range.start()
             ..=*range.end()
                 + i64::from(!is_of_atom && self.classes.is_key(place) && sort.is_number())
+    }
+
+    /// The end of a range with this numeral. A timer is still above it after one tick.
+    fn beyond(&self, numeral: i64) -> i64 {
+        numeral + 1 + i64::from(self.is_design && numeral > 1)
     }
 
     fn at(&self, place: Place, sort: Sort, size: Size) -> RangeInclusive<i64> {
@@ -262,13 +300,14 @@ impl Dimensions {
             Sort::Opaque(_) => return 0..=(1 << size.lattice_bits()) - 1,
             _ if is_count => (size.n + 1).max(LARGEST),
             Sort::Int if self.classes.is_key(place) => size.longest,
+            Sort::Value if self.is_design => LARGEST,
             Sort::Value if size.n != 3 && !self.ordered.contains(&class) => LARGEST - 1,
             Sort::Value if size.n > 4 => LARGEST - 1,
             _ => LARGEST,
         };
         // -1 stands for `None` in an option of a count, a phase or a numeral.
         -i64::from(sort != Sort::Value || self.negative.contains(&class))
-            ..=largest.max(self.numerals.get(&class).map_or(0, |numeral| numeral + 1))
+            ..=largest.max(self.numerals.get(&class).map_or(0, |numeral| self.beyond(*numeral)))
     }
 }
 
@@ -278,6 +317,22 @@ fn numerals(terms: &Terms, number: Term) -> Vec<i64> {
         TermNode::Int(numeral) => vec![numeral],
         TermNode::Ite(_, a, b) => [numerals(terms, a), numerals(terms, b)].concat(),
         _ => vec![],
+    }
+}
+
+/// Whether a number has a constant that no range includes, other than the limit of a type.
+fn has_large_constant(terms: &Terms, number: Term) -> bool {
+    match *terms.node(number) {
+        TermNode::Int(numeral) => {
+            let size = numeral.unsigned_abs();
+            let is_limit = [7, 8, 15, 16].iter().any(|bits| size.abs_diff(1 << bits) <= 1);
+            (MAX_NUMERAL as u64 + 1..i32::MAX as u64).contains(&size) && !is_limit
+        }
+        TermNode::Card(_) => false,
+        _ => terms
+            .children(number)
+            .into_iter()
+            .any(|part| terms.sort(part).is_number() && has_large_constant(terms, part)),
     }
 }
 

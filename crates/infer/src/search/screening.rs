@@ -1,4 +1,4 @@
-//! Screens the clauses for a system that was added later.
+//! Screens new clauses: in the long runs, if there are some, and for a system that was added later.
 //!
 //! Such a system is larger, and one question about it can cost more than the whole search before.
 //! Most clauses that exclude a counterexample are false, and the first systems refute them cheaply.
@@ -7,7 +7,7 @@
 //! Example: Raft with five processes has a counterexample that "all logs agree up to each commit
 //! index" excludes. Three processes refute this clause, and the next one is tried on the same state.
 
-use super::{ClauseId, Failure, Goal, Item, Search};
+use super::{ClauseId, Failure, Goal, Item, Search, Source};
 use crate::finite::Side;
 use std::collections::BTreeSet;
 
@@ -25,11 +25,49 @@ impl Search<'_> {
 
         // Only the first systems are asked, so an added one keeps its counterexample.
         while let Some(clause) = self.exclude(goal, &rows, needed) {
+            if self.fails_in_runs((self.round(goal), clause)) {
+                if !go_on(self) {
+                    return Err(Failure::OutOfWork);
+                }
+                continue;
+            }
             if !is_added || self.holds_at_first_sizes((self.round(goal), clause), go_on)? {
                 return Ok(Some(clause));
             }
         }
         Ok(None)
+    }
+
+    /// Whether a long run violates an item. Then an allowed row does too.
+    fn fails_in_runs(&mut self, (round, clause): Item) -> bool {
+        let Source::Runs(Some(runs)) = &mut self.source else { return false };
+        let rows = runs.refute(round, &self.clauses[clause]);
+        self.sampled[round].extend(rows.clone());
+        self.allowed[round].extend(rows) > 0
+    }
+
+    /// Adds the clauses that the proof has anyway, and that of the goal. Each would otherwise take a
+    /// counterexample.
+    pub(super) fn presume(
+        &mut self,
+        goal: Goal,
+        needed: &BTreeSet<Item>,
+        assumed: &mut Vec<ClauseId>,
+    ) {
+        let round = self.round(goal);
+        let own = match goal {
+            Goal::Initial(_) => return,
+            Goal::Condition(_) => None,
+            Goal::After(_, clause) => Some((round, clause))
+                .filter(|item| self.is_alive(*item) && !self.fails_in_runs(*item)),
+        };
+
+        let known = Vec::from_iter(needed.union(&self.established).copied());
+        for item @ (before, clause) in own.into_iter().chain(known) {
+            if before == round && !assumed.contains(&clause) && self.is_alive(item) {
+                assumed.push(clause);
+            }
+        }
     }
 
     /// Whether an item has a proof in the first systems. If not, an allowed row violates it.
