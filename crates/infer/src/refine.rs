@@ -30,7 +30,7 @@ const MAX_SPLITS: usize = 2;
 /// The best conjecture gets so many times the work for each condition that is left.
 const PATIENCE: u32 = 4;
 /// The same for each condition of a design, which gets no lemmas.
-const DESIGN_PATIENCE: u32 = 4;
+const DESIGN_PATIENCE: u32 = 10;
 /// An unknown condition may be false for this n, the first with two processes outside a majority.
 /// With collections, the search begins with smaller systems, and the prover refutes too slowly.
 const SUSPECTED_SIZE: u32 = 5;
@@ -117,11 +117,12 @@ fn refine_from<'a>(
         conjecturer,
         prover: Prover::new(algorithm, settings, budget),
         budget,
-        timeout: settings.condition.saturating_mul(if system.breadth == Breadth::Design {
-            DESIGN_PATIENCE
-        } else {
-            1
-        }),
+        timeout: match system.breadth {
+            Breadth::Design => {
+                settings.condition.saturating_mul(DESIGN_PATIENCE).min(settings.budget / PATIENCE)
+            }
+            _ => settings.condition,
+        },
         rejected: BTreeSet::new(),
     };
     let mut best = refiner.best(first)?;

@@ -152,7 +152,9 @@ const GLANCE: &[Entry] = &[
     (Attempt::Conjuncts(Cone::Wide, Manner::Triggered), 160, |p| {
         p.has_summary && p.has_channels && !p.counts
     }),
-    (Attempt::Conjuncts(Cone::Universal, Manner::Triggered), 8, |p| p.needs_triggers() && !p.counts),
+    (Attempt::Conjuncts(Cone::Universal, Manner::Triggered), 8, |p| {
+        p.needs_triggers() && !p.counts
+    }),
     (Attempt::Ground(Slice::Lemmas, Manner::Plain), 4, |p| p.has_lemmas && !p.keyed),
     (Attempt::Ground(Slice::Lemmas, Manner::Plain), 1, |p| p.has_lemmas && p.keyed),
     (Attempt::Ground(Slice::Universal, Manner::Plain), 1, |p| !p.keyed && !p.counts),

@@ -1,5 +1,5 @@
-//! Questions about a circuit with [unbounded integers](super::linear), for the SMT solver. Each has a
-//! scope of its own, because the solver would decide the bounds of all earlier questions again.
+//! Questions about a circuit with [unbounded integers](super::linear), for the SMT solver. Each has
+//! its own scope, because the solver would decide the bounds of all earlier questions again.
 //!
 //! Example: the bound `x − 1000 ≤ 0` at node 7 is `(assert (= n7 (<= (+ n3 (- 1000)) 0)))`.
 

@@ -46,8 +46,8 @@ impl Search<'_> {
         self.allowed[round].extend(rows) > 0
     }
 
-    /// Adds the clauses that the proof has anyway, and that of the goal. Each would otherwise take a
-    /// counterexample.
+    /// Adds the clauses that the proof has anyway, and that of the goal. Each would otherwise take
+    /// a counterexample.
     pub(super) fn presume(
         &mut self,
         goal: Goal,

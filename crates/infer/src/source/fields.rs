@@ -178,7 +178,8 @@ mod tests {
         let table = [
             (
                 "\u{feff}struct A {\r\n  é: u8, // c\r\n}",
-                "\u{feff}struct A {\r\n  é: u8, // c\r\n  #[sent(R)]\r\n  pub sent: Set<(Pid, M)>,\r\n}",
+                "\u{feff}struct A {\r\n  é: u8, // c\r\n  #[sent(R)]\r\n  \
+                 pub sent: Set<(Pid, M)>,\r\n}",
             ),
             (
                 "struct A { x: u8 } impl A { fn f() { let A { x } = Self { x }; A { x, ..a } } }",

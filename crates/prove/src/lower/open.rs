@@ -300,8 +300,14 @@ impl<'a> Assembly<'a> {
         // An atom takes its constant ids from the program, which needs them to exist too.
         // The same goes for the only member of a role, whose obligations have no line.
         let algorithm = eval.world.algorithm;
-        let is_member = |e: &Expr| matches!(e.node, Node::Call(callee, _) if algorithm.function(callee).name == "Roles::only");
-        let unwraps = |e: &Expr| matches!(e.node, Node::Builtin(op, _) if matches!(op.name(), "unwrap" | "expect"));
+        let is_member = |e: &Expr| match e.node {
+            Node::Call(callee, _) => algorithm.function(callee).name == "Roles::only",
+            _ => false,
+        };
+        let unwraps = |e: &Expr| match e.node {
+            Node::Builtin(op, _) => matches!(op.name(), "unwrap" | "expect"),
+            _ => false,
+        };
         let is_of_role = |obligation: &Obligation| {
             pair.body.any(&is_member)
                 && !pair.body.any(&unwraps)
