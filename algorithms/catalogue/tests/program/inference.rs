@@ -125,7 +125,7 @@ fn standard_protocols_are_proved_and_certified_without_invariants() {
 #[test]
 #[ignore = "slow"]
 fn designs_are_proved_and_certified_without_invariants() {
-    let all = ["leader_lease", "kafka_txn_late", "snapshot_store", "cassandra_lwt"];
+    let all = ["leader_lease", "kafka_txn_late", "snapshot_store", "elastic_tombstone"];
     for design in by_tier(&all[..1], &all[..]) {
         let Some(directory) = Directory::copy("testdata/suite", "design", design, |text| text)
         else {
