@@ -68,7 +68,11 @@ pub fn of(
     // The proof with inferred functions runs on the interpreter, so compiled code is compared with
     // the formulas here. A file may have a function that would keep the search from ending.
     let lowering = cross_check::lower(entry, args.timeout);
-    if !lowering.requirements.has_claim()
+    // The search would translate the algorithm again, up to the same limit.
+    let is_interrupted =
+        lowering.problem.uncovered.iter().any(|gap| gap.starts_with("everything else"));
+    if is_interrupted
+        || !lowering.requirements.has_claim()
         || (entry.is_compiled || entry.file.is_some())
             && cross_check::of_entry(registry, entry, &lowering, args.timeout).is_err()
     {
