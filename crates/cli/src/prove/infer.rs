@@ -13,7 +13,7 @@ use crate::stage::stage;
 use crate::{Failure, Verdict, args};
 use heardof_check::scope::counted;
 use heardof_core::ir::{Algorithm, SpecKind};
-use heardof_infer::source::joined;
+use heardof_infer::source::{joined, sent_fields};
 use heardof_infer::{End, Found, Settings, find_with_texts};
 use heardof_prove::prove;
 use heardof_prove::requirement::{Requirement, Status};
@@ -68,7 +68,11 @@ pub fn of(
     // The proof with inferred functions runs on the interpreter, so compiled code is compared with
     // the formulas here. A file may have a function that would keep the search from ending.
     let lowering = cross_check::lower(entry, args.timeout);
-    if !lowering.requirements.has_claim()
+    // The search would translate the algorithm again, up to the same limit.
+    let is_interrupted =
+        lowering.problem.uncovered.iter().any(|gap| gap.starts_with("everything else"));
+    if is_interrupted
+        || !lowering.requirements.has_claim()
         || (entry.is_compiled || entry.file.is_some())
             && cross_check::of_entry(registry, entry, &lowering, args.timeout).is_err()
     {
@@ -186,7 +190,10 @@ impl Inferred {
             Storage::Writable => ", which --write adds to the file".into(),
             Storage::PrintedOnly => ", for the `#[spec]` block".into(),
         };
-        format!("{}{place}:\n\n{}", self.amount(), joined(&self.found.functions))
+        let source = joined(&self.found.functions);
+        let fields = sent_fields(&self.found.algorithm, &source);
+        let notes = fields.iter().map(|field| format!("    // The state needs `{field}`.\n"));
+        format!("{}{place}:\n\n{}{source}", self.amount(), String::from_iter(notes))
     }
 
     /// Where the inferred functions are, or how to get them.
