@@ -161,6 +161,7 @@ fn designs_are_proved_with_written_invariants() {
         "redlock",
         "cassandra_lwt",
         "elastic_tombstone",
+        "bank",
     ];
     for design in by_tier(&all[..2], &all[..]) {
         let folder = "testdata/suite/with-invariants";
