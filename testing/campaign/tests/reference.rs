@@ -16,7 +16,7 @@ const HEAD: &str = "# Operations
 
 These are the functions and methods of [the Rust subset](rust-subset.md). `check`, `simulate` and
 the node support all of them. `prove` covers a simple call of each, unless it is marked
-\"no formula\"; its [limits](prove.md#collections-and-loops) concern longer chains and loops. This
+\"no formula\"; its [limits](formulas.md#collections-and-loops) concern longer chains and loops. This
 page is generated from the table in `crates/builtins`. It leaves out the operations that take a
 range, such as `drain` and [`range`](rust-subset.md#ranges-of-keys).
 ";
