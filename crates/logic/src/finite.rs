@@ -22,6 +22,7 @@
 //! 3: A = {p0, p1, p2}, B = {p0}.
 
 pub mod broken;
+mod conversion;
 pub mod core;
 pub mod evaluate;
 mod expand;
@@ -33,6 +34,8 @@ mod tests;
 mod tight;
 mod zero;
 
+#[doc(hidden)]
+pub use conversion::conversion_name;
 pub use model::{Element, Model, Table};
 pub use tight::tightest;
 pub use zero::from_zero;
@@ -129,8 +132,15 @@ pub fn search(
     sizes: &Sizes,
 ) -> Result<Outcome, SolverError> {
     let mut failures = Vec::new();
+    let mut too_large: Vec<Scope> = vec![];
     for scope in universes(terms, formulas, sizes) {
-        match attempt(solver, terms, formulas, &scope) {
+        let outcome = match too_large.iter().any(|smaller| scope.includes(smaller)) {
+            true => Err(Obstacle::TooLarge),
+            false => attempt(solver, terms, formulas, &scope),
+        };
+        too_large.extend((outcome == Err(Obstacle::TooLarge)).then(|| scope.clone()));
+
+        match outcome {
             Ok(Some(model)) => return Ok(Outcome::Found(Box::new(model))),
             Ok(None) => {}
             Err(Obstacle::Solver(error)) if !matches!(error, SolverError::Refused { .. }) => {
@@ -319,6 +329,7 @@ fn mentioned(terms: &Terms, formulas: &[Term]) -> Mentioned {
             continue;
         }
         match terms.node(term) {
+            _ if conversion::converted(terms, term).is_some() => {}
             TermNode::Int(value)
                 if value.unsigned_abs() < NUMERAL_BOUND
                     || TYPE_ENDS.contains(&value.unsigned_abs()) =>

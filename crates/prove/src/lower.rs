@@ -113,7 +113,7 @@ mod panics;
 mod patterns;
 mod ranges;
 pub(crate) mod record;
-mod reserved;
+pub(crate) mod reserved;
 mod roles;
 mod rotations;
 mod rounds;

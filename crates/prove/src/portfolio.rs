@@ -25,6 +25,8 @@ pub(crate) enum Attempt {
     Core(u32, Manner),
     /// The ground engine with the conjuncts on which the goal depends.
     Conjuncts(Cone, Manner),
+    /// The same with the seed of the next pass.
+    Restart(Cone, Manner),
     /// The ground engine with the hypotheses for one step of an argument that counts values.
     Values(Focus, Manner),
     /// The ground engine with the laws that count indices, which all other attempts leave out.
@@ -179,6 +181,10 @@ const PASS: &[Entry] = &[
     (Attempt::Quantified, 4, |p| p.hasty && p.keyed && !p.counts),
     (Attempt::Conjuncts(Cone::Universal, Manner::Triggered), 24, |p| p.needs_triggers()),
     (Attempt::Conjuncts(Cone::Wide, Manner::Triggered), 24, |p| p.needs_triggers()),
+    // Little else proves such a condition, and the seed changes its time by a factor of five.
+    (Attempt::Restart(Cone::Wide, Manner::Triggered), 80, |p| {
+        p.has_summary && p.has_channels && !p.counts
+    }),
     (Attempt::Core(2, Manner::Heavy), 12, |p| p.keyed),
     (Attempt::Core(3, Manner::Heavy), 16, |p| p.keyed),
     (Attempt::Conjuncts(Cone::Universal, Manner::Heavy), 20, |p| p.keyed),

@@ -10,7 +10,9 @@
 
 mod guards;
 mod range;
+mod support;
 
+use super::conversion::converted;
 use super::model::{Element, Model};
 use crate::term::{Sort, Sum, Term, TermNode, Terms, Var};
 use range::Range;
@@ -131,6 +133,7 @@ impl<'a> Evaluation<'a> {
                 sum
             }
             TermNode::Mul(k, a) => k.checked_mul(self.number(*a)?).ok_or(Obstacle::Overflow)?,
+            _ if let Some(number) = converted(terms, term) => self.number(number)?,
             TermNode::Card(set) => {
                 i64::try_from(self.set(*set)?.len()).map_err(|_| Obstacle::Overflow)?
             }
@@ -222,7 +225,9 @@ impl<'a> Evaluation<'a> {
             };
         };
         let candidates = self.candidates(*var, self.range.rank(*body))?;
-        let ends = if self.terms.variable_sort(*var).is_number() {
+        let is_unbounded =
+            self.terms.variable_sort(*var).is_number() && self.range.guarded(*var).is_none();
+        let ends = if is_unbounded {
             [candidates.first().cloned(), candidates.last().cloned()]
         } else {
             [None, None]
@@ -289,8 +294,7 @@ impl<'a> Evaluation<'a> {
             return self.model.elements(sort).ok_or(Obstacle::Sets);
         }
         let (low, high) = match self.range.guarded(var) {
-            // One more, so that the outermost numbers are in no set.
-            Some(size) => (-size - 1, size + 1),
+            Some(interval) => interval,
             None => self.range.interval(self.pebbles.iter().copied(), inside)?,
         };
         Ok((low..=high).map(Element::Number).collect())

@@ -11,6 +11,7 @@
 mod short;
 
 use super::Obstacle;
+use super::conversion::converted;
 use super::model::{Element, Model};
 use crate::keys::{self, Place};
 use crate::term::{Fun, Role, Sort, Sum, Term, TermNode, Terms, Var};
@@ -39,6 +40,16 @@ enum Bound {
 }
 
 impl Scope {
+    /// Whether each quantifier tries all that it tries in `other`.
+    pub(super) fn includes(&self, other: &Scope) -> bool {
+        let longest = |scope: &Scope| scope.short.as_ref().map_or(i64::MAX, |short| short.longest);
+        self.frame.n >= other.frame.n
+            && self.frame.numbers.is_superset(&other.frame.numbers)
+            && self.frame.opaque.iter().zip(&other.frame.opaque).all(|(own, its)| own >= its)
+            && self.witnesses.len() >= other.witnesses.len()
+            && longest(self) >= longest(other)
+    }
+
     /// The numbers that a quantifier tries: those that tables tell apart, and `margin` times two
     /// more on both sides.
     fn tried(&self, margin: i64) -> impl Iterator<Item = i64> {
@@ -128,6 +139,7 @@ impl Expander<'_> {
             TermNode::App(fun, list) if list.is_empty() && Some(*fun) == source.find("n") => {
                 self.ground.int(self.scope.frame.n.into())
             }
+            _ if let Some(number) = converted(source, term) => self.expand(number)?,
             TermNode::App(fun, list) if let Some(sum) = source.sum(*fun) => self.sum(sum, list)?,
             TermNode::App(fun, list)
                 if self.scope.short.is_some()

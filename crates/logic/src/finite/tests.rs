@@ -153,6 +153,62 @@ fn tables_are_looked_up() {
     ));
 }
 
+#[test]
+fn a_conversion_has_a_model_only_as_the_identity() {
+    let Some(mut solver) = solver() else { return };
+    for (constraint, has_model) in
+        [("(= (int_from_int x) 2)", true), ("(< x (int_from_int x))", false)]
+    {
+        let declarations = "(declare-fun int_from_int (Int) Int)(declare-fun x () Int)";
+        let formula = format!("(and (forall ((k Int)) (= k (int_from_int k))) {constraint})");
+        let script = read_one(declarations, &formula).unwrap();
+
+        let outcome =
+            search(&mut solver, &script.terms, &formulas(&script), &Sizes { from: 1, to: 1 });
+        assert_eq!(matches!(outcome.unwrap(), Outcome::Found(_)), has_model, "{formula}");
+    }
+}
+
+/// Formulas with the predicates p = {0} and q = all but {0}, against the same with their definitions.
+#[test]
+fn a_table_bounds_a_variable_only_where_nothing_else_matters() {
+    let evaluated = |formula: &str| {
+        let script =
+            read_one("(declare-fun p (Int) Bool)(declare-fun q (Int) Bool)", formula).unwrap();
+        let mut model = empty(1);
+        for (name, at_zero) in [("p", true), ("q", false)] {
+            let entries = [(Element::Number(0), at_zero), (Element::Elsewhere, !at_zero)];
+            let table = entries.map(|(key, value)| (vec![key], Element::Bool(value)));
+            model.tables.insert(script.terms.find(name).unwrap(), table.into());
+        }
+        holds(&script.terms, &model, script.assertions[0].formula)
+    };
+
+    // No table and no equation bounds a variable of a definition.
+    let atoms = [
+        ("(p a)", "(and (< a 1) (< (- 1) a))"),
+        ("(p b)", "(and (< b 1) (< (- 1) b))"),
+        ("(q a)", "(or (< a 0) (< 0 a))"),
+        ("(= b 2)", "(and (< b 3) (< 1 b))"),
+        ("(< a b)", "(< a b)"),
+    ];
+    let atom = prop::sample::select(atoms.map(|(text, _)| text.to_string()).to_vec());
+    let body = atom.prop_recursive(3, 12, 2, |inner| {
+        (prop::sample::select(vec!["and", "or", "=>", "=", "distinct"]), inner.clone(), inner)
+            .prop_map(|(word, x, y)| format!("({word} {x} {y})"))
+    });
+    let quantifier = || prop::sample::select(vec!["forall", "exists"]);
+    let closed = (quantifier(), quantifier(), body)
+        .prop_map(|(outer, inner, body)| format!("({outer} ((a Int)) ({inner} ((b Int)) {body}))"));
+    for formula in samples(&closed, 400) {
+        let defined = atoms.iter().fold(formula.clone(), |text, (old, new)| text.replace(old, new));
+        assert_eq!(evaluated(&formula), Ok(evaluated(&defined).unwrap()), "{formula}");
+    }
+
+    let sum = "(forall ((a Int) (b Int)) (=> (and (p a) (p b)) (< (+ a b) 256)))";
+    assert_eq!(evaluated(sum), Ok(true));
+}
+
 /// Closed formulas about three integers, of the kind that the evaluator decides: differences and
 /// bounds.
 fn differences() -> impl Strategy<Value = String> {

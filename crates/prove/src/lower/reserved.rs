@@ -9,6 +9,7 @@
 //! coordinator and to `successor`.
 
 use super::nested::{CODE, Nested};
+use crate::origin::Origin;
 use crate::term::{Fun, Role, Sort, Term, Terms};
 
 const NUMBERS: [Sort; 3] = [Sort::Int, Sort::Value, Sort::Time];
@@ -22,6 +23,12 @@ pub(crate) enum Reserved {
     Conversion(Sort, Sort),
 }
 
+/// Whether a hypothesis says that a conversion is the identity.
+pub(crate) fn defines_conversion(origin: Origin<'_>) -> bool {
+    let mut conversions = Reserved::all().filter(|symbol| *symbol != Reserved::Index);
+    matches!(origin, Origin::Axiom(name) if conversions.any(|symbol| symbol.name() == name))
+}
+
 impl Reserved {
     pub(crate) fn all() -> impl Iterator<Item = Reserved> {
         let conversions =
@@ -32,7 +39,7 @@ impl Reserved {
     pub(crate) fn name(self) -> String {
         match self {
             Reserved::Index => "index_of".into(),
-            Reserved::Conversion(from, to) => format!("{to}_from_{from}").to_lowercase(),
+            Reserved::Conversion(from, to) => heardof_logic::finite::conversion_name(from, to),
         }
     }
 

@@ -11,6 +11,7 @@ use crate::finite::{self, Model, Sizes};
 use crate::ground::{Engine, Outcome};
 use crate::limit;
 use crate::lower::indices::INDEX_LAW;
+use crate::lower::reserved::defines_conversion;
 use crate::lower::sums::is_about_sums;
 use crate::origin::Origin;
 use crate::pieces;
@@ -344,6 +345,9 @@ impl Run<'_> {
                 let budget = if manner == Manner::Triggered { budget.min(most) } else { budget };
                 self.ground(&cone.of(terms, self.condition, pieces), manner, seed, budget)
             }
+            Attempt::Restart(cone, manner) => {
+                self.attempt(Attempt::Conjuncts(cone, manner), seed.wrapping_add(1), budget)
+            }
             Attempt::Core(n, manner) => {
                 let meter = self.solvers[0].effort().meter();
                 match self.core(n, seed, budget)? {
@@ -492,8 +496,10 @@ impl Run<'_> {
         else {
             return Ok(None);
         };
-        // Finite systems compute sums, so no core has their definitions and laws.
-        let is_implicit = |k: &usize| is_about_sums(pieces[*k].origin());
+        // Finite systems compute sums and conversions, so no core has their definitions and laws.
+        let is_implicit = |k: &usize| {
+            is_about_sums(pieces[*k].origin()) || defines_conversion(pieces[*k].origin())
+        };
         core.retain(|k| *k != refuted && !is_implicit(k));
         core.extend((0..refuted).filter(is_implicit));
         core.push(refuted);

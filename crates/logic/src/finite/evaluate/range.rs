@@ -9,8 +9,8 @@
 //! the numbers up to there decides the quantifier. A function or set of numbers compares its
 //! argument with the numbers that its table tells apart, and is the same for all others.
 //!
-//! A variable that its binder bounds on both sides (`guards`) is tried between these bounds, and
-//! counts as a number of a known size.
+//! A variable that its binder bounds on both sides (`guards`), or that a finite table bounds
+//! (`support`), is tried between these bounds, and counts as a number of a known size.
 //!
 //! The application of a sum counts as a binder of its variables, which it equates with its
 //! arguments.
@@ -18,9 +18,11 @@
 //! What has another form, such as `2·v ≤ t`, `v + w ≤ t`, or a cardinality that depends on a set of
 //! numbers, is refused.
 
+use super::super::conversion::converted;
 use super::super::model::{Element, Model};
 use super::Obstacle;
 use super::guards::{Guards, Sum};
+use super::support::{EMPTY, Interval, Support, hull};
 use crate::term::{Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,8 +36,8 @@ pub(super) struct Range {
     bound: i64,
     /// How deep binders of numbers are nested in a term; terms without are left out.
     ranks: BTreeMap<Term, u32>,
-    /// How large the guarded variables can be, ignoring signs.
-    guarded: BTreeMap<Var, i64>,
+    /// Where the guarded variables matter.
+    guarded: BTreeMap<Var, Interval>,
 }
 
 impl Range {
@@ -53,7 +55,7 @@ impl Range {
     pub(super) fn rank(&self, term: Term) -> u32 {
         self.ranks.get(&term).copied().unwrap_or(0)
     }
-    pub(super) fn guarded(&self, var: Var) -> Option<i64> {
+    pub(super) fn guarded(&self, var: Var) -> Option<Interval> {
         self.guarded.get(&var).copied()
     }
     /// The numbers to try for a variable when `pebbles` have been chosen and binders are nested
@@ -82,7 +84,7 @@ struct Scan<'a> {
     model: &'a Model,
     bound: i64,
     ranks: BTreeMap<Term, u32>,
-    guarded: BTreeMap<Var, i64>,
+    guarded: BTreeMap<Var, Interval>,
 }
 
 impl Scan<'_> {
@@ -91,6 +93,7 @@ impl Scan<'_> {
     fn guard(&mut self, formula: Term) {
         let terms = self.terms;
         let mut binders: BTreeMap<Var, Vec<Guards>> = BTreeMap::new();
+        let mut supports = BTreeMap::new();
         let (mut seen, mut pending) = (BTreeSet::new(), vec![formula]);
         while let Some(term) = pending.pop() {
             if self.rank(term) == 0 || !seen.insert(term) {
@@ -105,13 +108,30 @@ impl Scan<'_> {
             };
             for &var in vars.iter().filter(|&&var| terms.variable_sort(var).is_number()) {
                 binders.entry(var).or_default().push(Guards::of(terms, var, body, matters));
+
+                let own = Support::new(terms, self.model, var).of(body, matters);
+                let all: &mut Option<Interval> = supports.entry(var).or_insert(Some(EMPTY));
+                *all = all.zip(own).map(|(all, own)| hull(all, own));
+            }
+        }
+
+        // One variable is cheap anyway, and explanations show the numbers that nearly matter.
+        let is_nested = self.rank(formula) > 1;
+        for (var, support) in supports.into_iter().filter(|_| is_nested) {
+            // If no number matters, any one will do.
+            if let Some((low, high)) = support.map(|it| if it == EMPTY { (0, 0) } else { it })
+                && -LARGEST_GUARD <= low
+                && high <= LARGEST_GUARD
+            {
+                binders.remove(&var);
+                self.guarded.insert(var, (low, high));
             }
         }
         while let Some((var, size)) =
             binders.iter().find_map(|(&var, all)| Some((var, self.largest(all)?)))
         {
             binders.remove(&var);
-            self.guarded.insert(var, size);
+            self.guarded.insert(var, (-size, size));
         }
     }
     /// How large a variable with these binders can be, ignoring its sign.
@@ -249,6 +269,9 @@ impl Scan<'_> {
                 let sum = chosen.entry(term).or_insert(0);
                 *sum = sum.saturating_add(factor);
             }
+            _ if let Some(number) = converted(self.terms, term) => {
+                self.summands(factor, number, chosen, rest)
+            }
             _ => rest.push((factor, term)),
         }
     }
@@ -257,7 +280,8 @@ impl Scan<'_> {
     fn size(&self, term: Term) -> Option<i64> {
         match self.terms.node(term) {
             TermNode::Int(value) => value.checked_abs(),
-            TermNode::Var(var) => self.guarded.get(var).copied(),
+            _ if let Some(number) = converted(self.terms, term) => self.size(number),
+            TermNode::Var(var) => self.guarded.get(var).map(|(low, high)| (-low).max(*high)),
             TermNode::App(fun, list) if list.is_empty() && Some(*fun) == self.terms.find("n") => {
                 Some(self.model.n.into())
             }
@@ -290,7 +314,9 @@ impl Scan<'_> {
             // have any number of elements.
             None => match self.terms.node(set) {
                 TermNode::App(..) => i64::try_from(self.model.numbers.len()).ok(),
-                TermNode::Comprehension(var, _) => self.guarded.get(var).map(|size| 2 * size + 1),
+                TermNode::Comprehension(var, _) => {
+                    self.guarded.get(var).map(|(low, high)| high - low + 1)
+                }
                 _ => None,
             },
         }
