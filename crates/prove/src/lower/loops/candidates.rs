@@ -39,6 +39,15 @@ pub(super) struct Invariants {
     pub(super) conditional: Vec<Order>,
 }
 
+/// Predicates over cells that the specification's invariants suggest for a loop.
+#[derive(Default)]
+pub(super) struct Wishes {
+    /// What they say of each process.
+    pub(super) of_each: Vec<Term>,
+    /// What they say of a named process, such as the only server.
+    pub(super) of_named: Vec<Term>,
+}
+
 struct Search<'s, 'a> {
     world: &'s mut World<'a>,
     trace: &'s Trace,
@@ -52,7 +61,7 @@ pub(super) fn infer(
     world: &mut World<'_>,
     trace: &Trace,
     tests: &[Term],
-    wishes: &[Term],
+    wishes: &Wishes,
 ) -> Invariants {
     let mut search = Search { world, trace, found: Invariants::default(), tested: vec![] };
     let mut majors = vec![];
@@ -75,7 +84,7 @@ pub(super) fn infer(
         }
     }
 
-    let mut expected: Vec<Order> = wishes.iter().copied().map(Order::Stable).collect();
+    let mut expected: Vec<Order> = wishes.of_each.iter().copied().map(Order::Stable).collect();
     expected.extend(trace.traced.iter().filter_map(|cell| search.of_type(*cell)));
     for order in expected {
         if !search.accepts(&order) {
@@ -108,6 +117,7 @@ pub(super) fn infer(
             search.found.conditional.push(order);
         }
     }
+    search.found.conditional.extend(wishes.of_named.iter().copied().map(Order::Stable));
     search.found
 }
 
@@ -359,11 +369,12 @@ fn instances(terms: &mut Terms, facts: &[Fact], formula: Term) -> Vec<Term> {
 
 /// The parts of the specification's invariants that speak of one process, for the process `me` if
 /// its state were `state`. They are only candidates, so what has no formula is left out.
-pub(super) fn local_invariants(world: &mut World<'_>, me: Moment, state: &Value) -> Vec<Term> {
+pub(super) fn local_invariants(world: &mut World<'_>, me: Moment, state: &Value) -> Wishes {
+    let mut found = Wishes::default();
     let mut fields = vec![];
-    let Ok(symbols) = world.state(me.place.copy) else { return vec![] };
+    let Ok(symbols) = world.state(me.place.copy) else { return found };
     if symbols.equations(&mut world.terms, &[me.id], state, &mut fields).is_err() {
-        return vec![];
+        return found;
     }
 
     let mut parts = vec![];
@@ -378,17 +389,38 @@ pub(super) fn local_invariants(world: &mut World<'_>, me: Moment, state: &Value)
     }
 
     let terms = &mut world.terms;
-    let mut found = vec![];
     for part in parts {
+        if let Some(named) = named_process(terms, part, &fields) {
+            found.of_named.extend(in_state(terms, part, named, &fields));
+        }
+
         let TermNode::Forall(variables, body) = terms.node(part).clone() else { continue };
         if terms.variable_sort(variables[0]) != Sort::Process {
             continue;
         }
         let body = terms.forall(&variables[1..], body);
         let body = substitute(terms, body, &[(variables[0], me.id)]);
-        found.extend(in_state(terms, body, me.id, &fields));
+        found.of_each.extend(in_state(terms, body, me.id, &fields));
     }
     found
+}
+
+/// The process whose state a formula reads, if that is one term without variables.
+fn named_process(terms: &Terms, formula: Term, fields: &[Equation]) -> Option<Term> {
+    let all = subterms(terms, vec![formula]).into_iter();
+    let mut processes =
+        all.filter(|t| field_read(terms, *t, fields).is_some()).map(|t| terms.children(t)[0]);
+
+    let first = processes.next().filter(|process| terms.free(*process).is_empty())?;
+    processes.all(|process| process == first).then_some(first)
+}
+
+/// The field that a term reads, of any process.
+fn field_read<'f>(terms: &Terms, t: Term, fields: &'f [Equation]) -> Option<&'f Equation> {
+    fields.iter().find(|field| match (terms.node(t), terms.node(field.symbol)) {
+        (TermNode::App(symbol, _), TermNode::App(own, _)) => symbol == own,
+        _ => false,
+    })
 }
 
 /// The formula with the values of `fields` in the place of their symbols. None if it reads the
@@ -399,11 +431,7 @@ fn in_state(terms: &mut Terms, formula: Term, me: Term, fields: &[Equation]) -> 
     for t in subterms(terms, vec![formula]) {
         let node = terms.node(t).clone();
         let children: Vec<Term> = terms.children(t).iter().map(|child| done[child]).collect();
-        let is_read = |field: &&Equation| match (&node, terms.node(field.symbol)) {
-            (TermNode::App(symbol, _), TermNode::App(own, _)) => symbol == own,
-            _ => false,
-        };
-        let new = match fields.iter().find(is_read) {
+        let new = match field_read(terms, t, fields) {
             Some(_) if children[0] != me => return None,
             Some(field) => {
                 let keys = field.bound.iter().copied().zip(children[1..].iter().copied());

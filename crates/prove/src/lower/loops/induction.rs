@@ -10,7 +10,7 @@
 //! Proofs use the summary. Counterexamples and the cross-check also use the recursion of the
 //! trace, which unrolls the loop in a finite system.
 
-use super::candidates::{infer, local_invariants};
+use super::candidates::{Wishes, infer, local_invariants};
 use super::cells::{Cells, State};
 use super::recurrence::Recurrence;
 use super::trace::{Located, Trace};
@@ -128,12 +128,12 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
 
     /// Over cells: what the specification's invariants say of the state, if the loop changes it.
-    fn wishes(&mut self, at: Pos, carried: &Carried, trace: &Trace) -> Lowered<Vec<Term>> {
+    fn wishes(&mut self, at: Pos, carried: &Carried, trace: &Trace) -> Lowered<Wishes> {
         let state = self.world.abstracted(&self.world.algorithm.source.state);
         let variable = carried.iter().position(|(_, data)| *data == state);
         // Invariants may call `init`, but no function of a round.
         let Some((variable, me)) = variable.zip(self.me.filter(|me| me.step.is_some())) else {
-            return Ok(vec![]);
+            return Ok(Wishes::default());
         };
         let reads = trace.cells.reads(self.terms());
         let values = trace.cells.clone().values(self.terms(), &trace.traced, &reads);
@@ -147,7 +147,7 @@ impl<'w, 'a> Eval<'w, 'a> {
         &mut self,
         at: Pos,
         summary: &mut Summary,
-        (opaque, wishes): (&[usize], &mut Vec<Term>),
+        (opaque, wishes): (&[usize], &mut Wishes),
         pulled: Term,
         result: &mut State,
     ) -> Vec<usize> {
@@ -179,9 +179,14 @@ impl<'w, 'a> Eval<'w, 'a> {
         }
 
         let terms = self.terms();
-        wishes.retain(|t| trace.cells.read_in(terms, &[*t]).iter().any(|c| open.contains(c)));
-        let read = trace.cells.read_in(terms, &[&tests[..], wishes].concat());
+        for list in [&mut wishes.of_each, &mut wishes.of_named] {
+            list.retain(|t| trace.cells.read_in(terms, &[*t]).iter().any(|c| open.contains(c)));
+        }
+        let read = trace.cells.read_in(terms, &[&tests[..], &wishes.of_each].concat());
         trace.traced = closure(terms, trace, [&open[..], &read].concat());
+        // Further traced cells would add conditions, which stored certificates lack.
+        let is_traced = |cell: &usize| trace.traced.contains(cell);
+        wishes.of_named.retain(|t| trace.cells.read_in(terms, &[*t]).iter().all(is_traced));
         for state in [&mut trace.before, &mut trace.body, &mut trace.after, &mut trace.result] {
             *state = trace.cells.mixed(&trace.traced, state);
         }
@@ -260,7 +265,7 @@ impl<'w, 'a> Eval<'w, 'a> {
     }
 
     /// Adds the inferred invariants, and turns the summary and the recursion into facts.
-    fn assume_summary(&mut self, at: Pos, summary: Summary, wishes: &[Term]) {
+    fn assume_summary(&mut self, at: Pos, summary: Summary, wishes: &Wishes) {
         let Summary { trace, previous, last, tests, mut claims, mut details, .. } = summary;
         let invariants = infer(self.world, &trace, &tests, wishes);
         let terms = &mut self.world.terms;

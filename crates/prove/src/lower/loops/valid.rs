@@ -12,7 +12,7 @@ use super::answers::Question;
 use crate::lower::reserved::Reserved;
 use crate::term::{Fun, Sort, Term, TermNode, Terms, Var};
 use heardof_core::context::Coin;
-use std::collections::BTreeMap;
+use rustc_hash::FxHashMap;
 
 /// How many terms one test may evaluate.
 const MAX_WORK: u32 = 4_000_000;
@@ -87,12 +87,12 @@ fn decide(terms: &Terms, formula: Term, theory: Theory, max_work: u32) -> bool {
 /// Identifies a [`Form`].
 type Name = usize;
 
-/// A sum of unknowns with their factors, and a constant.
-#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-struct Sum(BTreeMap<Name, i64>, i64);
+/// A sum of unknowns with their factors, and a constant. The names ascend, and no factor is 0.
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+struct Sum(Vec<(Name, i64)>, i64);
 
 /// What identifies an unknown.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(PartialEq, Eq, Hash)]
 enum Form {
     /// With the choices in its arguments decided.
     Application(Fun, Vec<Sum>),
@@ -114,9 +114,9 @@ type Partial<T> = Result<T, Option<Atom>>;
 /// What is assumed. It is consistent as far as this test can tell.
 #[derive(Default)]
 struct Case {
-    truths: BTreeMap<Name, bool>,
+    truths: FxHashMap<Name, bool>,
     /// The least known c with `x − y ≤ c`; closed under transitivity.
-    bounds: BTreeMap<(Name, Name), i64>,
+    bounds: FxHashMap<(Name, Name), i64>,
     /// How many terms on the trail of the search have their values in this case.
     decided: usize,
 }
@@ -172,18 +172,20 @@ impl Case {
 
 impl Sum {
     fn constant(k: i64) -> Sum {
-        Sum(BTreeMap::new(), k)
+        Sum(vec![], k)
     }
 
     fn plus(mut self, factor: i64, other: &Sum) -> Partial<Sum> {
         let added = |own: i64, other: i64| {
             other.checked_mul(factor).and_then(|product| product.checked_add(own)).ok_or(None)
         };
-        for (name, k) in &other.0 {
-            let entry = self.0.entry(*name).or_default();
-            *entry = added(*entry, *k)?;
+        for &(name, k) in &other.0 {
+            match self.0.binary_search_by_key(&name, |(own, _)| *own) {
+                Ok(position) => self.0[position].1 = added(self.0[position].1, k)?,
+                Err(position) => self.0.insert(position, (name, added(0, k)?)),
+            }
         }
-        self.0.retain(|_, k| *k != 0);
+        self.0.retain(|(_, k)| *k != 0);
         Ok(Sum(self.0, added(self.1, other.1)?))
     }
 }
@@ -193,11 +195,13 @@ struct Search<'t> {
     /// The functions that return their argument, if a process is taken for its index.
     identities: &'t [Fun],
     /// The values of terms in the current case, and the order in which they were computed.
-    values: BTreeMap<Term, Partial<Sum>>,
+    values: FxHashMap<Term, Partial<Sum>>,
     trail: Vec<Term>,
-    names: BTreeMap<Form, Name>,
+    names: FxHashMap<Form, Name>,
+    /// The results of [`Search::split`].
+    sides: FxHashMap<Vec<(Name, i64)>, [Name; 2]>,
     /// The names of terms without bound variables.
-    forms: BTreeMap<Term, Name>,
+    forms: FxHashMap<Term, Name>,
     work: u32,
 }
 
@@ -206,10 +210,11 @@ impl<'t> Search<'t> {
         Search {
             terms,
             identities,
-            values: BTreeMap::new(),
+            values: FxHashMap::default(),
             trail: vec![],
-            names: BTreeMap::new(),
-            forms: BTreeMap::new(),
+            names: FxHashMap::default(),
+            sides: FxHashMap::default(),
+            forms: FxHashMap::default(),
             work: 0,
         }
     }
@@ -263,7 +268,8 @@ impl<'t> Search<'t> {
         let is_application =
             |t: &Term| matches!(terms.node(*t), TermNode::App(..) | TermNode::Member(..));
         let evaluated = self.values.iter().filter(|(_, value)| value.is_ok()).map(|(t, _)| *t);
-        let applications: Vec<Term> = evaluated.filter(is_application).collect();
+        let mut applications: Vec<Term> = evaluated.filter(is_application).collect();
+        applications.sort_unstable();
 
         let mut result = Ok(false);
         for (position, &a) in applications.iter().enumerate() {
@@ -376,11 +382,21 @@ impl<'t> Search<'t> {
 
     fn at_most(&mut self, case: &Case, a: Term, b: Term) -> Partial<bool> {
         let Sum(summands, constant) = self.value(case, a)?.plus(-1, &self.value(case, b)?)?;
-        let (positive, negative): (BTreeMap<_, _>, _) =
-            summands.into_iter().partition(|(_, factor)| *factor > 0);
-        let negative = Sum::default().plus(-1, &Sum(negative, 0))?;
-        let (x, y) = (self.name(Form::Sum(Sum(positive, 0))), self.name(Form::Sum(negative)));
+        let [x, y] = match self.sides.get(&summands) {
+            Some(known) => *known,
+            None => self.split(summands)?,
+        };
         case.decide(Atom::Bound(x, y, constant.checked_neg().ok_or(None)?))
+    }
+
+    /// The names of two sums with positive factors, whose difference has these summands.
+    fn split(&mut self, summands: Vec<(Name, i64)>) -> Partial<[Name; 2]> {
+        let (positive, negative) = summands.iter().partition(|(_, factor)| *factor > 0);
+        let negative = Sum::default().plus(-1, &Sum(negative, 0))?;
+
+        let sides = [Sum(positive, 0), negative].map(|side| self.name(Form::Sum(side)));
+        self.sides.insert(summands, sides);
+        Ok(sides)
     }
 
     /// A name that two terms share only if they are equal up to bound variables and the order of
