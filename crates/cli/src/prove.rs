@@ -529,6 +529,7 @@ fn print_report(
     output::print_growth_advice(entry, &judgement.conditions);
     if judgement.runs.is_none()
         && judgement.conditions.iter().any(|judged| !judged.is_proved())
+        && !inferred.is_some_and(Inferred::reads_sent_fields)
         && let Some(advice) = adversary::history_advice(entry)
     {
         println!("{advice}");

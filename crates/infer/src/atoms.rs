@@ -21,6 +21,7 @@ mod collections;
 mod conjunctions;
 mod design;
 mod images;
+mod laws;
 mod messages;
 mod operand;
 mod phrases;
@@ -29,12 +30,16 @@ mod relation;
 mod roles;
 mod sorts;
 mod threshold;
+mod usage;
 mod vocabulary;
 
+pub(crate) use crate::probes::Span;
 pub(crate) use operand::BODY;
 pub(crate) use vocabulary::halted;
 
+use crate::probes::functions;
 use crate::rust::{self, mentions};
+use crate::survey::Survey;
 use crate::written::Property;
 use heardof_core::Sort;
 use heardof_core::typed::Typed;
@@ -85,15 +90,6 @@ pub(crate) enum Kind {
     Count,
     /// A bound on a number of values, which only lemmas have.
     Sizes,
-}
-
-/// What clauses speak of.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Span {
-    /// One state `s`, as an invariant does.
-    State,
-    /// The state `old` before a round and the state `new` after it, as a lemma does.
-    Step,
 }
 
 /// What atoms are made for, and from what besides the typed program.
@@ -155,13 +151,27 @@ const fn extended(cost: u32) -> Option<(u32, Tier)> {
     Some((cost, Tier::Extended))
 }
 
-/// The atoms of an algorithm, whose lowering without atoms is `open`. `is_valid` says which of some
-/// conditions are well typed.
+/// The sort of the variable k in the atoms of a design.
+pub(crate) fn key_sort(typed: &Typed) -> Option<Sort> {
+    Sorts::of(typed, Breadth::Design).key().cloned()
+}
+
+/// Whether a round or the specification names a process by its id.
+pub(crate) fn names_process(typed: &Typed) -> bool {
+    !processes::constants(typed, Breadth::Design).is_empty()
+}
+
+/// Whether the adversary chooses the rate of a clock.
+pub(crate) fn has_drift(typed: &Typed) -> bool {
+    bounds::Constants::of(typed, &Sorts::of(typed, Breadth::Design)).has_drift()
+}
+
+/// The atoms of an algorithm, whose lowering without atoms is `open`. A design has a survey.
 pub(crate) fn atoms(
     typed: &Typed,
     open: &Open,
     Scope { span, breadth, properties }: Scope<'_>,
-    is_valid: &dyn Fn(&[String]) -> Vec<bool>,
+    survey: Option<&mut Survey<'_>>,
 ) -> Vec<Atom> {
     let sorts = Sorts::of(typed, breadth);
     let mut operands = vocabulary::operands(typed, &sorts, open, breadth);
@@ -172,15 +182,10 @@ pub(crate) fn atoms(
             format!("({0}) == ({0})", operand.at("i", "j").text)
         }
     };
-    let mut valid = is_valid(&operands.iter().map(probe).collect::<Vec<_>>()).into_iter();
-    operands.retain(|_| valid.next() == Some(true));
-    // The deepest parts are the first to go.
-    while operands.len() > MAX_OPERANDS {
-        let longest = (0..operands.len())
-            .max_by_key(|k| operands[*k].text.len())
-            .expect("there are operands");
-        operands.remove(longest);
-    }
+    let probes = Vec::from_iter(operands.iter().map(probe));
+    let mut valid = functions(&typed.source, &probes, Span::State).into_iter();
+    operands.retain(|_| valid.next().flatten().is_some());
+
     let is_benign = !open.symbols.is_byzantine && open.symbols.altered.is_none();
     let mut generator = Generator {
         sorts,
@@ -189,9 +194,10 @@ pub(crate) fn atoms(
         limits: threshold::limits(&typed.source, open),
         atoms: vec![],
     };
-    if breadth == Breadth::Design {
-        generator.design(typed, &operands);
+    if let Some(survey) = survey {
+        generator.design(typed, survey, &mut operands);
     } else {
+        drop_deepest(&mut operands);
         generator.all(&operands, span, breadth);
         // These would multiply the atoms, which only the long runs make affordable.
         generator.atoms.retain(|atom| !atom.texts[1].contains(".only("));
@@ -211,6 +217,15 @@ pub(crate) fn atoms(
         texts.for_each(|text| *text = rust::rename(text, "s", "old"));
     }
     generator.atoms
+}
+
+fn drop_deepest(operands: &mut Vec<Operand>) {
+    while operands.len() > MAX_OPERANDS {
+        let longest = (0..operands.len())
+            .max_by_key(|k| operands[*k].text.len())
+            .expect("there are operands");
+        operands.remove(longest);
+    }
 }
 
 struct Generator {
@@ -304,7 +319,10 @@ impl Generator {
     fn add(&mut self, kind: Kind, texts: Texts, words: [String; 2], of: &[&Operand], costs: Costs) {
         let count = |root| of.iter().filter(|operand| operand.root == root).count() as u32;
         let is_of_j_alone = mentions(&texts[1], "j") && !mentions(&texts[1], "i");
+        let are_unrelated =
+            matches!(of, [a, b] if a.dimension.zip(b.dimension).is_some_and(|(a, b)| a != b));
         let surcharge = 3 * count(Root::Initial)
+            + 3 * u32::from(are_unrelated)
             + 2 * count(Root::Computed)
             + u32::from(is_of_j_alone)
             + 2 * u32::from(mentions(&texts[1], "m"))
@@ -389,7 +407,8 @@ impl Generator {
             && !a.name.ends_with(&b.name)
             && !b.name.ends_with(&a.name);
         let are_computed = a.root == Root::Computed && b.root == Root::Computed;
-        a.sort == b.sort && is_value(a) && is_value(b) && !are_flags && !are_computed
+        let are_akin = a.dimension.zip(b.dimension).is_none_or(|(a, b)| a.is_akin(b));
+        a.sort == b.sort && are_akin && is_value(a) && is_value(b) && !are_flags && !are_computed
     }
     /// The cost of an order. That of a type parameter only breaks ties in most algorithms.
     fn order_cost(&self, sort: &Sort, cost: u32) -> Option<(u32, Tier)> {
@@ -418,13 +437,12 @@ impl Generator {
         let is_case =
             [a, b].iter().any(|operand| matches!(operand.root, Root::Global | Root::Variable))
                 || a.name == b.name && self.sorts.is_copy(&a.sort);
-        self.add(
-            Kind::Test,
-            equal(a, b, &self.sorts),
-            words,
-            &[a, b],
-            [core(if is_case { 12 } else { 17 }), core(11)],
-        );
+        // Numbers that advance in large steps skip most values, which explains nothing.
+        let is_offset = |it: &&Operand| {
+            it.root == Root::Computed && it.dimension.is_some_and(|it| it.has_constants)
+        };
+        let differ = core(if is_case { 12 } else { 17 }).filter(|_| ![a, b].iter().any(is_offset));
+        self.add(Kind::Test, equal(a, b, &self.sorts), words, &[a, b], [differ, core(11)]);
         for (a, b) in [(a, b), (b, a)] {
             let (small, large) = (&a.name, &b.name);
             if let Some(cost) = self.order_cost(&a.sort, 11) {
@@ -573,9 +591,7 @@ impl Generator {
         if a.form != Form::Plain {
             return;
         }
-        if let Sort::Set(key) | Sort::Map(key, _) = a.sort.as_btree().unwrap_or(&a.sort)
-            && **key == Sort::Pid
-        {
+        if a.has_processes() {
             for threshold in self.thresholds.clone() {
                 let words = [format!("few_{name}"), format!("enough_{name}")];
                 self.add(

@@ -18,5 +18,5 @@ mod sat;
 mod smt;
 
 pub(crate) use instance::{Instance, Layout, MessageVariable, Outcome, Question, Side, Stage};
-pub(crate) use ranges::{Dimensions, Size, subterms};
+pub(crate) use ranges::{Dimension, Dimensions, Size, subterms};
 pub(crate) use sample::Walker;

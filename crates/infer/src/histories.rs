@@ -85,3 +85,16 @@ impl History {
         is_used
     }
 }
+
+/// The sort of the state, with `()` in the place of each set of sent messages.
+pub(crate) fn without_histories(algorithm: &Algorithm) -> Sort {
+    let mut state = algorithm.state.clone();
+    if let (Sort::Struct(_, fields), Some(extension)) = (&mut state, Extension::of(algorithm)) {
+        for (name, sort) in fields {
+            if extension.histories().iter().any(|history| history == name) {
+                *sort = Sort::Unit;
+            }
+        }
+    }
+    state
+}

@@ -3,9 +3,10 @@
 //!
 //! | module | step |
 //! |---|---|
-//! | `atoms`, `system` | conditions on two or three processes and a key, from the types and the text of the algorithm |
+//! | `atoms`, `probes`, `system` | conditions on two or three processes and a key, from the types and the text of the algorithm |
 //! | `finite` | the algorithm with few processes, for a SAT solver |
 //! | `histories`, `runs` | its sent messages, and its long random runs |
+//! | `scale`, `survey` | small constants for a design, and what its runs say of possible atoms |
 //! | `rows`, `search`, `conjecture` | short clauses over the atoms that are inductive there and imply the requirements |
 //! | `naming`, `rust` | the clauses as Rust, and that as IR |
 //! | `attempt`, `lemmas`, `refine` | their proof for every n, with lemmas or other clauses where the prover fails |
@@ -34,13 +35,16 @@ mod legacy;
 mod lemmas;
 mod naming;
 mod passes;
+mod probes;
 mod refine;
 mod rows;
 mod runs;
 mod rust;
+mod scale;
 mod search;
 pub mod source;
 mod stages;
+mod survey;
 mod system;
 mod written;
 
@@ -227,6 +231,8 @@ pub enum End {
     OutOfTime(Vec<String>),
     /// The algorithm has no formulas, for this reason.
     Unsupported(String),
+    /// A long random run violates these properties, so they have no invariants.
+    Violated(Vec<String>),
 }
 
 /// Searches invariants that complete the specification of `a`. `progress` hears in words what is

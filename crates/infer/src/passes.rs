@@ -5,24 +5,28 @@
 //! show what is really missing.
 //!
 //! The pass for designs comes early if the algorithm has the features that need it. For other
-//! algorithms with roles it comes last.
+//! algorithms with a named process it comes last.
+//!
+//! A design with large constants is searched with [small ones](crate::scale), if it is still safe.
 //!
 //! If all requirements have invariants, a termination without stages gets [some](crate::stages).
 //!
 //! Example: the ring election has no invariant about two processes, and is proved in the last pass.
 
-use crate::atoms::{Breadth, Scope, Span};
+use crate::atoms::{Breadth, Scope, Span, has_drift, key_sort, names_process};
 use crate::attempt::Prover;
 use crate::budget::Budget;
 use crate::naming::Function;
-use crate::refine::{glance, refine};
+use crate::refine::{DEFINEDNESS, glance, refine};
+use crate::scale::Scale;
 use crate::source::{extended, joined};
 use crate::stages;
+use crate::survey::Survey;
 use crate::system::System;
 use crate::written::Property;
 use crate::{End, Found, Settings};
 use heardof_core::ir::Algorithm;
-use heardof_core::roles;
+use heardof_core::typed::Typed;
 use heardof_lean::LeanCollect;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::solver::SolverError;
@@ -44,10 +48,22 @@ pub(crate) fn search(
         Ok(system) => system,
         Err(reason) => return Ok(Found::nothing(algorithm, End::Unsupported(reason))),
     };
-    let is_design = system.suggests_design();
-    let (mut found, spare) = match is_design {
-        true => design_first(algorithm, &system, properties, settings, budget)?,
-        false => refine(algorithm, &system, settings, budget)?,
+    let is_design = system.suggests_design() || algorithm.parameters.has_roles();
+    let scales = scales(algorithm, &system);
+
+    // What the pass for designs has found, if the other passes go on after it.
+    let mut partial = None;
+    let (mut found, mut spare) = 'first: {
+        if is_design {
+            if let Some(quick) = glance(algorithm, &system, settings, budget)? {
+                break 'first (quick, vec![]);
+            }
+            partial = design(algorithm, &scales, properties, settings, budget)?;
+        }
+        match partial.take_if(|(found, _)| !matches!(found.end, End::Lacking(_))) {
+            Some(result) => result,
+            None => refine(algorithm, &system, settings, budget)?,
+        }
     };
     let atoms = system.atoms.len();
     let lacks_stages = stages::are_lacking(algorithm, &system);
@@ -75,11 +91,17 @@ pub(crate) fn search(
     }
 
     if !is_design
-        && roles::parameter(&algorithm.parameters).is_some()
         && matches!(found.end, End::Lacking(_))
-        && let Some(more) = design(&found.algorithm, properties, settings, budget)?
+        && Typed::new(algorithm).is_ok_and(|typed| names_process(&typed))
+        && let Some((more, _)) = design(&found.algorithm, &scales, properties, settings, budget)?
     {
         found = combined(found, more);
+    }
+    // Its clauses about old messages make the better counterexample to induction.
+    if let Some(partial) = partial
+        .filter(|(own, _)| own.left.searched > 0 && lacking(own).len() <= lacking(&found).len())
+    {
+        (found, spare) = partial;
     }
 
     if found.end == End::Complete && lacks_stages {
@@ -93,42 +115,69 @@ pub(crate) fn search(
     Ok(found)
 }
 
-/// The first pass, with that for designs before all but its first seconds.
-fn design_first(
-    algorithm: &Algorithm,
-    system: &System,
-    properties: &[Property],
-    settings: &Settings,
-    budget: &Budget<'_>,
-) -> Result<(Found, Vec<Function>), SolverError> {
-    let quick = match glance(algorithm, system, settings, budget)? {
-        Some(result) if result.0.end == End::Complete => return Ok(result),
-        result => result,
-    };
-
-    match (design(algorithm, properties, settings, budget)?, quick) {
-        (Some(found), _) if !matches!(found.end, End::Lacking(_)) => Ok((found, vec![])),
-        (_, Some(result)) => Ok(result),
-        (_, None) => refine(algorithm, system, settings, budget),
+/// The requirements that a pass has found no invariants for.
+fn lacking(found: &Found) -> &[String] {
+    match &found.end {
+        End::Complete | End::Unsupported(_) => &[],
+        End::Lacking(names) | End::OutOfTime(names) | End::Violated(names) => names,
     }
 }
 
-/// The pass for designs, if there is work left for it.
+/// The constants with which the pass for designs is tried, in this order.
+fn scales(algorithm: &Algorithm, system: &System) -> Vec<Scale> {
+    let real = Scale::default();
+    let Some(small) = Scale::down(algorithm) else { return vec![real] };
+
+    // Safety under drift depends on the ratios of the constants.
+    let has_drift = Typed::new(algorithm).is_ok_and(|typed| has_drift(&typed));
+    if has_drift && !system.dimensions.has_large_keys() {
+        vec![real, small]
+    } else {
+        vec![small, real]
+    }
+}
+
+/// The best result of the pass for designs, as that of [`refine`], if there is work left for it.
 fn design(
     algorithm: &Algorithm,
+    scales: &[Scale],
     properties: &[Property],
     settings: &Settings,
     budget: &Budget<'_>,
-) -> Result<Option<Found>, SolverError> {
+) -> Result<Option<(Found, Vec<Function>)>, SolverError> {
     budget.ask_caller();
-    if !budget.goes_on(|| "searching with long runs".into()) {
-        return Ok(None);
-    }
-    let Ok(system) = System::of_design(algorithm, properties, &settings.solver, budget) else {
-        return Ok(None);
-    };
 
-    Ok(Some(refine(algorithm, &system, settings, budget)?.0))
+    let key = Typed::new(algorithm).ok().and_then(|typed| key_sort(&typed));
+    let mut best: Option<(Found, Vec<Function>)> = None;
+    for scale in scales {
+        // With the real constants, the same atoms would fail again, and much more slowly. But
+        // `TTL - 2 * DRIFT` may be undefined only with the small ones.
+        let is_defined =
+            |(found, _): &(Found, _)| lacking(found).iter().all(|it| it != DEFINEDNESS);
+        let is_futile = scale.is_real() && best.as_ref().is_some_and(is_defined);
+        if is_futile || !budget.goes_on(|| "searching with long runs".into()) {
+            break;
+        }
+        let Some(mut survey) = Survey::new(algorithm, scale.clone(), key.clone()) else { continue };
+
+        let violated = survey.violated();
+        if !violated.is_empty() {
+            if scale.is_real() {
+                return Ok(Some((Found::nothing(algorithm, End::Violated(violated)), vec![])));
+            }
+            budget.account().goes_on(survey.work(), || "trying the real constants".into());
+            continue;
+        }
+
+        let system = System::of_design(algorithm, properties, survey, &settings.solver, budget);
+        let Ok(system) = system else { break };
+        let result = refine(algorithm, &system, settings, budget)?;
+        if result.0.end == End::Complete {
+            return Ok(Some(result));
+        }
+        best = best.into_iter().chain([result]).min_by_key(|(found, _)| lacking(found).len());
+    }
+    Ok(best)
 }
 
 /// Stages of progress and their invariants, if the prover proves termination with them.

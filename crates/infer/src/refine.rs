@@ -12,17 +12,21 @@ use crate::budget::Budget;
 use crate::conjecture::{Conjecture, Conjecturer};
 use crate::lemmas::{Wanted, lemmas};
 use crate::naming::{self, Function};
+use crate::scale::Scale;
 use crate::search::ClauseId;
 use crate::source::{extended, joined};
 use crate::system::System;
 use crate::{End, Found, Left, Settings};
 use heardof_core::ir::Algorithm;
 use heardof_lean::LeanCollect;
+use heardof_prove::condition::ConditionKind;
 use heardof_prove::solver::SolverError;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+/// Stands among the names of requirements for the conditions that all operations are defined.
+pub(crate) const DEFINEDNESS: &str = "definedness";
 /// The most conjectures that the prover tries.
 const MAX_CONJECTURES: usize = 6;
 /// The most sets of lemmas that it tries for one conjecture.
@@ -79,52 +83,51 @@ struct Refiner<'a> {
     rejected: BTreeSet<String>,
 }
 
-/// What one pass finds. If it is the first and fails, also the invariants that are inductive by
-/// themselves in all small systems.
+/// What one pass finds. If it is the first or that for designs, and fails, also the invariants
+/// that are inductive by themselves in all small systems.
 pub(crate) fn refine(
     algorithm: &Algorithm,
     system: &System,
     settings: &Settings,
     budget: &Budget<'_>,
 ) -> Result<(Found, Vec<Function>), SolverError> {
-    let mut conjecturer = Conjecturer::new(system, budget);
-    let first = conjecturer.conjecture();
-    refine_from(algorithm, system, (conjecturer, first), settings, budget)
+    let mut refiner = Refiner::new(algorithm, system, settings, budget);
+    let conjecture = refiner.conjecturer.conjecture();
+    let first = refiner.candidate(conjecture)?;
+    finish(refiner, first)
 }
 
-/// The same, if the search is quick to find clauses for all requirements.
+/// What the first pass finds, if it is quick to find invariants for all requirements.
 pub(crate) fn glance(
     algorithm: &Algorithm,
     system: &System,
     settings: &Settings,
     budget: &Budget<'_>,
-) -> Result<Option<(Found, Vec<Function>)>, SolverError> {
-    let mut conjecturer = Conjecturer::new(system, budget);
-    let Some(first) = conjecturer.glance() else { return Ok(None) };
-    refine_from(algorithm, system, (conjecturer, first), settings, budget).map(Some)
+) -> Result<Option<Found>, SolverError> {
+    let mut refiner = Refiner::new(algorithm, system, settings, budget);
+    let Some(conjecture) = refiner.conjecturer.glance() else { return Ok(None) };
+    let first = refiner.candidate(conjecture)?;
+
+    // No step with a large constant fits into these small systems. So a condition may seem to need
+    // no clause, and further clauses would fail like the first.
+    if Scale::down(algorithm).is_some() {
+        let goals = system.open.goals.iter().map(|goal| &goal.condition);
+        let safety = goals.filter(|condition| condition.kind != ConditionKind::Liveness);
+        let wanted = safety.map(|condition| condition.name.as_str()).lean_collect();
+        if !first.open.is_empty()
+            || !refiner.prover.attempt(&first.functions(), &wanted, refiner.timeout)?.is_empty()
+        {
+            return Ok(None);
+        }
+    }
+    Ok(Some(finish(refiner, first)?.0).filter(|found| found.end == End::Complete))
 }
 
-fn refine_from<'a>(
-    algorithm: &'a Algorithm,
-    system: &'a System,
-    (conjecturer, first): (Conjecturer<'a>, Conjecture),
-    settings: &'a Settings,
-    budget: &'a Budget<'a>,
+fn finish(
+    mut refiner: Refiner<'_>,
+    first: Candidate,
 ) -> Result<(Found, Vec<Function>), SolverError> {
-    let mut refiner = Refiner {
-        algorithm,
-        system,
-        conjecturer,
-        prover: Prover::new(algorithm, settings, budget),
-        budget,
-        timeout: match system.breadth {
-            Breadth::Design => {
-                settings.condition.saturating_mul(DESIGN_PATIENCE).min(settings.budget / PATIENCE)
-            }
-            _ => settings.condition,
-        },
-        rejected: BTreeSet::new(),
-    };
+    let Refiner { algorithm, system, budget, .. } = refiner;
     let mut best = refiner.best(first)?;
 
     // A refuted conjecture held only because the numbers of the small systems are small.
@@ -144,17 +147,16 @@ fn refine_from<'a>(
         |(clause, _): &(ClauseId, Function)| best.invariants.iter().all(|(kept, _)| kept != clause);
     let conjectured = all.into_iter().filter(is_dropped).map(|(_, function)| function).collect();
     let lacking = refiner.conjecturer.lacking(&best.conjecture).into_iter();
-    let end = match lacking
-        .map(|name| name.unwrap_or_else(|| "definedness".into()))
-        .collect::<Vec<_>>()
-    {
-        lacking if lacking.is_empty() => End::Complete,
-        lacking if budget.goes_on(String::new) => End::Lacking(lacking),
-        lacking => End::OutOfTime(lacking),
-    };
+    let end =
+        match lacking.map(|name| name.unwrap_or_else(|| DEFINEDNESS.into())).collect::<Vec<_>>() {
+            lacking if lacking.is_empty() => End::Complete,
+            lacking if budget.goes_on(String::new) => End::Lacking(lacking),
+            lacking => End::OutOfTime(lacking),
+        };
 
     let mut spare = vec![];
-    if end != End::Complete && system.breadth == Breadth::Types && !budget.is_spent() {
+    let is_first = matches!(system.breadth, Breadth::Types | Breadth::Design);
+    if end != End::Complete && is_first && !budget.is_spent() {
         let inductive = refiner.conjecturer.inductive();
         spare = refiner.functions(&inductive);
     }
@@ -169,10 +171,33 @@ fn refine_from<'a>(
     Ok((Found { functions, algorithm, ways: refiner.prover.ways, end, conjectured, left }, spare))
 }
 
-impl Refiner<'_> {
+impl<'a> Refiner<'a> {
+    fn new(
+        algorithm: &'a Algorithm,
+        system: &'a System,
+        settings: &'a Settings,
+        budget: &'a Budget<'a>,
+    ) -> Self {
+        Refiner {
+            algorithm,
+            system,
+            conjecturer: Conjecturer::new(system, budget),
+            prover: Prover::new(algorithm, settings, budget),
+            budget,
+            timeout: match system.breadth {
+                Breadth::Design => settings
+                    .condition
+                    .saturating_mul(DESIGN_PATIENCE)
+                    .min(settings.budget / PATIENCE),
+                _ => settings.condition,
+            },
+            rejected: BTreeSet::new(),
+        }
+    }
+
     /// The conjecture with which the prover gets furthest.
-    fn best(&mut self, first: Conjecture) -> Result<Candidate, SolverError> {
-        let mut best = self.candidate(first)?;
+    fn best(&mut self, first: Candidate) -> Result<Candidate, SolverError> {
+        let mut best = first;
         let mut is_new = self.feed_back(&best);
         for _ in 1..MAX_CONJECTURES {
             if !is_new || !self.budget.goes_on(|| "searching other clauses".into()) {

@@ -6,11 +6,13 @@
 //!
 //! Example: "two counters differ by at most 3" holds wherever numbers end at 3, and fails here.
 
-use crate::atoms::Atom;
+use crate::histories::{History, without_histories};
+use crate::probes::with;
 use crate::rows::{Literal, Row};
 use crate::rust::mentions;
+use crate::scale::Scale;
 use heardof_core::ir::adversary::Extension;
-use heardof_core::ir::{Algorithm, Speaks, schedule};
+use heardof_core::ir::{Algorithm, Speaks, SpecKind, SpecText, schedule};
 use heardof_core::machine::Subject;
 use heardof_core::program::{Fragment, Program};
 use heardof_core::system::SystemData;
@@ -20,6 +22,7 @@ use heardof_prove::witness::random_runs;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use std::collections::BTreeSet;
 use std::hash::BuildHasher;
+use std::rc::Rc;
 
 /// The phases of the runs, in turn. Of a long run, only some states are kept.
 const PHASES: [usize; 16] = [4, 5, 6, 12, 4, 5, 7, 4, 5, 16, 4, 6, 5, 8, 5, 48];
@@ -31,13 +34,18 @@ const MAX_WORK: u64 = 20_000_000;
 const MAX_POINTS: usize = 60_000;
 /// An outline is rare until so many states have it.
 const RARE: usize = 2;
-/// The least size with a proper quorum and the largest size get all of this, another one this part.
-const SMALLER_SHARE: usize = 4;
 /// Of the keys of a state, and of the messages on a link, the first and so many of the last count.
 const LATEST: usize = 4;
 /// The work of evaluating an atom, and of one message of a run, in propagations.
 const EVALUATION_WORK: u64 = 8;
 const MESSAGE_WORK: u64 = 20;
+
+/// How much of the work and the points a size gets, as a divisor.
+#[derive(Clone, Copy)]
+pub(crate) enum Share {
+    Whole = 1,
+    Part = 4,
+}
 
 /// What an atom or a point has besides two processes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -71,13 +79,13 @@ struct Probe {
 }
 
 impl Probe {
-    fn new(program: &Program, spec: &Spec, atom: &Atom) -> Option<Probe> {
+    fn new(program: &Program, spec: &Spec, text: &str, histories: &[History]) -> Option<Probe> {
         let typed = program.typed();
         let pair =
             spec.function.body.as_ref().ok()?.call_of(SystemOp::ForallPairs)?[1].closure()?;
-        let element = match atom.message {
-            Some(round) => Element::Message(round),
-            None if atom.is_keyed() => Element::Key,
+        let element = match histories.iter().find(|it| mentions(text, &it.variable)) {
+            Some(history) => Element::Message(history.round),
+            None if mentions(text, "k") => Element::Key,
             None => Element::None,
         };
         let inner = match element {
@@ -88,7 +96,7 @@ impl Probe {
         let patterns = [pair].into_iter().chain(inner).flat_map(|closure| &closure.params);
         let values = Vec::from_iter(patterns.flat_map(|(pattern, _)| pattern.variables()).cloned());
         let body = &inner.unwrap_or(pair).body;
-        let [i, j] = ["i", "j"].map(|process| usize::from(mentions(&atom.texts[1], process)));
+        let [i, j] = ["i", "j"].map(|process| usize::from(mentions(text, process)));
         Some(Probe {
             code: Fragment::new(program, Speaks::State, &spec.function.params, &values, body),
             element,
@@ -100,7 +108,11 @@ impl Probe {
 }
 
 pub(crate) struct Runs {
+    /// The algorithm with the constants of `scale`, and the same with the atoms.
+    typed: Rc<Typed>,
     program: Program,
+    scale: Scale,
+    key: Option<Sort>,
     probes: Vec<Probe>,
     states: Vec<SystemData>,
     /// By the round that follows.
@@ -109,36 +121,36 @@ pub(crate) struct Runs {
 }
 
 impl Runs {
-    /// The last functions of the specification of `algorithm` are the atoms.
-    pub fn new(algorithm: &Algorithm, atoms: &[Atom], sizes: &[i64]) -> Option<Runs> {
-        let written = algorithm.specs.len() - atoms.len();
-        let mut plain = algorithm.clone();
-        plain.specs.truncate(written);
-        let typed = Typed::new(&plain).ok()?;
-
-        let scheduled = typed.has_arbitrary_coordinator().then(|| schedule::scheduled(algorithm));
-        let program =
-            Program::new(scheduled.transpose().ok()?.as_ref().unwrap_or(algorithm)).ok()?;
-        let specs = program.typed().specs[written..].iter().zip(atoms);
-        let probes =
-            specs.map(|(spec, atom)| Probe::new(&program, spec, atom)).collect::<Option<_>>()?;
-
+    /// No runs and no atoms yet. `key` is the sort of the variable k.
+    pub fn new(algorithm: &Algorithm, scale: Scale, key: Option<Sort>) -> Option<Runs> {
+        let typed = Typed::new(&scale.apply(algorithm.clone())).ok()?;
+        let program = program(&typed, &typed.source)?;
         let points = typed.rounds.iter().map(|_| vec![]).collect();
-        let mut runs = Runs { program, probes, states: vec![], points, work: 0 };
-        for n in sizes {
-            runs.explore(
-                &typed,
-                *n as usize,
-                if sizes.last() == Some(n) || *n == 3 { 1 } else { SMALLER_SHARE },
-            );
-        }
-        Some(runs)
+        let typed = Rc::new(typed);
+        Some(Runs { typed, program, scale, key, probes: vec![], states: vec![], points, work: 0 })
+    }
+
+    /// Replaces the atoms. They and `algorithm` have the real constants.
+    pub fn load(
+        &mut self,
+        algorithm: &Algorithm,
+        texts: &[&str],
+        atoms: &[SpecText],
+    ) -> Option<()> {
+        let program = program(&self.typed, &self.scale.apply(with(algorithm, atoms)))?;
+        let histories = History::all(algorithm);
+        let specs = program.typed().specs[algorithm.specs.len()..].iter().zip(texts);
+        let probes = specs.map(|(spec, text)| Probe::new(&program, spec, text, &histories));
+
+        self.probes = probes.collect::<Option<_>>()?;
+        self.program = program;
+        Some(())
     }
 
     /// Whether the constraints admit `n` processes.
-    pub fn exist(typed: &Typed, n: i64) -> bool {
+    pub fn exist(&self, n: i64) -> bool {
         let mut has_start = false;
-        random_runs(typed, n as usize, &mut |_| {
+        random_runs(&self.typed, n as usize, &mut |_| {
             has_start = true;
             None
         });
@@ -152,8 +164,12 @@ impl Runs {
 
     /// About `count` rows from all runs.
     pub fn sample(&mut self, round: usize, count: usize) -> Vec<Row> {
+        self.spread(round, count).map(|point| self.row(round, point)).collect()
+    }
+
+    fn spread(&self, round: usize, count: usize) -> impl Iterator<Item = usize> + use<> {
         let total = self.points[round].len();
-        (0..total).step_by((total / count) | 1).map(|point| self.row(round, point)).collect()
+        (0..total).step_by((total / count) | 1)
     }
 
     /// The first and the last row that violate a clause before a round.
@@ -172,14 +188,44 @@ impl Runs {
         ends.into_iter().flatten().map(|point| self.row(round, point)).collect()
     }
 
-    fn explore(&mut self, typed: &Typed, n: usize, share: usize) {
+    /// Before how many rounds an atom holds at one of about `count` points from all runs.
+    pub fn rounds_with(&mut self, atom: usize, count: usize) -> usize {
+        let rounds = 0..self.points.len();
+        let has_atom = |round: &usize| {
+            self.spread(*round, count).any(|point| self.recall(atom, *round, point))
+        };
+        rounds.filter(has_atom).count()
+    }
+
+    /// The properties of one state that some run violates.
+    pub fn violated(&mut self) -> Vec<String> {
+        let mut names = vec![];
+        for spec in &self.program.typed().specs[..self.typed.specs.len()] {
+            if (&spec.kind, spec.speaks) == (&SpecKind::Property, Speaks::State)
+                && let Ok(body) = &spec.function.body
+            {
+                let code =
+                    Fragment::new(&self.program, spec.speaks, &spec.function.params, &[], body);
+                let fails =
+                    |state| code.holds(&self.program, Subject::State(state), &[]) == Ok(false);
+                names.extend(self.states.iter().any(fails).then(|| spec.name.clone()));
+                self.work += self.points.iter().map(Vec::len).sum::<usize>() as u64;
+            }
+        }
+        names
+    }
+
+    /// Adds runs with `n` processes.
+    pub fn explore(&mut self, n: i64, share: Share) {
+        let typed = &*self.typed.clone();
+        let n = n as usize;
+        let share = share as usize;
         let rounds = self.points.len();
         let limit = self.points[0].len() + MAX_POINTS / share;
         let half = limit - MAX_POINTS / share / 2;
         let last_work = self.work + MAX_WORK / share as u64;
         let extension = Extension::of(&typed.source);
-        let key = self.probes.iter().find(|probe| probe.element == Element::Key);
-        let key = key.and_then(|probe| probe.sort.clone());
+        let stored = without_histories(&typed.source);
 
         let mut seen = FxHashSet::default();
         let mut outlines = FxHashMap::<_, usize>::default();
@@ -196,7 +242,7 @@ impl Runs {
                 if is_wanted
                     && seen.insert((state.round, state.now.clone(), state.parameters.clone()))
                 {
-                    let keys = key.as_ref().map(|sort| keys(&typed.source.state, &state, sort));
+                    let keys = self.key.as_ref().map(|sort| keys(&stored, &state, sort));
                     self.add(state, &keys.unwrap_or_default(), extension.as_ref());
                 }
             }
@@ -282,6 +328,12 @@ impl Runs {
     }
 }
 
+/// The code for the states that the runs of `typed` have.
+fn program(typed: &Typed, algorithm: &Algorithm) -> Option<Program> {
+    let scheduled = typed.has_arbitrary_coordinator().then(|| schedule::scheduled(algorithm));
+    Program::new(scheduled.transpose().ok()?.as_ref().unwrap_or(algorithm)).ok()
+}
+
 /// A hash of a value without its numbers and ids, and without the repetitions in its collections.
 fn outline(value: &Datum) -> u64 {
     let of_items = |items: &mut dyn Iterator<Item = &Datum>| {
@@ -310,7 +362,9 @@ fn keys(sort: &Sort, state: &SystemData, key: &Sort) -> Vec<Datum> {
     let mut pending = Vec::from_iter(state.now.iter().map(|own| (sort, own)));
     while let Some(pair) = pending.pop() {
         match pair {
-            (Sort::Set(own), Datum::Set(set)) if **own == *key => found.extend(set.iter().cloned()),
+            (Sort::Set(own), Datum::Set(set)) => {
+                found.extend(set.iter().filter_map(|element| key_in(own, element, key)));
+            }
             (sort, value)
                 if let Some((entry, items)) = sort.as_sequence().zip(value.as_sequence()) =>
             {
@@ -318,7 +372,7 @@ fn keys(sort: &Sort, state: &SystemData, key: &Sort) -> Vec<Datum> {
                 pending.extend(items.iter().map(|item| (entry, item)));
             }
             (Sort::Map(own, entry), Datum::Map(map)) => {
-                found.extend(map.keys().filter(|_| **own == *key).cloned());
+                found.extend(map.keys().filter_map(|element| key_in(own, element, key)));
                 pending.extend(map.values().map(|value| (&**entry, value)));
             }
             (Sort::Option(content), Datum::Option(Some(value))) => pending.push((content, value)),
@@ -334,6 +388,16 @@ fn keys(sort: &Sort, state: &SystemData, key: &Sort) -> Vec<Datum> {
         }
     }
     thinned(found.iter()).into_iter().cloned().collect()
+}
+
+/// An element of a collection, or that part of it which has the sort `key`.
+fn key_in(sort: &Sort, element: &Datum, key: &Sort) -> Option<Datum> {
+    match (sort, element) {
+        (Sort::Tuple(sorts), Datum::Tuple(parts)) if sorts.contains(&Sort::Pid) => {
+            Some(parts[sorts.iter().position(|own| own == key)?].clone())
+        }
+        _ => (sort == key).then(|| element.clone()),
+    }
 }
 
 fn thinned<'a>(values: impl Iterator<Item = &'a Datum>) -> Vec<&'a Datum> {

@@ -2,6 +2,7 @@
 //!
 //! Inference writes only Rust, so what it proves is what it prints.
 
+use heardof_core::ir::ascription::Ascription;
 use heardof_core::ir::{Boundary, Function, Pos, Speaks, SpecKind, SpecText, text};
 use heardof_syntax::Errors;
 use heardof_syntax::lower::{self, Item, Rules, Sibling};
@@ -42,10 +43,15 @@ fn spec(item: &ItemFn) -> Result<SpecText, String> {
         .map_err(|error| error.to_string())?
         .pop()
         .ok_or("expected a body")?;
-    // The ascriptions mark borrows and the types of the systems, and the positions are in no file.
+    // Other ascriptions mark borrows and the types of the systems. The positions are in no file.
     function.body.iter_mut().for_each(|body| {
         body.walk_mut(&mut |e| {
-            *e = heardof_core::ir::Expr { node: e.unascribed().node.clone(), at: Pos::default() }
+            while let Some((ascription, inner)) = Ascription::of(&e.node)
+                && !is_integer(ascription)
+            {
+                *e = inner.clone();
+            }
+            e.at = Pos::default();
         });
     });
     let kind = item.attrs.first().map_or(Some(SpecKind::Property), mark);
@@ -61,6 +67,12 @@ fn spec(item: &ItemFn) -> Result<SpecText, String> {
         doc: String::new(),
         function,
     })
+}
+
+/// Whether it gives a literal or a conversion its type.
+fn is_integer(Ascription { variable, written }: Ascription<'_>) -> bool {
+    let width = written.strip_prefix(['u', 'i']);
+    variable.is_none() && matches!(width, Some("8" | "16" | "32" | "64" | "size"))
 }
 
 /// Takes each `Self::f` for a helper of the block. The types show later whether there is one.
@@ -154,6 +166,15 @@ mod tests {
         );
         assert!(!mentions("s[i].j == Kind::j", "j"));
         assert_eq!(["type", "0", "vote"].map(member), ["r#type", "0", "vote"]);
+    }
+
+    #[test]
+    fn a_conversion_keeps_its_type() {
+        let body = |to: &str| {
+            let source = format!("fn f(s: &System<Self>) -> bool {{ s.n() as {to} > 0 }}");
+            read(&source).expect("it is in the subset").remove(0).function.body
+        };
+        assert_ne!(body("u8"), body("u64"));
     }
 
     #[test]

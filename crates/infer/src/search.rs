@@ -94,8 +94,8 @@ enum Settled {
 enum Source {
     /// Random runs of the small systems.
     Walks(Walker),
-    /// Long runs of the algorithm, once they are needed.
-    Runs(Option<Box<Runs>>),
+    /// Long runs of the algorithm, with each scale of its constants.
+    Runs(Vec<Runs>),
 }
 
 pub(crate) struct Search<'a> {
@@ -142,7 +142,7 @@ impl<'a> Search<'a> {
         let level = Level::ALL[0];
         let sampled = allowed.clone();
         let source = match system.breadth {
-            Breadth::Design => Source::Runs(None),
+            Breadth::Design => Source::Runs(system.take_runs()),
             _ => Source::Walks(Walker::new()),
         };
         let grammars = [grammar.clone(), grammar];
@@ -175,7 +175,6 @@ impl<'a> Search<'a> {
     /// Takes random runs of each small system, which is put off until the first clause is needed.
     fn sample(&mut self, go_on: &dyn Fn(&Self) -> bool) {
         if let Source::Runs(runs) = &mut self.source {
-            *runs = self.system.runs(self.instances.iter().map(|it| it.size)).map(Box::new);
             for (round, allowed) in self.allowed.iter_mut().enumerate() {
                 allowed
                     .extend(runs.iter_mut().flat_map(|it| it.sample(round, FIRST_ROWS)).collect());
@@ -200,7 +199,11 @@ impl<'a> Search<'a> {
 
     /// The work so far, in propagations of the solver.
     pub fn work(&self) -> u64 {
-        let runs = if let Source::Runs(Some(runs)) = &self.source { runs.work() } else { 0 };
+        let runs = if let Source::Runs(runs) = &self.source {
+            runs.iter().map(Runs::work).sum()
+        } else {
+            0
+        };
         runs + self.system.wasted()
             + self.work
             + self.instances.iter().map(Instance::work).sum::<u64>()

@@ -9,34 +9,35 @@ mod tests;
 use crate::atoms::{Atom, Breadth, Kind, Scope, Span, Tier, atoms, halted};
 use crate::budget::Budget;
 use crate::finite::{Dimensions, Instance, Layout, MessageVariable, Size, subterms};
-use crate::histories::History;
-use crate::runs::Runs;
-use heardof_prove::origin::Origin;
-use heardof_prove::solver::Choice;
-
+use crate::probes::{functions, with};
 use crate::rows::{Grammar, Key, Literal};
-use crate::rust;
+use crate::runs::Runs;
+use crate::survey::{MAX_PROCESSES, Survey};
 use crate::written::Property;
 use heardof_check::run::role_sizes;
-use heardof_core::ir::{Algorithm, SpecText};
+use heardof_core::ir::{Algorithm, Boundary, SpecKind, SpecText};
 use heardof_core::typed::Typed;
 use heardof_lean::LeanSort;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::{Open, OpenAtom, open};
+use heardof_prove::origin::Origin;
 use heardof_prove::slice::counts_values;
+use heardof_prove::solver::Choice;
 use heardof_prove::term::{Sort, Term, TermNode};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// The most atoms that are lowered. The dearest are the first to go.
+/// The most atoms that are lowered. The dearest are the first to go, but no property.
 const MAX_ATOMS: usize = 5000;
 /// The work of reading and lowering one atom.
 const ATOM_WORK: Duration = Duration::from_micros(300);
 /// No further small system is built once their circuits have so many nodes together.
 const MAX_NODES: usize = 1_500_000;
-/// The most processes of a small system.
-pub(crate) const MAX_PROCESSES: i64 = 8;
+/// The most nodes of a small system that is also built with wide ranges.
+const WIDENED_NODES: usize = 50_000;
+/// The same for one that is also built with a further process.
+const ENLARGED_NODES: usize = 15_000;
 
 pub(crate) struct System {
     /// Each of its atoms has a formula.
@@ -44,8 +45,8 @@ pub(crate) struct System {
     pub atoms: Vec<Atom>,
     pub breadth: Breadth,
     layout: Layout,
-    /// For [`Breadth::Design`], the algorithm with a function for each atom.
-    probed: Option<Algorithm>,
+    /// For [`Breadth::Design`], the long runs, until the search takes them.
+    runs: RefCell<Vec<Runs>>,
     /// The sizes that have turned out too large, and the work that this took.
     too_large: RefCell<Vec<Size>>,
     wasted: Cell<u64>,
@@ -56,8 +57,8 @@ pub(crate) struct System {
     nonzero: Vec<Term>,
     /// The fewest processes among which each role has two.
     contended: i64,
-    /// For [`Breadth::Design`], the numbers of processes that have runs.
-    admitted: Vec<i64>,
+    /// For [`Breadth::Design`], the sizes with which the search begins.
+    sizes: Vec<Size>,
 }
 
 impl System {
@@ -68,15 +69,24 @@ impl System {
         scope: Scope<'_>,
         budget: &Budget<'_>,
     ) -> Result<System, String> {
+        Ok(System::with_functions(algorithm, scope, None, budget)?.0)
+    }
+
+    /// Also returns the function of each atom.
+    fn with_functions(
+        algorithm: &Algorithm,
+        scope: Scope<'_>,
+        survey: Option<&mut Survey<'_>>,
+        budget: &Budget<'_>,
+    ) -> Result<(System, Vec<SpecText>), String> {
         let Scope { span, breadth, .. } = scope;
+        let scale = survey.as_ref().map(|survey| survey.scale().clone()).unwrap_or_default();
         let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
-        let is_valid = |conditions: &[String]| {
-            functions(algorithm, conditions, Span::State).iter().map(Option::is_some).collect()
-        };
-        let mut atoms = atoms(&typed, &open(algorithm, 0)?, scope, &is_valid);
+        let mut atoms = atoms(&typed, &open(algorithm, 0)?, scope, survey);
         if atoms.len() > MAX_ATOMS {
             atoms.lean_sort_by_key(|atom| {
-                atom.costs.iter().flatten().map(|(cost, tier)| (*tier, *cost)).min()
+                let cost = atom.costs.iter().flatten().map(|(cost, tier)| (*tier, *cost)).min();
+                cost.filter(|_| atom.property.is_none())
             });
             atoms.truncate(MAX_ATOMS);
         }
@@ -84,9 +94,14 @@ impl System {
 
         let texts: Vec<String> = atoms.iter().map(Atom::closed).collect();
         let read = atoms.into_iter().zip(functions(algorithm, &texts, span));
-        let (atoms, functions): (Vec<Atom>, Vec<SpecText>) =
+        let (atoms, mut functions): (Vec<Atom>, Vec<SpecText>) =
             read.filter_map(|(atom, function)| Some((atom, function?))).unzip();
-        let mut open = open(&with(algorithm, &functions), atoms.len())?;
+        // A property may index a sequence, because the proof needs it to be defined anyway.
+        for (_, function) in atoms.iter().zip(&mut functions).filter(|it| it.0.property.is_some()) {
+            function.kind = SpecKind::Invariant(Boundary::Always);
+        }
+
+        let mut open = open(&scale.apply(with(algorithm, &functions)), atoms.len())?;
         let is_design = breadth == Breadth::Design;
         let dimensions = Dimensions::of(&open);
         let dimensions = if is_design { dimensions.for_design() } else { dimensions };
@@ -124,36 +139,43 @@ impl System {
             variables: message_variables(&open, &atoms),
             solver: None,
         };
-        let probed = is_design.then(|| with(algorithm, &functions));
-        let admitted =
-            (1..=MAX_PROCESSES).filter(|n| is_design && Runs::exist(&typed, *n)).collect();
         let contended = role_sizes(algorithm, &[]).contended() as i64;
-        Ok(System {
+        let system = System {
             open,
             atoms,
             breadth,
             layout,
-            probed,
+            runs: RefCell::default(),
             too_large: RefCell::default(),
             wasted: Cell::new(0),
             dimensions,
             halted,
             nonzero,
             contended,
-            admitted,
-        })
+            sizes: vec![],
+        };
+        Ok((system, functions))
     }
 
     /// The system for [`Breadth::Design`], which may need the solver for its numbers.
     pub fn of_design(
         algorithm: &Algorithm,
         properties: &[Property],
+        mut survey: Survey<'_>,
         solver: &Choice,
         budget: &Budget<'_>,
     ) -> Result<System, String> {
         let scope = Scope { span: Span::State, breadth: Breadth::Design, properties };
-        let mut system = System::new(algorithm, scope, budget)?;
+        let (mut system, functions) =
+            System::with_functions(algorithm, scope, Some(&mut survey), budget)?;
         system.layout.solver = system.dimensions.has_large_constants().then(|| solver.clone());
+
+        let (usual, larger) = survey.sizes();
+        system.sizes.extend(usual.iter().map(|&n| Size { n, longest: 2 }));
+        system.sizes.extend(larger.first().map(|&n| Size { n, longest: 1 }));
+
+        let texts = Vec::from_iter(system.atoms.iter().map(|atom| &atom.texts[1][..]));
+        system.runs = survey.into_runs(&texts, &functions, system.has_quorums()).into();
         Ok(system)
     }
 
@@ -172,6 +194,7 @@ impl System {
 
         !self.open.symbols.histories.is_empty()
             || self.dimensions.has_large_constants()
+            || self.dimensions.has_large_keys()
             || conditions()
                 .flat_map(|it| &it.hypotheses)
                 .any(|h| matches!(h.origin(), Origin::Iterations(_)))
@@ -179,10 +202,9 @@ impl System {
                 && subterms(terms, &Vec::from_iter(claims)).into_iter().any(claims_entry)
     }
 
-    /// For [`Breadth::Design`], long runs with the two largest of these sizes.
-    pub fn runs(&self, sizes: impl Iterator<Item = Size>) -> Option<Runs> {
-        let sizes = Vec::from_iter(BTreeSet::from_iter(sizes.map(|size| size.n)));
-        Runs::new(self.probed.as_ref()?, &self.atoms, &sizes[sizes.len().saturating_sub(2)..])
+    /// For [`Breadth::Design`], the long runs. Only the first call gets them.
+    pub fn take_runs(&self) -> Vec<Runs> {
+        self.runs.take()
     }
 
     /// The work for the small systems that were too large, in propagations.
@@ -190,31 +212,50 @@ impl System {
         self.wasted.get()
     }
 
-    /// Up to three processes, or up to those among which each role has two, as far as the
-    /// constraints admit them. One more if processes are counted.
+    fn has_quorums(&self) -> bool {
+        self.atoms.iter().any(|atom| atom.kind == Kind::Count)
+    }
+
+    /// The first sizes, and a small one of them again with wide ranges. Without that, only the
+    /// prover would find what a step beyond the ranges breaks, and much more slowly.
     fn design_instances(&self) -> Vec<Instance<'_>> {
         let mut instances = vec![];
-        // In the least system with a quorum, some clauses hold only for want of another process.
-        let counts = self.atoms.iter().any(|atom| atom.kind == Kind::Count);
-        let usual = self.contended.max(3);
-        let largest = if counts { usual + 1 } else { usual };
-
-        for n in 1..=MAX_PROCESSES {
-            if (n <= largest || instances.is_empty()) && self.admitted.contains(&n) {
-                let longest = if n <= usual || instances.is_empty() { 2 } else { 1 };
-                instances.extend(self.instance(Size { n, longest }, &instances));
+        for size in &self.sizes {
+            // In the least system with a quorum, some clauses hold only for want of another voter.
+            let is_cheap = instances.iter().all(|it: &Instance<'_>| it.nodes() <= ENLARGED_NODES);
+            if size.longest > 1 || is_cheap || self.has_quorums() {
+                instances.extend(self.instance(*size, &instances));
             }
+        }
+
+        // Counts make each question expensive.
+        let small = instances.iter().rfind(|it| it.size.longest > 1 && it.nodes() <= WIDENED_NODES);
+        if let Some(Size { n, .. }) = small.map(|it| it.size)
+            && (!self.has_quorums() || self.dimensions.has_offsets())
+        {
+            instances.extend(self.instance(Size { n, longest: 3 }, &instances));
         }
         instances
     }
 
-    /// The small systems in ascending order: up to five processes, and the first larger ones in
-    /// which a further parameter, such as the number of faults, can be positive.
+    /// The small systems. There are none if all that have an initial state are too large, because
+    /// every clause would hold in the others.
     pub fn instances(&self) -> Vec<Instance<'_>> {
-        if self.breadth == Breadth::Design {
-            return self.design_instances();
-        }
+        let mut instances = match self.breadth {
+            Breadth::Design => self.design_instances(),
+            _ => self.usual_instances(),
+        };
 
+        let lacks_sizes = !self.too_large.borrow().is_empty();
+        if lacks_sizes && !instances.iter_mut().any(Instance::has_initial_state) {
+            instances.clear();
+        }
+        instances
+    }
+
+    /// In ascending order: up to five processes, and the first larger ones in which a further
+    /// parameter, such as the number of faults, can be positive.
+    fn usual_instances(&self) -> Vec<Instance<'_>> {
         let sizes: &[(i64, i64)] = match (self.dimensions.has_keys(), self.breadth) {
             (true, _) => &[(1, 2), (2, 2), (3, 2), (2, 3), (4, 1)],
             (false, Breadth::Triples) => &[(1, 1), (2, 1), (3, 1), (4, 1)],
@@ -327,61 +368,4 @@ fn message_variables(open: &Open, atoms: &[Atom]) -> BTreeMap<usize, MessageVari
 fn is_count(open: &Open, fun: heardof_prove::term::Fun) -> bool {
     let symbol = open.terms.symbol(fun);
     symbol.result == Sort::Int && symbol.arguments.is_empty()
-}
-
-fn with(algorithm: &Algorithm, functions: &[SpecText]) -> Algorithm {
-    let mut extended = algorithm.clone();
-    extended.specs.extend_from_slice(functions);
-    extended
-}
-
-/// The conditions as functions in the form that [`open`] takes; `None` for those that are ill
-/// typed.
-fn functions(algorithm: &Algorithm, conditions: &[String], span: Span) -> Vec<Option<SpecText>> {
-    let (system, parameters) = if span == Span::State {
-        ("s", "s: &System<Self>")
-    } else {
-        ("old", "old: &System<Self>, new: &System<Self>")
-    };
-    let histories = History::all(algorithm);
-    let function = |(number, condition): (usize, &String)| {
-        let mut body = condition.clone();
-        for history in histories.iter().filter(|it| rust::mentions(condition, &it.variable)) {
-            // The guard gives the variable its type.
-            let typed = format!("let _ = false && {}; {body}", history.guard());
-            body = format!("s.forall_value(|{}| {{ {typed} }})", history.variable);
-        }
-        for (variable, quantifier) in [("k", "forall_value"), ("m", "forall")] {
-            if rust::mentions(condition, variable) {
-                body = format!("{system}.{quantifier}(|{variable}| {body})");
-            }
-        }
-        rust::read(&format!(
-            "fn heardof_atom_{number}({parameters}) -> bool {{ {system}.forall_pairs(|i, j| \
-             {body}) }}"
-        ))
-        .ok()?
-        .pop()
-    };
-    let mut functions: Vec<Option<SpecText>> =
-        conditions.iter().enumerate().map(function).collect();
-    for function in functions.iter_mut().flatten() {
-        histories.iter().for_each(|history| _ = history.resolve(function));
-    }
-    keep_well_typed(algorithm, &mut functions);
-    functions
-}
-
-/// Nearly all functions are well typed, so halving finds the others with few checks.
-fn keep_well_typed(algorithm: &Algorithm, functions: &mut [Option<SpecText>]) {
-    let present: Vec<SpecText> = functions.iter().flatten().cloned().collect();
-    if present.is_empty() || Typed::new(&with(algorithm, &present)).is_ok() {
-        return;
-    }
-    if let [only] = functions {
-        *only = None;
-    } else {
-        let (first, second) = functions.split_at_mut(functions.len() / 2);
-        [first, second].into_iter().for_each(|half| keep_well_typed(algorithm, half));
-    }
 }

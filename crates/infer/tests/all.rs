@@ -2,5 +2,6 @@
 
 #![allow(deprecated, reason = "the template modules remain public API")]
 
+mod long_runs;
 mod one_third_rule;
 mod pasted;

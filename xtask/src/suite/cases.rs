@@ -141,7 +141,7 @@ mod tests {
     #[test]
     fn no_protocol_has_an_invariant_or_a_lemma() {
         let cases = select(root(), Set::Protocols, &[]).unwrap();
-        assert_eq!(cases.len(), 27);
+        assert_eq!(cases.len(), 37);
         for Case { name, source } in cases {
             assert!(!source.contains("#[invariant") && !source.contains("#[lemma"), "{name}");
         }
@@ -153,6 +153,6 @@ mod tests {
         assert_eq!(select(root(), Set::Catalogue, &names).unwrap().len(), 1);
 
         let error = select(root(), Set::Protocols, &names).unwrap_err();
-        assert!(error.contains("no `one_vote`; it has bank, "), "{error}");
+        assert!(error.contains("no `one_vote`; it has amqp_credit, "), "{error}");
     }
 }

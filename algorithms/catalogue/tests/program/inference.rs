@@ -125,8 +125,23 @@ fn standard_protocols_are_proved_and_certified_without_invariants() {
 #[test]
 #[ignore = "slow"]
 fn designs_are_proved_and_certified_without_invariants() {
-    let all = ["leader_lease", "kafka_txn_late", "snapshot_store", "elastic_tombstone"];
-    for design in by_tier(&all[..1], &all[..]) {
+    let all = [
+        "leader_lease",
+        "lock_lease",
+        "session_deadline",
+        "table_vacuum",
+        "amqp_credit",
+        "wal_shipping",
+        "shard_handoff",
+        "idempotent_orders",
+        "timestamp_oracle",
+        "fenced_journal",
+        "ledger_fence",
+        "kafka_txn_late",
+        "snapshot_store",
+        "elastic_tombstone",
+    ];
+    for design in by_tier(&all[..2], &all[..]) {
         let Some(directory) = Directory::copy("testdata/suite", "design", design, |text| text)
         else {
             return;
@@ -149,6 +164,63 @@ fn write_adds_the_sent_fields_and_their_invariants_fail_with_a_bug() {
     let forgetful = replace("key: None, busy_for: TTL", "key: None, busy_for: 0")(source);
     fs::write(directory.0.join("a.rs"), forgetful).expect("it is writable");
     directory.expect("prove a.rs --no-hints --only inductive/Acquire", 1, &[]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn counters_that_nothing_reads_do_not_hide_the_invariants() {
+    let edit = |text: String| {
+        let fields = String::from_iter((0..60).map(|k| format!("pub c{k}: u64, ")));
+        let updates = String::from_iter((0..60).map(|k| format!("p.c{k} += 1; ")));
+        let text = text.replace("pub current:", &(fields + "pub current:"));
+        text.replace("let passed", &(updates + "let passed"))
+    };
+    let Some(directory) = Directory::copy("testdata/suite", "wide", "table_vacuum", edit) else {
+        return;
+    };
+
+    assert_eq!(directory.source().matches("c59").count(), 2);
+    directory.expect("prove a.rs", 0, &["all proved", "u64::from(SLOW) * "]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_design_that_is_safe_only_with_the_small_constants_is_not_proved() {
+    let Some(directory) =
+        Directory::copy("testdata/failures", "scaled", "short_grace", |text| text)
+    else {
+        return;
+    };
+    directory.expect("prove a.rs --budget 10s", 1, &["invariants were inferred for `covered`"]);
+
+    // The second correct variant is undefined with the small constants.
+    let wrong = directory.source();
+    for edit in [replace("= 500_", "= 800_"), replace("2 * USE - 1", "USE - 2 * 1000")] {
+        fs::write(directory.0.join("a.rs"), edit(wrong.clone())).expect("it is writable");
+        directory.expect("prove a.rs", 0, &["all proved"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_loop_keeps_the_invariant_of_a_named_process_only_if_each_item_does() {
+    let invariant = replace(
+        "#[sometimes]",
+        "#[invariant(always)]
+        fn within_limit(s: &System<Self>) -> bool {
+            let oracle = &s[s.parameters().only(Role::Oracle)];
+            oracle.last <= oracle.limit
+        }
+        #[sometimes]",
+    );
+    for (step, code) in [("p.last += 1", 0), ("p.last += 2", 1)] {
+        let edit = |text| replace("p.last += 1", step)(invariant(text));
+        let Some(directory) = Directory::copy("testdata/suite", "named", "timestamp_oracle", edit)
+        else {
+            return;
+        };
+        directory.expect("prove a.rs --no-hints --only inductive/Ask/within_limit", code, &[]);
+    }
 }
 
 #[test]

@@ -91,6 +91,7 @@ fn a_failed_proof_shows_one_obstacle() {
     assert_report("prove otr_no_quorum", 1, "what to do: ", " conditions: ");
     assert_report("prove otr_half", 1, "reproduce: ", " conditions: ");
     assert_report("prove otr_half --infer", 1, "reproduce: ", "a run ended the proof");
+    assert_report("prove inference/one_vote.rs --budget 1ms", 1, "raise --budget", " conditions: ");
 
     let empty = "prove verdicts/coverage/limit_excludes_every_restart.rs";
     assert_report(empty, 3, "has a restart and goes on", "NOT PROVED");

@@ -37,10 +37,14 @@ pub fn history_advice(entry: &Entry) -> Option<String> {
     let unnamed = rounds.filter(|(round, field)| is_hidden(field) && !is_generated(&round.name));
     let unnamed = Vec::from_iter(unnamed.map(|(round, _)| round.name.as_str()));
 
-    let first = unnamed.first()?;
+    let round = match unnamed[..] {
+        [] => return None,
+        [only] => only,
+        _ => "ROUND",
+    };
     Some(format!(
         "help: the proof must allow any late message in `{}`; to restrict them, add a field such as \
-         `#[sent({first})] pub sent: Set<(Pid, Message)>`, and state in an invariant what it holds",
+         `#[sent({round})] pub sent: Set<(Pid, Message)>`, and state in an invariant what it holds",
         unnamed.join("`, `")
     ))
 }

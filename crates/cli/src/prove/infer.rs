@@ -44,6 +44,8 @@ pub struct Inferred {
 enum Storage {
     /// In this file, which now has this algorithm.
     Written(String, Box<Algorithm>),
+    /// `--write` had nothing to add to this file.
+    Unchanged(String),
     Writable,
     PrintedOnly,
 }
@@ -96,7 +98,7 @@ pub fn of(
     let texts: Vec<&str> = entry.sources.iter().map(|(_, text)| text.as_str()).collect();
     let is_hopeless = || check(CHECKS[0]);
     let found = find_with_texts(algorithm, &texts, &settings, &progress, &is_hopeless);
-    if found.as_ref().is_ok_and(|found| matches!(found.end, End::Lacking(_) | End::OutOfTime(_))) {
+    if found.as_ref().is_ok_and(|found| !matches!(found.end, End::Complete | End::Unsupported(_))) {
         check(CHECKS[1]);
     }
     drop(stage);
@@ -115,6 +117,8 @@ pub fn of(
         let rewritten = write::add(registry, entry, &joined(&found.functions))?;
         found.algorithm = contracts(&rewritten)?;
         storage = Storage::Written(file.into(), Box::new(rewritten));
+    } else if let Some(file) = file {
+        storage = Storage::Unchanged(file.into());
     }
     let extended = (!found.functions.is_empty()).then(|| entry.extended(found.algorithm.clone()));
     Ok(Some(Inferred { found, extended, violations, storage, time: start.elapsed() }))
@@ -150,9 +154,9 @@ impl Inferred {
     pub fn violations(&self) -> Option<&Violations> {
         self.violations.as_ref()
     }
-    /// The best verdict that the checker leaves possible.
+    /// The best verdict that the checker and the runs of the search leave possible.
     pub fn verdict(&self) -> Verdict {
-        Verdict::of(self.violations.is_none())
+        Verdict::of(self.violations.is_none() && !matches!(self.found.end, End::Violated(_)))
     }
 
     /// `4 inferred invariants and 1 lemma`
@@ -187,7 +191,7 @@ impl Inferred {
         }
         let place = match &self.storage {
             Storage::Written(file, _) => format!(", written to {file}"),
-            Storage::Writable => ", which --write adds to the file".into(),
+            Storage::Unchanged(_) | Storage::Writable => ", which --write adds to the file".into(),
             Storage::PrintedOnly => ", for the `#[spec]` block".into(),
         };
         let source = joined(&self.found.functions);
@@ -198,25 +202,32 @@ impl Inferred {
 
     /// Where the inferred functions are, or how to get them.
     pub fn next_step(&self) -> Option<String> {
-        self.has_functions().then(|| match &self.storage {
+        Some(match &self.storage {
+            Storage::Unchanged(file) => format!("--write had nothing to add to {file}"),
+            _ if !self.has_functions() => return None,
             Storage::Written(file, _) => format!("review the {}, written to {file}", self.amount()),
             Storage::Writable => format!("--write adds the {} to the file", self.amount()),
             Storage::PrintedOnly => format!("copy the {} from the whole report", self.amount()),
         })
     }
 
-    /// Says why the inference has not completed the proof, if that has this verdict.
-    pub fn failure_text(&self, verdict: Verdict) -> String {
+    /// Whether an inferred function restricts the late messages of some round.
+    pub fn reads_sent_fields(&self) -> bool {
+        !sent_fields(&self.found.algorithm, &self.unwritten()).is_empty()
+    }
+
+    /// Says why the search has ended without a proof, and what may help.
+    pub fn end_text(&self, verdict: Verdict) -> String {
         if verdict == Verdict::Holds || self.violations.is_some() {
             return String::new();
         }
 
-        let lacking = |names: &[String]| {
-            let names = Vec::from_iter(names.iter().map(|name| format!("`{name}`"))).join(", ");
-            match self.has_functions() {
-                true => format!("no sufficient invariants were inferred for {names}"),
-                false => format!("no invariants were inferred for {names}"),
-            }
+        let list = |names: &[String]| {
+            Vec::from_iter(names.iter().map(|name| format!("`{name}`"))).join(", ")
+        };
+        let lacking = |names: &[String]| match self.has_functions() {
+            true => format!("no sufficient invariants were inferred for {}", list(names)),
+            false => format!("no invariants were inferred for {}", list(names)),
         };
         let keep = match self.storage {
             Storage::Writable if self.has_functions() => "keep the inferred ones with --write, ",
@@ -226,15 +237,32 @@ impl Inferred {
             "{keep}write an invariant that excludes the counterexample to induction, and let \
              --infer complete the proof"
         );
-        let mut text = match &self.found.end {
+        match &self.found.end {
+            End::Lacking(names) if self.found.left.searched == 0 => format!(
+                "{}: even the smallest system is too large for the search\nhelp: write the \
+                 invariants, or give the messages and the state fewer parts\n",
+                lacking(names)
+            ),
             End::Lacking(names) => format!("{}\nhelp: {help}\n", lacking(names)),
             End::OutOfTime(names) => {
                 format!("{} in time\nhelp: raise --budget, or {help}\n", lacking(names))
             }
+            End::Violated(names) => format!(
+                "a long random run violates {}, so no invariant can help\nhelp: to see such a run, \
+                 use `check` with smaller constants or more --phases\n",
+                list(names)
+            ),
             _ => String::new(),
-        };
+        }
+    }
 
-        if !self.found.conjectured.is_empty() {
+    /// The same, and the invariants that the prover has failed on.
+    pub fn failure_text(&self, verdict: Verdict) -> String {
+        let mut text = self.end_text(verdict);
+        if verdict != Verdict::Holds
+            && self.violations.is_none()
+            && !self.found.conjectured.is_empty()
+        {
             let (largest, source) = (self.found.left.searched, joined(&self.found.conjectured));
             text += &format!(
                 "these invariants suffice in small systems of up to {largest} processes, but are \
@@ -269,6 +297,7 @@ impl Inferred {
             End::Complete => "complete",
             End::OutOfTime(_) => "budget",
             End::Unsupported(_) => "unsupported",
+            End::Violated(_) => "violated",
             _ => "no clauses",
         };
         let fields = [

@@ -41,7 +41,9 @@ pub fn text(
 
     let needs_invariants =
         judgement.runs.is_none() && judgement.conditions.iter().any(|judged| !judged.is_proved());
-    let history = adversary::history_advice(entry).filter(|_| needs_invariants);
+    text.extend(inferred.filter(|_| needs_invariants).map(|it| it.end_text(judgement.verdict)));
+    let needs_fields = needs_invariants && !inferred.is_some_and(Inferred::reads_sent_fields);
+    let history = adversary::history_advice(entry).filter(|_| needs_fields);
     text.extend(history.map(|advice| advice + "\n"));
 
     let step = inferred.and_then(Inferred::next_step).map_or(String::new(), |step| step + "; ");

@@ -54,6 +54,18 @@ impl<'a> Collection<'a> {
     }
 }
 
+/// That `collection` has `key`, if it is a collection of such keys.
+pub(super) fn contains(collection: &Operand, key: &Operand) -> Option<String> {
+    let collection = Collection::of(collection).filter(|it| *it.key == key.sort)?;
+    match key.form {
+        Form::Test => None,
+        Form::Plain => Some(collection.has(&key.reference())),
+        Form::Optional | Form::Borrowed => {
+            Some(format!("{}.is_some_and(|a| {})", key.borrowed(), collection.has("a")))
+        }
+    }
+}
+
 impl Generator {
     pub(super) fn contents(&mut self, operands: &[Operand]) {
         let is_fixed = |operand: &&Operand| operand.root == Root::Initial;
@@ -70,8 +82,10 @@ impl Generator {
                     && !is_fixed(element)
             };
             for element in operands.iter().filter(is_element) {
-                self.membership(collection, element);
+                self.membership(collection.operand, element);
             }
+
+            self.pairs(collection, operands);
 
             // Other keys are the variable k, with which a clause says the same.
             if self.sorts.key() != Some(collection.key) && !is_fixed(&collection.operand) {
@@ -83,26 +97,33 @@ impl Generator {
         }
     }
 
-    /// That `collection` has `key`, if it is a collection of such keys.
-    pub(super) fn lookups(&mut self, collection: &Operand, key: &Operand) {
-        if let Some(collection) = Collection::of(collection)
-            && *collection.key == key.sort
-            && key.form != Form::Test
-        {
-            self.membership(&collection, key);
-        }
-    }
+    pub(super) fn membership(&mut self, collection: &Operand, key: &Operand) {
+        let Some(text) = contains(collection, key) else { return };
 
-    fn membership(&mut self, collection: &Collection<'_>, element: &Operand) {
-        let text = if element.is_optional() {
-            format!("{}.is_some_and(|a| {})", element.borrowed(), collection.has("a"))
-        } else {
-            collection.has(&element.reference())
-        };
-
-        let of = [element, collection.operand];
+        let of = [key, collection];
         let words = ["not_in", "in"].map(|word| format!("{}_{word}_{}", of[0].name, of[1].name));
         self.add(Kind::Test, call(text), words, &of, [core(15), core(13)]);
+    }
+
+    /// That a collection has the pair of i and a stored number.
+    fn pairs(&mut self, collection: &Collection<'_>, operands: &[Operand]) {
+        let Some((process, sort)) = self.sorts.pair(collection.key) else { return };
+        let pair = |other: &str| match process {
+            0 => format!("(i, {other})"),
+            _ => format!("({other}, i)"),
+        };
+
+        let is_key = |it: &&Operand| {
+            it.root == Root::State && it.sort == *sort && it.dimension.is_some_and(|it| it.is_key)
+        };
+        for number in operands.iter().filter(is_key) {
+            let text = match number.is_optional() {
+                true => format!("{}.map(|l| {})", number.text, pair("l")),
+                false => pair(&number.text),
+            };
+            let key = Operand { text, sort: collection.key.clone(), ..number.clone() };
+            self.membership(collection.operand, &key);
+        }
     }
 
     fn disjointness(&mut self, a: &Collection<'_>, b: &Collection<'_>) {

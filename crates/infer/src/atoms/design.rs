@@ -1,11 +1,12 @@
 //! The atoms for the design of a system, with clients and servers, old messages and timers.
 //!
-//! Besides the tests and comparisons of all passes, and those of `messages` and `bounds`:
+//! Besides the tests and comparisons of all passes, and those of `messages`, `bounds` and `laws`:
 //!
 //! | atom | example |
 //! |---|---|
 //! | a key that `init` names | `s[i].data.contains_key(&1)` |
 //! | a relation has only j | `s.forall(\|q\| q == j \|\| !s[i].granted.contains(&q))` |
+//! | i has the largest number | `s.forall(\|q\| s[q].epoch <= s[i].epoch)` |
 //! | a quorum that stores the id of i | `2 * s.count(\|q\| s[q].leader == Some(i) && s[i].timer <= s[q].timer) > s.n()` |
 //! | a majority of a role | `2 * s.count(\|q\| is_server(q) && s[q].done) > servers` |
 //! | a later event | `s.exists(\|q\| (0..s[q].events.len()).any(\|l\| is_write(q, l) && s[i].time < time(q, l)))` |
@@ -14,9 +15,10 @@ use super::bounds::Constants;
 use super::operand::{BODY, Form, Operand, Root};
 use super::relation::{Test, call, equal, less, negated};
 use super::threshold::Threshold;
-use super::{Generator, Kind, Tier, core};
+use super::{Generator, Kind, Tier, core, drop_deepest, usage};
 use crate::histories::History;
 use crate::rust::{mentions, rename};
+use crate::survey::Survey;
 use heardof_core::Sort;
 use heardof_core::typed::{Node, Typed};
 use std::collections::BTreeSet;
@@ -24,12 +26,20 @@ use std::collections::BTreeSet;
 /// The largest key that an atom names. The small systems have no larger ones.
 const MAX_NAMED_KEY: u64 = 2;
 
+/// The process that has an operand, and the one that is its key.
+const PAIRS: [[&str; 2]; 4] = [["i", "j"], ["i", "i"], ["j", "i"], ["j", "j"]];
+
 impl Generator {
-    pub(super) fn design(&mut self, typed: &Typed, operands: &[Operand]) {
+    pub(super) fn design(
+        &mut self,
+        typed: &Typed,
+        survey: &mut Survey<'_>,
+        operands: &mut Vec<Operand>,
+    ) {
         // "At most one" is a claim, and no quorum.
         self.thresholds.retain(|threshold| !threshold.is_two());
         let histories = History::all(&typed.source);
-        let constants = Constants::of(typed, &self.sorts);
+        let constants = Constants::of(typed, &self.sorts).for_scale(survey.scale());
         let is_event = |operand: &Operand| {
             let mut records =
                 typed.source.fields.iter().filter(|it| it.ghost && it.sort.as_sequence().is_some());
@@ -37,7 +47,6 @@ impl Generator {
         };
 
         // A ghost sequence records events. Their positions mean nothing, also to another process.
-        let mut operands = operands.to_vec();
         operands.retain(|it| !is_event(it) || mentions(&it.text, "k"));
         operands.retain(|it| histories.iter().all(|history| !reads(it, &history.field)));
         // Only a tuple of numbers and ids, such as a ballot, says more than its parts.
@@ -52,15 +61,21 @@ impl Generator {
                 || !matches!(it.sort, Sort::Struct(..))
                 || !it.sort.any(&is_collection)
         });
-        operands.extend(self.named_keys(typed, &operands));
+
+        let statistics = usage::statistics(typed);
+        operands.retain(|it| statistics.iter().all(|field| !reads(it, field)));
+        let idle = usage::take_idle(survey, &self.sorts, operands);
+        drop_deepest(operands);
+        usage::measure(survey, operands, "true");
+        operands.extend(self.named_keys(typed, operands));
         let is_size = |it: &mut Operand| it.root == Root::Global && it.text.contains(".count(");
         let sizes = Vec::from_iter(operands.extract_if(.., is_size));
 
-        let mut both = placed(&operands, &[["i", "j"], ["i", "i"], ["j", "i"], ["j", "j"]]);
+        let mut both = placed(operands, &PAIRS);
         both.retain(|it| !is_event(it) || !it.text.contains("s[j]"));
-        let mut of_q = placed(&operands, &[["q", "i"]]);
+        let mut of_q = placed(operands, &[["q", "i"]]);
         of_q.retain(|it| matches!(it.root, Root::State | Root::Initial) && mentions(&it.text, "q"));
-        let deadlines = constants.outlasting(&of_q);
+        let deadlines = constants.outlasting(&[&of_q[..], &placed(&idle, &[["q", "i"]])].concat());
 
         // Of local time, only the distances to the own clock have a meaning.
         let times = Vec::from_iter(both.extract_if(.., |it| constants.is_local_time(&it.sort)));
@@ -74,20 +89,23 @@ impl Generator {
         subjects.retain(|it| has_events || !it.text.contains("s[j]") && it.text != "j");
 
         self.relations(&both);
+        placed(&idle, &PAIRS).iter().for_each(|operand| self.tests(operand));
         self.bounds(&constants, &[&both[..], &times].concat(), &deadlines);
+        self.sums(survey, &constants, &subjects, &both);
 
         for operand in operands.iter().filter(|operand| operand.root == Root::State) {
             self.of_collection(operand, &subjects);
             if operand.form == Form::Test && operand.text.contains('$') {
-                self.only_for_j(&operand.at("i", "j"));
+                self.only_for_j(&operand.at("i", "j"), 15);
             }
         }
-        histories.iter().for_each(|history| self.messages(history, &both));
+        histories.iter().for_each(|history| self.messages(survey, &constants, history, &both));
         self.events(&of_q, &subjects);
 
         of_q.retain(|operand| !is_event(operand));
+        of_q.iter().for_each(|number| self.maximum(number));
         let tests = self.quorums(deadlines, &of_q, &subjects);
-        self.majorities_of_roles(&tests, &sizes, &operands);
+        self.majorities_of_roles(&tests, &sizes, operands);
         self.atoms
             .retain(|atom| atom.costs.iter().flatten().any(|(_, tier)| *tier < Tier::Extended));
     }
@@ -127,10 +145,24 @@ impl Generator {
     }
 
     /// That a test holds for no other process than j. This saves clauses a third process.
-    pub(super) fn only_for_j(&mut self, test: &Operand) {
+    pub(super) fn only_for_j(&mut self, test: &Operand, cost: u32) {
         let text = format!("s.forall(|q| q == j || !{})", rename(&test.text, "j", "q"));
         let words = [String::new(), format!("unique_{}", test.name)];
-        self.add(Kind::Comparison, call(text), words, &[test], [None, core(15)]);
+        self.add(Kind::Comparison, call(text), words, &[test], [None, core(cost)]);
+    }
+
+    /// That i has the largest value of a number of q. This also saves clauses a third process.
+    fn maximum(&mut self, number: &Operand) {
+        let has_key = ["i", "k"].iter().any(|key| mentions(&number.text, key));
+        if number.root != Root::State || number.dimension.is_none() || has_key {
+            return;
+        }
+
+        let own = Operand { text: rename(&number.text, "q", "i"), ..number.clone() };
+        let [at_most, _] = less(&own, number, &self.sorts);
+        let words = [String::new(), format!("largest_{}", number.name)];
+        let texts = call(format!("s.forall(|q| {at_most})"));
+        self.add(Kind::Comparison, texts, words, &[number], [None, core(22)]);
     }
 
     /// That some collection has an entry of a certain variant, with a part at or above an operand.
@@ -243,11 +275,24 @@ impl Generator {
             };
             let Some(member) = operands.iter().find(is_member) else { continue };
             let member = Test { texts: call(member.at("q", "q").text), word: String::new() };
+            let majority = Threshold::majority_of(&size.text);
+            for voters in operands.iter().filter(|it| it.root == Root::State && it.has_processes())
+            {
+                let voters = voters.at("i", "j");
+                let texts = match voters.is_optional() {
+                    true => call(voters.is_some_and(&majority.of_number("e.len()".into())[1])),
+                    false => majority.of_number(format!("{}.len()", voters.text)),
+                };
+                let words = ["few", "enough"].map(|word| format!("{word}_{}", voters.name));
+                self.add(Kind::Count, texts, words, &[&voters], [core(18), core(16)]);
+            }
+
             for test in tests {
-                let texts =
-                    Threshold::majority_of(&size.text).of_processes(&member.and(test).texts);
+                let texts = majority.of_processes(&member.and(test).texts);
                 let words = [String::new(), format!("majority_with_{}", test.word)];
-                self.add(Kind::Count, texts, words, &[size], [None, core(36)]);
+                // One set is easier for the prover than a set for each process.
+                let cost = if mentions(&texts[1], "i") { 36 } else { 32 };
+                self.add(Kind::Count, texts, words, &[size], [None, core(cost)]);
             }
         }
     }

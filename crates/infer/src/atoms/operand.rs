@@ -8,6 +8,7 @@
 //! among others.
 
 use super::sorts::Sorts;
+use crate::finite::Dimension;
 use crate::rust;
 use heardof_core::Sort;
 
@@ -53,6 +54,8 @@ pub(super) struct Operand {
     pub root: Root,
     /// For the test that a collection has the key `k`: the quantifier over its keys.
     pub binder: Option<String>,
+    /// For a number of a design, once it is [measured](super::usage::measure).
+    pub dimension: Option<Dimension>,
 }
 
 impl Operand {
@@ -69,6 +72,7 @@ impl Operand {
             form: Form::Plain,
             root,
             binder: None,
+            dimension: None,
         }
     }
     pub fn test(text: impl Into<String>, name: impl Into<String>, root: Root) -> Operand {
@@ -92,6 +96,21 @@ impl Operand {
     }
     pub fn is_optional(&self) -> bool {
         matches!(self.form, Form::Optional | Form::Borrowed)
+    }
+    /// Whether it is a set of processes, or a map from them.
+    pub fn has_processes(&self) -> bool {
+        let contents = self.sort.as_btree().unwrap_or(&self.sort);
+        matches!(contents, Sort::Set(key) | Sort::Map(key, _) if **key == Sort::Pid)
+    }
+    /// Whether the two are fields of different variants of one value.
+    pub fn excludes(&self, other: &Operand) -> bool {
+        self.variant().zip(other.variant()).is_some_and(|(a, b)| a.0 == b.0 && a.1 != b.1)
+    }
+    /// If it is within a variant: the text of the enum, and the path of the variant.
+    fn variant(&self) -> Option<(&str, &str)> {
+        let (arm, _) = self.text.strip_prefix("(if let ")?.split_once(PAYLOAD)?;
+        let (pattern, subject) = arm.split_once(" = ")?;
+        Some((subject, pattern.split(['(', ' ']).next()?))
     }
     /// As a reference.
     pub fn reference(&self) -> String {
@@ -293,6 +312,16 @@ impl Parts<'_> {
             if value.is_some() { ("contains_key", "keys") } else { ("contains", "iter") };
         let (argument, binder, reach) = match key {
             Sort::Pid if reach.other => ("&$", None, Reach { other: false, ..reach }),
+            _ if let Some((process, other)) = self.sorts.pair(key)
+                && reach.key
+                && reach.other
+                && self.sorts.key() == Some(other) =>
+            {
+                let (argument, pattern) = [("&($, k)", "&(_, k)"), ("&(k, $)", "&(k, _)")][process];
+                let own = format!("{text}.{keys}().filter(|e| e.{process} == $)");
+                let binder = format!("{own}.all(|{pattern}| {BODY})");
+                (argument, Some(binder), Reach { key: false, other: false, ..reach })
+            }
             _ if reach.key && self.sorts.key() == Some(key) => {
                 let (argument, pattern) =
                     if self.sorts.is_copy(key) { ("&k", "&k") } else { ("k", "k") };

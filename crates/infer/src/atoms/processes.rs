@@ -4,6 +4,7 @@
 //! Example: `const SERVER: Pid` gives `s[SERVER].log`, and the field `leader: Option<Pid>` gives
 //! `s[@].leader.map(|o| &s[o].log)`.
 
+use super::Breadth;
 use super::operand::{Form, Operand, Root, parts, referred};
 use super::phrases::{constant, last_segment};
 use super::sorts::Sorts;
@@ -15,10 +16,12 @@ use heardof_core::typed::{Expr, Function, NewOp, Node, PidOp, Ty, Typed};
 use std::collections::BTreeMap;
 
 /// The ids that the program names: by a constant, or by their index.
-pub(super) fn constants(typed: &Typed) -> Vec<Operand> {
+pub(super) fn constants(typed: &Typed, breadth: Breadth) -> Vec<Operand> {
     let id = |text: String, name: String| Operand::new(text, name, Sort::Pid, Root::Global);
     let mut by_index = BTreeMap::new();
-    for body in typed.reachable(typed.all_functions()) {
+    // The process that merely begins is like any other later on.
+    let is_lasting = |it: &&Function| breadth != Breadth::Design || !std::ptr::eq(*it, &typed.init);
+    for body in typed.reachable(typed.all_functions().filter(is_lasting)) {
         body.walk(&mut |e| {
             if let Some(index) = named_index(e) {
                 by_index.insert(index, id(format!("Pid::new({index})"), format!("p{index}")));
@@ -52,14 +55,16 @@ fn named_index(e: &Expr) -> Option<u64> {
     }
 }
 
+/// Whether an operand is an id that never changes.
+pub(super) fn is_named(id: &&Operand) -> bool {
+    id.sort == Sort::Pid
+        && id.form == Form::Plain
+        && id.root == Root::Global
+        && id.text != "s.coordinator()"
+}
+
 /// The operands of each process whose id is a constant or a parameter.
 pub(super) fn named(operands: &[Operand]) -> Vec<Operand> {
-    let is_named = |id: &&Operand| {
-        id.sort == Sort::Pid
-            && id.form == Form::Plain
-            && id.root == Root::Global
-            && id.text != "s.coordinator()"
-    };
     let is_of_state = |operand: &&Operand| {
         matches!(operand.root, Root::State | Root::Computed) && operand.text.contains("s[@]")
     };

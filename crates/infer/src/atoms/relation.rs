@@ -5,6 +5,7 @@
 
 use super::operand::{Form, Operand};
 use super::sorts::{Inclusion, Sorts};
+use heardof_core::Sort;
 
 /// A condition: its negation first, then itself.
 pub(super) type Texts = [String; 2];
@@ -71,15 +72,32 @@ pub(super) fn included(a: &Operand, b: &Operand, inclusion: Inclusion) -> Texts 
 /// That the number `a` is at most `b + distance`, or that one of them is `None`. `distance` is not
 /// optional, and all three are `Copy`.
 pub(super) fn near(a: &Operand, b: &Operand, distance: &str) -> Texts {
-    let [small, large] = [(a, "a"), (b, "b")]
-        .map(|(operand, bound)| if operand.is_optional() { bound } else { &operand.text });
-    let mut texts = [">", "<="].map(|operator| format!("{small} {operator} {large} + {distance}"));
-    for (operand, bound) in
-        [(b, "b"), (a, "a")].into_iter().filter(|(operand, _)| operand.is_optional())
-    {
-        texts = call(format!("{}.is_none_or(|{bound}| {})", operand.text, texts[1]));
+    let texts = [">", "<="].map(|operator| {
+        if_present(&[a, b], |values| format!("{} {operator} {} + {distance}", values[0], values[1]))
+    });
+    if a.is_optional() || b.is_optional() { call(texts[1].clone()) } else { texts }
+}
+
+/// A number in a type in which sums and multiples do not overflow.
+pub(super) fn widened(sort: &Sort, number: &str) -> String {
+    match sort {
+        _ if number.parse::<u64>().is_ok() => number.into(),
+        Sort::Word("u8" | "u16" | "u32") => format!("u64::from({number})"),
+        Sort::Word("i32") => format!("i64::from({number})"),
+        _ => number.into(),
     }
-    texts
+}
+
+/// That one of up to three `Copy` operands is `None`, or that their values pass a test.
+pub(super) fn if_present(operands: &[&Operand], test: impl Fn(&[&str]) -> String) -> String {
+    let bound = || operands.iter().zip(["a", "b", "c"]);
+    let values = bound().map(|(it, name)| if it.is_optional() { name } else { &it.text });
+
+    let mut text = test(&Vec::from_iter(values));
+    for (operand, name) in bound().rev().filter(|(operand, _)| operand.is_optional()) {
+        text = format!("{}.is_none_or(|{name}| {text})", operand.text);
+    }
+    text
 }
 
 /// A condition on a process q, and its words.

@@ -5,6 +5,7 @@
 //! instantiates a parameter is treated as that parameter: it is not `Copy`, and has no parts.
 
 use super::Breadth;
+use crate::histories::without_histories;
 use heardof_core::Sort;
 use heardof_core::typed::{Expr, PidOp, Typed};
 use std::collections::BTreeMap;
@@ -24,6 +25,7 @@ pub(super) struct Sorts {
     /// The sorts of literals and arithmetic results.
     numbers: Vec<Sort>,
     key: Option<Sort>,
+    breadth: Breadth,
 }
 
 impl Sorts {
@@ -38,6 +40,7 @@ impl Sorts {
             ordered: typed.ordered.clone(),
             numbers: typed.numbers.iter().cloned().collect(),
             key: None,
+            breadth,
         };
 
         // Arithmetic on ids depends on their order.
@@ -52,12 +55,12 @@ impl Sorts {
             sorts.ordered.retain(|sort| *sort != Sort::Pid);
         }
         let mut uses = BTreeMap::new();
-        sorts.count_keys(&typed.source.state, breadth, &mut uses);
+        sorts.count_keys(&without_histories(&typed.source), &mut uses);
         sorts.key = uses.into_iter().max_by_key(|(_, count)| *count).map(|(sort, _)| sort);
         sorts
     }
 
-    fn count_keys(&self, sort: &Sort, breadth: Breadth, uses: &mut BTreeMap<Sort, usize>) {
+    fn count_keys(&self, sort: &Sort, uses: &mut BTreeMap<Sort, usize>) {
         let (key, inner): (Option<&Sort>, Vec<&Sort>) = match sort {
             _ if self.is_generic(sort) => return,
             _ if let Some(element) = sort.as_sequence() => (Some(&Sort::Nat), vec![element]),
@@ -66,16 +69,29 @@ impl Sorts {
             Sort::Option(content) => (None, vec![content]),
             Sort::Tuple(items) => (None, items.iter().collect()),
             Sort::Struct(_, fields) => (None, fields.iter().map(|(_, sort)| sort).collect()),
-            Sort::Enum(_, variants) if breadth == Breadth::Design => (
+            Sort::Enum(_, variants) if self.breadth == Breadth::Design => (
                 None,
                 variants.iter().flat_map(|(_, fields)| fields).map(|(_, sort)| sort).collect(),
             ),
             _ => return,
         };
+        let key = key.map(|key| self.pair(key).map_or(key, |(_, other)| other));
         if let Some(key @ (Sort::Nat | Sort::Word(_) | Sort::Text | Sort::Phase)) = key {
             *uses.entry(key.clone()).or_default() += 1;
         }
-        inner.into_iter().for_each(|sort| self.count_keys(sort, breadth, uses));
+        inner.into_iter().for_each(|sort| self.count_keys(sort, uses));
+    }
+
+    /// If atoms take this key apart into a process and another part: the position of the process,
+    /// and the sort of the other.
+    pub fn pair<'s>(&self, key: &'s Sort) -> Option<(usize, &'s Sort)> {
+        let Sort::Tuple(parts) = key else { return None };
+        let pair = match &parts[..] {
+            [Sort::Pid, other] => (0, other),
+            [other, Sort::Pid] => (1, other),
+            _ => return None,
+        };
+        (self.breadth == Breadth::Design && self.is_copy(key)).then_some(pair)
     }
 
     /// The sort of the variable `k`: that of the keys of most collections, apart from processes.

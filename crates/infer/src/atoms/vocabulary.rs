@@ -74,7 +74,7 @@ pub(super) fn operands(
         )
     }));
     all.extend(globals(typed, sorts, breadth));
-    all.extend(processes::constants(typed));
+    all.extend(processes::constants(typed, breadth));
 
     let stored = processes::stored(typed, sorts, &all);
     if breadth > Breadth::Types {

@@ -21,6 +21,8 @@ use std::rc::Rc;
 
 /// The most nodes of a circuit, and the most remembered subterms.
 const MAX_NODES: usize = 2_000_000;
+/// The most branches of all look-ups. Those in a set of messages add few nodes, but take time.
+const MAX_BRANCHES: u64 = 20_000_000;
 /// The most values that a sum can have.
 const MAX_VALUES: usize = 256;
 /// The most free variables of a subterm. Their values are the bytes of a `u128`.
@@ -90,6 +92,8 @@ pub(super) struct Grounder<'a> {
     quantifiers: FxHashMap<Term, Rc<Quantifier>>,
     /// How many values were computed.
     pub computed: u64,
+    /// How many branches the look-ups had.
+    pub branches: u64,
 }
 
 /// The variables of a quantifier.
@@ -121,6 +125,7 @@ impl<'a> Grounder<'a> {
             messages: BTreeMap::new(),
             quantifiers: FxHashMap::default(),
             computed: 0,
+            branches: 0,
         };
         for &history in open.symbols.histories.keys() {
             let all = grounder.messages_of(history, 0);
@@ -169,6 +174,7 @@ impl<'a> Grounder<'a> {
         if free.len() > MAX_FREE_VARIABLES
             || self.circuit.len() > MAX_NODES
             || self.known.len() > MAX_NODES
+            || self.branches > MAX_BRANCHES
         {
             return Err(Unsupported);
         }
@@ -196,6 +202,17 @@ impl<'a> Grounder<'a> {
                 if self.open.symbols.identities.contains(fun) && arguments.len() == 1 =>
             {
                 self.value(arguments[0])?
+            }
+            TermNode::App(fun, arguments)
+                if let Some(sum) = terms.sum(*fun).filter(|sum| sum.total == *fun)
+                    && self.dimensions.is_design() =>
+            {
+                let parameters = self.numbers(arguments)?;
+                let keys = self.range(sum.key())?.map(Number::constant);
+                let parts =
+                    keys.map(|key| self.apply(sum.summand, &[&parameters[..], &[key]].concat()));
+                let parts = Vec::from_iter(parts);
+                self.add(&parts)?
             }
             TermNode::App(fun, arguments) => {
                 let arguments = self.numbers(arguments)?;
@@ -229,7 +246,11 @@ impl<'a> Grounder<'a> {
             }),
             TermNode::Le(a, b) => Value::Truth(self.at_most(*a, *b)?),
             TermNode::Lt(a, b) => Value::Truth(!self.at_most(*b, *a)?),
-            TermNode::Add(parts) => self.add(parts)?,
+            TermNode::Add(parts) => {
+                let parts =
+                    parts.iter().map(|part| self.value(*part)).collect::<Grounded<Vec<_>>>()?;
+                self.add(&parts)?
+            }
             TermNode::Mul(factor, number) => match self.value(*number)? {
                 Value::Unbounded(sum) => {
                     Value::Unbounded(Linear::default().plus(*factor, &sum).into())
@@ -274,8 +295,7 @@ impl<'a> Grounder<'a> {
         Ok(sides[0].number().at_most(&mut self.circuit, &sides[1].number()))
     }
 
-    fn add(&mut self, parts: &[Term]) -> Grounded<Value> {
-        let parts = parts.iter().map(|part| self.value(*part)).collect::<Grounded<Vec<_>>>()?;
+    fn add(&mut self, parts: &[Value]) -> Grounded<Value> {
         if parts.iter().any(Value::is_unbounded) {
             let add = |sum: Linear, part: &Value| sum.plus(1, &part.linear(&mut self.circuit));
             return Ok(Value::Unbounded(parts.iter().fold(Linear::default(), add).into()));
@@ -467,6 +487,7 @@ impl<'a> Grounder<'a> {
     }
     /// Chooses among the entries whose first arguments are `key`.
     fn look_up(&mut self, fun: Fun, arguments: &[Number], key: &mut Vec<i64>) -> Value {
+        self.branches += 1;
         if !self.may_be_sent(fun, key) {
             return Value::Truth(Wire::FALSE);
         }

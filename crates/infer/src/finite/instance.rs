@@ -153,7 +153,8 @@ impl<'a> Instance<'a> {
         match instance.ground() {
             Ok(()) => Ok(instance),
             Err(Unsupported) => {
-                Err((instance.grounder.computed + instance.nodes() as u64) * GROUNDING_WORK)
+                let Grounder { computed, branches, .. } = instance.grounder;
+                Err((computed + instance.nodes() as u64) * GROUNDING_WORK + 2 * branches)
             }
         }
     }
@@ -266,6 +267,11 @@ impl<'a> Instance<'a> {
             }
         }
         if is_decided { Outcome::Follows(needed.into_iter().collect()) } else { Outcome::Unknown }
+    }
+
+    pub fn has_initial_state(&mut self) -> bool {
+        let wires = self.hypotheses(Stage::Initial);
+        wires.is_ok_and(|wires| matches!(self.solve(Stage::Initial, &wires), Answer::Satisfiable))
     }
 
     /// Whether `formula` can hold in an initial state.

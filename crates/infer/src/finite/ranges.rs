@@ -24,7 +24,8 @@ const MAX_NUMERAL: i64 = 12;
 pub(crate) struct Size {
     /// The number of processes.
     pub n: i64,
-    /// The length of the longest sequence, and the largest key of a map.
+    /// The length of the longest sequence, and the largest key of a map. From 3 on, a design also
+    /// has wider ranges for its other numbers.
     pub longest: i64,
 }
 
@@ -36,6 +37,28 @@ impl Size {
     /// The lattice is that of the subsets of so many elements.
     pub(super) fn lattice_bits(self) -> u32 {
         if self.n <= 3 { 3 } else { 2 }
+    }
+}
+
+/// What the algorithm does with the numbers of one dimension.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Dimension {
+    class: Place,
+    pub is_calculated: bool,
+    /// Whether it combines them with a constant above 1.
+    pub has_constants: bool,
+    pub is_key: bool,
+    /// Whether it adds or subtracts two of them.
+    pub has_sums: bool,
+}
+
+impl Dimension {
+    /// Two timers can run in step without ever meeting in the program, and so can two counters.
+    pub fn is_akin(self, other: Dimension) -> bool {
+        self == other
+            || self.is_calculated
+                && other.is_calculated
+                && self.has_constants == other.has_constants
     }
 }
 
@@ -52,8 +75,12 @@ pub(crate) struct Dimensions {
     calculated: BTreeSet<Place>,
     /// The dimensions that are compared with a negative numeral.
     negative: BTreeSet<Place>,
-    /// The dimensions that are no keys, and that the algorithm combines with large constants.
-    large: BTreeSet<Place>,
+    /// The largest constant above 1 that each dimension is combined with.
+    constants: BTreeMap<Place, i64>,
+    /// The dimensions in which the algorithm adds or subtracts two numbers.
+    summed: BTreeSet<Place>,
+    /// The dimensions to which it adds a small constant above 1.
+    shifted: BTreeSet<Place>,
     /// Whether they are those of [`Dimensions::for_design`].
     is_design: bool,
     /// Whether some numbers are keys, and whether these are compared with counts.
@@ -98,7 +125,9 @@ impl Dimensions {
             ordered,
             calculated,
             negative,
-            large: BTreeSet::new(),
+            constants: BTreeMap::new(),
+            summed: BTreeSet::new(),
+            shifted: BTreeSet::new(),
             is_design: false,
             has_keys,
             round,
@@ -110,6 +139,18 @@ impl Dimensions {
     fn note(&mut self, terms: &Terms, term: Term) {
         match *terms.node(term) {
             TermNode::Var(variable) => _ = self.variables.insert(variable),
+            TermNode::Add(ref parts) => {
+                let mut classes =
+                    parts.iter().filter_map(|part| self.classes.of_term(terms, *part));
+                self.summed.extend(classes.nth(1));
+                if parts
+                    .iter()
+                    .flat_map(|it| numerals(terms, *it))
+                    .any(|it| (2..=MAX_NUMERAL).contains(&it))
+                {
+                    self.shifted.extend(self.classes.of_term(terms, term));
+                }
+            }
             TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b)
                 if terms.sort(a).is_number() =>
             {
@@ -122,10 +163,9 @@ impl Dimensions {
                     self.calculated.insert(class);
                 }
 
-                let is_bounded =
-                    self.classes.is_key(class) || class == self.classes.of(Place::Count);
-                if !is_bounded && [a, b].iter().any(|side| has_large_constant(terms, *side)) {
-                    self.large.insert(class);
+                if let constant @ 2.. = largest_constant(terms, a).max(largest_constant(terms, b)) {
+                    let largest = self.constants.entry(class).or_default();
+                    *largest = constant.max(*largest);
                 }
                 for numeral in [a, b].into_iter().flat_map(|side| numerals(terms, side)) {
                     if numeral < 0 {
@@ -148,16 +188,82 @@ impl Dimensions {
 
     /// Numbers with large constants have no bounds, counters of all dimensions are comparable, and
     /// the range of a value does not depend on n.
-    pub fn for_design(self) -> Dimensions {
+    pub fn for_design(mut self) -> Dimensions {
+        // A window of 3 can only move where numbers go beyond 3.
+        let counts = self.classes.of(Place::Count);
+        let mut small = self.constants.clone();
+        small.retain(|class, constant| *class != counts && *constant <= MAX_NUMERAL);
+
+        // Otherwise its range alone would keep a short timer below a long one.
+        let is_timer =
+            |class: &Place| self.calculated.contains(class) && !self.classes.is_key(*class);
+        let longest = small.iter().filter(|it| is_timer(it.0)).map(|it| *it.1).max();
+        for (class, constant) in small {
+            self.numerals.insert(class, longest.filter(|_| is_timer(&class)).unwrap_or(constant));
+        }
         Dimensions { is_design: true, ..self }
     }
 
+    /// Whether it computes a deadline or the end of a window. The second one needs a wide range.
+    pub fn has_offsets(&self) -> bool {
+        self.shifted
+            .iter()
+            .any(|class| *class != self.classes.of(Place::Count) && !self.is_large(*class))
+    }
+
     pub fn has_large_constants(&self) -> bool {
-        !self.large.is_empty()
+        self.constants.keys().any(|class| self.is_large(*class))
+    }
+
+    /// Whether a small system lacks most steps, because keys or messages have large constants.
+    pub fn has_large_keys(&self) -> bool {
+        self.constants.iter().any(|(class, it)| *it > MAX_NUMERAL && self.classes.is_key(*class))
+    }
+
+    /// Whether a dimension has a constant that no range includes, and needs no range.
+    fn is_large(&self, class: Place) -> bool {
+        self.constants.get(&class).is_some_and(|constant| *constant > MAX_NUMERAL)
+            && !self.classes.is_key(class)
+            && class != self.classes.of(Place::Count)
     }
 
     pub(super) fn is_unbounded(&self, fun: Fun) -> bool {
-        self.is_design && self.large.contains(&self.classes.of(Place::Result(fun)))
+        self.is_design && self.is_large(self.classes.of(Place::Result(fun)))
+    }
+
+    /// The dimension of the number, or the part of a message, that a formula equates with `marker`.
+    pub fn compared_with(&self, terms: &Terms, formula: Term, marker: i64) -> Option<Dimension> {
+        let all = subterms(terms, &[formula]);
+        let number = all.iter().find_map(|term| match *terms.node(*term) {
+            TermNode::Eq(a, b) if numerals(terms, b) == [marker] => Some(a),
+            TermNode::Eq(a, b) if numerals(terms, a) == [marker] => Some(b),
+            _ => None,
+        })?;
+
+        // A part of a variant is a choice between its variable and a filler.
+        let content = |mut term| {
+            while let TermNode::Ite(_, then, _) = terms.node(term) {
+                term = *then;
+            }
+            term
+        };
+        let of_part = || {
+            let mut lookups = all.iter().flat_map(|term| self.lookups(terms, *term));
+            Some(lookups.find(|(_, key)| content(*key) == content(number))?.0)
+        };
+
+        let class = self.classes.of_term(terms, number).or_else(of_part)?;
+        Some(Dimension {
+            class,
+            is_calculated: self.calculated.contains(&class),
+            has_constants: self.constants.contains_key(&class),
+            is_key: self.classes.is_key(class),
+            has_sums: self.summed.contains(&class),
+        })
+    }
+
+    pub(super) fn is_design(&self) -> bool {
+        self.is_design
     }
 
     pub fn has_keys(&self) -> bool {
@@ -278,7 +384,7 @@ impl Dimensions {
                 .numerals
                 .iter()
                 .filter(|(class, _)| self.is_design && self.classes.is_key(**class));
-            let named = of_keys.map(|(_, numeral)| self.beyond(*numeral));
+            let named = of_keys.map(|(class, numeral)| self.beyond(*class, *numeral, size));
             range = 0..=named.chain(counts).fold(longest, i64::max);
         }
         *range.start()
@@ -287,7 +393,10 @@ impl Dimensions {
     }
 
     /// The end of a range with this numeral. A timer is still above it after one tick.
-    fn beyond(&self, numeral: i64) -> i64 {
+    fn beyond(&self, class: Place, numeral: i64, size: Size) -> i64 {
+        if self.is_design && size.longest > 2 && self.shifted.contains(&class) {
+            return 2 * numeral + 2;
+        }
         numeral + 1 + i64::from(self.is_design && numeral > 1)
     }
 
@@ -300,14 +409,16 @@ impl Dimensions {
             Sort::Opaque(_) => return 0..=(1 << size.lattice_bits()) - 1,
             _ if is_count => (size.n + 1).max(LARGEST),
             Sort::Int if self.classes.is_key(place) => size.longest,
-            Sort::Value if self.is_design => LARGEST,
+            Sort::Value if self.is_design => LARGEST.max(size.longest + 1),
             Sort::Value if size.n != 3 && !self.ordered.contains(&class) => LARGEST - 1,
             Sort::Value if size.n > 4 => LARGEST - 1,
             _ => LARGEST,
         };
         // -1 stands for `None` in an option of a count, a phase or a numeral.
         -i64::from(sort != Sort::Value || self.negative.contains(&class))
-            ..=largest.max(self.numerals.get(&class).map_or(0, |numeral| self.beyond(*numeral)))
+            ..=largest.max(
+                self.numerals.get(&class).map_or(0, |numeral| self.beyond(class, *numeral, size)),
+            )
     }
 }
 
@@ -320,19 +431,20 @@ fn numerals(terms: &Terms, number: Term) -> Vec<i64> {
     }
 }
 
-/// Whether a number has a constant that no range includes, other than the limit of a type.
-fn has_large_constant(terms: &Terms, number: Term) -> bool {
+/// Whether a constant is probably the limit of a type.
+fn is_limit(size: u64) -> bool {
+    size >= i32::MAX as u64 || [7, 8, 15, 16].iter().any(|bits| size.abs_diff(1 << bits) <= 1)
+}
+
+/// The largest absolute constant of a number, other than the limit of a type.
+fn largest_constant(terms: &Terms, number: Term) -> i64 {
     match *terms.node(number) {
-        TermNode::Int(numeral) => {
-            let size = numeral.unsigned_abs();
-            let is_limit = [7, 8, 15, 16].iter().any(|bits| size.abs_diff(1 << bits) <= 1);
-            (MAX_NUMERAL as u64 + 1..i32::MAX as u64).contains(&size) && !is_limit
+        TermNode::Int(numeral) if !is_limit(numeral.unsigned_abs()) => numeral.abs(),
+        TermNode::Card(_) | TermNode::App(..) => 0,
+        _ => {
+            let parts = terms.children(number).into_iter().filter(|it| terms.sort(*it).is_number());
+            parts.map(|part| largest_constant(terms, part)).max().unwrap_or(0)
         }
-        TermNode::Card(_) => false,
-        _ => terms
-            .children(number)
-            .into_iter()
-            .any(|part| terms.sort(part).is_number() && has_large_constant(terms, part)),
     }
 }
 

@@ -40,8 +40,10 @@ impl Search<'_> {
 
     /// Whether a long run violates an item. Then an allowed row does too.
     fn fails_in_runs(&mut self, (round, clause): Item) -> bool {
-        let Source::Runs(Some(runs)) = &mut self.source else { return false };
-        let rows = runs.refute(round, &self.clauses[clause]);
+        let Source::Runs(runs) = &mut self.source else { return false };
+        let mut violations = runs.iter_mut().map(|it| it.refute(round, &self.clauses[clause]));
+        let Some(rows) = violations.find(|rows| !rows.is_empty()) else { return false };
+
         self.sampled[round].extend(rows.clone());
         self.allowed[round].extend(rows) > 0
     }

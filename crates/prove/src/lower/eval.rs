@@ -94,6 +94,8 @@ pub(super) struct Eval<'w, 'a> {
     read_only: usize,
     /// Whether what is evaluated has to be defined, or is evaluated for its value only.
     owes: bool,
+    /// Whether `Roles::only` is taken to be defined. Only the atoms of a search do that.
+    pub(super) trusts_roles: bool,
     /// How much of `scope` and of `path` obligations leave out: see [`Eval::deferring`].
     deferred: (usize, usize),
     /// How many side conditions and branches were skipped. Soundness does not depend on this
@@ -141,6 +143,7 @@ impl<'w, 'a> Eval<'w, 'a> {
             vars,
             read_only,
             owes: true,
+            trusts_roles: false,
             deferred,
             skipped: 0,
             obligations,
@@ -358,7 +361,10 @@ impl<'w, 'a> Eval<'w, 'a> {
                 format!("`{}` takes {} arguments", function.name, function.params.len()),
             );
         }
-        let member = self.only_member(function, &arguments)?;
+        let member = match self.only_member(function, &arguments)? {
+            Some(member) if self.trusts_roles => return Ok((member, arguments)),
+            member => member,
+        };
         let parameters =
             function.params.iter().map(|variable| variable.id).zip(arguments).collect();
         let outer = std::mem::replace(&mut self.vars, parameters);

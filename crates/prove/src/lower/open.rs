@@ -14,7 +14,7 @@
 use super::bounds::check_value;
 use super::conditions::{Assembly, Draft, after};
 use super::dependencies::{Basis, Conclusion};
-use super::eval::{Eval, Obligation, closure, trouble};
+use super::eval::{Eval, closure, trouble};
 use super::nested::filler;
 use super::record::{Meaning, Reserved, Selector, Whole};
 use super::substitute::as_terms;
@@ -30,7 +30,7 @@ use crate::requirement::Subject;
 use crate::term::{Fun, Sort, Term, Terms, Var};
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind};
-use heardof_core::typed::{Expr, Lambda, Node, Pattern, Spec, SystemOp, Typed};
+use heardof_core::typed::{Lambda, Pattern, Spec, SystemOp, Typed};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An algorithm as a transition system, with atoms.
@@ -48,8 +48,8 @@ pub struct Open {
     pub messages: BTreeMap<String, Vec<Var>>,
     /// That none of these processes is Byzantine.
     pub correct: Term,
-    /// In the order of their functions. An atom is `None` if it has no formula, or may be
-    /// undefined.
+    /// In the order of their functions. An atom is `None` if it has no formula, or if it may be
+    /// undefined and is not marked as an invariant.
     pub atoms: Vec<Option<OpenAtom>>,
     /// What holds in initial states.
     pub initial: Vec<Term>,
@@ -270,6 +270,8 @@ impl<'a> Assembly<'a> {
 
         let mut eval = Eval::new(&mut self.world);
         eval.systems = places.map(Some);
+        // An atom names the only member of a role only if the program does.
+        eval.trusts_roles = true;
         spec.function
             .params
             .iter()
@@ -298,23 +300,8 @@ impl<'a> Assembly<'a> {
         let formula = eval.as_scalar(at, value)?;
 
         // An atom takes its constant ids from the program, which needs them to exist too.
-        // The same goes for the only member of a role, whose obligations have no line.
-        let algorithm = eval.world.algorithm;
-        let is_member = |e: &Expr| match e.node {
-            Node::Call(callee, _) => algorithm.function(callee).name == "Roles::only",
-            _ => false,
-        };
-        let unwraps = |e: &Expr| match e.node {
-            Node::Builtin(op, _) => matches!(op.name(), "unwrap" | "expect"),
-            _ => false,
-        };
-        let is_of_role = |obligation: &Obligation| {
-            pair.body.any(&is_member)
-                && !pair.body.any(&unwraps)
-                && obligation.at.line == 0
-                && matches!(obligation.what, "assert" | "unwrap")
-        };
-        if eval.obligations.iter().any(|it| it.what != "pid" && !is_of_role(it)) {
+        let is_partial = eval.obligations.iter().any(|it| it.what != "pid");
+        if is_partial && !matches!(spec.kind, SpecKind::Invariant(_)) {
             return trouble(at, "an atom is defined in every state");
         }
         let formula = eliminate(&mut self.world.terms, formula);
