@@ -29,7 +29,7 @@ use std::str::FromStr;
 /// commands with tag 2 since 3, groups and stamped journals since 4, forced seals since 5, and
 /// rules 2 in stamps since 6. Earlier releases report nothing. An operator can
 /// [hold](crate::cluster::formats) what is new from 5 on.
-pub(crate) const PROTOCOL: u32 = 6;
+pub(crate) const PROTOCOL: u32 = 7;
 
 /// The identity of a cluster: a random number that is drawn once, and that all its replicas store.
 /// It is shown as 32 hexadecimal digits.

@@ -30,11 +30,13 @@ pub enum Release {
     V0_1_3,
     /// Release 0.1.4.
     V0_1_4,
+    /// Release 0.1.5.
+    V0_1_5,
 }
 
 /// Each release with its version and its protocol, the oldest first.
-const RELEASES: [(Release, &str, u32); 2] =
-    [(Release::V0_1_3, "0.1.3", 4), (Release::V0_1_4, "0.1.4", 5)];
+const RELEASES: [(Release, &str, u32); 3] =
+    [(Release::V0_1_3, "0.1.3", 4), (Release::V0_1_4, "0.1.4", 5), (Release::V0_1_5, "0.1.5", 6)];
 
 const _: () = assert!(
     RELEASES[RELEASES.len() - 1].2 + 1 >= PROTOCOL,
