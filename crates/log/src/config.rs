@@ -37,9 +37,9 @@ pub struct Config {
     /// The folder with this replica's certificate ([`Location::certificate_names`]) and that of the
     /// authority: then all connections use TLS.
     pub certificates: Option<PathBuf>,
-    /// The version of proposed commands; `None` means [`State::VERSION`](crate::State::VERSION).
-    /// For a rolling upgrade, first restart every replica with the new program and the old version
-    /// here, then again without it.
+    /// The version of proposed commands; `None` means the newest [version](crate::State::VERSION)
+    /// that all replicas understand. Set the old version here to keep the way back to the old
+    /// program after the last replica has the new one.
     pub propose_as: Option<u16>,
     /// How often the replicas compare their states, by the clock of the log; the same on all of
     /// them. Zero: never.

@@ -87,6 +87,11 @@ impl StateMachine for BoxedMachine<'_> {
     }
 
     #[inline]
+    fn used_version(&self) -> u16 {
+        self.0.used_version()
+    }
+
+    #[inline]
     fn program_version(&self) -> u32 {
         self.0.program_version()
     }

@@ -39,6 +39,7 @@ mod strings;
 mod subscription;
 #[cfg(test)]
 mod tests;
+mod version;
 mod waiters;
 mod warnings;
 
@@ -331,7 +332,8 @@ impl<S: Replicated> Log<S> {
             bytes.rotate_left(length);
         }
         let kind = if tag.is_some() { RecordKind::Tagged } else { RecordKind::Last };
-        self.0.0.propose(bytes, Proposal { kind, reply }, wake);
+        let required = S::Executor::required_version(command);
+        self.0.0.propose(bytes, Proposal { kind, required, reply }, wake);
     }
 
     /// Reads the state as of now: with the effect of every command that was answered anywhere
@@ -387,6 +389,13 @@ impl<S: Replicated> Log<S> {
     ) -> Pending<(T, Subscription<S>)> {
         let entries = self.0.0.entries.clone();
         self.ask(|state, last_index| (read(state), Subscription::new(entries, last_index)))
+    }
+
+    /// The [version](State::VERSION) as which this replica proposes now: the newest one that all
+    /// replicas understand, unless [`Config::propose_as`] is set. While a member does not answer,
+    /// it is the newest one in the log. `None` if commands wait until the replica is ready.
+    pub fn command_version(&self) -> Option<u16> {
+        self.0.0.board.command_version()
     }
 
     /// The current metrics of this replica.

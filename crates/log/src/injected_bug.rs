@@ -114,6 +114,8 @@ heardof_core::bugs! {
     TagTooNew "tag-too-new",
     /// Commands are grouped although a member of an earlier release cannot read that.
     GroupTooNew "group-too-new",
+    /// A program proposes its own version of the commands, whatever the other members understand.
+    NewestVersionProposed "newest-version-proposed",
     /// A hold of the formats binds only the replica that was started with it.
     HoldNotShared "hold-not-shared",
     /// A subscriber is not told that a snapshot has replaced entries.

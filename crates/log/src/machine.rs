@@ -188,6 +188,11 @@ pub trait StateMachine {
     /// the result as a snapshot.
     fn begin_history(&mut self, _now: u64) {}
 
+    /// The newest [version](crate::State::VERSION) of its executed commands; 0 before the first.
+    #[doc(hidden)]
+    fn used_version(&self) -> u16 {
+        0
+    }
     /// The following commands are of this slot, or the following snapshot precedes it.
     #[doc(hidden)]
     fn enter_slot(&mut self, _slot: u64) {}

@@ -10,6 +10,7 @@
 //!   answers LAYOUT FIELDS SERIES SLOT:SUM,..        the running digest of a state on disk
 //!   protocol 6 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
 //!   formats FINALIZED HOLD LEARNERS                 protocols: the final one, the held one, the least one of its learners
+//!   versions USED UNDERSTOOD                        of commands: the newest in its log, and the newest that it and its learners know
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
 //!   conflict SLOT                                   the sender stops, because two logs differ before that slot
@@ -133,6 +134,7 @@ pub struct Health {
     /// one of the members and learners, up to 4; 0 until all members have reported theirs.
     pub(crate) protocol: u32,
     pub(crate) formats: Formats,
+    pub(crate) versions: VersionSurvey,
     /// It is ready, and no replica has reported more slots than it has applied.
     pub(crate) is_caught_up: bool,
     pub(crate) segment: Segment,
@@ -209,6 +211,24 @@ impl Health {
     }
 }
 
+/// The [versions of the commands](crate::State::VERSION) at one replica.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct VersionReport {
+    /// The newest one that it has executed; 0 before the first command.
+    pub(crate) used: u16,
+    /// The newest one that it and its learners understand.
+    pub(crate) understood: u16,
+}
+
+/// The same for all replicas that answer.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct VersionSurvey {
+    pub(crate) used: u16,
+    pub(crate) understood: u16,
+    /// All members answer.
+    pub(crate) is_complete: bool,
+}
+
 /// The sender of a heartbeat.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Sender {
@@ -248,6 +268,7 @@ pub(crate) struct Heartbeat {
     /// Earlier releases send none of the following.
     pub(crate) epoch: Option<Epoch>,
     pub(crate) formats: Option<FormatReport>,
+    pub(crate) versions: Option<VersionReport>,
     pub(crate) credentials: Credentials,
     /// Slots, and the hash of the log before each.
     pub(crate) histories: Vec<(u64, NonZeroU64)>,
@@ -349,6 +370,12 @@ impl Heartbeat {
                 ["formats", finalized, hold, learners, ..] => {
                     beat.formats = Some(FormatReport::parse(finalized, hold, learners)?)
                 }
+                ["versions", used, understood, ..] => {
+                    beat.versions = Some(VersionReport {
+                        used: used.parse().ok()?,
+                        understood: understood.parse().ok()?,
+                    })
+                }
                 ["cluster", ..] => beat.credentials = Credentials::Chartered(line.parse().ok()?),
                 ["founders", ref founders @ ..] => {
                     beat.credentials = Credentials::Founded(Founders::parse(founders)?)
@@ -419,6 +446,9 @@ impl fmt::Display for Heartbeat {
             writeln!(f, "protocol {} {} {}", epoch.protocol, epoch.number, epoch.members)
         })?;
         self.formats.iter().try_for_each(|formats| writeln!(f, "{formats}"))?;
+        if let Some(VersionReport { used, understood }) = self.versions {
+            writeln!(f, "versions {used} {understood}")?;
+        }
         match &self.credentials {
             Credentials::EarlierRelease => {}
             Credentials::Founded(founders) => writeln!(f, "founders{founders}")?,
@@ -462,8 +492,8 @@ mod tests {
     fn a_heartbeat_of_a_later_version_is_understood() {
         let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
                     leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
-                    state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\nwaiting\nunheard 0,2\n\
-                    pace 9\nfollows\n";
+                    state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\nversions 1 2\n\
+                    waiting\nunheard 0,2\npace 9\nfollows\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         for read in [text, &later] {
             assert_eq!(Heartbeat::parse(read).map(|beat| beat.to_string()).as_deref(), Some(text));

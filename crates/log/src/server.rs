@@ -30,6 +30,7 @@
 
 mod catch_up;
 mod clients;
+mod command_versions;
 mod comparison;
 mod dispatch;
 mod events;
@@ -59,6 +60,7 @@ use clients::connections::{Connection, Connections, WAITING, session_of};
 use clients::embedded::Sessions;
 use clients::handle::{Calls, Handle, ServerState};
 use clients::waiting::Waiting;
+use command_versions::CommandVersions;
 use comparison::Comparison;
 pub use dispatch::is_equal;
 use events::Events;
@@ -147,6 +149,7 @@ pub struct Server<S, F: Protocol> {
     histories: Histories,
     comparison: Comparison,
     versions: Versions,
+    command_versions: CommandVersions,
     formats: Negotiation,
     polls: UnansweredPolls,
     outgoing: Outgoing,
@@ -237,6 +240,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             peers: Peers::new(me, &members, directory, config),
             identity: Identity::new(replica.credentials()),
             histories: Histories::new(n),
+            command_versions: CommandVersions::new(members.epoch, me, n),
             formats: Negotiation::new(n, replica.membership.formats(), config.hold),
             changes: Changes::new(&replica, disk.is_some()),
             startup: Startup::new(me.index() as u16, replica.life(), n),
@@ -615,6 +619,8 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
 
                     self.replace_link(to, None);
                     self.table.note_disconnect(to);
+                    self.command_versions.note_disconnect(to);
+                    self.health.versions = self.survey_versions();
                     self.timing.note_disconnect(peer, has_commands);
                     self.catch_up.note_disconnect(to, self.now);
                 }

@@ -85,6 +85,11 @@ pub trait Tables: 'static {
     /// earlier has begun with such a schema, which must not change.
     const ALLOWS_FAILING_DEFAULTS: bool = false;
 
+    /// As [`State::required_version`](crate::State::required_version).
+    fn required_version(_command: &Self::Command) -> u16 {
+        0
+    }
+
     /// Executes a command on a `rusqlite::Connection`. It may be undone and called again, so
     /// it must have no other effect. It must not configure the connection.
     ///
@@ -182,6 +187,10 @@ impl<T: Tables> DiskState for Sqlite<T> {
     const VERSION: u16 = T::VERSION;
     const RETIRED_FIELDS: &'static [&'static str] = T::RETIRED_FIELDS;
     const ANSWERS: Answers<T::Answer> = T::ANSWERS;
+
+    fn required_version(command: &T::Command) -> u16 {
+        T::required_version(command)
+    }
 
     fn apply(&mut self, command: T::Command, entry: &Entry) -> Result<T::Answer, StorageError> {
         self.apply_stamped(command, entry, Some(self.stamp))

@@ -127,6 +127,15 @@ fn an_upgrade_can_be_undone_until_the_new_version_is_proposed() -> Fallible {
 
 #[test]
 #[ignore = "slow"]
+fn a_canary_leaves_its_state_to_the_old_program() -> Fallible {
+    let members = members("canary-on-disk", 2);
+    let _old = open::<1>(&members[0]);
+    run_once::<2>(&members[1])?;
+    run_once::<1>(&members[1])
+}
+
+#[test]
+#[ignore = "slow"]
 fn one_wrong_answer_stops_its_replica_although_no_command_follows() -> Fallible {
     let members = members("wrong-answer", 3);
     let opening: Vec<_> = members.iter().map(open::<1>).collect();

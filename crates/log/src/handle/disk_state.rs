@@ -57,6 +57,11 @@ pub trait DiskState: Sized + Send + 'static {
     /// the answers of all commands, so those must be deterministic.
     const ANSWERS: Answers<Self::Answer> = Answers::NOT_KEPT;
 
+    /// As [`State::required_version`](crate::State::required_version).
+    fn required_version(_command: &Self::Command) -> u16 {
+        0
+    }
+
     /// Executes a command in the open batch, and begins one if there is none. Later commands and
     /// reads must see its effect.
     ///

@@ -11,9 +11,10 @@ pub enum Error {
     #[error("not executed: the replica was closed")]
     Closed,
     /// The command would not be read back unchanged, is longer than
-    /// [`MAX_PROPOSAL`](crate::MAX_PROPOSAL), or finds [`MAX_QUEUED`](crate::MAX_QUEUED) bytes
-    /// waiting in a log that makes no progress. It was not executed.
-    /// [`is_transient`](Error::is_transient) tells the last case from the others.
+    /// [`MAX_PROPOSAL`](crate::MAX_PROPOSAL), finds [`MAX_QUEUED`](crate::MAX_QUEUED) bytes
+    /// waiting in a log that makes no progress, or
+    /// [needs a later version](crate::State::required_version). It was not executed.
+    /// [`is_transient`](Error::is_transient) tells the last two cases from the others.
     #[error("not executed: {0}")]
     Refused(String),
     /// The command may have been executed: the replica stopped before it knew the outcome, or

@@ -65,9 +65,12 @@ pub(crate) trait Executor: Sized + 'static {
         if Self::HAS_STAMPS { super::stamp::split(command).1 } else { command }
     }
 
-    /// `version` is the one as which this program proposes. What is stored is marked with it, or
-    /// with that of a later command or snapshot. So the earlier program can read it until then.
-    fn new(state: Self::State, env: &Environment, version: u16, activity: &Arc<Activity>) -> Self;
+    fn required_version(command: &<Self::State as Replicated>::Command) -> u16;
+    /// The newest version of the commands in the state; 0 before the first. What is stored is
+    /// marked with it, so an earlier program can read it until there is a later command.
+    fn used_version(&self) -> u16;
+
+    fn new(state: Self::State, env: &Environment, activity: &Arc<Activity>) -> Self;
     /// The head that belongs to the state at the start.
     fn load(&mut self) -> Result<Head, StateFault> {
         Ok(Head::default())

@@ -44,7 +44,7 @@ pub(crate) struct Undo<S> {
     /// When the copy was taken, and how long that took, in milliseconds.
     copied: u64,
     cost: u64,
-    /// See [`Executor::new`].
+    /// See [`Executor::used_version`].
     version: u16,
     env: Environment,
     /// Copies and repetitions take long for a large state, but are no hang.
@@ -57,7 +57,7 @@ impl<S: State> Executor for Undo<S> {
     const RETIRED_FIELDS: &'static [&'static str] = S::RETIRED_FIELDS;
     const ANSWERS: Answers<S::Answer> = S::ANSWERS;
 
-    fn new(state: S, env: &Environment, version: u16, activity: &Arc<Activity>) -> Undo<S> {
+    fn new(state: S, env: &Environment, activity: &Arc<Activity>) -> Undo<S> {
         let (copy, copied) = (state.clone(), env.system.unix_time());
         Undo {
             state,
@@ -66,10 +66,19 @@ impl<S: State> Executor for Undo<S> {
             revoked: vec![],
             copied,
             cost: 0,
-            version,
+            version: 0,
             env: env.clone(),
             activity: activity.clone(),
         }
+    }
+
+    #[inline]
+    fn required_version(command: &S::Command) -> u16 {
+        S::required_version(command)
+    }
+
+    fn used_version(&self) -> u16 {
+        self.version
     }
 
     fn state(&self) -> &S {
@@ -134,7 +143,8 @@ impl<S: State> Executor for Undo<S> {
         let state = state.downcast().map_err(|_| StateFault::UnknownSnapshotFormat)?;
 
         let version = self.version.max(snapshot.version);
-        let old = std::mem::replace(self, Undo::new(*state, &self.env, version, &self.activity));
+        let installed = Undo { version, ..Undo::new(*state, &self.env, &self.activity) };
+        let old = std::mem::replace(self, installed);
         self.env.free(Some(old));
         Ok((snapshot.head, format))
     }

@@ -7,6 +7,7 @@ use super::local::Running;
 use super::machine::Machine;
 use super::queue::{Program, Queue};
 use super::requests::Requests;
+use super::version::ProposedVersion;
 use super::{Error, LocalReplica, Log, Pending, message};
 use crate::config::abort_warning;
 use crate::config::settings::Settings;
@@ -44,8 +45,7 @@ struct Parts {
 
 impl Parts {
     fn new<S: Replicated>(env: &Environment, queue: Arc<Queue<S>>, state: S) -> Parts {
-        let newest = S::Executor::VERSION;
-        let version = queue.settings.propose_as.unwrap_or(newest).min(newest);
+        let version = ProposedVersion::new(S::Executor::VERSION, queue.settings.propose_as);
         let requests = Rc::new(RefCell::new(Requests::new(env.system.clone(), version)));
         let stamps = S::Executor::stamps(&state);
         let program = Program::new(queue.clone(), requests.clone(), env.system.clone(), stamps);
@@ -180,6 +180,7 @@ pub(crate) fn machine_at_rest<S: Replicated>(
     settings: &Settings,
     state: S,
 ) -> Machine<S> {
-    let requests = Rc::new(RefCell::new(Requests::new(env.system.clone(), S::Executor::VERSION)));
+    let version = ProposedVersion::new(S::Executor::VERSION, settings.propose_as);
+    let requests = Rc::new(RefCell::new(Requests::new(env.system.clone(), version)));
     Machine::new(env, state, requests, Arc::new(Entries::new(settings.kept_entries)), settings)
 }

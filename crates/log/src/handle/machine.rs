@@ -71,11 +71,8 @@ impl<S: Replicated> Machine<S> {
         settings: &Settings,
     ) -> Machine<S> {
         let activity = Arc::default();
-        let (head, executor, fault) = (
-            Head::default(),
-            S::Executor::new(state, env, requests.borrow().version, &activity),
-            FaultCell::default(),
-        );
+        let (head, executor, fault) =
+            (Head::default(), S::Executor::new(state, env, &activity), FaultCell::default());
 
         let events = settings.events.clone();
         let restart =
@@ -530,6 +527,10 @@ impl<S: Replicated> StateMachine for Machine<S> {
     /// its attempts, and takes any read as the sign that it has it.
     fn reads_need_time(&self) -> bool {
         !matches!(self.requests.borrow().catch_up, CatchUp::Passed | CatchUp::Done)
+    }
+
+    fn used_version(&self) -> u16 {
+        self.executor.used_version()
     }
 
     fn program_version(&self) -> u32 {

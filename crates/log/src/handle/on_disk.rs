@@ -69,7 +69,7 @@ pub(crate) struct Stored<D> {
     scanner: Scanner,
     state: OnDisk<D>,
     committed: Committed,
-    /// See [`Executor::new`].
+    /// See [`Executor::used_version`].
     version: u16,
     digests: StorageDigests,
 }
@@ -153,14 +153,14 @@ impl<D: DiskState> Executor for Stored<D> {
         [state.earlier_stamp(), state.stamp()]
     }
 
-    fn new(state: OnDisk<D>, _: &Environment, version: u16, _: &Arc<Activity>) -> Stored<D> {
+    fn new(state: OnDisk<D>, _: &Environment, _: &Arc<Activity>) -> Stored<D> {
         let has_contents = !matches!(call(StorageStep::Contents, || state.contents()), Ok(None));
         let answers = D::ANSWERS.0.map(|_| Digest::new(None, 0));
         Stored {
             scanner: Scanner::default(),
             state,
             committed: Committed::default(),
-            version,
+            version: 0,
             digests: StorageDigests { has_contents, answers, since: 0 },
         }
     }
@@ -175,6 +175,15 @@ impl<D: DiskState> Executor for Stored<D> {
         self.digests.since = committed.slot;
         self.committed = committed;
         Ok(head)
+    }
+
+    #[inline]
+    fn required_version(command: &D::Command) -> u16 {
+        D::required_version(command)
+    }
+
+    fn used_version(&self) -> u16 {
+        self.version
     }
 
     fn state(&self) -> &OnDisk<D> {

@@ -323,7 +323,7 @@ pub(crate) struct Program<S: Replicated> {
 enum Opening {
     Starting,
     /// The replica has been able to answer since this time, but the cluster has no identity, is
-    /// about to switch its ordering, or may be about to allow stamps.
+    /// about to switch its ordering, or may be about to allow stamps or a later version.
     AwaitsUpgrade {
         since: u64,
     },
@@ -383,7 +383,10 @@ impl<S: Replicated> Program<S> {
             self.requests.borrow_mut().format = Format::Cbor;
         }
         let awaits_stamps = S::Executor::HAS_STAMPS && self.offer_stamp(&health);
-        let is_settled = is_upgraded && !health.is_switching && !awaits_stamps;
+        let is_settled = is_upgraded
+            && !health.is_switching
+            && !awaits_stamps
+            && self.requests.borrow().version.is_settled();
         let status = Status {
             applied: figures.applied,
             takes_part: figures.takes_part,
@@ -397,7 +400,12 @@ impl<S: Replicated> Program<S> {
         let requests = self.requests.borrow();
         self.queue.board.post(
             status,
-            Measured { figures, counters: requests.counters, queued_bytes: requests.size() as u64 },
+            Measured {
+                figures,
+                counters: requests.counters,
+                queued_bytes: requests.size() as u64,
+                command_version: requests.version.current(),
+            },
         );
         drop(requests);
         if has_started {
@@ -466,6 +474,9 @@ impl<S: Replicated> Embedded for Program<S> {
     fn submit(&mut self, kind: crate::Requests, replica: &mut dyn ReplicaHandle) -> bool {
         match kind {
             crate::Requests::Commands => {
+                if let Some(health) = replica.health() {
+                    self.requests.borrow_mut().version.follow(health.versions, health.is_ready);
+                }
                 self.take();
                 self.post_status(replica);
                 let mut requests = self.requests.borrow_mut();

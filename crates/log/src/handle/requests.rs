@@ -12,6 +12,7 @@ use super::questions::{Questions, View};
 use super::request::Reply;
 use super::request_id::{Attempt, TAG_2_PROTOCOL, Tag};
 use super::strings::Strings;
+use super::version::ProposedVersion;
 use crate::encoding::Format;
 use crate::injected_bug::{Bug, injected};
 use crate::platform::environment::System;
@@ -40,6 +41,7 @@ pub(crate) enum CatchUp {
 /// A record that is not executed yet.
 struct Part<A> {
     kind: RecordKind,
+    version: u16,
     number: u64,
     /// The last part of a command has it.
     answer: Option<Reply<A>>,
@@ -49,6 +51,8 @@ struct Part<A> {
 pub(crate) struct Proposal<A> {
     /// That of its last part.
     pub(crate) kind: RecordKind,
+    /// The first version that understands it.
+    pub(crate) required: u16,
     pub(crate) reply: Reply<A>,
 }
 
@@ -68,9 +72,8 @@ pub(crate) struct Counters {
 pub(crate) struct Requests<A> {
     /// Which run of which program this is.
     pub(crate) incarnation: u64,
-    /// The version as which commands are proposed.
-    pub(super) version: u16,
-    /// Commands that can still be cancelled, and those that came after them.
+    pub(super) version: ProposedVersion,
+    /// Commands that can still be cancelled or have no version yet, and those that came after them.
     held: Strings<Proposal<A>>,
     parts: Strings<Part<A>>,
     /// How many of `parts`, from the front, the replica has.
@@ -98,7 +101,7 @@ pub(crate) struct Requests<A> {
 }
 
 impl<A: 'static> Requests<A> {
-    pub(crate) fn new(system: Arc<dyn System>, version: u16) -> Requests<A> {
+    pub(crate) fn new(system: Arc<dyn System>, version: ProposedVersion) -> Requests<A> {
         let incarnation = system.random();
         Requests {
             incarnation,
@@ -131,14 +134,20 @@ impl<A: 'static> Requests<A> {
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn put_record(&mut self, kind: RecordKind, bytes: &[u8], answer: Option<Reply<A>>) {
-        let part = Part { kind, number: self.next_part, answer };
+    fn put_record(
+        &mut self,
+        kind: RecordKind,
+        version: u16,
+        bytes: &[u8],
+        answer: Option<Reply<A>>,
+    ) {
+        let part = Part { kind, version, number: self.next_part, answer };
         self.parts.push(part, |out| out.extend_from_slice(bytes));
         self.next_part += 1;
     }
 
     pub(crate) fn put_verdict(&mut self, verdict: Verdict, command: CommandId) {
-        self.put_record(RecordKind::Verdict, &verdict.to_bytes(command), None);
+        self.put_record(RecordKind::Verdict, 0, &verdict.to_bytes(command), None);
     }
 
     /// Counts an answer. It depends on the outcome of all commands before it.
@@ -155,33 +164,45 @@ impl<A: 'static> Requests<A> {
             return;
         }
 
-        let is_one_part = |(command, proposal): (&[u8], &Proposal<A>)| {
-            proposal.reply.claim().is_none() && command.len() <= PART
+        let suits_all = |version: &u16| {
+            commands.skip(0).all(|(command, Proposal { required, reply, .. })| {
+                reply.claim().is_none() && command.len() <= PART && required <= version
+            })
         };
-        if self.held.len() > 0 || !commands.skip(0).all(is_one_part) {
+        let Some(version) = self.unheld_version().filter(suits_all) else {
             return commands.drain(|command, proposal| self.put_command(command, proposal));
-        }
+        };
 
-        commands.move_to(&mut self.parts, |Proposal { kind, reply }| {
+        commands.move_to(&mut self.parts, |Proposal { kind, reply, .. }| {
             let number = self.next_part;
             self.next_part += 1;
-            Part { kind, number, answer: Some(reply) }
+            Part { kind, version, number, answer: Some(reply) }
         });
     }
 
+    /// The version of the next command, unless that has to wait.
+    #[inline]
+    fn unheld_version(&self) -> Option<u16> {
+        self.version.current().filter(|_| self.held.len() == 0)
+    }
+
     fn put_command(&mut self, command: &[u8], proposal: Proposal<A>) {
-        if proposal.reply.claim().is_some() || self.held.len() > 0 {
-            self.held.push(proposal, |out| out.extend_from_slice(command));
-        } else {
-            self.put_parts(command, proposal);
+        match self.unheld_version().filter(|_| proposal.reply.claim().is_none()) {
+            Some(version) => self.put_parts(command, version, proposal),
+            None => self.held.push(proposal, |out| out.extend_from_slice(command)),
         }
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn put_parts(&mut self, command: &[u8], Proposal { kind: last, reply }: Proposal<A>) {
+    fn put_parts(&mut self, command: &[u8], version: u16, proposal: Proposal<A>) {
+        let Proposal { kind: last, required, reply } = proposal;
+        if required > version {
+            return reply.fail(self.version.refusal(required));
+        }
+
         let (leading, rest) = parts(command);
-        leading.for_each(|bytes| self.put_record(RecordKind::Part, bytes, None));
-        self.put_record(last, rest, Some(reply));
+        leading.for_each(|bytes| self.put_record(RecordKind::Part, version, bytes, None));
+        self.put_record(last, version, rest, Some(reply));
     }
 
     /// Drops the cancelled commands at the front. If the replica has all earlier commands, it
@@ -194,10 +215,12 @@ impl<A: 'static> Requests<A> {
     }
 
     fn release_held(&mut self, is_ready: bool) {
+        let Some(version) = self.version.current() else { return };
+
         // The group that the commands of this call form. Those of later records stay cancellable.
         let mut group = (self.may_group() && !self.has_commands()).then_some(group::Size::EMPTY);
 
-        while let Some((command, Proposal { reply, kind })) = self.held.get(0) {
+        while let Some((command, Proposal { reply, kind, .. })) = self.held.get(0) {
             let claim = reply.claim();
             let is_withdrawn = claim.is_some_and(|claim| claim.is_withdrawn());
             if !is_withdrawn {
@@ -221,7 +244,7 @@ impl<A: 'static> Requests<A> {
                 });
             let proposal = self.held.pop_front_if(|_| true).expect("it was just looked at");
             match command {
-                Some(command) => self.put_parts(&command, proposal),
+                Some(command) => self.put_parts(&command, version, proposal),
                 None => proposal.reply.send(Err(RequestError::Cancelled)),
             }
         }
@@ -284,8 +307,7 @@ impl<A: 'static> Requests<A> {
 
     /// The next record for the replica: a part, or a group of them.
     pub(crate) fn submit(&mut self) -> Option<&[u8]> {
-        let (bytes, &Part { kind, number, .. }) = self.parts.get(self.submitted)?;
-        let version = if kind == RecordKind::Verdict { 0 } else { self.version };
+        let (bytes, &Part { kind, version, number, .. }) = self.parts.get(self.submitted)?;
         // The incarnation changes only when no part is open.
         let first = Record { kind, version, incarnation: self.incarnation, number, bytes };
 
@@ -295,8 +317,9 @@ impl<A: 'static> Requests<A> {
             Record { kind: RecordKind::Group, bytes: &[], ..first }.write(&mut self.record);
             // The numbers of the parts are consecutive.
             let parts = self.parts.skip(self.submitted);
-            let commands =
-                parts.map_while(|(bytes, part)| (part.kind == RecordKind::Last).then_some(bytes));
+            let commands = parts.map_while(|(bytes, part)| {
+                (part.kind == RecordKind::Last && part.version == version).then_some(bytes)
+            });
             count = group::fill(&mut self.record, commands);
         }
         if count < 2 {
@@ -418,12 +441,32 @@ mod tests {
     use std::collections::VecDeque;
     use std::time::Duration;
 
+    fn proposing_as(version: u16) -> Requests<()> {
+        Requests::new(Environment::os().system, ProposedVersion::new(version, Some(version)))
+    }
+
+    #[test]
+    fn a_command_waits_for_its_version_and_keeps_it() {
+        let mut requests = proposing_as(2);
+        requests.protocol = GROUP_PROTOCOL;
+        for (propose_as, required) in [(None, 0), (Some(2), 2), (Some(1), 2), (Some(1), 1)] {
+            requests.version = ProposedVersion::new(2, propose_as);
+            let reply = Reply::Plain(Pending::new().0);
+            requests.put_command(&[0; 20], Proposal { kind: RecordKind::Last, required, reply });
+            requests.release(true);
+        }
+
+        let next = || Record::read(requests.submit()?).map(|it| (it.number, it.kind, it.version));
+        let records = Vec::from_iter(std::iter::from_fn(next));
+        assert_eq!(records, [(1, RecordKind::Group, 2), (3, RecordKind::Last, 1)]);
+    }
+
     #[test]
     fn requests_that_were_given_up_are_freed_behind_one_that_waits() {
-        let mut requests = Requests::<()>::new(Environment::os().system, 1);
+        let mut requests = proposing_as(1);
         let [_waiting, dropped, expired] = [(); 3].map(|()| {
             let (reply, request) = Request::new();
-            requests.put_command(&[], Proposal { kind: RecordKind::Last, reply });
+            requests.put_command(&[], Proposal { kind: RecordKind::Last, required: 0, reply });
             let (_, claim, read) = Pending::<()>::claimed();
             requests.questions.put(Question { claim: Some(claim), ..Question::barrier(|| ()) });
             (request, read)
@@ -438,11 +481,13 @@ mod tests {
 
     #[test]
     fn a_command_that_was_submitted_in_any_epoch_may_be_executed() {
-        let mut requests = Requests::<()>::new(Environment::os().system, 1);
+        let mut requests = proposing_as(1);
         let answers = [(); 2].map(|()| {
             let (sender, pending) = Pending::new();
-            requests
-                .put_command(&[], Proposal { kind: RecordKind::Last, reply: Reply::Plain(sender) });
+            requests.put_command(
+                &[],
+                Proposal { kind: RecordKind::Last, required: 0, reply: Reply::Plain(sender) },
+            );
             pending
         });
         requests.submit();
@@ -456,12 +501,12 @@ mod tests {
         let lengths =
             [0, 9000, 20, 3, 3, 3, 3, 128, 128, 7000, 7000, 20, 100_000, 20, 9000, 13, 13];
         let [plain, grouped] = [GROUP_PROTOCOL - 1, GROUP_PROTOCOL].map(|protocol| {
-            let mut requests = Requests::<()>::new(Environment::os().system, 2);
+            let mut requests = proposing_as(2);
             requests.incarnation = 7;
             requests.protocol = protocol;
             for (position, length) in (0..).zip(lengths.repeat(3)) {
                 let reply = Reply::Plain(Pending::new().0);
-                let proposal = Proposal { kind: RecordKind::Last, reply };
+                let proposal = Proposal { kind: RecordKind::Last, required: 0, reply };
                 requests.put_command(&vec![position; length], proposal);
                 if position == 20 {
                     requests.put_verdict(Verdict::Void, CommandId { incarnation: 1, number: 1 });
@@ -495,11 +540,14 @@ mod tests {
 
     #[test]
     fn cancellable_commands_share_a_record_and_those_of_later_records_stay_cancellable() {
-        let mut requests = Requests::<()>::new(Environment::os().system, 1);
+        let mut requests = proposing_as(1);
         requests.protocol = GROUP_PROTOCOL;
         let mut open = VecDeque::from_iter((0..10).map(|command| {
             let (reply, request) = Request::new();
-            requests.put_command(&[command; 2000], Proposal { kind: RecordKind::Last, reply });
+            requests.put_command(
+                &[command; 2000],
+                Proposal { kind: RecordKind::Last, required: 0, reply },
+            );
             request
         }));
         let mut submit = || {
@@ -519,10 +567,11 @@ mod tests {
 
     #[test]
     fn a_cancelled_command_is_not_submitted() {
-        let mut requests = Requests::<()>::new(Environment::os().system, 1);
+        let mut requests = proposing_as(1);
         let [first, second, third] = [1, 2, 3].map(|command| {
             let (reply, request) = Request::new();
-            requests.put_command(&[command], Proposal { kind: RecordKind::Last, reply });
+            requests
+                .put_command(&[command], Proposal { kind: RecordKind::Last, required: 0, reply });
             request
         });
         let mut submit = |is_ready| {

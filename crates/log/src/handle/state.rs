@@ -21,8 +21,8 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
     type Answer: Send + 'static;
 
     /// The newest version of the commands that this program understands. A replica that finds a
-    /// newer one in the log ends with an error; it must not guess. See
-    /// [`Config::propose_as`](crate::Config::propose_as).
+    /// newer one in the log ends with an error; it must not guess. So commands are proposed as the
+    /// [version that all replicas understand](crate::Log::command_version).
     const VERSION: u16 = 1;
 
     /// The names of fields that earlier programs have stored in the state or in commands, and that
@@ -34,6 +34,13 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
     /// [`Log::submit_once`](crate::Log::submit_once) needs [`Answers::KEPT`], in the programs of
     /// all replicas.
     const ANSWERS: Answers<Self::Answer> = Answers::NOT_KEPT;
+
+    /// The first [version](State::VERSION) that understands this command; by default any. Until the
+    /// replica [proposes that version](crate::Log::command_version), it refuses the command with a
+    /// transient [`Error::Refused`](crate::Error::Refused).
+    fn required_version(_command: &Self::Command) -> u16 {
+        0
+    }
 
     /// Executes a command.
     fn apply(&mut self, command: Self::Command, entry: &Entry) -> Self::Answer;

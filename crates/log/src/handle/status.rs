@@ -49,12 +49,13 @@ impl Status {
     }
 }
 
-/// What the metrics have besides the status.
+/// What handles show besides the status.
 #[derive(Debug, Default)]
 pub(crate) struct Measured {
     pub(crate) figures: Figures,
     pub(crate) counters: Counters,
     pub(crate) queued_bytes: u64,
+    pub(crate) command_version: Option<u16>,
 }
 
 /// The last status, and the watchers that wait for the next.
@@ -81,10 +82,14 @@ impl Board {
         self.posted().status.clone()
     }
 
+    pub(crate) fn command_version(&self) -> Option<u16> {
+        self.posted().measured.command_version
+    }
+
     pub(crate) fn metrics(&self) -> Metrics {
         let Posted {
             status,
-            measured: Measured { figures, counters, queued_bytes },
+            measured: Measured { figures, counters, queued_bytes, .. },
             leader_changes,
             ..
         } = &*self.posted();

@@ -8,7 +8,7 @@ use crate::error::ReplicaError;
 use crate::machine::StateMachine;
 use crate::obstacle::Obstacle;
 use crate::ordering::choice::{self, Decision};
-use crate::progress::{Health, Load, Progress, Role};
+use crate::progress::{Health, Load, Progress, Role, VersionReport, VersionSurvey};
 use heardof_core::Pid;
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
@@ -62,6 +62,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             cluster,
             protocol,
             formats,
+            versions: self.survey_versions(),
             is_caught_up,
             segment: self.replica.segment().clone(),
             is_unproved: self.orderings.has_unproved(&self.replica.segment().ordering),
@@ -71,6 +72,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             hang: None,
             obstacle,
         };
+    }
+
+    pub(super) fn version_report(&self) -> Option<VersionReport> {
+        let machine = self.replica.machine();
+        self.command_versions.report(machine.program_version(), machine.used_version(), self.now)
+    }
+
+    pub(super) fn survey_versions(&self) -> VersionSurvey {
+        let survey = |own| self.command_versions.survey(own, self.now);
+        self.version_report().map(survey).unwrap_or_default()
     }
 
     fn choose_ordering(&mut self) -> Decision {

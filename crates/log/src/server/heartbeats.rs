@@ -115,6 +115,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 protocol: PROTOCOL,
             }),
             formats: Some(self.format_report()),
+            versions: self.version_report(),
             credentials: replica.credentials(),
             histories: slots.filter_map(|slot| Some((slot, history(slot)?))).collect(),
             conflict: None,
@@ -166,6 +167,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     fn note_caller(&mut self, from: ClientId, beat: &Heartbeat) {
         self.hear_formats(beat, None);
+        let member = beat.from.and_then(|sender| self.members.place(sender.identity));
+        self.command_versions.hear(member, beat, self.now);
+        self.health.versions = self.survey_versions();
         if beat.is_waiting {
             self.timing.note_wait();
         }
@@ -180,7 +184,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             let progress = Progress { behind, ..progress.clone() };
             self.table.note_learner(from, progress, beat.protocol(), self.now);
         }
-        if let Some(who) = beat.from.and_then(|sender| self.members.place(sender.identity))
+        if let Some(who) = member
             && who != self.me.index()
         {
             self.compare_call(who, beat);
@@ -209,6 +213,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         self.compare_answer(who, &beat);
         self.hear_formats(&beat, Some(who));
+        self.command_versions.hear(Some(who), &beat, self.now);
         self.timing.peers.hear(who, &beat, self.voting_epoch());
 
         let before = self.table.report_of(who);
