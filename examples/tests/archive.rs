@@ -1,12 +1,18 @@
-//! Logs, runtimes and a proof record that release 0.1.4 stored. These types wrote the data: if they
-//! no longer compile, repair the library and not the test.
+//! Logs, runtimes and proof records that releases 0.1.4 and 0.1.5 stored. These types wrote the
+//! data: if they no longer compile, repair the library and not the test.
 //!
 //! Each test first reads every member alone, so that no peer can make up for what it misreads.
 
+mod cluster;
+mod diary;
 mod logs;
 mod minutes;
 mod notebook;
+mod objects;
 mod runtimes;
+mod till;
+mod vault;
+mod versions;
 
 use crate::http::PATIENCE;
 use heardof_log::Pending;

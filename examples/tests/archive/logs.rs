@@ -1,24 +1,22 @@
 //! SQLite replicas of release 0.1.4. In the clusters of three, no replica was closed: `a` replays all
 //! commands from its journal, `b` has a snapshot, and `c` has none.
 
+use super::cluster::{self, close_all, expect_equal_states, expect_formats};
 use super::notebook::Notebook;
-use super::{wait, wait_all};
+use super::wait;
 use crate::database::Rusqlite;
 use crate::http::PATIENCE;
-use heardof_log::sqlite::{Rejection, Sqlite, Tables};
-use heardof_log::{Answers, Batches, Builder, Config, Copies, Entry, Formats, OnDisk, Ordering};
-use heardof_log::{Release, RequestId};
-use heardof_net::reserve_addresses;
+use heardof_log::sqlite::{Rejection, Tables};
+use heardof_log::{Answers, Batches, Copies, Entry, Formats, Ordering, Release, RequestId};
 use heardof_test_support::{Sample, wait_until};
 use rusqlite::Connection;
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::fs;
+use std::path::PathBuf;
 use std::time::Duration;
-use std::{fs, process};
 
-type Log = heardof_log::Log<OnDisk<Sqlite<Archive>>>;
+type Cluster = cluster::Cluster<Archive>;
+type Log = cluster::Log<Archive>;
 
-const NAMES: [&str; 3] = ["a", "b", "c"];
 const HELD: Formats = Formats::Held(Release::V0_1_3);
 
 #[test]
@@ -77,14 +75,7 @@ fn commands_of_0_1_4_keep_the_outcome_of_their_stamps() {
 
     let logs = cluster.open();
     logs.iter().for_each(assert_content);
-
-    let slot = logs[1].status().applied;
-    for log in &logs {
-        wait_until("the states are equal", || {
-            wait(log.propose(String::new())).unwrap();
-            log.status().health.verified > Some(slot)
-        });
-    }
+    expect_equal_states(&logs);
     close_all(&logs);
 }
 
@@ -167,67 +158,6 @@ impl Tables for Archive {
     }
 }
 
-struct Cluster {
-    directory: PathBuf,
-    peers: Vec<SocketAddr>,
-    clients: Vec<SocketAddr>,
-    settings: fn(Builder) -> Builder,
-}
-
-impl Cluster {
-    fn new(directory: &Path, members: usize, settings: fn(Builder) -> Builder) -> Cluster {
-        let mut peers = reserve_addresses(2 * members).unwrap().leak();
-        let clients = peers.split_off(members);
-        Cluster { directory: directory.into(), peers, clients, settings }
-    }
-
-    fn builder(&self, id: usize) -> Builder {
-        let peers = NAMES.iter().zip(&self.peers).map(|(name, peer)| format!("{name}={peer}"));
-        let peers = Vec::from_iter(peers).join(",");
-        let clients = Vec::from_iter(self.clients.iter().map(SocketAddr::to_string)).join(",");
-
-        let mut config = Config::parse(id, &peers, &clients).unwrap();
-        config.storage = Some(self.directory.join(NAMES[id]).join("log"));
-        config.timeout = Duration::from_millis(200);
-        config.compare_every = Duration::from_secs(1);
-        (self.settings)(Builder::new(config))
-    }
-
-    fn state(&self, id: usize) -> OnDisk<Sqlite<Archive>> {
-        OnDisk::new(Sqlite::open(&self.directory.join(NAMES[id]).join("db")).unwrap())
-    }
-
-    fn open(&self) -> Vec<Log> {
-        wait_all((0..self.peers.len()).map(|id| self.builder(id).open(self.state(id))))
-    }
-
-    /// A copy of one member, as a cluster of its own.
-    fn recovered(&self, id: usize) -> Log {
-        let alone = Cluster::new(&self.directory.join("alone"), self.peers.len(), self.settings);
-        fs::create_dir_all(&alone.directory).unwrap();
-
-        let mut copy = process::Command::new("cp");
-        copy.arg("-R").arg(self.directory.join(NAMES[id])).arg(&alone.directory);
-        assert!(copy.status().unwrap().success());
-
-        alone.builder(id).recover(alone.state(id)).unwrap();
-        wait(alone.builder(id).open(alone.state(id)))
-    }
-
-    fn restored(&self) -> Log {
-        let new = Cluster::new(&self.directory.join("restored"), 1, self.settings);
-        new.builder(0).restore(self.directory.join("backup"), new.state(0)).unwrap();
-        new.open().remove(0)
-    }
-}
-
-/// The last leader finds no successor, and waits ten time-outs. They are long on a busy machine.
-fn close_all(logs: &[Log]) {
-    for closing in Vec::from_iter(logs.iter().map(Log::close)) {
-        closing.timeout(5 * PATIENCE).wait().unwrap();
-    }
-}
-
 fn notebook() -> Ordering {
     Ordering::of::<Notebook<Batches>>()
 }
@@ -264,14 +194,6 @@ fn retry_requests(log: &Log) {
             assert_eq!(answer.map_err(|rejection| rejection.code), expected, "{id}");
         }
     }
-}
-
-#[track_caller]
-fn expect_formats(log: &Log, formats: Formats) {
-    wait_until(&format!("the formats are {formats:?}"), || {
-        let health = log.status().health;
-        health.formats() == formats && health.is_ready && health.cluster.is_some()
-    });
 }
 
 #[track_caller]

@@ -1,5 +1,5 @@
-//! Runtimes of release 0.1.4 with four members that sign: a chain of decisions, and a log. The chain
-//! depends on the fingerprint of `tendermint`.
+//! Runtimes of releases 0.1.4 and 0.1.5 with four members that sign: chains of decisions, and a log.
+//! The chains depend on the fingerprint of `tendermint`.
 
 use super::minutes::Minutes;
 use super::{wait, wait_all};
@@ -35,7 +35,7 @@ const TEST_KEYS: [(&str, &str); 4] = [
 #[ignore = "slow"]
 fn decisions_and_certificates_of_0_1_4_reopen() {
     let sample = Sample::unpack("0.1.4", "chain");
-    let cluster = cluster(&sample, "chain");
+    let cluster = signing_cluster(&sample, "chain");
     let start = |id: usize| {
         Runtime::<Chain>::builder(cluster.clone(), id)
             .storage(sample.join(id.to_string()))
@@ -83,7 +83,7 @@ fn decisions_and_certificates_of_0_1_4_reopen() {
 #[ignore = "slow"]
 fn signed_batches_and_a_vote_for_a_seal_of_0_1_4_reopen() {
     let sample = Sample::unpack("0.1.4", "signed");
-    let cluster = cluster(&sample, "minutes");
+    let cluster = signing_cluster(&sample, "minutes");
     let start = |id: usize| {
         Runtime::<Minutes<Batch<String>>>::builder(cluster.clone(), id)
             .require_signatures()
@@ -112,8 +112,31 @@ fn signed_batches_and_a_vote_for_a_seal_of_0_1_4_reopen() {
     wait_all(members.iter().map(Runtime::close));
 }
 
+/// Each member has accepted only its own block, `old0` to `old3`, so height 0 is undecided.
+#[test]
+#[ignore = "slow"]
+fn an_unchecked_proposal_ends_a_height_at_which_0_1_5_halted() {
+    let sample = Sample::unpack("0.1.5", "halted");
+    let cluster = signing_cluster(&sample, "vault");
+    let members = wait_all((0..4).map(|id| {
+        Runtime::<Chain>::builder(cluster.clone(), id)
+            .storage(sample.join(id.to_string()))
+            .validate(|_, block: &String| block == "new")
+            .on_event(|_| ())
+            .start_instances(|_| None)
+    }));
+
+    let new = Payload::new(&"new".to_string()).unwrap();
+    let states = wait_all(members.iter().map(|member| member.propose_unchecked(0, new.clone())));
+    assert!(states.iter().all(|state| state.decision == states[0].decision));
+    assert!(states[0].decision.as_ref().unwrap().get().unwrap().starts_with("old"));
+
+    wait_all(members.iter().map(|member| member.propose(1, new.clone())));
+    wait_all(members.iter().map(Runtime::close));
+}
+
 /// Writes the test keys into `directory`, and returns a cluster that uses them.
-fn cluster(directory: &Path, name: &str) -> Cluster {
+pub fn signing_cluster(directory: &Path, name: &str) -> Cluster {
     let pem =
         |kind, body| format!("-----BEGIN {kind} KEY-----\n{body}\n-----END {kind} KEY-----\n");
     let mut signers = String::new();
@@ -124,17 +147,22 @@ fn cluster(directory: &Path, name: &str) -> Cluster {
     }
     fs::write(directory.join("signers.pem"), signers).unwrap();
 
-    let mut text = format!(
-        "cluster = '{name}'\ntransport = 'tcp'\nassume = ['authentic_links']\n\
-         recovery = 'disk'\nround_timeout = '200ms'\nparameters.f = 1\n"
-    );
-    for (id, address) in reserve_addresses(TEST_KEYS.len()).unwrap().leak().iter().enumerate() {
-        text += &format!("[[process]]\nid = {id}\naddress = '{address}'\n");
-    }
-
-    let mut cluster = Cluster::parse("cluster.toml", &text).unwrap();
+    let settings = "assume = ['authentic_links']\nparameters.f = 1\n";
+    let mut cluster = cluster(name, TEST_KEYS.len(), settings);
     cluster.certificates = directory.into();
     cluster
+}
+
+/// A cluster with disks on free ports. `settings` are further lines of its file.
+pub fn cluster(name: &str, members: usize, settings: &str) -> Cluster {
+    let mut text = format!(
+        "cluster = '{name}'\ntransport = 'tcp'\nrecovery = 'disk'\nround_timeout = '200ms'\n\
+         {settings}"
+    );
+    for (id, address) in reserve_addresses(members).unwrap().leak().iter().enumerate() {
+        text += &format!("[[process]]\nid = {id}\naddress = '{address}'\n");
+    }
+    Cluster::parse("cluster.toml", &text).unwrap()
 }
 
 /// Every other block is long enough to be stored under its digest.

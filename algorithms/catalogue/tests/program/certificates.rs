@@ -160,6 +160,18 @@ fn certificates_of_0_1_4_prove_roles_late_messages_and_restarts() {
 
 #[test]
 #[ignore = "slow"]
+fn certificates_of_0_1_5_prove_an_inferred_invariant_about_sent_messages() {
+    if !has_solver() {
+        return;
+    }
+
+    let sample = Sample::unpack("0.1.5", "certificates");
+    let (code, printed) = run(&sample, "certify tide tide.rs --complete", "");
+    assert!(code == Some(0) && printed.contains(" 9 accepted, 0 rejected"), "{printed}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn certificates_of_partly_covered_algorithms_stay_valid() {
     if !has_solver() {
         return;

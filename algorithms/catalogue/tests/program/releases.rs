@@ -3,7 +3,7 @@
 
 use crate::files::run;
 use heardof_net::reserve_addresses;
-use heardof_test_support::Sample;
+use heardof_test_support::{Sample, Tool, require};
 use serde_json::Value;
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
@@ -37,6 +37,24 @@ fn a_scenario_of_0_1_3_with_a_crash_and_a_recovery_replays() {
 fn a_scenario_of_0_1_4_with_roles_late_messages_and_restarts_replays() {
     let sample = Sample::unpack("0.1.4", "scenario");
     assert_replays(&sample, "beacon.scenario beacon.rs", "passes: 4 rounds");
+}
+
+/// The program speaks only `conform 1`. Its argument selects a defect.
+#[test]
+#[ignore = "slow"]
+fn a_program_and_scenarios_for_conform_of_0_1_5_keep_their_verdicts() {
+    let Some(python) = require(Tool::Python) else { return };
+    let sample = Sample::unpack("0.1.5", "conform");
+
+    for (scenarios, defect, expected) in [
+        ("late.scenario restart.scenario", "", 0),
+        ("late.scenario", "late", 1),
+        ("restart.scenario", "restart", 1),
+    ] {
+        let line = format!("conform tide.rs --scenario {scenarios} -- {python} tide.py {defect}");
+        let (code, printed) = run(&sample, &line, "");
+        assert_eq!(code, Some(expected), "{line}: {printed}");
+    }
 }
 
 fn assert_replays(sample: &Sample, files: &str, expected: &str) {
