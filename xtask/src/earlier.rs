@@ -31,6 +31,7 @@ const PLANS: [Plan; RELEASES.len()] = [
     Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[SLOTS] },
     Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[SLOTS, ORDERINGS] },
     Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[SLOTS, ORDERINGS, PROOFS] },
+    Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[LOG_CRATE] },
 ];
 
 /// How many releases `--recent` builds. The tests of the others are in modules named
@@ -42,6 +43,8 @@ const SLOTS: &str = "pub mod slot_voting; pub use slot_voting::SlotVoting;";
 const ORDERINGS: &str = "pub mod raft; pub use raft::Raft;
                          pub mod stable_log; pub use stable_log::StableLog;";
 const PROOFS: &str = r#"pub const PROOFS: &str = include_str!("catalogue.proof");"#;
+/// From 0.1.5 on, all of these are in a crate of their own.
+const LOG_CRATE: &str = "pub use heardof_algorithms_log::*;";
 
 #[derive(Hash)]
 struct Plan {
@@ -55,7 +58,7 @@ struct Plan {
 impl Plan {
     /// Whether an algorithm can order the log.
     fn has_orderings(&self) -> bool {
-        self.algorithms.contains(&ORDERINGS)
+        self.algorithms.contains(&ORDERINGS) || self.algorithms.contains(&LOG_CRATE)
     }
 }
 

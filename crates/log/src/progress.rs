@@ -8,7 +8,7 @@
 //!   digest SLOT DIGEST                              of the last states of a bare state machine
 //!   state SLOT LAYOUT FIELDS DIGEST                 the same for a typed state
 //!   answers LAYOUT FIELDS SERIES SLOT:SUM,..        the running digest of a state on disk
-//!   protocol 6 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
+//!   protocol 7 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
 //!   formats FINALIZED HOLD LEARNERS                 protocols: the final one, the held one, the least one of its learners
 //!   versions USED UNDERSTOOD                        of commands: the newest in its log, and the newest that it and its learners know
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials

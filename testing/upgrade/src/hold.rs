@@ -1,4 +1,4 @@
-//! What only the current release of `disk-replica` has: `HOLD_FORMATS=0.1.3 disk-replica ..`.
+//! What only the current release of `disk-replica` has: `HOLD_FORMATS=0.1.5 disk-replica ..`.
 
 use heardof_log::{Builder, UnknownRelease};
 

@@ -213,18 +213,21 @@ mod tests {
     fn only_a_finalisation_allows_new_formats() {
         let held = Formats::Held(Release::V0_1_3);
         for (steps, formats, writable, next) in [
-            (&[][..], Formats::Pending, 4, Some(6)),
-            (&["final 4"], Formats::Pending, 4, Some(6)),
+            (&[][..], Formats::Pending, 4, Some(7)),
+            (&["final 4"], Formats::Pending, 4, Some(7)),
             (&["hold 4"], held, 4, None),
             (&["hold 4", "hold 5"], held, 4, None),
-            (&["hold 4", "final 6"], Formats::Final, 6, None),
-            (&["final 6", "hold 4"], Formats::Final, 6, None),
-            (&["final 5", "hold 4"], Formats::Pending, 5, Some(6)),
+            (&["hold 4", "final 7"], Formats::Final, 7, None),
+            (&["final 7", "hold 4"], Formats::Final, 7, None),
+            (&["final 5", "hold 4"], Formats::Pending, 5, Some(7)),
             (&["hold 5"], Formats::Held(Release::V0_1_4), 4, Some(5)),
             (&["hold 5", "final 5"], Formats::Held(Release::V0_1_4), 5, None),
+            (&["final 6", "hold 5"], Formats::Pending, 6, Some(7)),
+            (&["final 5", "hold 6"], Formats::Held(Release::V0_1_5), 5, Some(6)),
+            (&["final 6", "hold 6"], Formats::Held(Release::V0_1_5), 6, None),
             // A member of the next release holds the formats of this one.
-            (&["hold 6"], Formats::Pending, 4, Some(6)),
-            (&["hold 6", "final 6"], Formats::Final, 6, None),
+            (&["hold 7"], Formats::Pending, 4, Some(7)),
+            (&["hold 7", "final 7"], Formats::Final, 7, None),
         ] {
             let state = state(steps);
             let found = (state.formats(), state.writable(PROTOCOL), state.next_automatic());
@@ -234,7 +237,7 @@ mod tests {
 
     #[test]
     fn the_order_in_which_a_replica_hears_the_others_does_not_matter() {
-        let steps = ["hold 4", "hold 5", "hold 6", "final 5", "final 6"];
+        let steps = ["hold 4", "hold 5", "hold 6", "final 5", "final 6", "final 7"];
         for one in steps {
             for other in steps {
                 assert_eq!(state(&[one, other]), state(&[other, one]), "{one}, {other}");
@@ -247,6 +250,9 @@ mod tests {
         assert_eq!("0.1.3".parse(), Ok(Release::V0_1_3));
         assert_eq!(Release::V0_1_3.to_string(), "0.1.3");
         assert_eq!("0.1.4".parse(), Ok(Release::V0_1_4));
-        assert!("0.1.2".parse::<Release>().unwrap_err().to_string().ends_with(": 0.1.3, 0.1.4"));
+        assert_eq!("0.1.5".parse(), Ok(Release::V0_1_5));
+
+        let unknown = "0.1.2".parse::<Release>().unwrap_err();
+        assert!(unknown.to_string().ends_with(": 0.1.3, 0.1.4, 0.1.5"));
     }
 }

@@ -42,8 +42,8 @@ pub struct Settings {
     /// How often the replicas compare their states: seconds, or a time such as 5m; 0: never [default: 300]
     #[arg(long, value_name = "SECONDS")]
     pub compare: Option<String>,
-    /// Write only what this earlier release (0.1.3, 0.1.4) can read, so that all replicas can return
-    /// to it. The cluster keeps the hold until --finalize-formats
+    /// Write only what this earlier release (0.1.3 to 0.1.5) can read, so that all replicas can
+    /// return to it. The cluster keeps the hold until --finalize-formats
     #[arg(long, value_name = "RELEASE")]
     pub hold_formats: Option<String>,
 }

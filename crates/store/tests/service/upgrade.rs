@@ -12,58 +12,26 @@ use std::process::Command;
 
 #[test]
 #[ignore = "slow"]
-fn replicas_of_0_1_3_are_replaced_one_by_one() {
-    upgrade_from("0.1.3", true);
-}
-
-#[test]
-#[ignore = "slow"]
 fn replicas_of_0_1_4_are_replaced_one_by_one() {
     upgrade_from("0.1.4", true);
 }
 
 #[test]
 #[ignore = "slow"]
-fn release_0_1_4_restores_the_backup_of_a_held_cluster() {
-    let Some(earlier) = earlier_program("heardof-store-0.1.4") else { return };
-    let earlier = earlier.to_str().expect("the path is UTF-8");
-    let storage = folder("held-0.1.4");
-    let mut cluster = Cluster::new(1);
-    cluster.storage = Some(storage.clone());
-    cluster.options = ["--hold-formats", "0.1.4"].map(String::from).into();
-    let cluster = cluster.started();
-
-    let address = cluster.client_addresses[0];
-    wait_until("the formats are held", || metric(address, "formats_held") == Some(1));
-    assert_eq!(answer(address, "SADD before a b c"), ":3");
-    assert_restores(earlier, &address.to_string(), &storage);
+fn replicas_of_0_1_5_are_replaced_one_by_one() {
+    upgrade_from("0.1.5", true);
 }
 
-/// `testing/upgrade` rolls a cluster back under load.
 #[test]
 #[ignore = "slow"]
-fn release_0_1_3_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
-    let Some(earlier) = earlier_program("heardof-store-0.1.3") else { return };
-    let earlier = earlier.to_str().expect("the path is UTF-8");
-    let storage = folder("held");
-    let mut cluster = Cluster::new(1);
-    cluster.storage = Some(storage.clone());
-    cluster.options = ["--hold-formats", "0.1.3"].map(String::from).into();
-    let cluster = cluster.started();
-    let address = cluster.client_addresses[0];
-    let contact = address.to_string();
-    assert_eq!(answer(address, "SADD before a b c"), ":3");
-    wait_until("the formats are held", || metric(address, "formats_held") == Some(1));
+fn release_0_1_4_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
+    hold_and_finalize("0.1.4");
+}
 
-    assert_restores(earlier, &contact, &storage);
-
-    succeeds(Command::new(STORE).args(["--finalize-formats", &contact]));
-    wait_until("the formats are final", || metric(address, "formats_final") == Some(1));
-    let mut joiner = Cluster::new(1);
-    joiner.storage = Some(storage.join("joiner"));
-    let error = fails(joiner.command(0, earlier).args(["--join", &contact]));
-    assert!(error.contains("runs an earlier release than this cluster"), "{error}");
-    assert_eq!(metric(address, "replicas"), Some(1));
+#[test]
+#[ignore = "slow"]
+fn release_0_1_5_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
+    hold_and_finalize("0.1.5");
 }
 
 /// CI leaves these to `cargo run -p xtask -- deep releases`.
@@ -87,6 +55,43 @@ mod older_releases {
     fn replicas_of_0_1_2_are_replaced_one_by_one() {
         upgrade_from("0.1.2", true);
     }
+
+    #[test]
+    #[ignore = "slow"]
+    fn replicas_of_0_1_3_are_replaced_one_by_one() {
+        upgrade_from("0.1.3", true);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn release_0_1_3_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
+        hold_and_finalize("0.1.3");
+    }
+}
+
+/// `testing/upgrade` rolls a cluster back under load.
+fn hold_and_finalize(release: &str) {
+    let Some(earlier) = earlier_program(&format!("heardof-store-{release}")) else { return };
+    let earlier = earlier.to_str().expect("the path is UTF-8");
+    let storage = folder(&format!("held-{release}"));
+    let mut cluster = Cluster::new(1);
+    cluster.storage = Some(storage.clone());
+    cluster.options = ["--hold-formats", release].map(String::from).into();
+    let cluster = cluster.started();
+    let address = cluster.client_addresses[0];
+    let contact = address.to_string();
+    assert_eq!(answer(address, "SADD before a b c"), ":3");
+    wait_until("the formats are held", || metric(address, "formats_held") == Some(1));
+
+    assert_restores(earlier, &contact, &storage);
+
+    succeeds(Command::new(STORE).args(["--finalize-formats", &contact]));
+    wait_until("the formats are final", || metric(address, "formats_final") == Some(1));
+    let mut joiner = Cluster::new(1);
+    joiner.storage = Some(storage.join("joiner"));
+    let error = fails(joiner.command(0, earlier).args(["--join", &contact]));
+    assert!(error.contains("runs an earlier release than this cluster"), "{error}");
+    assert_eq!(metric(address, "replicas"), Some(1));
 }
 
 /// The earlier program restores a backup from `contact`, and finds the set `before` in it.

@@ -29,20 +29,14 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_3_keeps_every_acknowledged_command() {
-    upgrade_from("0.1.3");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_rolling_upgrade_from_0_1_4_keeps_every_acknowledged_command() {
     upgrade_from("0.1.4");
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_3_keeps_request_ids_and_a_state_on_disk() {
-    upgrade_on_disk_from("0.1.3", None);
+fn a_rolling_upgrade_from_0_1_5_keeps_every_acknowledged_command() {
+    upgrade_from("0.1.5");
 }
 
 #[test]
@@ -53,8 +47,8 @@ fn a_rolling_upgrade_from_0_1_4_keeps_request_ids_and_a_state_on_disk() {
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_3_stays_ordered_by_stable_log() {
-    upgrade_on_disk_from("0.1.3", Some("stable_log"));
+fn a_rolling_upgrade_from_0_1_5_keeps_request_ids_and_a_state_on_disk() {
+    upgrade_on_disk_from("0.1.5", None);
 }
 
 #[test]
@@ -65,14 +59,8 @@ fn a_rolling_upgrade_from_0_1_4_stays_ordered_by_stable_log() {
 
 #[test]
 #[ignore = "slow"]
-fn held_formats_let_all_members_return_to_0_1_3() {
-    return_to("0.1.3", None);
-}
-
-#[test]
-#[ignore = "slow"]
-fn held_formats_let_all_members_return_to_0_1_3_under_stable_log() {
-    return_to("0.1.3", Some("stable_log"));
+fn a_rolling_upgrade_from_0_1_5_stays_ordered_by_stable_log() {
+    upgrade_on_disk_from("0.1.5", Some("stable_log"));
 }
 
 #[test]
@@ -83,8 +71,20 @@ fn held_formats_let_all_members_return_to_0_1_4() {
 
 #[test]
 #[ignore = "slow"]
+fn held_formats_let_all_members_return_to_0_1_5() {
+    return_to("0.1.5", None);
+}
+
+#[test]
+#[ignore = "slow"]
 fn held_formats_let_all_members_return_to_0_1_4_under_stable_log() {
     return_to("0.1.4", Some("stable_log"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn held_formats_let_all_members_return_to_0_1_5_under_stable_log() {
+    return_to("0.1.5", Some("stable_log"));
 }
 
 /// CI leaves these to `cargo run -p xtask -- deep releases`.
@@ -107,6 +107,36 @@ mod older_releases {
     #[ignore = "slow"]
     fn a_rolling_upgrade_from_0_1_2_keeps_request_ids_and_a_state_on_disk() {
         upgrade_on_disk_from("0.1.2", None);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_3_keeps_every_acknowledged_command() {
+        upgrade_from("0.1.3");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_3_keeps_request_ids_and_a_state_on_disk() {
+        upgrade_on_disk_from("0.1.3", None);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_3_stays_ordered_by_stable_log() {
+        upgrade_on_disk_from("0.1.3", Some("stable_log"));
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn held_formats_let_all_members_return_to_0_1_3() {
+        return_to("0.1.3", None);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn held_formats_let_all_members_return_to_0_1_3_under_stable_log() {
+        return_to("0.1.3", Some("stable_log"));
     }
 }
 

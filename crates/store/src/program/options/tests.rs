@@ -158,6 +158,7 @@ fn an_operation_is_never_ignored() {
         ("--finalize-formats db1:2 --snapshot db1:2", "error: --snapshot and --finalize-formats"),
         ("--config FILE --hold-formats 0.1.3", "hold 0.1.3"),
         ("--config FILE --hold-formats 0.1.4", "hold 0.1.4"),
+        ("--config FILE --hold-formats 0.1.5", "hold 0.1.5"),
         ("--config FILE --hold-formats 0.1.2", "error: --hold-formats 0.1.2: expected a release"),
         ("--verify-backup copy", "verify copy"),
         (
