@@ -15,6 +15,7 @@
 //!   history SLOT HASH                               of its log before that slot
 //!   conflict SLOT                                   the sender stops, because two logs differ before that slot
 //!   orderings SEGMENT PREFERRED,ACCEPTED,.. [retry] unless the sender knows only the slots
+//!   failed CAUSE                                    the algorithm of that segment has failed at the sender
 //!   ending ..                                       its report for a forced seal
 //!   stall NANOSECONDS                               how long a turn of the sender may take, unless they are quick
 //!   waiting                                         the sender waits, so a receiver with slow syncs probes its disk
@@ -389,8 +390,10 @@ impl Heartbeat {
                         segment: segment.parse().ok()?,
                         support: Support::parse(support)?,
                         is_retrying: more.first() == Some(&"retry"),
+                        ..beat.orderings
                     }
                 }
+                ["failed", cause, ..] => beat.orderings.failure = Cause::parse(cause),
                 ["ending", ref words @ ..] => beat.ending = Report::parse(words),
                 ["stall", stall, ..] => beat.stall = stall.parse().ok()?,
                 ["waiting", ..] => beat.is_waiting = true,
@@ -457,9 +460,10 @@ impl fmt::Display for Heartbeat {
         self.histories.iter().try_for_each(|(slot, hash)| writeln!(f, "history {slot} {hash}"))?;
         self.conflict.iter().try_for_each(|slot| writeln!(f, "conflict {slot}"))?;
         if self.orderings != OrderingReport::default() {
-            let OrderingReport { segment, support, is_retrying } = &self.orderings;
+            let OrderingReport { segment, support, is_retrying, failure } = &self.orderings;
             let retry = if *is_retrying { " retry" } else { "" };
             writeln!(f, "orderings {segment} {support}{retry}")?;
+            failure.iter().try_for_each(|cause| writeln!(f, "failed {cause}"))?;
         }
         self.ending.iter().try_for_each(|report| writeln!(f, "{report}"))?;
         if self.stall > 0 {

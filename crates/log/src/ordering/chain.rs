@@ -6,6 +6,8 @@ use super::segment::{Abandoned, Cause, OrderingId, Segment, Support};
 #[derive(Default)]
 pub(crate) struct Chain {
     segment: Segment,
+    /// The current ordering is known to have ordered all slots from this one on.
+    ordered_since: u64,
     abandoned: Abandoned,
     /// How often this replica has entered another segment.
     seals: u64,
@@ -30,6 +32,12 @@ impl Chain {
         &self.abandoned
     }
 
+    /// Whether the current ordering is known to have ordered the log without a break from the segment
+    /// with this first slot until now.
+    pub(crate) fn continues(&self, first: u64) -> bool {
+        (self.ordered_since..=self.segment.first).contains(&first)
+    }
+
     pub(crate) fn seals(&self) -> u64 {
         self.seals
     }
@@ -51,12 +59,17 @@ impl Chain {
         };
         // Only an operator's request leads to a seal that names an abandoned algorithm.
         self.abandoned.remove(&ordering);
+        if ordering != self.segment.ordering {
+            self.ordered_since = slot + 1;
+        }
         self.enter(Segment { first: slot + 1, ordering })
     }
 
     /// The same for what a snapshot contains.
     pub(crate) fn restore(&mut self, segment: Segment, abandoned: Abandoned) -> Option<OrderingId> {
         self.abandoned = abandoned;
+        // The slots in between may have abandoned the algorithm and returned to it.
+        self.ordered_since = segment.first;
         self.enter(segment)
     }
 

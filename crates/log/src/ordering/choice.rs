@@ -4,10 +4,14 @@
 //! |---|---|
 //! | all members vote, and prefer one ordering | that one; if it is abandoned, only when an operator asks |
 //! | a member lacks the current algorithm | the slots, which every program has |
-//! | neither | the current ordering |
+//! | all members vote, and the algorithm has failed at one | the slots, and it abandons the algorithm |
+//! | none of these | the current ordering |
 //!
 //! So a rolling restart takes a cluster from one algorithm through the slots to another, and no
 //! program has to link both.
+//!
+//! A failure causes no seal here: the members begin a [forced seal](super::ending). But that attempt
+//! ends with its segment, so a seal that overtakes it has to leave the algorithm in its place.
 
 use super::chain::Chain;
 use super::segment::{Cause, OrderingId, OrderingReport, Support};
@@ -19,6 +23,8 @@ pub(crate) struct Choice {
     /// In this segment, an operator has asked for the preferred ordering although it is abandoned.
     is_retrying: bool,
     switch: Option<OrderingId>,
+    /// The segment from which a member has reported a failure of the algorithm, and its cause.
+    failure: Option<(u64, Cause)>,
 }
 
 /// Another member.
@@ -37,6 +43,10 @@ pub(crate) struct Facts<'a> {
     pub(crate) is_whole: bool,
     /// This replica is a member that has run for a while, and no other one has reported more slots.
     pub(crate) is_current: bool,
+    /// The current algorithm has failed at this replica.
+    pub(crate) failure: Option<Cause>,
+    /// All members can read an entry that abandons an algorithm.
+    pub(crate) may_abandon: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -61,6 +71,14 @@ impl Facts<'_> {
         let reports = self.others.iter().filter_map(|peer| peer.report);
         reports.filter(|report| report.segment == self.chain.segment().first)
     }
+
+    /// A member without a run follows the log from behind, so earlier segments count, too.
+    fn reported_failure(&self) -> Option<(u64, Cause)> {
+        let own = self.failure.map(|cause| (self.chain.segment().first, cause));
+        let reports = self.others.iter().filter_map(|peer| peer.report);
+        let theirs = reports.filter_map(|report| Some((report.segment, report.failure?)));
+        own.into_iter().chain(theirs).find(|(first, _)| self.chain.continues(*first))
+    }
 }
 
 impl Choice {
@@ -74,11 +92,12 @@ impl Choice {
     }
 
     /// What the heartbeats say.
-    pub(crate) fn report(&self, chain: &Chain) -> OrderingReport {
+    pub(crate) fn report(&self, chain: &Chain, failure: Option<Cause>) -> OrderingReport {
         OrderingReport {
             segment: chain.segment().first,
             support: self.support.clone(),
             is_retrying: self.is_retrying,
+            failure,
         }
     }
 
@@ -114,6 +133,7 @@ impl Choice {
             supports.any(|theirs| !theirs.includes(current)).then_some(OrderingId::Slots)
         };
         assert!(self.switch() != Some(current), "a switch names another ordering");
+        self.failure = facts.reported_failure().filter(|_| facts.is_whole && facts.may_abandon);
 
         if self.is_stranded(facts) {
             Decision::Stranded
@@ -134,6 +154,12 @@ impl Choice {
     #[inline]
     pub(crate) fn take_switch(&mut self) -> Option<OrderingId> {
         self.switch.take()
+    }
+
+    /// Why the next seal is to abandon the current algorithm instead of continuing it.
+    pub(crate) fn failure(&self, chain: &Chain) -> Option<Cause> {
+        // The chain may have grown since the review.
+        self.failure.filter(|(first, _)| chain.continues(*first)).map(|(_, cause)| cause)
     }
 
     /// A segment of the ordering `ended` is followed by one of `next`.
@@ -159,6 +185,7 @@ mod tests {
     use super::Decision::{Stay, Stranded, Switch};
     use super::*;
     use crate::ordering::chain::Boundary;
+    use crate::ordering::segment::Segment;
 
     /// `PREFERRED,ACCEPTED`, perhaps followed by `silent`, `retry`, or `old` for an earlier segment.
     fn report(member: &str) -> OrderingReport {
@@ -167,7 +194,7 @@ mod tests {
         let support =
             Support { preferred: names.next().expect("a name"), accepted: names.collect() };
         let segment = if member.contains("old") { 21 } else { 31 };
-        OrderingReport { segment, support, is_retrying: member.contains("retry") }
+        OrderingReport { segment, support, is_retrying: member.contains("retry"), failure: None }
     }
 
     #[test]
@@ -197,7 +224,7 @@ mod tests {
         ] {
             let reports = members.map(report);
             let OrderingReport { support, is_retrying, .. } = reports[0].clone();
-            let mut choice = Choice { support, is_retrying, switch: None };
+            let mut choice = Choice { support, is_retrying, ..Choice::default() };
             let others = [1, 2].map(|process| Peer {
                 process,
                 report: Some(&reports[process]),
@@ -205,9 +232,53 @@ mod tests {
             });
             let is_whole = !members.concat().contains("starting");
 
-            let facts = Facts { chain: &chain, others: &others, is_whole, is_current: is_whole };
+            let facts = Facts {
+                chain: &chain,
+                others: &others,
+                is_whole,
+                is_current: is_whole,
+                failure: None,
+                may_abandon: true,
+            };
             assert_eq!(choice.review(&facts), decision, "{members:?}");
             assert_eq!(choice.switch().map(OrderingId::name), switch, "{members:?}");
+        }
+    }
+
+    #[test]
+    fn a_failure_counts_until_another_ordering_takes_over() {
+        // The segment from which another member reports a failure, or `None` for an own failure.
+        for (reported, is_whole, may_abandon, counts) in [
+            (None, true, true, true),
+            (Some(41), true, true, true),
+            (Some(31), true, true, true),
+            (Some(11), true, true, false),
+            (Some(51), true, true, false),
+            (Some(41), false, true, false),
+            (Some(41), true, false, false),
+        ] {
+            let mut chain = Chain::default();
+            for (name, slot) in [("a", 10), ("slots", 20), ("a", 30), ("a", 40)] {
+                chain.apply(Boundary::Seal(OrderingId::named(name)), slot);
+            }
+
+            let failure = Some(Cause::Halt);
+            let theirs = reported.map(|segment| OrderingReport { segment, failure, ..report("a") });
+            let mut choice = Choice::default();
+            choice.review(&Facts {
+                chain: &chain,
+                others: &[Peer { process: 1, report: theirs.as_ref(), is_answering: true }],
+                is_whole,
+                is_current: true,
+                failure: failure.filter(|_| reported.is_none()),
+                may_abandon,
+            });
+
+            chain.apply(Boundary::ChangeOfMembers, 50);
+            assert_eq!(choice.failure(&chain).is_some(), counts, "{reported:?}");
+
+            chain.restore(Segment { first: 91, ..chain.segment().clone() }, Default::default());
+            assert_eq!(choice.failure(&chain), None, "{reported:?} after a snapshot");
         }
     }
 }

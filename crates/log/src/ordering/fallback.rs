@@ -131,6 +131,11 @@ impl Fallback {
         self.due_at = now;
     }
 
+    /// Why a run of this algorithm has failed here.
+    pub(crate) fn failure_of(&self, ordering: &OrderingId) -> Option<Cause> {
+        self.failure.as_ref().filter(|(failed, _)| failed == ordering).map(|(_, cause)| *cause)
+    }
+
     /// A complaint outlasts ordinary seals, but not a switch to another ordering.
     pub(crate) fn note_segment(&mut self, segment: &Segment) {
         self.failure.take_if(|(ordering, _)| *ordering != segment.ordering);

@@ -106,7 +106,7 @@ impl fmt::Display for Cause {
     }
 }
 
-/// The algorithms that forced seals have left, and that no later seal has named:
+/// The algorithms that the members have left, and that no later seal has named:
 /// `abandoned ORDERING=CAUSE ..`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Abandoned(Vec<(OrderingId, Cause)>);
@@ -176,7 +176,8 @@ pub(crate) enum Marker {
     Seal { next: OrderingId, admits: Option<u64> },
     /// `barrier 1 QUESTION`: was created after the reads of that question began.
     Barrier { question: u64 },
-    /// `abandon 1 CAUSE`: a [forced seal](crate::ordering::ending). The slots follow.
+    /// `abandon 1 CAUSE`: a [forced seal](crate::ordering::ending), or the last entry of an
+    /// algorithm that has failed at another member. The slots follow.
     Abandon { cause: Cause },
 }
 
@@ -266,6 +267,8 @@ pub(crate) struct OrderingReport {
     pub(crate) support: Support,
     /// An operator has asked it for the preferred ordering, although that is abandoned.
     pub(crate) is_retrying: bool,
+    /// The algorithm of that segment has failed at it, perhaps before an ordinary seal.
+    pub(crate) failure: Option<Cause>,
 }
 
 #[cfg(test)]

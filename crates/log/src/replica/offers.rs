@@ -223,6 +223,7 @@ impl<S: StateMachine> Replica<S> {
             Some(Marker::Seal { next, .. }) => {
                 next != self.chain.segment().ordering && self.choice.switch() != Some(&next)
             }
+            Some(Marker::Abandon { .. }) => false,
             _ => self.membership.change() != seal.changes().as_ref(),
         };
         self.offers.is_sealing =
@@ -248,12 +249,19 @@ impl<S: StateMachine> Replica<S> {
             self.push_offer(|origin, number| Batch::change(origin, number, &members));
         } else if is_full || self.offers.needs_seal || admits.is_some() || switch.is_some() {
             let next = switch.unwrap_or(&self.chain.segment().ordering).clone();
-            if !next.is_algorithm() {
+            // A switch leaves the algorithm anyway, and an applicant needs its admission.
+            let failure =
+                self.choice.failure(&self.chain).filter(|_| switch.is_none() && admits.is_none());
+            if failure.is_some() || !next.is_algorithm() {
                 for _ in padding(self.segment(), self.applied) {
                     self.push_offer(|origin, number| Batch::new(origin, number, None, time, &[]));
                 }
             }
-            let seal = Marker::Seal { next, admits };
+
+            let seal = match failure {
+                Some(cause) => Marker::Abandon { cause },
+                None => Marker::Seal { next, admits },
+            };
             self.push_offer(|origin, number| Batch::with_marker(origin, number, time, &seal));
         } else {
             return;

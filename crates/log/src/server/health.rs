@@ -4,6 +4,7 @@
 use super::catch_up::SETTLED;
 use super::readiness::{Reach, Stage};
 use super::{Protocol, Server};
+use crate::cluster::formats::ENDING_PROTOCOL;
 use crate::error::ReplicaError;
 use crate::machine::StateMachine;
 use crate::obstacle::Obstacle;
@@ -85,7 +86,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     fn choose_ordering(&mut self) -> Decision {
-        let Server { replica, table, now, .. } = self;
+        let Server { replica, table, fallback, health, now, .. } = self;
         let facts = choice::Facts {
             chain: &replica.chain,
             others: &table.orderings(*now),
@@ -95,6 +96,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 && replica.membership.knows_epoch()
                 && *now > SETTLED
                 && table.furthest(*now) <= Some(replica.applied()),
+            failure: fallback.failure_of(&replica.segment().ordering),
+            may_abandon: health.protocol >= ENDING_PROTOCOL,
         };
 
         let decision = replica.choice.review(&facts);

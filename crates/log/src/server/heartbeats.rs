@@ -104,6 +104,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let slots = their_applied.filter(|theirs| *theirs < applied).into_iter().chain([applied]);
         let backlog = &self.outgoing.backlog;
         let history = |slot| replica.history_before(slot).or_else(|| backlog.history_before(slot));
+        let failure = self.fallback.failure_of(&replica.segment().ordering);
         Heartbeat {
             from: Some(Sender { identity, applied, version: replica.machine().program_version() }),
             to: None,
@@ -119,7 +120,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             credentials: replica.credentials(),
             histories: slots.filter_map(|slot| Some((slot, history(slot)?))).collect(),
             conflict: None,
-            orderings: replica.choice.report(&replica.chain),
+            orderings: replica.choice.report(&replica.chain, failure),
             ending: self.fallback.report(replica.segment().first),
             stall: self.timing.reading().stall,
             is_waiting: self.timing.is_waiting(),

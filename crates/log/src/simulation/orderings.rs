@@ -205,6 +205,36 @@ mod tests {
         }
     }
 
+    /// These segments are shorter than an attempt at a forced seal.
+    #[test]
+    #[ignore = "slow"]
+    fn ordinary_seals_do_not_keep_an_algorithm_that_fails_at_one_member() {
+        let abandoners =
+            |world: &World| (0..3).filter(|host| world.hosts[*host].view().has_abandoned).count();
+
+        for (ordering, victim, failure, sync_time) in [
+            (&*RAFT, 2, Failure::Panic, TIMEOUT),
+            (&*STABLE_LOG, 2, Failure::Panic, 0),
+            (&*STABLE_LOG, 1, Failure::Halt, TIMEOUT),
+        ] {
+            let case = format!("{ordering:?}: {failure:?} at {victim}, syncs of {sync_time} ns");
+            let mut world = cluster(ordering);
+            world.load = Some(10 * MS);
+            world.run_for(4 * TIMEOUT);
+
+            world.oracle.borrow_mut().seals.allows_failures = true;
+            world.hosts[victim].machine.sync_time.set(sync_time);
+            world.hosts[victim].machine.flaw.set(Some(Flaw { failure, events_left: 1 }));
+            assert!(world.run_until(60 * TIMEOUT, |world| abandoners(world) == 3), "{case}");
+
+            // That failure does not count after a retry.
+            world.hosts[victim].machine.flaw.set(None);
+            world.await_preferred_ordering();
+            assert!(!world.run_until(10 * TIMEOUT, |world| abandoners(world) > 0), "{case}");
+            world.check();
+        }
+    }
+
     /// After a kill, only the algorithm can tell what the rounds of that member have committed.
     #[test]
     #[ignore = "slow"]
