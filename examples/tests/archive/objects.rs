@@ -58,6 +58,7 @@ fn start<P: Described<Input = ()>>(sample: &Sample, cluster: &Cluster, id: usize
 }
 
 fn call(member: &Runtime<Abd>, operation: Operation) -> u64 {
-    let mut answers = (0..MAX_ATTEMPTS).map(|_| member.call(operation).timeout(PATIENCE).wait());
+    let member = member.with_timeout(PATIENCE);
+    let mut answers = (0..MAX_ATTEMPTS).map(|_| member.call(operation).wait());
     answers.find(|answer| !answer.as_ref().is_err_and(Error::is_transient)).unwrap().unwrap()
 }
