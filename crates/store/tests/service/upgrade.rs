@@ -10,6 +10,9 @@ use heardof_test_support::wait_until;
 use std::path::Path;
 use std::process::Command;
 
+/// From 0.1.4 on, a joiner sees this in the first heartbeat, before it asks to be added.
+const LATER_FORMATS: &str = "the cluster has finalised the formats of a later release";
+
 #[test]
 #[ignore = "slow"]
 fn replicas_of_0_1_4_are_replaced_one_by_one() {
@@ -25,13 +28,13 @@ fn replicas_of_0_1_5_are_replaced_one_by_one() {
 #[test]
 #[ignore = "slow"]
 fn release_0_1_4_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
-    hold_and_finalize("0.1.4");
+    hold_and_finalize("0.1.4", LATER_FORMATS);
 }
 
 #[test]
 #[ignore = "slow"]
 fn release_0_1_5_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
-    hold_and_finalize("0.1.5");
+    hold_and_finalize("0.1.5", LATER_FORMATS);
 }
 
 /// CI leaves these to `cargo run -p xtask -- deep releases`.
@@ -65,12 +68,12 @@ mod older_releases {
     #[test]
     #[ignore = "slow"]
     fn release_0_1_3_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
-        hold_and_finalize("0.1.3");
+        hold_and_finalize("0.1.3", "runs an earlier release than this cluster");
     }
 }
 
 /// `testing/upgrade` rolls a cluster back under load.
-fn hold_and_finalize(release: &str) {
+fn hold_and_finalize(release: &str, refusal: &str) {
     let Some(earlier) = earlier_program(&format!("heardof-store-{release}")) else { return };
     let earlier = earlier.to_str().expect("the path is UTF-8");
     let storage = folder(&format!("held-{release}"));
@@ -90,7 +93,7 @@ fn hold_and_finalize(release: &str) {
     let mut joiner = Cluster::new(1);
     joiner.storage = Some(storage.join("joiner"));
     let error = fails(joiner.command(0, earlier).args(["--join", &contact]));
-    assert!(error.contains("runs an earlier release than this cluster"), "{error}");
+    assert!(error.contains(refusal), "{error}");
     assert_eq!(metric(address, "replicas"), Some(1));
 }
 

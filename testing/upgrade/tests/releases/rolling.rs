@@ -184,10 +184,12 @@ fn return_to(release: &'static str, ordering: Option<&'static str>) {
     cluster.retry_everywhere();
 }
 
-/// The names and contents of the files in a directory.
+/// The names and contents of the files in a directory, except for the lock. That has no data: a
+/// replica with slow syncs writes to it to probe its disk, and every start empties it.
 fn files_in(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let entries = std::fs::read_dir(directory).expect("the replica has run");
     let paths = entries.map(|entry| entry.expect("it can be listed").path());
+    let paths = paths.filter(|path| !path.ends_with("lock"));
     paths.map(|path| (path.clone(), std::fs::read(path).expect("it is a file"))).collect()
 }
 
