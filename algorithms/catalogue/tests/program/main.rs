@@ -15,6 +15,7 @@ mod faulty;
 mod files;
 mod ghosts;
 mod help;
+mod holders;
 mod incomplete;
 mod inference;
 mod iterating;
