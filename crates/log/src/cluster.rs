@@ -8,13 +8,16 @@
 //! |---|---|
 //! | `members`, `directory` | who the members of an epoch are, and where they are |
 //! | `standing` | what a data directory records about its place in the cluster |
+//! | `holders`, `witness` | which directory votes for each member; whether that is an older copy |
 //! | `formats` | which formats the cluster writes after an upgrade |
 
 pub(crate) mod directory;
 mod fork;
 pub(crate) mod formats;
+pub(crate) mod holders;
 pub(crate) mod members;
 pub(crate) mod standing;
+pub(crate) mod witness;
 
 pub(crate) use fork::{Fork, SKIPPED_SLOTS};
 pub(crate) use heardof_node::lineage::Founders;

@@ -23,6 +23,7 @@ pub(crate) use contents::{Contents, ReadLock, StoredSnapshot};
 pub(crate) use offline::{Purpose, Unfinished};
 
 use crate::cluster::directory::Location;
+use crate::cluster::witness::{Confirmation, Extent};
 use crate::error::ReplicaError;
 use crate::journal::{Journal, RoundEntry, Seat, StoredRounds, Write};
 use crate::machine::StateMachine;
@@ -85,6 +86,12 @@ pub struct Disk {
     pub(crate) starts_large: bool,
     /// The replica is about to exit.
     pub(crate) is_closing: bool,
+    /// Applied slots are written without waiting for a vote.
+    pub(crate) is_flushing: bool,
+    /// The number of this process, what it has found, and how many slots are durable.
+    run: u64,
+    found: Extent,
+    stored_slots: u64,
     /// How often the disk was full.
     pub full: u64,
     _lock: Lock,
@@ -192,6 +199,10 @@ impl Disk {
             scarcity: None,
             starts_large: false,
             is_closing: false,
+            is_flushing: false,
+            run: 0,
+            found: Extent::default(),
+            stored_slots: 0,
             full: 0,
             _lock: lock,
         };
@@ -212,12 +223,33 @@ impl Disk {
         Files::new(env, directory).numbers("journal").is_ok_and(|journals| !journals.is_empty())
     }
 
-    /// Whether a restart would find the members of this epoch, and a state that is at most a few
-    /// slots behind that of the replica.
-    pub(crate) fn has_state(&self, epoch: u64) -> bool {
-        let has_epoch =
-            self.current.as_ref().is_some_and(|(journal, _)| journal.sealed_epoch() == epoch);
-        has_epoch && !self.snapshots.is_missing && self.stuck.is_none()
+    /// How many slots a restart would find, if it would find the members of the replica, and a state
+    /// that is at most a few slots behind.
+    pub(crate) fn durable_slots<S: StateMachine>(&self, replica: &Replica<S>) -> Option<u64> {
+        let (journal, _) = self.current.as_ref()?;
+        // A state that was installed since the last sync is not yet known to be missing.
+        let is_whole = journal.noted() >= replica.first_retained()
+            && journal.sealed_epoch() == replica.members().epoch
+            && self.has_slots_before(journal.sealed());
+        is_whole.then_some(journal.sealed())
+    }
+
+    /// What the directory with this number can confirm to the other members.
+    pub(crate) fn confirmation(&self, life: u64) -> Confirmation {
+        let stored = Extent { journals: self.filled.end, slots: self.stored_slots };
+        Confirmation { life, run: self.run, found: self.found, stored }
+    }
+
+    /// The next confirmations include what is durable now.
+    pub(crate) fn confirm<S: StateMachine>(&mut self, replica: &Replica<S>) {
+        if !replica.has_failed() {
+            self.stored_slots = self.durable_slots(replica).unwrap_or(0).max(self.stored_slots);
+        }
+    }
+
+    /// Only a snapshot has the first members. The state counts as durable when one is written.
+    pub(crate) fn require_members(&mut self) {
+        self.snapshots.lacks_members = true;
     }
 
     /// Whether a restart would find all slots before this one.
@@ -310,6 +342,10 @@ impl Disk {
 
     fn begin_journal<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> io::Result<()> {
         let is_new = self.is_new();
+        self.run = replica.incarnation();
+        self.found = Extent { journals: self.filled.end, slots: replica.applied() };
+        self.stored_slots = replica.applied();
+
         let mut last_bytes = 0;
         if !is_new {
             // A killed process may have left its last write in the cache. This journal builds on it.
@@ -400,6 +436,11 @@ impl Disk {
         replica: &mut Replica<S>,
         now: u64,
     ) -> io::Result<Resumed> {
+        if self.snapshots.lacks_members && replica.applied() > 0 {
+            self.snapshots.lacks_members = false;
+            self.snapshots.gap_end = Some(replica.applied());
+        }
+
         // The journal that ends for a snapshot first gets all decisions: the snapshot may fail.
         let may_end = self.needs_snapshot();
         let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
@@ -417,7 +458,12 @@ impl Disk {
             }
             Some((write, _)) => Some(write),
             None if self.snapshots.uses_reserve => None,
-            None if commits || may_end || self.is_closing || replica.has_failed() => {
+            None if commits
+                || may_end
+                || self.is_closing
+                || self.is_flushing
+                || replica.has_failed() =>
+            {
                 journal.write_last(replica)
             }
             None => journal.write(replica),

@@ -7,6 +7,12 @@ use heardof_net::NetError;
 use std::io;
 use std::path::{Path, PathBuf};
 
+/// A replica cannot know whether its directory is the last copy of some writes, so no message
+/// advises deleting it.
+const REBUILD: &str = "move this data directory and any state on disk aside, keep them \
+                       until you have checked the cluster's data, and start the replica \
+                       with an empty one";
+
 /// The public functions return these as a [`NetError`] with the same message.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ReplicaError {
@@ -32,21 +38,26 @@ pub(crate) enum ReplicaError {
     LaterFormats,
     /// The data of this replica belongs to another cluster than the other members.
     #[error(
-        "the data of this replica belongs to another cluster ({0}); start it with its own data \
-         directory, or an empty one"
+        "the data of this replica belongs to another cluster ({0}); check its addresses, and \
+         which of the two clusters has your data. Keep this data directory: it may be the last copy"
     )]
     OtherCluster(Mismatch),
     /// This replica has created a cluster although it is a member of this older one.
     #[error(
         "this replica has created a new cluster although it is a member of cluster {0}, which \
-         lacks the writes since; start it with an empty data directory"
+         lacks the writes since; {REBUILD}"
     )]
     SplitFrom(ClusterId),
     #[error(
-        "this replica was removed from the cluster; to add it again, join with an empty data \
-         directory"
+        "this replica was removed from the cluster; to add it again, move its data directory \
+         aside, and join with an empty one"
     )]
     Removed,
+    #[error(
+        "another data directory has replaced this one as this member, so this one never votes \
+         again; start the member with that directory. If that is lost, {REBUILD}"
+    )]
+    Superseded,
     /// The replica has begun to join, and was started without a contact.
     #[error(
         "this replica has not finished joining; start it again with the address of a member to \
@@ -68,7 +79,7 @@ pub(crate) enum ReplicaError {
     /// The own storage of the state machine has applied slots, but the data directory is new.
     #[error(
         "the state on disk belongs to a log, but this data directory has none; start the replica \
-         with the data directory of that state, or remove the state, too"
+         with the data directory of that state, or move the state aside: it may be the last copy"
     )]
     StateWithoutLog,
     #[error(
@@ -77,10 +88,7 @@ pub(crate) enum ReplicaError {
     )]
     ForeignState(Mismatch),
     /// A majority has another state after the same log.
-    #[error(
-        "the state differs from that of a majority at slot {slot}; start the replica with an \
-         empty folder, and without any state on disk, to take theirs"
-    )]
+    #[error("the state differs from that of a majority at slot {slot}; to take theirs, {REBUILD}")]
     Diverged { slot: u64 },
     /// Another replica has applied a different log before this slot.
     #[error(

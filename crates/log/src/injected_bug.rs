@@ -18,6 +18,16 @@ heardof_core::bugs! {
     SamePhase "same-phase",
     /// A replica that has lost its state votes at once in the others' current slots.
     PlaceGuessed "place-guessed",
+    /// A replica is ready before its state is on disk.
+    ReadyUnstored "ready-unstored",
+    /// A replica is ready before it has caught up.
+    ReadyBehind "ready-behind",
+    /// A member is removed although those that remain lack the state.
+    RemovalCountsAll "removal-counts-all",
+    /// A new data directory votes without a claim in the log.
+    HolderUnrecorded "holder-unrecorded",
+    /// A member goes on from a directory with less than it had confirmed.
+    OlderCopyVotes "older-copy-votes",
     /// A read is answered without asking other replicas.
     ReadAtOnce "read-at-once",
     /// A new replica takes part before it knows where its epoch begins.

@@ -190,6 +190,11 @@ impl Journal {
         self.sealed
     }
 
+    /// It has collected the decisions before this slot.
+    pub(crate) fn noted(&self) -> u64 {
+        self.noted
+    }
+
     /// The epoch of the members as of the last write.
     pub(crate) fn sealed_epoch(&self) -> u64 {
         self.sealed_epoch

@@ -25,6 +25,7 @@ pub(crate) enum Obstacle {
     /// These members answer heartbeats, but frames do not pass.
     PeerPorts(Names),
     State,
+    Lag,
     Admission,
     Ordering,
     Commit,
@@ -40,6 +41,7 @@ impl Obstacle {
             Obstacle::Majority(_) => "majority",
             Obstacle::PeerPorts(_) => "peer_ports",
             Obstacle::State => "state",
+            Obstacle::Lag => "catch_up",
             Obstacle::Admission => "admission",
             Obstacle::Ordering => "ordering",
             Obstacle::Commit => "commit",
@@ -49,7 +51,8 @@ impl Obstacle {
 
     pub(crate) fn event(&self) -> Event {
         // A large state takes its time, and needs no operator.
-        let level = if *self == Obstacle::State { Event::info } else { Event::warn };
+        let level =
+            if matches!(self, Obstacle::State | Obstacle::Lag) { Event::info } else { Event::warn };
         level("waiting").with("for", self.name()).with("why", self)
     }
 }
@@ -77,7 +80,9 @@ impl fmt::Display for Obstacle {
                 names.join(", ")
             ),
             Obstacle::State => f.write_str("the replica is fetching or storing the state"),
-            Obstacle::Admission => f.write_str("the members have not admitted this replica yet"),
+Obstacle::Lag => f.write_str("the replica is catching up with the log"),
+            Obstacle::Admission => f.write_str("the members have not admitted this replica yet; they must reach it, and no other \
+                 replica, under its name"),
             Obstacle::Ordering => f.write_str("the ordering algorithm has stalled or failed"),
             Obstacle::Commit => f.write_str(
                 "a majority answers, but nothing is committed; look for full disks and slow commands",

@@ -22,15 +22,20 @@
 //!   unheard PROCESS,..  or  -                       the sender sends keepalives, and misses those of these members
 //!   pace BYTES                                      the log is to grow by at most so much each second, for a transfer
 //!   follows                                         the sender is a learner that will not join
+//!   unready                                         the sender is not ready, so it counts as no copy of the data
+//!   directory ..  and  witness ..                   what it confirms of its directory, and what the others have
+//!   holders ..  and  claim ..                       the directories that have replaced others; its own request
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
 //!
-//! A later version may add lines, and words at the end of any line but the credentials: a reader
-//! ignores them.
+//! A later version may add lines, and words at the end of any line but the credentials, the holders
+//! and a claim: a reader ignores them.
 
 use crate::Location;
 use crate::activity::Hang;
 use crate::cluster::formats::{FormatReport, Formats};
+use crate::cluster::holders::{Claim, Holders};
+use crate::cluster::witness::{Confirmation, Witness};
 use crate::cluster::{ClusterId, Credentials, Founders};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
 use crate::obstacle::Obstacle;
@@ -118,9 +123,12 @@ impl Progress {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Health {
-    /// It has the state, exchanges votes with a majority, and its commands are committed. Otherwise
+    /// It exchanges votes with a majority, its commands are committed, it has caught up, and its
+    /// state is durable. So the next member may be stopped. Otherwise
     /// [`waits_for`](Health::waits_for) has the reason.
     pub is_ready: bool,
+    /// It is ready, or only has to catch up or to store its state.
+    pub(crate) is_serving: bool,
     /// The members in their order, and then the learners.
     pub replicas: Arc<[Progress]>,
     /// The last slot at which a majority had the same state as this replica. For a state on disk
@@ -136,7 +144,7 @@ pub struct Health {
     pub(crate) protocol: u32,
     pub(crate) formats: Formats,
     pub(crate) versions: VersionSurvey,
-    /// It is ready, and no replica has reported more slots than it has applied.
+    /// It serves, and no replica has reported more slots than it has applied.
     pub(crate) is_caught_up: bool,
     pub(crate) segment: Segment,
     pub(crate) is_unproved: bool,
@@ -283,6 +291,11 @@ pub(crate) struct Heartbeat {
     pub(crate) unheard: Option<Vec<usize>>,
     pub(crate) pace: Option<u64>,
     pub(crate) only_follows: bool,
+    pub(crate) is_unready: bool,
+    pub(crate) directory: Option<Confirmation>,
+    pub(crate) witness: Witness,
+    pub(crate) holders: Holders,
+    pub(crate) claim: Option<Claim>,
     pub(crate) time: Option<u64>,
 }
 
@@ -402,6 +415,11 @@ impl Heartbeat {
                 }
                 ["pace", pace, ..] => beat.pace = Some(pace.parse().ok()?),
                 ["follows", ..] => beat.only_follows = true,
+                ["unready", ..] => beat.is_unready = true,
+                ["directory", ref words @ ..] => beat.directory = Some(Confirmation::parse(words)?),
+                ["witness", ref words @ ..] => beat.witness.read(words)?,
+                ["holders", ..] => beat.holders = Holders::parse(line)?,
+                ref words @ ["claim", ..] => beat.claim = Claim::parse(words),
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
             }
@@ -484,6 +502,15 @@ impl fmt::Display for Heartbeat {
         if self.only_follows {
             writeln!(f, "follows")?;
         }
+        if self.is_unready {
+            writeln!(f, "unready")?;
+        }
+        self.directory.iter().try_for_each(|own| writeln!(f, "directory {own}"))?;
+        write!(f, "{}", self.witness)?;
+        if !self.holders.is_empty() {
+            writeln!(f, "{}", self.holders)?;
+        }
+        self.claim.iter().try_for_each(|claim| writeln!(f, "{claim}"))?;
         self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
     }
 }

@@ -13,6 +13,8 @@ pub(crate) use admission::Admission;
 pub(crate) use admission::Contact;
 pub use inspection::Inspection;
 pub(crate) use inspection::inspect;
+#[cfg(test)]
+pub(crate) use inspection::inspect_in;
 pub(crate) use recovery::recover_boxed;
 pub use recovery::{Copies, recover};
 #[cfg(any(test, feature = "testing"))]
@@ -191,7 +193,7 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
         admission.open(config, machine).inspect_err(report_removal)?;
     let mut me = replica.place().0;
     let mut parts: Parts<S, F> = (replica, disk, protocol);
-    let mut directory = admission.directory(config)?;
+    let mut directory = admission.directory(config, &parts.0)?;
     config
         .access_warning(config.listen.clients.as_ref().unwrap_or(&own.clients))
         .inspect(|warning| config.events.emit(warning));
@@ -200,7 +202,7 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
         let mut server = Server::new(env, me, members, config, directory, parts);
         cluster.endpoints = server.peer_endpoints();
         let served = driver.serve(&mut server, &cluster).await?;
-        let (ending, (replica, disk, protocol), learned) =
+        let (ending, (mut replica, disk, protocol), learned) =
             server.finish().inspect_err(report_removal)?;
         members = match &ending {
             Ending::Requested => return Ok(served),
@@ -211,10 +213,11 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
         config
             .events
             .emit(&event.with("epoch", members.epoch).with("replicas", members.list.len()));
+        admission.join_if_restored(config, &mut replica, &members);
         let Some(next) = admission.place(&replica, &members) else {
             if !replica.knows_place() {
-                let why = "the cluster does not list this replica; to add it, join with an empty \
-                           data directory";
+                let why = "the cluster does not list this replica; to add it, move its data \
+                           directory aside, and join with an empty one";
                 config.events.emit(&Event::warn("not_a_member").with("why", why));
             }
             return Ok(served);

@@ -16,7 +16,7 @@
 //! | `peers`, `dispatch` | the links to the other replicas; the handler of each message |
 //! | `heartbeats`, `peer_table` | asks the others how far they are; keeps their reports |
 //! | `timing`, `comparison` | how long they take; whether they have the same state |
-//! | `health`, `readiness` | whether commands can reach a majority, and what is in their way |
+//! | `health`, `readiness`, `warm_up` | whether commands can reach a majority, and what is in their way; whether the next member may go |
 //! | `catch_up`, `fetching` | decides how to get the log or a state when this replica is behind; does so |
 //! | `serving`, `transfer` | serves replicas that are behind; streams a state |
 //! | `reads` | sends and answers the questions of reads |
@@ -54,6 +54,7 @@ mod startup;
 mod timing;
 mod transfer;
 mod versions;
+mod warm_up;
 
 use catch_up::CatchUp;
 use clients::connections::{Connection, Connections, WAITING, session_of};
@@ -83,6 +84,7 @@ use shutdown::Shutdown;
 use startup::{ASK_PEERS_AGAIN, Startup};
 use timing::Timing;
 use versions::Versions;
+use warm_up::WarmUp;
 
 use crate::batch::{Batch, MAX_COMMAND};
 use crate::cluster::directory::Directory;
@@ -121,7 +123,8 @@ pub(crate) enum Ending {
     Requested,
     /// The log has decided other members.
     NextEpoch,
-    /// This replica does not vote yet, and another one has reported these members of a later epoch.
+    /// This replica does not vote, and begins anew with these members: another one has reported them
+    /// for a later epoch, or has shown that this one runs from an older copy.
     Redirected(Members),
 }
 
@@ -173,6 +176,7 @@ pub struct Server<S, F: Protocol> {
     /// For the own storage of a learner, which has no journal that would commit it.
     commit_timer: CommitTimer,
     health: Health,
+    warm_up: WarmUp,
     events: Events,
     timing: Timing,
     env: Environment,
@@ -266,6 +270,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             is_suspended: false,
             commit_timer: CommitTimer::default(),
             health: Health::default(),
+            warm_up: WarmUp::default(),
             shutdown: Shutdown::new(config.stops.clone()),
             timing: Timing::new(config.timeout, me, n),
             env: env.clone(),
@@ -280,6 +285,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[cfg(any(test, feature = "testing"))]
     pub(crate) fn replica(&mut self) -> &mut Replica<S> {
         &mut self.replica
+    }
+
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) fn is_ready(&self) -> bool {
+        self.health.is_ready
     }
 
     /// Whether its state has reached the last segment that it has started.
@@ -354,6 +364,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.serve_learners();
         if self.heartbeats.take_due(self.now) {
             self.beat(clients);
+        } else if self.warm_up.needs_write() {
+            self.update_health();
         }
         self.ask_for_histories(clients);
         self.connections.flush(clients);
@@ -559,6 +571,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         disk.postpone(is_postponed);
         disk.note_protocol(self.health.protocol);
         disk.is_closing = self.shutdown.is_draining();
+        disk.is_flushing = self.warm_up.needs_write();
         let durable = disk.persist(&mut self.replica, now)?;
         let has_paused = self.digest_committed();
         for (slot, round) in &durable {
@@ -649,7 +662,11 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         // A new cluster takes several turns to begin, which no message triggers if it has one
         // replica.
         let is_beginning = self.identity.is_upgrading() && self.now < catch_up::SETTLED;
-        if self.outgoing.is_being_written() || self.catch_up.waits() || is_beginning {
+        if self.outgoing.is_being_written()
+            || self.catch_up.waits()
+            || is_beginning
+            || self.warm_up.needs_write()
+        {
             return SHORTEST_SLEEP;
         }
         let patience = if self.replica.open() > 0 {

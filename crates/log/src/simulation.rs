@@ -12,6 +12,7 @@
 //! | `clients`, `attempts`, `subscribers` | its clients; their cancellations and retries; their subscriptions |
 //! | `world` | the machines and the virtual time |
 //! | `operator`, `storage_faults`, `storm` | what operators do, right and wrong; the same with stores; the faults of a run |
+//! | `runbook` | an operator who has only the book, and takes each step as early as that allows |
 //! | `operations`, `restore` | transfers, snapshots and backups during those faults; restores and recoveries, killed and repeated; commands that they skip |
 //! | `resources` | a run with slow disks, narrow links and long commands |
 //! | `availability` | a run with stalls, pauses, blocked ports and deaths, judged as a client would |
@@ -50,6 +51,7 @@ mod orderings;
 mod resources;
 mod restore;
 mod rollout;
+mod runbook;
 mod segments;
 mod state_faults;
 mod storage_faults;

@@ -78,7 +78,7 @@ fn recover(folder: &str, copies: Vec<String>, config: Config) -> Result<(), Erro
     let slots = Builder::new(config).recover_machine_with(Copies::new(copies), Store::default())?;
     println!(
         "{folder}: recovered up to slot {slots}. This replica is the only member now: start it, \
-         then add others with --join"
+         then the others with empty folders. One that does not list this replica needs --join"
     );
     Ok(())
 }

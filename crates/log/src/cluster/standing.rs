@@ -7,6 +7,7 @@
 //!   life NUMBER                               drawn when the directory was created
 //!   joiner IDENTITY CLIENTS EPOCH ADMITTED    if the replica was started to join; `-` until it is a member
 //!   protocol NUMBER                           once the formats of that protocol are final
+//!   witness IDENTITY ..                       from protocol 7: what each other member has confirmed
 //! ```
 //!
 //! A release refuses a journal with a line or a protocol that it does not know, and so cannot
@@ -14,8 +15,10 @@
 
 use super::formats::FormatState;
 use super::members::Member;
+use super::witness::Witness;
 use super::{Charter, PROTOCOL};
 use std::fmt;
+use std::sync::Arc;
 
 const FORMAT: &str = "standing 1";
 
@@ -27,6 +30,8 @@ pub(crate) struct Standing {
     pub(crate) life: Option<u64>,
     pub(crate) ticket: Option<Ticket>,
     pub(crate) formats: FormatState,
+    /// Each turn compares the standing, which is quick for a shared value.
+    pub(crate) witness: Arc<Witness>,
 }
 
 /// A request to join. It is durable before it is sent, so a replica that crashes at any point
@@ -50,6 +55,7 @@ impl Standing {
         for line in lines {
             match line.split(' ').collect::<Vec<_>>()[..] {
                 ["life", life] => standing.life = Some(life.parse().ok()?),
+                ["witness", ref words @ ..] => Arc::make_mut(&mut standing.witness).read(words)?,
                 ["protocol", protocol] => {
                     let protocol = protocol.parse().ok().filter(|number| *number <= PROTOCOL)?;
                     standing.formats.finalize(protocol);
@@ -85,7 +91,8 @@ impl fmt::Display for Standing {
                 admitted.map_or("-".into(), |epoch| epoch.to_string())
             )
         })?;
-        self.formats.finalized().iter().try_for_each(|number| writeln!(f, "protocol {number}"))
+        self.formats.finalized().iter().try_for_each(|number| writeln!(f, "protocol {number}"))?;
+        write!(f, "{}", self.witness)
     }
 }
 

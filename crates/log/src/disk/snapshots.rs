@@ -40,6 +40,8 @@ pub(super) struct Snapshots {
     pub(super) is_missing: bool,
     /// The journals lack decisions before this slot, for example after a full disk.
     pub(super) gap_end: Option<u64>,
+    /// Neither the directory nor the configuration lists the members.
+    pub(super) lacks_members: bool,
     /// How many slots are applied in the one that the job writes, in the last durable one of this
     /// run, and in one that an operator waits for.
     pub(super) job_slot: u64,

@@ -377,7 +377,7 @@ impl<S: Replicated> Program<S> {
         let figures = replica.figures();
         let health = replica.health().cloned().unwrap_or_default();
         let (has_started, is_upgraded) =
-            (figures.takes_part || health.is_ready, health.cluster.is_some());
+            (figures.takes_part || health.is_serving, health.cluster.is_some());
         if is_upgraded && self.queue.format() != Format::Cbor {
             self.queue.is_upgraded.store(true, Ordering::Relaxed);
             self.requests.borrow_mut().format = Format::Cbor;
@@ -457,7 +457,7 @@ impl<S: Replicated> Program<S> {
 fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
     requests.protocol = health.protocol;
     requests.catch_up = match requests.catch_up {
-        CatchUp::Passed | CatchUp::Done if !health.is_ready => CatchUp::Unknown,
+        CatchUp::Passed | CatchUp::Done if !health.is_serving => CatchUp::Unknown,
         CatchUp::Passed => CatchUp::Done,
         // With ids, only a barrier tells whether they have expired while the replica was down.
         CatchUp::Unknown if health.is_caught_up && requests.counters.ids == 0 => CatchUp::Done,
@@ -480,14 +480,14 @@ impl<S: Replicated> Embedded for Program<S> {
                 self.take();
                 self.post_status(replica);
                 let mut requests = self.requests.borrow_mut();
-                let is_ready = replica.health().is_some_and(|health| health.is_ready);
+                let is_serving = replica.health().is_some_and(|health| health.is_serving);
                 replica.health().inspect(|health| follow_health(&mut requests, health));
-                requests.release(is_ready && replica.room() > 0);
+                requests.release(is_serving && replica.room() > 0);
                 while replica.room() > 0
                     && let Some(record) = requests.submit()
                 {
                     replica.submit(record);
-                    requests.release(is_ready);
+                    requests.release(is_serving);
                 }
 
                 if requests.catch_up == CatchUp::Needed {

@@ -9,6 +9,7 @@
 //! A segment is named by its first slot. This file has its formats.
 
 use crate::batch::Batch;
+use crate::cluster::holders::Claim;
 use std::fmt;
 use std::sync::Arc;
 
@@ -168,7 +169,7 @@ impl fmt::Display for Segment {
     }
 }
 
-/// An entry of the log that exists only with segments.
+/// An entry of the log without commands, besides a charter or a change of the members.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Marker {
     /// `seal 1 ORDERING INCARNATION`: ends its segment. The incarnation, if there is one, has lost
@@ -179,6 +180,8 @@ pub(crate) enum Marker {
     /// `abandon 1 CAUSE`: a [forced seal](crate::ordering::ending), or the last entry of an
     /// algorithm that has failed at another member. The slots follow.
     Abandon { cause: Cause },
+    /// Ends the segment of an algorithm, even if the claim has no effect.
+    Claim(Claim),
 }
 
 impl Marker {
@@ -192,7 +195,7 @@ impl Marker {
                 Some(Marker::Barrier { question: question.parse().ok()? })
             }
             ["abandon", "1", cause] => Some(Marker::Abandon { cause: Cause::parse(cause)? }),
-            _ => None,
+            ref words => Claim::parse(words).map(Marker::Claim),
         }
     }
 }
@@ -204,6 +207,7 @@ impl fmt::Display for Marker {
             Marker::Seal { next, admits: Some(admits) } => write!(f, "seal 1 {next} {admits}"),
             Marker::Barrier { question } => write!(f, "barrier 1 {question}"),
             Marker::Abandon { cause } => write!(f, "abandon 1 {cause}"),
+            Marker::Claim(claim) => claim.fmt(f),
         }
     }
 }
@@ -221,8 +225,10 @@ impl Batch {
     #[inline]
     pub(crate) fn ends_segment(&self) -> bool {
         !self.has_commands()
-            && (matches!(self.marker(), Some(Marker::Seal { .. } | Marker::Abandon { .. }))
-                || self.changes().is_some())
+            && (matches!(
+                self.marker(),
+                Some(Marker::Seal { .. } | Marker::Abandon { .. } | Marker::Claim(_))
+            ) || self.changes().is_some())
     }
 }
 

@@ -3,7 +3,8 @@
 
 use super::Replica;
 use super::membership::{Place, Voter};
-use super::recovery::Incarnations;
+use super::recovery::{Incarnations, Participation};
+use crate::cluster::holders::Tenure;
 use crate::cluster::members::{Member, Members};
 use crate::cluster::standing::{Standing, Ticket};
 use crate::cluster::{Charter, Credentials, Founders};
@@ -51,6 +52,7 @@ impl<S: StateMachine> Replica<S> {
         self.me = me;
         self.membership.seat(members);
         self.leadership.set_me(me, self.incarnation);
+        self.follow_holder();
     }
 
     /// The replicas after what is applied here.
@@ -88,8 +90,26 @@ impl<S: StateMachine> Replica<S> {
     }
 
     pub(super) fn update_place(&mut self, place: Place) {
-        if place == Place::Lost {
-            self.forget_place();
+        match place {
+            Place::Kept => {}
+            Place::Lost => self.forget_place(),
+            Place::Superseded => self.fail(ReplicaError::Superseded),
+        }
+    }
+
+    /// Takes the place that the [holders](crate::cluster::holders) give this directory. It follows
+    /// each change of them, the place, the process id or the segment, before any further vote.
+    pub(super) fn follow_holder(&mut self) {
+        let holders = self.membership.current_holders();
+        let Some(holder) = holders.and_then(|holders| holders.of(self.me.index())) else { return };
+
+        match holder.tenure_of(self.life(), self.votes_from()) {
+            Tenure::From(_) if self.knows_place() => {}
+            // An algorithm has begun within the window of the claim, and admits nobody midway.
+            Tenure::From(first) if self.has_algorithm() && first > self.segment().first => {}
+            Tenure::From(first) => self.recovery.participation = Participation::From(first),
+            Tenure::Unclaimed => self.forget_place(),
+            Tenure::Superseded => self.fail(ReplicaError::Superseded),
         }
     }
 
@@ -201,6 +221,7 @@ impl<S: StateMachine> Replica<S> {
             ..Replica::new(me, n, incarnation, machine)
         };
         next.proposals.next = applied;
+        next.follow_holder();
         next.recall();
         next
     }

@@ -252,8 +252,10 @@ impl<S: StateMachine> Replica<S> {
             return self.ask_to_lead();
         }
         // A replica that may not vote yet needs one that does something about a leader that has
-        // stopped.
-        let reason = if self.is_member() && to != self.proposer() {
+        // stopped. While the leader answers, that would only cause elections.
+        let has_leader = self.is_member()
+            || !self.has_algorithm() && self.membership.voters().contains(&self.proposer());
+        let reason = if has_leader && to != self.proposer() {
             ForwardReason::PassOn
         } else if self.commands.is_sent_afresh() {
             ForwardReason::Afresh

@@ -6,15 +6,18 @@
 //! ```
 
 use crate::cluster::formats::FormatState;
+use crate::cluster::holders::{Claim, HOLDERS_PROTOCOL, Holders};
 use crate::cluster::members::{Member, Members};
 use crate::cluster::standing::{Standing, Ticket};
+use crate::cluster::witness::{Confirmation, Finding, Witness};
 use crate::cluster::{Charter, Credentials, Mismatch};
 use crate::injected_bug::{Bug, injected};
 use heardof_core::Pid;
+use heardof_core::value::digest_bytes;
 use std::net::SocketAddr;
 
-/// How many removed joiners are remembered.
-const MAX_REMOVED: usize = 1024;
+/// How many lives and names of removed members are remembered.
+const MAX_REMOVED: usize = 2048;
 
 #[derive(Default)]
 pub(crate) struct Membership {
@@ -26,12 +29,21 @@ pub(crate) struct Membership {
     /// The members after what is applied. They may be of an earlier or a later epoch.
     members: Members,
     /// The [lives](Member::life) of the last joiners that were removed. One that never learned that
-    /// it was added must not ask again.
+    /// it was added must not ask again. Beside them are digests of the names of all removed
+    /// members, which earlier releases take for further lives.
     removed: Vec<u64>,
+    /// The members in the configuration, while the journals are read. These lack the first members.
+    configured: Vec<Member>,
+    holders: Holders,
+    /// This replica knows its process id. It does not while its directory is read.
+    is_seated: bool,
     standing: Standing,
+    /// More recent than the one in the standing.
+    witness: Witness,
     /// What this replica proposes, if it leads.
     proposed_change: Option<Members>,
     proposed_charter: Option<Charter>,
+    proposed_claim: Option<Claim>,
 }
 
 /// This replica, just before it learns of other members.
@@ -49,6 +61,12 @@ pub(super) enum Place {
     Kept,
     /// Another incarnation may have voted in its name, so it has to ask the others.
     Lost,
+    /// It was removed, and another replica of its name has joined.
+    Superseded,
+}
+
+fn digest_of(identity: SocketAddr) -> u64 {
+    digest_bytes(identity.to_string().as_bytes())
 }
 
 /// The epoch and its members.
@@ -74,6 +92,15 @@ impl Membership {
 
     pub(crate) fn removed(&self) -> &[u64] {
         &self.removed
+    }
+
+    /// Whether the last member of this name was removed, also before a restore.
+    pub(crate) fn has_removed(&self, identity: SocketAddr) -> bool {
+        self.removed.contains(&digest_of(identity))
+    }
+
+    pub(crate) fn set_configured(&mut self, members: Members) {
+        self.configured = members.list;
     }
 
     #[inline]
@@ -108,6 +135,7 @@ impl Membership {
 
     /// The same with their number. It keeps first members that it knows already.
     pub(super) fn seat(&mut self, members: &Members) {
+        self.is_seated = true;
         self.n = members.list.len();
         self.epoch = members.epoch;
         if self.members.list.is_empty() {
@@ -121,13 +149,16 @@ impl Membership {
     }
 
     pub(super) fn next_epoch(self) -> Membership {
-        let Membership { members, removed, standing, .. } = self;
+        let Membership { members, removed, holders, standing, witness, .. } = self;
         Membership {
             epoch: members.epoch,
             n: members.list.len(),
             members,
             removed,
+            holders,
+            is_seated: true,
             standing,
+            witness,
             ..Membership::default()
         }
     }
@@ -136,19 +167,35 @@ impl Membership {
     pub(super) fn begin_history(&mut self, own: Member, epoch: u64) {
         self.members = Members { epoch, list: vec![own] };
         self.voters.clear();
-        self.removed.clear();
+        self.holders = Holders::default();
+        self.witness = Witness::default();
         self.standing = Standing { formats: self.formats(), ..Standing::default() };
     }
 
     /// A slot has decided these members.
     pub(super) fn apply(&mut self, members: Members, voter: Voter) -> Place {
         assert_eq!(members.epoch, self.members.epoch + 1, "the log passes through every epoch");
-        let gone = self.members.list.iter().filter(|member| !members.list.contains(member));
-        self.removed.extend(gone.map(|member| member.life).filter(|life| *life != 0));
-        self.removed.drain(..self.removed.len().saturating_sub(MAX_REMOVED));
+        self.note_removed(&members);
+        self.holders.renumber(&members);
+        self.witness.retain(|identity| members.place(identity).is_some());
 
         self.proposed_change = None;
         self.replace(members, voter)
+    }
+
+    fn note_removed(&mut self, next: &Members) {
+        let before =
+            if self.members.list.is_empty() { &self.configured } else { &self.members.list };
+        if before.len() == next.list.len() + 1 {
+            for gone in before.iter().filter(|member| next.place(member.peer).is_none()) {
+                self.removed.extend(Some(gone.life).filter(|life| *life != 0));
+                self.removed.push(digest_of(gone.peer));
+            }
+        }
+
+        let names: Vec<u64> = next.list.iter().map(|member| digest_of(member.peer)).collect();
+        self.removed.retain(|number| !names.contains(number));
+        self.removed.drain(..self.removed.len().saturating_sub(MAX_REMOVED));
     }
 
     /// A snapshot has these members.
@@ -162,16 +209,61 @@ impl Membership {
         self.members = members;
         let as_joiner = self.check_ticket();
 
-        // It was removed, and another replica of its name has joined.
         let is_replaced =
             own.is_some_and(|own| self.named(own.peer).is_some_and(|new| new.life != own.life));
-        // The slot that it waits for was derived from a majority of the epoch that has ended. An
-        // earlier incarnation may have voted in the next.
-        if self.has_left_epoch() && (is_waiting || is_replaced) { Place::Lost } else { as_joiner }
+        match self.has_left_epoch() {
+            // The slot that it waits for may be derived from a majority of the epoch that has ended.
+            // An earlier incarnation may have voted in the next.
+            true if is_waiting => Place::Lost,
+            true if is_replaced && self.is_seated => Place::Superseded,
+            true if is_replaced => Place::Lost,
+            _ => as_joiner,
+        }
     }
 
     fn named(&self, identity: SocketAddr) -> Option<Member> {
         self.members.list.iter().copied().find(|member| member.peer == identity)
+    }
+}
+
+/// The directories of the members.
+impl Membership {
+    /// Whether a new directory gets its vote through a claim. Until the formats are final, it
+    /// only waits until it is beyond the votes of the old one.
+    pub(crate) fn records_holders(&self) -> bool {
+        self.formats().finalized() >= Some(HOLDERS_PROTOCOL) && !injected(Bug::HolderUnrecorded)
+    }
+
+    /// `None` unless their process ids are those of the epoch in which this replica takes part.
+    #[inline]
+    pub(crate) fn current_holders(&self) -> Option<&Holders> {
+        (self.is_seated && self.members.epoch == self.epoch).then_some(&self.holders)
+    }
+
+    pub(super) fn holders(&self) -> &Holders {
+        &self.holders
+    }
+
+    pub(super) fn restore_holders(&mut self, holders: Holders) {
+        self.holders = holders;
+    }
+
+    /// See [`Holders::apply`].
+    pub(super) fn apply_claim(&mut self, claim: Claim, claim_end: u64, window: u64) {
+        self.holders.apply(claim, self.members.epoch, claim_end, window);
+        self.proposed_claim = None;
+    }
+
+    pub(crate) fn witness(&self) -> &Witness {
+        &self.witness
+    }
+
+    pub(crate) fn hear_confirmation(&mut self, member: SocketAddr, new: Confirmation) -> Finding {
+        let finding = self.witness.hear(member, new);
+        if self.records_holders() && self.witness.outdates(&self.standing.witness) {
+            self.standing.witness = self.witness.clone().into();
+        }
+        finding
     }
 }
 
@@ -187,7 +279,25 @@ impl Membership {
 
     #[inline]
     pub(super) fn has_proposal(&self) -> bool {
-        self.proposed_change.is_some() || self.proposed_charter.is_some()
+        self.proposed_change.is_some()
+            || self.proposed_charter.is_some()
+            || self.proposed_claim.is_some()
+    }
+
+    /// Proposes the first of these claims that would have an effect, and no longer any other.
+    pub(crate) fn propose_claim(&mut self, mut claims: impl Iterator<Item = Claim>) {
+        let claim = claims.find(|claim| self.holders.accepts(claim, self.members.epoch));
+        self.proposed_claim = claim.filter(|_| self.records_holders());
+    }
+
+    #[inline]
+    pub(crate) fn claim(&self) -> Option<Claim> {
+        self.proposed_claim
+    }
+
+    #[inline]
+    pub(super) fn take_claim(&mut self) -> Option<Claim> {
+        self.proposed_claim.take()
     }
 
     #[inline]
@@ -216,6 +326,7 @@ impl Membership {
 
     /// Takes the standing of a journal. Returns the charter that the state has had.
     pub(super) fn restore_standing(&mut self, standing: Standing) -> Option<Charter> {
+        self.witness = Witness::clone(&standing.witness);
         std::mem::replace(&mut self.standing, standing).charter
     }
 
@@ -229,7 +340,7 @@ impl Membership {
         self.standing.formats = formats;
     }
 
-    pub(super) fn set_life(&mut self, life: u64) {
+    pub(crate) fn set_life(&mut self, life: u64) {
         self.standing.life = Some(life);
     }
 
@@ -245,7 +356,7 @@ impl Membership {
     }
 
     /// This replica wants to join a cluster that is in this epoch.
-    pub(super) fn issue_ticket(&mut self, member: Member, epoch: u64) {
+    pub(crate) fn issue_ticket(&mut self, member: Member, epoch: u64) {
         self.set_life(member.life);
         self.standing.ticket = Some(Ticket { member, epoch, admitted: None });
     }
@@ -265,7 +376,7 @@ impl Membership {
 
 #[cfg(test)]
 mod tests {
-    use super::Place::{Kept, Lost};
+    use super::Place::{Kept, Lost, Superseded};
     use super::*;
 
     /// The member 21 has the port 2 and the life 1.
@@ -292,7 +403,8 @@ mod tests {
             (1, &[10, 21, 31], false, Kept),
             (1, &[10, 21, 31], true, Lost),
             (1, &[10], false, Kept),
-            (2, &[10, 22], false, Lost),
+            (2, &[10, 22], true, Lost),
+            (2, &[10, 22], false, Superseded),
         ] {
             let mut membership = among(&[10, 21]);
             let voter = Voter { me: Pid::new(1), is_waiting };
@@ -311,8 +423,8 @@ mod tests {
             (0, &[10, 27, 31][..], Some(1), Kept, &[][..]),
             (0, &[10, 27, 32], Some(1), Lost, &[]),
             (2, &[10, 27, 32], None, Kept, &[]),
-            (0, &[10], None, Kept, &[7]),
-            (0, &[27], None, Kept, &[]),
+            (0, &[10], None, Kept, &[7, digest_of(member(27).peer)]),
+            (0, &[27], None, Kept, &[digest_of(member(10).peer)]),
         ] {
             let mut membership = among(&[10, 27]);
             membership.issue_ticket(member(31), asked_in);

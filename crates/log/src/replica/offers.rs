@@ -224,6 +224,7 @@ impl<S: StateMachine> Replica<S> {
                 next != self.chain.segment().ordering && self.choice.switch() != Some(&next)
             }
             Some(Marker::Abandon { .. }) => false,
+            Some(Marker::Claim(claim)) => self.membership.claim() != Some(claim),
             _ => self.membership.change() != seal.changes().as_ref(),
         };
         self.offers.is_sealing =
@@ -247,6 +248,8 @@ impl<S: StateMachine> Replica<S> {
         let admits = self.offers.applicant;
         if let Some(members) = self.membership.change().cloned() {
             self.push_offer(|origin, number| Batch::change(origin, number, &members));
+        } else if let Some(claim) = self.membership.claim().map(Marker::Claim) {
+            self.push_offer(|origin, number| Batch::with_marker(origin, number, time, &claim));
         } else if is_full || self.offers.needs_seal || admits.is_some() || switch.is_some() {
             let next = switch.unwrap_or(&self.chain.segment().ordering).clone();
             // A switch leaves the algorithm anyway, and an applicant needs its admission.

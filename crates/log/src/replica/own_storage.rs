@@ -23,8 +23,8 @@ const BATCH_TIME: u64 = 100_000_000;
 #[derive(Debug, thiserror::Error)]
 #[error(
     "this replica has committed its state on disk up to slot {stored}, but its journals end at \
-     slot {journaled}; was the data directory replaced by an older copy? Put it back, or remove \
-     both it and the state"
+     slot {journaled}; was the data directory replaced by an older copy? Put it back, or move \
+     both it and the state aside"
 )]
 struct JournalsBehind {
     stored: u64,

@@ -109,8 +109,8 @@ impl<S: StateMachine> Replica<S> {
         self.clock.log > 0 || (self.applied..slot).all(|earlier| self.leader_of(earlier) == self.me)
     }
 
-    /// The batch for this slot: the charter, a change of the replicas, a seal, the next leader, or
-    /// commands.
+    /// The batch for this slot: the charter, a change of the replicas, a claim, a seal, the next
+    /// leader, or commands.
     fn next_batch(&mut self, slot: u64) -> Batch {
         let (incarnation, number) = (self.incarnation, self.proposals.number);
         if let Some(charter) = self.membership.take_charter() {
@@ -124,6 +124,11 @@ impl<S: StateMachine> Replica<S> {
             // Its decision leaves a gap, for which the slots of the earlier leader are opened.
             self.proposals.open.push_back(Proposal { slot, number, bytes: 0 });
             return Batch::new(incarnation, number, None, 0, &[]);
+        }
+        if let Some(claim) = self.membership.take_claim() {
+            // Its directory votes a window later.
+            self.proposals.empty_slots = WINDOW;
+            return Batch::with_marker(incarnation, number, self.clock.time, &Marker::Claim(claim));
         }
         if let Some(next) = self.choice.take_switch() {
             let seal = Marker::Seal { next, admits: None };

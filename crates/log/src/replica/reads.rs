@@ -121,6 +121,9 @@ impl<S: StateMachine> Replica<S> {
             self.question.begin(&facts);
         }
 
+        if let Some(holders) = self.membership.current_holders() {
+            self.question.drop_superseded(holders);
+        }
         match self.question.step(&facts) {
             Step::Wait => {}
             Step::OfferMarker(number) => self.offer_barrier(number),

@@ -8,7 +8,7 @@
 //! [reservation](Past::reserved).
 //!
 //! A replica without a disk has forgotten its votes. It takes part only in slots that are beyond
-//! all in which it may have voted.
+//! all in which it may have voted: see [`crate::cluster::holders`].
 
 use super::log::Log;
 use super::{Replica, WINDOW};
@@ -261,6 +261,7 @@ impl<S: StateMachine> Replica<S> {
     pub fn begin_log(&mut self, incarnations: Incarnations) {
         (self.recovery.participation, self.recovery.incarnations) =
             (Participation::From(0), incarnations);
+        self.follow_holder();
     }
 
     /// Enough other replicas remember all their votes, and the furthest of them has applied so many
@@ -278,6 +279,7 @@ impl<S: StateMachine> Replica<S> {
         let applied = applied.max(self.segment().first);
         self.recovery.participation =
             Participation::From(applied + if injected(Bug::PlaceGuessed) { 0 } else { 2 * WINDOW });
+        self.follow_holder();
     }
 
     /// An earlier replica of this name may have voted anywhere, so the others have to be asked

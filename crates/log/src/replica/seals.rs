@@ -105,6 +105,7 @@ impl<S: StateMachine> Replica<S> {
         if let Some(ended) = self.chain.apply(boundary, slot) {
             self.enter_segment(&ended, slot);
         }
+        self.follow_holder();
     }
 
     /// The slot that was applied last has this marker, from the incarnation `origin`.
@@ -116,6 +117,12 @@ impl<S: StateMachine> Replica<S> {
             }
             Marker::Seal { next, admits } => (Boundary::Seal(next), admits),
             Marker::Abandon { cause } => (Boundary::ForcedSeal(cause), None),
+            Marker::Claim(claim) => {
+                let is_immediate = self.has_algorithm() || injected(Bug::PlaceGuessed);
+                let window = if is_immediate { 0 } else { WINDOW };
+                self.membership.apply_claim(claim, self.applied, window);
+                (Boundary::ChangeOfMembers, None)
+            }
         };
         self.apply_boundary(boundary);
 
@@ -123,6 +130,7 @@ impl<S: StateMachine> Replica<S> {
         let is_admitted = admits == Some(self.incarnation) || injected(Bug::AnySealAdmits);
         if is_admitted && !self.knows_place() {
             self.recovery.participation = Participation::From(self.applied);
+            self.follow_holder();
         }
 
         // The origin may have sealed in order to leave. It does not vote then.

@@ -15,12 +15,14 @@
 //!
 //! After the first seal the format is `head 3`, and its second line is `segment FIRST ORDERING`. While
 //! an algorithm is abandoned it is `head 4`, which has `abandoned ORDERING=CAUSE ..` before that line.
+//! Once a directory has been replaced, `head 5` and the line `holders ..` precede all that.
 
 use super::Replica;
 use super::integrity::History;
 use super::leadership::Term;
 use super::log::Log;
 use super::sessions::{LastCommands, Sessions};
+use crate::cluster::holders::Holders;
 use crate::cluster::members::Members;
 use crate::cluster::{Charter, ClusterId};
 use crate::error::{MachineStep, ReplicaError};
@@ -35,6 +37,7 @@ use std::sync::Arc;
 const FORMAT: &str = "head 2\n";
 const FORMAT_WITH_SEGMENT: &str = "head 3\n";
 const FORMAT_WITH_ABANDONED: &str = "head 4\n";
+const FORMAT_WITH_HOLDERS: &str = "head 5\n";
 /// No log has more slots, so that sums of slots do not overflow.
 const MAX_APPLIED: u64 = i64::MAX as u64;
 
@@ -49,6 +52,7 @@ struct Head {
     charter: Option<Charter>,
     history: History,
     removed: Vec<u64>,
+    holders: Holders,
     segment: Segment,
     abandoned: Abandoned,
 }
@@ -78,6 +82,12 @@ impl Head {
         let (text, state) = rest.split_at_checked(length as usize)?;
         let (mut text, mut charter, mut history, mut removed) =
             (std::str::from_utf8(text).ok()?, None, None, vec![]);
+        let mut holders = Holders::default();
+        if let Some(rest) = text.strip_prefix(FORMAT_WITH_HOLDERS) {
+            let (line, rest) = rest.split_once('\n')?;
+            holders = Holders::parse(line)?;
+            text = rest;
+        }
         let (abandoned, with_segment) = match text.strip_prefix(FORMAT_WITH_ABANDONED) {
             Some(rest) => {
                 let (abandoned, rest) = rest.split_once('\n')?;
@@ -118,6 +128,7 @@ impl Head {
                 charter,
                 history,
                 removed,
+                holders,
                 segment,
                 abandoned,
             },
@@ -233,6 +244,10 @@ impl<S: StateMachine> Replica<S> {
             };
             members = format!("{format}{charter}\nhistory {history}\nremoved{removed}\n{members}");
         }
+        let holders = self.membership.holders();
+        if !holders.is_empty() {
+            members = format!("{FORMAT_WITH_HOLDERS}{holders}\n{members}");
+        }
         put(members.len() as u64);
         head.extend_from_slice(members.as_bytes());
         head
@@ -275,6 +290,7 @@ impl<S: StateMachine> Replica<S> {
                 charter,
                 history,
                 removed,
+                holders,
                 segment,
                 abandoned,
             },
@@ -314,6 +330,8 @@ impl<S: StateMachine> Replica<S> {
         if let Some(ended) = self.chain.restore(segment, abandoned) {
             self.enter_segment(&ended, before);
         }
+        self.membership.restore_holders(holders);
+        self.follow_holder();
         self.proposals.skip_to(applied);
         let mut unanswered: BTreeMap<u32, usize> = BTreeMap::new();
         self.commands

@@ -3,11 +3,11 @@
 //!
 //! | the data directory | started as a member | started to join |
 //! |---|---|---|
-//! | is new | one of the configured members | a learner that asks to be added; a member that has lost its votes, if it is listed |
-//! | lists it as a member | that member | that member |
-//! | has a request to join | refused | continues the request |
+//! | is new | one of the configured members; a joiner, if a restored cluster neither lists nor has removed it | a learner that asks to be added; a member that has lost its votes, if it is listed |
+//! | lists it as a member | that member | that member, whatever the contact says |
+//! | has a request to join | continues it, if it has the members | continues it |
 //! | says that it was removed | stops when the members know that, too | the same |
-//! | is of another cluster | stops when the members say so | refused |
+//! | is of another cluster | stops when the members say so | the same; see [`Admission::outranks`] |
 
 use super::Start;
 use crate::activity::Watchdog;
@@ -42,6 +42,14 @@ pub(crate) struct Admission {
     pub(super) start: Start,
     /// `None` for [`Start::Member`].
     contact: Option<io::Result<Contact>>,
+}
+
+impl Contact {
+    fn mismatch<S: StateMachine>(&self, replica: &Replica<S>) -> Option<Mismatch> {
+        let mismatch = replica.credentials().admit(&self.heartbeat.credentials).err();
+        // The contact may be the last replica of a rolling upgrade.
+        mismatch.filter(|mismatch| *mismatch != Mismatch::EarlierRelease)
+    }
 }
 
 impl Admission {
@@ -140,6 +148,7 @@ impl Admission {
     ) -> Result<(Disk, Replica<S>), ReplicaError> {
         let mut replica = Replica::new(Pid::new(0), 1, self.env.system.random(), machine);
         self.watch(config, &mut replica);
+        replica.membership.set_configured(self.configured_members());
         replica.activity().unfinished.open(self.env.files.clone(), directory);
 
         match Disk::restore(
@@ -194,24 +203,8 @@ impl Admission {
             formats.hold_at(release.protocol());
             replica.membership.set_formats(formats);
         }
-        if let Some(Ok(contact)) = &self.contact {
-            match replica.credentials().admit(&contact.heartbeat.credentials) {
-                // The contact may be the last replica of a rolling upgrade.
-                Ok(()) | Err(Mismatch::EarlierRelease) => {}
-                Err(mismatch) => return Err(ReplicaError::OtherCluster(mismatch)),
-            }
-            contact
-                .heartbeat
-                .credentials
-                .charter()
-                .into_iter()
-                .for_each(|charter| replica.adopt_charter(charter.clone()));
-        }
-        let members = match self.start {
-            Start::Member => self.members_of_member(&replica)?,
-            Start::Join(_) => self.members_of_joiner(&mut replica)?,
-            Start::Learner(_) => self.reported_members(0)?.clone(),
-        };
+        let members = self.members(config, &mut replica)?;
+        self.join_if_restored(config, &mut replica, &members);
         let is_learner = matches!(self.start, Start::Learner(_));
         let me = match self.place(&replica, &members) {
             Some(me) => me,
@@ -224,10 +217,18 @@ impl Admission {
             // until the members have it.
             None => Pid::new(members.list.len()),
         };
+        let lacks_members = self.start != Start::Member
+            && replica.members().list.is_empty()
+            && members.epoch == 0
+            && me.index() < members.list.len();
         replica.seat(me, &members);
+        replica.take_failure().map_or(Ok(()), Err)?;
         replica.hold(is_learner || members.list.len() > 1 || replica.is_learner());
         if let Some(disk) = &mut disk {
             disk.starts_large = config.has_large_journals;
+            if lacks_members {
+                disk.require_members();
+            }
             disk.begin(&mut replica)?;
         }
         Ok((replica, disk, members))
@@ -249,19 +250,79 @@ impl Admission {
         replica.take_failure().map_or(Ok(replica), Err)
     }
 
-    fn members_of_member<S: StateMachine>(
+    /// The members with which the replica starts.
+    fn members<S: StateMachine>(
         &self,
-        replica: &Replica<S>,
+        config: &Settings,
+        replica: &mut Replica<S>,
     ) -> Result<Members, ReplicaError> {
-        let known = replica.members();
-        if replica
-            .membership
-            .ticket()
-            .is_some_and(|ticket| ticket.admitted.is_none_or(|epoch| known.epoch < epoch))
-        {
-            return Err(ReplicaError::NotJoined);
+        if let Some(Ok(contact)) = &self.contact {
+            if let Some(mismatch) = contact.mismatch(replica) {
+                let stored =
+                    self.stored_members(replica).filter(|_| self.outranks(replica, contact));
+                let members = stored.ok_or(ReplicaError::OtherCluster(mismatch))?;
+                config.events.emit(&Event::warn("contact_ignored").with("why", mismatch));
+                return Ok(members);
+            }
+            if let Some(charter) = contact.heartbeat.credentials.charter() {
+                replica.adopt_charter(charter.clone());
+            }
         }
-        Ok(if known.list.is_empty() { self.configured_members() } else { known.clone() })
+
+        match self.start {
+            Start::Member if replica.membership.ticket().is_none() => {
+                Ok(self.stored_members(replica).unwrap_or_else(|| self.configured_members()))
+            }
+            Start::Member => self.stored_members(replica).ok_or(ReplicaError::NotJoined),
+            Start::Join(_) => self.members_of_joiner(replica),
+            Start::Learner(_) => self.reported_members(0).cloned(),
+        }
+    }
+
+    /// Whether a directory starts although its contact is of another cluster. It does unless that
+    /// would revive a cluster that the operator has given up: one that has only ever had this
+    /// replica, or one that a member has left by a later restore or recovery.
+    fn outranks<S: StateMachine>(&self, replica: &Replica<S>, contact: &Contact) -> bool {
+        let known = replica.members();
+        let was_alone = known.epoch == 0 && known.list.len() == 1;
+        let is_succeeded = contact.heartbeat.credentials.restored_at()
+            > replica.credentials().restored_at()
+            && contact.members.list.iter().any(|member| known.place(member.peer).is_some());
+        matches!(self.start, Start::Join(_)) && !was_alone && !is_succeeded
+    }
+
+    /// The members with which a directory can go on by itself.
+    fn stored_members<S: StateMachine>(&self, replica: &mut Replica<S>) -> Option<Members> {
+        let known = Some(replica.members().clone()).filter(|known| !known.list.is_empty())?;
+        let is_open = |ticket: &Ticket| ticket.admitted.is_none_or(|epoch| known.epoch < epoch);
+        if let Some(ticket) = replica.membership.ticket().filter(is_open) {
+            // A state from before the request may list an earlier replica of its name.
+            if known.epoch < ticket.epoch || known.place(self.own.identity()).is_some() {
+                return None;
+            }
+            // If it has lost the slots that have added it, it learns them again.
+            replica.membership.issue_ticket(ticket.member, ticket.epoch);
+        }
+        Some(known)
+    }
+
+    /// A restore or a recovery leaves one member. The other configured ones join it, unless they
+    /// were removed. `members` are durable here, so a restart can continue the request.
+    pub(super) fn join_if_restored<S: StateMachine>(
+        &self,
+        config: &Settings,
+        replica: &mut Replica<S>,
+        members: &Members,
+    ) {
+        let own = self.own.identity();
+        let is_new = !replica.knows_place() && replica.membership.ticket().is_none();
+        let is_missed = replica.credentials().restored_at().is_some()
+            && members.place(own).is_none()
+            && !replica.membership.has_removed(own);
+
+        if self.start == Start::Member && config.storage.is_some() && is_new && is_missed {
+            replica.request_membership(self.own.member(replica.life()), members.epoch);
+        }
     }
 
     pub(super) fn configured_members(&self) -> Members {
@@ -279,29 +340,26 @@ impl Admission {
             Some(Ticket { admitted: Some(epoch), .. }) if known.epoch >= epoch => return Ok(known),
             // Its state is from before it was added, and may list an earlier replica of its name.
             Some(ticket) => {
-                return self
-                    .reported_members(ticket.admitted.unwrap_or(ticket.epoch).max(known.epoch))
-                    .cloned();
+                let min_epoch = ticket.admitted.unwrap_or(ticket.epoch).max(known.epoch);
+                let reported = self.reported_members(min_epoch).cloned();
+                return reported.or_else(|error| self.stored_members(replica).ok_or(error));
             }
             None => {}
         }
-        // A member has no ticket after a recovery, or if it has joined under an earlier release.
-        // Its contact may be gone for good, so it starts as any member does.
-        let reported = match self.reported_members(0) {
-            Err(_) if known.place(own).is_some() => return Ok(known),
-            reported => reported?,
-        };
-        let is_listed = reported.place(own).is_some();
-        if known.place(own).is_some() && (is_listed || known.epoch > reported.epoch) {
-            return Ok(known);
+        // A member has no ticket after a recovery, if it has replaced a lost directory, or if it has
+        // joined under an earlier release. It starts as any member does.
+        if known.place(own).is_some() {
+            let later = self.reported_members(known.epoch + 1);
+            let is_removed = later.is_ok_and(|later| later.place(own).is_none());
+            return if is_removed { Err(ReplicaError::Removed) } else { Ok(known) };
         }
+
+        let reported = self.reported_members(0)?;
+        let is_listed = reported.place(own).is_some();
         let is_blank = !replica.knows_place() && replica.applied() == 0;
         if is_blank && !is_listed {
             replica.request_membership(self.own.member(replica.life()), reported.epoch);
-        } else if !known.list.is_empty()
-            && known.epoch >= reported.epoch
-            && known.place(own).is_none()
-        {
+        } else if !known.list.is_empty() && known.epoch >= reported.epoch {
             return Ok(known);
         } else if !is_listed {
             return Err(ReplicaError::Removed);
@@ -313,13 +371,22 @@ impl Admission {
         Ok(reported.clone())
     }
 
-    pub(super) fn directory(&self, config: &Settings) -> Result<Directory, ReplicaError> {
+    pub(super) fn directory<S: StateMachine>(
+        &self,
+        config: &Settings,
+        replica: &Replica<S>,
+    ) -> Result<Directory, ReplicaError> {
         let mut directory =
             Directory::open(&self.env.files, config.storage.as_deref(), self.given.clone())?;
         let reported = self
             .contact
             .iter()
             .flatten()
+            // A contact without the identity may be founding another cluster with the same names.
+            .filter(|contact| {
+                replica.applied() == 0
+                    || contact.heartbeat.credentials.charter() == replica.charter()
+            })
             .flat_map(|contact| &contact.heartbeat.replicas)
             .filter_map(|replica| replica.location.as_ref());
         reported.chain([&self.own]).for_each(|location| _ = directory.learn(location));

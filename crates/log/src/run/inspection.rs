@@ -27,7 +27,10 @@ pub struct Inspection {
     /// The names of the members in that epoch. It is empty until a snapshot or a change stores
     /// them.
     pub members: Vec<String>,
-    /// How many slots the directory records as applied.
+    /// Whether it is a copy of the data. It is not while its replica has yet to store the state of
+    /// another member.
+    pub has_state: bool,
+    /// How many slots a restart from the directory would apply.
     pub applied: u64,
     /// The same with the entries that the algorithm has committed in its stored rounds. `None` if
     /// these cannot be replayed.
@@ -61,7 +64,7 @@ pub(crate) fn inspect(config: &Settings, directory: &Path) -> Result<Inspection,
         .map_err(|error| error.into_public(directory.display()))
 }
 
-fn inspect_in(
+pub(crate) fn inspect_in(
     env: &Environment,
     config: &Settings,
     directory: &Path,
@@ -83,8 +86,10 @@ fn inspect_in(
         OrderingId::Algorithm { fingerprint, .. } => Some(fingerprint),
     };
 
+    let applied = replica.applied();
+    let has_state = survey.has_state && (applied > 0 || survey.votes_from == Some(0));
     replica.replay(std::mem::take(&mut survey.decided));
-    let committed = replica.applied().max(survey.applied);
+    let committed = replica.applied();
     let is_open = |vote: &&Vote| {
         let has_commands = vote.x.has_commands() && vote.x.records().next().is_some();
         has_commands && vote.epoch >= members.epoch && !segment.ordering.is_algorithm()
@@ -100,7 +105,8 @@ fn inspect_in(
         member: own.map(|member| addresses.name(&member)),
         epoch: members.epoch,
         members: members.list.iter().map(|member| addresses.name(member)).collect(),
-        applied: survey.applied,
+        has_state,
+        applied,
         committed: open_requests.is_ok().then_some(committed),
         open_requests: open_requests.as_ref().ok().copied(),
         segment: segment.first,
@@ -108,7 +114,7 @@ fn inspect_in(
         ordering_fingerprint,
         has_ordering: !segment.ordering.is_algorithm()
             || config.orderings.find(&segment.ordering).is_some(),
-        remembers_votes: survey.votes_from.is_some_and(|from| from <= survey.applied),
+        remembers_votes: has_state && survey.votes_from.is_some_and(|from| from <= applied),
         replay_error: open_requests.err(),
         diverged: survey.diverged,
         unfinished: survey.unfinished.map(|command| command.index),
@@ -132,6 +138,9 @@ impl fmt::Display for Inspection {
         writeln!(f, "ordering: {}{}", self.ordering, fingerprint.unwrap_or_default())?;
         writeln!(f, "ordering in this program: {}", yes_or_no(self.has_ordering))?;
         write!(f, "remembers its votes: {}", yes_or_no(self.remembers_votes))?;
+        if !self.has_state {
+            write!(f, "\nstate: not stored yet; this directory is no copy of the data")?;
+        }
         self.unfinished.iter().try_for_each(|index| write!(f, "\nunfinished command: {index}"))?;
         self.replay_error.iter().try_for_each(|why| write!(f, "\nreplay error: {why}"))?;
         self.diverged.iter().try_for_each(|why| write!(f, "\ndiverged: {why}"))

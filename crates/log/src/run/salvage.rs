@@ -50,6 +50,12 @@ enum Obstacle {
          Add the directories of further members, or recover this member instead"
     )]
     Gap { applied: u64, kept: u64 },
+    #[error(
+        "this member had not stored the state of its {applied} slots, and the directories hold only \
+         the first {kept}. Add the directories of further members. To give up the other slots, \
+         leave this one out; a state on disk may still have them, if you recover this member"
+    )]
+    Unstored { applied: u64, kept: u64 },
 }
 
 impl Obstacle {
@@ -141,7 +147,13 @@ impl Salvage {
         let reached = end.max(self.surveys[OWN].applied);
         let furthest = self.surveys.iter().max_by_key(|survey| survey.applied);
         if let Some(survey) = furthest.filter(|survey| survey.applied > reached) {
-            return Err(Obstacle::Gap { applied: survey.applied, kept: end }.at(&survey.path));
+            let applied = survey.applied;
+            let obstacle = if survey.has_state {
+                Obstacle::Gap { applied, kept: end }
+            } else {
+                Obstacle::Unstored { applied, kept: end }
+            };
+            return Err(obstacle.at(&survey.path));
         }
 
         let snapshot = source.and_then(|(_, directory)| self.surveys[directory].snapshot.take());

@@ -41,6 +41,8 @@ pub(super) struct Survey {
     /// How many slots its replica had applied. After a crash during a transfer, the directory lacks
     /// some of them.
     pub(super) applied: u64,
+    /// It has all of them.
+    pub(super) has_state: bool,
     /// The run of an algorithm in a segment whose end it has not applied.
     pub(super) run: Option<(Seat, Result<Run, ReplicaError>)>,
     pub(super) diverged: Option<String>,
@@ -108,6 +110,7 @@ impl Survey {
             votes,
             votes_from,
             applied: journaled.max(replica.applied()),
+            has_state: replica.applied() >= journaled,
             run,
             diverged,
             unfinished,

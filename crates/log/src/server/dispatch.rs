@@ -111,6 +111,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
             // Reads.
             (Message::AskReach { question }, _) => self.answer_reach(from, question),
+            // Another directory of its name may have joined since that epoch.
+            (Message::Reach { .. }, Some(who))
+                if self.table.epoch_of(who).is_some_and(|epoch| epoch < self.members.epoch) => {}
             (Message::Reach { question, slot }, Some(who)) => {
                 self.replica.reached(Pid::new(who), question, slot)
             }

@@ -3,7 +3,7 @@
 
 use super::catch_up::SETTLED;
 use super::readiness::{Reach, Stage};
-use super::{Protocol, Server};
+use super::{Protocol, Server, warm_up};
 use crate::cluster::formats::ENDING_PROTOCOL;
 use crate::error::ReplicaError;
 use crate::machine::StateMachine;
@@ -41,22 +41,26 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         self.events.report_abandoned(self.replica.chain.abandoned(), self.replica.choice.support());
         let obstacle = self.obstacle(&reach, has_stalled);
+        let is_serving = obstacle.is_none();
+        let obstacle = self.review_warm_up(obstacle);
         self.events.report_wait(self.now, obstacle.as_ref());
         let is_ready = obstacle.is_none();
 
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
         let cluster = self.replica.charter().map(|charter| charter.id);
         let formats = self.negotiate_formats();
+        self.review_claims();
         let of_members = self.peers.others().map(|who| self.table.protocol_of(who));
         let reported = of_members.fold(self.table.learner_protocol(), u32::min);
         let protocol = self.replica.membership.formats().writable(reported);
         let is_caught_up =
-            is_ready && self.table.furthest(self.now) <= Some(self.replica.applied());
+            is_serving && self.table.furthest(self.now) <= Some(self.replica.applied());
         if is_caught_up {
             self.catch_up.note_caught_up();
         }
         self.health = Health {
             is_ready,
+            is_serving,
             replicas: replicas.into(),
             verified,
             differing,
@@ -83,6 +87,31 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn survey_versions(&self) -> VersionSurvey {
         let survey = |own| self.command_versions.survey(own, self.now);
         self.version_report().map(survey).unwrap_or_default()
+    }
+
+    /// Takes what keeps this replica from serving, and returns what keeps it from being ready.
+    fn review_warm_up(&mut self, obstacle: Option<Obstacle>) -> Option<Obstacle> {
+        let applied = self.replica.applied();
+        let durable = self.disk.as_mut().map_or(Some(applied), |disk| {
+            disk.confirm(&self.replica);
+            disk.durable_slots(&self.replica)
+        });
+        let furthest = self.table.furthest(self.now).unwrap_or(0);
+        let facts = warm_up::Facts { applied, furthest, durable };
+
+        if obstacle.is_some() {
+            self.warm_up.interrupt();
+        }
+        let obstacle = obstacle.or_else(|| self.warm_up.review(facts));
+
+        // In an idle cluster no frame shows the lag.
+        if (obstacle == Some(Obstacle::Lag)
+            || !self.replica.knows_place() && !self.replica.is_learner())
+            && let Some(source) = self.table.ahead_of(applied, self.now)
+        {
+            self.catch_up.ask_soon(source, self.time());
+        }
+        obstacle
     }
 
     fn choose_ordering(&mut self) -> Decision {
@@ -119,19 +148,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     fn obstacle(&self, reach: &Reach<'_>, has_stalled: bool) -> Option<Obstacle> {
         let Server { replica, disk, catch_up, .. } = self;
-        let stage =
-            if catch_up.is_fetching() || replica.has_algorithm() && !self.has_durable_state() {
-                Stage::Fetching
-            } else if replica.is_learner() && disk.is_some() {
-                // It is about to be added, or was removed.
-                Stage::Joining
-            } else if replica.knows_log() {
-                Stage::Serving
-            } else if replica.knows_place() || replica.is_learner() {
-                Stage::Joining
-            } else {
-                Stage::Starting
-            };
+        let needs_state = replica.has_algorithm() || !replica.is_member();
+        let stage = if catch_up.is_fetching() || needs_state && !self.has_durable_state() {
+            Stage::Fetching
+        } else if replica.is_learner() && disk.is_some() {
+            // It is about to be added, or was removed.
+            Stage::Joining
+        } else if replica.knows_log() {
+            Stage::Serving
+        } else if replica.knows_place() || replica.is_learner() {
+            Stage::Joining
+        } else {
+            Stage::Starting
+        };
 
         let is_suspended = self.is_suspended && replica.has_algorithm();
         let is_stuck = replica.open() > 0 && self.timing.is_stuck();

@@ -132,6 +132,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }),
             pace: backlog.pace(&self.env, self.now),
             only_follows: replica.is_learner() && !self.is_joiner(),
+            is_unready: !self.health.is_ready,
+            directory: self.confirmation(),
+            witness: replica.membership.witness().clone(),
+            holders: replica.membership.current_holders().cloned().unwrap_or_default(),
+            claim: self.own_claim(),
             time: None,
         }
     }

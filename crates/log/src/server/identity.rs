@@ -6,6 +6,7 @@
 //! | a frame with votes | its cluster name, which contains the identity |
 //! | this replica's own data | the members: it stops if a majority of them has another identity |
 //! | the identity that a new replica adopts | its configuration: see [`recognition`] |
+//! | the directory of a member | the [holders](crate::cluster::holders) and the [witnesses](crate::cluster::witness) |
 //! | the slots of another replica | the hash of its log: see [`history`] |
 
 mod history;
@@ -17,6 +18,8 @@ pub(super) use recognition::Route;
 use super::clients::connections::Connection;
 use super::{Protocol, Server};
 use crate::batch::Batch;
+use crate::cluster::holders::Tenure;
+use crate::cluster::witness::{Confirmation, Finding};
 use crate::cluster::{Charter, ClusterId, Credentials, Mismatch};
 use crate::error::ReplicaError;
 use crate::events::Event;
@@ -194,7 +197,58 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if let Some(slot) = conflict.filter(|_| !injected(Bug::ConflictIgnored)) {
             self.stop_for_conflict(slot);
         }
-        true
+
+        // A replica without the identity may still belong to another cluster.
+        beat.credentials.charter().is_none()
+            || self.check_own_directory(beat) && self.check_directory_of(beat)
+    }
+
+    pub(super) fn confirmation(&self) -> Option<Confirmation> {
+        let life = self.replica.membership.standing().life?;
+        let disk = self.disk.as_ref().filter(|_| !injected(Bug::OlderCopyVotes))?;
+        Some(disk.confirmation(life))
+    }
+
+    /// Returns false if a member's heartbeat shows that this directory must not go on voting.
+    fn check_own_directory(&mut self, beat: &Heartbeat) -> bool {
+        if self.replica.is_learner() || self.replica.has_failed() {
+            return true;
+        }
+
+        // In an earlier epoch the name may be that of a removed member.
+        let holder = beat.holders.named(self.members.list[self.me.index()].peer);
+        let holder =
+            holder.filter(|_| beat.epoch.is_some_and(|epoch| epoch.number >= self.members.epoch));
+        let tenure =
+            holder.map(|holder| holder.tenure_of(self.replica.life(), self.replica.votes_from()));
+        if tenure == Some(Tenure::Superseded) {
+            self.replica.fail(ReplicaError::Superseded);
+            return false;
+        }
+
+        if self.confirmation().is_some_and(|own| beat.witness.contradicts(&own)) {
+            let why = "this data directory has less than its replica had confirmed: it is an older \
+                       copy, or its disk has dropped writes. It votes again when the others have \
+                       admitted it as a new one";
+            self.events.emit(&Event::warn("older_copy").with("why", why));
+            self.replica.membership.set_life(self.env.system.random());
+            self.replica.forget_place();
+            // The instances that it has entered end with this server.
+            self.changes.redirect = Some(self.members.clone());
+        }
+        self.changes.redirect.is_none()
+    }
+
+    /// Returns false if the sender has less than it had confirmed. The next heartbeat tells it so.
+    fn check_directory_of(&mut self, beat: &Heartbeat) -> bool {
+        let Some((sender, confirmation)) = beat.from.zip(beat.directory) else { return true };
+        let finding = self.replica.membership.hear_confirmation(sender.identity, confirmation);
+        if finding != Finding::Continued
+            && let Some(who) = self.members.place(sender.identity)
+        {
+            self.histories.drop_frames_of(who);
+        }
+        finding != Finding::Outdated
     }
 
     /// Two logs differ before this slot.

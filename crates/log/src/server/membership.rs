@@ -3,6 +3,8 @@
 
 use super::{Protocol, Server};
 use crate::cluster::members::{CHANGE_TIMEOUT, Member, Members};
+use crate::error::ReplicaError;
+use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::message::Message;
 use crate::platform::network::Network;
@@ -19,7 +21,7 @@ const REQUEST_LIFETIME: u64 = 1_000_000_000;
 pub(super) struct Changes {
     /// This replica was removed before it started, and only waits until the members know that.
     pub(super) is_retired: bool,
-    /// The members of a later epoch, with which this replica is to continue.
+    /// The members with which this replica is to [begin anew](super::Ending::Redirected).
     pub(super) redirect: Option<Members>,
     pub(super) may_redirect: bool,
     /// When the change that the leader wants to propose was last requested.
@@ -65,9 +67,7 @@ impl fmt::Display for Refusal {
             Refusal::EarlierRelease => {
                 f.write_str("the new replica runs an earlier release than this cluster: upgrade it")
             }
-            Refusal::WasRemoved => f.write_str(
-                "this replica was removed; to add it again, join with an empty data directory",
-            ),
+            Refusal::WasRemoved => ReplicaError::Removed.fmt(f),
             Refusal::Impossible(why) => f.write_str(why),
         }
     }
@@ -82,7 +82,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     pub(super) fn has_durable_state(&self) -> bool {
-        self.disk.as_ref().is_none_or(|disk| disk.has_state(self.replica.members().epoch))
+        self.disk.as_ref().is_none_or(|disk| disk.durable_slots(&self.replica).is_some())
     }
 
     pub(super) fn change_members(&mut self, request: &str) -> String {
@@ -171,11 +171,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// Whether a majority of these members answers and may vote. One that is to be added has just
-    /// asked for that, so it counts.
+    /// asked for that, so it counts. A removal gives up a copy of the data, so there only those
+    /// count that are ready.
     fn has_majority_of(&self, members: &Members) -> bool {
         let progress = self.progress();
+        let is_removal =
+            members.list.len() < self.members.list.len() && !injected(Bug::RemovalCountsAll);
+        let is_ready = |who| {
+            if who == self.me.index() { self.health.is_ready } else { !self.table.is_unready(who) }
+        };
         let votes = |member: &&Member| match self.members.place(member.peer) {
-            Some(who) => progress[who].votes(),
+            Some(who) => progress[who].votes() && (!is_removal || is_ready(who)),
             None => true,
         };
         2 * members.list.iter().filter(votes).count() > members.list.len()
@@ -256,7 +262,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 || self.replica.has_left_epoch()
                 || self.now > CHANGE_TIMEOUT.as_nanos() as u64;
         }
-        is_dispensable
+        // A replica that has never voted may go on to join, and then needs these members at a restart.
+        is_dispensable && (self.replica.knows_place() || self.has_durable_state())
             || self.replica.is_learner()
             || next.place(self.members.list[self.me.index()].peer).is_some()
     }

@@ -5,6 +5,7 @@
 //! known from their calls.
 
 use crate::cluster::PROTOCOL;
+use crate::cluster::holders::Claim;
 use crate::ordering::choice;
 use crate::ordering::ending::Report;
 use crate::ordering::handover::Voter;
@@ -54,6 +55,8 @@ struct Contact {
     counts_own_vote: bool,
     /// What its backlog asks for.
     pace: Option<u64>,
+    is_unready: bool,
+    claim: Option<Claim>,
 }
 
 /// A heartbeat that is not answered yet.
@@ -110,6 +113,8 @@ impl PeerTable {
         contact.orderings = Some(beat.orderings.clone());
         contact.ending = beat.ending;
         contact.pace = beat.pace;
+        contact.is_unready = beat.is_unready;
+        contact.claim = beat.claim.filter(|claim| claim.process() == who);
         contact.counts_own_vote = beat.replicas.get(self.me).is_some_and(Progress::votes);
 
         if let Some(sender) = beat.from {
@@ -156,6 +161,11 @@ impl PeerTable {
 impl PeerTable {
     pub(super) fn is_answering(&self, who: usize, now: u64) -> bool {
         self.contacts[who].role(now) != Role::Silent
+    }
+
+    /// Whether its last answer says that it is not ready. Earlier releases never do.
+    pub(super) fn is_unready(&self, who: usize) -> bool {
+        self.contacts[who].is_unready
     }
 
     pub(super) fn owes_answer(&self, who: usize) -> bool {
@@ -239,6 +249,18 @@ impl PeerTable {
         self.answering(now)
             .filter_map(|contact| contact.report)
             .all(|report| report.applied >= slots)
+    }
+
+    /// A replica that answers, and has reported more than so many slots.
+    pub(super) fn ahead_of(&self, slots: u64, now: u64) -> Option<usize> {
+        let applied = |who: &usize| self.report_of(*who).map_or(0, |report| report.applied);
+        let answering = (0..self.contacts.len()).filter(|who| self.is_answering(*who, now));
+        answering.max_by_key(applied).filter(|who| applied(who) > slots)
+    }
+
+    /// A second replica of a name only calls, so it cannot supersede the one that answers.
+    pub(super) fn claims(&self, now: u64) -> impl Iterator<Item = Claim> {
+        self.answering(now).filter_map(|contact| contact.claim)
     }
 
     /// What the backlogs of the replicas that answer ask for.

@@ -99,7 +99,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let facts = handover::Facts {
             segment: (replica.has_algorithm() && replica.is_member())
                 .then_some(replica.segment().first),
-            is_idle: health.is_ready && replica.open() == 0,
+            is_idle: health.is_serving && replica.open() == 0,
             members: replica.place().1,
             others: &others,
         };

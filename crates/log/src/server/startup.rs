@@ -3,9 +3,10 @@
 //! It polls all others until it knows. A new log begins if no replica knows of an earlier
 //! incarnation; later, half of the members of its epoch must remember their position. The others
 //! may start at the same time and stop at any time: the test below covers all interleavings for
-//! three replicas.
+//! three replicas. In an existing log it then [claims](crate::cluster::holders) its vote.
 
 use super::{Protocol, Server};
+use crate::cluster::holders::Claim;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::message::{Message, PeerState};
@@ -40,11 +41,13 @@ pub(super) struct Startup {
     incarnation: u64,
     n: usize,
     heard: BTreeMap<u16, PeerState>,
+    /// How many slots the log had when this replica learned that it needs a claim.
+    claim_after: Option<u64>,
 }
 
 impl Startup {
     pub fn new(me: u16, incarnation: u64, n: usize) -> Startup {
-        Startup { me, incarnation, n, heard: BTreeMap::new() }
+        Startup { me, incarnation, n, heard: BTreeMap::new(), claim_after: None }
     }
 
     /// Whether another replica has begun the log.
@@ -90,8 +93,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
         } else if !self.replica.knows_place() {
             self.ask(self.peers.others(), clients, &Message::AskPosition { incarnation });
-            // It has to apply the seal that admits it, which a snapshot would skip.
+            if self.own_claim().is_some() {
+                self.push_heartbeat();
+            }
+
+            // Without claims it has to apply the seal that admits it, which a snapshot would skip.
             if self.replica.has_algorithm()
+                && !self.replica.membership.records_holders()
                 && !self.catch_up.is_fetching()
                 && self.has_durable_state()
             {
@@ -135,8 +143,41 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             Some(Start::First(incarnations)) if self.startup.has_begun() || self.may_found() => {
                 self.begin_log(incarnations)
             }
+            Some(Start::Again(applied)) if self.replica.membership.records_holders() => {
+                self.startup.claim_after.get_or_insert(applied);
+            }
             Some(Start::Again(applied)) => self.replica.take_part_beyond(applied),
             Some(Start::First(_)) | None => {}
+        }
+    }
+
+    /// A directory supersedes the last one only when it has the state on disk itself.
+    pub(super) fn own_claim(&self) -> Option<Claim> {
+        let Server { replica, members, me, .. } = self;
+        // After a crash of all others, the log may be shorter for a while.
+        let needed = self.startup.claim_after?.min(self.table.furthest(self.now)?);
+        let holders = replica.membership.current_holders()?;
+
+        let is_due = !replica.knows_place()
+            && !replica.has_failed()
+            && replica.applied() >= needed
+            && !self.catch_up.is_fetching()
+            && self.has_durable_state();
+        is_due.then(|| holders.claim(members, me.index(), replica.life()))
+    }
+
+    /// Proposes the claim of a member that answers.
+    pub(super) fn review_claims(&mut self) {
+        let Server { replica, table, now, .. } = self;
+        // A directory of release 0.1.1 has no number, nor has a member without a disk.
+        if replica.membership.records_holders() && replica.membership.standing().life.is_none() {
+            replica.begin_life();
+        }
+
+        replica.membership.propose_claim(table.claims(*now));
+        // The leader may be gone, or be the claimant.
+        if replica.membership.claim().is_some() && !replica.has_algorithm() {
+            replica.demand_progress();
         }
     }
 

@@ -41,6 +41,8 @@ pub(super) struct Machine {
     /// The longest time that a sync takes, and that a turn takes.
     pub(super) sync_time: Cell<u64>,
     pub(super) turn_time: Cell<u64>,
+    /// What each background task takes, such as saving a state.
+    pub(super) task_time: Cell<u64>,
     /// What each sync and each command take besides.
     pub(super) limits: Cell<Limits>,
     pub(super) delays: Arc<Delays>,
@@ -190,7 +192,7 @@ impl crate::run::Driver for Driver {
             driver: self,
             serving: Serving::start(node, &mut service),
             connections,
-            peers: cluster.endpoints.iter().map(|peer| host_at(peer, PEER_PORT)).collect(),
+            peers: cluster.endpoints.clone(),
             started_at: self.now(),
             speed: 100 + self.machine.drift.get(),
             syncs: 0,
@@ -211,8 +213,8 @@ struct Process<'a, 's, S, F: Protocol> {
     driver: &'a Driver,
     serving: Serving<'a, SlotVoting<Batch>, Segmented<'s, S, F>>,
     connections: Connections<'a>,
-    /// The host of each member.
-    peers: Vec<Option<usize>>,
+    /// The address of each member.
+    peers: Vec<Endpoint>,
     started_at: u64,
     /// The rate of its monotonic clock, in percent.
     speed: u64,
@@ -233,6 +235,7 @@ impl<S: StateMachine, F: Protocol> Process<'_, '_, S, F> {
             panic!("the algorithm has failed at host {host}: {why}");
         }
 
+        let is_ready = service.server.is_ready();
         let replica = service.server.replica();
         if !machine.is_foreign.get() {
             let mut oracle = oracle.borrow_mut();
@@ -245,7 +248,7 @@ impl<S: StateMachine, F: Protocol> Process<'_, '_, S, F> {
         if let Some(out) = machine.snapshot.borrow_mut().as_mut().filter(|out| out.is_empty()) {
             replica.machine().snapshot(out);
         }
-        machine.view.replace(View::of(replica, self.serving.node.live()));
+        machine.view.replace(View { is_ready, ..View::of(replica, self.serving.node.live()) });
     }
 }
 
@@ -286,7 +289,7 @@ impl<'a, 's, S: StateMachine, F: Protocol> Io for Process<'a, 's, S, F> {
         let from = (self.driver.host, self.serving.app.server.me());
         let mut frame = vec![];
         while let Some(to) = self.serving.poll_transmit(&mut frame) {
-            if let Some(to) = self.peers[to.index()] {
+            if let Some(to) = host_at(&self.peers[to.index()], PEER_PORT) {
                 digest::note(Effect::Frame, &[to as u64], &frame);
                 self.driver.network.borrow_mut().send_frame(from, to, &frame);
             }

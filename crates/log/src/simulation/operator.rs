@@ -95,6 +95,7 @@ impl World {
         for Host { machine, volume, .. } in &self.hosts {
             machine.sync_time.set(MS);
             machine.turn_time.set(0);
+            machine.task_time.set(0);
             machine.limits.take();
             machine.blocked_until.set(machine.blocked_until.get().min(self.now()));
             let mut content = lock(volume);
@@ -302,8 +303,7 @@ impl World {
         earlier.run_for(self.random.below(100 * MS));
         earlier.crash(host, Crash::Process);
         let content = lock(&earlier.hosts[host].volume).clone();
-        let is_outnumbered = self.hosts[host].is_joiner
-            || earlier.shape.replicas >= 3 && self.members() == earlier.members();
+        let is_outnumbered = earlier.shape.replicas >= 3 && self.members() == earlier.members();
         self.crash(host, Crash::Process);
         self.hosts[host].machine.is_foreign.set(true);
         // A directory with few members may form a cluster by itself, whose clients are not those of

@@ -26,6 +26,7 @@ pub(super) struct View {
     pub(super) history: Option<NonZeroU64>,
     pub(super) epoch: u64,
     pub(super) votes: bool,
+    pub(super) is_ready: bool,
     pub(super) leader: usize,
     #[cfg(test)]
     pub(super) log_time: Option<u64>,
@@ -46,6 +47,7 @@ impl View {
             history: replica.history_before(replica.applied()),
             epoch: replica.epoch(),
             votes: replica.is_member() && !replica.has_left_epoch(),
+            is_ready: false,
             leader: replica
                 .members()
                 .list
@@ -241,6 +243,7 @@ impl Oracle {
     fn note_marker(&mut self, slot: u64, marker: Marker) {
         match marker {
             Marker::Barrier { .. } => {}
+            Marker::Claim(_) => self.count("applied claims of new directories"),
             Marker::Seal { next, admits } => {
                 assert!(
                     !self.seals.abandoned.contains(&next),

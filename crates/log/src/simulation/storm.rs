@@ -6,6 +6,7 @@
 use super::failing_node::Algorithms;
 use super::lockstep::Recordings;
 use super::oracle::Coverage;
+use super::runbook::{Procedure, Runbook};
 use super::world::{Crash, Host, Shape, World};
 use super::{MS, TIMEOUT};
 use crate::Ordering;
@@ -14,6 +15,8 @@ use heardof_sim::platform::{Cut, Random, Weather};
 
 const MAX_MEMBERS: usize = 6;
 const FAULTS_PER_RUN: u64 = 5;
+/// One of so many seeds follows a procedure of the book.
+const SEEDS_PER_PROCEDURE: u64 = 7;
 
 #[derive(Clone, Copy, Debug)]
 enum Fault {
@@ -394,13 +397,19 @@ pub(super) fn run_among(
         },
     };
     shape.has_store = shape.is_typed && shape.has_disks && random.one_in(2);
+    let follows_book = has_scripts && (seed + 1).is_multiple_of(SEEDS_PER_PROCEDURE);
+    let procedure = follows_book.then(|| random.pick(&Procedure::ALL));
+    let shape = procedure.map_or(shape, |procedure| procedure.draw_shape(&mut random));
+
     let mut world = World::new(random.number(), shape);
     world.is_traced = is_traced;
     world.trace(format_args!("{shape:?}"));
     world.oracle.borrow_mut().recordings = random.one_in(3).then(Recordings::default);
     world.use_orderings(orderings);
     world.algorithms = algorithms;
-    if rolls_back {
+    if let Some(procedure) = procedure {
+        Runbook::follow(&mut world, procedure)
+    } else if rolls_back {
         world.roll_back()
     } else if recovers {
         let scenarios: [fn(&mut World); 3] =

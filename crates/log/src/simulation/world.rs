@@ -113,6 +113,8 @@ pub(super) struct World {
     pub(super) load: Option<u64>,
     /// Only the clients of this host begin operations.
     pub(super) lone_host: Option<usize>,
+    /// The host in the command lines of joiners; `None`: any that runs.
+    pub(super) contact: Option<usize>,
     /// The longest time before a background task runs.
     pub(super) task_delay: u64,
     /// How a process dies within a disk operation; `None`: at random.
@@ -153,6 +155,7 @@ impl World {
             random,
             load: None,
             lone_host: None,
+            contact: None,
             task_delay: MS,
             death: None,
             is_traced: false,
@@ -249,6 +252,7 @@ impl World {
         let running: Vec<usize> =
             others.iter().copied().filter(|other| self.hosts[*other].view().has_identity).collect();
         let asked = self.random.pick(if running.is_empty() { &others } else { &running });
+        let asked = self.contact.unwrap_or(asked);
         let heartbeat = self
             .ask(asked, &Heartbeat::default().to_string())
             .and_then(|text| Heartbeat::parse(&text));
@@ -383,11 +387,11 @@ impl World {
 
     fn after_work(&mut self, host: usize, ended: Poll<Result<(), ReplicaError>>) {
         let now = self.now();
-        let Host { volume, running, clients, task_at, .. } = &mut self.hosts[host];
+        let Host { machine, volume, running, clients, task_at, .. } = &mut self.hosts[host];
         clients.collect(&mut self.network.borrow_mut(), &mut self.oracle.borrow_mut());
         if *task_at == u64::MAX && running.as_ref().is_some_and(|(_, process)| process.has_tasks())
         {
-            *task_at = now + self.random.below(self.task_delay);
+            *task_at = now + machine.task_time.get() + self.random.below(self.task_delay);
         }
         if lock(volume).has_died {
             self.oracle.borrow_mut().count("crashes within a disk operation");

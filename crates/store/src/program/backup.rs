@@ -38,8 +38,8 @@ pub fn restore(file: &str, config: Config) -> Result<(), Error> {
     let restored = Builder::new(config).restore_machine(file, Store::default())?;
     println!("{file}: {}", describe(&restored.backup));
     println!(
-        "restored as the new cluster {}. Start this replica with --id 0, then add others with \
-         --join",
+        "restored as the new cluster {}. Start this replica, then the others with empty folders. \
+         One that does not list this replica needs --join",
         restored.cluster
     );
     Ok(())

@@ -14,7 +14,9 @@
 //! therefore follows every entry that was committed before.
 
 use super::poll::{Polls, RunEnd, Subject};
+use crate::cluster::holders::Holders;
 use crate::injected_bug::{Bug, injected};
+use crate::replica::WINDOW;
 use heardof_core::Pid;
 use heardof_node::lineage::is_majority;
 
@@ -25,8 +27,8 @@ const OWN_MARKER_TIMEOUTS: u64 = 8;
 pub(crate) struct Question {
     /// No other incarnation has asked a question with this number.
     number: u64,
-    /// The other replicas that have answered.
-    answered: Vec<Pid>,
+    /// The other replicas that have answered, each with its reach.
+    answered: Vec<(Pid, u64)>,
     /// Neither they nor this replica have voted from this slot on.
     reach: u64,
     /// When the others were last asked.
@@ -156,11 +158,15 @@ impl Question {
         }
 
         // A marker may be lost in a snapshot, so an answer does not suffice.
-        let is_needed = |peer: &Pid| facts.segment.is_some() || !self.answered.contains(peer);
+        let is_needed = |peer: &Pid| facts.segment.is_some() || !self.has_answered(*peer);
         self.unasked =
             Pid::all(facts.n).filter(|peer| *peer != facts.me).filter(is_needed).collect();
         self.asked_at = facts.now;
         Step::OfferMarker(self.number)
+    }
+
+    fn has_answered(&self, peer: Pid) -> bool {
+        self.answered.iter().any(|(who, _)| *who == peer)
     }
 
     fn subject(&self, facts: &Facts) -> Option<Subject> {
@@ -183,10 +189,19 @@ impl Question {
     }
 
     pub(super) fn hear_reach(&mut self, who: Pid, number: u64, reach: u64) {
-        if number == self.number && !self.answered.contains(&who) {
-            self.answered.push(who);
+        if number == self.number && !self.has_answered(who) {
+            self.answered.push((who, reach));
             self.reach = self.reach.max(reach);
         }
+    }
+
+    /// Drops the answers that may be from superseded directories, which lack later votes. The reads
+    /// wait for any claim that a majority knows of, so this precedes each step.
+    #[inline]
+    pub(super) fn drop_superseded(&mut self, holders: &Holders) {
+        self.answered.retain(|(who, reach)| {
+            holders.of(who.index()).is_none_or(|holder| !holder.may_supersede(*reach, WINDOW))
+        });
     }
 
     /// A member has answered a poll.
@@ -263,6 +278,17 @@ mod tests {
             step = question.step(&facts);
         }
         (step, question.take_unasked().1.into_iter().map(Pid::index).collect())
+    }
+
+    #[test]
+    fn the_reach_of_a_superseded_directory_does_not_count() {
+        let holders = Holders::parse("holders 2,127.0.0.1:3,7,11,75").expect("it is well-formed");
+        for (who, reach, counts) in [(2, 74, false), (2, 75, true), (1, 74, true)] {
+            let mut question = Question::after(8);
+            question.hear_reach(Pid::new(who), 8, reach);
+            question.drop_superseded(&holders);
+            assert_eq!(question.has_answered(Pid::new(who)), counts, "{who} {reach}");
+        }
     }
 
     #[test]

@@ -93,6 +93,12 @@ impl Histories {
         }
     }
 
+    /// The frames that wait may be from a directory that has forgotten votes.
+    pub(super) fn drop_frames_of(&mut self, who: usize) {
+        self.peers[who].held.clear();
+        self.peers[who].held_bytes = 0;
+    }
+
     /// Notes a frame or a heartbeat. Returns whether the frames of its sender count.
     #[inline]
     fn hear(&mut self, who: usize, now: u64) -> bool {

@@ -1,0 +1,86 @@
+//! When a replica that serves becomes ready, so that the next member may go. For example, after a
+//! restart it reaches slot 900, which the others have reported, and is ready when that is durable.
+//!
+//! It catches up once after each interruption. A later lag is mere overload, and leaves it ready.
+
+use crate::injected_bug::{Bug, injected};
+use crate::obstacle::Obstacle;
+
+#[derive(Default)]
+pub(super) struct WarmUp(Stage);
+
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+enum Stage {
+    #[default]
+    Behind,
+    /// It has caught up with so many slots.
+    Storing(u64),
+    Done,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Facts {
+    pub(super) applied: u64,
+    /// The most slots that a replica which answers has reported.
+    pub(super) furthest: u64,
+    /// How many slots a restart would find; `None` if it would lack the state.
+    pub(super) durable: Option<u64>,
+}
+
+impl WarmUp {
+    /// Something else keeps the replica from being ready, and the others may go on without it.
+    pub(super) fn interrupt(&mut self) {
+        self.0 = Stage::Behind;
+    }
+
+    /// The replica serves. Returns why it is not ready.
+    pub(super) fn review(&mut self, facts: Facts) -> Option<Obstacle> {
+        let durable = if injected(Bug::ReadyUnstored) { Some(u64::MAX) } else { facts.durable };
+        let Some(durable) = durable else {
+            self.interrupt();
+            return Some(Obstacle::State);
+        };
+
+        let is_level = facts.applied >= facts.furthest || injected(Bug::ReadyBehind);
+        if self.0 == Stage::Behind && is_level {
+            self.0 = Stage::Storing(facts.applied);
+        }
+
+        match self.0 {
+            Stage::Behind => Some(Obstacle::Lag),
+            Stage::Storing(slots) if durable < slots => Some(Obstacle::State),
+            Stage::Storing(_) | Stage::Done => {
+                self.0 = Stage::Done;
+                None
+            }
+        }
+    }
+
+    /// Whether it waits for a write. A journal records decisions only with the next vote.
+    #[inline]
+    pub(super) fn needs_write(&self) -> bool {
+        matches!(self.0, Stage::Storing(_))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_replica_is_ready_once_it_has_caught_up_durably() {
+        let mut warm_up = WarmUp::default();
+        for (applied, furthest, durable, obstacle) in [
+            (300, 900, Some(300), Some(Obstacle::Lag)),
+            (900, 900, Some(800), Some(Obstacle::State)),
+            (950, 990, Some(900), None),
+            (950, 5000, Some(900), None),
+            (5000, 5000, None, Some(Obstacle::State)),
+            (5000, 6000, Some(5000), Some(Obstacle::Lag)),
+            (6000, 6000, Some(6000), None),
+        ] {
+            let facts = Facts { applied, furthest, durable };
+            assert_eq!(warm_up.review(facts), obstacle, "{facts:?}");
+        }
+    }
+}
