@@ -85,7 +85,9 @@ fn step(db: &Connection, statement: &str) -> rusqlite::Result<Vec<String>> {
         })),
         Some(("bind", rest)) => {
             let (text, sql) = rest.split_once(" in ").unwrap();
-            values_with(db, sql, [text.parse().map_or(Value::Text(text.into()), Value::Integer)])
+            let number =
+                text.parse().map(Value::Integer).or_else(|_| text.parse().map(Value::Real));
+            values_with(db, sql, [number.unwrap_or(Value::Text(text.into()))])
         }
         Some(("unwrap", rest)) => Ok(step(db, rest).unwrap()),
         Some(("fail", code)) => Err(failure(code.parse().unwrap())),
@@ -172,6 +174,13 @@ fn apply_unstamped(database: &mut Database, script: &str) -> Result<String, Reje
 /// Executes a command with the stamp of release 0.1.4.
 fn apply_unaudited(database: &mut Database, script: &str) -> Result<String, Rejection> {
     let stamp = database.stamp().map(|own| 1 << 56 | own & (u64::MAX >> 8));
+    let answer = database.apply_stamped(script.into(), &ENTRY, stamp);
+    answer.unwrap_or_else(|error| panic!("{script}: {error}"))
+}
+
+/// Executes a command with the stamp of release 0.1.5.
+fn apply_replayed(database: &mut Database, script: &str) -> Result<String, Rejection> {
+    let stamp = database.stamp_for_0_1_5().inspect(|stamp| assert_eq!(stamp >> 56, 2));
     let answer = database.apply_stamped(script.into(), &ENTRY, stamp);
     answer.unwrap_or_else(|error| panic!("{script}: {error}"))
 }

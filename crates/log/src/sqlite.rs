@@ -22,6 +22,7 @@ mod copy;
 mod cursors;
 mod dates;
 mod defaults;
+mod drops;
 mod error;
 mod evidence;
 mod files;
@@ -43,7 +44,7 @@ pub use error::Rejection;
 use crate::{Answers, Commit, DiskSnapshot, DiskState, Entry, StorageError};
 use binding::{Access, Handle};
 use files::Directory;
-use rules::Rules;
+use rules::{Edition, Rules};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use session::Session;
@@ -201,7 +202,11 @@ impl<T: Tables> DiskState for Sqlite<T> {
     }
 
     fn earlier_stamp(&self) -> Option<u64> {
-        Some(rules::without_audit(self.stamp))
+        Some(Edition::Unaudited.put_into(self.stamp))
+    }
+
+    fn stamp_for_0_1_5(&self) -> Option<u64> {
+        Some(Edition::Replayed.put_into(self.stamp))
     }
 
     fn apply_stamped(
@@ -213,11 +218,13 @@ impl<T: Tables> DiskState for Sqlite<T> {
         let rules = Rules::of(stamp, self.stamp)?;
         let execute = move |handle: &dyn Handle| {
             let answer = T::execute(connection::<T::Driver>(handle), command.clone(), &entry);
-            Ok(Box::new(answer.map_err(T::Driver::error)?) as Box<dyn Any>)
+            Ok(Box::new(answer.map_err(T::Driver::error)?) as _)
         };
 
         Ok(match self.connection.session.apply(entry.time, rules, Box::new(execute))? {
-            Ok(answer) => *answer.downcast().expect("it is the answer of this command"),
+            Ok(answer) => {
+                *(answer as Box<dyn Any>).downcast().expect("it is the answer of this command")
+            }
             Err(rejection) => rejection.into(),
         })
     }

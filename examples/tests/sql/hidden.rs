@@ -1,7 +1,8 @@
 //! State that SQLite keeps outside the rows: in virtual tables, cursors, programs and page numbers.
 
 use super::{
-    Database, apply, apply_unaudited, apply_unstamped, commit, contents, open, reopen, run,
+    Database, apply, apply_replayed, apply_unaudited, apply_unstamped, commit, contents, open,
+    reopen, run,
 };
 use heardof_log::sqlite::{Rejection, Sqlite, Tables};
 use heardof_log::{DiskState, Entry};
@@ -158,6 +159,7 @@ fn searches_and_joins_keep_working() {
         ("", "UPDATE f SET a = t0.b FROM t0 | DELETE FROM f WHERE f MATCH 'other'"),
         ("", "SELECT tag, bytecode FROM tag NATURAL JOIN t0 -- , log_index"),
         ("t0", "SELECT name FROM sqlite_schema JOIN (SELECT 't0' AS name) USING (name)"),
+        ("no such cursor: 1", "SELECT 'no such cursor: 1' FROM f('now') ORDER BY bm25(f)"),
         ("EXPLAIN", "SELECT 'EXPLAIN'"),
     ] {
         for _ in 0..2 {
@@ -184,8 +186,26 @@ fn no_search_text_shows_the_number_of_a_cursor() {
     ] {
         let rejection = compare(&[SEARCH, SAVED, script, script]).expect_err(script);
 
+        assert_eq!(apply_replayed(&mut database, script).as_ref(), Err(&rejection));
+
         // Release 0.1.4 has accepted it, and its cached statement is no way around the audit.
         apply_unaudited(&mut database, script).expect(script);
         assert_eq!(apply(&mut database, script), Err(rejection));
+    }
+}
+
+#[test]
+fn an_inexact_value_hides_no_cursor_from_the_audit() {
+    const THIRD: &str = "bind 0.3333333333333333 in";
+
+    for script in [
+        format!("why {THIRD} SELECT bm25(f) FROM f('*id') WHERE ? = 1.0 / 3"),
+        format!(
+            "{THIRD} INSERT OR ROLLBACK INTO t0 SELECT 1, 1 WHERE ? <> 1.0 / 3 \
+             | bind 30 in SELECT rowid FROM f WHERE f = ?1 OR a = ?1"
+        ),
+    ] {
+        compare(&[SEARCH, &script, &script]).expect_err(&script);
+        apply_replayed(&mut searchable().1, &script).expect(&script);
     }
 }

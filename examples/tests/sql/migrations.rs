@@ -1,7 +1,8 @@
 //! Commands that change the schema.
 
 use super::{
-    apply, apply_unaudited, apply_unstamped, bytes, commit, contents, dump, install, open, run,
+    apply, apply_replayed, apply_unaudited, apply_unstamped, bytes, commit, contents, dump,
+    install, open, run,
 };
 use heardof_log::sqlite::{Rejection, Sqlite, Tables};
 use heardof_log::{DiskState, Entry};
@@ -94,6 +95,13 @@ fn an_accepted_migration_breaks_no_snapshot_or_comparison() {
 #[test]
 fn a_drop_is_rejected_exactly_if_it_changes_another_table() {
     const CHILD: &str = "CREATE TABLE c (a REFERENCES t0 ON DELETE SET NULL)";
+    const PENDING: &str = "CREATE VIRTUAL TABLE f USING fts5 (a) | INSERT INTO f VALUES ('now')";
+    const TREE: &str = "CREATE TABLE p (a PRIMARY KEY, up REFERENCES p ON DELETE CASCADE)";
+    const NODES: &str = "INSERT INTO p VALUES (1, NULL), (2, 1)";
+    const LEAVES: &str =
+        "CREATE TABLE l (a PRIMARY KEY REFERENCES p ON DELETE CASCADE) WITHOUT ROWID";
+    const KEEPER: &str = "CREATE TABLE k (a REFERENCES t0) | INSERT INTO k VALUES (1)";
+
     let (_directory, mut database) = open();
     for (is_lossy, script) in [
         (true, format!("{TAGS} | ; -- old\n DROP TABLE T0 | DROP TABLE tags")),
@@ -102,9 +110,20 @@ fn a_drop_is_rejected_exactly_if_it_changes_another_table() {
         (false, format!("{CHILD} | INSERT INTO c VALUES (NULL) | DROP TABLE t0")),
         (false, format!("{TAGS} | DELETE FROM t0 | DROP TABLE t0")),
         (false, format!("{TAGS} | DROP TABLE tags | DROP TABLE t0")),
+        (true, format!("{TAGS} | columns DROP TABLE t0 | {CHILD} | DROP TABLE t0")),
+        (false, format!("{CHILD} | columns DROP TABLE t0 | {TREE} | {NODES} | DROP TABLE t0")),
+        (true, format!("{TAGS} | {PENDING} | DROP TABLE main.'t0'; -- tags")),
+        (false, format!("{CHILD} | {PENDING} | DROP TABLE t0 | DROP TABLE f")),
+        (false, format!("{PENDING} | DROP TABLE f | DROP TABLE IF EXISTS f")),
+        (true, format!("{TAGS} | {PENDING} | SELECT bm25(f) FROM f('now') | DROP TABLE t0")),
+        (false, format!("{TAGS} | {KEEPER} | try DROP TABLE t0")),
+        (false, format!("{TREE} | {NODES} | {LEAVES} | DROP TABLE p")),
+        (false, format!("{TREE} WITHOUT ROWID | {NODES} | DROP TABLE p")),
+        (true, format!("{TREE} | {NODES} | {LEAVES} | INSERT INTO l VALUES (2) | DROP TABLE p")),
     ] {
         let script = format!("SAVEPOINT s | {script} | ROLLBACK TO s");
         let answer = apply(&mut database, &script);
+        assert_eq!(apply_replayed(&mut database, &script).is_err(), is_lossy, "{script}");
         let names_remedy = answer.err().map(|it| it.message.contains("PRAGMA foreign_keys = OFF"));
         assert_eq!(names_remedy, is_lossy.then_some(true), "{script}");
         apply_unaudited(&mut database, &script).expect(&script);
@@ -113,6 +132,29 @@ fn a_drop_is_rejected_exactly_if_it_changes_another_table() {
     apply(&mut database, TAGS).unwrap();
     let rejection = apply_unaudited(&mut database, REBUILD).unwrap_err();
     assert!(rejection.message.starts_with("replacing the table t0"), "{rejection}");
+}
+
+#[test]
+fn a_drop_is_judged_with_the_exact_values_of_its_command() {
+    let (_directory, mut database) = open();
+    for (value, options) in [("0.3333333333333333", ""), ("a\0b", "WITHOUT ROWID")] {
+        let create = format!(
+            "DROP TABLE IF EXISTS c \
+             | CREATE TABLE c (a PRIMARY KEY REFERENCES t0 ON DELETE CASCADE, b) {options} \
+             | bind {value} in INSERT INTO c VALUES (1, ?)"
+        );
+        apply(&mut database, &create).unwrap();
+
+        for (comparison, is_lossy) in [("<>", true), ("=", false)] {
+            let script = format!(
+                "SAVEPOINT s | bind {value} in DELETE FROM c WHERE b {comparison} ? \
+                 | DROP TABLE t0 | ROLLBACK TO s"
+            );
+            assert_eq!(apply(&mut database, &script).is_err(), is_lossy, "{script}");
+            // Release 0.1.5 has misjudged both, and its commands keep their outcomes.
+            assert_eq!(apply_replayed(&mut database, &script).is_ok(), is_lossy, "{script}");
+        }
+    }
 }
 
 #[test]

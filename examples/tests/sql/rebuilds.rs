@@ -3,7 +3,7 @@
 //!
 //! `SQL_MIGRATIONS=10000` makes a campaign of the slow test.
 
-use super::{apply, commit, open, run};
+use super::{apply, apply_replayed, commit, open, run};
 use crate::sqlite::setting;
 use heardof_log::testing::Random;
 use rusqlite::Connection;
@@ -116,4 +116,35 @@ fn compare(seeds: std::ops::Range<u64>) {
 #[ignore = "slow"]
 fn an_accepted_migration_leaves_the_rows_of_the_documented_one() {
     compare(0..setting("SQL_MIGRATIONS", 200) as u64);
+}
+
+/// Without parameters, the replay of release 0.1.5 is exact.
+#[test]
+#[ignore = "slow"]
+fn watching_finds_the_losses_that_a_replay_finds() {
+    let (_directory, mut database) = open();
+    apply(&mut database, "CREATE VIRTUAL TABLE f USING fts5 (a)").unwrap();
+
+    let mut losses = 0;
+    for seed in 0..setting("SQL_MIGRATIONS", 100) as u64 {
+        let mut random = heardof_log::testing::random(seed);
+        let (definitions, setup) = schema(&mut random);
+        let [written, _] = migration(&mut random, &definitions);
+        apply(&mut database, &setup).unwrap();
+        commit(&mut database).unwrap();
+
+        // The next statement stores the terms. The error at the end keeps the tables as they are.
+        let between = random.pick(&[" | ", " | INSERT INTO f VALUES ('a') | "]);
+        let script = written.replace(" | ", between) + " | SELEC";
+        let [watched, replayed] = [apply, apply_replayed].map(|apply| {
+            apply(&mut database, &script).unwrap_err().message.contains("foreign_keys = OFF")
+        });
+
+        let has_unseen_rows = definitions.iter().enumerate().any(|(k, definition)| {
+            definition.contains(&format!("REFERENCES r{k}")) && definition.contains("WITHOUT")
+        });
+        assert!(watched == replayed || watched && has_unseen_rows, "{setup}\n{script}");
+        losses += u32::from(replayed);
+    }
+    assert!(losses > 0);
 }

@@ -156,6 +156,12 @@ pub trait DiskState: Sized + Send + 'static {
         self.stamp()
     }
 
+    /// The stamp while release 0.1.5 may execute the command.
+    #[doc(hidden)]
+    fn stamp_for_0_1_5(&self) -> Option<u64> {
+        self.stamp()
+    }
+
     /// What the log calls instead of [`apply`](DiskState::apply), with the stamp of the proposer.
     /// Release 0.1.3 may execute a command without one.
     #[doc(hidden)]

@@ -58,7 +58,7 @@ pub(crate) trait Executor: Sized + 'static {
 
     /// The stamps for the commands of this program.
     fn stamps(_state: &Self::State) -> super::stamp::Stamps {
-        [None; 2]
+        [None; _]
     }
     #[inline]
     fn without_stamp(command: &[u8]) -> &[u8] {

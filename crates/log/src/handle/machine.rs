@@ -125,7 +125,7 @@ impl<S: Replicated> Machine<S> {
         time: u64,
     ) -> Result<(), String> {
         let mut bytes = vec![];
-        if let [_, Some(stamp)] = S::Executor::stamps(self.executor.state()) {
+        if let [.., Some(stamp)] = S::Executor::stamps(self.executor.state()) {
             super::stamp::write(stamp, &mut bytes);
         }
         encode_cbor_command(command, &mut bytes).map_err(|error| error.to_string())?;

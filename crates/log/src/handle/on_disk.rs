@@ -150,7 +150,7 @@ impl<D: DiskState> Executor for Stored<D> {
     const HAS_STAMPS: bool = true;
 
     fn stamps(state: &OnDisk<D>) -> super::stamp::Stamps {
-        [state.earlier_stamp(), state.stamp()]
+        [state.earlier_stamp(), state.stamp_for_0_1_5(), state.stamp()]
     }
 
     fn new(state: OnDisk<D>, _: &Environment, _: &Arc<Activity>) -> Stored<D> {

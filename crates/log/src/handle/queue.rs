@@ -417,7 +417,7 @@ impl<S: Replicated> Program<S> {
     /// Lets handles stamp their commands if all members can read that. Returns whether this is
     /// still to be decided.
     fn offer_stamp(&mut self, health: &Health) -> bool {
-        self.stamps[1].is_some()
+        matches!(self.stamps, [.., Some(_)])
             && self.queue.stamps.take(&mut self.stamps, health.protocol, health.formats())
     }
 

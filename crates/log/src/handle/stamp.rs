@@ -10,22 +10,22 @@
 use crate::Formats;
 use std::sync::OnceLock;
 
-/// The first [protocols](crate::cluster::PROTOCOL) with the two [`Stamps`].
-const PROTOCOLS: [u32; 2] = [5, 6];
+/// The first [protocols](crate::cluster::PROTOCOL) with each of the [`Stamps`].
+const PROTOCOLS: [u32; 3] = [5, 6, 7];
 /// To an earlier release this is a command in an unknown [format](crate::encoding::Format).
 const MARK: [u8; 2] = [0xC1, b'S'];
 
-/// The stamp of a state that release 0.1.4 understands, and its current one.
-pub(crate) type Stamps = [Option<u64>; 2];
+/// The stamps of a state that releases 0.1.4 and 0.1.5 understand, and its current one.
+pub(crate) type Stamps = [Option<u64>; PROTOCOLS.len()];
 
 /// Those that all members can read.
 #[derive(Default)]
-pub(crate) struct Allowed([OnceLock<u64>; 2]);
+pub(crate) struct Allowed([OnceLock<u64>; PROTOCOLS.len()]);
 
 impl Allowed {
     #[inline]
     pub(crate) fn latest(&self) -> Option<u64> {
-        self.0[1].get().or_else(|| self.0[0].get()).copied()
+        self.0.iter().rev().find_map(OnceLock::get).copied()
     }
 
     /// Takes the stamps that this protocol allows. Returns whether another may follow without an
@@ -64,16 +64,18 @@ mod tests {
 
     #[test]
     fn a_stamp_waits_for_its_protocol() {
-        use crate::Release::{V0_1_3, V0_1_4};
+        use crate::Release::{V0_1_3, V0_1_4, V0_1_5};
 
         let allowed = Allowed::default();
-        let mut stamps = [Some(1), Some(2)];
+        let mut stamps = [Some(1), Some(2), Some(3)];
         for (protocol, formats, expected) in [
             (4, Formats::Held(V0_1_3), (false, None)),
             (4, Formats::Held(V0_1_4), (true, None)),
             (5, Formats::Held(V0_1_4), (false, Some(1))),
             (5, Formats::Pending, (true, Some(1))),
-            (6, Formats::Final, (false, Some(2))),
+            (6, Formats::Held(V0_1_5), (false, Some(2))),
+            (6, Formats::Pending, (true, Some(2))),
+            (7, Formats::Final, (false, Some(3))),
         ] {
             assert_eq!((allowed.take(&mut stamps, protocol, formats), allowed.latest()), expected);
         }

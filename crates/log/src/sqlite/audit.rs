@@ -3,20 +3,23 @@
 //!
 //! | suspected is a command that compiles | it is rejected if |
 //! |---|---|
-//! | a `DROP TABLE` with an action on another table | a row of that table changes |
+//! | a `DROP TABLE` with an action on another table, before rules 3, which [watch](super::drops) it | a row of that table changes |
 //! | FTS5's [hidden column](super::cursors), except in `f MATCH ..` | a [program](super::bytecode) uses its value, or an error text has it |
 //!
 //! All replicas have recorded the same statements up to the first finding, so they agree on it. A
 //! suspicion without a finding costs only time.
+//!
+//! The recorded values are not exact. So from rules 3 on, a replay that takes another course is a
+//! finding, and the session also looks for the error text in the [real executions](super::evidence).
 
 use super::binding::{Handle, SqlError, SqlResult, quote};
 use super::bytecode::{HiddenColumn, Program};
-use super::error::{AUTH, CONSTRAINT_FOREIGNKEY, Cause, ERROR, tolerate};
-use super::evidence::{Cascades, Statement};
+use super::drops::loss;
+use super::error::{AUTH, Cause, ERROR, tolerate};
+use super::evidence::{Cascades, NO_CURSOR, Statement, unrecognised};
+use super::rules::Rules;
 use super::text;
 
-/// FTS5 appends the number of a cursor, which differs between replicas.
-pub(super) const NO_CURSOR: &str = "no such cursor";
 /// The statements that can read rows. `EXPLAIN` of a pragma would take effect.
 const QUERIES: [&str; 8] =
     ["create", "delete", "insert", "replace", "select", "update", "values", "with"];
@@ -42,27 +45,38 @@ pub(super) enum Doubt {
 
 pub(super) struct Audit<'a> {
     subject: &'a dyn Subject,
+    rules: Rules,
     doubt: Doubt,
 }
 
 impl<'a> Audit<'a> {
-    pub(super) fn new(subject: &'a dyn Subject, doubt: Doubt) -> Audit<'a> {
-        Audit { subject, doubt }
+    pub(super) fn new(subject: &'a dyn Subject, rules: Rules, doubt: Doubt) -> Audit<'a> {
+        Audit { subject, rules, doubt }
     }
 
     /// The first finding. The caller undoes the statements.
     pub(super) fn run(&self, statements: &[Statement]) -> SqlResult<Option<SqlError>> {
         for statement in statements {
-            let finding = if text::begins_with(&statement.sql, &["drop"]) {
+            if !self.subject.as_adapter().is_in_transaction() {
+                return Ok(self.unrecognised("statements after a rollback"));
+            }
+
+            let is_drop = text::begins_with(&statement.sql, &["drop"]);
+            let finding = if is_drop && !self.rules.is_observed() {
                 self.observe_drop(&statement.sql)?
             } else {
                 self.observe_cursors(statement)?
             };
-            if finding.is_some() || !self.subject.as_adapter().is_in_transaction() {
+            if finding.is_some() {
                 return Ok(finding);
             }
         }
         Ok(None)
+    }
+
+    /// Release 0.1.5 has accepted what it did not recognise.
+    fn unrecognised(&self, what: &str) -> Option<SqlError> {
+        self.rules.is_observed().then(|| unrecognised(what))
     }
 
     /// Returns the error that the command has got from this statement.
@@ -102,43 +116,60 @@ impl<'a> Audit<'a> {
 
         let fired = triggers.iter().find(|(name, _)| Some(name) == error.as_ref());
         let Some((_, (parent, child))) = fired else { return Ok(None) };
-        let message = format!(
-            "DROP TABLE {parent} would delete or change rows of {child}. To keep them while you \
-             rebuild the table, begin the command with PRAGMA foreign_keys = OFF. To give them \
-             up, run DELETE FROM {parent} first"
-        );
 
         // A statement that fails for another reason loses nothing.
-        Ok(self.execute(sql)?.is_none().then(|| SqlError::new(CONSTRAINT_FOREIGNKEY, message)))
+        Ok(self.execute(sql)?.is_none().then(|| loss(parent, child)))
     }
 
     fn observe_cursors(&self, Statement { sql, bound }: &Statement) -> SqlResult<Option<SqlError>> {
-        let db = self.subject.as_adapter();
-        if text::begins_with(sql, &QUERIES)
-            && let Some(program) = tolerate(Program::of(db, sql))?
-        {
-            let tables =
-                if program.has_virtual_table() { self.subject.fts5_tables()? } else { vec![] };
-            for table in tables {
-                if HiddenColumn::of(db, &table)?.is_some_and(|column| program.uses_value(&column)) {
-                    let message = format!(
-                        "the hidden column {table} is used as a value, which differs between \
-                         replicas; search with rowid IN (SELECT rowid FROM {table}(..))"
-                    );
-                    return Ok(Some(SqlError::new(AUTH, message)));
-                }
-            }
+        if text::begins_with(sql, &QUERIES) {
+            let program = tolerate(Program::of(self.subject.as_adapter(), sql))?;
+            let finding = match &program {
+                Some(program) => self.inspect(program)?,
+                None => self.unrecognised("a statement that it cannot compile again"),
+            };
 
             // The command may have taken only the first rows of a query.
-            if !program.writes() && !program.calls_auxiliary() {
-                return Ok(None);
+            if finding.is_some() || program.is_some_and(|it| !it.writes() && !it.calls_auxiliary())
+            {
+                return Ok(finding);
             }
         }
 
         let error = self.execute(bound)?.filter(|error| error.message.starts_with(NO_CURSOR));
-        Ok(error.map(|_| {
-            let message = format!("{NO_CURSOR}: a text such as *id is no search; put it in \"..\"");
-            SqlError::new(ERROR, message)
-        }))
+        Ok(error.map(|_| shown_cursor()))
     }
+
+    fn inspect(&self, program: &Program) -> SqlResult<Option<SqlError>> {
+        // Another build of SQLite may have another opcode for it, which only a probe shows.
+        if !program.has_virtual_table() && !self.rules.is_observed() {
+            return Ok(None);
+        }
+
+        for table in self.subject.fts5_tables()? {
+            let Some(probe) = HiddenColumn::probe(self.subject.as_adapter(), &table)? else {
+                continue;
+            };
+            let finding = match HiddenColumn::of(&probe) {
+                Some(column) => program.uses_value(&column).then(|| used_cursor(&table)),
+                None => self.unrecognised("the programs of this build of SQLite"),
+            };
+            if finding.is_some() {
+                return Ok(finding);
+            }
+        }
+        Ok(None)
+    }
+}
+
+fn used_cursor(table: &str) -> SqlError {
+    let message = format!(
+        "the hidden column {table} is used as a value, which differs between replicas; search \
+         with rowid IN (SELECT rowid FROM {table}(..))"
+    );
+    SqlError::new(AUTH, message)
+}
+
+pub(super) fn shown_cursor() -> SqlError {
+    SqlError::new(ERROR, format!("{NO_CURSOR}: a text such as *id is no search; put it in \"..\""))
 }

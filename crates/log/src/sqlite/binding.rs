@@ -4,6 +4,7 @@
 //! Cargo allows one `libsqlite3-sys` in a program, so a dependency here would dictate its version.
 
 pub use super::action::{Action, Verdict};
+pub use super::drops::Changes;
 pub use super::error::SqlError;
 pub use super::guard::Guard;
 pub use super::rules::STEPS_PER_TICK;
@@ -44,6 +45,7 @@ pub trait Handle: Any + Send {
     /// Empties the cache of statements.
     fn forget_statements(&self);
     fn is_in_transaction(&self) -> bool;
+    fn changes(&self) -> Changes;
     /// Makes each use of a view an error.
     fn disable_views(&self) -> SqlResult;
     /// Unlike the pragma, this works in a transaction.
@@ -113,6 +115,18 @@ impl dyn Handle {
     }
 }
 
+scoped_tls::scoped_thread_local! {
+    /// The connection, while it executes a command that is [watched](super::drops). `rusqlite` does
+    /// not pass it to the hooks.
+    pub(super) static WATCHED: Box<dyn Handle>
+}
+
+/// Lets a hook read the counters of a watched connection. The function must not be called while
+/// `rusqlite` compiles a statement, when only queries run.
+pub fn watched() -> Option<fn() -> Changes> {
+    WATCHED.is_set().then_some(|| WATCHED.with(|db| db.changes()))
+}
+
 /// A name as an identifier of SQL.
 pub(super) fn quote(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
@@ -141,8 +155,8 @@ macro_rules! __sqlite_driver {
             use ::rusqlite::{Error, OpenFlags, StatementStatus, ffi, params_from_iter};
             use ::std::{path::Path, sync::Arc};
             use $crate::sqlite::binding::{
-                Access, Action, Function, Guard, Handle, STEPS_PER_TICK, SqlError, SqlResult,
-                TakeRow, Value, Verdict,
+                Access, Action, Changes, Function, Guard, Handle, STEPS_PER_TICK, SqlError,
+                SqlResult, TakeRow, Value, Verdict, watched,
             };
 
             const PAGES_PER_STEP: i32 = 256;
@@ -204,6 +218,10 @@ macro_rules! __sqlite_driver {
 
                 fn is_in_transaction(&self) -> bool {
                     !self.0.is_autocommit()
+                }
+
+                fn changes(&self) -> Changes {
+                    Changes { last: self.0.changes(), total: self.0.total_changes() }
                 }
 
                 fn enforce_foreign_keys(&self, is_on: bool) -> SqlResult {
@@ -274,7 +292,10 @@ macro_rules! __sqlite_driver {
                 db.rollback_hook(Some(move || guard.on_rollback()))?;
 
                 let guard = shared.clone();
-                db.update_hook(Some(move |action: hooks::Action, _: &str, _: &str, rowid: i64| {
+                db.update_hook(Some(move |action: hooks::Action, _: &str, table: &str, rowid| {
+                    if watched().is_some() {
+                        guard.on_change(table);
+                    }
                     if action != hooks::Action::SQLITE_DELETE {
                         guard.on_write(rowid);
                     }
@@ -286,14 +307,22 @@ macro_rules! __sqlite_driver {
                 let guard = shared.clone();
                 let trace = move |event: TraceEvent<'_>| match event {
                     TraceEvent::Stmt(it, sql) => {
+                        if let Some(changes) = watched() {
+                            guard.on_start(&it.sql(), changes);
+                        }
                         // The text of a trigger or a nested statement differs.
                         if guard.on_statement(sql) && it.sql() == sql {
                             guard.record_statement(sql, it.expanded_sql());
                         }
                     }
-                    // No other hook sees `EXPLAIN`.
-                    TraceEvent::Profile(it, _) if it.get_status(StatementStatus::VmStep) == 0 => {
-                        guard.on_idle_statement(&it.sql());
+                    TraceEvent::Profile(it, _) => {
+                        if let Some(changes) = watched() {
+                            guard.on_end(&it.sql(), changes);
+                        }
+                        // No other hook sees `EXPLAIN`.
+                        if it.get_status(StatementStatus::VmStep) == 0 {
+                            guard.on_idle_statement(&it.sql());
+                        }
                     }
                     _ => {}
                 };

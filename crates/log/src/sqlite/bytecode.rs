@@ -3,9 +3,10 @@
 //!
 //! Source: <https://sqlite.org/opcode.html>.
 
-use super::binding::{Handle, SqlResult, quote};
+use super::binding::{Handle, SqlResult, Value, quote};
 use super::cursors::AUXILIARY_FUNCTIONS;
 use super::error::tolerate;
+use super::evidence::unrecognised;
 use super::text::{self, is_among};
 
 /// In `p5` of `VColumn`: an `UPDATE` only passes the value back to its table.
@@ -31,14 +32,16 @@ pub(super) struct HiddenColumn {
 }
 
 impl HiddenColumn {
-    /// `None` if the table cannot be used.
-    pub(super) fn of(db: &dyn Handle, table: &str) -> SqlResult<Option<HiddenColumn>> {
-        let sql = format!("SELECT it.{0} FROM {0} AS it", quote(table));
-        let Some(Program(code)) = tolerate(Program::of(db, &sql))? else { return Ok(None) };
+    /// A program that uses its value. `None` if the table cannot be used.
+    pub(super) fn probe(db: &dyn Handle, table: &str) -> SqlResult<Option<Program>> {
+        tolerate(Program::of(db, &format!("SELECT it.{0} FROM {0} AS it", quote(table))))
+    }
 
-        let find = |opcode| code.iter().find(|it| it.opcode == opcode);
-        let found = find("VOpen").zip(find("VColumn"));
-        Ok(found.map(|(open, load)| HiddenColumn { table: open.p4.clone(), number: load.p2 }))
+    /// `None` unless this module recognises what the probe does.
+    pub(super) fn of(probe: &Program) -> Option<HiddenColumn> {
+        let find = |opcode| probe.0.iter().find(|it| it.opcode == opcode);
+        let column = HiddenColumn { table: find("VOpen")?.p4.clone(), number: find("VColumn")?.p2 };
+        (find("Transaction").is_some() && probe.uses_value(&column)).then_some(column)
     }
 }
 
@@ -46,15 +49,12 @@ impl Program {
     pub(super) fn of(db: &dyn Handle, sql: &str) -> SqlResult<Program> {
         let mut code = vec![];
         db.query_once(&text::explain(sql), &mut |row| {
-            code.push(Instruction {
-                address: row[0].unsigned(),
-                opcode: row[1].text().into(),
-                p1: row[2].unsigned(),
-                p2: row[3].unsigned(),
-                p3: row[4].unsigned(),
-                p4: row[5].text().into(),
-                p5: row[6].unsigned(),
-            });
+            let [address, opcode, p1, p2, p3, p4, p5, ..] = &row[..] else {
+                return Err(unrecognised("the columns of EXPLAIN"));
+            };
+            let [address, p1, p2, p3, p5] = [address, p1, p2, p3, p5].map(Value::unsigned);
+            let [opcode, p4] = [opcode, p4].map(|it| it.text().into());
+            code.push(Instruction { address, opcode, p1, p2, p3, p4, p5 });
             Ok(())
         })?;
         Ok(Program(code))
@@ -102,5 +102,26 @@ impl Instruction {
     fn calls(&self, functions: &[&str]) -> bool {
         self.opcode == "Function"
             && self.p4.split_once('(').is_some_and(|(name, _)| is_among(name, functions))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_probe_with_other_opcodes_or_flags_is_not_recognised() {
+        for (opcodes, p5, expected) in [
+            ("VOpen VColumn Transaction", 0, true),
+            ("VOpen VColumn Transaction", UNCHANGED, false),
+            ("VCursor VColumn Transaction", 0, false),
+            ("VOpen VLoad Transaction", 0, false),
+            ("VOpen VColumn Begin", 0, false),
+        ] {
+            let code = opcodes.split(' ').map(String::from).zip(0..).map(|(opcode, address)| {
+                Instruction { address, opcode, p1: 0, p2: 1, p3: 1, p4: "f".into(), p5 }
+            });
+            assert_eq!(HiddenColumn::of(&Program(code.collect())).is_some(), expected, "{opcodes}");
+        }
     }
 }

@@ -2,7 +2,59 @@
 //! a deletion from `orders`.
 
 use super::action::Action;
+use super::error::{AUTH, SqlError};
 use super::text;
+use crate::encoding::write_cbor;
+use serde::Serialize;
+use std::any::Any;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// FTS5 appends the number of a cursor, which differs between replicas.
+pub(super) const NO_CURSOR: &str = "no such cursor";
+
+/// The rejection of a command that cannot be audited.
+pub(super) fn unrecognised(what: &str) -> SqlError {
+    SqlError::new(AUTH, format!("the audit of the command does not recognise {what}"))
+}
+
+/// The answer of any application.
+pub(super) trait Reply: Any {
+    /// `None` if its serializer fails. Then the log neither keeps nor compares it.
+    fn encoded(&self) -> Option<Vec<u8>>;
+}
+
+impl<T: Serialize + 'static> Reply for T {
+    fn encoded(&self) -> Option<Vec<u8>> {
+        catch_unwind(AssertUnwindSafe(|| write_cbor(self))).ok()?.ok()
+    }
+}
+
+/// One execution of a suspected command.
+pub(super) struct Recording {
+    pub(super) statements: Vec<Statement>,
+    /// `None` after a panic.
+    pub(super) result: Option<Result<Box<dyn Reply>, SqlError>>,
+}
+
+impl Recording {
+    /// The numbers after [`NO_CURSOR`] in what the command has stored or returned, sorted. Those
+    /// that come from SQLite differ in each execution, and those in a user's text do not.
+    pub(super) fn cursor_numbers(&self) -> Vec<String> {
+        let result = match &self.result {
+            Some(Ok(answer)) => answer.encoded().unwrap_or_default(),
+            Some(Err(error)) => error.message.clone().into(),
+            None => vec![],
+        };
+        let result = String::from_utf8_lossy(&result);
+        let texts = self.statements.iter().map(|it| it.bound.as_str()).chain([&*result]);
+        let rests = texts.flat_map(|text| text.split(NO_CURSOR).skip(1));
+        let digits = |rest: &str| rest.chars().take_while(char::is_ascii_digit).collect();
+
+        let mut numbers = Vec::from_iter(rests.filter_map(|it| it.strip_prefix(": ")).map(digits));
+        numbers.sort();
+        numbers
+    }
+}
 
 /// How far the audit of a command has come.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -18,7 +70,7 @@ pub(super) enum Stage {
 #[derive(Debug)]
 pub(super) struct Statement {
     pub(super) sql: String,
-    /// With the values in the place of the parameters.
+    /// With the values in the place of the parameters. Reals are rounded, and texts end at a NUL.
     pub(super) bound: String,
 }
 

@@ -3,6 +3,8 @@
 
 use super::action::{Action, Verdict};
 use super::cursors::{CursorUses, VirtualTables};
+use super::drops::{Changes, DropWatch};
+use super::error::{AUTH, SqlError};
 use super::evidence::{Cascades, Stage, Statement};
 use super::rules::{Rules, Setting};
 use super::text::{self, ImplicitJoin, is_among};
@@ -72,22 +74,26 @@ pub(super) struct Effects {
     /// What it has executed although the result can differ between replicas.
     local_result: Option<String>,
     cursors: CursorUses,
+    drops: DropWatch,
     pub(super) cascades: Cascades,
     /// Only while its audit is [recording](Stage::Recording).
     pub(super) statements: Vec<Statement>,
 }
 
 impl Effects {
-    pub(super) fn needs_audit(&self) -> bool {
-        self.cursors.needs_audit() || !self.cascades.is_empty()
+    pub(super) fn needs_audit(&self, rules: Rules) -> bool {
+        self.cursors.needs_audit() || !rules.is_observed() && !self.cascades.is_empty()
     }
 
     /// Why the command is rejected whatever it has returned. The authorizer could not refuse this.
-    pub(super) fn violation(&self) -> Option<String> {
+    pub(super) fn violation(&self) -> Option<SqlError> {
         let cursor = self.cursors.unexplained().map(|table| {
             format!("outside MATCH and functions such as bm25, the hidden column {table}")
         });
-        Some(format!("{} differs between replicas", cursor.or_else(|| self.local_result.clone())?))
+        match cursor.or_else(|| self.local_result.clone()) {
+            Some(what) => Some(SqlError::new(AUTH, format!("{what} differs between replicas"))),
+            None => self.drops.finding(),
+        }
     }
 }
 
@@ -180,6 +186,22 @@ impl Guard {
         if status.is_stamped_command() && text::begins_with(sql, &["explain"]) {
             status.effects.local_result.get_or_insert_with(|| "the result of EXPLAIN".into());
         }
+    }
+
+    /// In a watched command, this statement or one of its subprograms starts.
+    pub fn on_start(&self, sql: &str, changes: fn() -> Changes) {
+        self.status().effects.drops.on_start(sql, changes);
+    }
+
+    /// In a watched command, a row with a rowid is inserted, updated or deleted.
+    pub fn on_change(&self, table: &str) {
+        self.status().effects.drops.on_change(table);
+    }
+
+    /// In a watched command, this statement has ended.
+    pub fn on_end(&self, sql: &str, changes: fn() -> Changes) {
+        let Effects { drops, dropped, cascades, .. } = &mut self.status().effects;
+        drops.on_end(sql, changes, dropped, cascades);
     }
 
     /// The progress handler. Returns whether to interrupt the statement.

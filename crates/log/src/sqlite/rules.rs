@@ -4,9 +4,6 @@
 //! stamp 1:  rules 8 bits │ build of SQLite 24 bits │ limit in thousands of steps 32 bits
 //! ```
 //!
-//! Rules 1 are those of release 0.1.4. Rules 2 add the [audit](super::audit) and the check of
-//! [defaults](super::defaults).
-//!
 //! Builds of SQLite need different numbers of steps for one statement, and a replica cannot ask the
 //! others while it executes. So the count of the proposer's build decides. A replica with another
 //! build knows the outcome only if its own count is [far](MARGIN) from the limit:
@@ -24,8 +21,6 @@ use super::error::{ERROR, INTERRUPT, SqlError};
 /// statement.
 pub const STEPS_PER_TICK: u16 = 100;
 
-const UNAUDITED_RULES: u64 = 1;
-const RULES: u64 = 2;
 const STEPS_PER_UNIT: u64 = 1000;
 /// A lower limit would be in the range of what a cached statement saves.
 const MIN_STEPS: u64 = 100_000;
@@ -43,8 +38,28 @@ pub(super) enum Rules {
     Stamped {
         max_steps: u64,
         is_own_build: bool,
-        is_audited: bool,
+        edition: Edition,
     },
+}
+
+/// The number of the rules in a stamp. A stored command keeps its outcome, so none of them changes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Edition {
+    /// Release 0.1.4.
+    Unaudited = 1,
+    /// Release 0.1.5 adds the [audit](super::audit) and the check of [defaults](super::defaults).
+    Replayed = 2,
+    /// The audit [observes](super::drops) the command itself, and rejects what it cannot recognise.
+    Observed = 3,
+}
+
+impl Edition {
+    const ALL: [Edition; 3] = [Edition::Unaudited, Edition::Replayed, Edition::Observed];
+
+    /// The same stamp with these rules.
+    pub(super) fn put_into(self, stamp: u64) -> u64 {
+        (self as u64) << 56 | stamp & (u64::MAX >> 8)
+    }
 }
 
 /// How the connection is prepared for a command. A command begins with the first setting, and is
@@ -66,29 +81,28 @@ pub(super) enum Setting {
 /// `build` is a digest of SQLite's release and options.
 pub(super) fn stamp(build: u64, max_steps: u64) -> u64 {
     let units = max_steps.max(MIN_STEPS).div_ceil(STEPS_PER_UNIT).min(u32::MAX.into());
-    RULES << 56 | (build & BUILD_MASK) << 32 | units
-}
-
-/// The same stamp with the rules of release 0.1.4.
-pub(super) fn without_audit(stamp: u64) -> u64 {
-    UNAUDITED_RULES << 56 | stamp & (u64::MAX >> 8)
+    Edition::Observed.put_into((build & BUILD_MASK) << 32 | units)
 }
 
 impl Rules {
     /// `own` is the stamp of this replica.
     pub(super) fn of(stamp: Option<u64>, own: u64) -> Result<Rules, SqlError> {
         let Some(stamp) = stamp else { return Ok(Rules::Unstamped) };
-        if !(UNAUDITED_RULES..=RULES).contains(&(stamp >> 56)) {
+        let Some(edition) = Edition::ALL.into_iter().find(|it| *it as u64 == stamp >> 56) else {
             return Err(SqlError::new(ERROR, "the command needs a later release of heardof-log"));
-        }
+        };
 
         let max_steps = (stamp & u64::from(u32::MAX)) * STEPS_PER_UNIT;
         let is_own_build = (stamp ^ own) >> 32 & BUILD_MASK == 0;
-        Ok(Rules::Stamped { max_steps, is_own_build, is_audited: stamp >> 56 == RULES })
+        Ok(Rules::Stamped { max_steps, is_own_build, edition })
     }
 
     pub(super) fn is_audited(self) -> bool {
-        matches!(self, Rules::Stamped { is_audited: true, .. })
+        matches!(self, Rules::Stamped { edition: Edition::Replayed | Edition::Observed, .. })
+    }
+
+    pub(super) fn is_observed(self) -> bool {
+        matches!(self, Rules::Stamped { edition: Edition::Observed, .. })
     }
 
     pub(super) fn is_stamped(self) -> bool {
@@ -159,11 +173,11 @@ mod tests {
     fn a_limit_is_kept_in_its_range_and_later_rules_are_refused() {
         for (limit, max_steps) in [(0, MIN_STEPS), (u64::MAX, 4_294_967_295_000)] {
             let own = stamp(u64::MAX, limit);
-            for (stamp, is_audited) in [(own, true), (without_audit(own), false)] {
-                let expected = Rules::Stamped { max_steps, is_own_build: true, is_audited };
-                assert_eq!(Rules::of(Some(stamp), own), Ok(expected));
+            for edition in Edition::ALL {
+                let expected = Rules::Stamped { max_steps, is_own_build: true, edition };
+                assert_eq!(Rules::of(Some(edition.put_into(own)), own), Ok(expected));
             }
         }
-        Rules::of(Some(3 << 56), 0).unwrap_err();
+        Rules::of(Some(4 << 56), 0).unwrap_err();
     }
 }

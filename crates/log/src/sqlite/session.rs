@@ -12,13 +12,13 @@
 //! Nobody knows what a command does before it runs. If it changes the schema or takes long, it is
 //! undone and executed anew in another [`Setting`]. The same holds if it needs an [`Audit`].
 
-use super::audit::{Audit, Doubt, NO_CURSOR, Subject};
-use super::binding::{Access, Handle, Open, SqlError, SqlResult, Value};
+use super::audit::{Audit, Doubt, Subject, shown_cursor};
+use super::binding::{Access, Handle, Open, SqlError, SqlResult, Value, WATCHED};
 use super::connection::{Connection, Proxy};
 use super::defaults::Defaults;
 use super::error::{ABORT, AUTH, BUSY, CONSTRAINT, CORRUPT, FULL, INTERRUPT, NOMEM, TOOBIG};
 use super::error::{Cause, Rejection};
-use super::evidence::{Stage, Statement};
+use super::evidence::{NO_CURSOR, Recording, Reply, Stage, Statement};
 use super::functions::Clock;
 use super::guard::{Effects, Mode};
 use super::integrity;
@@ -26,7 +26,6 @@ use super::migration::Survey;
 use super::rules::{Rules, Setting};
 use super::temporary::TemporaryFiles;
 use crate::Commit;
-use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::hash::{BuildHasher, RandomState};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -67,7 +66,7 @@ const NO_VACUUM: &str = "cannot VACUUM from within a transaction";
 const MAX_ROWID: &str =
     "the largest rowid is not allowed, because SQLite chooses the next ones at random";
 
-type Answer = Box<dyn Any>;
+type Answer = Box<dyn Reply>;
 type Execute = Box<dyn Fn(&dyn Handle) -> SqlResult<Answer> + Send>;
 
 pub(super) struct Session {
@@ -111,8 +110,8 @@ enum Outcome {
     Ambiguous(SqlError),
     /// It has to be executed anew in this setting.
     Void(Setting),
-    /// It needs an audit. These are its statements, if they were recorded.
-    Suspected(Vec<Statement>),
+    /// It needs an audit. The statements are missing unless they were recorded.
+    Suspected(Recording),
 }
 
 impl Session {
@@ -187,6 +186,7 @@ impl Session {
         let mut command =
             Command { time, rules, setting: Setting::Usual, audit, is_accepted: false, execute };
         let result = self.operate(|| {
+            let mut shown = vec![];
             loop {
                 self.begin()?;
                 match self.attempt(&command)? {
@@ -198,7 +198,16 @@ impl Session {
                         command.audit = Stage::Recording;
                         command.setting = command.setting.max(Setting::Fresh);
                     }
-                    Outcome::Suspected(statements) => match self.audit(&command, &statements)? {
+                    // A second execution tells whether the numbers come from SQLite.
+                    Outcome::Suspected(it)
+                        if rules.is_observed() && it.cursor_numbers() != shown =>
+                    {
+                        if !shown.is_empty() {
+                            return Ok(Err(shown_cursor()));
+                        }
+                        shown = it.cursor_numbers();
+                    }
+                    Outcome::Suspected(it) => match self.audit(&command, &it.statements)? {
                         Some(finding) => return Ok(Err(finding)),
                         None => command.audit = Stage::Done,
                     },
@@ -385,8 +394,9 @@ impl Session {
 
             // The command has run up to its limit, and the audit executes a `DROP TABLE` twice.
             let max_ticks = 3 * command.rules.max_ticks(command.setting);
-            let (finding, effects) =
-                self.by_proxy(command, max_ticks, |proxy| Audit::new(proxy, doubt).run(statements));
+            let (finding, effects) = self.by_proxy(command, max_ticks, |proxy| {
+                Audit::new(proxy, command.rules, doubt).run(statements)
+            });
 
             // An error may leave the transaction unusable.
             if finding.is_err() {
@@ -457,23 +467,30 @@ impl Session {
         let max_ticks = if command.is_accepted { u64::MAX } else { rules.max_ticks(setting) };
         self.connection.guard.begin_command(command.time, rules, setting, max_ticks);
         self.connection.guard.status().audit = command.audit;
-        let result = catch_unwind(AssertUnwindSafe(|| (command.execute)(self.db())));
+        let call = || catch_unwind(AssertUnwindSafe(|| (command.execute)(self.db())));
+        // A `DROP` is void in the earlier settings, and has no actions in a rebuild.
+        let is_watched =
+            rules.is_observed() && setting == Setting::Migration && !command.is_accepted;
+        let result = if is_watched { WATCHED.set(&self.connection.db, call) } else { call() };
         let mut effects = self.connection.guard.end_command();
 
         // A failure of this machine can end a statement before its text explains it.
         let may_have_failed = matches!(&result, Ok(Err(error)) if !error.is_deterministic());
         let violation = effects.violation().filter(|_| !may_have_failed);
         let is_suspected = command.audit != Stage::Done
-            && effects.needs_audit()
+            && effects.needs_audit(rules)
             && (!may_have_failed || effects.ticks > max_ticks);
 
         // The result of an interrupted execution does not count, even if it is a panic.
         let outcome = match (effects.needs, violation) {
             (Some(needed), _) => Outcome::Void(needed),
-            _ if is_suspected => Outcome::Suspected(std::mem::take(&mut effects.statements)),
+            _ if is_suspected => Outcome::Suspected(Recording {
+                statements: std::mem::take(&mut effects.statements),
+                result: result.ok(),
+            }),
             (None, Some(violation)) if effects.ticks <= max_ticks => {
                 rules.check_agreement(effects.ticks)?;
-                Outcome::Rejected(SqlError::new(AUTH, violation))
+                Outcome::Rejected(violation)
             }
             (None, None) if effects.ticks <= max_ticks => {
                 let result = result.unwrap_or_else(|panic| resume_unwind(panic));

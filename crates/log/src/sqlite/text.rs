@@ -108,6 +108,11 @@ pub(super) fn explain(sql: &str) -> String {
     format!("EXPLAIN {}", &sql[start..])
 }
 
+/// In lower case. For a `DROP`, it is that of the object.
+pub(super) fn last_name(sql: &str) -> Option<String> {
+    tokens(sql).filter_map(Token::name).last()
+}
+
 pub(super) fn has_parenthesis(sql: &str) -> bool {
     tokens(sql).any(|token| token == Token::Sign(b'('))
 }
