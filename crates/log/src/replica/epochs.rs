@@ -226,8 +226,8 @@ impl<S: StateMachine> Replica<S> {
         next
     }
 
-    /// Like [`next_epoch`](Replica::next_epoch), for a replica that does not vote and has heard of
-    /// a later epoch than its state has.
+    /// Like [`next_epoch`](Replica::next_epoch), for a replica that has heard of a later epoch than
+    /// its state has, and cannot get there by its log.
     pub(crate) fn skip_to_epoch(
         mut self,
         me: Pid,

@@ -1,6 +1,7 @@
 //! Which replicas there are: requests to change that (see [`crate::admin`]), and how a replica
 //! leaves an epoch that has ended.
 
+use super::catch_up::SETTLED;
 use super::{Protocol, Server};
 use crate::cluster::members::{CHANGE_TIMEOUT, Member, Members};
 use crate::error::ReplicaError;
@@ -195,8 +196,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// Takes the members from the heartbeat of a later epoch, if this replica is one of them and
-    /// does not vote yet. The members that it knows may all be gone, or be itself alone.
+    /// Whether this member cannot reach this epoch through those that it knows. After one change,
+    /// each majority still has one of them.
+    fn is_stranded_before(&self, epoch: u64) -> bool {
+        epoch > self.members.epoch + 1
+            && self.now > SETTLED
+            && self.table.ahead_of(self.replica.applied(), self.now).is_none()
+    }
+
+    /// Takes the members from the heartbeat of a later epoch, if this replica is one of them, and
+    /// is stranded or does not vote yet. The members that it knows may all be gone, or be itself
+    /// alone.
     pub(super) fn follow_redirect(&mut self, beat: &Heartbeat) {
         let is_from_member =
             beat.sender().is_some_and(|(_, progress)| progress.role != Role::Learner);
@@ -205,7 +215,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         else {
             return;
         };
-        if self.replica.is_member() || self.replica.has_left_epoch() || !self.changes.may_redirect {
+        let can_follow_log = self.replica.is_member() && !self.is_stranded_before(epoch.number);
+        if can_follow_log || self.replica.has_left_epoch() || !self.changes.may_redirect {
             return;
         }
         let member = |replica: &Progress| {

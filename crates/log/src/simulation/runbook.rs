@@ -388,6 +388,36 @@ mod tests {
         panic!("the member does not become ready");
     }
 
+    /// All members that it knows are down, and the new ones need its vote.
+    #[test]
+    fn a_member_that_has_missed_two_changes_completes_a_majority() {
+        let orderings = ["slots", "stable_log"].into_iter().cycle();
+        for (seed, ordering) in (0..by_tier(2, 40)).zip(orderings) {
+            println!("{ordering}, seed {seed}");
+            let mut world = World::new(seed, Procedure::Shrink.draw_shape(&mut Random::new(seed)));
+            world.use_orderings(orderings_named(ordering));
+            world.make_whole();
+            world.write_more(5);
+
+            world.terminate(2);
+            world.contact = Some(0);
+            for _ in 0..2 {
+                let host = world.add_host(true);
+                world.oracle.borrow_mut().joiners.insert(host, Some(0));
+                world.start(host);
+                Runbook { world: &mut world }.await_ready(host);
+            }
+
+            (0..2).for_each(|host| world.crash(host, Crash::Process));
+            world.start(2);
+            Runbook { world: &mut world }.await_ready(2);
+            world.write_more(5);
+
+            world.make_whole();
+            world.check();
+        }
+    }
+
     #[test]
     #[ignore = "slow"]
     fn an_operator_who_follows_the_book_loses_no_write() {
