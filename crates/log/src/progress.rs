@@ -24,7 +24,7 @@
 //!   follows                                         the sender is a learner that will not join
 //!   unready                                         the sender is not ready, so it counts as no copy of the data
 //!   directory ..  and  witness ..                   what it confirms of its directory, and what the others have
-//!   holders ..  and  claim ..                       the directories that have replaced others; its own request
+//!   holders ..  and  claim ..                       the directories that have replaced others; a request for that
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
 //!

@@ -136,7 +136,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             directory: self.confirmation(),
             witness: replica.membership.witness().clone(),
             holders: replica.membership.current_holders().cloned().unwrap_or_default(),
-            claim: self.own_claim(),
+            // The leader may not hear the claimant.
+            claim: self.own_claim().or_else(|| self.table.direct_claims(self.now).next()),
             time: None,
         }
     }

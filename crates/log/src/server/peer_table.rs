@@ -56,6 +56,7 @@ struct Contact {
     /// What its backlog asks for.
     pace: Option<u64>,
     is_unready: bool,
+    /// Its own, or one that it relays.
     claim: Option<Claim>,
 }
 
@@ -114,7 +115,7 @@ impl PeerTable {
         contact.ending = beat.ending;
         contact.pace = beat.pace;
         contact.is_unready = beat.is_unready;
-        contact.claim = beat.claim.filter(|claim| claim.process() == who);
+        contact.claim = beat.claim;
         contact.counts_own_vote = beat.replicas.get(self.me).is_some_and(Progress::votes);
 
         if let Some(sender) = beat.from {
@@ -258,9 +259,20 @@ impl PeerTable {
         answering.max_by_key(applied).filter(|who| applied(who) > slots)
     }
 
-    /// A second replica of a name only calls, so it cannot supersede the one that answers.
+    /// The claims of replicas that answer. A second replica of a name only calls, so it cannot
+    /// supersede the one that answers.
+    pub(super) fn direct_claims(&self, now: u64) -> impl Iterator<Item = Claim> {
+        let answering = (0..self.contacts.len()).filter(move |who| self.is_answering(*who, now));
+        answering.filter_map(|who| self.contacts[who].claim.filter(|claim| claim.process() == who))
+    }
+
+    /// The same, and then the claims that they relay for replicas that are silent here.
     pub(super) fn claims(&self, now: u64) -> impl Iterator<Item = Claim> {
-        self.answering(now).filter_map(|contact| contact.claim)
+        let is_silent = move |who: usize| {
+            who != self.me && who < self.contacts.len() && !self.is_answering(who, now)
+        };
+        let heard = self.answering(now).filter_map(|contact| contact.claim);
+        self.direct_claims(now).chain(heard.filter(move |claim| is_silent(claim.process())))
     }
 
     /// What the backlogs of the replicas that answer ask for.

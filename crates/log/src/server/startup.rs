@@ -166,7 +166,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         is_due.then(|| holders.claim(members, me.index(), replica.life()))
     }
 
-    /// Proposes the claim of a member that answers.
+    /// Proposes the claim of a member that answers here or elsewhere.
     pub(super) fn review_claims(&mut self) {
         let Server { replica, table, now, .. } = self;
         // A directory of release 0.1.1 has no number, nor has a member without a disk.
