@@ -618,7 +618,9 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                 self.outgoing.is_gone(client, self.now);
                 self.operations.is_gone(client);
                 self.waiting.remove(client);
-                self.replica.forget_reads(session_of(client));
+                if self.connections.by_session.is_last(client) {
+                    self.replica.forget_reads(session_of(client));
+                }
                 if let Some(to) = self.peers.at(client) {
                     let peer = Pid::new(to);
                     let has_commands = peer == self.replica.forwards_to();

@@ -84,6 +84,13 @@ fn random_runs_lose_no_acknowledged_write() {
     assert_eq!(missing(&coverage), None, "{coverage:?}");
 }
 
+/// In this run, a connection ends after the next one has taken over its session.
+#[test]
+fn a_late_end_of_a_connection_leaves_the_read_of_the_next_one() {
+    let coverage = run(983, false);
+    assert!(coverage.values().any(|count| *count > 0), "{coverage:?}");
+}
+
 #[test]
 fn a_run_depends_on_its_seed_alone() {
     let digests = || [0, 1, 2, 3, 4, 5].map(|seed| digest_of(|| run(seed, false)));

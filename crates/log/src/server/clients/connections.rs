@@ -103,6 +103,11 @@ pub(crate) struct Connections<C> {
 pub(crate) struct BySession(Vec<ClientId>);
 
 impl BySession {
+    /// Whether no later connection has taken the session of this one.
+    pub(crate) fn is_last(&self, client: ClientId) -> bool {
+        self.0.get(session_of(client) as usize) == Some(&client)
+    }
+
     pub(crate) fn put(&mut self, client: ClientId) {
         let session = session_of(client) as usize;
         if self.0.len() <= session {
