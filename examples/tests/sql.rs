@@ -13,6 +13,7 @@ mod random;
 mod rebuilds;
 mod reopened;
 mod rollbacks;
+mod schemas;
 mod storage;
 mod upkeep;
 

@@ -14,7 +14,7 @@ mod unfinished;
 mod watchdog;
 
 pub(crate) use panic_hook::{PanicHook, Restart};
-pub(crate) use unfinished::{Position, Unfinished};
+pub(crate) use unfinished::{Cause, Position, Unfinished};
 pub(crate) use watchdog::Watchdog;
 
 use std::fmt;
@@ -127,6 +127,11 @@ impl Activity {
     pub(crate) fn leave_command(&self, index: u64) -> std::io::Result<()> {
         self.returned.store(index, Relaxed);
         self.unfinished.finish(index)
+    }
+
+    /// The index of the last command that has returned; 0 before the first.
+    pub(crate) fn last_returned(&self) -> u64 {
+        self.returned.load(Relaxed)
     }
 
     /// The command of a typed state that is being executed. Only for the replica's thread.

@@ -126,6 +126,23 @@ impl Builder {
         self
     }
 
+    /// Lets the replica start although its stored commands give another state than in its last run.
+    /// It then warns with the event `results_changed`. **Acknowledged results change**, so set this
+    /// only for the deployment that intends it, and stop all members before you start the first.
+    pub fn accept_changed_results(mut self) -> Builder {
+        self.settings.accepts_changed_results = true;
+        self
+    }
+
+    /// Lets the log leave out the command with this index, which panics here, without the word of
+    /// the runs that may have answered it. The error that has stopped the replica names the index.
+    /// **If a program has executed the command, acknowledged writes are lost.** It still counts if
+    /// a running replica can execute it.
+    pub fn assume_unanswered(mut self, index: u64) -> Builder {
+        self.settings.unanswered.insert(index);
+        self
+    }
+
     /// Replaces [`Config::on_event`]. The closure runs on the replica's thread, and in another one
     /// for the events of a [hang](crate::Hang). `tracing` gets the events in any case.
     pub fn on_event(mut self, on_event: impl Fn(&Event) + Send + Sync + 'static) -> Builder {

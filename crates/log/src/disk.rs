@@ -25,6 +25,7 @@ pub(crate) use offline::{Purpose, Unfinished};
 use crate::cluster::directory::Location;
 use crate::cluster::witness::{Confirmation, Extent};
 use crate::error::ReplicaError;
+use crate::injected_bug::{Bug, injected};
 use crate::journal::{Journal, RoundEntry, Seat, StoredRounds, Write};
 use crate::machine::StateMachine;
 use crate::ordering::Orderings;
@@ -441,6 +442,10 @@ impl Disk {
             self.snapshots.gap_end = Some(replica.applied());
         }
 
+        // A snapshot would keep a command out that may count, also after a rollback.
+        self.snapshots.is_barred =
+            replica.machine().standstill().is_some() && !injected(Bug::DoubtfulStateCopied);
+
         // The journal that ends for a snapshot first gets all decisions: the snapshot may fail.
         let may_end = self.needs_snapshot();
         let Some((journal, _)) = &mut self.current else { return Ok(vec![]) };
@@ -495,7 +500,7 @@ impl Disk {
             let has_written =
                 is_continuous && (!resumed.is_empty() || had_rounds && self.has_written_rounds());
             resumed.extend(self.rotate(replica, now, has_written, needs_snapshot)?);
-        } else if needs_snapshot || self.stuck.is_some() && self.snapshots.job.is_none() {
+        } else if needs_snapshot || self.stuck.is_some() && self.snapshots.may_start() {
             resumed.extend(self.free_space(replica, now)?);
         }
         Ok(resumed)
@@ -602,7 +607,7 @@ impl Disk {
         let Some((_, JournalFile { used, capacity, .. })) = self.current else { return Ok(vec![]) };
         // A journal that was being prepared when the disk filled up is finished at once.
         let needs_snapshot =
-            needs_snapshot || self.scarcity.is_some() && self.snapshots.job.is_none();
+            needs_snapshot || self.scarcity.is_some() && self.snapshots.may_start();
         let quarter = capacity / 4;
         if used <= quarter && !needs_snapshot && self.next.is_none() {
             return Ok(vec![]);

@@ -10,7 +10,8 @@
 
 use crate::activity::Activity;
 use crate::machine::digests::{DigestJob, StorageDigests};
-use crate::machine::{Committed, FaultCell};
+use crate::machine::founding::FoundingReport;
+use crate::machine::{Committed, FaultCell, Milestone, Standstill};
 use crate::{Embedded, Protocol, ReplicaHandle, StateMachine, Wait, Wake};
 use crate::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter};
 use std::collections::BTreeSet;
@@ -169,6 +170,19 @@ impl StateMachine for BoxedMachine<'_> {
     #[inline]
     fn storage_digests(&self) -> Option<StorageDigests> {
         self.0.storage_digests()
+    }
+
+    #[inline]
+    fn standstill(&self) -> Option<Standstill> {
+        self.0.standstill()
+    }
+
+    fn founding(&self) -> Option<FoundingReport> {
+        self.0.founding()
+    }
+
+    fn note_milestone(&mut self, milestone: Milestone) {
+        self.0.note_milestone(milestone);
     }
 
     fn activity(&self) -> Arc<Activity> {

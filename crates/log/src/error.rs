@@ -42,10 +42,16 @@ pub(crate) enum ReplicaError {
          which of the two clusters has your data. Keep this data directory: it may be the last copy"
     )]
     OtherCluster(Mismatch),
+    /// This member of a new cluster has another initial state.
+    #[error(
+        "{0} has another initial state or `SCHEMA` than this replica; start all members of a new \
+         cluster with the same one"
+    )]
+    OtherFounder(String),
     /// This replica has created a cluster although it is a member of this older one.
     #[error(
         "this replica has created a new cluster although it is a member of cluster {0}, which \
-         lacks the writes since; {REBUILD}"
+         lacks the writes since; {REBUILD}, as a joiner (`--join`)"
     )]
     SplitFrom(ClusterId),
     #[error(

@@ -15,18 +15,21 @@ mod entries;
 mod error;
 mod executor;
 mod fault;
+mod founding;
 mod group;
 mod head;
 mod in_memory;
 mod launcher;
 mod local;
 mod machine;
+mod note;
 mod on_disk;
 mod operations;
 mod panics;
 mod pending;
 mod questions;
 mod queue;
+mod replay;
 mod request;
 mod request_id;
 mod requests;
@@ -50,6 +53,7 @@ pub use executor::Replicated;
 pub(crate) use fault::message;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use fault::{StateFault, StorageStep};
+pub(crate) use founding::stored_founding;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use launcher::machine_at_rest;
 pub(crate) use launcher::{Launcher, with_machine};
@@ -144,7 +148,8 @@ impl<S: Replicated> Log<S> {
         Log::open_with(config, S::default())
     }
 
-    /// Like [`open`](Log::open), with this initial state. It must be the same on all replicas.
+    /// Like [`open`](Log::open), with this initial state. The members of a new cluster must
+    /// all have the same. An existing cluster keeps the one with which it has begun.
     ///
     /// # Errors
     /// As for [`open`](Log::open).

@@ -44,6 +44,16 @@ heardof_core::bugs! {
     UndecodableSkipped "undecodable-skipped",
     /// A panic is reported to the caller without being recorded in the log.
     PanicUnrecorded "panic-unrecorded",
+    /// A command that panics is left out although a run that has ended may have answered it.
+    SuspectsIgnored "suspects-ignored",
+    /// A snapshot lacks a command that has panicked and has no verdict yet.
+    DoubtfulStateCopied "doubtful-state-copied",
+    /// A restart replays the log from whatever initial state the program passes.
+    FoundingUnstored "founding-unstored",
+    /// A replica without data replays the log from its own initial state.
+    FoundingUnshared "founding-unshared",
+    /// A replay with other results goes unnoticed.
+    ReplayUnchecked "replay-unchecked",
     /// A replica without data is sent a log in which a command is void.
     VoidReplayed "void-replayed",
     /// Replicas of different clusters work together.

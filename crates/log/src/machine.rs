@@ -1,9 +1,11 @@
 //! The state machine that a user of the log implements.
 
 pub(crate) mod digests;
+pub(crate) mod founding;
 
 use crate::activity::Activity;
 use digests::{Digest, DigestJob, StorageDigests};
+use founding::FoundingReport;
 use std::any::Any;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -85,6 +87,28 @@ pub struct Committed {
     pub(crate) open_bytes: usize,
     /// The storage asks for a commit before the next slot.
     pub(crate) is_batch_full: bool,
+}
+
+/// A point in the life of a replica.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Milestone {
+    /// It has replayed its data directory, and may write to it.
+    Opened,
+    /// It begins the log from its initial state: it is about to vote in a new log or to apply slot 0.
+    Founded,
+    /// The digest of a comparison is finished.
+    Compared,
+    /// It stops in an orderly way, and still has its data directory.
+    Closed,
+    /// The same after an error.
+    Failed,
+}
+
+/// For how long a machine has waited for the verdict on a command that has panicked.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Standstill {
+    Brief,
+    Long,
 }
 
 /// The replicated state. All replicas execute the same commands in the same order, so the state
@@ -222,6 +246,18 @@ pub trait StateMachine {
     fn has_voided(&self) -> bool {
         false
     }
+    /// `Some` while its state may not count. It gives no answers, and its state cannot be copied.
+    #[doc(hidden)]
+    fn standstill(&self) -> Option<Standstill> {
+        None
+    }
+    /// `Some` for a typed state, which a program passes to the log.
+    #[doc(hidden)]
+    fn founding(&self) -> Option<FoundingReport> {
+        None
+    }
+    #[doc(hidden)]
+    fn note_milestone(&mut self, _milestone: Milestone) {}
     /// `Some` for a [`DiskState`](crate::DiskState).
     #[doc(hidden)]
     fn storage_digests(&self) -> Option<StorageDigests> {

@@ -99,6 +99,9 @@ pub(crate) enum Asker {
     EarlierRelease,
     /// It may have a part of the stream with this id.
     Behind { resumed: Option<u64> },
+    /// The same, but it lacks the founding state, so slots are of no use. Release 0.1.5 takes it
+    /// for `Behind`.
+    Stateless { resumed: Option<u64> },
     /// The answer waits until there is a new slot.
     Learner,
 }
@@ -157,6 +160,7 @@ mod kind {
 /// The bodies that tell messages of one kind apart.
 const BEHIND: &[u8] = &[1];
 const LEARNER: &[u8] = &[2];
+const STATELESS: u8 = 3;
 const POLL: &[u8] = &[1];
 const VERSION: &str = "version-2";
 
@@ -227,6 +231,10 @@ impl Message<'_> {
                     Asker::EarlierRelease => &[][..],
                     Asker::Behind { resumed: None } => BEHIND,
                     Asker::Behind { resumed: Some(id) } => &[BEHIND, &id.to_le_bytes()].concat(),
+                    Asker::Stateless { resumed: None } => &[STATELESS],
+                    Asker::Stateless { resumed: Some(id) } => {
+                        &[&[STATELESS][..], &id.to_le_bytes()].concat()
+                    }
                     Asker::Learner => LEARNER,
                 };
                 put(out, kind::ASK_LOG, &[slot], body);
@@ -321,12 +329,12 @@ impl<'a> Envelope<'a> {
             kind::ASK_REACH => Message::AskReach { question: word },
             kind::ASK_POSITION => Message::AskPosition { incarnation: word },
             kind::ASK_LOG => {
+                let resumed = body.last_chunk().copied().map(u64::from_le_bytes);
                 let asker = match body {
                     [] => Asker::EarlierRelease,
                     LEARNER => Asker::Learner,
-                    _ => Asker::Behind {
-                        resumed: body.last_chunk().copied().map(u64::from_le_bytes),
-                    },
+                    [STATELESS, ..] => Asker::Stateless { resumed },
+                    _ => Asker::Behind { resumed },
                 };
                 Message::AskLog { slot: word, asker }
             }

@@ -26,6 +26,8 @@ pub(crate) enum Obstacle {
     PeerPorts(Names),
     State,
     Lag,
+    /// A command has panicked.
+    Verdict,
     Admission,
     Ordering,
     Commit,
@@ -42,6 +44,7 @@ impl Obstacle {
             Obstacle::PeerPorts(_) => "peer_ports",
             Obstacle::State => "state",
             Obstacle::Lag => "catch_up",
+            Obstacle::Verdict => "verdict",
             Obstacle::Admission => "admission",
             Obstacle::Ordering => "ordering",
             Obstacle::Commit => "commit",
@@ -80,12 +83,19 @@ impl fmt::Display for Obstacle {
                 names.join(", ")
             ),
             Obstacle::State => f.write_str("the replica is fetching or storing the state"),
-Obstacle::Lag => f.write_str("the replica is catching up with the log"),
-            Obstacle::Admission => f.write_str("the members have not admitted this replica yet; they must reach it, and no other \
-                 replica, under its name"),
+            Obstacle::Lag => f.write_str("the replica is catching up with the log"),
+            Obstacle::Verdict => f.write_str(
+                "a command has panicked, and the replicas that may have answered it have not all \
+                 reported; start the members that are down",
+            ),
+            Obstacle::Admission => f.write_str(
+                "the members have not admitted this replica yet; they must reach it, and no other \
+                 replica, under its name",
+            ),
             Obstacle::Ordering => f.write_str("the ordering algorithm has stalled or failed"),
             Obstacle::Commit => f.write_str(
-                "a majority answers, but nothing is committed; look for full disks and slow commands",
+                "a majority answers, but nothing is committed; look for full disks and slow \
+                 commands",
             ),
             Obstacle::Turn => {
                 f.write_str("the replica's thread is blocked, in a sync or in the application")

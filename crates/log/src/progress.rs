@@ -11,6 +11,7 @@
 //!   protocol 7 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
 //!   formats FINALIZED HOLD LEARNERS                 protocols: the final one, the held one, the least one of its learners
 //!   versions USED UNDERSTOOD                        of commands: the newest in its log, and the newest that it and its learners know
+//!   founding confirmed|proposed LAYOUT:DIGEST       the initial state of a typed log; `-` if it has no digest
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
 //!   conflict SLOT                                   the sender stops, because two logs differ before that slot
@@ -38,6 +39,7 @@ use crate::cluster::holders::{Claim, Holders};
 use crate::cluster::witness::{Confirmation, Witness};
 use crate::cluster::{ClusterId, Credentials, Founders};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
+use crate::machine::founding::FoundingReport;
 use crate::obstacle::Obstacle;
 use crate::ordering::ending::Report;
 use crate::ordering::segment::{Cause, OrderingId, OrderingReport, Segment, Support};
@@ -278,6 +280,7 @@ pub(crate) struct Heartbeat {
     pub(crate) epoch: Option<Epoch>,
     pub(crate) formats: Option<FormatReport>,
     pub(crate) versions: Option<VersionReport>,
+    pub(crate) founding: Option<FoundingReport>,
     pub(crate) credentials: Credentials,
     /// Slots, and the hash of the log before each.
     pub(crate) histories: Vec<(u64, NonZeroU64)>,
@@ -394,6 +397,9 @@ impl Heartbeat {
                 ["founders", ref founders @ ..] => {
                     beat.credentials = Credentials::Founded(Founders::parse(founders)?)
                 }
+                ["founding", standing, digest, ..] => {
+                    beat.founding = Some(FoundingReport::parse(standing, digest)?)
+                }
                 ["conflict", slot, ..] => beat.conflict = Some(slot.parse().ok()?),
                 ["history", slot, hash, ..] => {
                     beat.histories.push((slot.parse().ok()?, hash.parse().ok()?))
@@ -470,6 +476,7 @@ impl fmt::Display for Heartbeat {
         if let Some(VersionReport { used, understood }) = self.versions {
             writeln!(f, "versions {used} {understood}")?;
         }
+        self.founding.iter().try_for_each(|founding| writeln!(f, "{founding}"))?;
         match &self.credentials {
             Credentials::EarlierRelease => {}
             Credentials::Founded(founders) => writeln!(f, "founders{founders}")?,
@@ -524,6 +531,7 @@ mod tests {
         let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
                     leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
                     state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\nversions 1 2\n\
+                    founding confirmed 0:7\n\
                     waiting\nunheard 0,2\npace 9\nfollows\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         for read in [text, &later] {

@@ -98,7 +98,7 @@ use crate::batch::{Batch, MAX_COMMAND, Record};
 use crate::cluster::members::Members;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::{Milestone, StateMachine};
 use crate::ordering::chain::{Boundary, Chain};
 use crate::ordering::choice::Choice;
 use heardof_algorithms_log::SlotVoting;
@@ -251,6 +251,22 @@ impl<S: StateMachine> Replica<S> {
     pub fn machine(&self) -> &S {
         &self.machine
     }
+
+    /// Whether it may not apply slot 0, because the cluster may have begun with another state.
+    #[inline]
+    pub(crate) fn lacks_founding(&self) -> bool {
+        self.applied == 0 && self.machine.founding().is_some_and(|own| !own.is_confirmed())
+    }
+
+    pub(crate) fn note_milestone(&mut self, milestone: Milestone) {
+        self.machine.note_milestone(milestone);
+        if milestone == Milestone::Founded && self.machine.fault().is_some() {
+            self.fail_machine(MachineStep::Commit);
+        } else if milestone == Milestone::Founded {
+            self.advance();
+        }
+    }
+
     /// What waiting clients may find now: see [`StateMachine::appeared`].
     pub(crate) fn appeared(&mut self, listens: bool) -> Vec<Vec<u8>> {
         self.machine.appeared(listens)
@@ -364,11 +380,13 @@ impl<S: StateMachine> Replica<S> {
         while !self.has_left_epoch()
             && !self.has_failed()
             && !self.awaits_commit()
+            && !self.lacks_founding()
             && let Some(batch) = self.decisions.next(self.applied)
         {
             let slot = self.applied;
             self.apply(&batch);
-            assert!(self.applied == slot + 1, "slots are applied one by one, in order");
+            let is_applied = self.applied == slot + 1;
+            assert!(is_applied || self.has_failed(), "slots are applied one by one, in order");
             self.pause_if_batch_is_full();
         }
     }
@@ -378,6 +396,13 @@ impl<S: StateMachine> Replica<S> {
         assert!(!self.has_failed(), "only a running replica applies slots");
         assert!(slot >= self.segment().first, "the segment of a slot has begun");
         assert!(self.log.len() as u64 <= slot, "the log retains only applied slots");
+
+        if slot == 0 {
+            self.machine.note_milestone(Milestone::Founded);
+            if self.machine.fault().is_some() {
+                return self.fail_machine(MachineStep::Apply { slot });
+            }
+        }
 
         self.applied += 1;
         self.log.push(batch.bytes(), self.integrity.history);

@@ -26,6 +26,7 @@ pub(crate) use skip::Skip;
 
 use crate::config::settings::Settings;
 use crate::error::ReplicaError;
+use crate::machine::Milestone;
 use crate::operation::CloseOnDrop;
 use crate::platform::environment::Environment;
 use crate::server::{Ending, Parts, Segmented};
@@ -205,7 +206,10 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
         let (ending, (mut replica, disk, protocol), learned) =
             server.finish().inspect_err(report_removal)?;
         members = match &ending {
-            Ending::Requested => return Ok(served),
+            Ending::Requested => {
+                replica.note_milestone(Milestone::Closed);
+                return Ok(served);
+            }
             Ending::NextEpoch => replica.members().clone(),
             Ending::Redirected(later) => later.clone(),
         };

@@ -21,6 +21,7 @@
 //! | `serving`, `transfer` | serves replicas that are behind; streams a state |
 //! | `reads` | sends and answers the questions of reads |
 //! | `startup` | asks whether an earlier incarnation of a replica without stored votes may have voted |
+//! | `founders` | compares the initial state of a replica without data with that of the cluster |
 //! | `identity` | gives the cluster its identity, and checks the identity and the history of every other replica |
 //! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
 //! | `formats` | holds the formats of an earlier release, and finalises those of this one |
@@ -36,6 +37,7 @@ mod dispatch;
 mod events;
 mod fetching;
 mod formats;
+mod founders;
 mod health;
 mod heartbeats;
 mod identity;
@@ -66,6 +68,7 @@ use comparison::Comparison;
 pub use dispatch::is_equal;
 use events::Events;
 use formats::Negotiation;
+use founders::Founders;
 use heartbeats::Schedule;
 use identity::{Histories, Identity};
 use joining::Joining;
@@ -93,7 +96,7 @@ use crate::config::settings::Settings;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::events::Event;
-use crate::machine::StateMachine;
+use crate::machine::{Milestone, StateMachine};
 use crate::message::Side;
 use crate::ordering::Orderings;
 use crate::ordering::fallback::Fallback;
@@ -161,6 +164,7 @@ pub struct Server<S, F: Protocol> {
     // Its place among them.
     /// What they have answered to a replica without stored votes.
     startup: Startup,
+    founders: Founders,
     joining: Joining,
     changes: Changes,
     shutdown: Shutdown,
@@ -248,6 +252,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             formats: Negotiation::new(n, replica.membership.formats(), config.hold),
             changes: Changes::new(&replica, disk.is_some()),
             startup: Startup::new(me.index() as u16, replica.life(), n),
+            founders: Founders::default(),
             replica,
             disk,
             protocol,
@@ -327,6 +332,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(crate) fn finish(mut self) -> Result<(Ending, Parts<S, F>, Directory), ReplicaError> {
         self.operations.pass_on();
         if let Some(failure) = self.replica.take_failure() {
+            self.replica.note_milestone(Milestone::Failed);
             if failure.condemns_directory()
                 && let Some(Err(error)) =
                     self.disk.as_ref().map(|disk| disk.condemn(&failure.to_string()))
@@ -462,6 +468,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let connection = all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
             *connection = connection.identified(bytes, peers, replica.next(session_of(client)))?;
+            // The end of the last connection in this place may be reported only later.
+            replica.forget_reads(session_of(client));
             by_session.put(client);
             if let Connection::Caller { .. } = connection {
                 return self

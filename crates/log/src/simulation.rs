@@ -13,6 +13,7 @@
 //! | `world` | the machines and the virtual time |
 //! | `operator`, `storage_faults`, `storm` | what operators do, right and wrong; the same with stores; the faults of a run |
 //! | `runbook` | an operator who has only the book, and takes each step as early as that allows |
+//! | `deployment` | new programs, good and defective, and the way back |
 //! | `operations`, `restore` | transfers, snapshots and backups during those faults; restores and recoveries, killed and repeated; commands that they skip |
 //! | `resources` | a run with slow disks, narrow links and long commands |
 //! | `availability` | a run with stalls, pauses, blocked ports and deaths, judged as a client would |
@@ -35,6 +36,8 @@ mod clients;
 #[cfg(test)]
 mod costs;
 mod defects;
+#[cfg(any(test, feature = "canaries"))]
+mod deployment;
 mod digest;
 mod driver;
 mod failing_node;
@@ -73,6 +76,7 @@ pub use oracle::Coverage;
 pub use storm::run;
 #[cfg(any(test, feature = "canaries"))]
 pub use {
+    deployment::run_deployment,
     heardof_sim::platform::Kind,
     orderings::{ORDERINGS, run_ordered},
 };

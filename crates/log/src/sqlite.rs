@@ -64,8 +64,8 @@ pub trait Tables: 'static {
     /// What [`Log::propose`](crate::Log::propose) returns, for example `Result<i64, Rejection>`.
     type Answer: From<Rejection> + Serialize + DeserializeOwned + Send;
 
-    /// The statements that create a new database. This is the initial state, so it must never
-    /// change: migrate with commands.
+    /// The statements that create the database of a new cluster. An existing cluster ignores a
+    /// change, and warns with the event `initial_state_ignored`: migrate with commands.
     const SCHEMA: &'static str;
     /// As [`State::VERSION`](crate::State::VERSION).
     const VERSION: u16 = 1;
@@ -112,6 +112,7 @@ pub struct Sqlite<T: Tables> {
     layout: u64,
     /// What this replica's commands carry.
     stamp: u64,
+    has_other_schema: bool,
     /// Its lock is released after the connection is closed.
     directory: Directory,
 }
@@ -141,10 +142,11 @@ impl<T: Tables> Sqlite<T> {
             Session::open(T::Driver::open, &directory.database(), T::IS_UPGRADE_COMPLETE)?;
 
         session.create(T::SCHEMA, T::ALLOWS_FAILING_DEFAULTS)?;
+        let has_other_schema = directory.compare_schema(contents::schema_digest(T::SCHEMA));
         directory.remove_old_generations()?;
 
         let connection = ReadOnly { session, driver: PhantomData };
-        let mut database = Sqlite { connection, layout, stamp, directory };
+        let mut database = Sqlite { connection, layout, stamp, has_other_schema, directory };
         if database.directory.is_vacuum_due() {
             database.vacuum()?;
         }
@@ -259,6 +261,10 @@ impl<T: Tables> DiskState for Sqlite<T> {
 
     fn layout(&self) -> u64 {
         self.layout
+    }
+
+    fn has_other_schema(&self) -> bool {
+        self.has_other_schema
     }
 
     fn is_batch_full(&self) -> bool {

@@ -3,6 +3,7 @@
 mod backup;
 mod cluster;
 mod commands;
+mod deployments;
 mod divergence;
 mod fallback;
 mod formats;

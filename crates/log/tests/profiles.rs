@@ -95,6 +95,20 @@ fn an_abort_does_not_void_what_another_replica_has_acknowledged() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn a_member_vouches_for_its_aborted_run() {
+    let members = with_disks(3, &folder("abort-vouched"));
+    let opening = [0, 1, 2].map(|me| Log::<Sum<true>>::open(members[me].clone()));
+    let logs = opening.map(|log| log.wait().unwrap());
+    wait_until("all are known", || logs[0].status().health.formats() == Formats::Final);
+    assert_eq!(logs[0].propose(100).wait(), Ok(100));
+    logs[0].close().wait().unwrap();
+
+    assert_eq!([life(&members, "200"), life(&members, "1")], [None, Some(101)]);
+    assert_eq!(logs[1].read(|sum| sum.0).wait(), Ok(101));
+}
+
+#[test]
 fn a_caught_panic_leaves_no_record() {
     let config = with_disks(1, &folder("abort-caught")).remove(0);
     let log = Log::open_with(config.clone(), Sum::<true>(100)).wait().unwrap();

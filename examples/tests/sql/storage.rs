@@ -145,7 +145,8 @@ fn a_damaged_page_is_not_sent_installed_or_ignored() {
     install(&mut receiver, &good).unwrap();
     bytes(receiver.snapshot().unwrap()).unwrap();
     drop(receiver);
-    assert_eq!(fs::read_dir(&directory).unwrap().count(), 2, "the lock and the database remain");
+    let files = fs::read_dir(&directory).unwrap().count();
+    assert_eq!(files, 3, "the lock, the database and the mark of its schema remain");
 }
 
 #[test]

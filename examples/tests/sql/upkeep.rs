@@ -84,7 +84,7 @@ fn only_the_owner_can_read_the_database() {
     for _ in 0..2 {
         let _database = Database::open(&directory).unwrap();
         let files = fs::read_dir(&directory).unwrap();
-        assert_eq!(Vec::from_iter(files.map(|file| mode(&file.unwrap().path()))), [0o600; 4]);
+        assert_eq!(Vec::from_iter(files.map(|file| mode(&file.unwrap().path()))), [0o600; 5]);
         assert_eq!(mode(&directory), 0o700);
 
         // As an earlier release has left it.

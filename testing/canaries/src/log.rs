@@ -6,6 +6,7 @@
 //! log-canaries trace 17        one seed, with its events
 //! log-canaries digests 0 1000  the digest of each of these seeds, to compare before and after a refactoring
 //! log-canaries bug Twice 2000  only this bug
+//! log-canaries deployments 0 3000   new programs and rollbacks; `deployment 17` traces one
 //! ```
 //!
 //! `campaign`, `digests` and `trace` take an ordering: `slots` (the default), `raft`, `stable_log`,
@@ -16,7 +17,7 @@ mod seeds;
 
 use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
 use heardof_log::injected_bug::{Bug, inject};
-use heardof_log::simulation::{Kind, ORDERINGS, digest_of, run_ordered};
+use heardof_log::simulation::{Kind, ORDERINGS, digest_of, run_deployment, run_ordered};
 use heardof_node::injected_bug as node;
 use std::fmt;
 use std::panic::{catch_unwind, set_hook};
@@ -24,7 +25,8 @@ use std::process::ExitCode;
 
 const USAGE: &str = "usage: log-canaries [SEEDS] | bug NAME SEEDS | campaign FIRST COUNT [ORDERING] \
                      [KIND] | digests FIRST COUNT [ORDERING] [KIND] | trace SEED [ORDERING] \
-                     [KIND], for example: log-canaries campaign 0 20000 raft faults";
+                     [KIND] | deployments FIRST COUNT | deployment SEED, \
+                     for example: log-canaries campaign 0 20000 raft faults";
 
 /// The bugs that only a log with segments can have.
 const OF_SEGMENTS: [Bug; 7] = [
@@ -36,6 +38,18 @@ const OF_SEGMENTS: [Bug; 7] = [
     Bug::AnySealAdmits,
     Bug::ReadWithoutMarker,
 ];
+
+/// The bugs that only a deployment of another program shows.
+const OF_DEPLOYMENTS: [Bug; 7] = [
+    Bug::SuspectsIgnored,
+    Bug::DoubtfulStateCopied,
+    Bug::FoundingUnstored,
+    Bug::FoundingUnshared,
+    Bug::ReplayUnchecked,
+    Bug::NewestVersionProposed,
+    Bug::VoidReplayed,
+];
+const DEPLOYMENTS: &str = "deployments";
 
 /// A bug of the log or of its node.
 #[derive(Clone, Copy)]
@@ -55,6 +69,7 @@ impl Canary {
         match self {
             Canary::Log(Bug::SealFromMajority | Bug::FreezeForgotten) => "failing",
             Canary::Log(Bug::ReadOmitsMember) => "stable_log",
+            Canary::Log(bug) if OF_DEPLOYMENTS.contains(&bug) => DEPLOYMENTS,
             Canary::Log(bug) if OF_SEGMENTS.contains(&bug) => "mixed",
             Canary::Log(_) | Canary::Node(node::Bug::StallsIgnored) => "slots",
             Canary::Node(_) => "stable_log",
@@ -76,7 +91,11 @@ fn is_found(bug: Option<Canary>, ordering: &str, seeds: u64) -> bool {
     node::inject(if let Some(Canary::Node(bug)) = bug { Some(bug) } else { None });
     let name = bug.map_or(format!("nothing ({ordering})"), |bug| bug.to_string());
     let kind = if let Some(Canary::Node(bug)) = bug { seeds::kind_for(bug) } else { Kind::Faults };
-    seeds::is_found(&name, &|seed| run_ordered(ordering, kind, seed, false), seeds)
+    let run = |seed| match ordering {
+        DEPLOYMENTS => run_deployment(seed, false),
+        _ => run_ordered(ordering, kind, seed, false),
+    };
+    seeds::is_found(&name, &run, seeds)
 }
 
 fn find_bug(bug: Canary, seeds: u64) -> bool {
@@ -85,7 +104,7 @@ fn find_bug(bug: Canary, seeds: u64) -> bool {
 
 fn find_bugs(seeds: u64) -> bool {
     let missed = Canary::all().filter(|bug| !find_bug(*bug, seeds)).count();
-    let false_alarms = ["slots", "stable_log", "mixed", "failing"]
+    let false_alarms = ["slots", "stable_log", "mixed", "failing", DEPLOYMENTS]
         .iter()
         .filter(|ordering| is_found(None, ordering, seeds))
         .count();
@@ -121,6 +140,11 @@ fn execute(words: &[&str]) -> Option<bool> {
         return Some(true);
     }
 
+    if let ["deployment", seed] = words {
+        run_deployment(seed.parse().ok()?, true);
+        return Some(true);
+    }
+
     if let ["digests", first, count] = words {
         return Some(print_digests(ordering, &kinds, first.parse().ok()?, count.parse().ok()?));
     }
@@ -137,6 +161,10 @@ fn execute(words: &[&str]) -> Option<bool> {
         ["campaign", first, count] => {
             let run = |kind, seed| run_ordered(ordering, kind, seed, false);
             seeds::campaign(&kinds, &run, first.parse().ok()?, count.parse().ok()?)
+        }
+        [DEPLOYMENTS, first, count] => {
+            let run = |seed| run_deployment(seed, false);
+            seeds::all_pass(DEPLOYMENTS, &run, first.parse().ok()?, count.parse().ok()?)
         }
         _ => return None,
     })

@@ -39,3 +39,4 @@ mod simulated_services;
 mod smoke;
 mod table;
 mod verdicts;
+mod verdicts_model;

@@ -31,6 +31,8 @@ pub(crate) struct PanicHook {
     activity: Arc<Activity>,
     events: EventSink,
     restart: Restart,
+    /// The incarnation with which this run proposes its commands.
+    run: u64,
     /// A process that has outlived one panic does not abort.
     has_recorded: Cell<bool>,
 }
@@ -41,6 +43,7 @@ impl PanicHook {
         activity: Arc<Activity>,
         events: EventSink,
         restart: Restart,
+        run: u64,
     ) -> Rc<Self> {
         static CHAINED: Once = Once::new();
         // A thread that panics must not change the hook.
@@ -55,7 +58,8 @@ impl PanicHook {
             });
         }
 
-        let hook = Rc::new(PanicHook { activity, events, restart, has_recorded: Cell::new(false) });
+        let has_recorded = Cell::new(false);
+        let hook = Rc::new(PanicHook { activity, events, restart, run, has_recorded });
         HOOKS.with_borrow_mut(|hooks| {
             hooks.retain(|hook| hook.strong_count() > 0);
             hooks.push(Rc::downgrade(&hook));
@@ -70,7 +74,7 @@ impl PanicHook {
         }
 
         let stored = match self.restart {
-            Restart::LeavesOut => self.activity.unfinished.record_panic(position),
+            Restart::LeavesOut => self.activity.unfinished.record_panic(position, self.run),
             Restart::Retries => self.activity.unfinished.record(position, &|| true),
         };
         // A skip needs the index, and a recovery that skips records no later command.
@@ -95,7 +99,7 @@ mod tests {
         let (sender, events) = std::sync::mpsc::channel();
         let sink = EventSink::new("a", Arc::new(move |event| _ = sender.send(event.to_string())));
         let activity = Arc::new(Activity::default());
-        let _hook = PanicHook::install(activity.clone(), sink, Restart::Retries);
+        let _hook = PanicHook::install(activity.clone(), sink, Restart::Retries, 1);
 
         activity.enter_slot(1);
         activity.enter_command(7);

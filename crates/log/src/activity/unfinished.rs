@@ -7,7 +7,8 @@
 //!   index 49154
 //! ```
 //!
-//! Format 2 is the same for a command of a state in memory that has panicked.
+//! Format 2 is the same for a command of a state in memory that has panicked. Format 3 adds the line
+//! `run INCARNATION`.
 //!
 //! If the replica finishes the command after all, also in a later run, it removes the file before
 //! it answers. Earlier releases ignore the file.
@@ -23,6 +24,7 @@ const NAME: &str = "unfinished";
 /// The formats.
 const STUCK: &str = "1";
 const PANICKED: &str = "2";
+const PANICKED_IN_RUN: &str = "3";
 /// Greater than every index.
 const NO_INDEX: u64 = u64::MAX;
 
@@ -31,6 +33,16 @@ const NO_INDEX: u64 = u64::MAX;
 pub(crate) struct Position {
     pub(crate) slot: u64,
     pub(crate) index: u64,
+}
+
+/// Why a command is unfinished.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Cause {
+    Stuck,
+    /// The process has ended in its panic. Release 0.1.5 does not name the run.
+    Panic {
+        run: Option<u64>,
+    },
 }
 
 pub(crate) struct Unfinished {
@@ -65,31 +77,16 @@ impl Default for Unfinished {
 impl Unfinished {
     /// What a directory records. A damaged file records nothing, so it allows no skip.
     pub(crate) fn read(files: &dyn FileSystem, directory: &Path) -> io::Result<Option<Position>> {
-        Unfinished::read_as(&[STUCK, PANICKED], files, directory)
+        Ok(Unfinished::read_cause(files, directory)?.map(|(position, _)| position))
     }
 
-    /// The same, only if the process has ended in a panic of that command.
-    pub(crate) fn read_panic(
+    /// The same with the cause.
+    pub(crate) fn read_cause(
         files: &dyn FileSystem,
         directory: &Path,
-    ) -> io::Result<Option<Position>> {
-        Unfinished::read_as(&[PANICKED], files, directory)
-    }
-
-    fn read_as(
-        formats: &[&str],
-        files: &dyn FileSystem,
-        directory: &Path,
-    ) -> io::Result<Option<Position>> {
+    ) -> io::Result<Option<(Position, Cause)>> {
         let bytes = files.read(&directory.join(NAME))?.unwrap_or_default();
-        let text = String::from_utf8_lossy(&bytes);
-        Ok(match text.split_whitespace().collect::<Vec<_>>()[..] {
-            [NAME, format, "slot", slot, "index", index] if formats.contains(&format) => {
-                let numbers = slot.parse().ok().zip(index.parse().ok());
-                numbers.map(|(slot, index)| Position { slot, index })
-            }
-            _ => None,
-        })
+        Ok(parse(&String::from_utf8_lossy(&bytes)))
     }
 
     /// Takes over the file of an earlier run, before any command is executed.
@@ -122,17 +119,17 @@ impl Unfinished {
         position: Position,
         is_running: &dyn Fn() -> bool,
     ) -> io::Result<()> {
-        self.write(STUCK, position, is_running)
+        self.write(None, position, is_running)
     }
 
     /// Records the command that is panicking on this thread.
-    pub(super) fn record_panic(&self, position: Position) -> io::Result<()> {
-        self.write(PANICKED, position, &|| true)
+    pub(super) fn record_panic(&self, position: Position, run: u64) -> io::Result<()> {
+        self.write(Some(run), position, &|| true)
     }
 
     fn write(
         &self,
-        format: &str,
+        panicked_run: Option<u64>,
         Position { slot, index }: Position,
         is_running: &dyn Fn() -> bool,
     ) -> io::Result<()> {
@@ -151,7 +148,13 @@ impl Unfinished {
         if !is_running() {
             return Ok(());
         }
-        files.replace(path, format!("{NAME} {format}\nslot {slot}\nindex {index}\n").as_bytes())
+
+        let position = format!("slot {slot}\nindex {index}");
+        let text = match panicked_run {
+            Some(run) => format!("{NAME} {PANICKED_IN_RUN}\n{position}\nrun {run}\n"),
+            None => format!("{NAME} {STUCK}\n{position}\n"),
+        };
+        files.replace(path, text.as_bytes())
     }
 
     /// The command with this index has returned.
@@ -175,6 +178,21 @@ impl Unfinished {
         self.index.store(NO_INDEX, Ordering::SeqCst);
         Ok(())
     }
+}
+
+fn parse(text: &str) -> Option<(Position, Cause)> {
+    let words = Vec::from_iter(text.split_whitespace());
+    let [NAME, format, "slot", slot, "index", index, ref more @ ..] = words[..] else {
+        return None;
+    };
+
+    let cause = match (format, more) {
+        (STUCK, []) => Cause::Stuck,
+        (PANICKED, []) => Cause::Panic { run: None },
+        (PANICKED_IN_RUN, ["run", run]) => Cause::Panic { run: Some(run.parse().ok()?) },
+        _ => return None,
+    };
+    Some((Position { slot: slot.parse().ok()?, index: index.parse().ok()? }, cause))
 }
 
 #[cfg(test)]

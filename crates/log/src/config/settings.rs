@@ -6,6 +6,7 @@ use crate::operation::Control;
 use crate::ordering::Orderings;
 use crate::replica::RETAINED;
 use crate::{Address, Config, Location, Release};
+use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -25,6 +26,10 @@ pub(crate) struct Settings {
     pub(crate) has_large_journals: bool,
     /// The program has chosen to run without a data directory.
     pub(crate) is_in_memory: bool,
+    /// The indices of commands that may be left out although a run may have answered them.
+    pub(crate) unanswered: BTreeSet<u64>,
+    /// A replay with other results is only a warning.
+    pub(crate) accepts_changed_results: bool,
     pub(crate) listen: Listen,
     pub(crate) orderings: Orderings,
     /// The release whose formats are to be held.
@@ -79,6 +84,8 @@ impl From<Config> for Settings {
             retained_log: RETAINED,
             has_large_journals: false,
             is_in_memory: false,
+            unanswered: BTreeSet::new(),
+            accepts_changed_results: false,
             listen: Listen::default(),
             orderings: Orderings::default(),
             hold: None,

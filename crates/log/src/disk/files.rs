@@ -11,6 +11,9 @@
 //! | `reserve` | space that is given up when the disk is full |
 //! | `diverged` | the reason why no replica may start from this directory |
 //! | `unfinished` | the [command](crate::activity::Unfinished) at which the replica hangs or has failed |
+//! | `aborted` | the commands whose panics have aborted the replica |
+//! | `founding` | the state with which a typed log has begun |
+//! | `digest` | the digest of a typed state, which a replay has to reproduce |
 //! | `restoring` | empty. Says that a restore has not finished |
 //! | `recovering` | the [fork](crate::cluster::Fork) of a recovery that has not finished |
 //! | `lock` | keeps a second process out. A probe of the disk syncs a byte in it |

@@ -34,6 +34,8 @@ pub(super) struct Snapshots {
     pub(super) is_due: bool,
     /// None is to be started now, if it can wait.
     pub(super) is_postponed: bool,
+    /// None may be started now.
+    pub(super) is_barred: bool,
     /// The job needs the space of the reserve, so the journal must not grow.
     pub(super) uses_reserve: bool,
     /// The replica has taken the state of another one, which no snapshot on this disk has yet.
@@ -50,6 +52,10 @@ pub(super) struct Snapshots {
 }
 
 impl Snapshots {
+    pub(super) fn may_start(&self) -> bool {
+        self.job.is_none() && !self.is_barred
+    }
+
     /// Whether only a further snapshot lets a restart reach the slots of the current journal.
     pub(super) fn has_gap(&self) -> bool {
         self.is_missing || self.gap_end > self.slot
@@ -65,7 +71,7 @@ pub(super) fn journal_limit(env: &Environment, snapshot_bytes: u64) -> u64 {
 
 impl Disk {
     pub(super) fn needs_snapshot(&self) -> bool {
-        let Snapshots { job, bytes, is_due, is_postponed, .. } = &self.snapshots;
+        let Snapshots { bytes, is_due, is_postponed, .. } = &self.snapshots;
         let used = self.journal_bytes();
         let limit = self.scarcity.map_or_else(
             || journal_limit(&self.files.env, *bytes) - self.rest_of_segment(),
@@ -73,7 +79,7 @@ impl Disk {
         );
         let is_long = if *is_postponed { used > 2 * limit } else { used > limit || *is_due };
         (is_long || self.snapshots.has_gap() || self.snapshots.requested_slot > self.snapshots.slot)
-            && job.is_none()
+            && self.snapshots.may_start()
     }
 
     /// Writes a snapshot of the present state, which belongs to the journal that has just begun.

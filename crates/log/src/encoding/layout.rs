@@ -21,8 +21,7 @@ pub(crate) struct Layout(BTreeMap<(u32, u16), bool>);
 
 impl Layout {
     pub(crate) fn add(&mut self, path: u64, name: u64, is_used: bool) {
-        let key = ((path % (1 << PATH_BITS)) as u32, name as u16);
-        *self.0.entry(key).or_default() |= is_used;
+        *self.0.entry(key(path, name)).or_default() |= is_used;
         if self.0.len() > MAX_FIELDS {
             self.0.pop_last();
         }
@@ -33,15 +32,26 @@ impl Layout {
         !self.uses_more_than(other) && !other.uses_more_than(self)
     }
 
+    /// Whether it has the struct at this path, but without this field.
+    pub(crate) fn lacks(&self, path: u64, name: u64) -> bool {
+        self.lacks_key(key(path, name))
+    }
+
+    fn lacks_key(&self, key @ (path, _): (u32, u16)) -> bool {
+        let cut_after = self.0.keys().next_back().filter(|_| self.0.len() == MAX_FIELDS);
+        let has_struct = self.0.range((path, 0)..=(path, u16::MAX)).next().is_some();
+        let is_cut = cut_after.is_some_and(|last| key > *last);
+        has_struct && !is_cut && !self.0.contains_key(&key)
+    }
+
     /// Whether a field has a value here, and the other side has its struct without it.
     fn uses_more_than(&self, other: &Layout) -> bool {
-        let cut_after = other.0.keys().next_back().filter(|_| other.0.len() == MAX_FIELDS);
-        self.0.iter().any(|(key @ &(path, _), is_used)| {
-            let has_struct = other.0.range((path, 0)..=(path, u16::MAX)).next().is_some();
-            let is_cut = cut_after.is_some_and(|last| key > last);
-            *is_used && has_struct && !is_cut && !other.0.contains_key(key)
-        })
+        self.0.iter().any(|(key, is_used)| *is_used && other.lacks_key(*key))
     }
+}
+
+fn key(path: u64, name: u64) -> (u32, u16) {
+    ((path % (1 << PATH_BITS)) as u32, name as u16)
 }
 
 /// One word.

@@ -12,6 +12,7 @@ mod walk;
 
 use crate::encoding::Layout;
 use crate::injected_bug::{Bug, injected};
+use crate::machine::digests::Digest;
 use serde::{Deserialize, Serialize};
 use walk::{Walk, pair};
 
@@ -27,6 +28,19 @@ pub(super) fn digest_with_layout<T: Serialize + ?Sized>(value: &T, layout: &mut 
     }
 
     Walk { layout: Some(layout), ..Walk::default() }.run(value).values
+}
+
+/// The digest of a state without the fields that were added since `known` was noted.
+pub(super) fn digest_within<T: Serialize>(state: &T, known: &Layout) -> Digest {
+    let mut digest = Digest::new(Some(0), 0);
+    let mut walk = Walk { layout: Some(&mut digest.fields), known: Some(known), ..Walk::default() };
+    digest.value = walk.run(state).values;
+    digest
+}
+
+/// A digest in which the order in a list counts.
+pub(super) fn ordered_digest<T: Serialize>(value: &T) -> u64 {
+    Walk { is_ordered: true, ..Walk::default() }.run(value).values
 }
 
 /// Identifies a command with a request id. It is stored, so its computation must never change.

@@ -136,6 +136,12 @@ pub trait DiskState: Sized + Send + 'static {
         0
     }
 
+    /// Whether the storage was created by a program with another schema.
+    #[doc(hidden)]
+    fn has_other_schema(&self) -> bool {
+        false
+    }
+
     /// Whether the open batch should be committed before the next slot is applied.
     #[doc(hidden)]
     fn is_batch_full(&self) -> bool {

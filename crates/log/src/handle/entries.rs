@@ -151,10 +151,17 @@ impl Entries {
         buffer.wake();
     }
 
-    /// Whether a subscriber may have seen this command.
-    pub(crate) fn is_delivered(&self, id: CommandId) -> bool {
-        let buffer = lock(&self.buffer);
-        buffer.delivered > 0 && buffer.index_of(id).is_none_or(|index| index <= buffer.delivered)
+    /// Keeps a command and the later ones from subscribers until the next
+    /// [release](Entries::release). False if one may have seen it.
+    pub(crate) fn withhold(&self, id: CommandId) -> bool {
+        let mut buffer = lock(&self.buffer);
+        match buffer.index_of(id) {
+            Some(index) if index > buffer.delivered => {
+                buffer.released = buffer.released.min(index - 1);
+                true
+            }
+            _ => buffer.delivered == 0,
+        }
     }
 
     /// Removes a command that is undone. False if a subscriber may have seen it.

@@ -5,8 +5,9 @@ use super::head::Head;
 use super::panics::CommandId;
 use super::state::{Answers, Entry};
 use crate::activity::Activity;
-use crate::encoding::Format;
-use crate::machine::digests::{DigestJob, StorageDigests};
+use crate::encoding::{Format, Layout};
+use crate::machine::digests::{Digest, DigestJob, StorageDigests};
+use crate::machine::founding::InitialDigest;
 use crate::machine::{Committed, FaultCell};
 use crate::platform::environment::Environment;
 use crate::{SnapshotReader, SnapshotWriter};
@@ -93,6 +94,26 @@ pub(crate) trait Executor: Sized + 'static {
         Err(StateFault::ExecutedHere(id))
     }
     fn digest(&mut self) -> Option<DigestJob>;
+    /// The digest of a state in memory, without the fields that were added since these were noted.
+    fn digest_within(&self, _fields: &Layout) -> Option<Digest> {
+        None
+    }
+    /// The digest of the state, if it is the initial one and can be compared.
+    fn initial_digest(&self) -> Option<InitialDigest>;
+    /// Whether the storage has had a commit. Then it has its own initial state, whatever the
+    /// program passes.
+    fn has_commit(&self) -> bool {
+        false
+    }
+    /// Whether the storage was created from another initial state than the program has.
+    fn ignores_initial_state(&self) -> bool {
+        false
+    }
+    /// Takes the state in a snapshot of the initial one, unless serde finds it equal to the own.
+    /// Then the own one keeps the parts that serde skips.
+    fn adopt_initial(&mut self, _snapshot: &[u8]) -> Result<(), StateFault> {
+        Err(StateFault::UnknownSnapshotFormat)
+    }
     fn storage_digests(&self) -> Option<StorageDigests> {
         None
     }

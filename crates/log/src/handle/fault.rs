@@ -5,6 +5,13 @@ use super::panics::CommandId;
 use crate::encoding::{DecodeError, EncodeError};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+/// The run after an abort [leaves the command out](super::aborted), whatever its program.
+const AFTER_ABORT: &str = if cfg!(panic = "abort") {
+    " (after an abort, the first start stops with this error, and the second one goes on)"
+} else {
+    ""
+};
+
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StateFault {
     #[error(
@@ -36,14 +43,44 @@ pub(crate) enum StateFault {
     #[error("serializing or deserializing the state has panicked: {0}")]
     Panicked(String),
     #[error(
-        "{0} panics here, but another replica has executed it: run the program of that replica"
+        "{0} panics here, but another replica has executed it: run the program of that \
+         replica{AFTER_ABORT}"
     )]
     PanicsHere(CommandId),
     #[error(
-        "{0} has panicked at another replica, but was executed here: restart this replica, and if \
-         that fails too, empty its data directory"
+        "{0} has panicked at other replicas and does not count, but was executed here: restart \
+         this replica. If that fails too, move its data directory aside, and start it with an \
+         empty one"
     )]
     ExecutedHere(CommandId),
+    #[error(
+        "the command at index {index} panics here, but an earlier run of some replica may have \
+         answered it: start all members with the program that they had before{AFTER_ABORT}. If \
+         it panics in that one too, add `Builder::assume_unanswered({index})`"
+    )]
+    MayBeAnswered { index: u64 },
+    #[error("a command has panicked, and the replicas have not agreed yet whether it counts")]
+    AwaitsVerdict,
+    #[error(
+        "the commands up to index {index} give another state than in the last run of this \
+         replica, so acknowledged results would change: start the program that it had before. If \
+         the change is intended, or undoes that of the last run, add `Builder::accept_changed_results`"
+    )]
+    OtherResults { index: u64 },
+    #[error(
+        "the log has begun with another initial state or `SCHEMA` than this program has, and \
+         this replica has no copy of it: start it with the earlier one, or move its data \
+         directory and any state on disk aside, so that it takes the state of the others"
+    )]
+    OtherFounding,
+    #[error(
+        "the file `founding` is damaged: move the data directory aside, so that the replica takes \
+         the state of the others. If the program passes the state with which the cluster has \
+         begun, delete only that file"
+    )]
+    FoundingDamaged,
+    #[error("the file `founding` has the initial state of the cluster, and {0}")]
+    FoundingUnreadable(Box<StateFault>),
     #[error("`{step}` of the state on disk has failed: {1}", step = .0.name())]
     Storage(StorageStep, StorageError),
     #[error("the file `unfinished` cannot be removed from the data directory: {0}")]

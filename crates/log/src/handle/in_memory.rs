@@ -1,6 +1,7 @@
 //! Executes commands on a [`State`]. To undo one, it restores an earlier copy of the state and
 //! executes the other commands since.
 
+use super::digest::{digest_within, ordered_digest};
 use super::executor::{Executable, Execution, Executor, Failure, Replicated, check_version};
 use super::fault::{StateFault, message};
 use super::head::Head;
@@ -9,9 +10,10 @@ use super::snapshot::Snapshot;
 use super::state::{Answers, Entry, State};
 use super::strings::Strings;
 use crate::activity::Activity;
-use crate::encoding::{Format, decode_with_boxed_error};
+use crate::encoding::{Format, Layout, decode_with_boxed_error};
 use crate::machine::FaultCell;
 use crate::machine::digests::{Digest, DigestJob};
+use crate::machine::founding::InitialDigest;
 use crate::platform::environment::Environment;
 use crate::{SnapshotReader, SnapshotWriter};
 use std::any::Any;
@@ -128,6 +130,28 @@ impl<S: State> Executor for Undo<S> {
         }))
     }
 
+    fn digest_within(&self, fields: &Layout) -> Option<Digest> {
+        let outer = self.activity.suspend();
+        let digest = catch_unwind(AssertUnwindSafe(|| digest_within(&self.state, fields)));
+        self.activity.resume(outer);
+        digest.ok()
+    }
+
+    fn initial_digest(&self) -> Option<InitialDigest> {
+        initial_digest(&self.state)
+    }
+
+    fn adopt_initial(&mut self, snapshot: &[u8]) -> Result<(), StateFault> {
+        let mut reader = self.reader();
+        reader.put(snapshot);
+        let (state, _) = state_of::<S>(Snapshot::from_reader(reader)?.0)?;
+
+        if initial_digest(&state) != self.initial_digest() {
+            *self = Undo::new(state, &self.env, &self.activity);
+        }
+        Ok(())
+    }
+
     fn writer(&self, head: &Head, format: Format, fault: FaultCell) -> SnapshotWriter {
         Snapshot::writer(self.version, head, Box::new(self.state.clone()), format, fault)
     }
@@ -139,15 +163,25 @@ impl<S: State> Executor for Undo<S> {
     fn install(&mut self, reader: Box<dyn Any>, _: u64) -> Result<(Head, Format), StateFault> {
         let (snapshot, format) = Snapshot::from_reader(reader)?;
         check_version::<Self>(snapshot.version)?;
-        let state: Box<dyn Any> = snapshot.state;
-        let state = state.downcast().map_err(|_| StateFault::UnknownSnapshotFormat)?;
-
         let version = self.version.max(snapshot.version);
-        let installed = Undo { version, ..Undo::new(*state, &self.env, &self.activity) };
+        let (state, head) = state_of(snapshot)?;
+
+        let installed = Undo { version, ..Undo::new(state, &self.env, &self.activity) };
         let old = std::mem::replace(self, installed);
         self.env.free(Some(old));
-        Ok((snapshot.head, format))
+        Ok((head, format))
     }
+}
+
+fn state_of<S: State>(snapshot: Snapshot) -> Result<(S, Head), StateFault> {
+    let state: Box<dyn Any> = snapshot.state;
+    let state = state.downcast().map_err(|_| StateFault::UnknownSnapshotFormat)?;
+    Ok((*state, snapshot.head))
+}
+
+fn initial_digest<S: State>(state: &S) -> Option<InitialDigest> {
+    let value = catch_unwind(AssertUnwindSafe(|| ordered_digest(state))).ok()?;
+    Some(InitialDigest::new(0, value))
 }
 
 impl<S: State> Undo<S> {

@@ -1,6 +1,8 @@
 //! A state as the log replicates it: each command is executed once, one that panics changes
 //! nothing, and one that cannot be decoded stops the replica.
 
+mod verdicts;
+
 use super::aborted::Aborted;
 use super::command::{Record, RecordKind};
 use super::completed::{Found, Horizon};
@@ -9,26 +11,31 @@ use super::entries::{Entries, Label, first_index};
 use super::error::{Error, RequestError};
 use super::executor::{Execution, Executor, Failure, Replicated, check_version};
 use super::fault::{StateFault, StorageStep};
+use super::founding::Founding;
 use super::group;
 use super::head::{DROPPED_PARTS, Head};
-use super::panics::{CommandId, Previewed, Verdict};
+use super::note::Notes;
+use super::panics::{CommandId, Previewed};
 use super::questions::View;
+use super::replay::ReplayCheck;
 use super::request_id::Tag;
 use super::requests::{CatchUp, Requests};
 use super::state::Entry;
 use super::warnings::Warnings;
-use crate::activity::{Activity, Position, Restart};
+use crate::activity::{Activity, PanicHook, Position, Restart};
 use crate::cluster::SKIPPED_SLOTS;
 use crate::config::settings::Settings;
 use crate::encoding::{Format, command_format, decode_command, encode_cbor_command};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::{DigestJob, StorageDigests};
-use crate::machine::{Committed, FaultCell};
+use crate::machine::founding::FoundingReport;
+use crate::machine::{Committed, FaultCell, Milestone, Standstill};
 use crate::platform::environment::Environment;
 use crate::{Fault, SnapshotReader, SnapshotWriter, StateMachine};
 use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -54,8 +61,12 @@ pub(crate) struct Machine<S: Replicated> {
     skips: BTreeMap<u64, bool>,
     /// `None` without a data directory.
     aborted: Option<Aborted>,
-    /// False while there is nothing in those three.
+    replay: ReplayCheck,
+    /// False while there is nothing in those four.
     has_exceptions: bool,
+    /// The indices of the commands that no run has answered, by the word of the operator.
+    unanswered: BTreeSet<u64>,
+    founding: Founding,
     activity: Arc<Activity>,
     has_voided: bool,
     fault: FaultCell,
@@ -70,20 +81,29 @@ impl<S: Replicated> Machine<S> {
         entries: Arc<Entries>,
         settings: &Settings,
     ) -> Machine<S> {
-        let activity = Arc::default();
-        let (head, executor, fault) =
-            (Head::default(), S::Executor::new(state, env, &activity), FaultCell::default());
-
+        let activity = Arc::<Activity>::default();
+        let executor = S::Executor::new(state, env, &activity);
         let events = settings.events.clone();
-        let restart =
-            if executor.committed().is_some() { Restart::Retries } else { Restart::LeavesOut };
+        let warnings = Warnings::new(events.clone());
+
+        let is_on_disk = executor.committed().is_some();
+        let restart = if is_on_disk { Restart::Retries } else { Restart::LeavesOut };
+        let run = requests.borrow().incarnation;
+        let fault = requests.borrow().fault.clone();
         let directory = settings.storage.as_ref().filter(|_| env.system.may_abort());
         let aborted = directory.map(|directory| {
-            Aborted::open(env.files.clone(), directory, activity.clone(), events.clone(), restart)
+            let hook = PanicHook::install(activity.clone(), events.clone(), restart, run);
+            Aborted::open(env.files.clone(), directory, run, hook)
         });
 
+        // A state on disk has committed all that an orderly stop or a comparison has seen.
+        let notes = Notes::of(env, settings);
+        let replay_notes = notes.as_ref().filter(|_| !is_on_disk);
+        let replay = ReplayCheck::open(replay_notes, settings.accepts_changed_results);
+        let has_aborted = aborted.as_ref().is_some_and(|aborted| !aborted.is_empty());
+
         let mut machine = Self {
-            head,
+            head: Head::default(),
             executor,
             requests,
             entries,
@@ -94,18 +114,22 @@ impl<S: Replicated> Machine<S> {
             previous_time: 0,
             previewed: Previewed::default(),
             skips: BTreeMap::new(),
-            has_exceptions: aborted.as_ref().is_some_and(|aborted| !aborted.is_empty()),
+            has_exceptions: has_aborted || replay.is_pending(),
             aborted,
+            replay,
+            unanswered: settings.unanswered.clone(),
+            founding: Founding::new(notes.as_ref(), events),
             activity,
             has_voided: false,
             fault,
-            warnings: Warnings::new(events),
+            warnings,
         };
         match machine.executor.load() {
             Ok(head) => {
                 machine
                     .enter_slot(machine.executor.committed().map_or(0, |committed| committed.slot));
                 machine.take_head(head);
+                machine.founding.open(&mut machine.executor);
             }
             Err(fault) => machine.fault.set(fault),
         }
@@ -115,6 +139,7 @@ impl<S: Replicated> Machine<S> {
     /// No replica of an earlier release will read the imported state.
     pub(crate) fn begin_import(&mut self) {
         self.requests.borrow_mut().format = Format::Cbor;
+        self.founding.forget_directory();
     }
 
     /// Executes a command that precedes the log.
@@ -142,6 +167,8 @@ impl<S: Replicated> Machine<S> {
     /// The executor has a state that precedes the current slot, and this is its head.
     fn take_head(&mut self, head: Head) {
         let skipped = head.time.saturating_sub(self.head.time);
+        self.renew_inquiries(&head);
+        self.replay.skip_to(self.index);
         self.head = head;
         // After a recovery or a restore, subscribers may have seen commands that are gone, so none
         // may resume.
@@ -153,7 +180,7 @@ impl<S: Replicated> Machine<S> {
         let mut requests = self.requests.borrow_mut();
         let last =
             self.head.proposers.get(&requests.incarnation).map_or(0, |proposer| proposer.last);
-        requests.took_over(last, &self.head.panics.open);
+        requests.took_over(last);
         if last == 0 {
             requests.took_over_as_stranger(skipped);
         }
@@ -178,7 +205,7 @@ impl<S: Replicated> Machine<S> {
                 collected => self.execute_rare(next, collected)?,
             }
             if !is_group || record.bytes.is_empty() {
-                return Ok(());
+                return if self.has_exceptions { self.check_replay() } else { Ok(()) };
             }
         }
     }
@@ -196,7 +223,9 @@ impl<S: Replicated> Machine<S> {
                 let why = "the parts of the command have reached the log more than a day apart";
                 Some(Err(Error::refused_for_now(why).into()))
             }
-            (Some(verdict), RecordKind::Verdict) => self.judge(&verdict).map(|()| None)?,
+            (Some(verdict), RecordKind::Verdict) => {
+                self.judge(record.incarnation, &verdict).map(|()| None)?
+            }
             (Some(tagged), RecordKind::Tagged) => Some(self.run_once(record, &tagged)?),
             (Some(command), _) => Some(self.run(record, &command)?),
             (None, _) => None,
@@ -208,6 +237,9 @@ impl<S: Replicated> Machine<S> {
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn note_executed(&self, record: &Record<'_>, answer: Option<Outcome<S>>) {
         let mut requests = self.requests.borrow_mut();
+        if !requests.doubts.is_empty() && answer.is_some() {
+            requests.doubts.inquiries.note_command(record.incarnation);
+        }
         if record.incarnation == requests.incarnation {
             requests.executed(record.number, answer);
         }
@@ -312,6 +344,9 @@ impl<S: Replicated> Machine<S> {
         match self.executor.apply(command, Execution { id, entry, answers }, &mut report) {
             Ok(answer) => {
                 self.note_finished()?;
+                if self.has_exceptions {
+                    self.end_retry();
+                }
                 if self.entries.are_kept() {
                     self.publish(Label { index: self.index, entry, id }, encoded);
                 }
@@ -330,37 +365,6 @@ impl<S: Replicated> Machine<S> {
                 Ok(Err(Error::Panicked(message).into()))
             }
         }
-    }
-
-    /// The error of a command that is not to be executed.
-    #[cold]
-    fn leave_out(&mut self, id: CommandId, needs_verdict: bool) -> Option<Error> {
-        if let Some(is_met) = self.skips.get_mut(&self.index) {
-            *is_met = true;
-            self.warnings.skipped(self.index);
-            return Some(Error::Refused("a recovery has skipped the command".into()));
-        }
-
-        let message = if self.previewed.is_void(id) {
-            "the log records that it has panicked"
-        } else if self.has_aborted(id) {
-            "its panic has aborted an earlier run; build with `panic = \"unwind\"`"
-        } else {
-            return None;
-        };
-        self.note_panic(id, message, needs_verdict);
-        Some(Error::Panicked(message.into()))
-    }
-
-    /// Whether the current command has aborted an earlier run. If the directory cannot record that
-    /// it is finished, it is executed again.
-    fn has_aborted(&mut self, id: CommandId) -> bool {
-        let Some(aborted) = &mut self.aborted else { return false };
-        let finished = match aborted.meet(self.index, id) {
-            Ok(false) => return false,
-            met => met.and_then(|_| self.activity.leave_command(self.index)),
-        };
-        finished.map_err(|error| self.warnings.not_stored(&error)).is_ok()
     }
 
     /// It precedes everything that shows the command to a client, so that no recovery skips a
@@ -387,70 +391,54 @@ impl<S: Replicated> Machine<S> {
     fn publish(&mut self, label: Label, command: &[u8]) {
         self.head.last_index = Some(label.index);
         self.entries.push(label, command);
+        self.release_entries();
+    }
+
+    fn release_entries(&self) {
+        let Some(index) = self.head.last_index else { return };
         let doubts = &mut self.requests.borrow_mut().doubts;
         if doubts.is_empty() {
-            self.entries.release(label.index);
+            self.entries.release(index);
         } else {
             let entries = self.entries.clone();
-            doubts.hold(Box::new(move || entries.release(label.index)));
+            doubts.hold(Box::new(move || entries.release(index)));
         }
     }
 
+    /// Compares the state with that of an earlier run, if this is the position of its digest.
     #[cold]
-    fn note_panic(&mut self, id: CommandId, message: &str, needs_verdict: bool) {
-        self.head.panicked += 1;
-        self.requests.borrow_mut().counters.panicked += 1;
-        self.warnings.panicked(id, message);
-        if needs_verdict && !injected(Bug::PanicUnrecorded) {
-            self.head.panics.add(id);
-            self.requests.borrow_mut().doubts.add(id);
-        }
-    }
+    fn check_replay(&mut self) -> Result<(), StateFault> {
+        let Some(expected) = self.replay.take_due(self.index) else { return Ok(()) };
+        self.has_exceptions = !self.previewed.is_empty()
+            || !self.skips.is_empty()
+            || self.aborted.as_ref().is_some_and(|aborted| !aborted.is_empty());
 
-    #[cold]
-    fn judge(&mut self, verdict: &[u8]) -> Result<(), StateFault> {
-        let (verdict, id) = Verdict::from_bytes(verdict).ok_or(StateFault::UnknownRecord)?;
-        let (panics, mut requests) = (&mut self.head.panics, self.requests.borrow_mut());
-        if panics.settled.contains_key(&id) {
+        // The earlier run may have executed a command that the log has left out afterwards.
+        let mut open = self.head.panics.open.iter();
+        if !self.skips.is_empty() || open.any(|command| self.previewed.is_void(*command)) {
             return Ok(());
         }
-        let (has_panicked, is_final) = (
-            panics.open.contains(&id),
-            !self.executor.can_revoke(id, requests.answers) || self.entries.is_delivered(id),
-        );
-        match verdict {
-            Verdict::Doubt => {
-                if is_final && !has_panicked {
-                    requests.put_verdict(Verdict::Executed, id);
-                }
-                return Ok(());
-            }
-            Verdict::Executed if has_panicked => {
-                if let Some(Err(error)) = self.aborted.as_mut().map(|aborted| aborted.forget(id)) {
-                    self.warnings.not_stored(&error);
-                }
-                return Err(StateFault::PanicsHere(id));
-            }
-            Verdict::Executed => {}
-            Verdict::Void if has_panicked => requests.doubts.settle(id),
-            // A later command may have panicked only because this one was executed.
-            Verdict::Void
-                if is_final || panics.open.iter().any(|open| !self.previewed.is_void(*open)) =>
-            {
-                return Err(StateFault::ExecutedHere(id));
-            }
-            Verdict::Void if !self.entries.withdraw(id) => {
-                return Err(StateFault::ExecutedHere(id));
-            }
-            Verdict::Void => {
-                self.executor.revoke(id)?;
-                self.warnings.undone(id);
-            }
-        }
-        panics.settle(id, self.head.time);
-        self.has_voided |= verdict == Verdict::Void;
-        self.previewed.remove(id);
-        Ok(())
+
+        let found = self.executor.digest_within(&expected.fields);
+        self.replay.compare(self.index, &expected, found)
+    }
+
+    /// The index of the last record that has changed the state, if a replay can be checked there.
+    fn replay_position(&self) -> Option<u64> {
+        let is_settled = self.requests.borrow().doubts.is_empty();
+        self.replay.position(self.activity.last_returned()).filter(|_| is_settled)
+    }
+
+    fn store_final_digest(&mut self) {
+        let Some(index) = self.replay_position() else { return };
+        let Some(job) = catch_unwind(AssertUnwindSafe(|| self.executor.digest())).ok().flatten()
+        else {
+            return;
+        };
+
+        // A state without a digest is not checked.
+        let _ = catch_unwind(AssertUnwindSafe(self.replay.observe(index, job)));
+        self.replay.store();
     }
 }
 
@@ -547,7 +535,46 @@ impl<S: Replicated> StateMachine for Machine<S> {
 
     fn digest_job(&mut self) -> Option<DigestJob> {
         // Until the verdict, a repaired program has another state.
-        self.head.panics.open.is_empty().then(|| self.executor.digest())?
+        let job = self.standstill().is_none().then(|| self.executor.digest())??;
+        Some(match self.replay_position() {
+            Some(index) => self.replay.observe(index, job),
+            None => job,
+        })
+    }
+
+    #[inline]
+    fn standstill(&self) -> Option<Standstill> {
+        self.requests.borrow().doubts.standstill()
+    }
+
+    fn founding(&self) -> Option<FoundingReport> {
+        Some(self.founding.report())
+    }
+
+    fn note_milestone(&mut self, milestone: Milestone) {
+        match milestone {
+            Milestone::Opened => {
+                self.founding.end_replay();
+                self.replay.end_replay();
+            }
+            Milestone::Founded => {
+                let confirmed = self.founding.confirm(&mut self.executor);
+                let checked = confirmed.and_then(|()| self.founding.check());
+                checked.unwrap_or_else(|fault| self.fault.set(fault));
+            }
+            Milestone::Compared => self.replay.store(),
+            Milestone::Failed => {
+                let fault = self.fault.get().and_then(|fault| fault.downcast_ref());
+                if let Some(StateFault::MayBeAnswered { .. }) = fault {
+                    self.retry_aborted();
+                }
+            }
+            Milestone::Closed => self.store_final_digest(),
+        }
+    }
+
+    fn begin_history(&mut self, _now: u64) {
+        self.end_inquiries().unwrap_or_else(|fault| self.fault.set(fault));
     }
 
     fn snapshot(&self, out: &mut Vec<u8>) {
@@ -578,6 +605,11 @@ impl<S: Replicated> StateMachine for Machine<S> {
     }
 
     fn reporting_writer(&self, fault: FaultCell) -> SnapshotWriter {
+        if self.standstill().is_some() && !injected(Bug::DoubtfulStateCopied) {
+            fault.set(StateFault::AwaitsVerdict);
+            return Arc::new(|_| false);
+        }
+
         let fault = if injected(Bug::FailedCopyStops) { self.fault.clone() } else { fault };
         self.executor.writer(&self.head, self.requests.borrow().format, fault)
     }

@@ -23,6 +23,7 @@ use crate::activity::Activity;
 use crate::encoding::{Format, decode_command, read_cbor, write_cbor};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::{Digest, DigestJob, StorageDigests};
+use crate::machine::founding::InitialDigest;
 use crate::machine::{CHECKPOINT, Committed, FaultCell};
 use crate::platform::environment::{Environment, lock};
 use crate::{SnapshotReader, SnapshotWriter, TakePiece};
@@ -72,6 +73,8 @@ pub(crate) struct Stored<D> {
     /// See [`Executor::used_version`].
     version: u16,
     digests: StorageDigests,
+    /// Whether the last load has found records.
+    has_records: bool,
 }
 
 impl<D: DiskState> Stored<D> {
@@ -162,12 +165,14 @@ impl<D: DiskState> Executor for Stored<D> {
             committed: Committed::default(),
             version: 0,
             digests: StorageDigests { has_contents, answers, since: 0 },
+            has_records: false,
         }
     }
 
     fn load(&mut self) -> Result<Head, StateFault> {
         let records = call(StorageStep::Records, || self.state.records())?;
         self.committed = Committed::default();
+        self.has_records = !records.is_empty();
         let (head, committed) = read_records(records, &mut |version| {
             self.version = self.version.max(version);
             check_version::<Self>(version)
@@ -230,6 +235,26 @@ impl<D: DiskState> Executor for Stored<D> {
         let view = call(StorageStep::Contents, || self.state.contents()).transpose()?;
         let layout = self.layout()?;
         Some(self.scanner.start(view, layout))
+    }
+
+    fn initial_digest(&self) -> Option<InitialDigest> {
+        if self.committed.slot > 0 {
+            return None;
+        }
+
+        let view = call(StorageStep::Contents, || self.state.contents()).transpose()?;
+        let layout = self.layout()?;
+        let mut scanner = Scanner::default();
+        let digest = scanner.start(view, layout)().ok()?;
+        Some(InitialDigest::new(layout, digest.value))
+    }
+
+    fn has_commit(&self) -> bool {
+        self.has_records
+    }
+
+    fn ignores_initial_state(&self) -> bool {
+        self.state.has_other_schema()
     }
 
     fn storage_digests(&self) -> Option<StorageDigests> {

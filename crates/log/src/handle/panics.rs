@@ -1,22 +1,33 @@
-//! Records in the log that a command has panicked, so that a repaired program does not execute it
-//! later.
+//! Records in the log whether a command that has panicked counts, so that all programs agree on it.
 //!
 //! ```text
-//!   the proposer panics ──► Void ──► every replica leaves the command out, or undoes it
-//!   another one panics  ──► Doubt ─┬► a replica has executed it, and answered since: Executed ──► those that have panicked stop
-//!                                  └► no verdict comes: Void, after a time-out
+//!   a replica panics ──► Doubt ─┬► another one has executed it: Executed ──► those that have panicked stop
+//!                               ├► nobody can have answered it: Void ──► all leave it out, or undo it
+//!                               └► neither is known ──► those that have panicked stop
 //! ```
 //!
-//! The first `Void` or `Executed` in the log counts. Until it is applied, a replica that has
-//! panicked goes on executing but holds its answers back: they depend on the outcome.
+//! [`inquiry`] has the rules. Until the verdict a replica goes on executing, but it holds its answers
+//! back and copies no state: both depend on the outcome.
+
+mod inquiry;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use inquiry::{Facts, Finding, Undecidable, Verdict};
 
 use super::command::{Record, RecordKind};
+use crate::machine::Standstill;
+use inquiry::Inquiries;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 
-/// How long the proposer of a command has to give its verdict, in milliseconds.
-const VERDICT_TIMEOUT: u64 = 2000;
+/// The first [protocol](crate::cluster::PROTOCOL) with [`Verdict::Vouch`].
+pub(crate) const VOUCH_PROTOCOL: u32 = 7;
+/// A replica is not ready while one verdict takes longer than so many milliseconds.
+const MAX_BRIEF_WAIT: u64 = 3000;
+/// The same while a run may have answered the command: then the replica may have to stop.
+const MAX_SUSPECT_WAIT: u64 = 500;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(crate) struct CommandId {
@@ -31,39 +42,39 @@ impl fmt::Display for CommandId {
     }
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Verdict {
-    Doubt,
-    Void,
-    Executed,
-}
-
 impl Verdict {
-    /// `verdict 1 │ incarnation 8 │ number 8`
+    /// `verdict 1 │ incarnation 8 │ number 8`, and `run 8` for a `Vouch`.
     pub(crate) fn to_bytes(self, command: CommandId) -> Vec<u8> {
-        [&[self as u8][..], &command.incarnation.to_le_bytes(), &command.number.to_le_bytes()]
-            .concat()
+        let (kind, run) = match self {
+            Verdict::Doubt => (0, None),
+            Verdict::Void => (1, None),
+            Verdict::Executed => (2, None),
+            Verdict::Vouch(run) => (3, Some(run)),
+        };
+        let words = [command.incarnation, command.number].into_iter().chain(run);
+        [kind].into_iter().chain(words.flat_map(u64::to_le_bytes)).collect()
     }
 
     pub(crate) fn from_bytes(bytes: &[u8]) -> Option<(Verdict, CommandId)> {
-        let (verdict, id) = bytes.split_first()?;
-        let verdict =
-            *[Verdict::Doubt, Verdict::Void, Verdict::Executed].get(usize::from(*verdict))?;
-        let ([incarnation, number], []) = id.as_chunks::<8>() else { return None };
-        Some((
-            verdict,
-            CommandId {
-                incarnation: u64::from_le_bytes(*incarnation),
-                number: u64::from_le_bytes(*number),
-            },
-        ))
+        let (kind, words) = bytes.split_first()?;
+        let ([incarnation, number, more @ ..], []) = words.as_chunks::<8>() else { return None };
+        let verdict = match (kind, more) {
+            (0, []) => Verdict::Doubt,
+            (1, []) => Verdict::Void,
+            (2, []) => Verdict::Executed,
+            (3, [run]) => Verdict::Vouch(u64::from_le_bytes(*run)),
+            _ => return None,
+        };
+
+        let incarnation = u64::from_le_bytes(*incarnation);
+        Some((verdict, CommandId { incarnation, number: u64::from_le_bytes(*number) }))
     }
 }
 
 /// What a snapshot holds about panics.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Panics {
-    /// Commands that have panicked and have no verdict yet.
+    /// Commands that have panicked and have no verdict yet. Only earlier releases store any.
     pub(crate) open: BTreeSet<CommandId>,
     /// Commands with a verdict, and the time of the log when it was applied.
     pub(crate) settled: BTreeMap<CommandId, u64>,
@@ -98,7 +109,11 @@ impl Previewed {
         {
             self.0.entry(id).or_insert(verdict);
         }
-        !self.0.is_empty()
+        !self.is_empty()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     #[inline]
@@ -115,68 +130,75 @@ impl Previewed {
 /// [`Error::Unknown`](crate::Error::Unknown).
 pub(crate) type Delivery = Box<dyn FnOnce()>;
 
-/// What this program has said about the open panics, and the answers that wait for their verdicts.
+/// The open inquiries, and the answers that wait for their verdicts.
 #[derive(Default)]
 pub(crate) struct Doubts {
-    open: BTreeMap<CommandId, Doubt>,
-    /// How many doubts there have been.
-    count: u64,
-    /// Each with the count at its time.
+    pub(crate) inquiries: Inquiries<CommandId>,
+    /// Each with the number of inquiries before it.
     held: VecDeque<(u64, Delivery)>,
-}
-
-struct Doubt {
-    /// How many doubts came before it.
-    position: u64,
-    stage: Stage,
-}
-
-enum Stage {
-    New,
-    Reported { at: u64 },
-    Voided,
+    /// The index of each command that has panicked here, for the operator.
+    indices: BTreeMap<CommandId, u64>,
+    /// The position of the oldest inquiry, and since when it is that.
+    oldest: Option<(u64, u64)>,
+    is_overdue: bool,
 }
 
 impl Doubts {
     #[inline]
     pub(crate) fn is_empty(&self) -> bool {
-        self.open.is_empty()
+        self.inquiries.is_empty()
     }
 
-    pub(crate) fn add(&mut self, command: CommandId) {
-        self.open.insert(command, Doubt { position: self.count, stage: Stage::New });
-        self.count += 1;
+    pub(crate) fn standstill(&self) -> Option<Standstill> {
+        let length = if self.is_overdue { Standstill::Long } else { Standstill::Brief };
+        (!self.is_empty()).then_some(length)
     }
 
-    /// Keeps an answer until all commands that have panicked so far are void.
+    pub(crate) fn add_panic(&mut self, command: CommandId, index: u64, finding: Finding) {
+        self.inquiries.open(command, finding);
+        self.indices.insert(command, index);
+    }
+
+    pub(crate) fn index_of(&self, command: CommandId) -> u64 {
+        self.indices.get(&command).copied().unwrap_or_default()
+    }
+
+    /// Keeps an answer until all open inquiries have confirmed the state that it is from.
     pub(crate) fn hold(&mut self, delivery: Delivery) {
-        self.held.push_back((self.count, delivery));
+        self.held.push_back((self.inquiries.opened(), delivery));
     }
 
-    /// The command is void.
-    pub(crate) fn settle(&mut self, command: CommandId) {
-        self.open.remove(&command);
-        let settled = self.open.values().map(|doubt| doubt.position).min().unwrap_or(self.count);
-        while let Some((_, deliver)) = self.held.pop_front_if(|(count, _)| *count <= settled) {
+    /// The answers that wait are from a state that does not count.
+    pub(crate) fn drop_answers(&mut self) {
+        self.held.clear();
+    }
+
+    /// The verdict agrees with this state. Returns how many answers that releases.
+    pub(crate) fn settle(&mut self, command: CommandId) -> u64 {
+        self.inquiries.close(command);
+        self.indices.remove(&command);
+        self.is_overdue &= !self.is_empty();
+
+        let closed = self.inquiries.closed();
+        let mut released = 0;
+        while let Some((_, deliver)) = self.held.pop_front_if(|(opened, _)| *opened <= closed) {
             deliver();
+            released += 1;
         }
+        released
     }
 
-    /// The verdicts that the program with this incarnation has to propose now. `now` is in
-    /// milliseconds.
-    pub(crate) fn take_due(&mut self, own: u64, now: u64) -> Vec<(Verdict, CommandId)> {
-        let advance = |(command, doubt): (&CommandId, &mut Doubt)| {
-            let (verdict, stage) = match doubt.stage {
-                Stage::New if command.incarnation == own => (Verdict::Void, Stage::Voided),
-                Stage::New => (Verdict::Doubt, Stage::Reported { at: now }),
-                Stage::Reported { at } if now.abs_diff(at) >= VERDICT_TIMEOUT => {
-                    (Verdict::Void, Stage::Voided)
-                }
-                Stage::Reported { .. } | Stage::Voided => return None,
-            };
-            doubt.stage = stage;
-            Some((verdict, *command))
-        };
-        self.open.iter_mut().filter_map(advance).collect()
+    pub(crate) fn review(
+        &mut self,
+        facts: Facts,
+    ) -> Result<Vec<(Verdict, CommandId)>, Undecidable<CommandId>> {
+        let oldest = self.inquiries.closed();
+        self.oldest.take_if(|(position, _)| *position != oldest);
+        let (_, since) = *self.oldest.get_or_insert((oldest, facts.now));
+        let waited = facts.now.saturating_sub(since);
+        self.is_overdue = waited > MAX_BRIEF_WAIT
+            || waited > MAX_SUSPECT_WAIT && self.inquiries.with_suspects().next().is_some();
+
+        self.inquiries.review(facts)
     }
 }

@@ -409,7 +409,6 @@ impl<S: Replicated> Program<S> {
         );
         drop(requests);
         if has_started {
-            self.propose_verdicts();
             self.open(is_settled);
         }
     }
@@ -419,16 +418,6 @@ impl<S: Replicated> Program<S> {
     fn offer_stamp(&mut self, health: &Health) -> bool {
         matches!(self.stamps, [.., Some(_)])
             && self.queue.stamps.take(&mut self.stamps, health.protocol, health.formats())
-    }
-
-    #[inline]
-    fn propose_verdicts(&mut self) {
-        let mut requests = self.requests.borrow_mut();
-        if !requests.doubts.is_empty() {
-            let own = requests.incarnation;
-            let due = requests.doubts.take_due(own, self.system.unix_time());
-            due.into_iter().for_each(|(verdict, command)| requests.put_verdict(verdict, command));
-        }
     }
 
     #[inline]
@@ -456,6 +445,7 @@ impl<S: Replicated> Program<S> {
 #[inline]
 fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
     requests.protocol = health.protocol;
+    requests.was_ready |= health.is_ready;
     requests.catch_up = match requests.catch_up {
         CatchUp::Passed | CatchUp::Done if !health.is_serving => CatchUp::Unknown,
         CatchUp::Passed => CatchUp::Done,
@@ -482,6 +472,12 @@ impl<S: Replicated> Embedded for Program<S> {
                 let mut requests = self.requests.borrow_mut();
                 let is_serving = replica.health().is_some_and(|health| health.is_serving);
                 replica.health().inspect(|health| follow_health(&mut requests, health));
+                if !requests.doubts.is_empty()
+                    && let Some(health) = replica.health().filter(|_| is_serving)
+                {
+                    requests.review_doubts(health);
+                }
+
                 requests.release(is_serving && replica.room() > 0);
                 while replica.room() > 0
                     && let Some(record) = requests.submit()

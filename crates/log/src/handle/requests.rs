@@ -5,9 +5,10 @@ use super::answering::Answering;
 use super::claim::{Claim, Claimant};
 use super::clock::{Clock, Moment};
 use super::command::{PART, Record, RecordKind, parts};
+use super::fault::StateFault;
 use super::group::{self, GROUP_PROTOCOL};
 use super::head::FORGOTTEN;
-use super::panics::{CommandId, Doubts, Verdict};
+use super::panics::{CommandId, Doubts, Facts, Undecidable, VOUCH_PROTOCOL, Verdict};
 use super::questions::{Questions, View};
 use super::request::Reply;
 use super::request_id::{Attempt, TAG_2_PROTOCOL, Tag};
@@ -15,9 +16,9 @@ use super::strings::Strings;
 use super::version::ProposedVersion;
 use crate::encoding::Format;
 use crate::injected_bug::{Bug, injected};
+use crate::machine::FaultCell;
 use crate::platform::environment::System;
-use crate::{Error, RequestError};
-use std::collections::BTreeSet;
+use crate::{Error, Health, RequestError, Role};
 use std::sync::Arc;
 
 /// The memory that a request takes besides its command, roughly.
@@ -86,6 +87,10 @@ pub(crate) struct Requests<A> {
     /// How many commands and reads were answered.
     pub(crate) answers: u64,
     pub(crate) doubts: Doubts,
+    /// The replica has been ready, so an earlier run has not seen the commands that follow.
+    pub(crate) was_ready: bool,
+    /// That of the machine.
+    pub(crate) fault: FaultCell,
     /// The format that all members can read.
     pub(crate) format: Format,
     pub(crate) counters: Counters,
@@ -114,6 +119,8 @@ impl<A: 'static> Requests<A> {
             questions: Questions::new(incarnation),
             answers: 0,
             doubts: Doubts::default(),
+            was_ready: false,
+            fault: FaultCell::default(),
             format: Format::MessagePack,
             counters: Counters::default(),
             clock: Clock::new(system),
@@ -146,15 +153,39 @@ impl<A: 'static> Requests<A> {
         self.next_part += 1;
     }
 
-    pub(crate) fn put_verdict(&mut self, verdict: Verdict, command: CommandId) {
+    fn put_verdict(&mut self, verdict: Verdict, command: CommandId) {
         self.put_record(RecordKind::Verdict, 0, &verdict.to_bytes(command), None);
     }
 
-    /// Counts an answer. It depends on the outcome of all commands before it.
+    /// Proposes what this run has to say about the commands that have panicked.
+    #[cold]
+    pub(crate) fn review_doubts(&mut self, health: &Health) {
+        let roles = || health.replicas.iter().map(|replica| replica.role);
+        let facts = Facts {
+            own: self.incarnation,
+            now: self.clock.monotonic_time(),
+            members: roles().filter(|role| *role != Role::Learner).count(),
+            answering: roles().filter(|role| *role != Role::Silent).count(),
+            may_vouch: health.protocol >= VOUCH_PROTOCOL,
+        };
+
+        match self.doubts.review(facts) {
+            Ok(due) => due.into_iter().for_each(|(verdict, id)| self.put_verdict(verdict, id)),
+            Err(Undecidable(id)) => {
+                self.fault.set(StateFault::MayBeAnswered { index: self.doubts.index_of(id) })
+            }
+        }
+    }
+
+    /// Counts an answer, unless it has to wait. It depends on the outcome of all commands before it.
     #[inline]
     fn answering(&mut self) -> Answering {
+        if !self.doubts.is_empty() {
+            return Answering::Later;
+        }
+
         self.answers += 1;
-        if self.doubts.is_empty() { Answering::Now } else { Answering::Later }
+        Answering::Now
     }
 
     /// Takes all of these commands.
@@ -370,11 +401,8 @@ impl<A: 'static> Requests<A> {
     }
 
     /// The state of another replica was taken over, in which commands up to `last` are executed:
-    /// their answers are lost. So are those that wait for a verdict. `panicked` are the commands
-    /// without one in that state.
-    pub(crate) fn took_over(&mut self, last: u64, panicked: &BTreeSet<CommandId>) {
-        self.doubts = Doubts::default();
-        panicked.iter().for_each(|command| self.doubts.add(*command));
+    /// their answers are lost.
+    pub(crate) fn took_over(&mut self, last: u64) {
         self.forget_before(last + 1);
         self.questions.ask_again();
     }

@@ -265,12 +265,16 @@ impl State for Ambiguous {
 #[test]
 fn a_state_that_would_be_read_back_differently_does_not_replace_the_journal() {
     let directory = Directory::new("ambiguous");
-    directory.write::<u64>(&[7]);
-    let log = directory.open(Ambiguous::Small(0)).expect("the commands can be read");
+    let log = directory.open(Ambiguous::Small(0)).expect("the directory is empty");
+    log.propose(7).wait().expect("it is alone");
     let error = log.snapshot().wait().expect_err("the snapshot is checked").to_string();
     assert!(error.contains("read back with another value"), "{error}");
 
     log.propose(8).wait().expect("the replica goes on");
     log.close().wait().expect("it ends");
-    assert_eq!(directory.read::<u64>(false), Ok(texts([7, 8])));
+
+    // Only a replay gives this variant.
+    let log = directory.open(Ambiguous::Small(0)).expect("the commands can be read");
+    assert_eq!(log.read(|state| matches!(state, Ambiguous::Large(8))).wait(), Ok(true));
+    log.close().wait().expect("it ends");
 }

@@ -44,6 +44,8 @@ fn either_side_may_send_a_request() {
         (ask_log(Asker::EarlierRelease), (2, &[5], &[])),
         (ask_log(Asker::Behind { resumed: None }), (2, &[5], &[1])),
         (ask_log(Asker::Behind { resumed: Some(6) }), (2, &[5], &[1, 6, 0, 0, 0, 0, 0, 0, 0])),
+        (ask_log(Asker::Stateless { resumed: None }), (2, &[5], &[3])),
+        (ask_log(Asker::Stateless { resumed: Some(6) }), (2, &[5], &[3, 6, 0, 0, 0, 0, 0, 0, 0])),
         (ask_log(Asker::Learner), (2, &[5], &[2])),
         (AskParts { id: 5, range: 6..7 }, (16, &[5, 6, 7], &[])),
     ];

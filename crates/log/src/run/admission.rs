@@ -18,6 +18,7 @@ use crate::cluster::standing::Ticket;
 use crate::config::settings::Settings;
 use crate::disk::Purpose;
 use crate::error::ReplicaError;
+use crate::machine::Milestone;
 use crate::platform::environment::Environment;
 use crate::progress::Heartbeat;
 use crate::{Config, Disk, Event, Location, Members, Replica, StateMachine};
@@ -198,6 +199,10 @@ impl Admission {
         if disk.as_ref().is_some_and(Disk::is_new) {
             replica.begin_life();
         }
+        // A founder under an earlier release has not stored its initial state.
+        if disk.is_some() && replica.votes_from() == Some(0) && replica.lacks_founding() {
+            replica.note_milestone(Milestone::Founded);
+        }
         if let Some(release) = config.hold {
             let mut formats = replica.membership.formats();
             formats.hold_at(release.protocol());
@@ -224,6 +229,7 @@ impl Admission {
         replica.seat(me, &members);
         replica.take_failure().map_or(Ok(()), Err)?;
         replica.hold(is_learner || members.list.len() > 1 || replica.is_learner());
+        replica.note_milestone(Milestone::Opened);
         if let Some(disk) = &mut disk {
             disk.starts_large = config.has_large_journals;
             if lacks_members {

@@ -14,6 +14,7 @@ use crate::config::settings::Settings;
 use crate::disk::{Contents, Purpose, ReadLock};
 use crate::erased::BoxedMachine;
 use crate::error::{MachineStep, ReplicaError};
+use crate::handle::stored_founding;
 use crate::injected_bug::{Bug, injected};
 use crate::platform::environment::Environment;
 use crate::{Batch, Config, Disk, StateMachine};
@@ -101,6 +102,10 @@ struct FewerSlots {
     now: u64,
 }
 
+#[derive(Debug, thiserror::Error)]
+#[error("its log has begun with another initial state than this program has; recover this member")]
+struct OtherFounding;
+
 /// Makes the replica in a folder the only member, after most others are lost for good. Commands
 /// that only those had stored are lost with them;
 /// [`Builder::recover_with`](crate::Builder::recover_with) also reads the folders that are left of
@@ -171,6 +176,9 @@ pub(crate) fn recover_directory(
     let mut fork = match salvaged {
         Some(Salvaged { snapshot, slots, end, .. }) => {
             snapshot.map_or(Ok(()), |snapshot| snapshot.install(&mut replica))?;
+            if replica.lacks_founding() {
+                check_founding(sources, replica.machine())?;
+            }
             replica.replay(slots);
             replica.take_failure().map_or(Ok(()), Err)?;
             assert_eq!(replica.applied(), end, "the replica has applied the merged log");
@@ -190,7 +198,20 @@ pub(crate) fn recover_directory(
     }
 
     replica.begin_history(own.member(0), &fork, env.system.unix_time());
+    if let Some(fault) = replica.machine().fault() {
+        return Err(ReplicaError::Machine(MachineStep::WriteSnapshot, Some(fault.clone())));
+    }
     disk.recover(&mut replica, &fork).map(|()| fork.kept)
+}
+
+/// The own directory has no state yet, so the log is replayed from that which the program passes.
+fn check_founding(sources: &Sources<'_>, machine: &BoxedMachine<'_>) -> Result<(), ReplicaError> {
+    let contradicts = |(env, path): &&(Environment, &Path)| {
+        let reports = stored_founding(env, path).zip(machine.founding());
+        reports.is_some_and(|(stored, own)| stored.contradicts(own))
+    };
+    let other = sources.directories.iter().find(contradicts);
+    other.map_or(Ok(()), |(_, path)| Err(error_at(path, OtherFounding)))
 }
 
 /// The log in all directories. `None` if an interrupted recovery has stored its result already.

@@ -47,12 +47,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
 
         let slot = self.replica.applied();
-        let asker = if self.replica.is_learner() {
-            Asker::Learner
-        } else {
-            Asker::Behind { resumed: None }
+        let asker = match self.asker(None) {
+            Asker::Behind { .. } if self.replica.is_learner() => Asker::Learner,
+            asker => asker,
         };
         clients.write(link, |out| Message::AskLog { slot, asker }.encode(out));
+    }
+
+    fn asker(&self, resumed: Option<u64>) -> Asker {
+        if self.replica.lacks_founding() && self.founders.has_log_begun() {
+            Asker::Stateless { resumed }
+        } else {
+            Asker::Behind { resumed }
+        }
     }
 
     /// A replica has sent what a slot has decided.
@@ -148,11 +155,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                     self.peers.cut(silent, clients);
                 }
                 self.ask_for_history(source, clients);
-                self.ask(
-                    [source],
-                    clients,
-                    &Message::AskLog { slot, asker: Asker::Behind { resumed } },
-                );
+                self.ask([source], clients, &Message::AskLog { slot, asker: self.asker(resumed) });
             }
             Step::AskParts { source } => {
                 while let Some((id, range)) = self.catch_up.next_range() {

@@ -97,7 +97,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             disk.durable_slots(&self.replica)
         });
         let furthest = self.table.furthest(self.now).unwrap_or(0);
-        let facts = warm_up::Facts { applied, furthest, durable };
+        let durable = durable.filter(|_| !self.replica.lacks_founding());
+        let standstill = self.replica.machine().standstill();
+        let facts = warm_up::Facts { applied, furthest, durable, standstill };
 
         if obstacle.is_some() {
             self.warm_up.interrupt();
@@ -106,6 +108,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
         // In an idle cluster no frame shows the lag.
         if (obstacle == Some(Obstacle::Lag)
+            || self.replica.lacks_founding()
             || !self.replica.knows_place() && !self.replica.is_learner())
             && let Some(source) = self.table.ahead_of(applied, self.now)
         {

@@ -6,10 +6,14 @@
 //! earlier releases answer with some text instead of closing the connection.
 
 use super::clients::connections::{Connection, Connections};
+use super::founders::Finding;
 use super::identity::Route;
 use super::serving::backlog::Kind;
 use super::{Protocol, Server};
 use crate::cluster::PROTOCOL;
+use crate::error::MachineStep;
+use crate::machine::Milestone;
+use crate::machine::founding::ignored_initial_state;
 use crate::message::Message;
 use crate::platform::network::Network;
 use crate::progress::{Callee, Epoch, Heartbeat, Progress, Role, Sender};
@@ -45,6 +49,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     #[cold]
     pub(super) fn beat(&mut self, clients: &mut impl Network) {
         self.histories.set_timeout(self.timing.timeout() + self.timing.allowance());
+        if self.replica.machine().fault().is_some() {
+            // The program has found it between two commands.
+            self.replica.fail_machine(MachineStep::Apply { slot: self.replica.applied() });
+        }
         self.compare_states();
         self.expire_request();
         self.propose_charter();
@@ -117,6 +125,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }),
             formats: Some(self.format_report()),
             versions: self.version_report(),
+            founding: replica.machine().founding(),
             credentials: replica.credentials(),
             histories: slots.filter_map(|slot| Some((slot, history(slot)?))).collect(),
             conflict: None,
@@ -219,6 +228,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return self.check_own_cluster();
         }
         self.compare_answer(who, &beat);
+        self.hear_founding(who, &beat);
         self.hear_formats(&beat, Some(who));
         self.command_versions.hear(Some(who), &beat, self.now);
         self.timing.peers.hear(who, &beat, self.voting_epoch());
@@ -252,6 +262,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.propose_charter();
         }
         self.update_health();
+    }
+
+    fn hear_founding(&mut self, who: usize, beat: &Heartbeat) {
+        let Some(own) = self.replica.machine().founding() else { return };
+        match self.founders.hear(who, own, beat.founding, beat.from.map(|sender| sender.applied)) {
+            Some(Finding::Same) if self.replica.lacks_founding() => {
+                self.replica.note_milestone(Milestone::Founded)
+            }
+            Some(Finding::Other) => self.events.emit(&ignored_initial_state()),
+            Some(Finding::Same) | None => {}
+        }
     }
 
     /// Takes the addresses of replicas that the sender reaches and this one does not, and those

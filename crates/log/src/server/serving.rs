@@ -98,12 +98,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         // stop at the same slot each time it starts without data.
         let is_unreplayable =
             slot == 0 && self.replica.machine().has_voided() && !injected(Bug::VoidReplayed);
+        let needs_state = matches!(asker, Asker::Stateless { .. }) && slot < self.replica.applied();
         let spooled = self.outgoing.backlog.read(&self.env, slot);
         let is_kept = spooled.is_some() || self.replica.log_from(slot).is_some();
-        if is_unreplayable || slot < self.replica.applied() && !is_kept {
+        if is_unreplayable || needs_state || slot < self.replica.applied() && !is_kept {
             return match asker {
                 Asker::EarlierRelease => self.offer(to),
-                Asker::Behind { resumed } => self.offer_stream(to, resumed),
+                Asker::Behind { resumed } | Asker::Stateless { resumed } => {
+                    self.offer_stream(to, resumed)
+                }
                 Asker::Learner => self.offer_stream(to, None),
             };
         }

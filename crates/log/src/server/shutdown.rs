@@ -77,7 +77,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             && !self.table.have_all_applied(self.replica.term_start(), self.now);
         let hands_over = self.hand_over_segment();
         let deadline = draining.began + u64::from(LAST) * self.timing.timeout_for_all();
-        let has_ended = !leads && !hands_over && !is_needed && open == 0 || self.now >= deadline;
+        // A verdict may need the word of this run.
+        let is_idle = open == 0 && self.replica.machine().standstill().is_none();
+        let has_ended = !leads && !hands_over && !is_needed && is_idle || self.now >= deadline;
         if has_ended {
             let clients = self.connections.count_clients();
             self.events.emit(

@@ -7,8 +7,9 @@
 
 use super::{Protocol, Server};
 use crate::cluster::holders::Claim;
+use crate::error::ReplicaError;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::StateMachine;
+use crate::machine::{Milestone, StateMachine};
 use crate::message::{Message, PeerState};
 use crate::platform::network::Network;
 use crate::replica::{ForwardReason, Incarnations};
@@ -192,6 +193,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     fn begin_log(&mut self, incarnations: Incarnations) {
+        let own = self.replica.machine().founding().filter(|_| self.replica.lacks_founding());
+        match own.map(|own| self.founders.other_than(own)) {
+            None => {}
+            Some(None) => self.replica.note_milestone(Milestone::Founded),
+            // It takes the state of those that have begun.
+            Some(Some(_)) if self.startup.has_begun() => {}
+            Some(Some(who)) => {
+                return self.replica.fail(ReplicaError::OtherFounder(self.name(who)));
+            }
+        }
+
         self.replica.begin_log(incarnations);
         self.propose_charter();
     }

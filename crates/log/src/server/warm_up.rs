@@ -4,6 +4,7 @@
 //! It catches up once after each interruption. A later lag is mere overload, and leaves it ready.
 
 use crate::injected_bug::{Bug, injected};
+use crate::machine::Standstill;
 use crate::obstacle::Obstacle;
 
 #[derive(Default)]
@@ -25,6 +26,7 @@ pub(super) struct Facts {
     pub(super) furthest: u64,
     /// How many slots a restart would find; `None` if it would lack the state.
     pub(super) durable: Option<u64>,
+    pub(super) standstill: Option<Standstill>,
 }
 
 impl WarmUp {
@@ -40,6 +42,13 @@ impl WarmUp {
             self.interrupt();
             return Some(Obstacle::State);
         };
+
+        // A program that cannot replay the log must not let a rollout go on.
+        let is_suspect = self.0 != Stage::Done && facts.standstill.is_some();
+        if is_suspect || facts.standstill == Some(Standstill::Long) {
+            self.interrupt();
+            return Some(Obstacle::Verdict);
+        }
 
         let is_level = facts.applied >= facts.furthest || injected(Bug::ReadyBehind);
         if self.0 == Stage::Behind && is_level {
@@ -79,8 +88,22 @@ mod tests {
             (5000, 6000, Some(5000), Some(Obstacle::Lag)),
             (6000, 6000, Some(6000), None),
         ] {
-            let facts = Facts { applied, furthest, durable };
+            let facts = Facts { applied, furthest, durable, standstill: None };
             assert_eq!(warm_up.review(facts), obstacle, "{facts:?}");
+        }
+    }
+
+    #[test]
+    fn only_a_ready_replica_stays_ready_during_a_brief_standstill() {
+        let mut warm_up = WarmUp::default();
+        for (standstill, is_ready) in [
+            (Some(Standstill::Brief), false),
+            (None, true),
+            (Some(Standstill::Brief), true),
+            (Some(Standstill::Long), false),
+        ] {
+            let facts = Facts { applied: 9, furthest: 9, durable: Some(9), standstill };
+            assert_eq!(warm_up.review(facts).is_none(), is_ready, "{standstill:?}");
         }
     }
 }

@@ -5,7 +5,7 @@
 //! `launch.typed(Ledger::default())`.
 
 use super::driver::Driver;
-use super::ledger::{Answer, Bare, Command, Ledger};
+use super::ledger::{Answer, Bare, Command, LaterLedger, Ledger};
 use crate::config::settings::Settings;
 use crate::erased::{BoxedMachine, BoxedProtocol};
 use crate::error::ReplicaError;
@@ -108,6 +108,12 @@ impl Launch {
 impl HasLedger for Ledger {
     fn ledger(&self) -> &Ledger {
         self
+    }
+}
+
+impl HasLedger for LaterLedger {
+    fn ledger(&self) -> &Ledger {
+        &self.0
     }
 }
 

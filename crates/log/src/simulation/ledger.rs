@@ -16,6 +16,7 @@ pub(super) const ID_LIFETIME: Duration = Duration::from_secs(3 * 60 * 60);
 
 /// The versions of the typed program.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[cfg_attr(not(any(test, feature = "canaries")), expect(dead_code, reason = "for deployments"))]
 pub(super) enum Program {
     /// It panics on a poisoned command.
     #[default]
@@ -32,6 +33,18 @@ pub(super) enum Program {
     Extended {
         added: Option<u8>,
     },
+    /// It also panics on every third command with an id below this one.
+    Strict {
+        below: u32,
+    },
+    /// The commands with an id below this one have other results.
+    Revised {
+        below: u32,
+    },
+    /// It passes another initial state.
+    OtherInitial,
+    /// It has the next `VERSION`, for a state in memory.
+    Later,
 }
 
 thread_local! {
@@ -153,6 +166,12 @@ pub(super) fn extend_hash(hash: u64, id: u32) -> u64 {
 }
 
 impl Ledger {
+    /// The initial state that a program passes.
+    pub(super) fn initial(program: Program) -> Ledger {
+        let sums = (program == Program::OtherInitial).then_some((0, 100));
+        Ledger { sums: sums.into_iter().collect(), ..Ledger::default() }
+    }
+
     pub(super) fn answer(&self, key: u8) -> Answer {
         Answer {
             sum: self.sums.get(&key).copied().unwrap_or(0),
@@ -180,12 +199,36 @@ impl State for Ledger {
     const ANSWERS: Answers<Answer> = Answers::kept_for(ID_LIFETIME);
     fn apply(&mut self, command: Command, entry: &Entry) -> Answer {
         self.time = entry.time.as_millis() as u64;
-        let answer = self.add(command);
-        if command.is_poisoned && PROGRAM.get() != Program::Repaired {
+        let (amount, panics) = match PROGRAM.get() {
+            Program::Repaired => (command.amount, false),
+            Program::Strict { below } if (1..below).contains(&command.id) => {
+                (command.amount, command.id.is_multiple_of(3))
+            }
+            Program::Revised { below } if command.id < below => (command.amount + 1, false),
+            _ => (command.amount, command.is_poisoned),
+        };
+
+        let answer = self.add(Command { amount, ..command });
+        if panics {
             // This does not call the panic hook, which would print.
             std::panic::resume_unwind(Box::new("a defect"));
         }
         answer
+    }
+}
+
+/// The ledger of [`Program::Later`].
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(super) struct LaterLedger(pub(super) Ledger);
+
+impl State for LaterLedger {
+    type Command = Command;
+    type Answer = Answer;
+    const VERSION: u16 = 2;
+    const ANSWERS: Answers<Answer> = Ledger::ANSWERS;
+    fn apply(&mut self, command: Command, entry: &Entry) -> Answer {
+        State::apply(&mut self.0, command, entry)
     }
 }
 

@@ -36,14 +36,17 @@ fn data_files(content: &Content) -> BTreeMap<String, Vec<u8>> {
     files
 }
 
-fn is_executed_here(error: &ReplicaError) -> bool {
+/// Why a typed state has stopped its replica.
+pub(super) fn state_fault(error: &ReplicaError) -> Option<&StateFault> {
     match error {
-        ReplicaError::At(_, error) => is_executed_here(error),
-        ReplicaError::Machine(_, Some(fault)) => {
-            matches!(fault.downcast_ref(), Some(StateFault::ExecutedHere(_)))
-        }
-        _ => false,
+        ReplicaError::At(_, error) => state_fault(error),
+        ReplicaError::Machine(_, Some(fault)) => fault.downcast_ref(),
+        _ => None,
     }
+}
+
+fn is_executed_here(error: &ReplicaError) -> bool {
+    matches!(state_fault(error), Some(StateFault::ExecutedHere(_)))
 }
 
 impl World {
@@ -76,11 +79,11 @@ impl World {
                 // A contact that is behind does not list a member that has lost its data.
                 Some(ReplicaError::Removed)
                     if self.hosts[host].is_joiner && self.members().contains(&host) => {}
-                // It was behind, ran the repaired program, and wrote a snapshot before it came to
-                // the verdict.
-                Some(error) if is_executed_here(error) => {
+                // The message asks for a restart, and for an empty directory if that fails, too.
+                Some(error @ ReplicaError::At(..)) if is_executed_here(error) => {
                     self.hosts[host].volume = Volume::default()
                 }
+                Some(error) if is_executed_here(error) => {}
                 Some(error) => panic!("host {host} has stopped: {error}"),
             }
             self.start(host);

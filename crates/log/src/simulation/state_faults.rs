@@ -3,6 +3,7 @@
 
 use super::defects::{Defects, Deviation, PlannedError};
 use super::ledger::{Command, Program};
+use super::operator::state_fault;
 use super::world::{Crash, World};
 use super::{MS, TIMEOUT};
 use crate::OperationError;
@@ -16,14 +17,7 @@ const COMPARISON_TIME: u64 = 1200 * MS;
 const PATIENCE: u64 = 20_000 * MS;
 
 fn failed_step(error: &ReplicaError) -> Option<StorageStep> {
-    match error {
-        ReplicaError::At(_, error) => failed_step(error),
-        ReplicaError::Machine(_, Some(fault)) => match fault.downcast_ref() {
-            Some(StateFault::Storage(step, _)) => Some(*step),
-            _ => None,
-        },
-        _ => None,
-    }
+    if let StateFault::Storage(step, _) = state_fault(error)? { Some(*step) } else { None }
 }
 
 impl World {

@@ -92,10 +92,12 @@ impl Store {
         self.committed.index == 0
     }
 
-    pub(super) fn open(mount: Mount) -> Result<Store, StorageError> {
+    pub(super) fn open(mount: Mount, initial: Ledger) -> Result<Store, StorageError> {
         let bytes = mount.content()?.store.last();
-        let committed: Version =
-            bytes.map_or_else(|| Ok(Version::default()), |bytes| rmp_serde::from_slice(&bytes))?;
+        let committed = match bytes {
+            Some(bytes) => rmp_serde::from_slice(&bytes)?,
+            None => Version { ledger: initial, ..Version::default() },
+        };
         Ok(Store { mount, ledger: committed.ledger.clone(), committed })
     }
 }

@@ -442,7 +442,10 @@ fn time_outs_adapt_to_the_round_trip() {
 fn a_first_replica_that_has_lost_its_data_does_not_go_on_alone() {
     for is_reachable in [true, false] {
         let mut world = cluster(0, 1, true);
-        (0..2).for_each(|_| world.join());
+        for _ in 0..2 {
+            world.join();
+            world.check();
+        }
         world.load = Some(20 * MS);
         world.check();
         assert_eq!(world.members(), [0, 1, 2]);

@@ -5,7 +5,7 @@ use super::clients::Clients;
 use super::digest::{self, Digested, Effect};
 use super::driver::{Driver, Machine};
 use super::failing_node::Algorithms;
-use super::ledger::{DELAYS, Ledger, PROGRAM, Program};
+use super::ledger::{DELAYS, LaterLedger, Ledger, PROGRAM, Program};
 use super::oracle::{Oracle, View, host_of};
 use super::store::Store;
 use super::system::Process;
@@ -299,9 +299,9 @@ impl World {
     pub(super) fn open_store(&self, host: usize) -> OnDisk<Store> {
         // Every version of the program can open its store.
         PROGRAM.set(Program::Repaired);
-        OnDisk::new(
-            Store::open(Mount::new(&self.hosts[host].volume)).expect("a store holds whole commits"),
-        )
+        let Host { volume, program, .. } = &self.hosts[host];
+        let store = Store::open(Mount::new(volume), Ledger::initial(*program));
+        OnDisk::new(store.expect("a store holds whole commits"))
     }
 
     /// Starts the replica of a host, unless it runs.
@@ -310,10 +310,12 @@ impl World {
             return;
         }
         let (process, launch) = self.prepare(host);
+        let program = self.hosts[host].program;
         let (replica, access) = match &self.guest {
             Some(guest) => guest.launch(launch),
             None if self.shape.has_store => launch.typed(self.open_store(host)),
-            None if self.shape.is_typed => launch.typed(Ledger::default()),
+            None if program == Program::Later => launch.typed(LaterLedger::default()),
+            None if self.shape.is_typed => launch.typed(Ledger::initial(program)),
             None => launch.bare(Ledger::default()),
         };
         let now = self.now();

@@ -51,6 +51,11 @@ pub(super) fn build(open: Open) -> SqlResult<u64> {
     Ok(digest_bytes(&text))
 }
 
+/// Identifies a `SCHEMA`, however it is formatted.
+pub(super) fn schema_digest(schema: &str) -> u64 {
+    digest_bytes(String::from_iter(schema.split_ascii_whitespace()).as_bytes())
+}
+
 pub(super) fn write(db: &dyn Handle, out: &mut dyn Write) -> SqlResult {
     write_rows(db, out)?;
     write_terms(db, out)?;

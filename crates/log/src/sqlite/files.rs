@@ -2,7 +2,8 @@
 //!
 //! The database is `state.N`. A snapshot of another replica is installed as `state.N+1`: under the
 //! same name it could meet the write-ahead log of the old database. So is a compacted copy. The
-//! empty file `vacuum` says that one is due.
+//! empty file `vacuum` says that one is due. The name of the empty file `schema.DIGEST` identifies
+//! the `SCHEMA` of the first program.
 
 use crate::StorageError;
 use heardof_net::files::create_directory;
@@ -12,6 +13,7 @@ use std::path::{Path, PathBuf};
 use tempfile::NamedTempFile;
 
 const VACUUM: &str = "vacuum";
+const SCHEMA_PREFIX: &str = "schema.";
 
 pub(super) struct Directory {
     /// It is absolute, so SQLite does not take it for a URI.
@@ -61,6 +63,18 @@ impl Directory {
             restrict(&directory.path.join(name));
         }
         Ok(directory)
+    }
+
+    /// Whether the first program had another schema. That only leads to a warning, so a full disk
+    /// does not prevent a start.
+    pub(super) fn compare_schema(&self, digest: u64) -> bool {
+        let own = format!("{SCHEMA_PREFIX}{digest:016x}");
+        let names = names(&self.path).unwrap_or_default();
+        let first = names.into_iter().find(|name| name.starts_with(SCHEMA_PREFIX));
+        if first.is_none() {
+            let _ = private().create(true).open(self.path.join(&own));
+        }
+        first.is_some_and(|first| first != own)
     }
 
     /// Remembers across a crash that the database is to be compacted.

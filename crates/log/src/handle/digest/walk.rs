@@ -15,6 +15,8 @@ pub(super) struct Walk<'a> {
     /// The order in the lists of the standard library counts.
     pub(super) is_ordered: bool,
     pub(super) layout: Option<&'a mut Layout>,
+    /// Fields that this layout lacks count as empty.
+    pub(super) known: Option<&'a Layout>,
     /// Collects the empty fields at the ends of structs, the last ones first.
     pub(super) empty_ends: Option<Vec<u64>>,
     /// Those of them that the positional hash leaves out.
@@ -229,7 +231,10 @@ impl Parts<'_, '_> {
     }
 
     fn add_named(&mut self, name: u64, value: Hashes, type_name: &str) {
-        self.place.note(name ^ u64::from(value.is_option), !value.is_empty);
+        let key = name ^ u64::from(value.is_option);
+        let is_added = self.place.walk.known.is_some_and(|known| known.lacks(self.place.path, key));
+        let value = Hashes { is_empty: value.is_empty || is_added, ..value };
+        self.place.note(key, !value.is_empty);
         // Only the tag of an enum has this type. The following fields depend on it.
         if type_name == "str" {
             self.place.path = pair(self.place.path, value.exact);

@@ -1,0 +1,192 @@
+//! How the machine leaves a command out, and carries out the [verdicts](crate::handle::panics) in the
+//! log. For example, it undoes a command that is void although it has not panicked here.
+
+use super::Machine;
+use crate::handle::error::Error;
+use crate::handle::executor::{Executor, Replicated};
+use crate::handle::fault::StateFault;
+use crate::handle::head::Head;
+use crate::handle::panics::{CommandId, Doubts, Finding, Verdict};
+use crate::injected_bug::{Bug, injected};
+use std::collections::BTreeSet;
+
+impl<S: Replicated> Machine<S> {
+    /// The error of a command that is not to be executed.
+    #[cold]
+    pub(super) fn leave_out(&mut self, id: CommandId, needs_verdict: bool) -> Option<Error> {
+        if let Some(is_met) = self.skips.get_mut(&self.index) {
+            *is_met = true;
+            self.warnings.skipped(self.index);
+            return Some(Error::Refused("a recovery has skipped the command".into()));
+        }
+
+        let message = if self.previewed.is_void(id) {
+            "the log records that it has panicked"
+        } else if self.has_aborted(id) {
+            "its panic has aborted an earlier run; build with `panic = \"unwind\"`"
+        } else {
+            return None;
+        };
+        self.note_panic(id, message, needs_verdict);
+        Some(Error::Panicked(message.into()))
+    }
+
+    /// Whether the current command has aborted an earlier run. If the directory cannot record that
+    /// it is finished, it is executed again.
+    fn has_aborted(&mut self, id: CommandId) -> bool {
+        let Some(aborted) = &mut self.aborted else { return false };
+        let finished = match aborted.meet(self.index, id) {
+            Ok(false) => return false,
+            met => met.and_then(|_| self.activity.leave_command(self.index)),
+        };
+        finished.map_err(|error| self.warnings.not_stored(&error)).is_ok()
+    }
+
+    /// The replica stops, so that another program can execute the commands without a verdict.
+    pub(super) fn retry_aborted(&mut self) {
+        let open = &self.head.panics.open;
+        if let Some(Err(error)) = self.aborted.as_mut().map(|aborted| aborted.retry(open)) {
+            self.warnings.not_stored(&error);
+        }
+    }
+
+    /// The current command has not aborted this run.
+    #[cold]
+    pub(super) fn end_retry(&mut self) {
+        let index = self.index;
+        if let Some(Err(error)) = self.aborted.as_mut().map(|aborted| aborted.end_retry(index)) {
+            self.warnings.not_stored(&error);
+        }
+    }
+
+    #[cold]
+    pub(super) fn note_panic(&mut self, id: CommandId, message: &str, needs_verdict: bool) {
+        self.head.panicked += 1;
+        self.requests.borrow_mut().counters.panicked += 1;
+        self.warnings.panicked(id, message);
+        if !needs_verdict || injected(Bug::PanicUnrecorded) {
+            return;
+        }
+
+        let is_unanswered = self.unanswered.contains(&self.index) || injected(Bug::SuspectsIgnored);
+        let finding = match &self.aborted {
+            _ if is_unanswered => Finding::Unanswered,
+            Some(aborted) => aborted.finding(self.index),
+            None => Finding::Panicked { aborted: BTreeSet::new() },
+        };
+        self.head.panics.add(id);
+        self.requests.borrow_mut().doubts.add_panic(id, self.index, finding);
+    }
+
+    /// The log has a statement of the run `speaker`.
+    #[cold]
+    pub(super) fn judge(&mut self, speaker: u64, verdict: &[u8]) -> Result<(), StateFault> {
+        let (verdict, id) = Verdict::from_bytes(verdict).ok_or(StateFault::UnknownRecord)?;
+        if self.head.panics.settled.contains_key(&id) {
+            return Ok(());
+        }
+
+        let has_panicked = self.head.panics.open.contains(&id);
+        match verdict {
+            Verdict::Doubt => {
+                self.hear_doubt(speaker, id);
+                return Ok(());
+            }
+            Verdict::Vouch(run) => {
+                self.requests.borrow_mut().doubts.inquiries.note_vouch(id, run);
+                return Ok(());
+            }
+            Verdict::Executed if has_panicked => {
+                self.retry_aborted();
+                return Err(StateFault::PanicsHere(id));
+            }
+            Verdict::Void if !has_panicked => self.undo(id)?,
+            Verdict::Executed | Verdict::Void => {}
+        }
+
+        self.head.panics.settle(id, self.head.time);
+        self.has_voided |= verdict == Verdict::Void;
+        self.previewed.remove(id);
+        self.replay.note_verdict(self.index);
+
+        let mut requests = self.requests.borrow_mut();
+        requests.answers += requests.doubts.settle(id);
+        Ok(())
+    }
+
+    fn hear_doubt(&mut self, speaker: u64, id: CommandId) {
+        let mut requests = self.requests.borrow_mut();
+        let is_new = !requests.doubts.inquiries.contains(id);
+        if is_new {
+            // Only the proposer shows that the command is new. An old one may have been read.
+            let is_revocable = speaker == id.incarnation
+                && requests.was_ready
+                && self.executor.can_revoke(id, requests.answers)
+                && self.entries.withhold(id);
+            let finding = if is_revocable { Finding::Revocable } else { Finding::Final };
+            requests.doubts.inquiries.open(id, finding);
+        }
+        requests.doubts.inquiries.note_doubt(id, speaker);
+        drop(requests);
+
+        if is_new {
+            self.release_entries();
+        }
+    }
+
+    fn undo(&mut self, id: CommandId) -> Result<(), StateFault> {
+        // A later command may have panicked only because this one was executed.
+        let mut later = self.head.panics.open.iter();
+        let is_revocable = self.executor.can_revoke(id, self.requests.borrow().answers)
+            && later.all(|open| self.previewed.is_void(*open))
+            && self.entries.withdraw(id);
+        if !is_revocable {
+            return Err(StateFault::ExecutedHere(id));
+        }
+
+        self.executor.revoke(id)?;
+        self.warnings.undone(id);
+        self.requests.borrow_mut().doubts.drop_answers();
+        self.release_entries();
+        Ok(())
+    }
+
+    /// The machine is about to take another state, with this head. The answers that wait are lost.
+    pub(super) fn renew_inquiries(&mut self, head: &Head) {
+        let doubts = &mut self.requests.borrow_mut().doubts;
+        let earlier = std::mem::take(doubts);
+
+        // That state has executed the command. The `Doubt` of this run may still be under way, so it
+        // has to go on holding its answers back.
+        let unsettled = earlier.inquiries.commands();
+        for id in unsettled.filter(|id| !head.panics.settled.contains_key(id)) {
+            doubts.inquiries.open(id, Finding::Final);
+        }
+
+        // Only an earlier release copies a state without a verdict, and would leave these out.
+        for id in &head.panics.open {
+            let proposer = self.head.proposers.get(&id.incarnation);
+            let was_executed = proposer.is_some_and(|proposer| proposer.last >= id.number)
+                && !self.head.panics.open.contains(id);
+            let finding = if was_executed { Finding::Final } else { Finding::Unanswered };
+            doubts.inquiries.open(*id, finding);
+        }
+    }
+
+    /// A restore or a recovery begins a new history, in which no earlier run can speak any more.
+    pub(super) fn end_inquiries(&mut self) -> Result<(), StateFault> {
+        let doubts = &mut self.requests.borrow_mut().doubts;
+        let is_left_out = |id: &CommandId| self.head.panics.open.contains(id);
+        let mut unknown = doubts.inquiries.with_suspects().filter(is_left_out);
+        if let Some(id) = unknown.find(|id| !self.previewed.is_void(*id)) {
+            return Err(StateFault::MayBeAnswered { index: doubts.index_of(id) });
+        }
+        drop(unknown);
+
+        for id in doubts.inquiries.commands() {
+            self.head.panics.settle(id, self.head.time);
+        }
+        *doubts = Doubts::default();
+        Ok(())
+    }
+}

@@ -1,0 +1,271 @@
+//! Deployments of another program, and the way back. For example, all members restart at once with
+//! an `apply` that panics on old commands, and later with the earlier program.
+//!
+//! The operator sees readiness and exits, and repairs nothing but the program. The clients' history
+//! is the judge.
+
+use super::TIMEOUT;
+use super::ledger::Program;
+use super::operator::{RECOVERY_TIME, state_fault};
+use super::oracle::Coverage;
+use super::orderings::orderings_named;
+use super::world::{Crash, Shape, World};
+use crate::handle::StateFault;
+use crate::operation::Action;
+use heardof_sim::platform::{MS, Random};
+
+/// How long a rollout waits for a member, and the longest time until the rollback.
+const PATIENCE: u64 = 7000 * MS;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Change {
+    /// The next `VERSION`.
+    Version,
+    InitialState,
+    /// `apply` panics on acknowledged commands, or on new ones, too.
+    OldPanics,
+    AllPanics,
+    /// Acknowledged commands have other results.
+    Results,
+    /// A command that has panicked everywhere no longer does.
+    Repair,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Spread {
+    One,
+    InTurn,
+    AtOnce,
+}
+
+struct Deployment {
+    world: World,
+    change: Change,
+    spread: Spread,
+}
+
+/// Runs the deployment of this seed, and panics if a client sees something wrong.
+pub fn run_deployment(seed: u64, is_traced: bool) -> Coverage {
+    use Change::{AllPanics, InitialState, OldPanics, Repair, Results, Version};
+
+    let mut random = Random::new(seed);
+    let change = random.pick(&[Version, InitialState, OldPanics, AllPanics, Results, Repair]);
+    let spread = random.pick(&[Spread::One, Spread::InTurn, Spread::AtOnce]);
+    let shape = Shape {
+        replicas: random.pick(&[1, 3, 3, 3, 3, 5]),
+        has_disks: true,
+        is_typed: true,
+        // A store replays only what a crash has lost, and has no digest for that.
+        has_store: matches!(change, InitialState | OldPanics | AllPanics) && random.one_in(3),
+        size_divisor: random.pick(&[1 << 8, 1 << 8, 1 << 12]),
+    };
+
+    let mut world = World::new(random.number(), shape);
+    world.is_traced = is_traced;
+    world.trace(format_args!("{shape:?}, {change:?}, {spread:?}"));
+    world.use_orderings(orderings_named(random.pick(&["slots", "slots", "slots", "stable_log"])));
+
+    let mut deployment = Deployment { world, change, spread };
+    deployment.run();
+    deployment.world.oracle.borrow().coverage.clone()
+}
+
+impl Change {
+    /// Whether both programs may run, in any mixture.
+    fn is_harmless(self) -> bool {
+        matches!(self, Change::Version | Change::InitialState | Change::Repair)
+    }
+}
+
+impl Deployment {
+    fn run(&mut self) {
+        self.prepare();
+        let program = self.draw_program();
+        let deployed = self.roll_out(program);
+
+        self.disturb(&deployed);
+        let duration = self.world.random.pick(&[TIMEOUT, 30 * TIMEOUT, PATIENCE]);
+        self.world.run_for(duration);
+        self.judge_exits(&deployed);
+
+        // Once all members have the next version, the log has commands of it.
+        let is_final = self.change == Change::Version && deployed == self.world.members();
+        if !is_final && (!self.change.is_harmless() || self.world.random.one_in(2)) {
+            self.roll_back(&deployed);
+        }
+        self.world.check();
+    }
+
+    /// Acknowledges writes, before or after the first snapshot.
+    fn prepare(&mut self) {
+        let world = &mut self.world;
+        world.make_whole();
+        world.write_more(5);
+        if self.change == Change::Repair {
+            let host = world.random.pick(&world.members());
+            assert!(world.poison(host), "a command that panics everywhere needs an operator");
+            world.write_more(5);
+        }
+
+        if world.random.one_in(3) {
+            world.count("deployments after a snapshot");
+            for host in world.members() {
+                let call = world.call(host, Action::Snapshot);
+                world.finish(call, RECOVERY_TIME);
+            }
+            world.write_more(5);
+        }
+        world.load = world.random.pick(&[None, Some(50 * MS), Some(500 * MS)]);
+        let pause = world.random.below(20 * TIMEOUT);
+        world.run_for(pause);
+    }
+
+    fn draw_program(&mut self) -> Program {
+        let oracle = self.world.oracle.borrow();
+        let next_id = oracle.first_id + oracle.operations() as u32;
+        drop(oracle);
+
+        match self.change {
+            Change::Version => Program::Later,
+            Change::InitialState => Program::OtherInitial,
+            Change::OldPanics => Program::Strict { below: next_id },
+            Change::AllPanics => Program::Strict { below: u32::MAX },
+            Change::Repair => Program::Repaired,
+            // A replica can notice only other results of what it has executed before.
+            Change::Results => {
+                let load = self.world.load;
+                self.world.check();
+                self.world.oracle.borrow_mut().retries.clear();
+                self.world.load = load;
+                Program::Revised { below: next_id }
+            }
+        }
+    }
+
+    /// Returns the hosts that have got the program.
+    fn roll_out(&mut self, program: Program) -> Vec<usize> {
+        let mut hosts = self.world.members();
+        if self.spread == Spread::One {
+            hosts = vec![self.world.random.pick(&hosts)];
+        }
+        if self.spread == Spread::AtOnce {
+            self.switch(&hosts, program);
+            return hosts;
+        }
+
+        for (position, host) in hosts.iter().enumerate() {
+            self.switch(&[*host], program);
+            let has_outcome = |world: &World| {
+                !world.hosts[*host].is_running() || world.hosts[*host].view().is_ready
+            };
+            self.world.run_until(PATIENCE, has_outcome);
+
+            if !self.world.hosts[*host].view().is_ready {
+                assert!(!self.change.is_harmless(), "it is not ready:\n{}", self.world.describe());
+                self.world.count("rollouts that end at a member that is not ready");
+                return hosts[..=position].into();
+            }
+        }
+        hosts
+    }
+
+    /// Stops these hosts, and then starts them with a program.
+    fn switch(&mut self, hosts: &[usize], program: Program) {
+        let world = &mut self.world;
+        // Only an orderly stop leaves a digest of all results.
+        let crashes = [None, Some(Crash::Process), Some(Crash::Power)];
+        let crash = world.random.pick(&crashes).filter(|_| self.change != Change::Results);
+
+        for host in hosts {
+            match crash {
+                Some(crash) => world.crash(*host, crash),
+                None => world.terminate(*host),
+            }
+        }
+        for host in hosts {
+            world.hosts[*host].program = program;
+            world.start(*host);
+        }
+    }
+
+    /// A crash, a new disk or a new member meets the new program.
+    fn disturb(&mut self, deployed: &[usize]) {
+        let world = &mut self.world;
+        let host = world.random.pick(deployed);
+        let pause = world.random.below(40 * TIMEOUT);
+        world.run_for(pause);
+
+        let is_spare = self.change.is_harmless() && world.members().len() >= 3;
+        match world.random.below(4) {
+            0 | 1 if is_spare => {
+                world.count("new disks under a new program");
+                world.recover("not all members become ready", |world| {
+                    world.members().iter().all(|host| world.hosts[*host].view().is_ready)
+                });
+                world.lose_data(host);
+            }
+            2 => {
+                world.count("crashes under a new program");
+                let hosts = if world.random.one_in(2) { vec![host] } else { world.members() };
+                hosts.iter().for_each(|host| world.crash(*host, Crash::Power));
+                hosts.iter().for_each(|host| world.start(*host));
+            }
+            _ => {}
+        }
+    }
+
+    /// Only a defective program stops, and says why.
+    fn judge_exits(&mut self, deployed: &[usize]) {
+        for host in self.world.members() {
+            let Some(error) = &self.world.hosts[host].error else { continue };
+            let is_defective = deployed.contains(&host) && !self.change.is_harmless();
+
+            let event = match state_fault(error) {
+                Some(StateFault::PanicsHere(_)) if is_defective => "stops at an executed command",
+                Some(StateFault::MayBeAnswered { .. }) if is_defective => "stops without a verdict",
+                Some(StateFault::OtherResults { .. }) if is_defective => "stops at other results",
+                Some(StateFault::Storage(..)) if is_defective => "stops at an error of a store",
+                _ => panic!("host {host} has stopped: {error}"),
+            };
+            self.world.count(event);
+        }
+    }
+
+    fn roll_back(&mut self, deployed: &[usize]) {
+        self.world.count("rollbacks");
+        if self.spread == Spread::InTurn && self.change.is_harmless() {
+            deployed.iter().for_each(|host| self.switch(&[*host], Program::Defective));
+        } else {
+            self.switch(deployed, Program::Defective);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use heardof_test_support::by_tier;
+
+    #[test]
+    #[ignore = "slow"]
+    fn no_deployment_changes_an_acknowledged_result() {
+        let mut missing = vec![
+            "rollbacks",
+            "deployments after a snapshot",
+            "new disks under a new program",
+            "crashes under a new program",
+            "stops at an executed command",
+            "stops without a verdict",
+            "stops at other results",
+        ];
+        for seed in 0..300 {
+            if seed >= by_tier(12, 200) && missing.is_empty() {
+                return;
+            }
+            let again = format!("to repeat: log-canaries deployment {seed}");
+            let covered = std::panic::catch_unwind(|| run_deployment(seed, false)).expect(&again);
+            missing.retain(|event| !covered.contains_key(event));
+        }
+        panic!("no run has {missing:?}");
+    }
+}
