@@ -337,6 +337,7 @@ impl Verdicts {
     }
     #[invariant]
     pub fn the_verdict_is_true(s: &System<Self>) -> bool {
-        s[log()].verdict != Some(Kind::Void) || is_true(s, Kind::Void, Run { replica: log(), life: 0 })
+        s[log()].verdict != Some(Kind::Void)
+            || is_true(s, Kind::Void, Run { replica: log(), life: 0 })
     }
 }

@@ -22,7 +22,6 @@ mod in_memory;
 mod launcher;
 mod local;
 mod machine;
-mod note;
 mod on_disk;
 mod operations;
 mod panics;
@@ -53,7 +52,6 @@ pub use executor::Replicated;
 pub(crate) use fault::message;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use fault::{StateFault, StorageStep};
-pub(crate) use founding::stored_founding;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use launcher::machine_at_rest;
 pub(crate) use launcher::{Launcher, with_machine};

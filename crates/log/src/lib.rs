@@ -101,6 +101,7 @@ pub mod journal;
 mod machine;
 mod message;
 mod metrics;
+mod note;
 mod obstacle;
 mod operation;
 mod ordering;

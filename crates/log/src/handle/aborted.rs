@@ -13,9 +13,9 @@
 //!
 //! Format 1 has only the indices. Here `-` stands for its unknown run.
 
-use super::note::Note;
 use super::panics::{CommandId, Finding};
 use crate::activity::{Cause, PanicHook, Unfinished};
+use crate::note::Note;
 use crate::platform::fs::FileSystem;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;

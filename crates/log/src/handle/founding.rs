@@ -1,11 +1,5 @@
 //! The state with which the log has begun. It is data, like the commands: a replay starts from it,
-//! whatever a later program passes to `open`. The file `founding` has it:
-//!
-//! ```text
-//!   founding 1 CHECKSUM
-//!   founding confirmed LAYOUT:DIGEST
-//!   a snapshot, for a state in memory
-//! ```
+//! whatever a later program passes to `open`. A [file](crate::note::founding) has it.
 //!
 //! A state on disk is synced instead of copied. A replica does this before it votes in a new log or
 //! applies slot 0. A directory of an earlier release gets the file at its first replay; those
@@ -14,17 +8,13 @@
 use super::executor::Executor;
 use super::fault::StateFault;
 use super::head::Head;
-use super::note::{Damaged, LogNote, Note, Notes};
 use crate::encoding::Format;
 use crate::events::EventSink;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::founding::{FoundingReport, ignored_initial_state};
 use crate::machine::{Committed, FaultCell};
-use crate::platform::environment::Environment;
-use std::path::Path;
-
-const NAME: &str = "founding";
-const FORMAT: u8 = 1;
+use crate::note::founding::{FORMAT, NAME, split};
+use crate::note::{Damaged, LogNote, Notes};
 
 pub(super) struct Founding {
     /// `None` without a data directory.
@@ -40,19 +30,6 @@ enum Stage {
     /// A start that is refused writes nothing, so the content of the file waits here.
     Replaying(Option<Vec<u8>>),
     Running,
-}
-
-/// What the file of any directory says.
-pub(crate) fn stored_founding(env: &Environment, directory: &Path) -> Option<FoundingReport> {
-    let body = Note::new(env.files.clone(), directory, NAME).read(FORMAT).ok()??;
-    split(&body).ok().map(|(report, _)| report)
-}
-
-fn split(body: &[u8]) -> Result<(FoundingReport, &[u8]), Damaged> {
-    let end = body.iter().position(|byte| *byte == b'\n').ok_or(Damaged)?;
-    let line = String::from_utf8_lossy(&body[..end]);
-    let [_, standing, digest] = Vec::from_iter(line.split(' '))[..] else { return Err(Damaged) };
-    Ok((FoundingReport::parse(standing, digest).ok_or(Damaged)?, &body[end + 1..]))
 }
 
 impl Founding {

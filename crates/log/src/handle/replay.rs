@@ -10,10 +10,10 @@
 //! the file. It stays true for them, because a position in the log has only one state.
 
 use super::fault::StateFault;
-use super::note::{LogNote, Notes};
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::{Digest, DigestJob};
+use crate::note::{LogNote, Notes};
 use crate::platform::environment::lock;
 use std::sync::{Arc, Mutex};
 

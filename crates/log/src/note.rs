@@ -1,6 +1,8 @@
 //! A small file beside the journals, which is replaced as a whole. Its first line has its name, its
 //! format and a checksum of the rest, for example `digest 1 9f3a`.
 
+pub(crate) mod founding;
+
 use crate::Disk;
 use crate::config::settings::Settings;
 use crate::events::{Event, EventSink};
@@ -11,17 +13,17 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-pub(super) struct Note {
+pub(crate) struct Note {
     files: Arc<dyn FileSystem>,
     path: PathBuf,
     name: &'static str,
 }
 
 /// The file cannot be read, is of another format, or has a wrong checksum.
-pub(super) struct Damaged;
+pub(crate) struct Damaged;
 
 /// The data directory, as a start finds it.
-pub(super) struct Notes {
+pub(crate) struct Notes {
     files: Arc<dyn FileSystem>,
     directory: PathBuf,
     has_log: bool,
@@ -29,19 +31,19 @@ pub(super) struct Notes {
 }
 
 /// A note about the log in its directory. One without journals is left from another log.
-pub(super) struct LogNote {
+pub(crate) struct LogNote {
     note: Note,
     is_stale: bool,
-    pub(super) events: EventSink,
+    pub(crate) events: EventSink,
 }
 
 impl Note {
-    pub(super) fn new(files: Arc<dyn FileSystem>, directory: &Path, name: &'static str) -> Note {
+    pub(crate) fn new(files: Arc<dyn FileSystem>, directory: &Path, name: &'static str) -> Note {
         Note { files, path: directory.join(name), name }
     }
 
     /// What follows the first line; `None` if there is no file.
-    pub(super) fn read(&self, format: u8) -> Result<Option<Vec<u8>>, Damaged> {
+    pub(crate) fn read(&self, format: u8) -> Result<Option<Vec<u8>>, Damaged> {
         let Some(mut bytes) = self.files.read(&self.path).map_err(|_| Damaged)? else {
             return Ok(None);
         };
@@ -51,7 +53,7 @@ impl Note {
         if bytes == self.header(format, &body).as_bytes() { Ok(Some(body)) } else { Err(Damaged) }
     }
 
-    pub(super) fn write(&self, format: u8, body: &[u8]) -> io::Result<()> {
+    pub(crate) fn write(&self, format: u8, body: &[u8]) -> io::Result<()> {
         self.files.replace(&self.path, &[self.header(format, body).as_bytes(), body].concat())
     }
 
@@ -62,7 +64,7 @@ impl Note {
 
 impl Notes {
     /// `None` without a data directory.
-    pub(super) fn of(env: &Environment, settings: &Settings) -> Option<Notes> {
+    pub(crate) fn of(env: &Environment, settings: &Settings) -> Option<Notes> {
         let directory = settings.storage.clone()?;
         let has_log = Disk::exists(env, &directory);
         Some(Notes {
@@ -73,7 +75,7 @@ impl Notes {
         })
     }
 
-    pub(super) fn named(&self, name: &'static str) -> LogNote {
+    pub(crate) fn named(&self, name: &'static str) -> LogNote {
         let note = Note::new(self.files.clone(), &self.directory, name);
         let is_stale = !self.has_log && !matches!(note.read(0), Ok(None));
         LogNote { note, is_stale, events: self.events.clone() }
@@ -81,17 +83,17 @@ impl Notes {
 }
 
 impl LogNote {
-    pub(super) fn read(&self, format: u8) -> Result<Option<Vec<u8>>, Damaged> {
+    pub(crate) fn read(&self, format: u8) -> Result<Option<Vec<u8>>, Damaged> {
         if self.is_stale { Ok(None) } else { self.note.read(format) }
     }
 
     /// A replica goes on without the note, as it does on a full disk.
-    pub(super) fn write(&self, format: u8, body: &[u8]) {
+    pub(crate) fn write(&self, format: u8, body: &[u8]) {
         self.report(self.note.write(format, body));
     }
 
     /// The replica is about to write its first journal, after which the file would count.
-    pub(super) fn remove_if_stale(&mut self) {
+    pub(crate) fn remove_if_stale(&mut self) {
         if std::mem::take(&mut self.is_stale) {
             let removed = self.note.files.remove(&self.note.path);
             let is_gone = removed.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound);
@@ -99,7 +101,7 @@ impl LogNote {
         }
     }
 
-    pub(super) fn report(&self, result: Result<(), impl std::fmt::Display>) {
+    pub(crate) fn report(&self, result: Result<(), impl std::fmt::Display>) {
         if let Err(error) = result {
             let event = Event::warn("not_stored").with("file", self.note.name);
             self.events.emit(&event.with("why", error));
