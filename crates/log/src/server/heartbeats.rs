@@ -204,7 +204,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             && who != self.me.index()
         {
             self.compare_call(who, beat);
-            self.timing.peers.hear(who, beat, self.voting_epoch());
+            self.timing.peers.hear(who, beat, self.keepalive_epoch(beat));
             if self.table.is_newly_frozen(who, beat) {
                 // Only answers count, and that member waits.
                 self.heartbeats.hurry();
@@ -231,7 +231,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.hear_founding(who, &beat);
         self.hear_formats(&beat, Some(who));
         self.command_versions.hear(Some(who), &beat, self.now);
-        self.timing.peers.hear(who, &beat, self.voting_epoch());
+        self.timing.peers.hear(who, &beat, self.keepalive_epoch(&beat));
 
         let before = self.table.report_of(who);
         let round_trip = self.table.note_answer(who, &beat, self.replica.applied(), self.now);
@@ -318,8 +318,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// `None` for a learner.
-    fn voting_epoch(&self) -> Option<u64> {
-        (!self.replica.is_learner()).then_some(self.members.epoch)
+    /// `None` for a learner, and if the sender knows another replica that votes under this name:
+    /// the sender would answer a keepalive with the frames for that one.
+    fn keepalive_epoch(&self, beat: &Heartbeat) -> Option<u64> {
+        let is_twin = !self.replica.knows_place()
+            && beat.replicas.get(self.me.index()).is_some_and(Progress::votes);
+        (!self.replica.is_learner() && !is_twin).then_some(self.members.epoch)
     }
 }

@@ -98,7 +98,7 @@ impl PeerDelays {
     }
 
     /// Takes a heartbeat, be it a question or an answer. `epoch`: that of this replica, unless it is
-    /// a learner.
+    /// to send no keepalives.
     pub(in crate::server) fn hear(&mut self, who: usize, beat: &Heartbeat, epoch: Option<u64>) {
         let is_in_epoch = beat.epoch.is_some_and(|theirs| Some(theirs.number) == epoch);
         let peer = &mut self.peers[who];
