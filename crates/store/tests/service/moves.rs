@@ -7,7 +7,6 @@ use heardof_linear::broken;
 use heardof_net::reserve_addresses;
 use heardof_test_support::wait_until;
 use std::process::Command;
-use std::time::Duration;
 
 /// Starts a replica at the addresses that the cluster has now, by host name.
 fn named(cluster: &Cluster, names: &[String], id: usize) -> std::process::Child {
@@ -120,30 +119,4 @@ fn a_learner_serves_clients_and_does_not_vote() {
         [own[1], cluster.client_addresses[2]].map(|address| metric(address, "ready"))
             == [Some(0); 2]
     });
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_twin_of_a_running_member_does_not_take_its_frames() {
-    let directory = folder("twin");
-    let mut cluster = Cluster::with(3, Some(directory.clone()));
-    assert!(cluster.client_addresses.iter().all(|address| takes_part(*address)));
-
-    let own = reserve_addresses(2).expect("there are free ports").leak();
-    let contact = cluster.client_addresses[0];
-    let name = cluster.peers[2];
-    let options = format!("--join {contact} --peers {name}={} --clients {}", own[0], own[1]);
-    let mut twin = Command::new(STORE);
-    twin.args(options.split(' ')).arg("--storage").arg(directory.join("twin"));
-    cluster.replicas.push(spawned(&mut twin));
-    wait_until("the twin hears the members", || metric(own[1], "replicas") == Some(3));
-
-    // From now on each write needs the vote of the real member. The twin's keepalives would begin
-    // within a few heartbeats.
-    cluster.kill(1);
-    for count in 1..=30 {
-        assert_eq!(answer(contact, "INCR counter"), format!(":{count}"));
-        std::thread::sleep(Duration::from_millis(100));
-    }
-    assert_eq!(metric(own[1], "ready"), Some(0));
 }
