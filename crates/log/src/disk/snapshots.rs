@@ -18,6 +18,8 @@ use std::io;
 const JOURNAL_BYTES_PER_SNAPSHOT_BYTE: u64 = 64;
 const MIN_BYTES_BEFORE_SNAPSHOT: u64 = 2 * JOURNAL_BYTES - 5 * SWITCH_BYTES / 2;
 const MAX_BYTES_BEFORE_SNAPSHOT: u64 = 256 << 20;
+/// The lower bound less the longest [rest of a segment](Disk::rest_of_segment).
+const MIN_JOURNAL_LIMIT: u64 = MIN_BYTES_BEFORE_SNAPSHOT - JOURNAL_BYTES / 3;
 
 #[derive(Default)]
 pub(super) struct Snapshots {
@@ -70,16 +72,26 @@ pub(super) fn journal_limit(env: &Environment, snapshot_bytes: u64) -> u64 {
 }
 
 impl Disk {
+    /// Each turn asks this.
+    #[inline]
     pub(super) fn needs_snapshot(&self) -> bool {
-        let Snapshots { bytes, is_due, is_postponed, .. } = &self.snapshots;
+        let Snapshots { is_due, is_postponed, requested_slot, slot, .. } = &self.snapshots;
         let used = self.journal_bytes();
+        let is_short = self.scarcity.is_none() && used < self.files.env.scaled(MIN_JOURNAL_LIMIT);
+
+        let is_wanted = !is_short && self.exceeds_limit(used)
+            || *is_due && !*is_postponed
+            || self.snapshots.has_gap()
+            || requested_slot > slot;
+        is_wanted && self.snapshots.may_start()
+    }
+
+    fn exceeds_limit(&self, used: u64) -> bool {
         let limit = self.scarcity.map_or_else(
-            || journal_limit(&self.files.env, *bytes) - self.rest_of_segment(),
+            || journal_limit(&self.files.env, self.snapshots.bytes) - self.rest_of_segment(),
             |scarcity| scarcity.max_journal_bytes,
         );
-        let is_long = if *is_postponed { used > 2 * limit } else { used > limit || *is_due };
-        (is_long || self.snapshots.has_gap() || self.snapshots.requested_slot > self.snapshots.slot)
-            && self.snapshots.may_start()
+        used > if self.snapshots.is_postponed { 2 * limit } else { limit }
     }
 
     /// Writes a snapshot of the present state, which belongs to the journal that has just begun.

@@ -353,8 +353,14 @@ impl<S: Replicated> Program<S> {
     }
 
     /// Takes what handles have put into the queue.
-    fn take(&mut self) {
+    fn take(&mut self, replica: &dyn ReplicaHandle) {
         let mut requests = self.requests.borrow_mut();
+        if !requests.version.is_fixed()
+            && let Some(health) = replica.health()
+        {
+            requests.version.follow(health.versions, health.is_ready);
+        }
+
         // Not under the lock: the closure of a read may own a handle.
         requests.sweep();
 
@@ -383,10 +389,10 @@ impl<S: Replicated> Program<S> {
             self.requests.borrow_mut().format = Format::Cbor;
         }
         let awaits_stamps = S::Executor::HAS_STAMPS && self.offer_stamp(&health);
-        let is_settled = is_upgraded
-            && !health.is_switching
-            && !awaits_stamps
-            && self.requests.borrow().version.is_settled();
+
+        let requests = self.requests.borrow();
+        let is_settled =
+            is_upgraded && !health.is_switching && !awaits_stamps && requests.version.is_settled();
         let status = Status {
             applied: figures.applied,
             takes_part: figures.takes_part,
@@ -394,10 +400,9 @@ impl<S: Replicated> Program<S> {
             leads: figures.leads,
             replicas: figures.replicas,
             // The replica counts a group as one.
-            open: figures.open.max(self.requests.borrow().submitted()),
+            open: figures.open.max(requests.submitted()),
             health,
         };
-        let requests = self.requests.borrow();
         self.queue.board.post(
             status,
             Measured {
@@ -464,16 +469,14 @@ impl<S: Replicated> Embedded for Program<S> {
     fn submit(&mut self, kind: crate::Requests, replica: &mut dyn ReplicaHandle) -> bool {
         match kind {
             crate::Requests::Commands => {
-                if let Some(health) = replica.health() {
-                    self.requests.borrow_mut().version.follow(health.versions, health.is_ready);
-                }
-                self.take();
+                self.take(replica);
                 self.post_status(replica);
                 let mut requests = self.requests.borrow_mut();
-                let is_serving = replica.health().is_some_and(|health| health.is_serving);
-                replica.health().inspect(|health| follow_health(&mut requests, health));
+                let health = replica.health();
+                let is_serving = health.is_some_and(|health| health.is_serving);
+                health.inspect(|health| follow_health(&mut requests, health));
                 if !requests.doubts.is_empty()
-                    && let Some(health) = replica.health().filter(|_| is_serving)
+                    && let Some(health) = health.filter(|_| is_serving)
                 {
                     requests.review_doubts(health);
                 }

@@ -68,6 +68,12 @@ impl ProposedVersion {
         }
     }
 
+    /// Whether no survey can change it any more.
+    #[inline]
+    pub(crate) fn is_fixed(&self) -> bool {
+        matches!(self.choice, Choice::Fixed(_))
+    }
+
     /// Whether waiting for silent members would change nothing.
     #[inline]
     pub(crate) fn is_settled(&self) -> bool {
