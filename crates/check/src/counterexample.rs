@@ -15,12 +15,10 @@ use crate::joint::Numbered;
 use crate::options::MAX_N;
 use crate::predicate::set_of;
 use crate::step::{Clients, Draw, Draws, Obstacle, Situation, Stepper, Viewed, sort_free};
-use heardof_core::ir::adversary::{Choices, Extension};
-use heardof_core::machine::{Machine, Moment, Stuck};
-use heardof_core::mailbox::{Mailbox, Tape};
-use heardof_core::{Datum, Map, Phase, Pid, Set};
+use heardof_core::ir::adversary::Choices;
+use heardof_core::machine::{Machine, Stuck};
+use heardof_core::{Datum, Map, Pid, Set, round};
 use heardof_lean::LeanSort;
-use std::cell::Cell;
 
 /// A run that ends in a violation.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -69,6 +67,19 @@ pub struct Round {
     pub after: Vec<Datum>,
 }
 
+impl Round {
+    /// What each process is given. **No stable API.**
+    #[doc(hidden)]
+    pub fn acts(&self) -> Vec<round::Act> {
+        let act = |p: usize| {
+            let coin = self.coins[p] == Some(true);
+            round::Act::new(self.heard[p].clone(), coin, self.requests[p].clone())
+                .with(self.forged[p].clone(), self.ties[p].clone())
+        };
+        (0..self.heard.len()).map(act).collect()
+    }
+}
+
 impl Counterexample {
     /// Runs it again on `machine`; an error names the first state that comes out different.
     pub fn replay(&self, machine: &dyn Machine) -> Result<(), String> {
@@ -79,17 +90,9 @@ impl Counterexample {
         }
         for (k, round) in self.rounds.iter().enumerate() {
             let scene = Scene::new(machine, self, k)?;
-            let mut after = scene.before.to_vec();
-            for p in scene.active.iter().copied() {
-                let mailbox = scene
-                    .heard(p)?
-                    .into_iter()
-                    .collect::<Mailbox<Datum>>()
-                    .with_ties(Tape::new(round.ties[p.index()].clone()));
-                after[p.index()] = scene
-                    .update(&mailbox, &scene.moment(p))
-                    .map_err(|e| format!("{p} in round {}: {e}", round.number))?;
-            }
+            scene.check_forgeries()?;
+            let after = scene.plain.execute(&mut round.acts(), &scene.active);
+            let after = after.map_err(|why| format!("round {}: {why}", round.number))?;
             if after != round.after {
                 return Err(format!(
                     "round {} leads to {after:?}, not to {:?}",
@@ -133,112 +136,70 @@ impl Counterexample {
 
 /// A round of a run, with what it takes to execute the round again.
 struct Scene<'a> {
-    machine: &'a dyn Machine,
     run: &'a Counterexample,
     round: &'a Round,
-    before: &'a [Datum],
-    coordinator: Pid,
+    plain: round::Round<'a>,
+    acts: Vec<round::Act>,
     /// The processes that are neither Byzantine nor halted.
-    active: Vec<Pid>,
+    active: Set<Pid>,
 }
 
 impl<'a> Scene<'a> {
     /// The round with index `k` in `run`.
     fn new(machine: &'a dyn Machine, run: &'a Counterexample, k: usize) -> Result<Self, String> {
-        let (round, before) = (&run.rounds[k], run.states_before(k));
-        let phase = Phase::new(round.number / machine.algorithm().rounds.len());
-        let coordinator =
-            machine.coordinator(phase, run.n, &run.parameters).map_err(|e| e.to_string())?;
-        let mut active = vec![];
-        for p in Pid::all(run.n).filter(|p| !run.byzantine.contains(p)) {
-            if !machine.halted(&before[p.index()]).map_err(|e| e.to_string())? {
-                active.push(p);
-            }
-        }
-        Ok(Scene { machine, run, round, before, coordinator, active })
+        let round = &run.rounds[k];
+        let plain = round::Round::new(machine, &run.parameters, round.number, run.states_before(k));
+        let plain = plain.map_err(|why| why.to_string())?;
+        let active = plain.active(&run.byzantine).map_err(|why| why.to_string())?;
+        Ok(Scene { run, round, plain, acts: round.acts(), active })
     }
 
-    /// The index of the round in its phase.
-    fn position(&self) -> usize {
-        self.round.number % self.machine.algorithm().rounds.len()
-    }
-
-    fn moment(&self, p: Pid) -> Moment<'a> {
-        Moment {
-            id: p,
-            n: self.run.n,
-            round: self.round.number,
-            phase: Phase::new(self.round.number / self.machine.algorithm().rounds.len()),
-            coordinator: self.coordinator,
-            parameters: &self.run.parameters,
-            coin: self.round.coins[p.index()] == Some(true),
-            request: self.round.requests[p.index()].as_ref(),
-            drew: Cell::new(false),
-        }
-    }
-
-    /// What `from` sends to `to`.
-    fn sent(&self, from: Pid, to: Pid) -> Result<Option<Datum>, String> {
-        let outbox = self
-            .machine
-            .send(self.position(), &self.before[from.index()], &self.moment(from))
-            .map_err(|e| e.to_string())?;
+    /// What `from` sends to `to` if it is given `act`.
+    fn sent(&self, from: Pid, to: Pid, act: &round::Act) -> Result<Option<Datum>, String> {
+        let outbox = self.plain.send(from, act).map_err(|why| why.to_string())?;
         Ok(outbox.message_to(to).cloned())
     }
 
     /// What `from` sends to `to` now, whatever arrives in its place.
     fn current(&self, from: Pid, to: Pid) -> Result<Option<Datum>, String> {
-        let mut choices = self.choices(from);
-        choices.late.clear();
-        let request = self.request(&choices);
-
-        let at = Moment { request: request.as_ref(), ..self.moment(from) };
-        let outbox = self.machine.send(self.position(), &self.before[from.index()], &at);
-        Ok(outbox.map_err(|e| e.to_string())?.message_to(to).cloned())
+        self.sent(from, to, &self.changed(from, |choices| choices.late.clear()))
     }
 
     fn choices(&self, p: Pid) -> Choices {
-        Choices::in_round(self.position(), self.round.requests[p.index()].as_ref())
+        Choices::in_round(self.plain.place, self.acts[p.index()].request.as_ref())
     }
 
-    /// The request that makes these choices.
-    fn request(&self, choices: &Choices) -> Option<Datum> {
-        match Extension::of(self.machine.algorithm()) {
-            Some(extension) => extension.request(self.position(), choices),
-            None => choices.request.clone(),
+    /// The act of `p` with other choices in its request.
+    fn changed(&self, p: Pid, change: fn(&mut Choices)) -> round::Act {
+        let mut choices = self.choices(p);
+        change(&mut choices);
+
+        let mut act = self.acts[p.index()].clone();
+        act.request = choices.into_request(self.plain.machine.algorithm(), self.plain.place);
+        act
+    }
+
+    /// Fails unless the adversary has supplied, and can sign, what the Byzantine processes say.
+    fn check_forgeries(&self) -> Result<(), String> {
+        let round::Round { machine, parameters, number, before, .. } = self.plain;
+        let knowledge = knowledge(machine, parameters, before, &self.run.byzantine);
+        let sort = &machine.algorithm().rounds[self.plain.place].message;
+
+        for (p, act) in self.active.iter().map(|p| (p, &self.acts[p.index()])) {
+            for q in act.heard.iter() {
+                let flaw = match act.forged.get(q) {
+                    Some(forged) if !knowledge.admits(sort, forged) => {
+                        format!("{q} lacks a signature for {forged}")
+                    }
+                    None if self.run.byzantine.contains(q) => {
+                        format!("the message from Byzantine {q} to {p} is missing")
+                    }
+                    _ => continue,
+                };
+                return Err(format!("round {number}: {flaw}"));
+            }
         }
-    }
-
-    /// The messages that `p` receives, by sender.
-    fn heard(&self, p: Pid) -> Result<Vec<(Pid, Datum)>, String> {
-        let knowledge =
-            knowledge(self.machine, &self.run.parameters, self.before, &self.run.byzantine);
-        let (mut messages, sort) =
-            (vec![], &self.machine.algorithm().rounds[self.position()].message);
-        for q in self.round.heard[p.index()].iter().copied() {
-            let message = match self.round.forged[p.index()].get(&q) {
-                Some(forged) if knowledge.admits(sort, forged) => Some(forged.clone()),
-                Some(forged) => {
-                    return Err(format!(
-                        "round {}: {q} lacks a signature for {forged}",
-                        self.round.number
-                    ));
-                }
-                None if self.run.byzantine.contains(&q) => {
-                    return Err(format!(
-                        "round {}: the message from Byzantine {q} to {p} is missing",
-                        self.round.number
-                    ));
-                }
-                None => self.sent(q, p)?,
-            };
-            messages.extend(message.map(|message| (q, message)));
-        }
-        Ok(messages)
-    }
-
-    fn update(&self, mailbox: &Mailbox<Datum>, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        self.machine.update(self.position(), &self.before[at.id.index()], mailbox, at)
+        Ok(())
     }
 }
 

@@ -396,6 +396,11 @@ pub struct Evidence {
     #[arg(conflicts_with_all = ["only", "list", "show"])]
     #[arg(brief = "Writes the proof record for a service")]
     pub record: Option<Option<PathBuf>>,
+    /// Writes the run that refutes the algorithm, if one is found, as a scenario for `explore` and
+    /// `replay`
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["all", "list", "show"])]
+    #[arg(brief = "Writes a refuting run as a scenario")]
+    pub(crate) save: Option<PathBuf>,
 }
 
 /// The options of `prove` for inference.

@@ -7,9 +7,10 @@ mod server;
 use crate::args::{self, Exports};
 use crate::registry::{Entry, Registry};
 use crate::{Failure, Verdict, scenario, source};
+use heardof_check::Violation;
 use heardof_explorer::explore::{Bounds, Session};
 use heardof_explorer::scenario::model::Model;
-use heardof_explorer::scenario::{Subject, itf, recordings, text};
+use heardof_explorer::scenario::{Subject, import, itf, recordings, text};
 use opening::Opened;
 use std::path::Path;
 use std::time::Duration;
@@ -57,6 +58,29 @@ pub fn subject(entry: &Entry, word: &str) -> Subject {
     Subject { algorithm: entry.name.clone(), file: name.filter(|_| entry.file.is_some()) }
 }
 
+/// Writes a run that refutes `entry` as a scenario.
+pub(crate) fn save(
+    registry: &Registry,
+    entry: &Entry,
+    found: &Violation,
+    path: &Path,
+) -> Result<(), Failure> {
+    let model = &scenario::model(registry, entry)?;
+    let subject = subject(entry, entry.argument());
+    let run = import::counterexample_extended(model, &subject, &found.run, None);
+    let mut run = run.map_err(|why| Failure::usage(format!("--save: {why}")))?;
+    if found.kind == "liveness" {
+        run.expect_liveness(model, found);
+    }
+    write(path, text::print_extended(&run.as_test_extended(model), model.algorithm()))
+}
+
+fn write(path: &Path, text: String) -> Result<(), Failure> {
+    let written = std::fs::write(path, text);
+    written
+        .map_err(|error| Failure::usage(format!("{}: {error}; it was not written", path.display())))
+}
+
 fn export(
     model: &Model<'_>,
     Opened { run, remarks, is_counterexample, .. }: &Opened,
@@ -98,9 +122,7 @@ fn export(
             .map_err(|error| Failure::usage(format!("{}: {error}", folder.display())))?;
     }
     for (path, text) in files {
-        std::fs::write(&path, text).map_err(|error| {
-            Failure::usage(format!("{}: {error}; it was not written", path.display()))
-        })?;
+        write(&path, text)?;
         println!("written: {}", path.display());
     }
     Ok(())

@@ -5,15 +5,13 @@ use crate::registry::Entry;
 use crate::show::program;
 use crate::typed::default_input;
 use heardof_core::ir::SpecKind;
-use heardof_core::machine::{Moment, Stuck, Subject};
-use heardof_core::system::SystemData;
-use heardof_core::{Datum, Faults, Phase, Pid, Set};
+use heardof_core::machine::Stuck;
+use heardof_core::{Datum, Faults, round};
 use heardof_explorer::page::Page;
 use heardof_explorer::page::played::{Start, played, terminates};
 use heardof_explorer::page::story::{Run, Story};
 use heardof_explorer::parameters::{admissible, has_zero};
 use heardof_sim::Chance;
-use std::cell::Cell;
 
 /// How many processes there are, if parameters admit so many: four show majorities and lies, and
 /// can be followed.
@@ -153,7 +151,7 @@ fn starts(entry: &Entry) -> Result<Vec<Start>, Stuck> {
                 else {
                     break;
                 };
-                if may_begin(entry, &parameters, &inputs)? {
+                if round::may_begin(machine, &round::start(machine, &parameters, &inputs)?)? {
                     starts.push(Start { parameters: parameters.clone(), inputs });
                 }
                 if starts.len() == TRIES {
@@ -166,46 +164,4 @@ fn starts(entry: &Entry) -> Result<Vec<Start>, Stuck> {
         }
     }
     Ok(vec![])
-}
-
-/// Whether what has to hold of all inputs together does.
-fn may_begin(entry: &Entry, parameters: &Datum, inputs: &[Datum]) -> Result<bool, Stuck> {
-    let (machine, n, phase) = (&*entry.machine, inputs.len(), Phase::new(0));
-    let coordinator = machine.coordinator(phase, n, parameters)?;
-    let moment = |id| Moment {
-        id,
-        n,
-        round: 0,
-        phase,
-        coordinator,
-        parameters,
-        coin: false,
-        request: None,
-        drew: Cell::new(false),
-    };
-    let first = Pid::all(n)
-        .zip(inputs)
-        .map(|(p, input)| machine.init(input, &moment(p)))
-        .collect::<Result<Vec<Datum>, Stuck>>()?;
-    let kernel: Set<Pid> = Pid::all(n).collect();
-    let system = SystemData {
-        now: first.clone(),
-        first,
-        round: 0,
-        parameters: parameters.clone(),
-        kernel,
-        byzantine: Set::new(),
-    };
-    let initial = machine
-        .algorithm()
-        .specs
-        .iter()
-        .enumerate()
-        .filter(|(_, spec)| spec.kind == SpecKind::Initial);
-    for (k, _) in initial {
-        if !machine.holds(k, Subject::State(&system))? {
-            return Ok(false);
-        }
-    }
-    Ok(true)
 }

@@ -25,12 +25,13 @@ mod write;
 
 use crate::args;
 use crate::brief::{self, Detail};
+use crate::check::for_proof::Violations;
 use crate::check::threads;
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now};
 use crate::stage::{stage, times};
 use crate::ways::Known;
-use crate::{Failure, Verdict, derived, rustc};
+use crate::{Failure, Verdict, derived, explore, rustc};
 use cross_check::Objection;
 use heardof_explorer::warnings;
 use heardof_prove::condition::Problem;
@@ -114,6 +115,7 @@ fn prove_all(
         match compared {
             Ok(_) if stops_at_run(entry, &problem, inferred.as_ref(), args) => {
                 found.verdict = Verdict::Violated;
+                save(registry, entry, inferred.as_ref().and_then(Inferred::violations), args)?;
                 found.earlier.record(entry, Verdict::Violated);
                 recorder.withdraw(entry)?;
             }
@@ -174,6 +176,22 @@ fn stops_at_run(
 
     println!("{}", short::refutation(entry, problem, runs, time.as_secs_f64()));
     true
+}
+
+/// Writes the run that the report shows first, if `--save` asks for it.
+fn save(
+    registry: &Registry,
+    judged: &Entry,
+    runs: Option<&Violations>,
+    args: &args::Prove,
+) -> Result<(), Failure> {
+    let written = entries(registry, args)?.into_iter().find(|entry| entry.name == judged.name);
+    match (&args.evidence.save, written, runs) {
+        (Some(path), Some(entry), Some(runs)) => {
+            explore::save(registry, entry, &runs.first().0, path)
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Prints the object of `--json`, or else the algorithms that `--all` has left out.
@@ -394,6 +412,7 @@ fn report(
     if !args.json {
         print_report(checked, args, problem, &judgement, &inductions, &confirmation, seconds);
     }
+    save(rustc.registry, entry, judgement.runs.as_ref(), args)?;
     recorder.judged(entry, inferred.and_then(Inferred::rewritten), &judgement)?;
     if args.explain || args.html.is_some() {
         let explanations = {

@@ -5,6 +5,7 @@
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::Stuck;
+use heardof_core::round::{self, Act, Round};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Machine, Mailbox, Phase, Pid, Set, Sort};
 use heardof_harness::{Actor, Scene};
@@ -251,29 +252,24 @@ impl<'a> Generator<'a> {
 
 /// Delivers what the actors send, and computes their next states.
 pub(crate) fn execute(machine: &dyn Machine, scene: &mut Scene) -> Result<(), Stuck> {
-    let mut running = vec![];
-    for k in 0..scene.actors.len() {
-        let id = scene.actors[k].id;
-        if scene.heard[0].byzantine.contains(&id) || machine.halted(scene.state(k))? {
-            scene.heard[0].active.remove(&id);
-            continue;
-        }
-        running.push(k);
+    let Scene { systems: [old, new], heard: [sets, _], actors, coordinator, .. } = scene;
+    let round = Round::led_by(*coordinator, machine, &old.parameters, old.round, &old.now);
+    sets.active = round.active(&sets.byzantine)?;
 
-        let outbox = machine.send(scene.position, scene.state(k), &scene.moment(k))?;
-        for receiver in &mut scene.actors {
-            if scene.heard[0].safe[receiver.id.index()].contains(&id)
-                && let Some(message) = outbox.message_to(receiver.id)
-            {
-                receiver.mailbox.deliver(id, message.clone());
-            }
-        }
+    // An actor's mailbox has its forged messages so far.
+    let mut acts = vec![Act::default(); old.now.len()];
+    for Actor { id, request, mailbox, .. } in actors.iter() {
+        let heard = sets.safe[id.index()].union(&mailbox.senders());
+        let forged = mailbox.iter().map(|(q, message)| (q, message.clone())).collect();
+        acts[id.index()] =
+            Act::new(heard, sets.coins[id.index()], request.clone()).with(forged, vec![]);
     }
 
-    for k in running {
-        let Actor { id, mailbox, .. } = &scene.actors[k];
-        let state = machine.update(scene.position, scene.state(k), mailbox, &scene.moment(k))?;
-        scene.systems[1].now[id.index()] = state;
+    let running = sets.active.filter(|p| actors.iter().any(|actor| actor.id == *p));
+    let outboxes = round.outboxes(&acts, &running)?;
+    for Actor { id, mailbox, .. } in actors {
+        *mailbox = round::deliver(*id, &acts[id.index()], &outboxes);
     }
+    new.now = round.execute(&mut acts, &running)?;
     Ok(())
 }

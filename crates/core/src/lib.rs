@@ -30,6 +30,8 @@ pub mod ir;
 pub mod lockstep;
 pub mod machine;
 pub mod program;
+#[doc(hidden)]
+pub mod round;
 mod semantics;
 pub mod trace;
 

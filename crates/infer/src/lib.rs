@@ -209,12 +209,14 @@ pub struct Found {
     pub conjectured: Vec<Function>,
     /// The size of the search.
     pub left: Left,
+    /// The runs behind [`End::Violated`].
+    pub runs: Vec<heardof_check::Violation>,
 }
 
 impl Found {
     fn nothing(algorithm: &Algorithm, end: End) -> Found {
-        let (functions, ways, conjectured, left) = Default::default();
-        Found { functions, algorithm: algorithm.clone(), ways, end, conjectured, left }
+        let (functions, ways, conjectured, left, runs) = Default::default();
+        Found { functions, algorithm: algorithm.clone(), ways, end, conjectured, left, runs }
     }
 }
 

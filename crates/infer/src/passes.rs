@@ -163,7 +163,9 @@ fn design(
         let violated = survey.violated();
         if !violated.is_empty() {
             if scale.is_real() {
-                return Ok(Some((Found::nothing(algorithm, End::Violated(violated)), vec![])));
+                let runs = violated.iter().filter_map(|name| survey.violation(name)).collect();
+                let found = Found { runs, ..Found::nothing(algorithm, End::Violated(violated)) };
+                return Ok(Some((found, vec![])));
             }
             budget.account().goes_on(survey.work(), || "trying the real constants".into());
             continue;
@@ -214,7 +216,7 @@ fn combined(mut earlier: Found, mut later: Found) -> Found {
     earlier.left.reachable += later.left.reachable;
     earlier.left.states += later.left.states;
     earlier.left.inductive = earlier.functions.len();
-    Found { algorithm: later.algorithm, end: later.end, ..earlier }
+    Found { algorithm: later.algorithm, end: later.end, runs: later.runs, ..earlier }
 }
 
 /// Adds the largest part of `spare` that the prover proves easily.

@@ -168,7 +168,8 @@ fn finish(
         (search.sampled_rows() as u64, largest as usize, largest as u32);
     let left =
         Left { drawn, states, explored, reachable: drawn, inductive: functions.len(), searched };
-    Ok((Found { functions, algorithm, ways: refiner.prover.ways, end, conjectured, left }, spare))
+    let ways = refiner.prover.ways;
+    Ok((Found { functions, algorithm, ways, end, conjectured, left, runs: vec![] }, spare))
 }
 
 impl<'a> Refiner<'a> {

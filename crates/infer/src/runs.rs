@@ -11,13 +11,15 @@ use crate::probes::with;
 use crate::rows::{Literal, Row};
 use crate::rust::mentions;
 use crate::scale::Scale;
+use heardof_check::Violation;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind, SpecText, schedule};
 use heardof_core::machine::Subject;
 use heardof_core::program::{Fragment, Program};
+use heardof_core::round::Run;
 use heardof_core::system::SystemData;
 use heardof_core::typed::{Spec, SystemOp, Typed};
-use heardof_core::{Datum, Pid, Sort};
+use heardof_core::{Datum, Machine, Pid, Sort};
 use heardof_prove::witness::random_runs;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use std::collections::BTreeSet;
@@ -215,6 +217,26 @@ impl Runs {
         names
     }
 
+    /// The run that violates a property which [`Runs::violated`] has named, up to that state.
+    pub fn violation(&self, name: &str) -> Option<Violation> {
+        let spec = self.typed.specs.iter().position(|spec| spec.name == name)?;
+        let fails =
+            |state: &SystemData| self.program.holds(spec, Subject::State(state)) == Ok(false);
+        let n = self.states.iter().find(|state| fails(state))?.now.len();
+
+        // The runs are seeded, so the one with that state comes again.
+        let mut found = None;
+        random_runs(&self.typed, n, &mut |mut run| {
+            if let Some(rounds) = run.states.iter().position(fails) {
+                run.acts.truncate(rounds);
+                found = Violation::of_run(&self.program, name, &run);
+                return None;
+            }
+            PHASES.into_iter().max()
+        });
+        found
+    }
+
     /// Adds runs with `n` processes.
     pub fn explore(&mut self, n: i64, share: Share) {
         let typed = &*self.typed.clone();
@@ -230,7 +252,7 @@ impl Runs {
         let mut seen = FxHashSet::default();
         let mut outlines = FxHashMap::<_, usize>::default();
         let mut lengths = PHASES.into_iter().cycle();
-        random_runs(typed, n, &mut |run| {
+        random_runs(typed, n, &mut |Run { states: run, .. }| {
             self.work += ((run.len() + 1) * (n * n + 4)) as u64 * MESSAGE_WORK;
             let stride = (run.len() / rounds / KEPT_PHASES).max(1);
             for state in run.into_iter().filter(|it| (it.round / rounds).is_multiple_of(stride)) {

@@ -62,6 +62,11 @@ impl<'a> Survey<'a> {
         self.runs.violated()
     }
 
+    /// The run that violates one of them.
+    pub fn violation(&self, name: &str) -> Option<heardof_check::Violation> {
+        self.runs.violation(name)
+    }
+
     /// For each condition, whether it holds somewhere in some run, or cannot be evaluated.
     pub fn occur(&mut self, conditions: &[String]) -> Vec<bool> {
         let rounds = self.rounds_with(conditions, usize::MAX).into_iter();

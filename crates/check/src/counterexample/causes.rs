@@ -6,10 +6,9 @@
 //! as lost.
 
 use super::{Counterexample, Round, Scene};
-use heardof_core::machine::{Machine, Moment};
-use heardof_core::mailbox::{Mailbox, Tape};
+use heardof_core::machine::Machine;
+use heardof_core::round::{Act, Outcome};
 use heardof_core::{Datum, Phase, Pid};
-use std::sync::Arc;
 
 /// The causes of all steps of a round.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -81,7 +80,7 @@ impl Counterexample {
                 if scene.active.contains(&p) { scene.causes(p) } else { Ok(Causes::default()) }
             };
             Ok(RoundCauses {
-                coordinator: scene.coordinator,
+                coordinator: scene.plain.coordinator,
                 processes: Pid::all(self.n).map(of_process).collect::<Result<_, String>>()?,
             })
         };
@@ -93,18 +92,22 @@ type Messages = [(Pid, Datum)];
 
 impl Scene<'_> {
     fn causes(&self, p: Pid) -> Result<Causes, String> {
-        let (heard, moment, i) = (self.heard(p)?, self.moment(p), p.index());
+        let (act, i) = (&self.acts[p.index()], p.index());
+        let mailbox = self.plain.mailbox(p, &self.acts).map_err(|why| why.to_string())?;
+        let heard = Vec::from_iter(mailbox.iter().map(|(q, message)| (q, message.clone())));
+
         let after = &self.round.after[i];
-        let reaches = |messages: &Messages, at: &Moment<'_>| {
-            self.outcomes(messages, at).any(|state| state.as_ref() == Some(after))
+        let is_shown = |outcome: &Outcome| outcome.state.as_ref() == Ok(after);
+        let outcomes = |messages: &Messages, act: &Act| {
+            self.plain.outcomes(p, act.clone(), messages.iter().cloned().collect())
         };
-        let suffices = |messages: &Messages| reaches(messages, &moment);
+        let reaches =
+            |messages: &Messages, act: &Act| outcomes(messages, act).any(|it| is_shown(&it));
+        let suffices = |messages: &Messages| reaches(messages, act);
         let without = |messages: &Messages, q: Pid| {
             messages.iter().filter(|(from, _)| *from != q).cloned().collect::<Vec<_>>()
         };
-        let allows_another = |messages: &Messages| {
-            self.outcomes(messages, &moment).any(|state| state.as_ref() != Some(after))
-        };
+        let allows_another = |messages: &Messages| outcomes(messages, act).any(|it| !is_shown(&it));
         let has_choice = allows_another(&heard);
         let is_forged = |q: Pid| self.round.forged[i].get(&q).is_some();
         let is_late = |q: Pid| self.choices(q).late.contains_key(&p);
@@ -121,7 +124,7 @@ impl Scene<'_> {
             needed.extend(is_needed.then_some(*q));
         }
         let mut kept = heard.clone();
-        if self.before[i] == *after {
+        if self.plain.before[i] == *after {
             kept.retain(|(q, _)| (is_forged(*q) || is_late(*q)) && needed.contains(q));
         } else {
             // The messages among which the process chose are kept.
@@ -142,7 +145,7 @@ impl Scene<'_> {
 
         let mut missing = vec![];
         for q in self.active.iter().copied().filter(|q| !self.round.heard[i].contains(q)) {
-            missing.extend(self.sent(q, p)?.map(|message| (q, message)));
+            missing.extend(self.sent(q, p, &self.acts[q.index()])?.map(|message| (q, message)));
         }
         let matters = |more: &Messages| !suffices(&[&heard, more].concat());
         let mut lost: Vec<_> = missing
@@ -158,64 +161,37 @@ impl Scene<'_> {
             let sent_in = is_late(from).then(|| self.phase_of((from, p), &value));
             Message { from, value, is_forged: is_forged(from), sent_in }
         };
-        let mut choices = self.choices(p);
-        let request = choices.request.take();
-        let unasked = self.request(&choices);
+        let choices = self.choices(p);
+        let unasked = self.changed(p, |choices| choices.request = None);
+        let mut flipped = act.clone();
+        flipped.coin ^= true;
         Ok(Causes {
             messages: kept.into_iter().map(message).collect(),
             lost: lost.into_iter().map(message).collect(),
-            coin: self.round.coins[i]
-                .filter(|coin| !reaches(&heard, &Moment { coin: !coin, ..moment.clone() })),
-            request: request.filter(|_| {
-                !reaches(&heard, &Moment { request: unasked.as_ref(), ..moment.clone() })
-            }),
+            coin: self.round.coins[i].filter(|_| !reaches(&heard, &flipped)),
+            request: choices.request.filter(|_| !reaches(&heard, &unasked)),
             restarts: choices.restarts,
             has_choice,
-            chosen: self
-                .runs(&heard, &moment)
-                .find(|(state, _)| state.as_ref() == Some(after))
-                .map_or(vec![], |(_, tape)| tape.chosen_elements()),
-            halts: self.machine.halted(after) == Ok(true),
+            chosen: outcomes(&heard, act)
+                .find(is_shown)
+                .map_or(vec![], |it| it.tape.chosen_elements()),
+            halts: self.plain.machine.halted(after) == Ok(true),
         })
     }
 
     /// The last earlier phase in whose round at this position `from` has sent `message` to `to`.
     fn phase_of(&self, (from, to): (Pid, Pid), message: &Datum) -> Phase {
-        let length = self.machine.algorithm().rounds.len();
+        let machine = self.plain.machine;
+        let length = machine.algorithm().rounds.len();
         let has_sent = |(k, round): &(usize, &Round)| {
-            let sent = || Scene::new(self.machine, self.run, *k).ok()?.current(from, to).ok()?;
+            let sent = || Scene::new(machine, self.run, *k).ok()?.current(from, to).ok()?;
             round.number < self.round.number
-                && round.number % length == self.position()
+                && round.number % length == self.plain.place
                 && sent().as_ref() == Some(message)
         };
 
         let found = self.run.rounds.iter().enumerate().rfind(has_sent);
         let before = self.run.rounds[0].number.saturating_sub(length);
         Phase::new(found.map_or(before, |(_, round)| round.number) / length)
-    }
-
-    /// The next state for each way to break ties; `None` where `update` is stuck.
-    fn outcomes<'a>(
-        &'a self,
-        messages: &Messages,
-        at: &'a Moment<'a>,
-    ) -> impl Iterator<Item = Option<Datum>> + use<'a> {
-        self.runs(messages, at).map(|(state, _)| state)
-    }
-
-    /// The same, each with the tape of its choices.
-    fn runs<'a>(
-        &'a self,
-        messages: &Messages,
-        at: &'a Moment<'a>,
-    ) -> impl Iterator<Item = (Option<Datum>, Arc<Tape>)> + use<'a> {
-        let mailbox: Mailbox<Datum> = messages.iter().cloned().collect();
-        let mut script = Some(vec![]);
-        std::iter::from_fn(move || {
-            let tape = Tape::new(script.take()?);
-            let state = self.update(&mailbox.clone().with_ties(tape.clone()), at).ok();
-            script = tape.next_script();
-            Some((state, tape))
-        })
     }
 }

@@ -12,8 +12,9 @@ use crate::options::CheckError;
 use crate::predicate::set_of;
 use crate::step::Stepper;
 use crate::waiting::Waiting;
-use heardof_core::ir::{Algorithm, Speaks, SpecKind};
-use heardof_core::machine::Stuck;
+use heardof_core::ir::{Algorithm, Speaks, SpecKind, schedule};
+use heardof_core::machine::{Machine, Stuck};
+use heardof_core::round::{self, Run};
 use heardof_core::{Datum, Pid};
 
 fn stuck(why: Stuck) -> CheckError {
@@ -213,6 +214,49 @@ pub(super) fn endless(a: &Algorithm, spec: usize, run: Counterexample, first: us
 const LOOP: &str = "; the run repeats for ever from round ";
 
 impl Violation {
+    /// The violation of a property of states after the acts of `run`. **No stable API.**
+    #[doc(hidden)]
+    pub fn of_run(machine: &dyn Machine, property: &str, run: &Run) -> Option<Violation> {
+        let start = run.states.first()?;
+        let mut rounds = vec![];
+        for (acts, [before, after]) in run.acts.iter().zip(run.states.array_windows()) {
+            let plain = round::Round::after(machine, before).ok()?;
+            rounds.push(Round {
+                number: plain.number,
+                name: machine.algorithm().rounds[plain.place].name.clone(),
+                heard: acts.iter().map(|act| act.heard.clone()).collect(),
+                forged: acts.iter().map(|act| act.forged.clone()).collect(),
+                coins: acts.iter().map(|act| act.coin.then_some(true)).collect(),
+                requests: acts.iter().map(|act| act.request.clone()).collect(),
+                ties: acts.iter().map(|act| act.ties.clone()).collect(),
+                good: false,
+                after: after.now.clone(),
+            });
+        }
+
+        // Each state names only the coordinator of its own phase.
+        let leader = |state| Some(round::Round::after(machine, state).ok()?.coordinator);
+        let firsts = run.states.iter().step_by(machine.algorithm().rounds.len());
+        let leaders: Vec<Pid> = firsts.map(leader).collect::<Option<_>>()?;
+        let parameters = match schedule::is_scheduled(machine.algorithm()) {
+            true => schedule::with_schedule(schedule::given(&start.parameters), &leaders),
+            false => start.parameters.clone(),
+        };
+
+        let run = Counterexample {
+            n: start.now.len(),
+            parameters,
+            inputs: run.inputs.clone(),
+            initially: start.first.clone(),
+            before: start.now.clone(),
+            rounds,
+            byzantine: start.byzantine.clone(),
+            stuck: None,
+        };
+        let explanation = format!("`{property}` does not hold");
+        Some(Violation { property: property.into(), kind: "property", explanation, run })
+    }
+
     /// The first round of the loop, if the run never terminates: the states after the last round
     /// are those before this one.
     pub fn loop_start(&self) -> Option<usize> {

@@ -68,9 +68,12 @@ impl Violations {
     }
 
     /// The run that says most: one that breaks a property, if there is one.
+    pub fn first(&self) -> &(Violation, String) {
+        self.found.iter().find(|(violation, _)| is_fatal(violation)).unwrap_or(&self.found[0])
+    }
+
     pub fn first_text(&self, entry: &Entry) -> String {
-        let first = self.found.iter().position(|(violation, _)| is_fatal(violation)).unwrap_or(0);
-        self.text(entry, &self.found[first..=first])
+        self.text(entry, std::slice::from_ref(self.first()))
     }
 
     fn text(&self, entry: &Entry, shown: &[(Violation, String)]) -> String {

@@ -3,12 +3,10 @@
 use crate::registry::Entry;
 use crate::typed::default_input;
 use crate::{Failure, args};
-use heardof_core::ir::SpecKind;
-use heardof_core::machine::{Moment, Stuck, Subject};
+use heardof_core::machine::Stuck;
 use heardof_core::process::Faults;
 use heardof_core::system::SystemData;
-use heardof_core::{Datum, Machine, Phase, Pid, Set};
-use std::cell::Cell;
+use heardof_core::{Datum, Machine, Pid, Set, round};
 
 /// The values in a list that was split at every comma, including those inside brackets.
 fn rejoined(pieces: &[String]) -> Vec<String> {
@@ -67,37 +65,13 @@ fn may_begin(
     parameters: &Datum,
     faulty: &Set<Pid>,
 ) -> Result<bool, Stuck> {
-    let (n, phase) = (inputs.len(), Phase::new(0));
-    let coordinator = machine.coordinator(phase, n, parameters)?;
-    let moment = |id| Moment {
-        id,
-        n,
-        round: 0,
-        phase,
-        coordinator,
-        parameters,
-        coin: false,
-        request: None,
-        drew: Cell::new(false),
-    };
-    let first = Pid::all(n)
-        .zip(inputs)
-        .map(|(id, input)| machine.init(input, &moment(id)))
-        .collect::<Result<Vec<_>, _>>()?;
-    let (parameters, kernel) = (parameters.clone(), Pid::all(n).collect());
-    let byzantine = if matches!(machine.faults(&parameters)?, Faults::Byzantine { .. }) {
+    let byzantine = if matches!(machine.faults(parameters)?, Faults::Byzantine { .. }) {
         faulty.clone()
     } else {
         Set::new()
     };
-    let system = SystemData { now: first.clone(), first, round: 0, parameters, kernel, byzantine };
-    let mut initial = machine
-        .algorithm()
-        .specs
-        .iter()
-        .enumerate()
-        .filter(|(_, spec)| spec.kind == SpecKind::Initial);
-    initial.try_fold(true, |holds, (k, _)| Ok(holds && machine.holds(k, Subject::State(&system))?))
+    let system = SystemData { byzantine, ..round::start(machine, parameters, inputs)? };
+    round::may_begin(machine, &system)
 }
 
 #[cfg(test)]

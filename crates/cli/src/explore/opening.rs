@@ -198,8 +198,11 @@ impl Opening<'_> {
                 entry.name
             )));
         };
-        let run = import::counterexample_extended(model, self.subject, &found.run, args.late)
+        let mut run = import::counterexample_extended(model, self.subject, &found.run, args.late)
             .map_err(Failure::usage)?;
+        if found.kind == "liveness" {
+            run.expect_liveness(model, found);
+        }
         Ok(self.counterexample(run, format!("A counterexample of `check`: {}.", found.explanation)))
     }
 

@@ -8,7 +8,7 @@ use super::judgement::Judgement;
 use super::{cross_check, write};
 use crate::check::for_proof::Violations;
 use crate::registry::{Entry, Registry};
-use crate::show::now;
+use crate::show::{now, program};
 use crate::stage::stage;
 use crate::{Failure, Verdict, args};
 use heardof_check::scope::counted;
@@ -104,6 +104,10 @@ pub fn of(
     drop(stage);
     let (mut found, violations) =
         (found.map_err(|e| Failure::usage(e.to_string()))?, violations.into_inner());
+    let command = format!("{} prove {}", program(), entry.argument());
+    let sampled = found.runs.iter().map(|run| (run.clone(), command.clone())).collect();
+    let violations = violations.or_else(|| Violations::new(&interpreted, sampled));
+
     // The invariants of a wrong algorithm only distract from its run.
     if violations.is_some() {
         found.functions.clear();
@@ -247,11 +251,6 @@ impl Inferred {
             End::OutOfTime(names) => {
                 format!("{} in time\nhelp: raise --budget, or {help}\n", lacking(names))
             }
-            End::Violated(names) => format!(
-                "a long random run violates {}, so no invariant can help\nhelp: to see such a run, \
-                 use `check` with smaller constants or more --phases\n",
-                list(names)
-            ),
             _ => String::new(),
         }
     }

@@ -36,11 +36,11 @@ use crate::heard_of::HeardOfData;
 use crate::ir::{Speaks, SpecKind};
 use crate::machine::{Compiled, Moment, Native, Stuck, Subject};
 use crate::process::Faults;
+use crate::round::{Act, Round};
 use crate::signatures::Knowledge;
 use crate::spec::Specified;
 use crate::system::SystemData;
-use crate::{Phase, Pid, Set};
-use std::cell::Cell;
+use crate::{Pid, Set};
 use std::fmt;
 
 /// Runs the lock-step model on the heard-of sets of `traces`, recorded by processes that ran `P`
@@ -187,31 +187,20 @@ impl<'a> Run<'a> {
         let faults = machine.faults(&parameters).map_err(stuck)?;
         let byzantine = byzantine(&traces, forgeries.unwrap_or(&Forgeries::default()), faults)?;
         let is_absent = |p: &Pid| traces[p.index()].is_none() && !byzantine.contains(p);
-        let coordinator = machine.coordinator(Phase::new(0), n, &parameters).map_err(stuck)?;
         let read =
             |trace: &Trace| value(&trace.source, "input", &trace.header.input, &algorithm.input);
         let inputs = traces
             .iter()
             .map(|trace| read(trace.unwrap_or(&all[0])))
             .collect::<Result<Vec<Datum>, _>>()?;
-        let moment = |id: Pid| {
-            let coin = traces[id.index()].and_then(|t| {
+        let act = |trace: &Option<&Trace>| {
+            let coin = trace.and_then(|t| {
                 t.rounds.first().map_or(t.sending.as_ref().and_then(|s| s.coin), |r| r.coin)
             });
-            let (phase, coin, drew) = (Phase::new(0), coin.unwrap_or(false), Cell::new(false));
-            Moment {
-                id,
-                n,
-                round: 0,
-                phase,
-                coordinator,
-                parameters: &parameters,
-                coin,
-                request: None,
-                drew,
-            }
+            Act::new(Set::new(), coin.unwrap_or(false), None)
         };
-        let moments: Vec<Moment<'_>> = Pid::all(n).map(moment).collect();
+        let acts = Vec::from_iter(traces.iter().map(act));
+        let moments = Round::new(machine, &parameters, 0, &inputs).map_err(stuck)?.moments(&acts);
         let mut processes: Vec<(&Datum, &Moment<'_>)> = inputs.iter().zip(&moments).collect();
         let (mut model, mut outside) = (start(machine, &processes), None);
         if model.is_err() && traces.iter().any(Option::is_none) {
@@ -332,28 +321,17 @@ impl<'a> Run<'a> {
     }
 
     fn round(&mut self, round: usize, recorded: &Recorded<'_>) -> Result<(), Stuck> {
-        let (n, rounds) = (self.traces.len(), self.machine.algorithm().rounds.len());
-        let (k, phase, parameters) =
-            (round % rounds, Phase::new(round / rounds), &self.found.last.parameters.clone());
-        let coordinator = self.machine.coordinator(phase, n, parameters)?;
-        let moment = |id: Pid| {
-            let (coin, request) = (
-                recorded.coins[id.index()],
-                recorded.requests[id.index()].as_ref().map(|(_, request)| request),
-            );
-            Moment {
-                id,
-                n,
-                round,
-                phase,
-                coordinator,
-                parameters,
-                coin,
-                request,
-                drew: Cell::new(false),
-            }
+        let n = self.traces.len();
+        let parameters = &self.found.last.parameters.clone();
+        let act = |(coin, request): (&bool, &Option<(_, Datum)>)| {
+            Act::new(Set::new(), *coin, request.as_ref().map(|(_, request)| request.clone()))
         };
-        let moments: Vec<Moment<'_>> = Pid::all(n).map(moment).collect();
+        let acts = Vec::from_iter(recorded.coins.iter().zip(&recorded.requests).map(act));
+
+        // The model keeps the states, and a context needs only their number.
+        let states = vec![Datum::Unit; n];
+        let plain = Round::new(self.machine, parameters, round, &states)?;
+        let (k, moments) = (plain.place, plain.moments(&acts));
         let (heard, safe) = self.heard_of_sets(k, recorded, &moments);
         let now = HeardOfData {
             safe,

@@ -8,6 +8,7 @@ use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{Algorithm, SpecKind, adversary};
 use heardof_core::machine::{Interpreted, Machine, Stuck, Subject};
 use heardof_core::process::Faults;
+use heardof_core::round::Act;
 use heardof_core::system::SystemData;
 use heardof_core::typed::Effects;
 use heardof_core::{Bounds, Map, Pid, Set};
@@ -66,10 +67,7 @@ pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Re
 
     let (n, parameters) = (start.inputs.len(), &start.parameters);
     let mut teller = Teller::new(machine, n, parameters, vec![None; n]);
-    let mut first = vec![];
-    for (p, input) in Pid::all(n).zip(&start.inputs) {
-        first.push(machine.init(input, &teller.moment(p, 0, None, None)?)?);
-    }
+    let first = heardof_core::round::start(machine, parameters, &start.inputs)?.now;
     let faults = if bad > 0 { machine.faults(parameters)? } else { Faults::Benign };
     let liar = matches!(faults, Faults::Byzantine { at_most: 1.. }).then(|| Pid::new(n - 1));
     let corrupted = if let Faults::Value { at_most } = faults { at_most } else { 0 };
@@ -104,12 +102,14 @@ pub fn played(machine: &dyn Machine, start: &Start, bad: usize, seed: u64) -> Re
             break;
         }
         let round = play.round(number, number < bad, &active, &teller.states)?;
-        let given = |(p, (heard, forged)): (Pid, (Set<Pid>, Map<Pid, Datum>))| Given {
-            part: if Some(p) == liar { Part::Away } else { Part::Acts },
-            heard: heard.iter().copied().collect(),
-            forged,
-            coin: play.earlier.as_ref().filter(|_| tosses).map(|round| round.coins[p.index()]),
-            ..Given::default()
+        let given = |(p, (heard, forged)): (Pid, (Set<Pid>, Map<Pid, Datum>))| {
+            let coin = play.earlier.as_ref().filter(|_| tosses).map(|round| round.coins[p.index()]);
+            Given {
+                part: if Some(p) == liar { Part::Away } else { Part::Acts },
+                act: Act::new(heard, coin == Some(true), None).with(forged, vec![]),
+                has_tossed: coin.is_some(),
+                ..Given::default()
+            }
         };
         let given: Vec<Given> =
             Pid::all(n).zip(round.heard.into_iter().zip(round.forged)).map(given).collect();

@@ -10,12 +10,11 @@ use heardof_check::Violation;
 use heardof_core::datum::Datum;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::{Choices, Extension, is_hidden, visible};
-use heardof_core::machine::{Compiled, Machine, Moment, Stuck};
-use heardof_core::mailbox::{Mailbox, Outbox, Tape};
+use heardof_core::machine::{Compiled, Machine, Stuck};
+use heardof_core::round::{self, Act, Outboxes};
 use heardof_core::trace::{self, Forgeries, Trace};
 use heardof_core::typed::Effects;
-use heardof_core::{Map, Phase, Pid, Set, Sort};
-use std::cell::Cell;
+use heardof_core::{Pid, Set, Sort};
 use std::collections::BTreeMap;
 
 /// How far a process gets in a round.
@@ -35,14 +34,11 @@ pub(super) enum Part {
 pub(super) struct Given {
     pub(super) part: Part,
     pub(super) came_back: bool,
-    pub(super) heard: Vec<Pid>,
-    /// What it hears instead of what was sent, by sender.
-    pub(super) forged: Map<Pid, Datum>,
-    pub(super) coin: Option<bool>,
-    pub(super) ties: Vec<usize>,
+    pub(super) act: Act,
+    /// Whether it has read its coin.
+    pub(super) has_tossed: bool,
     /// The recorded digest of its state after the round, which determines its choices.
     pub(super) digest: Option<u64>,
-    pub(super) request: Option<Datum>,
 }
 
 /// The run that shows a violation. One with late messages or restarts is an error: it needs
@@ -65,17 +61,14 @@ pub fn violation_extended(
         process.byzantine = found.byzantine.contains(&Pid::new(p));
     }
     for round in &found.rounds {
-        let one = |p: usize| Given {
-            part: if found.byzantine.contains(&Pid::new(p)) { Part::Away } else { Part::Acts },
-            came_back: false,
-            heard: round.heard[p].iter().copied().collect(),
-            forged: round.forged[p].clone(),
-            coin: round.coins[p],
-            ties: round.ties[p].clone(),
-            digest: None,
-            request: round.requests[p].clone(),
+        let one = |(p, act): (Pid, Act)| Given {
+            part: if found.byzantine.contains(&p) { Part::Away } else { Part::Acts },
+            act,
+            has_tossed: round.coins[p.index()].is_some(),
+            ..Given::default()
         };
-        teller.round(round.number, &(0..found.n).map(one).collect::<Vec<_>>())?;
+        teller
+            .round(round.number, &Vec::from_iter(Pid::all(found.n).zip(round.acts()).map(one)))?;
         teller.run.rounds.last_mut().expect("it was just added").good = round.good;
     }
     let after = found.rounds.last().map_or(0, |round| round.number + 1);
@@ -121,8 +114,9 @@ pub fn traces(
             .rounds
             .first()
             .map_or(trace.sending.as_ref().and_then(|sending| sending.coin), |record| record.coin);
-        let state = machine
-            .init(&read(&trace.header.input, &a.input)?, &teller.moment(p, 0, coin, None)?)?;
+        let (states, act) = (teller.known_states(), Act::new(Set::new(), coin == Some(true), None));
+        let at = round::Round::new(machine, &parameters, 0, &states)?.moment(p, &act);
+        let state = machine.init(&read(&trace.header.input, &a.input)?, &at)?;
         teller.run.processes[p.index()].start = texts(Some(&state));
         teller.states[p.index()] = Some(state);
     }
@@ -153,29 +147,25 @@ fn given(
     let came_back = trace.recovered.contains(&round);
     let asked =
         |text: &Option<String>| text.as_ref().map(|text| read(text, &a.request)).transpose();
-    Ok(match (trace.rounds.get(round), &trace.sending) {
-        (Some(record), _) => Given {
-            part: Part::Acts,
-            came_back,
-            heard: record.heard.iter().map(|(q, _)| *q).collect(),
-            forged: record.heard.iter().filter_map(forged).collect::<Result<_, _>>()?,
-            coin: record.coin,
-            digest: Some(record.state),
-            request: asked(&record.request)?,
-            ..Given::default()
-        },
-        (None, sending) if round == trace.rounds.len() => {
-            let sending = sending.as_ref().filter(|sending| sending.round == round);
-            let request = sending.map_or(Ok(None), |sending| asked(&sending.request))?;
-            Given {
-                part: Part::Sends,
-                came_back,
-                coin: sending.and_then(|sending| sending.coin),
-                request,
-                ..Given::default()
-            }
+    let (part, coin, request) = match (trace.rounds.get(round), &trace.sending) {
+        (Some(record), _) => (Part::Acts, record.coin, asked(&record.request)?),
+        _ if round > trace.rounds.len() => return Ok(Given::default()),
+        (None, Some(sent)) if sent.round == round => {
+            (Part::Sends, sent.coin, asked(&sent.request)?)
         }
-        _ => Given::default(),
+        (None, _) => (Part::Sends, None, None),
+    };
+
+    let record = trace.rounds.get(round);
+    let heard = record.iter().flat_map(|record| &record.heard);
+    let mut act = Act::new(heard.clone().map(|(q, _)| *q).collect(), coin == Some(true), request);
+    act.forged = heard.filter_map(forged).collect::<Result<_, _>>()?;
+    Ok(Given {
+        part,
+        came_back,
+        act,
+        has_tossed: coin.is_some(),
+        digest: record.map(|it| it.state),
     })
 }
 
@@ -257,69 +247,31 @@ impl<'a> Teller<'a> {
         (self.run.with_roles(self.parameters), self.disturbances)
     }
 
-    pub(super) fn moment<'m>(
-        &self,
-        id: Pid,
-        round: usize,
-        coin: Option<bool>,
-        request: Option<&'m Datum>,
-    ) -> Result<Moment<'m>, Stuck>
-    where
-        'a: 'm,
-    {
-        let phase = Phase::new(round / self.machine.algorithm().rounds.len());
-        let coordinator = self.machine.coordinator(phase, self.n, self.parameters)?;
-        let (n, parameters, coin) = (self.n, self.parameters, coin.unwrap_or(false));
-        Ok(Moment {
-            id,
-            n,
-            round,
-            phase,
-            coordinator,
-            parameters,
-            coin,
-            request,
-            drew: Cell::new(false),
-        })
-    }
-
-    /// What each process sends in a round; `None`: nothing is known of it, or it has halted.
-    fn sent(&self, number: usize, given: &[Given]) -> Result<Vec<Option<Outbox<Datum>>>, Stuck> {
-        let k = number % self.machine.algorithm().rounds.len();
-        let heard: Set<Pid> = given.iter().flat_map(|given| given.heard.iter().copied()).collect();
-        let one = |q: Pid| {
-            let mine = &given[q.index()];
-            match &self.states[q.index()] {
-                // A process that did not finish the round is known to have sent only the messages
-                // that were heard.
-                Some(state)
-                    if (mine.part == Part::Acts || heard.contains(&q))
-                        && !self.machine.halted(state)? =>
-                {
-                    self.machine
-                        .send(k, state, &self.moment(q, number, mine.coin, mine.request.as_ref())?)
-                        .map(Some)
-                }
-                _ => Ok(None),
-            }
-        };
-        Pid::all(self.n).map(one).collect()
+    /// The states, with `()` where nothing is known.
+    fn known_states(&self) -> Vec<Datum> {
+        self.states.iter().map(|state| state.clone().unwrap_or(Datum::Unit)).collect()
     }
 
     /// Records the messages that are sent in a round, whatever arrives in their place.
-    fn remember(&mut self, number: usize, given: &[Given]) -> Result<(), Stuck> {
+    fn remember(
+        &mut self,
+        round: round::Round<'_>,
+        acts: &[Act],
+        senders: &Set<Pid>,
+    ) -> Result<(), Stuck> {
         let a = self.machine.algorithm();
-        let Some(extension) = Extension::of(a).filter(Extension::has_late_messages) else {
+        if !Extension::of(a).is_some_and(|extension| extension.has_late_messages()) {
             return Ok(());
-        };
+        }
 
-        let (k, phase) = (number % a.rounds.len(), number / a.rounds.len());
-        let on_time = |mine: &Given| {
-            let mut choices = Choices::in_round(k, mine.request.as_ref());
+        let (k, phase) = (round.place, round.phase().number());
+        let mut on_time = acts.to_vec();
+        for act in &mut on_time {
+            let mut choices = Choices::in_round(k, act.request.as_ref());
             choices.late.clear();
-            Given { request: extension.request(k, &choices), ..mine.clone() }
-        };
-        let outboxes = self.sent(number, &Vec::from_iter(given.iter().map(on_time)))?;
+            act.request = choices.into_request(a, k);
+        }
+        let outboxes = round.outboxes(&on_time, senders)?;
 
         for (from, outbox) in Pid::all(self.n).zip(outboxes) {
             let entry = |to: Pid| Some((k, from, to, outbox.as_ref()?.message_to(to)?.clone()));
@@ -342,80 +294,83 @@ impl<'a> Teller<'a> {
     }
 
     pub(super) fn round(&mut self, number: usize, given: &[Given]) -> Result<(), Stuck> {
-        let a = self.machine.algorithm();
-        let (k, phase) = (number % a.rounds.len(), number / a.rounds.len());
-        let sent = self.sent(number, given)?;
-        let (mut steps, mut states) = (vec![], self.states.clone());
+        let before = self.known_states();
+        let round = round::Round::new(self.machine, self.parameters, number, &before)?;
+        let unknown = Pid::all(self.n).filter(|p| self.states[p.index()].is_none()).collect();
+        let active = round.active(&unknown)?;
+
+        // A process that did not finish the round is known to have sent only the messages that were
+        // heard.
+        let acts = Vec::from_iter(given.iter().map(|mine| mine.act.clone()));
+        let is_heard = |q: &Pid| acts.iter().any(|act| act.heard.contains(q));
+        let senders = active.filter(|q| given[q.index()].part == Part::Acts || is_heard(q));
+        let sent = round.outboxes(&acts, &senders)?;
+
+        let mut steps = vec![];
         for (p, mine) in Pid::all(self.n).zip(given) {
-            let state = self.states[p.index()].as_ref();
-            let halted = state.map_or(Ok(true), |state| self.machine.halted(state))?;
-            if let (Part::Acts, Some(_), true) = (mine.part, state, halted) {
+            let mut step = Step { came_back: mine.came_back, ..Step::default() };
+            if mine.part == Part::Acts && active.contains(&p) {
+                self.states[p.index()] = Some(self.step(round, p, given, &sent, &mut step)?);
+            } else if mine.part == Part::Acts && !unknown.contains(&p) {
                 self.run.processes[p.index()].end.get_or_insert((number, End::Halted));
             }
-            let mut step =
-                Step { came_back: mine.came_back, after: texts(state), ..Step::default() };
-            if let (Part::Acts, Some(state), false) = (mine.part, state, halted) {
-                let mut mailbox = Mailbox::default();
-                for q in Pid::all(self.n) {
-                    let (as_sent, instead) = (
-                        sent[q.index()].as_ref().and_then(|outbox| outbox.message_to(p)),
-                        mine.forged.get(&q),
-                    );
-                    let heard = mine.heard.contains(&q);
-                    let Some(message) = instead.filter(|_| heard).or(as_sent) else { continue };
-                    let said = Message {
-                        from: q.index(),
-                        text: message.to_string(),
-                        forged: heard && instead.is_some(),
-                    };
-                    if heard {
-                        mailbox.deliver(q, message.clone());
-                        step.heard.push(said);
-
-                        let late = self.late(k, (q, p), given[q.index()].request.as_ref(), message);
-                        let key = (number, q.index(), p.index());
-                        self.disturbances.late.extend(late.map(|late| (key, late)));
-                    } else if given[q.index()].part == Part::Acts {
-                        step.missed.push(said);
-                    }
-                }
-                let mailbox = if mine.ties.is_empty() {
-                    mailbox
-                } else {
-                    mailbox.with_ties(Tape::new(mine.ties.clone()))
-                };
-                let now = self.moment(p, number, mine.coin, mine.request.as_ref())?;
-                let after = match self.compiled.zip(mine.digest) {
-                    Some((machine, digest)) => {
-                        trace::recorded_update(machine, k, state, &mailbox, &now, digest)?
-                    }
-                    None => self.machine.update(k, state, &mailbox, &now)?,
-                };
-                (step.acts, step.coin, step.ties) = (true, mine.coin, mine.ties.clone());
-                let choices = Choices::in_round(k, mine.request.as_ref());
-                step.request = choices.request.as_ref().map(Datum::to_string);
-                self.disturbances.restarts.extend(choices.restarts.then_some((number, p.index())));
-                step.after = texts(Some(&after));
-                states[p.index()] = Some(after);
-            }
-            steps.push(step);
+            steps.push(Step { after: texts(self.states[p.index()].as_ref()), ..step });
         }
-        let coordinator = if self.led {
-            Some(self.machine.coordinator(Phase::new(phase), self.n, self.parameters)?.index())
-        } else {
-            None
-        };
+
         self.run.rounds.push(Round {
             number,
-            name: a.rounds[k].name.clone(),
-            phase,
-            coordinator,
+            name: self.machine.algorithm().rounds[round.place].name.clone(),
+            phase: round.phase().number(),
+            coordinator: self.led.then_some(round.coordinator.index()),
             good: false,
             steps,
         });
-        self.remember(number, given)?;
-        self.states = states;
-        Ok(())
+        self.remember(round, &acts, &senders)
+    }
+
+    /// Describes the round of `p` in `step`, and returns its next state.
+    fn step(
+        &mut self,
+        round: round::Round<'_>,
+        p: Pid,
+        given: &[Given],
+        sent: &Outboxes,
+        step: &mut Step,
+    ) -> Result<Datum, Stuck> {
+        let Given { act, has_tossed, digest, .. } = &given[p.index()];
+        let (k, number) = (round.place, round.number);
+        let mailbox = round::deliver(p, act, sent);
+
+        for (q, sender) in Pid::all(self.n).zip(given) {
+            let said = |message: &Datum, forged| Message {
+                from: q.index(),
+                text: message.to_string(),
+                forged,
+            };
+            if let Some(message) = mailbox.get(q) {
+                step.heard.push(said(message, act.forged.get(&q).is_some()));
+                let late = self.late(k, (q, p), sender.act.request.as_ref(), message);
+                self.disturbances
+                    .late
+                    .extend(late.map(|late| ((number, q.index(), p.index()), late)));
+            } else if let (Some(outbox), Part::Acts) = (&sent[q.index()], sender.part) {
+                step.missed.extend(outbox.message_to(p).map(|message| said(message, false)));
+            }
+        }
+
+        let choices = Choices::in_round(k, act.request.as_ref());
+        (step.acts, step.coin, step.ties) =
+            (true, has_tossed.then_some(act.coin), act.ties.clone());
+        step.request = choices.request.as_ref().map(Datum::to_string);
+        self.disturbances.restarts.extend(choices.restarts.then_some((number, p.index())));
+
+        match self.compiled.zip(*digest) {
+            Some((machine, digest)) => {
+                let (state, at) = (&round.before[p.index()], round.moment(p, act));
+                trace::recorded_update(machine, k, state, &mailbox, &at, digest)
+            }
+            None => round.update(p, act, &mailbox).state,
+        }
     }
 }
 

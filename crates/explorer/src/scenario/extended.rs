@@ -18,6 +18,8 @@ pub struct ExtendedScenario {
     pub(crate) always: Vec<String>,
     /// From the first round of the run on.
     pub(crate) rounds: Vec<ExtendedChoices>,
+    /// The number of the round from which the run repeats for ever.
+    pub(crate) loop_from: Option<usize>,
 }
 
 /// What is chosen about late messages before the first round.
@@ -70,7 +72,7 @@ pub(crate) enum ExtendedLink {
 impl ExtendedScenario {
     /// The same as a [`Scenario`]. `None` if that would lose a statement.
     pub fn to_plain(&self) -> Option<Scenario> {
-        self.is_plain().then(|| Scenario {
+        (self.is_plain() && self.loop_from.is_none()).then(|| Scenario {
             subject: self.subject.clone(),
             setup: self.setup.clone(),
             always: self.always.clone(),
@@ -95,7 +97,7 @@ impl ExtendedScenario {
 impl From<Scenario> for ExtendedScenario {
     fn from(Scenario { subject, setup, always, rounds }: Scenario) -> ExtendedScenario {
         let rounds = rounds.into_iter().map(ExtendedChoices::from).collect();
-        ExtendedScenario { subject, setup, late: LateSetup::default(), always, rounds }
+        ExtendedScenario { subject, setup, always, rounds, ..ExtendedScenario::default() }
     }
 }
 

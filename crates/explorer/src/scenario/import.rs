@@ -15,6 +15,7 @@ use heardof_check::run::onward::forgeable;
 use heardof_check::{Counterexample, Values};
 use heardof_core::ir::adversary::{self, Extension, is_hidden, visible};
 use heardof_core::ir::{Algorithm, schedule};
+use heardof_core::round::Act;
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Map, Phase, Pid, Set};
 use heardof_prove::refutation::Witness;
@@ -52,9 +53,12 @@ impl From<Given> for ExtendedGiven {
 }
 
 /// Takes the late messages and the restarts out of the requests of an extended machine.
-fn unpacked(model: &Model<'_>, round: usize, given: Vec<Given>) -> Vec<ExtendedGiven> {
+fn unpacked(model: &Model<'_>, round: usize, acts: Vec<Act>) -> Vec<ExtendedGiven> {
     let place = round % model.algorithm().rounds.len();
-    let mut given = Vec::from_iter(given.into_iter().map(ExtendedGiven::from));
+    let given = |Act { heard, forged, coin, request, ties, .. }| {
+        ExtendedGiven::from(Given { heard, forged, coin, request, ties })
+    };
+    let mut given = Vec::from_iter(acts.into_iter().map(given));
     for p in Pid::all(given.len()) {
         let chosen = adversary::Choices::in_round(place, given[p.index()].base.request.as_ref());
         given[p.index()].base.request = chosen.request;
@@ -241,14 +245,7 @@ pub(crate) fn extend_extended(
     found: &Counterexample,
 ) -> Result<(), ConversionError> {
     for round in &found.rounds {
-        let one = |p: usize| Given {
-            heard: round.heard[p].clone(),
-            forged: round.forged[p].clone(),
-            coin: round.coins[p] == Some(true),
-            request: round.requests[p].clone(),
-            ties: round.ties[p].clone(),
-        };
-        let given = unpacked(model, round.number, (0..found.n).map(one).collect());
+        let given = unpacked(model, round.number, round.acts());
         let choices = choices_extended(model, run, &given);
         append_extended(model, run, choices.map(|(choices, _)| choices))?;
         let now = &run.frames().last().expect("a round was appended").state.now;
@@ -477,15 +474,8 @@ pub fn witness_extended(
         begin_extended(model, subject, setup, LateSetup { bound: None, sent })?
     };
     if !witness.round.is_empty() {
-        let given = witness.round.iter().cloned();
-        let given = given.map(|act| Given {
-            heard: act.heard,
-            forged: act.forged,
-            coin: act.coin,
-            request: act.request,
-            ties: act.ties,
-        });
-        let choices = choices_extended(model, &run, &unpacked(model, state.round, given.collect()));
+        let choices =
+            choices_extended(model, &run, &unpacked(model, state.round, witness.round.clone()));
         append_extended(model, &mut run, choices.map(|(choices, _)| choices))?;
     }
     Ok(run)

@@ -43,8 +43,10 @@ pub fn trace(model: &Model<'_>, run: &Run) -> String {
         "source": subject.file.as_ref().unwrap_or(&subject.algorithm), "description": format!("A run of {}, exported by Heardof", algorithm.name),
     });
     let states: Vec<String> = states.iter().enumerate().map(indexed).collect();
+    let lasso =
+        run.loop_frame(model).map_or(String::new(), |index| format!(",\n\"loop\": {index}"));
     format!(
-        "{{\n\"#meta\": {meta},\n\"vars\": {},\n\"states\": [\n{}\n]\n}}\n",
+        "{{\n\"#meta\": {meta},\n\"vars\": {},\n\"states\": [\n{}\n]{lasso}\n}}\n",
         json!(variables),
         states.join(",\n")
     )

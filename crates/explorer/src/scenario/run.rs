@@ -106,6 +106,25 @@ impl Run {
         self.replace_extended(model, scenario);
     }
 
+    /// Makes the run of a violation of liveness expect that claim at its end, and repeat its loop.
+    pub fn expect_liveness(&mut self, model: &Model<'_>, violation: &heardof_check::Violation) {
+        let mut scenario = self.scenario.clone();
+        let last = scenario.rounds.last_mut();
+        let expected = last.map_or(&mut scenario.setup.expected, |last| &mut last.base.expected);
+        expected.push(Expectation::Holds(violation.property.clone()));
+        scenario.loop_from = violation.loop_start();
+        self.replace_extended(model, scenario);
+    }
+
+    /// The frame to which the last one returns. An edit may have opened the loop of the scenario.
+    pub(crate) fn loop_frame(&self, model: &Model<'_>) -> Option<usize> {
+        let index = self.scenario.loop_from?.checked_sub(self.scenario.setup.first_round())?;
+        let [first, .., last] = self.frames().get(index..)? else { return None };
+        let is_whole =
+            (last.state.round - first.state.round).is_multiple_of(model.algorithm().rounds.len());
+        (is_whole && !last.is_stuck() && first.state.now == last.state.now).then_some(index)
+    }
+
     /// Changes to another scenario of the same model.
     pub fn replace(&mut self, model: &Model<'_>, scenario: Scenario) {
         self.replace_extended(model, scenario.into());
@@ -257,6 +276,10 @@ impl Run {
                 .filter(|_| self.frames.is_ok())
                 .filter_map(|name| self.always(model, name)),
         );
+        if self.scenario.loop_from.is_some() && self.loop_frame(model).is_none() {
+            let text = "`repeat` has no effect: the run does not return to that state";
+            findings.push((None, Finding::new(Kind::Note, text)));
+        }
         let specs = self.machine(model).algorithm().specs.iter().enumerate();
         let claims = specs
             .filter(|(k, spec)| role(spec) == Some(Role::Claim) && self.is_evaluated(*k))

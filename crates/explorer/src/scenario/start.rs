@@ -12,11 +12,11 @@ use super::{MAX_PROCESSES, Origin, Setup};
 use heardof_core::datum::leak_names;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, schedule};
-use heardof_core::machine::{Machine, Moment};
+use heardof_core::machine::Machine;
+use heardof_core::round::{Act, Round};
 use heardof_core::system::SystemData;
 use heardof_core::{Bounds, Datum, Faults, Phase, Pid, Sort};
 use heardof_sim::Chance;
-use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The sizes that are tried if the user gives none.
@@ -161,23 +161,13 @@ fn init(
     parameters: &Datum,
     id: Pid,
 ) -> Result<Datum, Finding> {
-    let (n, phase) = (setup.n, Phase::new(0));
+    let n = setup.n;
     let input =
         given(format_args!("input {id}"), setup.inputs.get(&id), &machine.algorithm().input, n)?;
-    let coordinator = machine
-        .coordinator(phase, n, parameters)
-        .map_err(|why| Finding::stuck("`coordinator`", &why))?;
-    let at = Moment {
-        id,
-        n,
-        round: 0,
-        phase,
-        coordinator,
-        parameters,
-        coin: false,
-        request: None,
-        drew: Cell::new(false),
-    };
+    // `init` has no states yet, and needs only their number.
+    let (states, act) = (vec![Datum::Unit; n], Act::default());
+    let round = Round::new(machine, parameters, 0, &states);
+    let at = round.map_err(|why| Finding::stuck("`coordinator`", &why))?.moment(id, &act);
     let state = machine
         .init(&input, &at)
         .map_err(|why| Finding::stuck(format_args!("`init` of {id}"), &why))?;

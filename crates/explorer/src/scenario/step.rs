@@ -15,13 +15,13 @@ use super::text::{link_statement, pick_statement};
 use super::{Choices, Link, Transition};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::adversary::Extension;
-use heardof_core::machine::{Machine, Moment, Stuck};
-use heardof_core::mailbox::{Mailbox, Tape};
+use heardof_core::machine::{Machine, Stuck};
+use heardof_core::mailbox::Mailbox;
+use heardof_core::round::{self, Act};
 use heardof_core::signatures::Knowledge;
 use heardof_core::system::SystemData;
 use heardof_core::trace::inadmissible;
-use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Set};
-use std::cell::Cell;
+use heardof_core::{Datum, Faults, Outbox, Pid, Set};
 use std::collections::BTreeMap;
 
 /// A point of a run: the start, or the end of a round.
@@ -99,37 +99,35 @@ impl Round {
 
     /// Makes the calls of `send` and `update` at `p` again, on a machine that observes them.
     pub fn repeat_calls(&self, machine: &dyn Machine, before: &SystemData, p: Pid) {
-        let place = self.sets.round % machine.algorithm().rounds.len();
-        let state = &before.now[p.index()];
-        let at = self.moment(machine, p);
-        let _ = machine.send(place, state, &at);
+        let (round, act) = (self.plain(machine, before), self.act(p));
+        let _ = round.send(p, &act);
 
         // If a `send` had no result, no process has called `update`.
         if self.sets.active.all(|q| self.outboxes[q.index()].is_some()) {
-            let ties = Tape::clamped(self.scripts[p.index()].clone());
-            let mailbox = self.mailboxes[p.index()].clone().with_ties(ties);
-            let _ = machine.update(place, state, &mailbox, &at);
+            round.update(p, &act, &self.mailboxes[p.index()]);
         }
     }
 
-    fn moment(&self, machine: &dyn Machine, id: Pid) -> Moment<'_> {
-        let HeardOfData { round, parameters, coins, .. } = &self.sets;
-        let (phase, request) = (
-            Phase::new(round / machine.algorithm().rounds.len()),
-            self.requests[id.index()].as_ref(),
-        );
-        let (n, coordinator, coin) = (coins.len(), self.coordinator, coins[id.index()]);
-        Moment {
-            id,
-            n,
-            round: *round,
-            phase,
-            coordinator,
-            parameters,
-            coin,
-            request,
-            drew: Cell::new(false),
-        }
+    pub(crate) fn plain<'a>(
+        &self,
+        machine: &'a dyn Machine,
+        before: &'a SystemData,
+    ) -> round::Round<'a> {
+        round::Round::led_by(
+            self.coordinator,
+            machine,
+            &before.parameters,
+            before.round,
+            &before.now,
+        )
+    }
+
+    /// What `p` is given, apart from the messages in its mailbox.
+    pub(crate) fn act(&self, p: Pid) -> Act {
+        let mut act =
+            Act::new(Set::new(), self.sets.coins[p.index()], self.requests[p.index()].clone());
+        act.ties.clone_from(&self.scripts[p.index()]);
+        act
     }
 
     /// The results of `update` at `p` for every way to resolve ties and choices, in the order of
@@ -140,15 +138,9 @@ impl Round {
         before: &'a SystemData,
         p: Pid,
     ) -> impl Iterator<Item = Outcome> + 'a {
-        let (place, mut next) = (self.sets.round % machine.algorithm().rounds.len(), Some(vec![]));
-        std::iter::from_fn(move || {
-            let tape = Tape::new(next.take()?);
-            let mailbox = self.mailboxes[p.index()].clone().with_ties(tape.clone());
-            let state =
-                machine.update(place, &before.now[p.index()], &mailbox, &self.moment(machine, p));
-            next = tape.next_script();
-            Some(Outcome { script: tape.script(), state })
-        })
+        let all =
+            self.plain(machine, before).outcomes(p, self.act(p), self.mailboxes[p.index()].clone());
+        all.map(|outcome| Outcome { script: outcome.tape.script(), state: outcome.state })
     }
 }
 
@@ -277,11 +269,7 @@ impl Step<'_> {
     /// Returns the next states.
     fn execute(&mut self) -> Vec<Datum> {
         let (machine, before) = (self.machine, self.before);
-        let coordinator = machine.coordinator(
-            Phase::new(before.round / machine.algorithm().rounds.len()),
-            self.n(),
-            &before.parameters,
-        );
+        let coordinator = round::Round::after(machine, before).map(|round| round.coordinator);
         self.round.coordinator =
             self.unless_stuck(format_args!("`coordinator`"), coordinator).unwrap_or(Pid::new(0));
         let faults = self
@@ -353,7 +341,8 @@ impl Step<'_> {
     }
 
     fn send(&mut self, p: Pid) {
-        let at = self.round.moment(self.machine, p);
+        let act = self.round.act(p);
+        let at = self.round.plain(self.machine, self.before).moment(p, &act);
         let (outbox, tossed) =
             (self.machine.send(self.place(), &self.before.now[p.index()], &at), at.drew.get());
         self.round.tossed[p.index()] = tossed;
@@ -421,22 +410,19 @@ impl Step<'_> {
     }
 
     fn update(&mut self, p: Pid) -> Option<Datum> {
-        let (machine, state, at) =
-            (self.machine, &self.before.now[p.index()], self.round.moment(self.machine, p));
-        let tape = Tape::clamped(self.choices.base.picks.get(&p).cloned().unwrap_or_default());
-        let mailbox = &self.round.mailboxes[p.index()];
+        let round = self.round.plain(self.machine, self.before);
+        let mut act = self.round.act(p);
+        act.ties = self.choices.base.picks.get(&p).cloned().unwrap_or_default();
+        let (mailbox, at) = (&self.round.mailboxes[p.index()], round.moment(p, &act));
+
         // A file may have a native `ready`, which no state depends on.
-        let ready = machine
-            .ready(self.place(), state, mailbox, &at)
-            .err()
-            .filter(|why| !matches!(why, Stuck::Native(_)));
-        let after =
-            machine.update(self.place(), state, &mailbox.clone().with_ties(tape.clone()), &at);
-        let tossed = at.drew.get();
-        self.round.tossed[p.index()] |= tossed;
-        self.round.scripts[p.index()] = tape.script();
+        let ready = self.machine.ready(self.place(), &round.before[p.index()], mailbox, &at);
+        let ready = ready.err().filter(|why| !matches!(why, Stuck::Native(_)));
+        let outcome = round.update(p, &act, mailbox);
+        self.round.tossed[p.index()] |= at.drew.get() || outcome.has_tossed;
+        self.round.scripts[p.index()] = outcome.tape.script();
         self.unless_stuck(format_args!("`ready` of {p}"), ready.map_or(Ok(()), Err))?;
-        self.unless_stuck(format_args!("`update` of {p}"), after)
+        self.unless_stuck(format_args!("`update` of {p}"), outcome.state)
     }
 
     /// Reports the choices that the round has not consumed.

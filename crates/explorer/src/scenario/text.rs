@@ -18,7 +18,7 @@ use std::fmt;
 use std::ops::Range;
 
 /// Each statement, with an example.
-const STATEMENTS: [(&str, &str); 25] = [
+const STATEMENTS: [(&str, &str); 26] = [
     ("algorithm", "algorithm raft from raft.rs"),
     ("processes", "processes 3"),
     ("parameter", "parameter f = 1"),
@@ -31,6 +31,7 @@ const STATEMENTS: [(&str, &str); 25] = [
     ("initially", "initially p0 = Paxos { vote: None }"),
     ("missed", "missed p1 p2"),
     ("sent", "sent p0 to p1 in Vote = Some(7)"),
+    ("repeat", "repeat from phase 2 Vote"),
     ("phase", "phase 0 Vote"),
     ("lose", "lose p0 to p1 p2"),
     ("cut", "cut p0 to p1 p2"),
@@ -114,10 +115,10 @@ fn body(text: &str) -> Result<(Subject, impl Iterator<Item = (usize, &str)>), Ma
     };
     let first = lines.next();
     match first.map(|(_, line)| line.split_whitespace().collect::<Vec<_>>()).as_deref() {
-        Some(["heardof", "scenario", "1" | "2" | "3"]) => {}
+        Some(["heardof", "scenario", "1" | "2" | "3" | "4"]) => {}
         Some(["heardof", "scenario", version]) => {
             let problem = format!(
-                "the scenario has version {}, and this program reads version 1, 2 or 3",
+                "the scenario has version {}, and this program reads versions 1 to 4",
                 shown(version)
             );
             return Err(Malformed { line: first.map(|(line, _)| line), problem });
@@ -363,6 +364,11 @@ impl Parser<'_> {
                 self.scenario.setup.origin =
                     Some(Origin { round: self.round_number(round)?, ..Origin::default() });
             }
+            (["repeat", "from", "phase", round @ ..], None)
+                if self.scenario.loop_from.is_none() =>
+            {
+                self.scenario.loop_from = Some(self.round_number(round)?);
+            }
             (["state", p], Some(value)) => {
                 self.process(p).and_then(|p| once(&mut self.origin()?.states, p, value))?
             }
@@ -565,9 +571,11 @@ pub fn pick_statement(p: Pid, script: &[usize]) -> String {
 }
 
 /// The oldest version of the format that has all statements of `scenario`, so that as many releases
-/// as possible can read it. Version 2 adds crashes, and version 3 late messages and restarts.
+/// as possible can read it. Version 2 adds crashes, 3 late messages and restarts, and 4 a loop.
 fn version(scenario: &ExtendedScenario) -> u32 {
-    if !scenario.is_plain() {
+    if scenario.loop_from.is_some() {
+        4
+    } else if !scenario.is_plain() {
         3
     } else if scenario.rounds.iter().any(|round| !round.base.transitions.is_empty()) {
         2
@@ -606,6 +614,9 @@ pub(crate) fn head_extended(scenario: &ExtendedScenario, algorithm: &Algorithm) 
         lines.extend((!missed.is_empty()).then(|| format!("missed {}", listed(missed))));
         lines.extend(late.sent.iter().map(|sent| sent_statement(algorithm, sent)));
     }
+    lines.extend(
+        scenario.loop_from.map(|round| format!("repeat from {}", address(algorithm, round))),
+    );
     lines.extend(always.iter().map(|name| format!("expect always {name}")));
     lines.extend(expected.iter().map(Expectation::to_string));
     lines.join("\n") + "\n"

@@ -175,6 +175,14 @@ impl Choices {
         Choices::in_rounds(&|round| round == k, request)
     }
 
+    /// The request of `algorithm` that makes these choices in round `k` of the phase.
+    pub fn into_request(self, algorithm: &Algorithm, k: usize) -> Option<Datum> {
+        match Extension::of(algorithm) {
+            Some(extension) => extension.request(k, &self),
+            None => self.request,
+        }
+    }
+
     fn in_rounds(is_read: &dyn Fn(usize) -> bool, request: Option<&Datum>) -> Choices {
         let Some(Datum::Struct(CHOICES, _, parts)) = request else {
             return Choices { request: request.cloned(), ..Choices::default() };

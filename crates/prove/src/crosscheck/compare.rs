@@ -265,7 +265,7 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
                 round,
                 &system.now[p.index()],
                 &mailboxes[p.index()],
-                &self.run.moment(step, *p),
+                &self.run.round(system, step).moment(*p, &step.acts[p.index()]),
             )?;
             let heard = &step.ho.heard[p.index()];
             Ok(match progress {
@@ -333,8 +333,7 @@ impl<'c, 'a, 's> Comparer<'c, 'a, 's> {
         // The function of this predicate cannot read the requests that it stands for.
         if is_calm(&self.plan.algorithm.specs[spec].function.name) {
             let step = window.step(first.copy)?;
-            let mut all =
-                Pid::all(self.run.n).map(|p| Choices::of(self.run.moment(step, p).request));
+            let mut all = step.acts.iter().map(|act| Choices::of(act.request.as_ref()));
             let holds = all.all(|choices| !choices.restarts && choices.late.is_empty());
             return self.predicate(item, window, Ok(holds));
         }

@@ -9,8 +9,8 @@ use super::sample::Sampler;
 use crate::lower::record::Source;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::SpecKind;
-use heardof_core::machine::{Machine, Moment, Stuck, Subject};
-use heardof_core::mailbox::Tape;
+use heardof_core::machine::{Machine, Stuck, Subject};
+use heardof_core::round::{self, Act, Round};
 use heardof_core::signatures::Knowledge;
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Faults, Mailbox, Phase, Pid, Set};
@@ -56,7 +56,8 @@ pub(super) struct Failure {
 /// One round.
 pub(super) struct Step {
     pub(super) ho: HeardOfData,
-    pub(super) coordinator: Pid,
+    coordinator: Pid,
+    pub(super) acts: Vec<Act>,
     /// An option for each process.
     pub(super) requests: Vec<Datum>,
     /// By receiver and sender: what is received if the message is altered. Empty for benign faults.
@@ -173,32 +174,9 @@ impl<'a> Run<'a> {
         let f = if let Faults::Byzantine { at_most } = self.faults { at_most } else { 0 };
         Knowledge::new(&self.machine.algorithm().state, &system.now, &self.byzantine, f)
     }
-    /// The context of a process in a step.
-    pub(super) fn moment<'s>(&'s self, step: &'s Step, id: Pid) -> Moment<'s> {
-        let request = if let Datum::Option(request) = &step.requests[id.index()] {
-            request.as_deref()
-        } else {
-            None
-        };
-        Moment {
-            coin: step.ho.coins[id.index()],
-            request,
-            ..self.moment_at(step.ho.round, step.coordinator, id)
-        }
-    }
-    fn moment_at(&self, round: usize, coordinator: Pid, id: Pid) -> Moment<'_> {
-        let phase = Phase::new(round / self.rounds_per_phase());
-        Moment {
-            id,
-            n: self.n,
-            round,
-            phase,
-            coordinator,
-            parameters: &self.parameters,
-            coin: false,
-            request: None,
-            drew: false.into(),
-        }
+    /// The round that `step` takes from `system`.
+    pub(super) fn round<'s>(&'s self, system: &'s SystemData, step: &Step) -> Round<'s> {
+        Round::led_by(step.coordinator, self.machine, &self.parameters, system.round, &system.now)
     }
 
     /// A rotation over more than n processes is undefined, but the evaluator returns a process that
@@ -218,17 +196,14 @@ impl<'a> Run<'a> {
         sampler: &mut Sampler<'_>,
     ) -> Result<Vec<Datum>, Failure> {
         let failure = |source| move |stuck| Failure { source, offset: 0, stuck };
-        let coordinator = self.coordinator(0).map_err(failure(Source::Coordinator))?;
+        self.coordinator(0).map_err(failure(Source::Coordinator))?;
         if !plan.is_translated(Source::Init) {
             // Then no formula mentions the first states.
             return Ok((0..self.n).map(|_| sampler.value(&plan.algorithm.state)).collect());
         }
-        let init = |p: Pid| {
-            self.existing(
-                self.machine.init(&self.inputs[p.index()], &self.moment_at(0, coordinator, p))?,
-            )
-        };
-        Pid::all(self.n).map(init).collect::<Result<_, _>>().map_err(failure(Source::Init))
+        let system = round::start(self.machine, &self.parameters, &self.inputs);
+        let first = system.and_then(|it| it.now.into_iter().map(|it| self.existing(it)).collect());
+        first.map_err(failure(Source::Init))
     }
 
     /// The initial state, or any state in round 0, or any state in any round.
@@ -295,22 +270,29 @@ impl<'a> Run<'a> {
     ) -> Step {
         let round = system.round % self.rounds_per_phase();
         let ho = self.adversary(system, running, sampler);
-        let request = |_| {
-            if plan.has_requests && sampler.percent(60) {
-                Datum::some(sampler.value(&plan.algorithm.request))
-            } else {
-                Datum::NONE
-            }
+        let mut request = || {
+            (plan.has_requests && sampler.percent(60))
+                .then(|| sampler.value(&plan.algorithm.request))
         };
-        let requests = (0..self.n).map(request).collect();
+        let act = |(heard, coin): (&Set<Pid>, &bool)| Act::new(heard.clone(), *coin, request());
+        let mut acts = Vec::from_iter(ho.heard.iter().zip(&ho.coins).map(act));
+        let requests = acts.iter().map(|act| act.request.clone().map_or(Datum::NONE, Datum::some));
+        let requests = requests.collect();
+
         let receivers = if self.faults == Faults::Benign { 0 } else { self.n };
-        let forged = (0..receivers)
+        let forged: Vec<Vec<Datum>> = (0..receivers)
             .map(|_| (0..self.n).map(|_| self.forgery(system, round, sampler)).collect())
             .collect();
+        for ((act, safe), forged) in acts.iter_mut().zip(&ho.safe).zip(&forged) {
+            let altered = act.heard.difference(safe);
+            act.forged = altered.iter().map(|q| (*q, forged[q.index()].clone())).collect();
+        }
+
         let mailboxes = Err(Stuck::Native("the round has no formula".into()));
         let mut step = Step {
             ho,
             coordinator,
+            acts,
             requests,
             forged,
             mailboxes,
@@ -322,12 +304,7 @@ impl<'a> Run<'a> {
         }
         let Ok(mailboxes) = &step.mailboxes else { return step };
         let update = |p: Pid| match running.contains(&p) {
-            true => self.update(
-                round,
-                &system.now[p.index()],
-                &mailboxes[p.index()],
-                &self.moment(&step, p),
-            ),
+            true => self.update(self.round(system, &step), p, &step.acts, mailboxes),
             false => Ok(Update { states: vec![system.now[p.index()].clone()], is_complete: true }),
         };
         step.updates = Pid::all(self.n).map(update).collect();
@@ -389,50 +366,26 @@ impl<'a> Run<'a> {
     }
 
     fn deliver(&self, system: &SystemData, step: &Step) -> Result<Vec<Mailbox<Datum>>, Stuck> {
-        let mut mailboxes = vec![Mailbox::default(); self.n];
-        for q in Pid::all(self.n) {
-            let send = || {
-                self.machine.send(
-                    system.round % self.rounds_per_phase(),
-                    &system.now[q.index()],
-                    &self.moment(step, q),
-                )
-            };
-            let outbox = step.ho.active.contains(&q).then(send).transpose()?;
-            for p in Pid::all(self.n).filter(|p| step.ho.heard[p.index()].contains(&q)) {
-                let message = match step.ho.safe[p.index()].contains(&q) {
-                    true => outbox.as_ref().and_then(|outbox| outbox.message_to(p)),
-                    false => Some(&step.forged[p.index()][q.index()]),
-                };
-                if let Some(message) = message {
-                    mailboxes[p.index()].deliver(q, self.existing(message.clone())?);
-                }
-            }
-        }
-        Ok(mailboxes)
+        let outboxes = self.round(system, step).outboxes(&step.acts, &step.ho.active)?;
+        let mailbox = |(p, act)| {
+            let mailbox = round::deliver(p, act, &outboxes);
+            mailbox.values().try_for_each(|message| self.existing(message.clone()).map(drop))?;
+            Ok(mailbox)
+        };
+        Pid::all(self.n).zip(&step.acts).map(mailbox).collect()
     }
 
     fn update(
         &self,
-        round: usize,
-        state: &Datum,
-        mailbox: &Mailbox<Datum>,
-        moment: &Moment<'_>,
+        round: Round<'_>,
+        p: Pid,
+        acts: &[Act],
+        mailboxes: &[Mailbox<Datum>],
     ) -> Result<Update, Stuck> {
-        let (mut states, mut script) = (vec![], Some(vec![]));
-        while states.len() < MAX_RESOLUTIONS
-            && let Some(choices) = script.take()
-        {
-            let tape = Tape::new(choices);
-            states.push(self.existing(self.machine.update(
-                round,
-                state,
-                &mailbox.clone().with_ties(tape.clone()),
-                moment,
-            )?)?);
-            script = tape.next_script();
-        }
-        Ok(Update { states, is_complete: script.is_none() })
+        let mut outcomes = round.outcomes(p, acts[p.index()].clone(), mailboxes[p.index()].clone());
+        let states = outcomes.by_ref().take(MAX_RESOLUTIONS).map(|it| self.existing(it.state?));
+        let states = states.collect::<Result<_, _>>()?;
+        Ok(Update { states, is_complete: outcomes.next().is_none() })
     }
 }
 

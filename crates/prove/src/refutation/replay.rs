@@ -19,10 +19,9 @@ use crate::lower::requests;
 use crate::prove::limits;
 use crate::term::Role;
 use heardof_core::ir::components::is_generated;
-use heardof_core::machine::{Interpreted, Machine, Moment};
-use heardof_core::mailbox::{Mailbox, Tape};
-use heardof_core::{Datum, Phase, Pid, Sort};
-use std::cell::Cell;
+use heardof_core::machine::{Interpreted, Machine};
+use heardof_core::round::{Act, Outcome, Round};
+use heardof_core::{Datum, Phase, Pid, Set, Sort};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -97,9 +96,9 @@ pub fn replay_within(
     let interpreted = overflows.map(|_| Interpreted::of(machine));
     let machine = interpreted.as_ref().map_or(machine, |interpreted| interpreted);
     let step = Step { reader, machine, k, has_requests, scale };
-    let replay = |before: &[Datum], moment: Moments<'_, '_>| match overflows {
-        Some((_, function)) => step.overflow(function, before, moment),
-        None => step.replay(before, moment),
+    let replay = |round: Round<'_>| match overflows {
+        Some((_, function)) => step.overflow(function, round),
+        None => step.replay(round),
     };
     let replayed =
         limit::within(limits(timeout, Duration::ZERO), || match step.in_first_state(replay) {
@@ -137,14 +136,11 @@ struct Step<'a> {
     scale: Option<Scale>,
 }
 
-/// The context of each process in the round.
-type Moments<'f, 'm> = &'f dyn Fn(Pid) -> Moment<'m>;
-
 impl Step<'_> {
-    /// Calls `replay` with the states before the round.
+    /// Calls `replay` with the round that starts in the first state of the model.
     fn in_first_state<T>(
         &self,
-        replay: impl FnOnce(&[Datum], Moments<'_, '_>) -> Result<T, String>,
+        replay: impl FnOnce(Round<'_>) -> Result<T, String>,
     ) -> Result<T, String> {
         let algorithm = self.machine.algorithm();
         let n = self.reader.model.n as usize;
@@ -161,84 +157,63 @@ impl Step<'_> {
                 .coordinator(Phase::new(phase), n, &parameters)
                 .map_err(|e| e.to_string())?,
         };
-        let requests: Vec<Option<Datum>> =
-            Pid::all(n).map(|p| self.request(p)).collect::<Result<_, _>>()?;
-        let moment = |id: Pid| {
-            let coin = self.reader.element("coin", &[at(id)]) == Some(&Element::Bool(true));
-            let (phase, drew) = (Phase::new(phase), Cell::new(false));
-            Moment {
-                id,
-                n,
-                round,
-                phase,
-                coordinator,
-                parameters: &parameters,
-                coin,
-                request: requests[id.index()].as_ref(),
-                drew,
-            }
-        };
         let before: Vec<Datum> = Pid::all(n).map(|p| self.state(p)).collect::<Result<_, _>>()?;
-        replay(&before, &moment)
+
+        // A condition that does not read the phase admits any number for its round.
+        let mut round = Round::led_by(coordinator, self.machine, &parameters, round, &before);
+        round.place = self.k;
+        replay(round)
     }
-    fn messages(
-        &self,
-        p: Pid,
-        before: &[Datum],
-        moment: Moments<'_, '_>,
-    ) -> Result<Vec<(Pid, Datum)>, String> {
-        let mut messages = vec![];
-        for q in Pid::all(before.len()).filter(|q| self.hears(p, *q)) {
-            if self.reader.is_forged(q.index() as u32, p.index() as u32) {
-                messages.push((q, self.forged(q, p)?));
-                continue;
+    /// What the model gives each process, apart from its ties.
+    fn acts(&self, round: Round<'_>) -> Result<Vec<Act>, String> {
+        let all = || Pid::all(round.before.len());
+        let act = |p: Pid| {
+            let coin = self.reader.element("coin", &[at(p)]) == Some(&Element::Bool(true));
+            let mut act = Act::new(Set::new(), coin, self.request(p)?);
+            for q in all().filter(|q| self.takes_step(round, p) && self.hears(p, *q)) {
+                act.heard.insert(q);
+                if self.reader.is_forged(q.index() as u32, p.index() as u32) {
+                    act.forged.insert(q, self.forged(q, p)?);
+                }
             }
-            let sent = self
-                .machine
-                .send(self.k, &before[q.index()], &moment(q))
-                .map_err(|e| format!("{p} is stuck: {e}"))?;
-            messages.extend(sent.message_to(p).map(|m| (q, m.clone())));
-        }
-        Ok(messages)
+            Ok(act)
+        };
+        all().map(act).collect()
     }
-    fn replay(&self, before: &[Datum], moment: Moments<'_, '_>) -> Result<Replay, String> {
-        for p in Pid::all(before.len()) {
-            if self.reader.is_faulty(p) {
-                continue;
-            }
-            let state = &before[p.index()];
-            let stuck = |e| format!("{p} is stuck: {e}");
-            if self.machine.halted(state).map_err(stuck)? {
-                if self.differs(p, state)?.is_some() {
-                    return Ok(Replay::Different(format!("{p} has halted")));
-                }
-                continue;
-            }
-            let messages = self.messages(p, before, moment)?;
-            let (mut script, mut tried, mut last) = (Some(vec![]), 0, None);
-            while let Some(taken) = script {
-                limit::check_time();
-                let tape = Tape::new(taken);
-                let mailbox: Mailbox<Datum> = messages.iter().cloned().collect();
-                let after = self
-                    .machine
-                    .update(self.k, state, &mailbox.with_ties(tape.clone()), &moment(p))
-                    .map_err(stuck)?;
-                last = self.differs(p, &after)?;
-                tried += 1;
-                if last.is_none() {
-                    break;
-                }
-                if tried == MOST_TIES {
-                    return Err(format!("{p} has more than {MOST_TIES} ways to resolve ties"));
-                }
-                script = tape.next_script();
-            }
-            if let Some(difference) = last {
+    fn takes_step(&self, round: Round<'_>, p: Pid) -> bool {
+        !self.reader.is_faulty(p) && self.machine.halted(&round.before[p.index()]) != Ok(true)
+    }
+    fn replay(&self, round: Round<'_>) -> Result<Replay, String> {
+        let acts = self.acts(round)?;
+        for p in Pid::all(acts.len()).filter(|p| !self.reader.is_faulty(*p)) {
+            let state = &round.before[p.index()];
+            let difference =
+                match self.machine.halted(state).map_err(|e| format!("{p} is stuck: {e}"))? {
+                    true => self.differs(p, state)?.map(|_| format!("{p} has halted")),
+                    false => self.ties(round, p, &acts)?.err(),
+                };
+            if let Some(difference) = difference {
                 return Ok(Replay::Different(difference));
             }
         }
         Ok(Replay::Same)
+    }
+    /// The ties with which `p` reaches the state of the model, or how its last state differs.
+    fn ties(
+        &self,
+        round: Round<'_>,
+        p: Pid,
+        acts: &[Act],
+    ) -> Result<Result<Vec<usize>, String>, String> {
+        let mut last = String::new();
+        for outcome in outcomes(round, p, acts)? {
+            let Outcome { state, tape, .. } = outcome?;
+            match self.differs(p, &state.map_err(|e| format!("{p} is stuck: {e}"))?)? {
+                Some(difference) => last = difference,
+                None => return Ok(Ok(tape.script())),
+            }
+        }
+        Ok(Err(last))
     }
     /// The phase and the round, as far as anything depends on them.
     fn when(&self) -> (usize, usize) {
@@ -316,6 +291,22 @@ impl Step<'_> {
         }
         Ok(None)
     }
+}
+
+/// The results of the `update` of `p`, up to the limits on ties and time.
+fn outcomes<'a>(
+    round: Round<'a>,
+    p: Pid,
+    acts: &[Act],
+) -> Result<impl Iterator<Item = Result<Outcome, String>> + 'a, String> {
+    let mailbox = round.mailbox(p, acts).map_err(|e| format!("{p} is stuck: {e}"))?;
+    Ok(round.outcomes(p, acts[p.index()].clone(), mailbox).enumerate().map(move |(k, outcome)| {
+        limit::check_time();
+        let is_allowed = k < MOST_TIES;
+        is_allowed
+            .then_some(outcome)
+            .ok_or_else(|| format!("{p} has more than {MOST_TIES} ways to resolve ties"))
+    }))
 }
 
 fn at(p: Pid) -> Element {

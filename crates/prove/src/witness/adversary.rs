@@ -6,7 +6,7 @@
 use super::model::{Model, Point};
 use crate::crosscheck::Sampler;
 use heardof_core::heard_of::HeardOfData;
-use heardof_core::ir::adversary::{Choices, Extension, given_request};
+use heardof_core::ir::adversary::{Choices, given_request};
 use heardof_core::{Datum, Faults, Pid, Set};
 
 /// The choices of the adversary in one round.
@@ -118,14 +118,12 @@ impl Tactic {
         };
         let n = sampler.n;
         let algorithm = &model.typed.source;
-        let extension = Extension::of(algorithm);
 
         let draw = |_| {
-            let request = sampler.percent(share).then(|| sampler.value(given_request(algorithm)));
-            let Some(extension) = &extension else { return request };
             let mut choices = Choices::default();
-            choices.request = request;
-            extension.request(0, &choices)
+            choices.request =
+                sampler.percent(share).then(|| sampler.value(given_request(algorithm)));
+            choices.into_request(algorithm, 0)
         };
         (0..n).map(draw).collect()
     }
@@ -135,7 +133,7 @@ impl Tactic {
 fn disturb(model: &Model<'_>, ho: &mut HeardOfData, sampler: &mut Sampler<'_>) {
     let n = sampler.n;
     let any = Pid::new(sampler.below(n));
-    let coordinator = model.moment(n, ho.round, &ho.parameters).map_or(any, |at| at.coordinator);
+    let coordinator = model.coordinator(n, ho.round, &ho.parameters).unwrap_or(any);
     let special = *sampler.one_of(&[any, coordinator, Pid::new(0)]);
 
     let usual = Pattern::draw(special, sampler);

@@ -138,10 +138,8 @@ impl<'a> Event<'a> {
     }
 
     fn execute(&self, at: &Point, Round { ho, choices }: Round, ties: Tactic) -> Option<Point> {
-        let request = |choices: Choices| match &self.extension {
-            Some(extension) => extension.request(at.system.round % self.model.rounds(), &choices),
-            None => choices.request,
-        };
+        let place = at.system.round % self.model.rounds();
+        let request = |choices: Choices| choices.into_request(&self.model.typed.source, place);
         let requests: Vec<Option<Datum>> = choices.into_iter().map(request).collect();
         self.model.execute(&at.system, ho, &requests, &mut ties.sampler(self.model, requests.len()))
     }

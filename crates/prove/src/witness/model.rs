@@ -10,12 +10,12 @@ use crate::requirement::claims;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::components::Component;
 use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, Speaks, SpecKind, SpecText, schedule};
-use heardof_core::machine::{Machine, Moment, Subject};
-use heardof_core::mailbox::Tape;
+use heardof_core::machine::{Machine, Subject};
+use heardof_core::round::{Act, Round};
 use heardof_core::signatures::Knowledge;
 use heardof_core::system::SystemData;
 use heardof_core::typed::{Effects, Typed};
-use heardof_core::{Datum, Faults, Mailbox, Phase, Pid, Set};
+use heardof_core::{Datum, Faults, Phase, Pid, Set};
 use std::collections::BTreeSet;
 
 pub(super) const TIME: Effects = Effects::ROUND.union(Effects::PHASE);
@@ -130,6 +130,8 @@ pub(super) struct Point {
     pub(super) active: Set<Pid>,
     /// The heard-of sets of the round that led here.
     pub(super) previous: Option<HeardOfData>,
+    /// What each process was given in that round.
+    pub(super) acts: Vec<Act>,
 }
 
 /// An algorithm with its assumptions.
@@ -208,26 +210,16 @@ impl<'a> Model<'a> {
         }
     }
 
-    /// The context of process 0, without a coin and a request.
-    pub(super) fn moment<'p>(
-        &self,
-        n: usize,
-        round: usize,
-        parameters: &'p Datum,
-    ) -> Option<Moment<'p>> {
+    /// The coordinator in `round`, if that is one of the `n` processes.
+    pub(super) fn coordinator(&self, n: usize, round: usize, parameters: &Datum) -> Option<Pid> {
         let phase = Phase::new(round / self.rounds());
-        let coordinator = self.machine.coordinator(phase, n, parameters).ok()?;
-        (coordinator.index() < n).then(|| Moment {
-            id: Pid::new(0),
-            n,
-            round,
-            phase,
-            coordinator,
-            parameters,
-            coin: false,
-            request: None,
-            drew: false.into(),
-        })
+        self.machine.coordinator(phase, n, parameters).ok().filter(|p| p.index() < n)
+    }
+
+    fn round<'s>(&'s self, system: &'s SystemData) -> Option<Round<'s>> {
+        Round::after(self.machine, system)
+            .ok()
+            .filter(|it| it.coordinator.index() < system.now.len())
     }
 
     pub(super) fn point(&self, system: SystemData, previous: Option<HeardOfData>) -> Option<Point> {
@@ -237,7 +229,7 @@ impl<'a> Model<'a> {
                 active.insert(p);
             }
         }
-        Some(Point { system, active, previous })
+        Some(Point { system, active, previous, acts: vec![] })
     }
 
     /// Whether the `predicates` hold of the round after `at`. One that panics does not hold.
@@ -270,43 +262,26 @@ impl<'a> Model<'a> {
         sampler: &mut Sampler<'_>,
     ) -> Option<Point> {
         let n = system.now.len();
-        let round = system.round % self.rounds();
-        let common = self.moment(n, system.round, &system.parameters)?;
-        let moment = |id: Pid| Moment {
-            id,
-            coin: ho.coins[id.index()],
-            request: requests[id.index()].as_ref(),
-            drew: false.into(),
-            ..common
-        };
+        let round = self.round(system)?;
+        let act = |p: usize| Act::new(ho.heard[p].clone(), ho.coins[p], requests[p].clone());
+        let mut acts = Vec::from_iter((0..n).map(act));
 
-        let mut outboxes = vec![];
-        for q in Pid::all(n) {
-            let send = || self.machine.send(round, &system.now[q.index()], &moment(q));
-            outboxes.push(ho.active.contains(&q).then(send).transpose().ok()?);
-        }
-
-        let mut next = system.clone();
+        // Only forgeries need to know what is sent.
+        let senders = if ho.heard == ho.safe { &Set::new() } else { &ho.active };
+        let outboxes = round.outboxes(&acts, senders).ok()?;
         for p in ho.active.iter().copied() {
-            let mut mailbox = Mailbox::default();
-            for q in ho.heard[p.index()].iter().copied() {
-                if !ho.safe[p.index()].contains(&q) {
-                    let sent = outboxes.iter().flatten().find_map(|outbox| outbox.message_to(p));
-                    mailbox.deliver(q, self.forgery(system, sent, sampler)?);
-                } else if let Some(message) = outboxes[q.index()].as_ref()?.message_to(p) {
-                    mailbox.deliver(q, message.clone());
-                }
+            let act = &mut acts[p.index()];
+            let sent = outboxes.iter().flatten().find_map(|outbox| outbox.message_to(p));
+            for q in act.heard.difference(&ho.safe[p.index()]).iter() {
+                act.forged.insert(*q, self.forgery(system, sent, sampler)?);
             }
-
-            let ties = Tape::clamped((0..4).map(|_| sampler.below(n + 1)).collect());
-            let state = &mut next.now[p.index()];
-            *state =
-                self.machine.update(round, state, &mailbox.with_ties(ties), &moment(p)).ok()?;
+            act.ties = (0..4).map(|_| sampler.below(n + 1)).collect();
         }
 
-        next.kernel.retain(|q| ho.active.all(|p| ho.heard[p.index()].contains(q)));
-        next.round += 1;
-        self.point(next, Some(ho))
+        let now = round.execute(&mut acts, &ho.active).ok()?;
+        let kernel = system.kernel.filter(|q| ho.active.all(|p| ho.heard[p.index()].contains(q)));
+        let next = SystemData { now, round: system.round + 1, kernel, ..system.clone() };
+        Some(Point { acts, ..self.point(next, Some(ho))? })
     }
 
     /// A message with valid signatures: often one that a correct process has `sent`.

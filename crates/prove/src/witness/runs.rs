@@ -6,12 +6,12 @@
 
 use super::adversary::Tactic;
 use super::model::{Model, Point};
-use super::starts;
+use super::starts::{self, Start};
 use crate::crosscheck::Sampler;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::adversary::{Choices, Extension, given_request};
 use heardof_core::ir::schedule;
-use heardof_core::system::SystemData;
+use heardof_core::round::Run;
 use heardof_core::typed::Typed;
 use heardof_core::{Datum, Interpreted, Pid};
 
@@ -22,14 +22,10 @@ const MAX_LOSS_RATE: usize = 70;
 /// The most values of the parameters.
 const MAX_SYSTEMS: usize = 12;
 
-/// Gives `visit` the states of runs with `n` processes. It returns how many phases the next run may
-/// have, if one is wanted, and is first called without states. With an arbitrary coordinator, these
-/// are states of the [scheduled](schedule::scheduled) algorithm. **No stable API.**
-pub fn random_runs(
-    typed: &Typed,
-    n: usize,
-    visit: &mut dyn FnMut(Vec<SystemData>) -> Option<usize>,
-) {
+/// Gives `visit` runs with `n` processes. It returns how many phases the next run may have, if one
+/// is wanted, and is first called with an empty run. With an arbitrary coordinator, these are runs
+/// of the [scheduled](schedule::scheduled) algorithm. **No stable API.**
+pub fn random_runs(typed: &Typed, n: usize, visit: &mut dyn FnMut(Run) -> Option<usize>) {
     let algorithm = match typed.has_arbitrary_coordinator() {
         true => schedule::scheduled(&typed.source),
         false => Ok(typed.source.clone()),
@@ -44,14 +40,27 @@ pub fn random_runs(
         return;
     }
 
-    let mut states = vec![];
+    let mut run = Run::default();
     for seed in 0.. {
-        let Some(phases) = visit(std::mem::take(&mut states)) else { return };
-        let mut adversary = Adversary::new(model, n, seed);
-        let start = model.point(adversary.random.one_of(&starts).system.clone(), None);
-        let run = std::iter::successors(start, |at| adversary.step(at));
-        states.extend(run.take(phases * model.rounds()).map(|at| at.system));
+        let Some(phases) = visit(run) else { return };
+        run = random_run(model, &starts, seed, phases);
     }
+}
+
+/// The run of a seed. It is a prefix of that with more phases.
+pub(super) fn random_run(model: &Model<'_>, starts: &[Start], seed: u64, phases: usize) -> Run {
+    let mut adversary = Adversary::new(model, starts[0].inputs.len(), seed);
+    let start = adversary.random.one_of(starts);
+    let points =
+        std::iter::successors(model.point(start.system.clone(), None), |at| adversary.step(at));
+
+    let mut run = Run::default();
+    run.inputs.clone_from(&start.inputs);
+    for Point { system, acts, previous, .. } in points.take(phases * model.rounds()) {
+        run.states.push(system);
+        run.acts.extend(previous.map(|_| acts));
+    }
+    run
 }
 
 /// The adversary of one run. Its rates are percentages.

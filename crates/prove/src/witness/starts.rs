@@ -7,7 +7,8 @@ use super::model::{Fuel, Model};
 use crate::crosscheck::{Sampler, magnitude};
 use heardof_core::datum::leak_names;
 use heardof_core::ir::SpecKind;
-use heardof_core::machine::{Moment, Subject};
+use heardof_core::machine::Subject;
+use heardof_core::round;
 use heardof_core::system::SystemData;
 use heardof_core::{Bounds, Datum, Pid, Set, Sort, roles};
 use std::collections::BTreeSet;
@@ -33,6 +34,7 @@ const MAX_STARTS: usize = 12;
 /// An initial state that the assumptions admit, with a running correct process.
 pub(super) struct Start {
     pub(super) system: SystemData,
+    pub(super) inputs: Vec<Datum>,
     /// Whether it has no input beyond 0 and 1, no Byzantine process and no chosen coordinator.
     pub(super) is_basic: bool,
 }
@@ -140,22 +142,17 @@ fn start(
     parameters: Datum,
     byzantine: Set<Pid>,
 ) -> Option<Start> {
-    let n = inputs.len();
-    let common = model.moment(n, 0, &parameters)?;
-    let init = |id: Pid| {
-        model.machine.init(&inputs[id.index()], &Moment { id, drew: false.into(), ..common }).ok()
-    };
-    let first: Vec<Datum> = Pid::all(n).map(init).collect::<Option<_>>()?;
-
-    let kernel = Pid::all(n).collect();
-    let system = SystemData { now: first.clone(), first, round: 0, parameters, kernel, byzantine };
+    model.coordinator(inputs.len(), 0, &parameters)?;
+    let system = SystemData { byzantine, ..round::start(model.machine, &parameters, inputs).ok()? };
     let point = model.point(system, None).filter(|point| !point.active.is_empty())?;
     let is_basic = point.system.byzantine.is_empty()
         && !model.typed.has_arbitrary_coordinator()
         && inputs.iter().all(|input| magnitude(input) <= 1);
-    model
-        .all_hold(&SpecKind::Initial, Subject::State(&point.system))
-        .then_some(Start { system: point.system, is_basic })
+    model.all_hold(&SpecKind::Initial, Subject::State(&point.system)).then_some(Start {
+        system: point.system,
+        inputs: inputs.to_vec(),
+        is_basic,
+    })
 }
 
 /// The first draws have small numbers, and only those of a higher effort have extreme ones.

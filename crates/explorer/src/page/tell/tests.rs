@@ -3,6 +3,7 @@ use crate::page::diagram;
 use heardof_algorithms::published::{BenOrTwoVotes, OtrWeakMostOften, TwoPhaseCommitTimeout};
 use heardof_algorithms::{LastVoting, OneThirdRule};
 use heardof_check::{Counterexample, Options};
+use heardof_core::Map;
 use heardof_core::describe::Described;
 use heardof_core::machine::Native;
 use heardof_core::trace::{Header, RoundRecord};

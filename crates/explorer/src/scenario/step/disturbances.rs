@@ -185,17 +185,14 @@ impl Step<'_> {
     /// Builds the requests that pass the machine all choices that have been read.
     pub(super) fn pass_choices(&mut self) {
         let request = |p: Pid| {
-            let request = self.requests[p.index()].clone();
-            let Some(extension) = &self.extension else { return request };
-
             let mut choices = Choices::default();
-            choices.request = request;
+            choices.request = self.requests[p.index()].clone();
             choices.restarts = self.restarted.contains(&p);
             for (&(from, to), message) in &self.late {
                 choices.late.extend((from == p).then(|| (to, message.clone())));
                 choices.delayed += u8::from(to == p);
             }
-            extension.request(self.place(), &choices)
+            choices.into_request(self.machine.algorithm(), self.place())
         };
         self.round.requests = Pid::all(self.n()).map(request).collect();
     }
@@ -206,8 +203,7 @@ impl Step<'_> {
             return self.round.sent(from, to).cloned();
         }
 
-        let at = self.round.moment(self.machine, from);
-        let outbox = self.machine.send(self.place(), &self.before.now[from.index()], &at);
+        let outbox = self.round.plain(self.machine, self.before).send(from, &self.round.act(from));
         self.unless_stuck(format_args!("`send` of {from}"), outbox)?.message_to(to).cloned()
     }
 }

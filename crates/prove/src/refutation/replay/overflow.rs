@@ -4,11 +4,10 @@
 //! Example: for `defined/Name/update:add@37`, `update` runs on a mailbox in which a faulty process
 //! has sent `u64::MAX`.
 
-use super::{MOST_TIES, Moments, Replay, Step};
-use crate::limit;
+use super::{Replay, Step, outcomes};
+use heardof_core::Pid;
 use heardof_core::machine::Stuck;
-use heardof_core::mailbox::{Mailbox, Tape};
-use heardof_core::{Datum, Pid};
+use heardof_core::round::{Act, Round};
 
 /// A function of a round.
 #[derive(Clone, Copy)]
@@ -30,17 +29,11 @@ pub(super) fn place(condition: &str) -> Option<(&str, Function)> {
 impl Step<'_> {
     /// The formulas have a smaller word than the program, so a program that does not overflow shows
     /// no defect of the prover.
-    pub(super) fn overflow(
-        &self,
-        function: Function,
-        before: &[Datum],
-        moment: Moments<'_, '_>,
-    ) -> Result<Replay, String> {
+    pub(super) fn overflow(&self, function: Function, round: Round<'_>) -> Result<Replay, String> {
+        let acts = self.acts(round)?;
         let mut obstacle = "the program does not overflow with these numbers".to_string();
-        for p in Pid::all(before.len()).filter(|p| {
-            !self.reader.is_faulty(*p) && self.machine.halted(&before[p.index()]) != Ok(true)
-        }) {
-            match self.stuck(function, p, before, moment) {
+        for p in Pid::all(acts.len()).filter(|p| self.takes_step(round, *p)) {
+            match stuck(function, round, p, &acts) {
                 Ok(Some(Stuck::Overflow | Stuck::Underflow)) => return Ok(Replay::Same),
                 Ok(Some(stuck)) => obstacle = format!("{p} is stuck: {stuck}"),
                 Ok(None) => {}
@@ -49,36 +42,25 @@ impl Step<'_> {
         }
         Err(obstacle)
     }
+}
 
-    /// Why the function has no result for `p`, for some resolution of ties.
-    fn stuck(
-        &self,
-        function: Function,
-        p: Pid,
-        before: &[Datum],
-        moment: Moments<'_, '_>,
-    ) -> Result<Option<Stuck>, String> {
-        let state = &before[p.index()];
-        let mailbox = || self.messages(p, before, moment).map(Mailbox::from_iter);
-        match function {
-            Function::Send => Ok(self.machine.send(self.k, state, &moment(p)).err()),
-            Function::Ready => Ok(self.machine.ready(self.k, state, &mailbox()?, &moment(p)).err()),
-            Function::Update => {
-                let (mailbox, mut script) = (mailbox()?, vec![]);
-                for _ in 0..MOST_TIES {
-                    limit::check_time();
-                    let tape = Tape::new(script);
-                    let stuck = self
-                        .machine
-                        .update(self.k, state, &mailbox.clone().with_ties(tape.clone()), &moment(p))
-                        .err();
-                    match (stuck, tape.next_script()) {
-                        (None, Some(next)) => script = next,
-                        (stuck, _) => return Ok(stuck),
-                    }
-                }
-                Err(format!("{p} has more than {MOST_TIES} ways to resolve ties"))
-            }
+/// Why the function has no result for `p`, for some resolution of ties.
+fn stuck(
+    function: Function,
+    round: Round<'_>,
+    p: Pid,
+    acts: &[Act],
+) -> Result<Option<Stuck>, String> {
+    let act = &acts[p.index()];
+    match function {
+        Function::Send => Ok(round.send(p, act).err()),
+        Function::Ready => {
+            let mailbox = round.mailbox(p, acts).map_err(|e| format!("{p} is stuck: {e}"))?;
+            let state = &round.before[p.index()];
+            Ok(round.machine.ready(round.place, state, &mailbox, &round.moment(p, act)).err())
         }
+        Function::Update => outcomes(round, p, acts)?
+            .find_map(|it| it.map(|it| it.state.err()).transpose())
+            .transpose(),
     }
 }

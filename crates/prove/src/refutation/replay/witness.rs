@@ -3,7 +3,7 @@
 //! Example: the model with `x(p0) = 1` and `HO(p0) = {p1}` gives a system in which p0 has `x: 1`,
 //! and a round in which it hears p1.
 
-use super::{MOST_TIES, Moments, Step, at};
+use super::{Step, at};
 use crate::condition::{Condition, ConditionKind, Problem};
 use crate::finite::{Element, Model};
 use crate::lower::requests;
@@ -11,10 +11,11 @@ use crate::refutation::numbered::numbered;
 use crate::refutation::read::{Reader, has_symbols};
 use crate::refutation::scale::Scale;
 use heardof_core::ir::SpecKind;
-use heardof_core::machine::{Machine, Moment, Subject};
-use heardof_core::mailbox::{Mailbox, Tape};
+use heardof_core::machine::{Machine, Subject};
+pub use heardof_core::round::Act;
+use heardof_core::round::{self, Round};
 use heardof_core::system::SystemData;
-use heardof_core::{Datum, Map, Phase, Pid, Set, Sort};
+use heardof_core::{Datum, Pid, Sort};
 use heardof_lean::LeanCollect;
 use std::collections::BTreeSet;
 
@@ -32,22 +33,6 @@ pub struct Witness {
     pub coordinators: Vec<(usize, Pid)>,
     /// What each process is given in the round; empty if the condition is about one state.
     pub round: Vec<Act>,
-}
-
-/// What a process is given in the round of a [`Witness`].
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct Act {
-    /// Its heard-of set.
-    pub heard: Set<Pid>,
-    /// What it hears instead of what was sent, by sender.
-    pub forged: Map<Pid, Datum>,
-    /// Its coin.
-    pub coin: bool,
-    /// Its request.
-    pub request: Option<Datum>,
-    /// The script of a [`Tape`] that leads to the state of the model.
-    pub ties: Vec<usize>,
 }
 
 /// The values of a counterexample to `condition`.
@@ -83,12 +68,14 @@ pub fn witness(
         has_requests,
         scale: Scale::of(&problem.terms, model),
     };
-    step.in_first_state(|before, moment| {
-        let round = Pid::all(before.len())
-            .filter(|_| has_round)
-            .map(|p| step.act(p, before, moment))
-            .collect::<Result<_, _>>()?;
-        Ok(Witness { round, ..step.state_before(before, moment)? })
+    step.in_first_state(|round| {
+        let mut acts = if has_round { step.acts(round)? } else { vec![] };
+        for p in Pid::all(acts.len()) {
+            // A stuck step has no ties that lead to the state of the model.
+            let ties = step.ties(round, p, &acts).ok().and_then(Result::ok);
+            acts[p.index()].ties = ties.unwrap_or_default();
+        }
+        Ok(Witness { round: acts, ..step.state_before(round)? })
     })
 }
 
@@ -133,9 +120,7 @@ fn initial_state(reader: &Reader<'_>, machine: &dyn Machine, found: Witness) -> 
     };
     let may_guess =
         !matches!(algorithm.input, Sort::Struct(..)) && is_open("input", &algorithm.input);
-    let phase = Phase::new(0);
-    let parameters = &state.parameters;
-    let coordinator = machine.coordinator(phase, n, parameters).ok()?;
+    let round = Round::new(machine, &state.parameters, 0, &state.now).ok()?;
 
     for id in Pid::all(n).filter(|p| !state.byzantine.contains(p)) {
         let now = &state.now[id.index()];
@@ -144,43 +129,22 @@ fn initial_state(reader: &Reader<'_>, machine: &dyn Machine, found: Witness) -> 
             .filter(|field| may_guess && field.sort == algorithm.input)
             .filter_map(|field| now.field(field.name));
 
-        let drew = false.into();
-        let start = Moment {
-            id,
-            n,
-            round: 0,
-            phase,
-            coordinator,
-            parameters,
-            coin: false,
-            request: None,
-            drew,
-        };
         state.first[id.index()] = guesses
             .chain([&inputs[id.index()]])
-            .filter_map(|input| machine.init(input, &start).ok())
+            .filter_map(|input| machine.init(input, &round.moment(id, &Act::default())).ok())
             .find(|first| fields().all(|field| first.field(field.name) == now.field(field.name)))?;
     }
     Some(SystemData { now: state.first.clone(), ..state })
 }
 
 impl Step<'_> {
-    fn state_before(&self, before: &[Datum], moment: Moments<'_, '_>) -> Result<Witness, String> {
-        let (sort, Moment { n, round, phase, parameters, .. }) =
-            (&self.machine.algorithm().input, moment(Pid::new(0)));
+    fn state_before(&self, round: Round<'_>) -> Result<Witness, String> {
+        let (sort, n) = (&self.machine.algorithm().input, round.before.len());
         let stem = if matches!(sort, Sort::Struct(..)) { "" } else { "input" };
         let input = |p: Pid| self.parsed(&self.reader.text(stem, "", sort, &[at(p)]), sort);
         let inputs: Vec<Datum> = Pid::all(n).map(input).collect::<Result<_, _>>()?;
-        let coordinator = self
-            .machine
-            .coordinator(Phase::new(0), n, parameters)
-            .map_err(|why| why.to_string())?;
-        let init = |(p, input): (Pid, &Datum)| {
-            let start =
-                Moment { round: 0, phase: Phase::new(0), coordinator, request: None, ..moment(p) };
-            self.machine.init(input, &start).map_err(|why| format!("{p} has no first state: {why}"))
-        };
-        let first = Pid::all(n).zip(&inputs).map(init).collect::<Result<_, _>>()?;
+        let start = round::start(self.machine, round.parameters, &inputs);
+        let start = start.map_err(|why| format!("a process has no first state: {why}"))?;
         let in_kernel = |p: &Pid| !matches!(self.reader.element("kernel", &[]), Some(Element::Set(set)) if !set.contains(&at(*p)));
         let (kernel, byzantine) = (
             Pid::all(n).filter(in_kernel).collect(),
@@ -191,58 +155,10 @@ impl Step<'_> {
                 Some(Element::Member(p)) => Some((phase, Pid::new(*p as usize))),
                 _ => None,
             };
-        let coordinators =
-            [phase.number(), phase.number() + 1].into_iter().filter_map(named).collect();
-        let state = SystemData {
-            now: before.to_vec(),
-            first,
-            round,
-            parameters: parameters.clone(),
-            kernel,
-            byzantine,
-        };
+        let phase = round.phase().number();
+        let coordinators = [phase, phase + 1].into_iter().filter_map(named).collect();
+        let now = round.before.to_vec();
+        let state = SystemData { now, round: round.number, kernel, byzantine, ..start };
         Ok(Witness { state, inputs, coordinators, round: vec![] })
-    }
-
-    fn act(&self, p: Pid, before: &[Datum], moment: Moments<'_, '_>) -> Result<Act, String> {
-        if self.reader.is_faulty(p) || self.machine.halted(&before[p.index()]) == Ok(true) {
-            return Ok(Act::default());
-        }
-        let heard: Set<Pid> = Pid::all(before.len()).filter(|q| self.hears(p, *q)).collect();
-        let forgers =
-            heard.iter().filter(|q| self.reader.is_forged(q.index() as u32, p.index() as u32));
-        let forged =
-            forgers.map(|q| Ok((*q, self.forged(*q, p)?))).collect::<Result<_, String>>()?;
-        let Moment { coin, request, .. } = moment(p);
-        Ok(Act {
-            heard,
-            forged,
-            coin,
-            request: request.cloned(),
-            ties: self.ties(p, before, moment).unwrap_or_default(),
-        })
-    }
-
-    /// `None` if the step is stuck, or no way to resolve ties leads to the state of the model.
-    fn ties(&self, p: Pid, before: &[Datum], moment: Moments<'_, '_>) -> Option<Vec<usize>> {
-        let (mailbox, mut script): (Mailbox<Datum>, _) =
-            (self.messages(p, before, moment).ok()?.into_iter().collect(), vec![]);
-        for _ in 0..MOST_TIES {
-            let tape = Tape::new(script);
-            let after = self
-                .machine
-                .update(
-                    self.k,
-                    &before[p.index()],
-                    &mailbox.clone().with_ties(tape.clone()),
-                    &moment(p),
-                )
-                .ok()?;
-            if self.differs(p, &after) == Ok(None) {
-                return Some(tape.script());
-            }
-            script = tape.next_script()?;
-        }
-        None
     }
 }
