@@ -11,7 +11,7 @@ use crate::error::CheckError;
 use crate::roles::Groups;
 use crate::text::{Facts, named};
 use heardof_core::Machine;
-use heardof_core::ir::{Algorithm, adversary, schedule};
+use heardof_core::ir::{Algorithm, adversary, calls, schedule};
 use heardof_core::machine::Interpreted;
 use heardof_core::{Datum, Pid};
 
@@ -30,6 +30,10 @@ pub fn scheduled(algorithm: &Algorithm) -> Result<Option<Interpreted>, CheckErro
 /// [`scheduled`] for the algorithm of a machine. **No stable API.**
 #[doc(hidden)]
 pub fn explored_machine(machine: &dyn Machine) -> Result<Option<Interpreted>, CheckError> {
+    if let Some(plain) = calls::without_assertions(machine.algorithm()).map(Interpreted::new) {
+        return Ok(Some(explored_machine(&plain)?.unwrap_or(plain)));
+    }
+
     let extended = adversary::extended(machine.algorithm())
         .map_err(|error| CheckError::Unsupported { what: error.to_string() })?;
     let Some(extended) = extended.map(Interpreted::new) else { return scheduled_machine(machine) };

@@ -15,6 +15,7 @@ use crate::joint::Numbered;
 use crate::options::MAX_N;
 use crate::predicate::set_of;
 use crate::step::{Clients, Draw, Draws, Obstacle, Situation, Stepper, Viewed, sort_free};
+use heardof_core::history::{Calls, Object};
 use heardof_core::ir::adversary::Choices;
 use heardof_core::machine::{Machine, Stuck};
 use heardof_core::{Datum, Map, Pid, Set, round};
@@ -101,6 +102,17 @@ impl Counterexample {
             }
         }
         Ok(())
+    }
+
+    /// What each round means for the clients, if the algorithm is `Linearizable`. **No stable API.**
+    #[doc(hidden)]
+    pub fn calls(&self, machine: &dyn Machine) -> Option<Vec<Vec<Calls>>> {
+        let object = Object::of(&*machine.typed_program().ok()?).ok()??;
+        let of = |(k, round): (usize, &Round)| {
+            let Scene { plain, acts, active, .. } = Scene::new(machine, self, k).ok()?;
+            Calls::of_all(&object, plain, &acts, &active, &round.after).ok()
+        };
+        self.rounds.iter().enumerate().map(of).collect()
     }
 
     /// The states before the round with index `k` in [`Counterexample::rounds`]; with the number of
@@ -209,7 +221,9 @@ struct Act {
     mask: u64,
     safe: u64,
     coin: Option<bool>,
+    /// Its next number, without the mark.
     proc: u32,
+    /// Its next local state, with the mark.
     local: u32,
     /// The fewest late messages and restarts that it needs.
     disturbances: usize,
@@ -258,10 +272,6 @@ impl Stepper<'_> {
         exact: bool,
         good: bool,
     ) -> Result<Option<Concrete>, Stuck> {
-        // The history of the clients follows from the rest of the step.
-        let tracked = self.set.n + 2;
-        let target = &[&target[..tracked], &row[tracked..]].concat();
-
         let mut way = 0;
         loop {
             let (s, ways) = self.situation(row, way, rule.rule.disturbance).map_err(
@@ -349,7 +359,8 @@ impl Stepper<'_> {
             let mut mine: Vec<Act> = vec![];
             for choice in choices.iter() {
                 for local in choice.outcomes.iter().filter(|_| choice.stuck.is_none()) {
-                    let proc = self.moved(row[*p], *local);
+                    let plain = self.locals.marked(*local, 0);
+                    let proc = self.moved(row[*p], plain);
                     let mut act = Act {
                         process: *p,
                         mask: choice.mask,
@@ -371,7 +382,7 @@ impl Stepper<'_> {
             let independent = rule.rule.is_local() && !self.set.facts.uses_kernel;
             if independent {
                 let mut seen = vec![];
-                mine.retain(|a| !seen.contains(&a.proc) && (seen.push(a.proc), true).1);
+                mine.retain(|a| !seen.contains(&a.local) && (seen.push(a.local), true).1);
             }
             acts.push(mine);
         }
@@ -458,7 +469,7 @@ impl Stepper<'_> {
         let mut mailboxes = vec![];
         for act in chosen {
             let p = act.process;
-            next[p] = act.proc;
+            next[p] = self.moved(row[p], act.local);
             kernel &= act.mask;
             heard[p] = set_of(act.mask);
             let way = match fixed.take_if(|(process, _)| *process == p) {
@@ -618,11 +629,12 @@ impl Search<'_, '_> {
         let acts: Vec<&Act> = chosen.iter().zip(self.acts).map(|(c, a)| &a[*c]).collect();
         let mut next = row.to_vec();
         next[n] = self.next_round as u32;
-        acts.iter().for_each(|a| next[a.process] = a.proc);
+        acts.iter().for_each(|a| next[a.process] = self.stepper.moved(a.proc, a.local));
         let with_kernel = self.stepper.set.facts.uses_kernel;
         if with_kernel {
             next[n + 1] = acts.iter().fold(self.s.kernel, |k, a| k & a.mask) as u32;
         }
+        Clients::track(self.stepper, row, &mut next);
         let is_target = match &self.renamings {
             Some(rows) => rows.contains(&next),
             None => {

@@ -637,7 +637,10 @@ impl<'a> Judge<'a> {
         for spec in steps.specs.iter().copied() {
             let [fields, _] = usable(stepper, self.footprints[spec]).fields;
             let open = before.touching(fields) | after.touching(fields);
-            if open != 0 && !self.step_holds_for(stepper, spec, open, (old, new), firsts)? {
+            if open != 0
+                && Clients::verdict(stepper, spec, new).is_none()
+                && !self.step_holds_for(stepper, spec, open, (old, new), firsts)?
+            {
                 return Ok(false);
             }
         }
@@ -656,7 +659,7 @@ impl<'a> Judge<'a> {
         new: &[u32],
         firsts: &[u32],
     ) -> Result<bool, Stuck> {
-        Clients::refutation(stepper, spec, new)
+        Clients::verdict(stepper, spec, new)
             .unwrap_or_else(|| self.step_holds_for(stepper, spec, u64::MAX, (old, new), firsts))
     }
 
@@ -698,8 +701,8 @@ pub fn evaluated(
     (old, new): (&[u32], Option<&[u32]>),
     firsts: &[u32],
 ) -> Result<bool, Stuck> {
-    if let Some(refuted) = new.and_then(|new| Clients::refutation(stepper, spec, new)) {
-        return refuted;
+    if let Some(verdict) = new.and_then(|new| Clients::verdict(stepper, spec, new)) {
+        return verdict;
     }
     stepper.set.machine.holds(spec, Systems::of(stepper, Rows { old, new, firsts }).subject())
 }

@@ -188,7 +188,9 @@ impl Options {
     }
     /// The phases to explore with n processes.
     pub fn phases(&self, a: &Algorithm, n: usize) -> usize {
-        self.phases.unwrap_or(if a.rounds.len() == 1 { n + 1 } else { 2 })
+        // Two operations in a row take four rounds.
+        let least = if a.linearizable().is_some() { 4 } else { 0 };
+        self.phases.unwrap_or(if a.rounds.len() == 1 { least.max(n + 1) } else { 2 })
     }
 }
 

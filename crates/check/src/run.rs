@@ -35,6 +35,7 @@ use batch::{Batch, Outcome};
 use cases::{admissible, cases};
 use glance::glance;
 use heardof_core::coverage::Sizes;
+use heardof_core::history::MAX_POSSIBILITIES;
 use heardof_core::ir::adversary::has_late_messages;
 use heardof_core::ir::{Algorithm, EVENTUALLY_ALWAYS, SpecKind};
 use heardof_core::machine::{Interpreted, Machine};
@@ -703,6 +704,11 @@ pub(crate) fn too_large(a: &Algorithm, n: usize, halt: Halt) -> CheckError {
             size: format!("the {limit} was reached"),
             advice: "raise it".into(),
         },
+        Halt::Spec(_, why) if heardof_core::history::is_limit(&why) => {
+            let size =
+                format!("the open operations have more than {MAX_POSSIBILITIES} possible outcomes");
+            CheckError::TooLarge { what, size, advice: "lower --phases, -n or --values".into() }
+        }
         Halt::Spec(spec, why) => CheckError::Stuck { function: a.specs[spec].name.clone(), why },
         Halt::Function(function, why) => CheckError::Stuck { function: function.into(), why },
     }

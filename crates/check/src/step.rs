@@ -139,16 +139,23 @@ impl<'m> Stepper<'m> {
     /// Nothing remembered yet.
     pub fn new(set: Setting<'m>) -> Self {
         let rounds = set.machine.algorithm().rounds.len();
+        let clients = Clients::new(&set);
         let dependence = |k: usize| {
             let known = set.facts.dependences.get(k).filter(|_| set.facts.shares_results);
-            known.copied().unwrap_or(RoundDependence::EVERYTHING)
+            let mut known = known.copied().unwrap_or(RoundDependence::EVERYTHING);
+
+            // The mark of an outcome depends on these fields too.
+            let watched = clients.as_ref().map_or(Fields::NONE, |clients| clients.fields());
+            known.update.fields = known.update.fields.union(watched);
+            known.both.fields = known.both.fields.union(watched);
+            known
         };
         Stepper {
             set,
             rounds,
             period: 1,
             signals: Signals::default(),
-            locals: Locals::new(&set.machine.algorithm().state),
+            locals: Locals::new(&set.machine.algorithm().state, clients.is_some()),
             messages: Interner::default(),
             forgeries: forged::Forgeries::new(&set),
             procs: Interner::default(),
@@ -167,7 +174,7 @@ impl<'m> Stepper<'m> {
                 renaming: renaming::Renaming::new(&set),
                 coordinators: vec![],
             },
-            clients: Clients::new(&set),
+            clients,
         }
     }
 

@@ -191,7 +191,7 @@ impl Facts {
         let leader_at_boundary = leader_at_boundary(&typed);
         facts.renaming =
             RenamingLimits { constants, has_later_leaders, names_parameters, leader_at_boundary };
-        facts.lacks_choices = typed.has_arbitrary_coordinator() || adversary::needs_extension(a);
+        facts.lacks_choices = typed.has_arbitrary_coordinator() || adversary::lacks_choices(a);
         facts.asks &= Extension::of(a).is_none_or(|extension| extension.has_requests());
         facts.extreme_sorts = (0..typed.rounds.len()).map(|k| forged.extreme_sorts(k)).collect();
         facts.forges_neighbours = (0..a.fields.len())

@@ -301,11 +301,12 @@ fn within_bounds(
     });
     // What smaller sizes have shown is true despite an error.
     let mut assessment = result.inspect_err(|_| waiting.iter().for_each(show))?;
-    if assessment
-        .incomplete
-        .as_ref()
-        .is_some_and(|stopped| stopped.cause == Cause::Limit(Limit::Memory))
-    {
+    // Fewer phases need less memory, and leave fewer operations open.
+    let grows_with_phases = |cause: &Cause| match cause {
+        Cause::TooLarge(_) => machine.algorithm().linearizable().is_some(),
+        cause => *cause == Cause::Limit(Limit::Memory),
+    };
+    if assessment.incomplete.as_ref().is_some_and(|stopped| grows_with_phases(&stopped.cause)) {
         let limits = Limits {
             time: limits.time.map(|time| time.saturating_sub(start.elapsed())),
             ..limits.reusing_memory()

@@ -9,7 +9,7 @@ use crate::args;
 use crate::registry::Entry;
 use brief::{Brief, Shared};
 use heardof_check::{Counterexample, Requirement, Violation};
-use heardof_core::history::{Object, Span, Timeline};
+use heardof_core::history::{Span, Timeline};
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::{Choices, visible};
 use heardof_core::ir::schedule;
@@ -164,8 +164,7 @@ fn timeline(entry: &Entry, Violation { property, run, .. }: &Violation) -> Optio
     let a = entry.machine.algorithm();
     a.linearizable().filter(|spec| a.specs[*spec].name == *property)?;
 
-    let states = Vec::from_iter((0..=run.rounds.len()).map(|k| run.states_before(k)));
-    Timeline::of(&Object::of(&entry.program()).ok()??, run.rounds.first()?.number, &states).ok()
+    Some(Timeline::of(run.rounds.first()?.number, &run.calls(&*entry.machine)?))
 }
 
 fn span_json(Span { process, operation, started, answered }: Span) -> Value {

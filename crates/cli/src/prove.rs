@@ -275,7 +275,12 @@ fn lowering(entry: &Entry, args: &args::Prove) -> Result<Lowering, Failure> {
     notation::set(&mut lowering, entry.machine.algorithm());
     let problem = &mut lowering.problem;
     if let Some(only) = &args.only {
-        problem.conditions.retain(|c| c.name.contains(only.as_str()));
+        // The conditions of `linearizable` say little by themselves.
+        let algorithm = entry.machine.algorithm();
+        let is_named = |k: &usize| algorithm.specs[*k].name.contains(only.as_str());
+        let object = algorithm.linearizable().filter(is_named).map(|k| &algorithm.specs[k].name);
+        let premises = object.map(|name| lowering.requirements.basis(name)).unwrap_or_default();
+        problem.conditions.retain(|c| c.name.contains(only.as_str()) || premises.contains(&c.name));
         if problem.conditions.is_empty() {
             return Err(Failure::usage(format!(
                 "--only {only}: no condition of {} has this in its name; --list shows all",

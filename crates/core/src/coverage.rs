@@ -5,6 +5,9 @@
 //! afterwards. The checker and the prover's witnesses each record what their runs contain, and
 //! report a [`Gap`] for the rest.
 //!
+//! For `Linearizable`, the runs must also answer each kind of operation, and one after the answer of
+//! another process.
+//!
 //! Example: a `#[restart_limit]` that is false after every restart leaves the gap "no run was found
 //! that has a restart and goes on".
 
@@ -12,10 +15,12 @@ mod sizes;
 
 pub use sizes::Sizes;
 
-use crate::ir::SpecKind;
-use crate::ir::adversary::{Extension, is_calm};
+use crate::history::{ANY_KIND, Service, kinds};
+use crate::ir::adversary::{Extension, given_request, is_calm};
+use crate::ir::{SpecKind, schedule};
 use crate::typed::{Constructor, Effects, Spec, Typed};
-use crate::{Datum, Faults};
+use crate::{Datum, Faults, Pid, roles};
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// Something that a run can contain.
@@ -34,6 +39,12 @@ pub enum Element {
     ByzantineProcess,
     /// A message that is not heard as it was sent.
     AlteredMessage,
+    /// A restart of a process with this role, under a limit.
+    RestartOf(&'static str),
+    /// An answer to an operation of this [kind](crate::history::kinds) that is no refusal.
+    Answer(&'static str),
+    /// The same to an operation that has started after the answer of another process.
+    Succession,
 }
 
 impl Element {
@@ -51,7 +62,37 @@ impl Element {
         ];
 
         let events = events.into_iter().filter_map(|(event, is_on)| is_on.then_some(event));
-        sizes.combinations().map(Element::Roles).chain(events).collect()
+        let mut all = Vec::from_iter(sizes.combinations().map(Element::Roles).chain(events));
+
+        // Only a limit can spare a role.
+        if extension.is_some_and(|it| !it.limits().is_empty()) {
+            let roles = BTreeSet::from_iter(sizes.combinations().flatten());
+            all.extend(roles.iter().copied().filter(|_| roles.len() > 1).map(Element::RestartOf));
+        }
+        if typed.source.linearizable().is_some() {
+            all.extend(kinds(given_request(&typed.source)).into_iter().map(Element::Answer));
+            all.push(Element::Succession);
+        }
+        all
+    }
+
+    /// Whether it belongs to the history of the clients.
+    pub fn is_of_clients(&self) -> bool {
+        matches!(self, Element::Answer(_) | Element::Succession)
+    }
+
+    /// Why runs that have this `evidence` leave no gap, although they lack the element.
+    pub fn excuse(&self, evidence: Evidence) -> Option<&'static str> {
+        match (self, evidence.tried, evidence.outlasted) {
+            (Element::Request, Some(Impact::Nothing), Some(_)) => Some("none changes a state"),
+            (Element::RestartOf(_), Some(Impact::Nothing | Impact::Ghosts), None) => {
+                Some("a limit excludes it")
+            }
+            (Element::Succession, None, _) => {
+                Some("those that were tried have calls at only one process")
+            }
+            _ => None,
+        }
     }
 
     /// Whether a system of `n` processes fills the roles, and has room for the element.
@@ -63,7 +104,9 @@ impl Element {
                 n > 1 && matches!(faults, Faults::Byzantine { at_most: 1.. })
             }
             Element::AlteredMessage => matches!(faults, Faults::Value { at_most: 1.. }),
-            Element::Request | Element::Restart | Element::LateMessage => true,
+            Element::RestartOf(role) => sizes.roles_in(parameters).contains(role),
+            Element::Succession => n > 1,
+            Element::Request | Element::Restart | Element::LateMessage | Element::Answer(_) => true,
         }
     }
 
@@ -74,9 +117,16 @@ impl Element {
         let sees_effect = claim.watches_state(typed);
 
         let is_obstacle = |k: &usize| match self {
-            Element::Restart if typed.source.specs[*k].is_restart_limit() => true,
+            Element::Restart | Element::RestartOf(_)
+                if typed.source.specs[*k].is_restart_limit() =>
+            {
+                true
+            }
+            Element::Answer(_) | Element::Succession => false,
             Element::Request if restricts_all_runs(&typed.specs[*k]) => true,
-            Element::Request | Element::Restart => sees_effect && is_predicate(k),
+            Element::Request | Element::Restart | Element::RestartOf(_) => {
+                sees_effect && is_predicate(k)
+            }
             Element::LateMessage | Element::AlteredMessage => {
                 typed.specs[*k].kind == SpecKind::Safety || sees_effect && is_predicate(k)
             }
@@ -93,6 +143,11 @@ impl Element {
         let needs_impact = *self == Element::Request && typed.specs.iter().any(restricts_all_runs);
         Evidence { tried: needs_impact.then_some(Impact::Ghosts), outlasted: None }
     }
+}
+
+/// Whether `p` has the role of this name.
+pub fn has_role(parameters: &Datum, p: Pid, role: &str) -> bool {
+    matches!(roles::role_of(schedule::given(parameters), p), Some(Datum::Variant(_, name, ..)) if *name == role)
 }
 
 fn restricts_all_runs(spec: &Spec) -> bool {
@@ -113,6 +168,10 @@ impl fmt::Display for Element {
             Element::LateMessage => f.write_str("a late message"),
             Element::ByzantineProcess => f.write_str("a Byzantine process"),
             Element::AlteredMessage => f.write_str("an altered message"),
+            Element::RestartOf(role) => write!(f, "a restart in the role {role}"),
+            Element::Answer(ANY_KIND) => f.write_str("an answer"),
+            Element::Answer(kind) => write!(f, "an answer to {kind}"),
+            Element::Succession => f.write_str("a call after another process's answer"),
         }
     }
 }
@@ -185,6 +244,17 @@ impl Evidence {
         }
     }
 
+    /// Records what runs have `served` of an element of the clients.
+    pub fn record_service(&mut self, element: &Element, served: &Service) {
+        match element {
+            Element::Answer(kind) => self.record(Impact::State, || served.has_answered(kind)),
+            Element::Succession if served.has_several_callers() => {
+                self.record(Impact::State, || served.has_succession());
+            }
+            _ => {}
+        }
+    }
+
     /// Adds what another search has seen.
     pub fn merge(&mut self, other: Evidence) {
         self.tried = self.tried.max(other.tried);
@@ -233,7 +303,17 @@ impl fmt::Display for Gap {
             Claim::Safety => "goes on",
             Claim::Liveness => "reaches a good phase",
         };
-        write!(f, "no run was found that has {} and {sequel}", self.element)?;
+        match &self.element {
+            Element::Answer(_) => {
+                let rule = "an operation must be `pending` before the round of its `answer`, \
+                            and a refusal does not count";
+                return write!(f, "no run was found that has {}; {rule}", self.element);
+            }
+            Element::Succession => {
+                return write!(f, "no run was found that answers {}", self.element);
+            }
+            element => write!(f, "no run was found that has {element} and {sequel}")?,
+        }
 
         match self.assumptions.as_slice() {
             [] => Ok(()),

@@ -7,9 +7,13 @@
 //! Example: while `Write(1)` is pending, a read that returns 1 leaves one possibility: the register
 //! is 1, and the write has taken effect.
 
+mod calls;
+mod service;
 mod timeline;
 
 pub use crate::program::object::{Change, End, Object, View};
+pub use calls::{Calls, Intake, has_effect};
+pub use service::{ANY_KIND, Past, Service, kinds};
 pub use timeline::{Span, Timeline};
 
 use crate::Datum;
@@ -18,6 +22,15 @@ use std::collections::{BTreeMap, VecDeque};
 
 /// The most possibilities that one round may consider.
 pub const MAX_POSSIBILITIES: usize = 1 << 14;
+
+/// Whether a history has failed at [`MAX_POSSIBILITIES`].
+pub fn is_limit(why: &Stuck) -> bool {
+    *why == limit()
+}
+
+fn limit() -> Stuck {
+    Stuck::Sort(format!("the open operations have more than {MAX_POSSIBILITIES} possible outcomes"))
+}
 
 /// What the operations of a run so far leave possible.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -51,12 +64,16 @@ impl History {
         Ok(History(vec![Possibility { object: object.initial()?, slots, abandoned: vec![] }]))
     }
 
-    /// After a run whose states begin with the first ones.
-    pub fn of_run(object: &Object, states: &[&[Datum]]) -> Result<History, Stuck> {
-        let first = History::new(object, states.first().map_or(0, |first| first.len()))?;
-        states.windows(2).try_fold(first, |history, step| {
-            history.after(object, &object.changes(step[0], step[1])?)
-        })
+    /// After the first rounds of `n` processes.
+    pub fn of_run(object: &Object, n: usize, rounds: &[Vec<Calls>]) -> Result<History, Stuck> {
+        rounds
+            .iter()
+            .try_fold(History::new(object, n)?, |history, calls| history.after(object, calls))
+    }
+
+    /// How many possibilities it has.
+    pub fn size(&self) -> usize {
+        self.0.len()
     }
 
     /// Whether some order of the operations explains all answers so far.
@@ -78,12 +95,29 @@ impl History {
         Ok(History(kept.settled()))
     }
 
-    /// After one more round, with a change for each process.
+    /// After one more round and its restarts, with the calls of each process.
     ///
     /// # Errors
-    /// If `execute` panics, or with [`Stuck::Sort`] beyond [`MAX_POSSIBILITIES`].
-    pub fn after(&self, object: &Object, changes: &[Change]) -> Result<History, Stuck> {
-        let mut queue: VecDeque<_> = self.0.iter().filter_map(|it| it.entering(changes)).collect();
+    /// If `execute` cannot be evaluated, or beyond [`MAX_POSSIBILITIES`]: see [`is_limit`].
+    pub fn after(&self, object: &Object, calls: &[Calls]) -> Result<History, Stuck> {
+        if calls.iter().any(Calls::is_invented) {
+            return Ok(History(vec![]));
+        }
+
+        let history = self.after_step(object, calls)?;
+        if !calls.iter().any(|calls| calls.is_lost) {
+            return Ok(history);
+        }
+        let abandoned = |lost: &Calls| {
+            let mut calls = Calls::default();
+            calls.change.end = lost.is_lost.then_some(End::Abandoned);
+            calls
+        };
+        history.after_step(object, &Vec::from_iter(calls.iter().map(abandoned)))
+    }
+
+    fn after_step(&self, object: &Object, calls: &[Calls]) -> Result<History, Stuck> {
+        let mut queue: VecDeque<_> = self.0.iter().filter_map(|it| it.entering(calls)).collect();
         let mut seen = Maximal::default();
 
         // An operation takes effect only while an answer is due. Any other can wait for the next one.
@@ -91,11 +125,14 @@ impl History {
             if !seen.insert(&current)? || !is_due(&current.slots) {
                 continue;
             }
-            for (p, change) in changes.iter().enumerate() {
+            for (p, Calls { change, .. }) in calls.iter().enumerate() {
                 queue.extend(current.with_pending(object, p, change)?);
             }
             for k in 0..current.abandoned.len() {
-                let (next, _) = object.execute(&current.object, &current.abandoned[k])?;
+                let Some((next, _)) = object.attempt(&current.object, &current.abandoned[k])?
+                else {
+                    continue;
+                };
                 let mut later = Possibility { object: next, ..current.clone() };
                 later.abandoned.remove(k);
                 queue.extend((!seen.covers(&later)).then_some(later));
@@ -115,11 +152,14 @@ fn started(change: &Change) -> Slot {
 
 impl Possibility {
     /// At the beginning of a round. `None` if one of its answers contradicts this possibility.
-    fn entering(&self, changes: &[Change]) -> Option<Possibility> {
+    fn entering(&self, calls: &[Calls]) -> Option<Possibility> {
         let mut next = self.clone();
-        for (slot, change) in next.slots.iter_mut().zip(changes) {
+        for (slot, Calls { change, served, .. }) in next.slots.iter_mut().zip(calls) {
             *slot = match (&change.end, &*slot) {
                 (None, _) if change.start.is_none() => continue,
+                // A refused operation must not have taken effect.
+                (Some(End::Answered(_)), Slot::Waiting(_)) if served.is_none() => started(change),
+                (Some(End::Answered(_)), _) if served.is_none() => return None,
                 (Some(End::Answered(_)), Slot::Waiting(operation)) => Slot::Due(operation.clone()),
                 (Some(End::Answered(given)), Slot::Done(answer)) if given == answer => {
                     started(change)
@@ -147,7 +187,9 @@ impl Possibility {
             return Ok(None);
         };
 
-        let (state, answer) = object.execute(&self.object, operation)?;
+        let Some((state, answer)) = object.attempt(&self.object, operation)? else {
+            return Ok(None);
+        };
         let slot = match (&self.slots[p], &change.end) {
             (Slot::Waiting(_), _) => Slot::Done(answer),
             (_, Some(End::Answered(given))) if *given == answer => started(change),
@@ -182,9 +224,7 @@ impl Maximal {
 
         self.inserted += 1;
         if self.inserted > MAX_POSSIBILITIES {
-            return Err(Stuck::Sort(format!(
-                "the open operations have more than {MAX_POSSIBILITIES} possible outcomes"
-            )));
+            return Err(limit());
         }
 
         let known = self.abandoned.entry((new.object.clone(), new.slots.clone())).or_default();

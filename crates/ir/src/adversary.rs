@@ -11,6 +11,8 @@
 //!          and then `restart`, if that was chosen
 //! ```
 //!
+//! A property of steps is judged on the round and on the restart by themselves: see `steps`.
+//!
 //! Two rules cannot be written in the language, so each tool applies them itself: no step leads to a
 //! state that violates one of the [`Extension::limits`], and a round that [`is_calm`] constrains has
 //! neither late messages nor restarts. The reasons are in `docs/reasons/adversary.md`.
@@ -19,39 +21,52 @@ mod declared;
 mod extension;
 mod fields;
 mod rewrite;
+mod steps;
 mod supported;
 
 pub(crate) use declared::declare;
 pub use extension::{Choices, Extension, given_request, is_calm, is_hidden, visible};
 pub use fields::counting_limits;
 pub use heardof_model::ir::local::RESTART;
+pub(crate) use rewrite::uncalled;
+pub(crate) use steps::{BETWEEN, with_written_properties};
+pub use steps::{before_restart, is_earlier_value, overwritten};
 
+use crate::calls;
 use crate::sorts::{SortError, Ty, spec_parameters};
 use crate::typed::{Function, Spec, Typed};
 use declared::Declared;
 use heardof_model::ir::local::ADVERSARY;
 use heardof_model::ir::{Algorithm, SpecKind, SpecText};
 
-/// Whether `algorithm` declares late messages or restarts, and is not a result of [`extended`]. No
-/// verdict may come from such an algorithm.
+/// Whether [`extended`] changes `algorithm`. No verdict may come from such an algorithm.
 pub fn needs_extension(algorithm: &Algorithm) -> bool {
+    lacks_choices(algorithm) || calls::needs_silence(algorithm)
+}
+
+/// Whether `algorithm` declares late messages or restarts, and is not a result of [`extended`].
+pub fn lacks_choices(algorithm: &Algorithm) -> bool {
     algorithm.adversary().is_some() && Extension::of(algorithm).is_none()
 }
 
-/// The algorithm with the adversary's choices; `None` if it needs none. Its components are flat,
-/// because their contracts were proved without these faults.
+/// The algorithm with the adversary's choices, and without answers of halted processes; `None` if it
+/// needs neither. Its components are flat, because their contracts were proved without these faults.
 ///
 /// # Errors
 /// If it combines late messages or restarts with something that the tools do not support.
 pub fn extended(algorithm: &Algorithm) -> Result<Option<Algorithm>, SortError> {
-    if !needs_extension(algorithm) {
+    if calls::needs_silence(algorithm) {
+        let silent = calls::with_silence(algorithm)?;
+        return Ok(Some(extended(&silent)?.unwrap_or(silent)));
+    } else if !lacks_choices(algorithm) {
         return Ok(None);
     }
 
     let declared = Declared::of(algorithm);
     let typed = Typed::new(algorithm)?;
-    supported::check(&typed, &declared)?;
-    rewrite::extended(&typed, declared).map(Some)
+    let watchers = steps::Watchers::of(&typed, &declared);
+    supported::check(&typed, &declared, &watchers)?;
+    rewrite::extended(&typed, declared, watchers).map(Some)
 }
 
 /// The algorithm for runs with at most `count` late messages, still to be [`extended`].

@@ -342,8 +342,11 @@ fn draft(
     let is_late = take("LATE_MESSAGES").is_some();
     let restart = take("restart");
     let (rounds, declared) = phase(&mut reader, texts.rounds, &contained.components)?;
+    let mut has_refusals = false;
     for (k, source) in texts.sources.iter().enumerate() {
         let functions = reader.read(source)?;
+        has_refusals |= texts.problems.get(k).is_some_and(|name| name == "Linearizable")
+            && functions.iter().any(|function| function.name == "is_refusal");
         // The methods of the problems come first. Compiled code would run an overriding function,
         // and the prover would read the problem's.
         let of_problem = texts.specs.iter().filter(|spec| {
@@ -389,6 +392,7 @@ fn draft(
 
     let restart = adversary::declare(&mut algorithm, is_late, restart, declarations);
     reader.add(Vec::from_iter(restart))?;
+    reader.add(Vec::from_iter(has_refusals.then(|| crate::calls::refusal(&algorithm))))?;
 
     let mut components = vec![];
     for declaration in declared {

@@ -7,6 +7,8 @@
 #[doc(hidden)]
 pub mod adversary;
 #[doc(hidden)]
+pub mod calls;
+#[doc(hidden)]
 pub mod components;
 pub mod describe;
 pub mod explain;

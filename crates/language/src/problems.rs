@@ -391,6 +391,10 @@ pub trait Linearizable: Process {
     fn pending(&self) -> Option<Self::Request>;
     /// The answer to the pending operation, if the round that leads to `next` gives it.
     fn answer(&self, next: &Self) -> Option<Self::Answer>;
+    /// Whether this answer tells the client that its operation has not taken effect, and never will.
+    fn is_refusal(_answer: &Self::Answer) -> bool {
+        false
+    }
 
     // The formula is only the part about one round. The tools also judge the whole run.
     /// Each answer belongs to an operation, and some order of the operations explains them all.

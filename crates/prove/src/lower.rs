@@ -143,7 +143,7 @@ use crate::ways::Ways;
 use conditions::Assembly;
 use heardof_core::Machine;
 use heardof_core::ir::Algorithm;
-use heardof_core::ir::adversary::needs_extension;
+use heardof_core::ir::adversary::lacks_choices;
 use heardof_core::ir::sorts::SortError;
 use heardof_core::typed::Typed;
 use record::Record;
@@ -251,7 +251,7 @@ fn with_conditions(typed: &Typed, limits: Limits) -> Result<Assembly<'_>, String
 
 /// The conditions, in the extended encoding only if that closes a gap.
 fn in_revision(typed: &Typed, limits: Limits, revision: Revision) -> Result<Assembly<'_>, String> {
-    if needs_extension(&typed.source) {
+    if lacks_choices(&typed.source) {
         return Err("the formulas would leave out its late messages or restarts".into());
     }
 

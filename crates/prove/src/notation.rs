@@ -145,7 +145,9 @@ pub(crate) fn field_label(algorithm: &Algorithm, field: &str) -> String {
     let position = |extension: Extension| extension.histories().iter().position(|h| h == field);
     match Extension::of(algorithm).and_then(position) {
         Some(k) => format!("sent_in_{}", algorithm.rounds[k].name),
-        None => hidden.into(),
+        None => {
+            hidden.strip_prefix("was_").map_or(hidden.into(), |it| format!("{it}_before_restart"))
+        }
     }
 }
 

@@ -239,6 +239,22 @@ impl Requirements {
     pub fn iter(&self) -> impl Iterator<Item = &Requirement> {
         self.list.iter()
     }
+    /// The conditions that the proof of a requirement rests on, also through its premises.
+    #[doc(hidden)]
+    pub fn basis(&self, name: &str) -> BTreeSet<&String> {
+        let mut names = vec![name];
+        let mut conditions = BTreeSet::from_iter(&self.definedness);
+        let mut next = 0;
+        while let Some(name) = names.get(next).copied() {
+            next += 1;
+            for requirement in self.list.iter().filter(|it| it.name == name) {
+                conditions.extend(&requirement.conditions);
+                let premises = requirement.premises.iter().map(String::as_str);
+                names.extend(Vec::from_iter(premises.filter(|it| !names.contains(it))));
+            }
+        }
+        conditions
+    }
     /// Whether the specification states anything about the algorithm's runs. If it does not, valid
     /// conditions are no proof of the algorithm.
     pub fn has_claim(&self) -> bool {

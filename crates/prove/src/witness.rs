@@ -13,9 +13,11 @@
 //! | `starts`, `adversary` | propose initial states and rounds |
 //! | `walk` | searches for one run |
 //! | `elements`, `event` | search for a run with each role, request and fault that is declared |
+//! | `runs`, `clients` | random runs, and the calls that they serve |
 //! | `horizon`, `mentions` | decide how far a run goes |
 
 mod adversary;
+mod clients;
 mod elements;
 mod event;
 mod horizon;
@@ -123,6 +125,10 @@ pub struct Witnesses {
     /// What it declares, and no admitted parameters have. **No stable API.**
     #[doc(hidden)]
     pub excluded: Vec<Element>,
+    /// What it declares, and no run was found with, each with the reason why that is no gap. **No
+    /// stable API.**
+    #[doc(hidden)]
+    pub unseen: Vec<(Element, &'static str)>,
     /// What was not found.
     pub missing: Option<Missing>,
 }
@@ -149,6 +155,7 @@ impl From<Missing> for Witnesses {
             beyond_network: vec![],
             contents: vec![],
             excluded: vec![],
+            unseen: vec![],
             missing: Some(missing),
         }
     }
@@ -247,8 +254,9 @@ fn search(
     let covered = elements.cover(Claim::Safety);
     found.lacks_byzantine_run =
         covered.as_ref().is_err_and(|gap| gap.element == Element::ByzantineProcess);
-    covered.map_err(Missing::Element)?;
+    found.unseen = covered.map_err(Missing::Element)?;
     (found.contents, found.excluded) = elements.admitted_and_excluded();
+    found.contents.retain(|element| found.unseen.iter().all(|(unseen, _)| unseen != element));
 
     if !model.good.is_empty() {
         found.good_phases = Some(good_run(model, low).or_else(|_| good_run(model, high))?);

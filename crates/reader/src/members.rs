@@ -48,7 +48,8 @@ impl Members {
             TraitItem::Type(ty) => Some(ty.ident.unraw().to_string()),
             _ => None,
         };
-        Members { needed: item.items.iter().filter_map(name).collect(), optional: vec![] }
+        let optional = Vec::from_iter((item.ident == "Linearizable").then(|| "is_refusal".into()));
+        Members { needed: item.items.iter().filter_map(name).collect(), optional }
     }
 }
 

@@ -108,7 +108,15 @@ impl ClientHistory {
 
     /// Whether the history up to a moment is linearizable. `None` if the search gives up.
     fn holds_until(&self, steps: &Steps<'_>, end: u64) -> Option<bool> {
-        let calls = self.calls.iter().filter(|call| call.called <= end && !call.is_dropped);
+        let is_refused = |call: &Call| {
+            call.answered
+                .as_ref()
+                .is_some_and(|(_, answer)| steps.object.is_refusal(answer) == Ok(true))
+        };
+        let calls = self
+            .calls
+            .iter()
+            .filter(|call| call.called <= end && !call.is_dropped && !is_refused(call));
         let history = Vec::from_iter(calls.map(|call| Operation::<Input<'_>> {
             key: 0,
             input: Input { steps, operation: &call.operation },
@@ -134,8 +142,11 @@ struct Steps<'a> {
 impl Steps<'_> {
     fn execute(&self, state: &State, operation: &Datum) -> Result<(State, Datum), Stuck> {
         let initial = self.object.initial()?;
-        let (next, answer) = self.object.execute(state.as_ref().unwrap_or(&initial), operation)?;
-        Ok(((next != initial).then_some(next), answer))
+        Ok(match self.object.attempt(state.as_ref().unwrap_or(&initial), operation)? {
+            Some((next, answer)) => ((next != initial).then_some(next), answer),
+            // No client gets this answer, so only an open call can stand here, without an effect.
+            None => (state.clone(), Datum::Struct("$impossible", &[], vec![].into())),
+        })
     }
 }
 

@@ -166,7 +166,7 @@ impl<P: Specified> Default for Oracle<P> {
         );
         // An algorithm whose IR cannot be read is refused when it is registered.
         let text = Typed::of::<P>();
-        let properties = if properties.is_empty() {
+        let mut properties = if properties.is_empty() {
             // A node leaves the `#[sent]` fields empty.
             let unjudged = text.as_ref().map(about_histories).unwrap_or_default();
             let mut invariants = Spec::<P>::of(&|kind| matches!(kind, SpecKind::Invariant(_)));
@@ -175,6 +175,11 @@ impl<P: Specified> Default for Oracle<P> {
         } else {
             properties
         };
+        // These formulas would ask a halted process for its answer. The clients' history has none.
+        if let Some(source) = text.iter().map(|it| &it.source).find(|it| it.halted.is_some()) {
+            properties
+                .retain(|it| source.spec(it.name).is_none_or(|spec| !source.is_of_object(spec)));
+        }
         let liveness = Spec::of(&|kind| matches!(kind, SpecKind::Liveness { .. }));
         let stages = Spec::<P>::of(&|kind| matches!(kind, SpecKind::Progress { .. }));
         let stage = |most: usize, spec: &Spec<P>| {

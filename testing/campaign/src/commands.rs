@@ -1,12 +1,12 @@
-//! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `compose` and `features`: their
-//! loops and reports.
+//! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `compose`, `features` and
+//! `observe`: their loops and reports.
 
 use clap::{Args, Subcommand};
 use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
 use heardof_campaign::composed::{Agreement, Composer};
 use heardof_campaign::features::{self, Case};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
-use heardof_campaign::{Source, ordinary, reduce, reduced, renamed, shrink};
+use heardof_campaign::{Source, observed, ordinary, reduce, reduced, renamed, shrink};
 use heardof_prove::clock::Stopwatch;
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -109,6 +109,18 @@ pub enum Command {
         #[command(flatten)]
         common: Common,
     },
+    /// Compare the checker and the prover with a naive observer, on objects with clients.
+    ///
+    /// The observer logs calls, answers and restarts as separate events, and tries every order of
+    /// the calls. The checker must find the same violations after the same number of rounds, and
+    /// the prover must prove none of them. What a report says that the runs include must occur.
+    Observe {
+        /// The number of algorithms.
+        #[arg(long, default_value_t = 300)]
+        cases: u64,
+        #[command(flatten)]
+        common: Common,
+    },
 }
 
 #[derive(Args, Debug)]
@@ -146,6 +158,7 @@ impl Command {
             Command::Features { cases, prove_every, common } => {
                 features(Report::new(common), cases, prove_every)?
             }
+            Command::Observe { cases, common } => observe(Report::new(common), cases)?,
             Command::Reduction { cases, common } => reduction(Report::new(common), cases)?,
             Command::Renaming { cases, common } => renaming(Report::new(common), cases)?,
         };
@@ -513,6 +526,29 @@ fn features(mut report: Report, cases: u64, prove_every: u64) -> Result<Report, 
                     println!(
                         "repeat: {COMMAND} features --seed {seed} --cases 1 --prove-every 1\n"
                     );
+                }
+            }
+        }
+        report.progress(seed, cases);
+    }
+    Ok(report)
+}
+
+fn observe(mut report: Report, cases: u64) -> Result<Report, Failure> {
+    let settings = features::prover_settings()?;
+    for seed in report.seeds(cases) {
+        let case = observed::Case::new(seed);
+        let outcome = case.compare(&settings);
+        if report.options.print {
+            println!("// seed {seed}: {outcome:?}\n{}", case.source());
+        }
+
+        match outcome {
+            Ok(agreed) => agreed.into_iter().for_each(|what| report.count(what, 1)),
+            Err(features::Disagreement { kind, details }) => {
+                if report.disagreement(&format!("seed {seed}"), kind, &details) {
+                    report.show(&format!("observe_{seed}.rs"), &case.source())?;
+                    println!("repeat: {COMMAND} observe --seed {seed} --cases 1\n");
                 }
             }
         }

@@ -17,7 +17,8 @@
 //! The fourth, [`reduced`], compares the checker with and without its reductions, on sources of
 //! both kinds. The fifth, [`composed`], compares modular proofs with the checker. The sixth,
 //! [`renamed`], compares the checker with and without the renaming of stored process ids. The
-//! seventh, [`features`], compares late messages, restarts and roles with explicit encodings.
+//! seventh, [`features`], compares late messages, restarts and roles with explicit encodings. The
+//! eighth, [`observed`], compares checker and prover with a naive observer of calls and restarts.
 //!
 //! Sources with collections, loops and methods come from a grammar ([`ordinary`]). The first, third
 //! and fourth campaign also use those.
@@ -36,6 +37,7 @@ pub mod generate;
 mod grammar;
 mod mistake;
 mod mutate;
+pub mod observed;
 pub mod oracle;
 pub mod ordinary;
 mod panics;

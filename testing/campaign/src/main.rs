@@ -40,6 +40,7 @@ use std::time::Duration;
   cargo run --release -p heardof-campaign -- compose --cases 5000     # modular proofs
   cargo run --release -p heardof-campaign -- features --cases 3000    # late messages, restarts \
                   and roles
+  cargo run --release -p heardof-campaign -- observe --cases 3000     # calls and restarts
 
 Exit codes: 0 no fault; 1 a fault was found (and shown); 2 usage or environment."
 )]

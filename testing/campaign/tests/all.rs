@@ -2,6 +2,7 @@
 
 mod composed;
 mod features;
+mod observed;
 mod ordinary;
 mod reductions;
 mod reference;

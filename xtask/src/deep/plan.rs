@@ -26,7 +26,7 @@ const CERTIFICATES: (&str, &str) = (WORKSPACE, "-p heardof-certify --example cor
 
 /// Name, program, arguments, and the number of seeds in a batch. In the arguments, `FIRST` stands
 /// for the first seed of a batch, and `COUNT` for that number.
-const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 18] = [
+const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 19] = [
     ("verdicts", TOOLS, "--seed FIRST --cases COUNT", 100),
     ("verdicts, ordinary Rust", TOOLS, "--ordinary --seed FIRST --cases COUNT", 50),
     ("verdicts, loops and sums", TOOLS, "--loops --seed FIRST --cases COUNT", 16),
@@ -37,6 +37,7 @@ const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 18] = [
     ("stored ids", TOOLS, "renaming --seed FIRST --cases COUNT", 200),
     ("compositions", TOOLS, "compose --seed FIRST --cases COUNT", 100),
     ("late messages, restarts, roles", TOOLS, "features --seed FIRST --cases COUNT", 150),
+    ("calls and restarts", TOOLS, "observe --seed FIRST --cases COUNT", 150),
     ("log simulation", LOG, "campaign FIRST COUNT", 200),
     ("log with algorithms", LOG, "campaign FIRST COUNT mixed", 200),
     ("log with stable_log", LOG, "campaign FIRST COUNT stable_log", 200),

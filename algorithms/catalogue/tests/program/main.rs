@@ -33,6 +33,7 @@ mod releases;
 mod reports;
 mod restarts;
 mod roles;
+mod runs;
 mod rustc;
 mod simulated;
 mod simulated_services;

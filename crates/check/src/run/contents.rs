@@ -14,13 +14,18 @@ use crate::live::Phases;
 use crate::predicate::Disturbance;
 use crate::step::{Choice, STUCK, Setting, Stepper, Viewed};
 use heardof_core::Pid;
-use heardof_core::coverage::{Claim, Element, Evidence, Impact};
+use heardof_core::coverage::{Claim, Element, Evidence, Impact, has_role};
 use heardof_core::ir::adversary::Extension;
+use heardof_core::mailbox::Tape;
+use heardof_core::round::{Act, Round};
 use heardof_core::typed::Typed;
 use heardof_lean::LeanSort;
 use sequel::Sequel;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+
+/// The choices of one excluded restart that are tried.
+const MAX_RESTART_OUTCOMES: usize = 16;
 
 /// How far the runs of an initial configuration go.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -60,8 +65,18 @@ impl Contents {
             Ending::NeverGood => &[(Claim::Safety, true), (Claim::Liveness, false)],
             Ending::Good => &[(Claim::Safety, true), (Claim::Liveness, true)],
         };
-        let mut survey = Survey { stepper, phases, explored, typed: program.typed() };
+        // The survey takes further steps.
+        let served = stepper.clients.as_ref().map(|it| it.service().clone()).unwrap_or_default();
+        let has_taken_request = stepper.has_taken_request();
+        let mut survey =
+            Survey { stepper, phases, explored, typed: program.typed(), has_taken_request };
         for element in Element::declared(survey.typed, &set.facts.sizes) {
+            if element.is_of_clients() {
+                let evidence = contents.0.entry((Claim::Safety, element.clone())).or_default();
+                evidence.record_service(&element, &served);
+                continue;
+            }
+
             let occurs = survey.occurs(&element);
             for (claim, goes_on) in claims.iter().copied().filter(|_| occurs) {
                 let evidence = survey.evidence(&element, claim, goes_on);
@@ -104,6 +119,7 @@ struct Survey<'s, 'm> {
     phases: &'s Phases,
     explored: &'s Explored,
     typed: &'s Typed,
+    has_taken_request: bool,
 }
 
 impl<'s> Survey<'s, '_> {
@@ -123,6 +139,7 @@ impl<'s> Survey<'s, '_> {
             Element::LateMessage => Extension::of(&self.typed.source)
                 .filter(|extension| extension.max_late() != Some(0))
                 .is_some_and(|it| self.rows().any(|row| self.may_hear_late(&it, row))),
+            Element::RestartOf(role) => set.facts.sizes.roles_in(set.parameters).contains(role),
             Element::Request | Element::Restart => true,
             _ => false,
         }
@@ -132,7 +149,9 @@ impl<'s> Survey<'s, '_> {
     fn evidence(&mut self, element: &Element, claim: Claim, goes_on: bool) -> Evidence {
         let is_watched = !element.obstacles(self.typed, claim).is_empty();
         let without = match element {
-            Element::Restart if is_watched => Some(Disturbance::LateMessages),
+            Element::Restart | Element::RestartOf(_) if is_watched => {
+                Some(Disturbance::LateMessages)
+            }
             Element::Request if is_watched => Some(Disturbance::WithoutRequests),
             // Once it is heard, only a predicate over the state can react to a late message.
             Element::LateMessage if claim.watches_state(self.typed) => Some(Disturbance::Restarts),
@@ -142,20 +161,24 @@ impl<'s> Survey<'s, '_> {
         let mut evidence = element.initial_evidence(self.typed);
         let Some(without) = without.filter(|_| goes_on) else {
             // No assumption tells one occurrence from another, so the first one is final.
-            evidence.record(if goes_on { Impact::State } else { Impact::Nothing }, || goes_on);
+            let matters = goes_on && (*element != Element::Request || self.has_taken_request);
+            evidence.record(if matters { Impact::State } else { Impact::Nothing }, || goes_on);
             return evidence;
         };
 
+        let affected = self.affected(element);
         let mut sequel = Sequel::new(self.stepper, self.typed, self.phases, self.explored, claim);
         for row in self.rows() {
             if evidence.is_final() || self.stepper.signals.stopped() {
                 break;
             }
-            if *element == Element::Restart && self.stepper.barred(row) != 0 {
-                evidence.record(Impact::Ghosts, || false);
+            let is_restart = matches!(element, Element::Restart | Element::RestartOf(_));
+            let barred = if is_restart { self.stepper.barred(row) } else { 0 };
+            for p in members(barred & affected.unwrap_or(u64::MAX)) {
+                evidence.record(self.impact_of_barred(row, p).unwrap_or(Impact::Ghosts), || false);
             }
 
-            for (impact, next) in self.impacts(row, without).unwrap_or_default() {
+            for (impact, next) in self.impacts(row, without, affected).unwrap_or_default() {
                 evidence.record(impact, || {
                     self.stepper.admits(&next, &self.explored.firsts).unwrap_or(false)
                         && sequel.exists(self.stepper, &next)
@@ -165,6 +188,36 @@ impl<'s> Survey<'s, '_> {
         evidence
     }
 
+    /// What a restart of `p` in `row` would change. The stepper does not execute one that a limit
+    /// excludes by its count, and it may panic.
+    fn impact_of_barred(&self, row: &[u32], p: usize) -> Option<Impact> {
+        let Setting { machine, n, parameters, .. } = self.stepper.set;
+        let local = |proc: &u32| self.stepper.locals.value(self.stepper.now(*proc)).clone();
+        let states = Vec::from_iter(row[..n].iter().map(local));
+        let ended = self.stepper.round(row).checked_sub(1).unwrap_or(self.stepper.rounds - 1);
+        let round = Round::new(machine, parameters, ended, &states).ok()?;
+
+        let mut script = Some(vec![]);
+        for _ in 0..MAX_RESTART_OUTCOMES {
+            let (tape, act) = (Tape::new(script?), Act::default());
+            let left =
+                machine.restart(&states[p], Some(&tape), &round.moment(Pid::new(p), &act)).ok()?;
+            let mut fields = self.typed.source.fields.iter();
+            if fields.any(|it| !it.ghost && left.field(it.name) != states[p].field(it.name)) {
+                return Some(Impact::State);
+            }
+            script = tape.next_script();
+        }
+        None
+    }
+
+    /// The processes of the role that the element is about, as a mask.
+    fn affected(&self, element: &Element) -> Option<u64> {
+        let Element::RestartOf(role) = element else { return None };
+        let Setting { n, parameters, .. } = self.stepper.set;
+        Some(Pid::all(n).filter(|p| has_role(parameters, *p, role)).map(|p| 1 << p.index()).sum())
+    }
+
     /// The states whose steps were explored.
     fn rows(&self) -> impl Iterator<Item = &'s [u32]> + use<'s> {
         let explored = self.explored;
@@ -172,18 +225,28 @@ impl<'s> Survey<'s, '_> {
     }
 
     /// The successors of `row` before the limits apply, each with what sets it apart from those
-    /// that `without` leaves. The greatest impact comes first.
-    fn impacts(&mut self, row: &[u32], without: Disturbance) -> Option<Vec<(Impact, Vec<u32>)>> {
+    /// that `without` leaves. The greatest impact comes first. With a mask of `restarting` processes,
+    /// only these count, and one of them has restarted.
+    fn impacts(
+        &mut self,
+        row: &[u32],
+        without: Disturbance,
+        restarting: Option<u64>,
+    ) -> Option<Vec<(Impact, Vec<u32>)>> {
         let all = self.successors(row, Disturbance::Any)?;
         let plain = self.successors(row, without)?;
-        let mut plain_states = States::new(self.stepper.set.n);
+        let counted = restarting.unwrap_or((1 << self.stepper.set.n) - 1);
+        let mut plain_states = States::new(counted.count_ones() as usize);
         for k in 0..plain.len() {
-            plain_states.insert(&self.without_ghosts(plain.row(k)));
+            plain_states.insert(&self.without_ghosts(plain.row(k), counted));
         }
 
         let mut impacts = vec![];
         for next in (0..all.len()).map(|k| all.row(k)) {
-            let impact = match plain_states.get(&self.without_ghosts(next)) {
+            if restarting.is_some_and(|mask| !self.has_restarted(next, mask)) {
+                continue;
+            }
+            let impact = match plain_states.get(&self.without_ghosts(next, counted)) {
                 None => Impact::State,
                 Some(_) if plain.get(next).is_none() => Impact::Ghosts,
                 Some(_) => Impact::Nothing,
@@ -202,10 +265,16 @@ impl<'s> Survey<'s, '_> {
         Some(rows)
     }
 
-    /// The local states of `row` apart from their ghost fields, as a sorted list.
-    fn without_ghosts(&mut self, row: &[u32]) -> Vec<u32> {
+    fn has_restarted(&self, row: &[u32], mask: u64) -> bool {
+        let state = |p: usize| self.stepper.locals.value(self.stepper.now(row[p]));
+        Extension::of(&self.typed.source)
+            .is_some_and(|it| members(mask).any(|p| it.is_limited(state(p))))
+    }
+
+    /// The local states of `row` in `mask` apart from their ghost fields, as a sorted list.
+    fn without_ghosts(&mut self, row: &[u32], mask: u64) -> Vec<u32> {
         let fields = Fields::of(self.typed.source.fields.iter().map(|field| !field.ghost));
-        let procs = row[..self.stepper.set.n].iter();
+        let procs = members(mask).map(|p| &row[p]);
         let mut states = Vec::from_iter(procs.map(|proc| self.stepper.projected(fields, *proc)));
         states.sort_unstable();
         states

@@ -57,7 +57,13 @@ pub(super) fn apply(batch: Batch<'_>, rows: &[Outcome], assessment: &mut Assessm
         has_all_rounds: row.figures.rounds.is_none(),
     };
     let systems = rows.iter().map(system).collect();
-    let audit = Audit { batch, systems, typed: program.typed(), seen: contents_of(rows) };
+    let audit = Audit {
+        batch,
+        systems,
+        typed: program.typed(),
+        seen: contents_of(rows),
+        has_histories: true,
+    };
     let notes = audit.judge(requirements);
     *contents = audit.covered();
     if report.violations.is_empty() {
@@ -93,14 +99,21 @@ pub(crate) fn apply_to_induction<R>(
         all.into_iter().map(move |parameters| System { n, parameters, has_all_rounds: true })
     });
     let typed = program.typed();
-    let mut audit = Audit { batch, systems: systems.collect(), typed, seen: Contents::default() };
+    let mut audit = Audit {
+        batch,
+        systems: systems.collect(),
+        typed,
+        seen: Contents::default(),
+        has_histories: false,
+    };
 
     let mut predicates = typed.specs.iter().filter(|spec| spec.kind == SpecKind::Safety);
     let is_memoryless = predicates.all(|spec| spec.speaks == Speaks::Heard);
     let mut checks = sizes.flat_map(|n| short_checks(batch, n, WORK_FOR_RUNS));
     for element in Element::declared(typed, &facts.sizes) {
         let fit = audit.fit(&element);
-        if fit.is_empty() || audit.is_switched_off(&element) {
+        // An induction has no history.
+        if fit.is_empty() || audit.is_switched_off(&element) || element.is_of_clients() {
             continue;
         }
 
@@ -136,13 +149,17 @@ struct Audit<'a> {
     systems: Vec<System>,
     typed: &'a Typed,
     seen: Contents,
+    has_histories: bool,
 }
 
 impl Audit<'_> {
     /// The declared elements that the runs contain.
     fn covered(&self) -> Vec<Element> {
         let mut elements = Element::declared(self.typed, &self.batch.facts.sizes);
-        elements.retain(|element| self.seen.get(Claim::Safety, element).is_covered());
+        elements.retain(|element| {
+            let evidence = self.seen.get(Claim::Safety, element);
+            evidence.is_covered() && element.excuse(evidence).is_none()
+        });
         elements
     }
 
@@ -160,7 +177,16 @@ impl Audit<'_> {
 
         let is_filled = self.systems.iter().any(|system| sizes.fills(&system.parameters));
         for element in Element::declared(self.typed, sizes) {
-            let lacks = |claim: &Claim| !self.seen.get(*claim, &element).is_covered();
+            let excuse = element.excuse(self.seen.get(Claim::Safety, &element));
+            let lacks = |claim: &Claim| match claim {
+                _ if element.is_of_clients() && !self.has_histories => false,
+                Claim::Liveness
+                    if element.is_of_clients() || matches!(element, Element::RestartOf(_)) =>
+                {
+                    false
+                }
+                _ => excuse.is_some() || !self.seen.get(*claim, &element).is_covered(),
+            };
             let Some(claim) = [Claim::Safety, Claim::Liveness].into_iter().find(lacks) else {
                 continue;
             };
@@ -179,6 +205,10 @@ impl Audit<'_> {
                     requirement.gap = Some(gap(assumptions));
                 }
             };
+            if let Some(why) = excuse.filter(|_| !self.fit(&element).is_empty()) {
+                note(claim, &element, why);
+                continue;
+            }
             match self.cause(&element, claim) {
                 Cause::Constraints => note(claim, &element, "no admitted parameters have it"),
                 // The note on the roles says it all.
@@ -226,6 +256,14 @@ impl Audit<'_> {
         let obstacles = element.obstacles(self.typed, claim);
         if self.is_switched_off(element) {
             Cause::Options
+        } else if element.is_of_clients() {
+            // The default phases are not the caller's choice.
+            let is_chosen =
+                phases.is_some() || has_given_systems && *element != Element::Succession;
+            match is_chosen && self.is_covered_elsewhere(element, claim, &fit) {
+                true => Cause::Options,
+                false => Cause::Budget,
+            }
         } else if !obstacles.is_empty() {
             match has_given_bounds && self.is_covered_elsewhere(element, claim, &fit) {
                 true => Cause::Options,
@@ -273,7 +311,8 @@ impl Audit<'_> {
         }
 
         let mut evidence = self.seen.get(claim, element);
-        small_systems(Batch { options: open, ..self.batch }).any(|rows| {
+        // What a check shows only together with a violation excuses nothing.
+        small_systems(Batch { options: open, ..self.batch }, element.is_of_clients()).any(|rows| {
             evidence.merge(contents_of(&rows).get(claim, element));
             evidence.is_covered()
         })

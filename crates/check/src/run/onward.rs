@@ -15,6 +15,7 @@ use crate::quorums::boundaries;
 use crate::walk::{Random, Walker};
 use crate::work::Meter;
 use heardof_core::Datum;
+use heardof_core::history::Calls;
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::system::SystemData;
 
@@ -57,12 +58,12 @@ pub fn search_from(
     search_after(machine, (&[], state), how, options, monitor)
 }
 
-/// The same after the `earlier` states of a run. The history of a `Linearizable` algorithm is judged
-/// only if there is one for each round so far. **No stable API.**
+/// The same after the `earlier` calls of a run. The history of a `Linearizable` algorithm is judged
+/// only if there are those of each round so far. **No stable API.**
 #[doc(hidden)]
 pub fn search_after(
     machine: &dyn Machine,
-    (earlier, state): (&[&[Datum]], &SystemData),
+    (earlier, state): (&[Vec<Calls>], &SystemData),
     (method, phases): (Method, usize),
     options: &Options,
     monitor: Monitor<'_>,
@@ -92,11 +93,9 @@ pub fn search_after(
     let batch = Batch::new(machine, &text, &facts, options, monitor.signals);
     let Worker { mut stepper, mut judge, phases: rules } = batch.worker(&size, &facts)?;
     stepper.set.origin = Some(state);
-    if let Some(clients) = stepper.clients.as_mut().filter(|_| earlier.len() == state.round) {
-        let run = [earlier, &[&state.now]].concat();
-        if run[0] == state.first {
-            clients.resume(&run);
-        }
+    let is_whole = earlier.len() == state.round && (state.round > 0 || state.now == state.first);
+    if let Some(clients) = stepper.clients.as_mut().filter(|_| is_whole) {
+        clients.resume(n, earlier);
     }
     let depth = phases.max(1) * a.rounds.len() - place;
     let explored = match method {

@@ -12,6 +12,8 @@ use crate::options::CheckError;
 use crate::predicate::set_of;
 use crate::step::Stepper;
 use crate::waiting::Waiting;
+use heardof_core::history::Calls;
+use heardof_core::ir::adversary::overwritten;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind, schedule};
 use heardof_core::machine::{Machine, Stuck};
 use heardof_core::round::{self, Run};
@@ -295,8 +297,14 @@ pub(super) fn show_found(
             (function, "stuck", explanation)
         }
         Broken::Spec(spec) if a.linearizable() == Some(*spec) => {
-            let explanation = "no order of the clients' operations explains their answers";
-            (a.specs[*spec].name.clone(), "property", explanation.into())
+            let calls = run.calls(stepper.set.machine).and_then(|mut all| all.pop());
+            let explanation = match calls.iter().flatten().position(Calls::is_invented) {
+                Some(p) => format!(
+                    "an operation becomes pending at p{p} that is not the request of that round"
+                ),
+                None => "no order of the clients' operations explains their answers".into(),
+            };
+            (a.specs[*spec].name.clone(), "property", explanation)
         }
         Broken::Spec(spec) => {
             let spec = &a.specs[*spec];
@@ -311,7 +319,11 @@ pub(super) fn show_found(
                 format!(
                     "`{}` does not hold{}",
                     spec.name,
-                    if found.step_to.is_some() { " of the last step" } else { "" }
+                    if found.step_to.is_some() {
+                        last_step_text(&run, &spec.kind)
+                    } else {
+                        String::new()
+                    }
                 ),
             )
         }
@@ -352,6 +364,20 @@ pub(super) fn show_found(
         }
     };
     Ok(Violation { property, kind, explanation, run })
+}
+
+/// Names the last step. The rounds of a run do not show the state before a restart.
+fn last_step_text(run: &Counterexample, kind: &SpecKind) -> String {
+    let mut lost = vec![];
+    for (p, state) in Pid::all(run.n).zip(run.states_before(run.rounds.len())) {
+        let fields = overwritten(state).into_iter();
+        lost.extend(fields.map(|(field, value)| format!("{p}.{field} = {value}")));
+    }
+
+    match lost.is_empty() || *kind != SpecKind::Property {
+        true => " of the last step".into(),
+        false => format!(" of the last round or its restart; between them, {}", lost.join(", ")),
+    }
 }
 
 /// An explored state in which the one-state function `spec` is stuck for this reason; if possible,

@@ -4,6 +4,9 @@
 //! agree on some fields form a *class*, and a function that reads only these fields is evaluated
 //! for one *representative* of each class.
 //!
+//! A state may have a *mark*, which says how it was reached. Marks distinguish numbers, but neither
+//! values nor classes.
+//!
 //! Example: Raft's `send` of `Vote` reads `voted` and `commit`. Thousands of local states with
 //! different logs form a dozen classes.
 
@@ -54,12 +57,13 @@ struct Partition {
 }
 
 impl Locals {
-    /// No states of this sort yet.
-    pub fn new(sort: &Sort) -> Locals {
-        let width = 1 + if let Sort::Struct(_, fields) = sort { fields.len() } else { 0 };
+    /// No states of this sort yet. With `has_marks`, a row has one more word for the mark.
+    pub fn new(sort: &Sort, has_marks: bool) -> Locals {
+        let parts = 1 + if let Sort::Struct(_, fields) = sort { fields.len() } else { 0 };
+        let width = parts + usize::from(has_marks);
         Locals {
             names: None,
-            parts: std::iter::repeat_with(Interner::default).take(width).collect(),
+            parts: std::iter::repeat_with(Interner::default).take(parts).collect(),
             rows: States::new(width),
             values: vec![],
             selections: vec![],
@@ -81,10 +85,11 @@ impl Locals {
         let near = near.map(|near| self.rows.row(near as usize)).filter(|row| row[0] == BY_FIELDS);
         match &state {
             Datum::Struct(name, names, fields)
-                if fields.len() + 1 == self.row.len()
+                if fields.len() + 1 == self.parts.len()
                     && self.names.get_or_insert((name, names)).0 == *name =>
             {
                 self.row[0] = BY_FIELDS;
+                self.row[self.parts.len()..].fill(0);
                 for (word, field) in (1..).zip(fields.iter()) {
                     let parts = &mut self.parts[word];
                     let kept =
@@ -97,6 +102,23 @@ impl Locals {
                 self.row[0] = 1 + self.parts[0].number(state);
             }
         }
+        self.insert_row()
+    }
+
+    /// The mark of a state; 0 if it has none.
+    #[inline]
+    pub fn mark(&self, local: u32) -> u32 {
+        self.rows.row(local as usize).get(self.parts.len()).copied().unwrap_or(0)
+    }
+
+    /// The same state with another mark.
+    #[inline]
+    pub fn marked(&mut self, local: u32, mark: u32) -> u32 {
+        if self.mark(local) == mark {
+            return local;
+        }
+        self.row.copy_from_slice(self.rows.row(local as usize));
+        self.row[self.parts.len()] = mark;
         self.insert_row()
     }
 
@@ -154,7 +176,7 @@ impl Locals {
         self.partitions[partition].representatives[class as usize]
     }
 
-    /// The state that has the `fields` of `changed`, and the others of `local`.
+    /// The state that has the `fields` and the mark of `changed`, and the others of `local`.
     pub fn patched(&mut self, local: u32, fields: Fields, changed: u32) -> u32 {
         let (old, new) = (self.rows.row(local as usize), self.rows.row(changed as usize));
         // A class of a state that is stored whole has no other member.
@@ -163,7 +185,8 @@ impl Locals {
         }
         self.row[0] = BY_FIELDS;
         for word in 1..old.len() {
-            self.row[word] = if fields.contains(word - 1) { new[word] } else { old[word] };
+            let is_changed = fields.contains(word - 1) || word == self.parts.len();
+            self.row[word] = if is_changed { new[word] } else { old[word] };
         }
         if self.row == old { local } else { self.insert_row() }
     }
@@ -193,7 +216,7 @@ impl Locals {
 
     fn add_partition(&mut self, fields: Fields) -> usize {
         let words: Vec<usize> =
-            (0..self.row.len()).filter(|word| *word == 0 || fields.contains(word - 1)).collect();
+            (0..self.parts.len()).filter(|word| *word == 0 || fields.contains(word - 1)).collect();
         let keys = States::new(words.len());
 
         if self.selections.len() == self.stride {
@@ -247,7 +270,7 @@ mod tests {
     #[test]
     fn classes_differences_and_patches_follow_the_fields() {
         let sort = Sort::Struct("S", ["a", "b", "c"].map(|name| (name, Sort::Nat)).into());
-        let mut locals = Locals::new(&sort);
+        let mut locals = Locals::new(&sort, true);
         let all: Vec<[u64; 3]> = (0..27).map(|k| [k / 9, k / 3 % 3, k % 3]).collect();
         for (k, fields) in (0u32..).zip(&all) {
             assert_eq!(locals.number_near(k.checked_sub(1), state(*fields)), k);
@@ -265,6 +288,13 @@ mod tests {
                 assert_eq!(*locals.value(patched), state([y[0], x[1], y[2]]));
             }
         }
+
+        let marked = locals.marked(5, 2);
+        assert_eq!((locals.mark(marked), locals.marked(marked, 0)), (2, 5));
+        assert_eq!(locals.value(marked), locals.value(5));
+        assert_eq!(locals.class(outer, marked), locals.class(outer, 5));
+        let patched = locals.patched(0, outer, marked);
+        assert_eq!((locals.mark(patched), locals.marked(patched, 0)), (2, 2));
 
         let other = locals.number(Datum::Unit);
         assert_eq!(*locals.value(other), Datum::Unit);

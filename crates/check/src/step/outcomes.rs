@@ -4,13 +4,14 @@
 //! sets that the algorithm cannot distinguish share it). Both hold the results of the
 //! [representatives](super::locals) of local states. [`super::seats`] is the cache before them.
 
-use super::{Draw, Draws, NOBODY, Next, Situation, Stepper, Summary, Viewed, subsets};
+use super::{Clients, Draw, Draws, NOBODY, Next, Situation, Stepper, Summary, Viewed, subsets};
 use crate::fault::Heard;
 use crate::footprint::Dependence;
 use crate::hash::FastMap;
 use crate::injected_bug::{Bug, injected};
 use crate::predicate::Rule;
 use crate::work;
+use heardof_core::ir::adversary::Choices;
 use heardof_core::machine::{Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Tape, Unread};
 use heardof_core::typed::Effects;
@@ -49,6 +50,8 @@ pub(super) struct Cache {
     by_mailbox: FastMap<Vec<u32>, Updated>,
     /// On all mailboxes that the messages addressed to a process allow.
     by_messages: FastMap<Vec<u32>, Rc<Vec<u32>>>,
+    /// Some state needs a request of the application.
+    has_taken_request: bool,
 }
 
 /// The results of `update` on one mailbox.
@@ -152,9 +155,17 @@ impl Stepper<'_> {
                 }
                 let (runs, drew, unread) = self.observed_runs(p, s, local, heard, draw)?;
                 ignores_mailbox &= unread.mailbox;
-                if !reads_request || unread.request {
+                // Whether an operation was requested depends on the request, be it read or not.
+                let starts = |(next, _): &(u32, _)| Clients::has_start(self, local, *next);
+                if (!reads_request || unread.request) && !runs.iter().any(starts) {
                     is_covered[usize::from(toss)] = true;
                     is_covered[usize::from(!toss)] |= !drew;
+                }
+                if request > 0 && !self.updates.has_taken_request {
+                    let is_asked =
+                        Choices::of(Some(&self.set.requests[request - 1])).request.is_some();
+                    self.updates.has_taken_request =
+                        is_asked && runs.iter().any(|(next, _)| !results.contains(next));
                 }
                 results.extend(runs.into_iter().map(|(local, _)| local));
                 if !drew && coin.is_none() {
@@ -163,6 +174,12 @@ impl Stepper<'_> {
             }
         }
         Ok(Updated { locals: Rc::new(distinct(results)), ignores_mailbox })
+    }
+
+    /// Whether a request of the application has led to a state that its round does not reach
+    /// without one.
+    pub fn has_taken_request(&self) -> bool {
+        self.updates.has_taken_request
     }
 
     /// Every run of `update` with these messages, this coin and this request: the next local state
@@ -214,7 +231,8 @@ impl Stepper<'_> {
             drew |= moment.drew.get();
             unread.mailbox &= tape.unread().mailbox;
             unread.request &= tape.unread().request;
-            results.push((self.locals.number_near(Some(local), state), tape.script()));
+            let next = self.locals.number_near(Some(local), state);
+            results.push((Clients::marked(self, (local, next), &moment, &mailbox), tape.script()));
             script = tape.next_script();
         }
         Ok((results, drew, unread))

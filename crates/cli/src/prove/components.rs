@@ -7,7 +7,7 @@ use super::cross_check;
 use crate::registry::{Entry, Registry};
 use crate::{Failure, Verdict};
 use heardof_core::ir::components::{Contract, with_contracts};
-use heardof_core::ir::{Algorithm, SpecKind, adversary};
+use heardof_core::ir::{Algorithm, SpecKind, adversary, calls};
 use heardof_prove::condition::Problem;
 use heardof_prove::origin::Origin;
 use heardof_prove::requirement::{Requirement, Status};
@@ -25,7 +25,7 @@ pub fn with_components<'a>(entries: &[&'a Entry]) -> Vec<&'a Entry> {
     all
 }
 
-/// The entry for the prover, if it has components, late messages or restarts.
+/// The entry for the prover, if it has components, late messages, restarts or clients.
 pub fn contracted(
     registry: &Registry,
     entry: &Entry,
@@ -35,7 +35,7 @@ pub fn contracted(
         super::adversary::compare_compiled(registry, entry)?;
         return Ok(Some(entry.extended(contracts(entry.machine.algorithm())?)));
     }
-    if entry.components().is_empty() {
+    if entry.components().is_empty() && !calls::needs_assertions(entry.machine.algorithm()) {
         return Ok(None);
     }
 
@@ -49,10 +49,13 @@ pub fn contracted(
 }
 
 /// The algorithm for the prover: with its late messages and restarts, or else with the contracts of
-/// its components. Those were proved without these faults.
+/// its components. Those were proved without these faults. A register also asserts its calls.
 pub fn contracts(algorithm: &Algorithm) -> Result<Algorithm, Failure> {
     adversary::extended(algorithm)
-        .and_then(|extended| extended.map_or_else(|| with_contracts(algorithm), Ok))
+        .and_then(|extended| match extended {
+            None if !calls::needs_assertions(algorithm) => with_contracts(algorithm),
+            extended => calls::with_assertions(extended.unwrap_or_else(|| algorithm.clone())),
+        })
         .map_err(|error| Failure::usage(format!("{} cannot be proved: {error}", algorithm.name)))
 }
 

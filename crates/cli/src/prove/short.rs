@@ -83,6 +83,13 @@ fn coverage(entry: &Entry, judgement: &Judgement<'_>) -> String {
     if let Some(found) = &judgement.witnesses {
         let contents = Vec::from_iter(found.contents.iter().map(ToString::to_string)).join("; ");
         text.extend((!contents.is_empty()).then(|| format!("the runs include: {contents}\n")));
+        if !found.sizes_without_run.is_empty() {
+            let sizes = Vec::from_iter(found.sizes_without_run.iter().map(usize::to_string));
+            text += &format!(
+                "note: NO run was found for n = {}; the assumptions may admit none\n",
+                sizes.join(", ")
+            );
+        }
         for name in &found.beyond_network {
             text += &format!("note: `{name}` also assumes something of the state or the history\n");
         }

@@ -66,6 +66,9 @@ pub fn reservation<'a>(all: impl Iterator<Item = &'a Witnesses>) -> String {
     if all.iter().any(|found| matches!(found.runs[..], [Witness { n: 1, .. }])) {
         text += "; NO run found with several processes";
     }
+    for (element, why) in all.iter().flat_map(|found| &found.unseen) {
+        text += &format!("; NO run found with {element}, because {why}");
+    }
     for element in all.iter().flat_map(|found| &found.excluded) {
         text += &format!("; the constraints admit NO run with {element}");
     }

@@ -9,7 +9,7 @@ use crate::registry::Entry;
 use crate::show::grouped;
 use crate::typed::{Campaign, Typed};
 use crate::{Failure, Verdict};
-use heardof_core::ir::adversary::{about_histories, needs_extension};
+use heardof_core::ir::adversary::{about_histories, lacks_choices};
 use heardof_core::ir::lifetime::Lifetime;
 use heardof_core::ir::{SpecKind, SpecText};
 use heardof_node::faulty::Lie;
@@ -380,7 +380,7 @@ impl<'a> Subject<'a> {
         if !self.left_to_check.is_empty() {
             println!("left to check: {}", self.left_to_check.join(", "));
         }
-        if needs_extension(self.entry.machine.algorithm()) {
+        if lacks_choices(self.entry.machine.algorithm()) {
             println!(
                 "note: a node discards late messages and never calls `restart`; only `check` and \
                  `prove` cover these faults"

@@ -8,8 +8,7 @@
 //! p2           ├──┤  Read → 0
 //! ```
 
-use crate::program::object::{End, Object};
-use crate::semantics::Stuck;
+use super::{Calls, End};
 use crate::{Datum, Pid};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -35,12 +34,12 @@ pub struct Span {
 pub struct Timeline(pub Vec<Span>);
 
 impl Timeline {
-    /// The operations that start in a run. `states` begins with those before `first_round`.
-    pub fn of(object: &Object, first_round: usize, states: &[&[Datum]]) -> Result<Timeline, Stuck> {
+    /// The operations that start in these rounds, of which the first has the number `first_round`.
+    pub fn of(first_round: usize, rounds: &[Vec<Calls>]) -> Timeline {
         let mut spans: Vec<Span> = vec![];
-        let mut pending: Vec<Option<usize>> = vec![None; states.first().map_or(0, |all| all.len())];
-        for (round, step) in (first_round..).zip(states.windows(2)) {
-            for (p, change) in object.changes(step[0], step[1])?.into_iter().enumerate() {
+        let mut pending: Vec<Option<usize>> = vec![None; rounds.first().map_or(0, Vec::len)];
+        for (round, calls) in (first_round..).zip(rounds) {
+            for (p, Calls { change, is_lost, .. }) in calls.iter().cloned().enumerate() {
                 let ended = pending[p].take_if(|_| change.end.is_some());
                 if let (Some(k), Some(End::Answered(answer))) = (ended, change.end) {
                     spans[k].answered = Some((round, answer));
@@ -54,9 +53,10 @@ impl Timeline {
                         answered: None,
                     });
                 }
+                pending[p].take_if(|_| is_lost);
             }
         }
-        Ok(Timeline(spans))
+        Timeline(spans)
     }
 }
 

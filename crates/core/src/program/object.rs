@@ -9,6 +9,8 @@ use super::format::Format;
 use super::resolve::{Param, Resolver};
 use super::run::{Frame, Sight};
 use super::{AnyValue, Program};
+use crate::ir::adversary::is_earlier_value;
+use crate::ir::local::REFUSES;
 use crate::semantics::Stuck;
 use crate::typed::{Effects, Expr, Function, Node, Ty, Typed};
 use crate::{Datum, Sort};
@@ -23,6 +25,8 @@ pub struct Object {
     execute: Method,
     pending: Method,
     answer: Method,
+    /// `None`: no answer is a refusal.
+    is_refusal: Option<Method>,
     answer_sort: Sort,
     operation: Format,
     /// For each field of the state: whether `pending` or `answer` reads it.
@@ -97,6 +101,13 @@ impl Object {
         for body in typed.reachable([method(typed, "pending")?.0, method(typed, "answer")?.0]) {
             note_fields(body, &Ty::of(&typed.source.state), &mut is_read);
         }
+        let fields = &typed.source.fields;
+        for (k, hidden) in fields.iter().enumerate() {
+            is_read[k] |= fields
+                .iter()
+                .zip(&is_read)
+                .any(|(field, is_read)| *is_read && is_earlier_value(hidden.name, field.name));
+        }
         let mut view = typed.source.state.clone();
         if let Sort::Struct(_, fields) = &mut view {
             let unread = fields.iter_mut().zip(&is_read).filter(|(_, is_read)| !**is_read);
@@ -108,6 +119,11 @@ impl Object {
             execute: compile("execute", pair)?,
             pending: compile("pending", &optional(request))?,
             answer: compile("answer", &optional(&parts[1]))?,
+            is_refusal: typed
+                .source
+                .function(REFUSES)
+                .map(|_| compile("is_refusal", &Sort::Bool))
+                .transpose()?,
             answer_sort: parts[1].clone(),
             operation: Format::of(request),
             helpers: resolver.helpers,
@@ -142,6 +158,25 @@ impl Object {
         }
     }
 
+    /// The same; `None` if `execute` panics, so that the operation is impossible in this state.
+    pub fn attempt(
+        &self,
+        object: &Datum,
+        operation: &Datum,
+    ) -> Result<Option<(Datum, Datum)>, Stuck> {
+        match self.execute(object, operation) {
+            Err(why @ (Stuck::Native(_) | Stuck::Sort(_))) => Err(why),
+            result => Ok(result.ok()),
+        }
+    }
+
+    /// Whether an answer says that its operation has no effect.
+    pub fn is_refusal(&self, answer: &Datum) -> Result<bool, Stuck> {
+        let Some(method) = &self.is_refusal else { return Ok(false) };
+        let answer = value(&Format::of(&self.answer_sort), answer)?;
+        Ok(self.call(method, vec![answer])? == Datum::Bool(true))
+    }
+
     /// The view of the state whose fields `field` gives by name.
     pub fn view(&self, field: &dyn Fn(&str) -> Option<Datum>) -> Result<View, Stuck> {
         let unfit = || Stuck::Sort("expected a state of this algorithm".into());
@@ -173,12 +208,6 @@ impl Object {
             None => old.pending.as_ref().map(|_| End::Abandoned),
         };
         Ok(Change { end, start: new.pending.clone() })
-    }
-
-    /// The same for the untyped states of all processes.
-    pub fn changes(&self, old: &[Datum], new: &[Datum]) -> Result<Vec<Change>, Stuck> {
-        let change = |(old, new)| self.change(&self.view_of(old)?, &self.view_of(new)?);
-        old.iter().zip(new).map(change).collect()
     }
 
     fn call(&self, method: &Method, arguments: Vec<AnyValue>) -> Result<Datum, Stuck> {

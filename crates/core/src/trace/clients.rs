@@ -4,7 +4,7 @@
 
 use super::model::Model;
 use crate::Pid;
-use crate::history::{History, Object, View};
+use crate::history::{Calls, History, Object, View};
 use crate::ir::Algorithm;
 use crate::semantics::Stuck;
 use crate::typed::Typed;
@@ -13,6 +13,8 @@ pub(super) struct Clients {
     object: Object,
     history: History,
     views: Vec<View>,
+    /// The processes that take no further round.
+    halted: Vec<bool>,
 }
 
 impl Clients {
@@ -21,19 +23,35 @@ impl Clients {
         algorithm.linearizable()?;
         let object = Object::of(&Typed::new(algorithm).ok()?).ok()??;
         let history = History::new(&object, n).ok()?;
-        Some(Clients { views: views(&object, model, n).ok()?, history, object })
+        Some(Clients {
+            views: views(&object, model, n).ok()?,
+            halted: halted(model, n).ok()?,
+            history,
+            object,
+        })
     }
 
     /// Whether the run is linearizable after one more round.
     pub(super) fn advance(&mut self, model: &dyn Model) -> Result<bool, Stuck> {
         let now = views(&self.object, model, self.views.len())?;
-        let changes = self.views.iter().zip(&now).map(|(old, new)| self.object.change(old, new));
 
-        self.history =
-            self.history.after(&self.object, &changes.collect::<Result<Vec<_>, _>>()?)?;
+        // A node stops at an operation that it has not read, and offers no request during one.
+        let calls = |((old, new), has_halted): ((&View, &View), &bool)| match has_halted {
+            true => Ok(Calls::default()),
+            false => Calls::between(&self.object, [old, new, new]),
+        };
+        let calls: Vec<Calls> =
+            self.views.iter().zip(&now).zip(&self.halted).map(calls).collect::<Result<_, _>>()?;
+
+        self.history = self.history.after(&self.object, &calls)?;
+        self.halted = halted(model, now.len())?;
         self.views = now;
         Ok(self.history.is_linearizable())
     }
+}
+
+fn halted(model: &dyn Model, n: usize) -> Result<Vec<bool>, Stuck> {
+    Pid::all(n).map(|p| model.halted(p)).collect()
 }
 
 fn views(object: &Object, model: &dyn Model, n: usize) -> Result<Vec<View>, Stuck> {

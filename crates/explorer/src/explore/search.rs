@@ -32,10 +32,10 @@ pub enum Found {
     Nothing(String),
 }
 
-/// Searches the runs that continue `state`, which follows the `earlier` states.
+/// Searches the runs that continue `state`, which follows the `earlier` calls.
 pub fn search(
     machine: &dyn Machine,
-    (earlier, state): (&[&[heardof_core::Datum]], &SystemData),
+    (earlier, state): (&[Vec<heardof_core::history::Calls>], &SystemData),
     bounds: Bounds,
     host: &dyn Host,
 ) -> Result<Found, CheckError> {

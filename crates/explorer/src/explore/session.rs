@@ -427,7 +427,10 @@ impl Turn<'_> {
         let varies_setup = at == 0 && run.extended().setup.origin.is_none();
         let time = if varies_setup { self.bounds.time / 2 } else { self.bounds.time };
         let bounds = Bounds { time, ..self.bounds };
-        let earlier = Vec::from_iter(run.frames()[..at].iter().map(|it| &it.state.now[..]));
+        let is_whole = run.frames()[0].state.now == run.frames()[0].state.first;
+        let clients = model.clients.as_ref().filter(|_| is_whole);
+        let earlier = clients.and_then(|it| it.calls(run.machine(model), &run.frames()[..=at]));
+        let earlier = earlier.unwrap_or_default();
         let violation =
             match search(run.machine(model), (&earlier, &frame.state), bounds, self.host)
                 .map_err(|error| format!("the search failed: {error}"))?

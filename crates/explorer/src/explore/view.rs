@@ -76,7 +76,7 @@ pub fn page(
     let rest = frame.map(|frame| {
         [
             tables::specification(run.machine(model).algorithm(), frame),
-            tables::operations(model, &run.frames()[..=at]).unwrap_or_default(),
+            tables::operations(model, run.machine(model), &run.frames()[..=at]).unwrap_or_default(),
             diagram(model, run, &report, at),
             expressions::panel(model, run, at, inspector),
             source::panel(model, run, at, inspector).unwrap_or_default(),

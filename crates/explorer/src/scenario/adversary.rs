@@ -43,6 +43,7 @@ pub fn with_hidden_fields(extended: &Algorithm, state: Datum) -> Datum {
 
     let hidden = fields[values.len()..].iter().map(|(_, sort)| match sort {
         Sort::Set(_) => Datum::set(vec![]),
+        Sort::Option(_) => Datum::NONE,
         Sort::Bool => Datum::Bool(false),
         _ => Datum::Nat(0),
     });

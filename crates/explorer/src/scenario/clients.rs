@@ -2,17 +2,25 @@
 //!
 //! Example: after an edit of round 7, the history of the first seven rounds is reused.
 
-use heardof_core::Datum;
-use heardof_core::history::{History, Object, Timeline};
-use heardof_core::machine::Stuck;
+use super::step::{Frame, Round};
+use heardof_core::history::{Calls, History, Object, Timeline};
+use heardof_core::machine::{Machine, Stuck};
+use heardof_core::round::Act;
 use heardof_core::system::SystemData;
 use heardof_core::typed::Typed;
+use heardof_core::{Datum, Pid, Set};
 use std::cell::RefCell;
+
+/// A state of a run, and the round that has led to it.
+pub(crate) type Point<'a> = (&'a SystemData, Option<&'a Round>);
+
+/// What the calls of a round depend on, besides the rounds before it.
+type Key = (Vec<Datum>, Vec<(Act, Set<Pid>)>);
 
 pub(crate) struct Clients {
     object: Result<Object, Stuck>,
-    /// The states of the run that was judged last, each with the history up to it.
-    known: RefCell<Vec<(Vec<Datum>, History)>>,
+    /// The points of the run that was judged last, each with the history up to it.
+    known: RefCell<Vec<(Key, History)>>,
 }
 
 impl Clients {
@@ -22,30 +30,74 @@ impl Clients {
     }
 
     /// Whether a run is linearizable. `None` if it begins in a given state, whose past is unknown.
-    pub(crate) fn judge(&self, run: &[&SystemData]) -> Option<Result<bool, Stuck>> {
-        run.first().filter(|start| start.round == 0 && start.now == start.first)?;
-        Some(self.is_linearizable(run))
+    pub(crate) fn judge(
+        &self,
+        machine: &dyn Machine,
+        run: &[Point<'_>],
+    ) -> Option<Result<bool, Stuck>> {
+        run.first().filter(|(start, _)| start.round == 0 && start.now == start.first)?;
+        Some(self.is_linearizable(machine, run))
     }
 
-    fn is_linearizable(&self, run: &[&SystemData]) -> Result<bool, Stuck> {
+    fn is_linearizable(&self, machine: &dyn Machine, run: &[Point<'_>]) -> Result<bool, Stuck> {
         let object = self.object.as_ref().map_err(Stuck::clone)?;
         let mut known = self.known.borrow_mut();
-        let common = known.iter().zip(run).take_while(|((old, _), new)| *old == new.now).count();
+        let common = known.iter().zip(run).take_while(|((old, _), new)| *old == key(**new)).count();
         known.truncate(common);
 
-        for state in &run[common..] {
+        for k in common..run.len() {
             let history = match known.last() {
-                Some((old, history)) => history.after(object, &object.changes(old, &state.now)?)?,
-                None => History::new(object, state.now.len())?,
+                Some((_, history)) => {
+                    history.after(object, &calls(object, machine, run[k - 1].0, run[k])?)?
+                }
+                None => History::new(object, run[k].0.now.len())?,
             };
-            known.push((state.now.clone(), history));
+            known.push((key(run[k]), history));
         }
         Ok(known.last().is_none_or(|(_, history)| history.is_linearizable()))
     }
 
-    /// The operations of a run, unless a method of the problem is stuck.
-    pub(crate) fn timeline(&self, run: &[&SystemData]) -> Option<Timeline> {
-        let states = Vec::from_iter(run.iter().map(|state| &state.now[..]));
-        Timeline::of(self.object.as_ref().ok()?, run.first()?.round, &states).ok()
+    /// The calls of each round, unless a method of the problem is stuck.
+    pub(crate) fn calls(&self, machine: &dyn Machine, frames: &[Frame]) -> Option<Vec<Vec<Calls>>> {
+        let object = self.object.as_ref().ok()?;
+        let of = |[before, after]: &[Frame; 2]| {
+            calls(object, machine, &before.state, after.point()).ok()
+        };
+        frames.array_windows().map(of).collect()
     }
+
+    /// The same as a time line.
+    pub(crate) fn timeline(&self, machine: &dyn Machine, frames: &[Frame]) -> Option<Timeline> {
+        Some(Timeline::of(frames.first()?.state.round, &self.calls(machine, frames)?))
+    }
+}
+
+fn key((state, round): Point<'_>) -> Key {
+    let given = |round: &Round, p: Pid| (round.act(p), round.sets.heard[p.index()].clone());
+    let all = round.iter().flat_map(|round| Pid::all(state.now.len()).map(|p| given(round, p)));
+    (state.now.clone(), all.collect())
+}
+
+fn calls(
+    object: &Object,
+    machine: &dyn Machine,
+    before: &SystemData,
+    (after, round): Point<'_>,
+) -> Result<Vec<Calls>, Stuck> {
+    let of = |(p, state): (Pid, &Datum)| match round
+        .filter(|it| !it.is_stuck && it.sets.active.contains(&p))
+    {
+        Some(round) => {
+            let mailbox = &round.mailboxes[p.index()];
+            Calls::in_round(
+                object,
+                round.plain(machine, before),
+                (p, &round.act(p)),
+                mailbox,
+                state,
+            )
+        }
+        None => Ok(Calls::default()),
+    };
+    Pid::all(after.now.len()).zip(&after.now).map(of).collect()
 }

@@ -163,10 +163,10 @@ impl<'a> Point<'a> {
             Some(match self.reached {
                 // The text of this predicate is `true`: the language cannot state it.
                 Reached::Round { .. } if is_calm(&spec.function.name) => calm.clone(),
-                _ if algorithm.linearizable() == Some(k) => match machine.holds(k, subject) {
-                    Ok(true) => linearizable.clone()?,
-                    failed => failed,
-                },
+                // Without a history, the formula can only refute it.
+                _ if algorithm.linearizable() == Some(k) => linearizable
+                    .clone()
+                    .or_else(|| Some(machine.holds(k, subject)).filter(|is| *is != Ok(true)))?,
                 _ => machine.holds(k, subject),
             })
         };

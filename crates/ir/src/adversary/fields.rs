@@ -62,6 +62,20 @@ impl<'a> Restart<'a> {
         assigns_field(self.typed, e, &is_ghost) || given_fields(self.typed, e).iter().any(is_new)
     }
 
+    /// Whether the field may have another value after it.
+    pub(super) fn may_change(&self, name: &str) -> bool {
+        let state = Ty::of(&self.typed.source.state);
+        let is_new =
+            |(field, value): &(Member, Expr)| field.name == name && !self.is_copy(field, value);
+
+        // Every other state is built by one of these nodes.
+        self.nodes.iter().any(|e| {
+            assigns_field(self.typed, e, &|field| field == name)
+                || given_fields(self.typed, e).iter().any(is_new)
+                || e.ty == state && matches!(e.node, Node::Builtin(..))
+        })
+    }
+
     /// Whether the node reads a field only to put it into the same field of a new state.
     pub(super) fn only_keeps(&self, e: &Expr) -> bool {
         let mut given = self.nodes.iter().flat_map(|node| given_fields(self.typed, node));

@@ -13,6 +13,7 @@
 use super::declared::Declared;
 use super::extension::{self, DELAYED, RESTARTED};
 use super::fields::mentions_field;
+use super::steps::{Watchers, was};
 use super::supported::history_sort;
 use crate::components::function;
 use crate::components::import::{Importer, Mode, written};
@@ -40,11 +41,16 @@ struct Rewriter<'a> {
     typed: &'a Typed,
     declared: Declared,
     filled: Vec<Filled>,
+    watchers: Watchers,
 }
 
-pub(super) fn extended(typed: &Typed, declared: Declared) -> Result<Algorithm, SortError> {
-    let filled = filled_fields(&typed.source, &declared);
-    let rewriter = Rewriter { typed, declared, filled };
+pub(super) fn extended(
+    typed: &Typed,
+    declared: Declared,
+    watchers: Watchers,
+) -> Result<Algorithm, SortError> {
+    let filled = filled_fields(&typed.source, &declared, &watchers);
+    let rewriter = Rewriter { typed, declared, filled, watchers };
 
     let mut algorithm = typed.source.clone();
     algorithm.generics.retain(|(name, ..)| name != COMPONENT);
@@ -62,11 +68,15 @@ pub(super) fn extended(typed: &Typed, declared: Declared) -> Result<Algorithm, S
     add_calm_predicate(&mut algorithm);
 
     sorts::infer(&mut algorithm)?;
+    if !rewriter.watchers.is_empty() {
+        algorithm = rewriter.watchers.split(&algorithm)?;
+        sorts::infer(&mut algorithm)?;
+    }
     Typed::new(&algorithm)?;
     Ok(algorithm)
 }
 
-fn filled_fields(algorithm: &Algorithm, declared: &Declared) -> Vec<Filled> {
+fn filled_fields(algorithm: &Algorithm, declared: &Declared, watchers: &Watchers) -> Vec<Filled> {
     let mut filled = vec![];
     let mut add = |name: String, sort, initial| filled.push(Filled { name, sort, initial });
 
@@ -78,6 +88,9 @@ fn filled_fields(algorithm: &Algorithm, declared: &Declared) -> Vec<Filled> {
     }
     if algorithm.restart_limits().next().is_some() {
         add(RESTARTED.into(), Sort::Bool, "false");
+    }
+    for Field { name, sort, .. } in algorithm.fields.iter().filter(|it| watchers.reads(it.name)) {
+        add(was(name), Sort::Option(Box::new(sort.clone())), "(variant None ())");
     }
     filled
 }
@@ -253,6 +266,11 @@ impl Rewriter<'_> {
 
         let mut restart =
             format!("(let $left (struct Self ({fields}))) (call {RESTART} $left {ctx})");
+        let mut forget = String::new();
+        for field in algorithm.fields.iter().filter(|field| self.watchers.reads(field.name)) {
+            forget += &format!("(set (field {p} {}) (variant None ()))", was(field.name));
+            restart += &remember(p, field);
+        }
         for Field { name, .. } in algorithm.fields.iter().filter(|field| !field.ghost) {
             restart += &format!("(set (field {p} {name}) (field $left {name}))");
         }
@@ -261,11 +279,24 @@ impl Rewriter<'_> {
         }
 
         let is_chosen = chosen(ctx, "restart", "false");
-        let mut text = format!("(if {is_chosen} (block {restart} (unit)) (unit))");
+        let mut text = format!("{forget}(if {is_chosen} (block {restart} (unit)) (unit))");
         if self.filled.iter().any(|field| field.name == RESTARTED) {
             text += &format!("(set (field {p} {RESTARTED}) {is_chosen})");
         }
         text
+    }
+}
+
+/// The statement that keeps the value of a field before `$left` overwrites it. A restart without an
+/// effect should leave the same state as none, but a comparison of collections would put a quantifier
+/// into the formula of the round.
+fn remember(p: &str, Field { name, sort, ghost, .. }: &Field) -> String {
+    let keep = format!("(set (field {p} {}) (variant Some ((0 (field {p} {name})))))", was(name));
+    match *ghost || sort.any(&|part| matches!(part, Sort::Set(_) | Sort::Map(..))) {
+        true => keep,
+        false => format!(
+            "(if (op != (field {p} {name}) (field $left {name})) (block {keep} (unit)) (unit))"
+        ),
     }
 }
 
@@ -278,7 +309,7 @@ fn restore(p: &str, fields: &[&str]) -> String {
 }
 
 /// `function` as a helper that nothing calls, and that therefore states its own types.
-pub(super) fn uncalled(
+pub(crate) fn uncalled(
     mut function: Function,
     name: String,
     params: &[Ty],

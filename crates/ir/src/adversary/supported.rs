@@ -4,6 +4,7 @@
 
 use super::declared::Declared;
 use super::fields::{Restart, mentions_field};
+use super::steps::Watchers;
 use crate::components::error_at;
 use crate::sorts::{SortError, Ty};
 use crate::typed::{
@@ -13,7 +14,11 @@ use heardof_model::ir::local::RESTART;
 use heardof_model::ir::{Algorithm, Sort, SpecKind};
 
 /// Fails at the first unsupported combination.
-pub(super) fn check(typed: &Typed, declared: &Declared) -> Result<(), SortError> {
+pub(super) fn check(
+    typed: &Typed,
+    declared: &Declared,
+    watchers: &Watchers,
+) -> Result<(), SortError> {
     let algorithm = &typed.source;
     marks(algorithm, declared).map_err(|message| error_at(&algorithm.init, message))?;
     fault_model(typed, declared)?;
@@ -24,7 +29,9 @@ pub(super) fn check(typed: &Typed, declared: &Declared) -> Result<(), SortError>
         return Err(error_at(native, message.into()));
     }
     if declared.is_late || algorithm.restart_limits().next().is_some() {
-        whole_states(typed)?;
+        whole_states(typed, "late messages or a limit on restarts", &Watchers::default())?;
+    } else if !watchers.is_empty() {
+        whole_states(typed, "a restart that changes what a property of steps reads", watchers)?;
     }
     unread_histories(typed, declared)?;
     kept_ghosts(typed)
@@ -135,36 +142,47 @@ fn refuse_in(
 }
 
 /// The extension adds fields to the state, or fills some. So nothing may depend on a state as a
-/// whole, or on the values that occur in it.
-fn whole_states(typed: &Typed) -> Result<(), SortError> {
+/// whole, or on the values that occur in it. The `exempt` functions see states without these fields.
+fn whole_states(typed: &Typed, cause: &str, exempt: &Watchers) -> Result<(), SortError> {
     let algorithm = &typed.source;
-    let message = "with late messages or a limit on restarts, a whole state must not be sent, stored \
-                   or compared; use its fields";
+    let message = &format!(
+        "with {cause}, a whole state must not be sent, stored or compared; use its fields"
+    );
 
     let mut others = algorithm.declared_sorts().into_iter().skip(1);
     if others.any(|sort| sort.any(&|part| *part == algorithm.state)) {
         return Err(error_at(&algorithm.init, message.into()));
     }
 
-    let has_state =
-        |e: &Expr| typed.sort(&e.ty).is_some_and(|sort| sort.any(&|part| *part == algorithm.state));
-    let compares = |e: &Expr| match &e.node {
-        Node::Op(_, left, _) => has_state(left),
-        Node::Builtin(op, args) => {
-            !only_passes(*op) && (has_state(e) || args.iter().any(has_state))
-        }
-        _ => false,
+    let is_exempt = |function: &Function| {
+        let mut specs = typed.specs.iter().enumerate();
+        specs.any(|(k, spec)| exempt.contains(k) && std::ptr::eq(&spec.function, function))
     };
     let is_root = |function: &&Function| {
         function.name == RESTART
             || !typed.helpers.iter().any(|helper| std::ptr::eq(helper, *function))
     };
-    refuse(typed, typed.all_functions().filter(is_root), &compares, message)?;
+    let roots = typed.all_functions().filter(|function| is_root(function) && !is_exempt(function));
+    refuse(typed, roots, &|e| uses_whole_state(typed, e), message)?;
 
     let ranges = |e: &Expr| matches!(e.node, Node::Builtin(op, _) if op.effects().contains(Effects::OCCURRING_VALUES));
-    let message = "the values that occur would include those of earlier messages; quantify over \
-                   processes and their fields";
+    let message = "the values that occur would include those of earlier messages or states; \
+                   quantify over processes and their fields";
     refuse(typed, claims_and_assumptions(typed), &ranges, message)
+}
+
+/// Whether the node compares or stores a whole state.
+pub(super) fn uses_whole_state(typed: &Typed, e: &Expr) -> bool {
+    let state = &typed.source.state;
+    let has_state =
+        |e: &Expr| typed.sort(&e.ty).is_some_and(|sort| sort.any(&|part| part == state));
+    match &e.node {
+        Node::Op(_, left, _) => has_state(left),
+        Node::Builtin(op, args) => {
+            !only_passes(*op) && (has_state(e) || args.iter().any(has_state))
+        }
+        _ => false,
+    }
 }
 
 /// Whether an operation neither compares nor stores the values that it is given.

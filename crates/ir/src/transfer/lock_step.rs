@@ -4,6 +4,7 @@
 //! Example: agreement on `decision` needs the irrevocability of `decision`.
 
 use super::{Look, Reading, Transfer, flat};
+use crate::adversary::with_written_properties;
 use crate::typed::{Spec, Typed};
 use heardof_model::ir::{Sort, SpecKind};
 
@@ -20,14 +21,23 @@ pub struct LockStepOnly {
 }
 
 impl LockStepOnly {
-    /// Those of an algorithm, in the order of its specification.
+    /// Those of an algorithm, in the order of its specification. Without properties, its invariants
+    /// are its claims.
     pub fn all(typed: &Typed) -> Vec<LockStepOnly> {
+        let written = with_written_properties(&typed.source).and_then(|it| Typed::new(&it).ok());
+        let typed = written.as_ref().unwrap_or(typed);
+        let has_property = typed.specs.iter().any(|spec| spec.kind == SpecKind::Property);
+        let is_claim = |kind: &SpecKind| match kind {
+            SpecKind::Invariant(_) => !has_property,
+            other => *other == SpecKind::Property,
+        };
+
         // The commands forward no outputs if that could break a claim.
         let reading = Reading::new(typed).without_forwarding();
 
         let mut all = vec![];
         for (text, transfer) in typed.transfers_in(&reading) {
-            if let (SpecKind::Property, Transfer::LockStep { reason }) = (&text.kind, transfer) {
+            if let (true, Transfer::LockStep { reason }) = (is_claim(&text.kind), transfer) {
                 let spec = typed.specs.iter().find(|spec| spec.name == text.name);
                 let missing = spec.and_then(|spec| missing(&reading, spec)).unwrap_or_default();
                 all.push(LockStepOnly { name: text.name.clone(), reason, missing });

@@ -3,6 +3,7 @@
 //! The property `linearizable` is about a whole run, which no formula can state. So each tool asks
 //! [`Algorithm::linearizable`] for it, and judges the run in addition to the formula.
 
+use super::local::REFUSES;
 use super::{Algorithm, ExprNode, Function, Speaks, SpecText};
 
 const OBJECT: &str = "Linearizable";
@@ -38,6 +39,13 @@ impl Algorithm {
         REGISTER_PROPERTIES.iter().all(is_claimed).then_some(&REGISTER_PROPERTIES)
     }
 
+    /// Whether `spec` is a function of one of the library's two problems.
+    #[doc(hidden)]
+    pub fn is_of_object(&self, spec: &SpecText) -> bool {
+        spec.is_of(OBJECT) && self.linearizable().is_some()
+            || spec.is_of(REGISTER) && self.linearization_order().is_some()
+    }
+
     /// The helpers that only these two problems use. The fingerprint omits them, so that an
     /// algorithm with stored data can begin to claim the problems.
     pub(super) fn helpers_of_object(&self) -> Vec<&str> {
@@ -46,7 +54,7 @@ impl Algorithm {
         }
 
         let of_register = self.linearization_order().map_or(&[][..], |_| &REGISTER_METHODS);
-        let methods = OBJECT_METHODS.iter().chain(of_register);
+        let methods = OBJECT_METHODS.iter().chain(of_register).chain(&[REFUSES]);
         let mut own = self.with_callees(methods.filter_map(|name| self.function(name)).collect());
 
         let claims = self.specs.iter().filter(|spec| spec.is_of(OBJECT) || spec.is_of(REGISTER));

@@ -13,6 +13,8 @@ pub const COMPONENT: &str = "$component";
 pub const ADVERSARY: &str = "$adversary";
 /// The name of [`Process::restart`](crate::Process::restart) among the helpers.
 pub const RESTART: &str = "$process::restart";
+/// The name of the helper that exists if an algorithm overrides `Linearizable::is_refusal`.
+pub const REFUSES: &str = "$calls::refuses";
 
 impl Algorithm {
     /// The text of the entry [`ADVERSARY`], if it declares late messages or restarts.

@@ -2,17 +2,22 @@
 
 use super::conditions::Assembly;
 use crate::requirement::{Subject, claims};
+use heardof_core::ir::local::REFUSES;
 use heardof_core::ir::{Boundary, SpecKind};
 
 impl Assembly<'_> {
     /// Claims, and places named by their marks, that no pass has looked at.
     pub(super) fn without_condition(&mut self) {
         let algorithm = self.algorithm;
-        if let Some(index) = algorithm.source.linearizable()
-            && algorithm.source.linearization_order().is_none()
-        {
-            let reason = "a proof needs the order of the operations; claim `AtomicRegister`, too";
-            self.gap(Subject::Spec(index), &algorithm.specs[index].name, reason);
+        if let Some(index) = algorithm.source.linearizable() {
+            let (subject, name) = (Subject::Spec(index), &algorithm.specs[index].name);
+            if algorithm.source.linearization_order().is_none() {
+                let reason =
+                    "a proof needs the order of the operations; claim `AtomicRegister`, too";
+                self.gap(subject, name, reason);
+            } else if algorithm.source.function(REFUSES).is_some() {
+                self.gap(subject, name, "a proof covers no refusals; abandon such a call instead");
+            }
         }
 
         for (index, spec) in algorithm.specs.iter().enumerate() {

@@ -3,6 +3,7 @@
 //!
 //! Example: if a predicate admits no round with a writer, the runs of the stores are no witness.
 
+use super::clients::Served;
 use super::event::Event;
 use super::model::{Fuel, Model, Point};
 use super::starts::{self, Start};
@@ -11,6 +12,7 @@ use super::{EFFORTS, FUEL_PER_START, horizon};
 use heardof_core::coverage::{Claim, Element, Evidence, Gap, Impact, Sizes};
 use heardof_core::{Datum, Faults, Pid};
 use heardof_lean::LeanSort;
+use std::cell::OnceCell;
 
 /// The work that may be wasted on one element at one size, at the lowest effort.
 const FUEL_PER_SIZE: usize = 20_000;
@@ -47,32 +49,69 @@ impl<'a> Elements<'a> {
         (self.admitted.clone(), excluded)
     }
 
-    /// Fails at the first element that has no run for `claim`.
-    pub(super) fn cover(&self, claim: Claim) -> Result<(), Gap> {
+    /// Fails at the first element that leaves a gap for `claim`. Returns those that have no run and
+    /// leave none, each with the reason.
+    pub(super) fn cover(&self, claim: Claim) -> Result<Vec<(Element, &'static str)>, Gap> {
+        let typed = self.model.typed;
+        let mut unseen = vec![];
+        let served = OnceCell::new();
         for element in &self.admitted {
-            let obstacles = element.obstacles(self.model.typed, claim);
+            let obstacles = element.obstacles(typed, claim);
             // Good phases that cannot react to an event are as reachable with it as without.
-            if claim == Claim::Liveness
-                && obstacles == element.obstacles(self.model.typed, Claim::Safety)
+            let is_repeated = obstacles == element.obstacles(typed, Claim::Safety);
+            if claim == Claim::Liveness && (is_repeated || matches!(element, Element::RestartOf(_)))
             {
                 continue;
             }
 
-            let mut evidence = element.initial_evidence(self.model.typed);
-            let mut is_found = |effort: &usize| {
-                self.search(element, claim, *effort, &mut evidence);
-                evidence.is_covered()
+            let gap = || Gap::new(typed, element.clone(), claim, &obstacles);
+            let needs_chance = matches!(element, Element::Request | Element::LateMessage);
+            let why = if element.is_of_clients() {
+                served.get_or_init(|| Served::of(self)).excuse(element).map_err(|()| gap())?
+            } else if !obstacles.is_empty() || needs_chance {
+                let evidence = self.evidence(element, claim);
+                match element.excuse(evidence) {
+                    None if evidence.is_covered() => None,
+                    // No assumption is to blame for what no run has without them either.
+                    None if needs_chance && self.is_absent_anyway(element, claim) => {
+                        Some("the runs that were tried have no use for one")
+                    }
+                    excuse => Some(excuse.ok_or_else(gap)?),
+                }
+            } else {
+                None
             };
+            unseen.extend(why.map(|why| (element.clone(), why)));
+        }
+        Ok(unseen)
+    }
 
-            if !obstacles.is_empty() && !EFFORTS.iter().any(&mut is_found) {
-                return Err(Gap::new(self.model.typed, element.clone(), claim, &obstacles));
+    pub(super) fn model(&self) -> &'a Model<'a> {
+        self.model
+    }
+
+    fn evidence(&self, element: &Element, claim: Claim) -> Evidence {
+        let mut evidence = element.initial_evidence(self.model.typed);
+        for effort in EFFORTS {
+            self.search(element, claim, effort, &mut evidence);
+            if evidence.is_covered() && element.excuse(evidence).is_none() {
+                break;
             }
         }
-        Ok(())
+        evidence
+    }
+
+    /// Whether the element is missing, or has no effect, also without the assumptions.
+    fn is_absent_anyway(&self, element: &Element, claim: Claim) -> bool {
+        let model = &self.model.unassuming();
+        let free = Elements { model, sizes: self.sizes.clone(), admitted: vec![] };
+        claim == Claim::Safety
+            && (element.obstacles(model.typed, claim).is_empty()
+                || !free.evidence(element, claim).is_covered())
     }
 
     /// Each size that has room for the element, with such parameters. A single process comes last.
-    fn systems(
+    pub(super) fn systems(
         &self,
         element: &Element,
         effort: usize,
@@ -150,8 +189,10 @@ impl Attempt<'_> {
         let phases = if is_long { horizon::phases(model, &start.system) } else { SHORT_PHASES };
         for _ in 0..phases * model.rounds() {
             if let Some((impact, next)) = event.after(&at) {
-                evidence
-                    .record(impact, || model.is_within_limits(&next) && self.goes_on(next, fuel));
+                let is_free = element.obstacles(model.typed, self.claim).is_empty();
+                evidence.record(impact, || {
+                    is_free || model.is_within_limits(&next) && self.goes_on(next, fuel)
+                });
             }
 
             let work = horizon::work(model, &at.system) / model.rounds();

@@ -6,7 +6,7 @@
 use super::adversary::Tactic;
 use super::model::{Model, Point};
 use crate::crosscheck::Sampler;
-use heardof_core::coverage::{Claim, Element, Impact};
+use heardof_core::coverage::{Claim, Element, Impact, has_role};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::adversary::{Choices, Extension, given_request};
 use heardof_core::{Datum, Pid};
@@ -62,7 +62,11 @@ impl<'a> Event<'a> {
         let next = self.execute(at, eventful, ties)?;
 
         let mut real = self.model.typed.source.fields.iter().filter(|field| !field.ghost);
-        let pairs = || without.iter().zip(&next.system.now);
+        let affected = match self.element {
+            Element::RestartOf(_) => self.candidates(at),
+            _ => Pid::all(without.len()).collect(),
+        };
+        let pairs = || affected.iter().map(|p| (&without[p.index()], &next.system.now[p.index()]));
         let impact = if real.any(|it| pairs().any(|(a, b)| a.field(it.name) != b.field(it.name))) {
             Impact::State
         } else if without != next.system.now {
@@ -71,6 +75,15 @@ impl<'a> Event<'a> {
             Impact::Nothing
         };
         Some((impact, next))
+    }
+
+    /// The processes at which the event counts.
+    fn candidates(&self, at: &Point) -> Vec<Pid> {
+        let counts = |p: &Pid| match self.element {
+            Element::RestartOf(role) => has_role(&at.system.parameters, *p, role),
+            _ => true,
+        };
+        at.active.iter().copied().filter(counts).collect()
     }
 
     /// A round without the event, and the same round with it.
@@ -84,7 +97,7 @@ impl<'a> Event<'a> {
         let plain = Round { ho, choices: vec![Choices::default(); n] };
 
         // A limit may admit only that all restart together.
-        let one = self.pick(at.active.iter().copied().collect())?;
+        let one = self.pick(self.candidates(at))?;
         let share = *self.random.one_of(&[0, 0, 0, 50, 100]);
         let mut eventful = plain.clone();
         for p in at.active.iter().copied() {
@@ -111,7 +124,7 @@ impl<'a> Event<'a> {
             Element::Request => {
                 own.request = Some(values.value(given_request(&self.model.typed.source)));
             }
-            Element::Restart => own.restarts = true,
+            Element::Restart | Element::RestartOf(_) => own.restarts = true,
             Element::LateMessage => {
                 let k = at.system.round % self.model.rounds();
                 let mut sent = self.extension.as_ref()?.sent(k, &at.system.now[p.index()]);

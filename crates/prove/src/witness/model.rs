@@ -145,6 +145,7 @@ pub(super) struct Model<'a> {
     pub(super) literals: Vec<u64>,
     /// The constants that the `#[safety]` predicates may depend on.
     thresholds: BTreeSet<u64>,
+    pub(super) assumes_initial: bool,
     pub(super) any: Rules,
     /// The phases after the first good one.
     pub(super) lasting: Rules,
@@ -174,9 +175,20 @@ impl<'a> Model<'a> {
             fixed,
             literals: literals.into_iter().collect(),
             thresholds,
+            assumes_initial: true,
             any,
             lasting: Rules::new(typed, Some(EVENTUALLY_ALWAYS)),
             good: stages.into_iter().map(|stage| Rules::new(typed, Some(stage))).collect(),
+        }
+    }
+
+    /// The same algorithm without its `#[safety]` predicates and `#[initial]` functions.
+    pub(super) fn unassuming(&self) -> Model<'a> {
+        let free = || Rules { rounds: vec![vec![]; self.rounds()], effects: Effects::NONE };
+        Model {
+            any: free(),
+            assumes_initial: false,
+            ..Model::new(self.machine, self.typed, self.fixed)
         }
     }
 

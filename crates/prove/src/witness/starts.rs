@@ -148,11 +148,9 @@ fn start(
     let is_basic = point.system.byzantine.is_empty()
         && !model.typed.has_arbitrary_coordinator()
         && inputs.iter().all(|input| magnitude(input) <= 1);
-    model.all_hold(&SpecKind::Initial, Subject::State(&point.system)).then_some(Start {
-        system: point.system,
-        inputs: inputs.to_vec(),
-        is_basic,
-    })
+    let is_admitted =
+        !model.assumes_initial || model.all_hold(&SpecKind::Initial, Subject::State(&point.system));
+    is_admitted.then_some(Start { system: point.system, inputs: inputs.to_vec(), is_basic })
 }
 
 /// The first draws have small numbers, and only those of a higher effort have extreme ones.

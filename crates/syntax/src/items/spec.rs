@@ -229,7 +229,9 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
         let fits =
             |m: &Mark, errors: &mut Errors| of_a_problem(m, &f.sig, f.default.is_some(), errors);
         let part = Part::new(&f.sig, &mut f.attrs, f.default.as_ref(), fits, errors);
-        if !part.marked && part.body.is_some() {
+        // The tools know the default of this one.
+        let is_provided = item.ident == "Linearizable" && part.sig.ident == "is_refusal";
+        if !part.marked && part.body.is_some() && !is_provided {
             let help = "mark it, delete its body, or write a free `#[pure] fn`";
             errors.add(&part.sig.ident, "an unmarked function of a problem has a body", help);
         }

@@ -247,10 +247,17 @@ pub(in crate::run) fn excludes_all_runs(batch: Batch<'_>, rows: &[Outcome]) -> b
     options.goals_only || !(may_lack_values || others.any(has_runs))
 }
 
-/// The rows of short checks of small sizes, as far as little work finishes them.
-pub(in crate::run) fn small_systems(batch: Batch<'_>) -> impl Iterator<Item = Vec<Outcome>> {
+/// The rows of short checks of small sizes, as far as little work finishes them. With
+/// `needs_no_violation`, a check that finds a violation is left out.
+pub(in crate::run) fn small_systems(
+    batch: Batch<'_>,
+    needs_no_violation: bool,
+) -> impl Iterator<Item = Vec<Outcome>> {
     let sizes = batch.facts.sizes.least().max(2)..=MAX_ADDED_N;
-    sizes.flat_map(move |n| short_checks(batch, n, WORK_FOR_A_RUN))
+    let sweeps = sizes.flat_map(move |n| short_sweeps(batch, n, WORK_FOR_A_RUN));
+    sweeps
+        .filter(move |sweep| !needs_no_violation || sweep.violations.is_empty())
+        .map(|sweep| sweep.rows)
 }
 
 /// The rows of checks of one size with more and more phases, as far as `work` finishes each.
@@ -259,11 +266,15 @@ pub(in crate::run) fn short_checks(
     n: usize,
     work: u64,
 ) -> impl Iterator<Item = Vec<Outcome>> {
+    short_sweeps(batch, n, work).map(|sweep| sweep.rows)
+}
+
+fn short_sweeps(batch: Batch<'_>, n: usize, work: u64) -> impl Iterator<Item = Sweep> {
     let depths: &[Depth] = match batch.facts.uses_round {
         true => &[Depth::Phases(1), Depth::Phases(2), Depth::Phases(4)],
         false => &[Depth::Phases(1), Depth::Fixpoint],
     };
     depths.iter().filter_map(move |depth| {
-        Some(level(batch, Monitor::default(), n, *depth, Some(work)).ok()?.sweep.rows)
+        Some(level(batch, Monitor::default(), n, *depth, Some(work)).ok()?.sweep)
     })
 }

@@ -13,7 +13,7 @@ use crate::scenario::step::Frame;
 use heardof_core::ir::components::Component;
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use heardof_core::machine::Stuck;
-use heardof_core::{Datum, Pid};
+use heardof_core::{Datum, Machine, Pid};
 use std::collections::BTreeSet;
 
 const GROUPS: [&str; 5] =
@@ -57,9 +57,8 @@ pub fn specification(algorithm: &Algorithm, frame: &Frame) -> String {
 }
 
 /// The operations of a `Linearizable` algorithm in these frames, on a time line.
-pub fn operations(model: &Model<'_>, frames: &[Frame]) -> Option<String> {
-    let states = Vec::from_iter(frames.iter().map(|frame| &frame.state));
-    let timeline = escaped(&model.clients.as_ref()?.timeline(&states)?.to_string());
+pub fn operations(model: &Model<'_>, machine: &dyn Machine, frames: &[Frame]) -> Option<String> {
+    let timeline = escaped(&model.clients.as_ref()?.timeline(machine, frames)?.to_string());
     Some(format!("<section><h2>Operations of the clients</h2><pre>{timeline}</pre></section>"))
 }
 

@@ -1,0 +1,71 @@
+// expect: check -n 2 => exit 1 3
+// The processes never communicate. That shows only when an operation follows the answer of another
+// process.
+use heardof::prelude::*;
+
+#[derive(Data, Copy)]
+pub enum Op {
+    Put(bool),
+    Get,
+}
+
+#[derive(State, Default)]
+#[requests(Op)]
+pub struct Node {
+    pub value: bool,
+    pub op: Option<Op>,
+    pub result: Option<bool>,
+}
+
+type Ctx = Context<(), Op>;
+
+#[process]
+impl Process for Node {
+    type Input = ();
+    type Rounds = (Step,);
+    fn init(_: (), _: &Ctx) -> Self {
+        Self::default()
+    }
+}
+
+pub struct Step;
+
+#[round]
+impl Round<Node> for Step {
+    type Message = ();
+    fn send(_: &Node, _: &Ctx) -> Outbox<()> {
+        silent()
+    }
+    fn update(p: &mut Node, _: &Mailbox<()>, ctx: &Ctx) {
+        if let Some(Op::Put(value)) = p.op {
+            p.value = value;
+        }
+        p.result = p.op.map(|_| p.value);
+        p.op = ctx.request().copied();
+    }
+}
+
+#[pure]
+impl Linearizable for Node {
+    type Object = bool;
+    type Answer = bool;
+    fn initial_object() -> bool {
+        false
+    }
+    fn execute(register: &bool, op: &Op) -> (bool, bool) {
+        match *op {
+            Op::Put(value) => (value, value),
+            Op::Get => (*register, *register),
+        }
+    }
+    fn pending(&self) -> Option<Op> {
+        self.op
+    }
+    fn answer(&self, next: &Self) -> Option<bool> {
+        next.result
+    }
+}
+
+#[spec(Linearizable)]
+impl Node {
+}
