@@ -11,6 +11,7 @@ use crate::message::Message;
 use crate::platform::network::Network;
 use crate::progress::{Heartbeat, Progress, Role};
 use crate::replica::Replica;
+use heardof_core::Pid;
 use heardof_net::ClientId;
 use std::fmt;
 
@@ -86,8 +87,21 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.disk.as_ref().is_none_or(|disk| disk.durable_slots(&self.replica).is_some())
     }
 
+    /// The member that proposes a change. Under an algorithm any can, so one that is not ready, as
+    /// with a full disk, leaves it to the next.
+    pub(super) fn proposer_of_changes(&self) -> Pid {
+        let mut voters = self.replica.membership.voters().iter().copied();
+        let ready =
+            voters.find(|who| self.replica.has_algorithm() && self.is_ready_at(who.index()));
+        ready.unwrap_or_else(|| self.replica.leader())
+    }
+
+    fn is_ready_at(&self, who: usize) -> bool {
+        if who == self.me.index() { self.health.is_ready } else { !self.table.is_unready(who) }
+    }
+
     pub(super) fn change_members(&mut self, request: &str) -> String {
-        let leader = self.replica.leader();
+        let leader = self.proposer_of_changes();
         if leader != self.me {
             self.replica.demand_progress();
             let address = self
@@ -178,11 +192,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let progress = self.progress();
         let is_removal =
             members.list.len() < self.members.list.len() && !injected(Bug::RemovalCountsAll);
-        let is_ready = |who| {
-            if who == self.me.index() { self.health.is_ready } else { !self.table.is_unready(who) }
-        };
         let votes = |member: &&Member| match self.members.place(member.peer) {
-            Some(who) => progress[who].votes() && (!is_removal || is_ready(who)),
+            Some(who) => progress[who].votes() && (!is_removal || self.is_ready_at(who)),
             None => true,
         };
         2 * members.list.iter().filter(votes).count() > members.list.len()

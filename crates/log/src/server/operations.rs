@@ -278,7 +278,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     fn step_removal(&mut self, task: &mut Task, name: String, clients: &mut impl Network) -> Step {
-        let (identity, leader) = (identity(&name), self.replica.leader());
+        let (identity, leader) = (identity(&name), self.proposer_of_changes());
         if self.replica.members().place(identity).is_none() {
             return fail(OperationError::NotAMember(name));
         }

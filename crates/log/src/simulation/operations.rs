@@ -224,6 +224,7 @@ impl World {
 
 #[cfg(test)]
 mod tests {
+    use super::super::orderings::orderings_named;
     use super::super::world::Shape;
     use super::*;
 
@@ -292,6 +293,30 @@ mod tests {
         }
         operate(&mut world, 0, Action::Snapshot).expect("it needs no other replica");
         world.check();
+    }
+
+    #[test]
+    fn under_an_algorithm_the_others_remove_a_member_whose_disk_is_full() {
+        for full in 0..3 {
+            let shape = Shape {
+                replicas: 3,
+                has_disks: true,
+                is_typed: true,
+                has_store: false,
+                size_divisor: 1 << 12,
+            };
+            let mut world = World::new(4, shape);
+            world.use_orderings(orderings_named("stable_log"));
+            world.make_whole();
+            world.await_preferred_ordering();
+            lock(&world.hosts[full].volume).is_full = true;
+            world.write_more(100);
+            world.run_for(10 * TIMEOUT);
+
+            let removal = Action::Remove { name: name_of(full), was_member: false };
+            operate(&mut world, (full + 2) % 3, removal).expect("two members can write");
+            assert!(!world.members().contains(&full), "{}", world.describe());
+        }
     }
 
     #[test]
