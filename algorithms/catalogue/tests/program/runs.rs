@@ -71,7 +71,7 @@ fn a_loop_survives_in_a_scenario_and_in_its_trace() {
     let starving = ("p.queue.push(client)", "p.queue.insert(0, client)");
     let here = with_source("loop", "examples/recipes/served.rs", starving);
     run(&here, "explore a.rs --check -n 4 --save run.scenario", "");
-    let (_, report) = run(&here, "explore run.scenario --itf run.json", "");
+    let (_, report) = run(&here, "explore a.rs run.scenario --itf run.json", "");
 
     let trace = std::fs::read_to_string(here.join("run.json")).expect(&report);
     let trace: serde_json::Value = serde_json::from_str(&trace).expect("it is JSON");
@@ -79,4 +79,13 @@ fn a_loop_survives_in_a_scenario_and_in_its_trace() {
     let first = trace["loop"].as_u64().expect("an index") as usize;
     assert!(first + 1 < states.len(), "{trace}");
     assert_eq!(states[first]["queue"], states[states.len() - 1]["queue"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn check_also_misses_the_restart_of_a_role_that_a_limit_spares() {
+    let path = "testdata/verdicts/clients/limit_spares_the_server.rs";
+    let (code, report) =
+        run(&with_source("spared", path, ("", "")), "check a.rs -n 3 --phases 2", "");
+    assert!(code == Some(3) && report.contains("a restart in the role Server"), "{report}");
 }
