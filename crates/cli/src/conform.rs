@@ -27,9 +27,7 @@ pub fn conform(registry: &Registry, args: &args::Conform) -> Result<Verdict, Fai
     let start = now();
     let entry = explore::only_entry(registry, &args.algorithm)?;
     refuse_native_steps(entry)?;
-    if args.save.as_ref().is_some_and(|path| !scenario::is_scenario(path)) {
-        return Err(Failure::usage("--save: expected a name that ends in .scenario"));
-    }
+    scenario::check_name(args.save.as_deref())?;
 
     // A program that does not exist is reported before the search.
     let program = Program::start(&args.program, args.timeout)?;

@@ -75,7 +75,7 @@ pub(crate) fn save(
     write(path, text::print_extended(&run.as_test_extended(model), model.algorithm()))
 }
 
-fn write(path: &Path, text: String) -> Result<(), Failure> {
+pub(crate) fn write(path: &Path, text: String) -> Result<(), Failure> {
     let written = std::fs::write(path, text);
     written
         .map_err(|error| Failure::usage(format!("{}: {error}; it was not written", path.display())))
@@ -91,12 +91,8 @@ fn export(
     print!("{}", scenario::described(model, run, &report, "the run"));
     let mut files = vec![];
     if let Some(path) = &exports.save {
-        if !scenario::is_scenario(path) {
-            return Err(Failure::usage(format!(
-                "--save {}: expected a name that ends in .scenario",
-                path.display()
-            )));
-        } else if *is_counterexample && report.verdict != Verdict::Violated {
+        scenario::check_name(Some(path))?;
+        if *is_counterexample && report.verdict != Verdict::Violated {
             return Err(Failure::usage(
                 "--save: this counterexample does not fail as a scenario, so it cannot be a \
                  regression test",

@@ -31,7 +31,7 @@ use crate::registry::{Entry, Registry};
 use crate::show::{json, now};
 use crate::stage::{stage, times};
 use crate::ways::Known;
-use crate::{Failure, Verdict, derived, explore, rustc};
+use crate::{Failure, Verdict, derived, explore, rustc, scenario};
 use cross_check::Objection;
 use heardof_explorer::warnings;
 use heardof_prove::condition::Problem;
@@ -50,13 +50,13 @@ use progress::Progress;
 use record::Recorder;
 use reuse::Reuse;
 use serde_json::{Value, json};
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// The most work for minimising one proof, or for putting it into words.
 const PROOF_EDITING: Duration = Duration::from_secs(10);
 
 pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
+    scenario::check_name(args.evidence.save.as_deref())?;
     let named = entries(registry, args)?;
     let recorder = Recorder::new(registry, &named, args)?;
     let fixed = derived::for_proof(&named, &args.parameters)?;
@@ -149,14 +149,11 @@ fn prove_all(
         prove_these(algorithms, problems, args, &settings, &mut found)?;
     }
     let Found { verdict, results, page, known, .. } = found;
-    let write = |path: &Path, text: String| {
-        std::fs::write(path, text).map_err(|e| Failure::usage(format!("{}: {e}", path.display())))
-    };
     if let Some(path) = &args.html {
-        write(path, page.text())?;
+        explore::write(path, page.text())?;
     }
     if let Some(path) = &args.ways {
-        write(path, known.to_string())?;
+        explore::write(path, known.to_string())?;
     }
     print_summary(registry, verdict, results, start, args);
     Ok(verdict)
@@ -186,12 +183,12 @@ fn save(
     args: &args::Prove,
 ) -> Result<(), Failure> {
     let written = entries(registry, args)?.into_iter().find(|entry| entry.name == judged.name);
-    match (&args.evidence.save, written, runs) {
-        (Some(path), Some(entry), Some(runs)) => {
-            explore::save(registry, entry, &runs.first().0, path)
-        }
-        _ => Ok(()),
-    }
+    let Some((path, entry)) = args.evidence.save.as_ref().zip(written) else { return Ok(()) };
+    let Some(runs) = runs else {
+        eprintln!("note: no run refutes {}, so --save writes nothing", entry.name);
+        return Ok(());
+    };
+    explore::save(registry, entry, &runs.first().0, path)
 }
 
 /// Prints the object of `--json`, or else the algorithms that `--all` has left out.

@@ -59,6 +59,13 @@ pub fn is_scenario(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("scenario"))
 }
 
+/// Refuses a name for `--save` that no command would open as a scenario.
+pub(crate) fn check_name(path: Option<&Path>) -> Result<(), Failure> {
+    let Some(path) = path.filter(|path| !is_scenario(path)) else { return Ok(()) };
+    let name = path.display();
+    Err(Failure::usage(format!("--save {name}: expected a name that ends in .scenario")))
+}
+
 fn malformed(path: &Path, error: &text::Malformed) -> Failure {
     let line = error.line.map_or(String::new(), |line| format!(":{line}"));
     Failure::usage(format!("{}{line}: {}", path.display(), error.problem))

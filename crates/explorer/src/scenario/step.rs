@@ -63,6 +63,10 @@ pub struct Outcome {
 }
 
 impl Frame {
+    pub(crate) fn point(&self) -> super::clients::Point<'_> {
+        (&self.state, self.round.as_ref())
+    }
+
     pub fn is_stuck(&self) -> bool {
         self.round.as_ref().is_some_and(|round| round.is_stuck)
     }
@@ -113,13 +117,8 @@ impl Round {
         machine: &'a dyn Machine,
         before: &'a SystemData,
     ) -> round::Round<'a> {
-        round::Round::led_by(
-            self.coordinator,
-            machine,
-            &before.parameters,
-            before.round,
-            &before.now,
-        )
+        let SystemData { parameters, round, now, .. } = before;
+        round::Round::led_by(self.coordinator, machine, parameters, *round, now)
     }
 
     /// What `p` is given, apart from the messages in its mailbox.
@@ -216,7 +215,8 @@ pub(super) fn step_extended(
         earlier: previous.round.as_ref().map(|earlier| &earlier.sets),
     };
     let linearizable = model.clients.as_ref().and_then(|clients| {
-        clients.judge(&Vec::from_iter(frames.iter().map(|frame| &frame.state).chain([&state])))
+        let run = frames.iter().map(Frame::point).chain([(&state, Some(&round))]);
+        clients.judge(machine, &Vec::from_iter(run))
     });
     let (values, judged) = Point { state: (!round.is_stuck).then_some(&state), reached }
         .judge_extended(machine, &choices.expected, &calm, linearizable);

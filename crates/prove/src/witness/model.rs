@@ -235,12 +235,8 @@ impl<'a> Model<'a> {
     }
 
     pub(super) fn point(&self, system: SystemData, previous: Option<HeardOfData>) -> Option<Point> {
-        let mut active = Set::new();
-        for p in Pid::all(system.now.len()).filter(|p| !system.byzantine.contains(p)) {
-            if !self.machine.halted(&system.now[p.index()]).ok()? {
-                active.insert(p);
-            }
-        }
+        let round = Round::led_by(Pid::new(0), self.machine, &system.parameters, 0, &system.now);
+        let active = round.active(&system.byzantine).ok()?;
         Some(Point { system, active, previous, acts: vec![] })
     }
 
