@@ -170,8 +170,6 @@ impl Design {
         let rounds = Vec::from_iter((0..count).map(|k| drawing.round(k)));
         let restart = (restarts != Restarts::Never).then(|| drawing.restart(restarts));
         drawing.random_claims();
-        // The encoding makes one step of a round and its restart. The observer judges both.
-        drawing.claims.retain(|claim| restart.is_none() || claim.kind != Kind::Step);
 
         let first = if drawing.extras.has_input { "input" } else { "true" };
         let initial = [first.into(), drawing.text("@bool"), "false".into()];

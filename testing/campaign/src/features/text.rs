@@ -6,6 +6,7 @@
 //! |---|---|
 //! | late messages | the sender also sends all earlier messages, and the receiver chooses one |
 //! | restarts | `update` ends with a choice whether to restart |
+//! | a property of steps | ghost fields keep the state before that choice, and it is stated of both halves |
 //! | a limit, `--late K` | a state beyond it satisfies every claim, and has no successor |
 //! | good phases | a process whose coin is true chooses neither a late message nor a restart |
 //! | roles | a parameter with one `Set<Pid>` for each role |
@@ -133,7 +134,42 @@ impl Text<'_> {
         if self.encoded_limit().is_some() {
             add("#[ghost]", "has_restarted", "bool", "false");
         }
+        for (name, ty, initial) in self.copied_fields() {
+            add("#[ghost]", &format!("mid_{name}"), ty, initial);
+        }
         fields
+    }
+
+    /// The fields that an encoded restart may change, each with the type and first value of its copy.
+    fn copied_fields(&self) -> Vec<(&'static str, &'static str, &'static str)> {
+        let Design { extras, restart, .. } = self.design;
+        let mut fields = Vec::from(["a", "b", "c"].map(|name| (name, "bool", "false")));
+        fields.extend(extras.has_peer.then_some(("peer", "Option<Pid>", "None")));
+        fields.extend(extras.has_counter.then_some(("restarts", "usize", "0")));
+        fields.retain(|_| self.form == Form::Explicit && restart.is_some());
+        fields
+    }
+
+    /// A property of steps, of the round and of a restart that changes a field which it reads.
+    fn of_both_steps(&self, body: &str) -> String {
+        let (mut round, mut restart) = (body.to_string(), body.to_string());
+        let mut unchanged = vec![];
+        for (name, ..) in self.copied_fields() {
+            for p in ["i", "j"] {
+                let copy = format!("new[{p}].mid_{name}");
+                round = round.replace(&format!("new[{p}].{name}"), &copy);
+                restart = restart.replace(&format!("old[{p}].{name}"), &copy);
+            }
+            if body.contains(&format!("].{name}")) {
+                unchanged.push(format!("new[i].mid_{name} == new[i].{name}"));
+            }
+        }
+
+        if unchanged.is_empty() {
+            return round;
+        }
+        let restart = restart.replace("old", "new");
+        format!("({round}) && (new.forall(|i| {}) || {restart})", unchanged.join(" && "))
     }
 
     fn process(&self) -> String {
@@ -275,8 +311,11 @@ impl Round<Case> for Round{k} {{
 
         let count = if self.design.extras.has_counter { "p.restarts += 1;" } else { "" };
         let mark = self.encoded_limit().map_or("", |_| "p.has_restarted = restarts;");
+        let copy = |(name, ..): (&str, &str, &str)| format!("p.mid_{name} = p.{name}; ");
+        let copies = String::from_iter(self.copied_fields().into_iter().map(copy));
         format!(
             "
+        {copies}
         let restarts = ctx.choose_from(&Set::of([false, {}])) == Some(true);
         if restarts {{ forget(p, ctx); {count} }}
         {mark}",
@@ -340,9 +379,10 @@ impl Round<Case> for Round{k} {{
 
     fn claim(&self, Claim { name, kind, body }: &Claim) -> String {
         let last = if *kind == Kind::Step { "new" } else { "s" };
+        let body = if *kind == Kind::Step { self.of_both_steps(body) } else { body.clone() };
         let body = match self.within_limits() {
             Some(_) => format!("!Self::is_within_limits({last}) || {body}"),
-            None => body.clone(),
+            None => body,
         };
 
         match kind {
