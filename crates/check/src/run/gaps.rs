@@ -6,7 +6,7 @@
 use super::batch::{Batch, Outcome};
 use super::cases::admissible;
 use super::contents::Contents;
-use super::search::probes::{short_checks, small_systems};
+use super::search::probes::{short_checks, small_services, small_systems};
 use super::{Report, facts};
 use crate::fault::possible;
 use crate::limits::Signals;
@@ -19,6 +19,7 @@ use heardof_core::ir::{Speaks, SpecKind, schedule};
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::typed::Typed;
 use heardof_core::{Datum, Faults};
+use std::cell::OnceCell;
 
 /// The work for each short check beside an induction.
 const WORK_FOR_RUNS: u64 = PER_SECOND / 2;
@@ -63,6 +64,7 @@ pub(super) fn apply(batch: Batch<'_>, rows: &[Outcome], assessment: &mut Assessm
         typed: program.typed(),
         seen: contents_of(rows),
         has_histories: true,
+        served_elsewhere: OnceCell::new(),
     };
     let notes = audit.judge(requirements);
     *contents = audit.covered();
@@ -105,6 +107,7 @@ pub(crate) fn apply_to_induction<R>(
         typed,
         seen: Contents::default(),
         has_histories: false,
+        served_elsewhere: OnceCell::new(),
     };
 
     let mut predicates = typed.specs.iter().filter(|spec| spec.kind == SpecKind::Safety);
@@ -150,6 +153,7 @@ struct Audit<'a> {
     typed: &'a Typed,
     seen: Contents,
     has_histories: bool,
+    served_elsewhere: OnceCell<Contents>,
 }
 
 impl Audit<'_> {
@@ -311,8 +315,14 @@ impl Audit<'_> {
         }
 
         let mut evidence = self.seen.get(claim, element);
-        // What a check shows only together with a violation excuses nothing.
-        small_systems(Batch { options: open, ..self.batch }, element.is_of_clients()).any(|rows| {
+        let batch = Batch { options: open, ..self.batch };
+        if element.is_of_clients() {
+            // What a check shows only together with a violation excuses nothing.
+            let all = || contents_of(&Vec::from_iter(small_services(batch).flatten()));
+            evidence.merge(self.served_elsewhere.get_or_init(all).get(claim, element));
+            return evidence.is_covered();
+        }
+        small_systems(batch).any(|rows| {
             evidence.merge(contents_of(&rows).get(claim, element));
             evidence.is_covered()
         })

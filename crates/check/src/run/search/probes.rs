@@ -247,17 +247,18 @@ pub(in crate::run) fn excludes_all_runs(batch: Batch<'_>, rows: &[Outcome]) -> b
     options.goals_only || !(may_lack_values || others.any(has_runs))
 }
 
-/// The rows of short checks of small sizes, as far as little work finishes them. With
-/// `needs_no_violation`, a check that finds a violation is left out.
-pub(in crate::run) fn small_systems(
-    batch: Batch<'_>,
-    needs_no_violation: bool,
-) -> impl Iterator<Item = Vec<Outcome>> {
+/// The rows of short checks of small sizes, as far as little work finishes them.
+pub(in crate::run) fn small_systems(batch: Batch<'_>) -> impl Iterator<Item = Vec<Outcome>> {
     let sizes = batch.facts.sizes.least().max(2)..=MAX_ADDED_N;
+    sizes.flat_map(move |n| short_checks(batch, n, WORK_FOR_A_RUN))
+}
+
+/// The same for the least sizes with two clients. A check that finds a violation is left out.
+pub(in crate::run) fn small_services(batch: Batch<'_>) -> impl Iterator<Item = Vec<Outcome>> {
+    let sizes = &batch.facts.sizes;
+    let sizes = sizes.least().max(2)..=sizes.contended().clamp(3, MAX_ADDED_N);
     let sweeps = sizes.flat_map(move |n| short_sweeps(batch, n, WORK_FOR_A_RUN));
-    sweeps
-        .filter(move |sweep| !needs_no_violation || sweep.violations.is_empty())
-        .map(|sweep| sweep.rows)
+    sweeps.filter(|sweep| sweep.violations.is_empty()).map(|sweep| sweep.rows)
 }
 
 /// The rows of checks of one size with more and more phases, as far as `work` finishes each.
