@@ -11,7 +11,7 @@ const SUCCESS_LINES: usize = 25;
 const FAILURE_LINES: usize = 60;
 
 /// The exit code and the output of `heardof LINE`.
-fn report(line: &str) -> (Option<i32>, String) {
+pub(crate) fn report(line: &str) -> (Option<i32>, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
     command.args(without_rustc(line)).envs(REPEATABLE).env_remove("HEARDOF_DETAILS");
     command.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata"));

@@ -13,11 +13,11 @@ fn with_source(name: &str, path: &str, (from, to): (&str, &str)) -> PathBuf {
     here
 }
 
+/// The short report of a proof, in one line.
 fn proved(name: &str) -> String {
-    let here = with_source(name, &format!("testdata/verdicts/coverage/{name}.rs"), ("", ""));
-    let (code, report) = run(&here, "prove a.rs", "");
+    let (code, report) = crate::reports::report(&format!("prove verdicts/coverage/{name}.rs"));
     assert_eq!(code, Some(0), "{report}");
-    report
+    Vec::from_iter(report.split_whitespace()).join(" ")
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn the_run_of_a_failed_proof_is_saved_and_replayed() {
 
     let scenario = std::fs::read_to_string(here.join("run.scenario")).expect("it was written");
     assert!(
-        scenario.contains("\nrestart p") && scenario.contains("always irrevocability"),
+        scenario.contains("restart p0") && scenario.contains("always irrevocability"),
         "{scenario}"
     );
     let (code, report) = run(&here, "replay run.scenario", "");
