@@ -11,26 +11,15 @@ mod calls;
 mod service;
 mod timeline;
 
-pub use crate::program::object::{Change, End, Object, View};
+pub use crate::program::object::{Change, End, MAX_POSSIBILITIES, Object, View, is_limit};
 pub use calls::{Calls, Intake, has_effect};
 pub use service::{ANY_KIND, Past, Service, kinds};
 pub use timeline::{Span, Timeline};
 
 use crate::Datum;
+use crate::program::object::limit;
 use crate::semantics::Stuck;
 use std::collections::{BTreeMap, VecDeque};
-
-/// The most possibilities that one round may consider.
-pub const MAX_POSSIBILITIES: usize = 1 << 14;
-
-/// Whether a history has failed at [`MAX_POSSIBILITIES`].
-pub fn is_limit(why: &Stuck) -> bool {
-    *why == limit()
-}
-
-fn limit() -> Stuck {
-    Stuck::Sort(format!("the open operations have more than {MAX_POSSIBILITIES} possible outcomes"))
-}
 
 /// What the operations of a run so far leave possible.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

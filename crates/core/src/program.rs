@@ -178,7 +178,7 @@ impl Program {
     #[doc(hidden)]
     pub fn is_limit(stuck: &Stuck) -> bool {
         matches!(stuck, Stuck::Sort(why) if why == step::TOO_LONG || why == step::TOO_MANY_INSTANCES)
-            || crate::history::is_limit(stuck)
+            || object::is_limit(stuck)
     }
 
     /// How many bodies of closures and helpers all programs have evaluated on this thread. It is a

@@ -21,18 +21,17 @@ mod declared;
 mod extension;
 mod fields;
 mod rewrite;
+mod silence;
 mod steps;
 mod supported;
 
-pub(crate) use declared::declare;
+pub(crate) use declared::{declare, uncalled};
 pub use extension::{Choices, Extension, given_request, is_calm, is_hidden, visible};
 pub use fields::counting_limits;
 pub use heardof_model::ir::local::RESTART;
-pub(crate) use rewrite::uncalled;
 pub(crate) use steps::{BETWEEN, with_written_properties};
 pub use steps::{before_restart, is_earlier_value, overwritten};
 
-use crate::calls;
 use crate::sorts::{SortError, Ty, spec_parameters};
 use crate::typed::{Function, Spec, Typed};
 use declared::Declared;
@@ -41,7 +40,7 @@ use heardof_model::ir::{Algorithm, SpecKind, SpecText};
 
 /// Whether [`extended`] changes `algorithm`. No verdict may come from such an algorithm.
 pub fn needs_extension(algorithm: &Algorithm) -> bool {
-    lacks_choices(algorithm) || calls::needs_silence(algorithm)
+    lacks_choices(algorithm) || silence::is_needed(algorithm)
 }
 
 /// Whether `algorithm` declares late messages or restarts, and is not a result of [`extended`].
@@ -55,8 +54,8 @@ pub fn lacks_choices(algorithm: &Algorithm) -> bool {
 /// # Errors
 /// If it combines late messages or restarts with something that the tools do not support.
 pub fn extended(algorithm: &Algorithm) -> Result<Option<Algorithm>, SortError> {
-    if calls::needs_silence(algorithm) {
-        let silent = calls::with_silence(algorithm)?;
+    if silence::is_needed(algorithm) {
+        let silent = silence::added(algorithm)?;
         return Ok(Some(extended(&silent)?.unwrap_or(silent)));
     } else if !lacks_choices(algorithm) {
         return Ok(None);
@@ -94,12 +93,7 @@ pub fn with_late_messages(algorithm: &Algorithm, count: u8) -> Algorithm {
         for spec in algorithm.specs.iter().filter(|spec| !is_kept(spec)) {
             let types = spec_parameters(spec.speaks, &Ty::of(&algorithm.parameters));
             let name = format!("$adversary.unchecked{}::{}", result.functions.len(), spec.name);
-            result.functions.push(rewrite::uncalled(
-                spec.function.clone(),
-                name,
-                &types,
-                &Ty::Bool,
-            ));
+            result.functions.push(uncalled(spec.function.clone(), name, &types, &Ty::Bool));
         }
     }
 

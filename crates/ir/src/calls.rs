@@ -1,9 +1,8 @@
-//! Adds two rules about the calls of a `Linearizable` algorithm to its text, for the tools that read
-//! formulas. **No stable API.**
+//! Adds a rule about the calls of a `Linearizable` algorithm to its text, for the prover. **No stable
+//! API.**
 //!
-//! A halted process takes no round, so it answers nothing, whatever `answer` makes of its state. And
-//! an operation starts only in a round that has it as its request. For a proof, each `update` ends
-//! with an assertion of that:
+//! An operation starts only in a round that has it as its request. Each `update` ends with an
+//! assertion of that:
 //!
 //! ```text
 //! assert!(new.pending().is_none() || new.pending() == request
@@ -20,7 +19,6 @@ use heardof_model::ir::{Algorithm, Expr, ExprNode, Function};
 
 /// The helper with the assertion.
 pub const REQUESTED: &str = "$calls::requested";
-const HALTED: &str = "$calls::halted";
 
 /// The helper that gives the user's `is_refusal` its types, and marks it as the problem's method.
 pub(crate) fn refusal(algorithm: &Algorithm) -> Function {
@@ -30,52 +28,11 @@ pub(crate) fn refusal(algorithm: &Algorithm) -> Function {
     uncalled(function(text), REFUSES.into(), &[state.clone(), state], &Ty::Bool)
 }
 
-fn is_readable_object(algorithm: &Algorithm) -> bool {
-    algorithm.linearizable().is_some() && algorithm.all_functions().all(|it| it.body.is_ok())
-}
-
-/// Whether the properties of the object would ask a halted process for its answer.
-pub(crate) fn needs_silence(algorithm: &Algorithm) -> bool {
-    algorithm.halted.is_some()
-        && is_readable_object(algorithm)
-        && algorithm.function(HALTED).is_none()
-}
-
-/// The algorithm whose halted processes give no answers.
-pub(crate) fn with_silence(algorithm: &Algorithm) -> Result<Algorithm, SortError> {
-    let mut result = algorithm.clone();
-    let Some(halted) = algorithm.halted.clone() else { return Ok(result) };
-    result.generics.retain(|(name, ..)| name != COMPONENT);
-    result.functions.push(uncalled(halted, HALTED.into(), &[Ty::of(&algorithm.state)], &Ty::Bool));
-
-    for spec in result.specs.iter_mut().filter(|spec| algorithm.is_of_object(spec)) {
-        guard_answers(&mut spec.function, &format!("(call {HALTED} #1)"));
-    }
-    sorts::infer(&mut result)?;
-    Ok(result)
-}
-
-/// Makes the calls of `answer` in a function of the library give `None` if `is_silent` holds. In
-/// that text, `#1` is the state before the step.
-pub(crate) fn guard_answers(function: &mut Function, is_silent: &str) {
-    fn guard(e: &mut Expr, text: &str) {
-        e.children_mut().into_iter().for_each(|child| guard(child, text));
-        if let ExprNode::Method(name, old, _) = &e.node
-            && name == "answer"
-        {
-            *e = Expr { at: e.at, ..template(text, &[e, old]) };
-        }
-    }
-
-    if let Ok(body) = &mut function.body {
-        guard(body, &format!("(if {is_silent} (variant None ()) #0)"));
-    }
-}
-
 /// Whether [`with_assertions`] changes the algorithm. Without an order, `linearizable` has no proof.
 pub fn needs_assertions(algorithm: &Algorithm) -> bool {
-    is_readable_object(algorithm)
-        && algorithm.linearization_order().is_some()
+    algorithm.linearization_order().is_some()
+        && algorithm.linearizable().is_some()
+        && algorithm.all_functions().all(|it| it.body.is_ok())
         && algorithm.function(REQUESTED).is_none()
 }
 

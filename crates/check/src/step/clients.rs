@@ -5,7 +5,7 @@
 //! Example: two runs that end in the same local states are one state only if they also leave the
 //! same possibilities for the object.
 
-use super::{STUCK, Setting, Stepper};
+use super::{Setting, Stepper};
 use crate::footprint::Fields;
 use crate::hash::{FastMap, Interner, members};
 use crate::options::MAX_N;
@@ -20,6 +20,8 @@ use heardof_core::{Datum, Mailbox, Set};
 const UNTRACKED: u32 = 0;
 /// Marks a history that the last step has made non-linearizable, or that is stuck.
 const FAILED: u32 = 1 << 31;
+/// No row has this word for a process.
+const NO_PROCESS: u32 = u32::MAX;
 /// The work for one round of a history, and for each possibility after it.
 const WORK: u64 = 10 * work::CALL;
 const WORK_PER_POSSIBILITY: u64 = work::CALL;
@@ -183,7 +185,7 @@ impl Clients {
         // Neighbouring successors mostly have the same calls. Without any, the history stays.
         let mut word = if is_tracked { row[n + 2] } else { UNTRACKED };
         let mut next_past = past;
-        let mut last = [(STUCK, STUCK); MAX_N];
+        let mut last = [(NO_PROCESS, NO_PROCESS); MAX_N];
         for next in successors.chunks_mut(row.len()) {
             let mut differs = false;
             for p in members(active) {

@@ -16,6 +16,18 @@ use crate::typed::{Effects, Expr, Function, Node, Ty, Typed};
 use crate::{Datum, Sort};
 use std::sync::Arc;
 
+/// The most possibilities that one round of a history may consider.
+pub const MAX_POSSIBILITIES: usize = 1 << 14;
+
+/// Whether a history has failed at [`MAX_POSSIBILITIES`].
+pub fn is_limit(why: &Stuck) -> bool {
+    *why == limit()
+}
+
+pub(crate) fn limit() -> Stuck {
+    Stuck::Sort(format!("the open operations have more than {MAX_POSSIBILITIES} possible outcomes"))
+}
+
 /// The sequential object of an algorithm, and the operations of its processes.
 #[derive(Debug)]
 pub struct Object {

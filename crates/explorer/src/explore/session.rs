@@ -429,7 +429,8 @@ impl Turn<'_> {
         let bounds = Bounds { time, ..self.bounds };
         let is_whole = run.frames()[0].state.now == run.frames()[0].state.first;
         let clients = model.clients.as_ref().filter(|_| is_whole);
-        let earlier = clients.and_then(|it| it.calls(run.machine(model), &run.frames()[..=at]));
+        let points = || Vec::from_iter(run.frames()[..=at].iter().map(|frame| frame.point()));
+        let earlier = clients.and_then(|it| it.calls(run.machine(model), &points()));
         let earlier = earlier.unwrap_or_default();
         let violation =
             match search(run.machine(model), (&earlier, &frame.state), bounds, self.host)

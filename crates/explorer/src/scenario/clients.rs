@@ -2,20 +2,28 @@
 //!
 //! Example: after an edit of round 7, the history of the first seven rounds is reused.
 
-use super::step::{Frame, Round};
 use heardof_core::history::{Calls, History, Object, Timeline};
 use heardof_core::machine::{Machine, Stuck};
-use heardof_core::round::Act;
+use heardof_core::round::{Act, Round};
 use heardof_core::system::SystemData;
 use heardof_core::typed::Typed;
-use heardof_core::{Datum, Pid, Set};
+use heardof_core::{Datum, Mailbox, Pid, Set};
 use std::cell::RefCell;
 
 /// A state of a run, and the round that has led to it.
-pub(crate) type Point<'a> = (&'a SystemData, Option<&'a Round>);
+pub(crate) type Point<'a> = (&'a SystemData, Option<Taken<'a>>);
+
+/// A round that was taken.
+pub(crate) struct Taken<'a> {
+    pub(super) coordinator: Pid,
+    /// The processes that have got a next state.
+    pub(super) active: Set<Pid>,
+    pub(super) acts: Vec<Act>,
+    pub(super) mailboxes: &'a [Mailbox<Datum>],
+}
 
 /// What the calls of a round depend on, besides the rounds before it.
-type Key = (Vec<Datum>, Vec<(Act, Set<Pid>)>);
+type Key = (Vec<Datum>, Vec<Act>);
 
 pub(crate) struct Clients {
     object: Result<Object, Stuck>,
@@ -42,62 +50,56 @@ impl Clients {
     fn is_linearizable(&self, machine: &dyn Machine, run: &[Point<'_>]) -> Result<bool, Stuck> {
         let object = self.object.as_ref().map_err(Stuck::clone)?;
         let mut known = self.known.borrow_mut();
-        let common = known.iter().zip(run).take_while(|((old, _), new)| *old == key(**new)).count();
+        let common = known.iter().zip(run).take_while(|((old, _), new)| *old == key(new)).count();
         known.truncate(common);
 
         for k in common..run.len() {
             let history = match known.last() {
                 Some((_, history)) => {
-                    history.after(object, &calls(object, machine, run[k - 1].0, run[k])?)?
+                    history.after(object, &calls(object, machine, run[k - 1].0, &run[k])?)?
                 }
                 None => History::new(object, run[k].0.now.len())?,
             };
-            known.push((key(run[k]), history));
+            known.push((key(&run[k]), history));
         }
         Ok(known.last().is_none_or(|(_, history)| history.is_linearizable()))
     }
 
     /// The calls of each round, unless a method of the problem is stuck.
-    pub(crate) fn calls(&self, machine: &dyn Machine, frames: &[Frame]) -> Option<Vec<Vec<Calls>>> {
+    pub(crate) fn calls(
+        &self,
+        machine: &dyn Machine,
+        run: &[Point<'_>],
+    ) -> Option<Vec<Vec<Calls>>> {
         let object = self.object.as_ref().ok()?;
-        let of = |[before, after]: &[Frame; 2]| {
-            calls(object, machine, &before.state, after.point()).ok()
-        };
-        frames.array_windows().map(of).collect()
+        let of = |[(before, _), after]: &[Point<'_>; 2]| calls(object, machine, before, after).ok();
+        run.array_windows().map(of).collect()
     }
 
     /// The same as a time line.
-    pub(crate) fn timeline(&self, machine: &dyn Machine, frames: &[Frame]) -> Option<Timeline> {
-        Some(Timeline::of(frames.first()?.state.round, &self.calls(machine, frames)?))
+    pub(crate) fn timeline(&self, machine: &dyn Machine, run: &[Point<'_>]) -> Option<Timeline> {
+        Some(Timeline::of(run.first()?.0.round, &self.calls(machine, run)?))
     }
 }
 
-fn key((state, round): Point<'_>) -> Key {
-    let given = |round: &Round, p: Pid| (round.act(p), round.sets.heard[p.index()].clone());
-    let all = round.iter().flat_map(|round| Pid::all(state.now.len()).map(|p| given(round, p)));
-    (state.now.clone(), all.collect())
+fn key((state, taken): &Point<'_>) -> Key {
+    (state.now.clone(), taken.as_ref().map_or(vec![], |it| it.acts.clone()))
 }
 
 fn calls(
     object: &Object,
     machine: &dyn Machine,
     before: &SystemData,
-    (after, round): Point<'_>,
+    (after, taken): &Point<'_>,
 ) -> Result<Vec<Calls>, Stuck> {
-    let of = |(p, state): (Pid, &Datum)| match round
-        .filter(|it| !it.is_stuck && it.sets.active.contains(&p))
-    {
-        Some(round) => {
-            let mailbox = &round.mailboxes[p.index()];
-            Calls::in_round(
-                object,
-                round.plain(machine, before),
-                (p, &round.act(p)),
-                mailbox,
-                state,
-            )
-        }
-        None => Ok(Calls::default()),
+    let of = |(p, state): (Pid, &Datum)| {
+        let Some(taken) = taken.as_ref().filter(|it| it.active.contains(&p)) else {
+            return Ok(Calls::default());
+        };
+        let SystemData { parameters, round, now, .. } = before;
+        let round = Round::led_by(taken.coordinator, machine, parameters, *round, now);
+        let (act, mailbox) = (&taken.acts[p.index()], &taken.mailboxes[p.index()]);
+        Calls::in_round(object, round, (p, act), mailbox, state)
     };
     Pid::all(after.now.len()).zip(&after.now).map(of).collect()
 }

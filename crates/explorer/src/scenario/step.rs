@@ -64,7 +64,7 @@ pub struct Outcome {
 
 impl Frame {
     pub(crate) fn point(&self) -> super::clients::Point<'_> {
-        (&self.state, self.round.as_ref())
+        (&self.state, self.round.as_ref().map(Round::taken))
     }
 
     pub fn is_stuck(&self) -> bool {
@@ -119,6 +119,20 @@ impl Round {
     ) -> round::Round<'a> {
         let SystemData { parameters, round, now, .. } = before;
         round::Round::led_by(self.coordinator, machine, parameters, *round, now)
+    }
+
+    fn taken(&self) -> super::clients::Taken<'_> {
+        let act = |(p, heard): (Pid, &Set<Pid>)| {
+            let mut act = self.act(p);
+            act.heard.clone_from(heard);
+            act
+        };
+        super::clients::Taken {
+            coordinator: self.coordinator,
+            active: if self.is_stuck { Set::new() } else { self.sets.active.clone() },
+            acts: Pid::all(self.sets.heard.len()).zip(&self.sets.heard).map(act).collect(),
+            mailboxes: &self.mailboxes,
+        }
     }
 
     /// What `p` is given, apart from the messages in its mailbox.
@@ -215,7 +229,7 @@ pub(super) fn step_extended(
         earlier: previous.round.as_ref().map(|earlier| &earlier.sets),
     };
     let linearizable = model.clients.as_ref().and_then(|clients| {
-        let run = frames.iter().map(Frame::point).chain([(&state, Some(&round))]);
+        let run = frames.iter().map(Frame::point).chain([(&state, Some(round.taken()))]);
         clients.judge(machine, &Vec::from_iter(run))
     });
     let (values, judged) = Point { state: (!round.is_stuck).then_some(&state), reached }

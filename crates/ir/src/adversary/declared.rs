@@ -12,7 +12,7 @@ use crate::components::substitution::template;
 use crate::sorts::Ty;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::local::{ADVERSARY, RESTART};
-use heardof_model::ir::{Algorithm, Function, Sort};
+use heardof_model::ir::{Algorithm, Expr, Function, Sort};
 
 #[derive(Clone, Default, PartialEq)]
 pub(super) struct Declared {
@@ -101,4 +101,22 @@ pub(crate) fn declare(
         body.at = at;
     }
     Some(restart)
+}
+
+/// `function` as a helper that nothing calls, and that therefore states its own types.
+pub(crate) fn uncalled(
+    mut function: Function,
+    name: String,
+    params: &[Ty],
+    result: &Ty,
+) -> Function {
+    let mut text = format!("(ascribe \"{}\" #0)", written(result));
+    for (position, ty) in params.iter().enumerate() {
+        text = format!("(ascribe-variable {position} \"{}\" {text})", written(ty));
+    }
+
+    if let Ok(body) = &mut function.body {
+        *body = Expr { at: body.at, ..template(&text, &[body]) };
+    }
+    Function { name, ..function }
 }

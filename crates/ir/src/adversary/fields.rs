@@ -6,7 +6,10 @@
 use super::declared::Declared;
 use super::extension::RESTARTED;
 use crate::sorts::Ty;
-use crate::typed::{Effects, Expr, Function, Member, Node, Pattern, Typed, names_field};
+use crate::typed::{
+    Builtin, ConsumerOp, Effects, Expr, Function, Member, Node, OptionOp, Pattern, SystemOp, Typed,
+    names_field,
+};
 use heardof_model::ir::local::RESTART;
 
 /// The limits of an extended algorithm that depend only on who restarts, as indices of `specs`.
@@ -182,4 +185,29 @@ fn nodes<'a>(typed: &'a Typed, function: &'a Function) -> Vec<&'a Expr> {
         next += 1;
     }
     nodes
+}
+
+/// Whether the node compares or stores a whole state.
+pub(super) fn uses_whole_state(typed: &Typed, e: &Expr) -> bool {
+    let state = &typed.source.state;
+    let has_state =
+        |e: &Expr| typed.sort(&e.ty).is_some_and(|sort| sort.any(&|part| part == state));
+    match &e.node {
+        Node::Op(_, left, _) => has_state(left),
+        Node::Builtin(op, args) => {
+            !only_passes(*op) && (has_state(e) || args.iter().any(has_state))
+        }
+        _ => false,
+    }
+}
+
+/// Whether an operation neither compares nor stores the values that it is given.
+fn only_passes(op: Builtin) -> bool {
+    use ConsumerOp::{All, Any, Count, Fold, Last, Next, ToVec};
+    match op {
+        Builtin::Option(op) => op != OptionOp::Is,
+        Builtin::Consumer(op) => matches!(op, All | Any | Count | Fold | Last | Next | ToVec),
+        Builtin::Source(_) | Builtin::Adapter(_) | Builtin::Panic(_) => true,
+        other => other == SystemOp::Initially.into(),
+    }
 }

@@ -10,13 +10,13 @@
 //!
 //! Certificates of extended algorithms depend on these texts.
 
-use super::declared::Declared;
+use super::declared::{Declared, uncalled};
 use super::extension::{self, DELAYED, RESTARTED};
 use super::fields::mentions_field;
 use super::steps::{Watchers, was};
 use super::supported::history_sort;
 use crate::components::function;
-use crate::components::import::{Importer, Mode, written};
+use crate::components::import::{Importer, Mode};
 use crate::components::substitution::template;
 use crate::sorts::{self, SortError, Ty};
 use crate::typed::{self, Constructor, ContextOp, Effects, Node, Resolution, Typed};
@@ -306,22 +306,6 @@ fn save(p: &str, fields: &[&str]) -> String {
 
 fn restore(p: &str, fields: &[&str]) -> String {
     fields.iter().map(|field| format!("(set (field {p} {field}) $saved.{field})")).collect()
-}
-
-/// `function` as a helper that nothing calls, and that therefore states its own types.
-pub(crate) fn uncalled(
-    mut function: Function,
-    name: String,
-    params: &[Ty],
-    result: &Ty,
-) -> Function {
-    let mut text = format!("(ascribe \"{}\" #0)", written(result));
-    for (position, ty) in params.iter().enumerate() {
-        text = format!("(ascribe-variable {position} \"{}\" {text})", written(ty));
-    }
-
-    wrap(&mut function, &text);
-    Function { name, ..function }
 }
 
 /// Puts the body of `function` into `text`, in the place of `#0`.

@@ -10,10 +10,9 @@
 //! A property that reads no field which a restart can change stays as it is, and so do its
 //! conditions. A `#[sometimes]` needs only one of the two steps.
 
-use super::declared::Declared;
-use super::fields::{Restart, mentions_field};
-use super::rewrite::uncalled;
-use super::supported::uses_whole_state;
+use super::declared::{Declared, uncalled};
+use super::fields::{Restart, mentions_field, uses_whole_state};
+use super::silence::guard_answers;
 use crate::components::import::written;
 use crate::components::substitution::template;
 use crate::components::{error_at, function};
@@ -235,7 +234,7 @@ impl Copier<'_> {
         // A restart answers no client, whatever `answer` makes of its two states.
         if step == Step::Restart && self.source.is_of_object(spec) {
             let copy = self.copies.last_mut().expect("it follows its callees");
-            crate::calls::guard_answers(copy, "true");
+            guard_answers(copy, "true");
         }
         Ok(name)
     }

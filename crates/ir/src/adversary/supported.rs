@@ -3,13 +3,11 @@
 //! Example: `old[i] == new[i]` would also compare the hidden history of messages.
 
 use super::declared::Declared;
-use super::fields::{Restart, mentions_field};
+use super::fields::{Restart, mentions_field, uses_whole_state};
 use super::steps::Watchers;
 use crate::components::error_at;
 use crate::sorts::{SortError, Ty};
-use crate::typed::{
-    Builtin, Constructor, ConsumerOp, Effects, Expr, Function, Node, OptionOp, SystemOp, Typed,
-};
+use crate::typed::{Constructor, Effects, Expr, Function, Node, Typed};
 use heardof_model::ir::local::RESTART;
 use heardof_model::ir::{Algorithm, Sort, SpecKind};
 
@@ -169,31 +167,6 @@ fn whole_states(typed: &Typed, cause: &str, exempt: &Watchers) -> Result<(), Sor
     let message = "the values that occur would include those of earlier messages or states; \
                    quantify over processes and their fields";
     refuse(typed, claims_and_assumptions(typed), &ranges, message)
-}
-
-/// Whether the node compares or stores a whole state.
-pub(super) fn uses_whole_state(typed: &Typed, e: &Expr) -> bool {
-    let state = &typed.source.state;
-    let has_state =
-        |e: &Expr| typed.sort(&e.ty).is_some_and(|sort| sort.any(&|part| part == state));
-    match &e.node {
-        Node::Op(_, left, _) => has_state(left),
-        Node::Builtin(op, args) => {
-            !only_passes(*op) && (has_state(e) || args.iter().any(has_state))
-        }
-        _ => false,
-    }
-}
-
-/// Whether an operation neither compares nor stores the values that it is given.
-fn only_passes(op: Builtin) -> bool {
-    use ConsumerOp::{All, Any, Count, Fold, Last, Next, ToVec};
-    match op {
-        Builtin::Option(op) => op != OptionOp::Is,
-        Builtin::Consumer(op) => matches!(op, All | Any | Count | Fold | Last | Next | ToVec),
-        Builtin::Source(_) | Builtin::Adapter(_) | Builtin::Panic(_) => true,
-        other => other == SystemOp::Initially.into(),
-    }
 }
 
 /// The marked functions that also speak of the runs of a node. The others only argue for them.

@@ -4,7 +4,6 @@
 //! Example: if `answer` reads the old state's result, no run has an answer, and every condition is
 //! valid.
 
-use super::elements::Elements;
 use super::horizon::MAX_AWAITED_CONSTANT;
 use super::model::Model;
 use super::runs::random_run;
@@ -13,7 +12,7 @@ use heardof_core::coverage::{Element, Evidence};
 use heardof_core::history::{Calls, Object, Past, Service, kinds};
 use heardof_core::ir::adversary::given_request;
 use heardof_core::ir::{Algorithm, ExprNode};
-use heardof_core::{Interpreted, Machine};
+use heardof_core::{Datum, Interpreted, Machine};
 use std::cell::OnceCell;
 
 /// The runs of one size.
@@ -27,15 +26,21 @@ const SHORT_TIMER: u64 = 64;
 
 /// What the runs of an algorithm serve.
 pub(super) struct Served<'a> {
-    elements: &'a Elements<'a>,
+    model: &'a Model<'a>,
+    /// The sizes that are tried, each with its parameters.
+    systems: Vec<(usize, Vec<Datum>)>,
     real: Service,
     /// The same with short timers, if it has long ones.
     hurried: OnceCell<Option<Service>>,
 }
 
 impl<'a> Served<'a> {
-    pub(super) fn of(elements: &'a Elements<'a>) -> Served<'a> {
-        Served { elements, real: search(elements, elements.model()), hurried: OnceCell::new() }
+    pub(super) fn of(
+        model: &'a Model<'a>,
+        systems: impl Iterator<Item = (usize, Vec<Datum>)>,
+    ) -> Served<'a> {
+        let systems = Vec::from_iter(systems.take(SIZES));
+        Served { model, real: search(&systems, model), systems, hurried: OnceCell::new() }
     }
 
     /// `None` if a run has the element, and otherwise why that leaves no gap.
@@ -57,13 +62,13 @@ impl<'a> Served<'a> {
     }
 
     fn hurry(&self) -> Option<Service> {
-        let model = self.elements.model();
+        let model = self.model;
         let machine =
             Interpreted::new(with_short_timers(model.machine.algorithm(), &model.literals)?);
         let typed = Interpreted::new(with_short_timers(&model.typed.source, &model.literals)?)
             .typed_program()
             .ok()?;
-        Some(search(self.elements, &Model::new(&machine, &typed, model.fixed)))
+        Some(search(&self.systems, &Model::new(&machine, &typed, model.fixed)))
     }
 }
 
@@ -85,16 +90,15 @@ fn with_short_timers(algorithm: &Algorithm, literals: &[u64]) -> Option<Algorith
     Some(result)
 }
 
-fn search(elements: &Elements<'_>, model: &Model<'_>) -> Service {
+fn search(systems: &[(usize, Vec<Datum>)], model: &Model<'_>) -> Service {
     let mut service = Service::default();
     let typed = model.machine.typed_program().ok();
     let Some(Ok(Some(object))) = typed.map(|typed| Object::of(&typed)) else { return service };
     let kinds = kinds(given_request(&model.typed.source));
 
-    let any = &Element::Request;
-    for (n, parameters) in elements.systems(any, 1).take(SIZES) {
+    for (n, parameters) in systems {
         let starts =
-            Vec::from_iter(parameters.iter().flat_map(|one| starts::draw(model, n, one, 1)));
+            Vec::from_iter(parameters.iter().flat_map(|one| starts::draw(model, *n, one, 1)));
         let Some(first) = starts.first() else { continue };
         let longest = super::horizon::phases(model, &first.system);
 

@@ -67,7 +67,10 @@ impl<'a> Elements<'a> {
             let gap = || Gap::new(typed, element.clone(), claim, &obstacles);
             let needs_chance = matches!(element, Element::Request | Element::LateMessage);
             let why = if element.is_of_clients() {
-                served.get_or_init(|| Served::of(self)).excuse(element).map_err(|()| gap())?
+                served
+                    .get_or_init(|| Served::of(self.model, self.systems(&Element::Request, 1)))
+                    .excuse(element)
+                    .map_err(|()| gap())?
             } else if !obstacles.is_empty() || needs_chance {
                 let evidence = self.evidence(element, claim);
                 match element.excuse(evidence) {
@@ -84,10 +87,6 @@ impl<'a> Elements<'a> {
             unseen.extend(why.map(|why| (element.clone(), why)));
         }
         Ok(unseen)
-    }
-
-    pub(super) fn model(&self) -> &'a Model<'a> {
-        self.model
     }
 
     fn evidence(&self, element: &Element, claim: Claim) -> Evidence {
@@ -111,7 +110,7 @@ impl<'a> Elements<'a> {
     }
 
     /// Each size that has room for the element, with such parameters. A single process comes last.
-    pub(super) fn systems(
+    fn systems(
         &self,
         element: &Element,
         effort: usize,

@@ -48,13 +48,18 @@ struct Run {
 /// A state of one process after a round or a restart, and what its clients have seen.
 type Outcome = (Datum, Vec<Event>);
 
+/// The same for all processes.
+type Joint = (Vec<Datum>, Vec<(Pid, Event)>);
+
+/// A process, its state, and the messages that each sender may deliver.
+type Situation = (Pid, Datum, Vec<BTreeSet<Datum>>);
+
 pub(super) struct Observer<'a> {
     design: &'a Design,
     machine: &'a dyn Machine,
     parameters: Datum,
     requests: Vec<Datum>,
-    /// By process, state, and the messages that each sender may deliver.
-    outcomes: BTreeMap<(Pid, Datum, Vec<BTreeSet<Datum>>), Vec<Outcome>>,
+    outcomes: BTreeMap<Situation, Vec<Outcome>>,
     judged_logs: BTreeSet<Log>,
     seen: Observation,
 }
@@ -188,7 +193,7 @@ impl<'a> Observer<'a> {
     }
 
     /// The states that some processes reach by a restart within the limits, or none.
-    fn restarts(&mut self, between: &[Datum]) -> Vec<(Vec<Datum>, Vec<(Pid, Event)>)> {
+    fn restarts(&mut self, between: &[Datum]) -> Vec<Joint> {
         let options = Pid::all(N).zip(between).map(|(p, state)| self.restart(p, state));
         let mut admitted = vec![];
         for (states, events) in combinations(&Vec::from_iter(options)) {
@@ -291,7 +296,7 @@ fn content<'a>(state: &'a Datum, field: &str) -> Option<&'a Datum> {
 }
 
 /// Each choice of one outcome for every process.
-fn combinations(options: &[Vec<Outcome>]) -> Vec<(Vec<Datum>, Vec<(Pid, Event)>)> {
+fn combinations(options: &[Vec<Outcome>]) -> Vec<Joint> {
     let mut all = vec![(vec![], vec![])];
     for (p, outcomes) in Pid::all(N).zip(options) {
         let mut longer = vec![];

@@ -58,7 +58,9 @@ pub fn specification(algorithm: &Algorithm, frame: &Frame) -> String {
 
 /// The operations of a `Linearizable` algorithm in these frames, on a time line.
 pub fn operations(model: &Model<'_>, machine: &dyn Machine, frames: &[Frame]) -> Option<String> {
-    let timeline = escaped(&model.clients.as_ref()?.timeline(machine, frames)?.to_string());
+    let clients = model.clients.as_ref()?;
+    let run = Vec::from_iter(frames.iter().map(Frame::point));
+    let timeline = escaped(&clients.timeline(machine, &run)?.to_string());
     Some(format!("<section><h2>Operations of the clients</h2><pre>{timeline}</pre></section>"))
 }
 
