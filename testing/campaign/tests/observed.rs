@@ -24,6 +24,12 @@ fn a_restart_hides_neither_a_decision_nor_an_answer() {
 }
 
 #[test]
+fn an_operation_may_be_impossible_on_the_initial_object() {
+    let Some(agreed) = agreed([1582]) else { return };
+    assert!(agreed.iter().any(|fact| fact.starts_with("linearizable")), "{agreed:?}");
+}
+
+#[test]
 #[ignore = "slow"]
 fn the_tools_have_the_verdicts_of_the_observer() {
     let Some(agreed) = agreed(0..60) else { return };

@@ -5,6 +5,7 @@
 //! the whole check.
 
 use super::cases::Size;
+use crate::error::is_panic;
 use crate::explore::{Explored, Halt};
 use crate::joint::Numbered;
 use crate::step::Stepper;
@@ -82,8 +83,12 @@ pub(super) fn shortest_path(
 ) -> Result<Option<Vec<Vec<u32>>>, Halt> {
     let machine = stepper.set.machine;
     let is_step = machine.algorithm().specs[spec].speaks == Speaks::Step;
-    let holds =
-        |subject: Subject<'_>| machine.holds(spec, subject).map_err(|why| Halt::Spec(spec, why));
+    let is_of_object = machine.algorithm().is_of_object(&machine.algorithm().specs[spec]);
+    let holds = |subject: Subject<'_>| match machine.holds(spec, subject) {
+        // The library tries each operation on the initial object, where it may be impossible.
+        Err(why) if is_of_object && is_panic(&why) => Ok(false),
+        result => result.map_err(|why| Halt::Spec(spec, why)),
+    };
     for state in 0..explored.states.len() {
         Halt::poll(stepper)?;
         let row = explored.states.row(state);
