@@ -61,7 +61,7 @@ fn the_run_of_a_failed_proof_is_saved_and_replayed() {
         scenario.contains("restart p0") && scenario.contains("always irrevocability"),
         "{scenario}"
     );
-    let (code, report) = run(&here, "replay run.scenario", "");
+    let (code, report) = run(&here, "replay run.scenario a.rs", "");
     assert!(code == Some(1) && report.contains("irrevocability"), "{report}");
 }
 
