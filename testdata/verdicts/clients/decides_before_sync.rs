@@ -1,4 +1,4 @@
-// expect: prove --no-rustc --threads 1 => exit 1
+// expect: prove --threads 1 => exit 1
 // p0 decides, restarts before the sync, and may decide another value.
 use heardof::prelude::*;
 

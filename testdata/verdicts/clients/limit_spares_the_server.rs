@@ -1,4 +1,4 @@
-// expect: prove --no-rustc --threads 1 => exit 1 3
+// expect: prove --threads 1 => exit 1 3
 // The limit has `<` for `<=`, so only clients restart.
 use heardof::prelude::*;
 use heardof::roles::Roles;

@@ -1,4 +1,4 @@
-// expect: prove --no-rustc --threads 1 => exit 1 3
+// expect: prove --threads 1 => exit 1 3
 // The copies are unconnected. `answer` reads `self.result` for `next.result`, so no run has an
 // answer.
 use heardof::prelude::*;

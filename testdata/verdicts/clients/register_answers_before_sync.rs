@@ -1,4 +1,4 @@
-// expect: prove --no-rustc --threads 1 => exit 1
+// expect: prove --threads 1 => exit 1
 // Put(true) is answered, a restart loses it, and Get returns false. The restart also clears
 // `result`.
 use heardof::prelude::*;

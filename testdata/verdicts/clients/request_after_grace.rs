@@ -1,4 +1,4 @@
-// expect: prove --no-rustc --threads 1 => exit 0
+// expect: prove --threads 1 => exit 0
 // A request changes nothing until a long timer has expired.
 use heardof::prelude::*;
 

@@ -1,4 +1,4 @@
-// expect: prove --no-rustc --threads 1 => exit 0
+// expect: prove --threads 1 => exit 0
 // The only claim holds only in lock-step. The report must say so.
 use heardof::prelude::*;
 

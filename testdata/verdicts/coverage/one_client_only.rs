@@ -1,4 +1,4 @@
-// expect: prove --no-rustc --threads 1 => exit 0
+// expect: prove --threads 1 => exit 0
 // The predicate admits no run with more than two processes. The report must say so.
 use heardof::prelude::*;
 use heardof::roles::Roles;

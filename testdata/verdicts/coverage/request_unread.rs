@@ -1,4 +1,4 @@
-// expect: prove --no-rustc --threads 1 => exit 0
+// expect: prove --threads 1 => exit 0
 // No run reads a request, so the report must not say that the runs include one.
 use heardof::prelude::*;
 

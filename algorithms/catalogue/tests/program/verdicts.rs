@@ -41,7 +41,7 @@ fn assert_verdicts(command: &str, least: usize) {
         // Exit code 2 must come from the source, not from a mistake in the command line or a
         // missing solver.
         let is_explained = output.status.code() != Some(2)
-            || !(printed.contains("Usage:") || printed.contains("no z3"));
+            || !(printed.contains(" --help`") || printed.contains("no z3"));
         if !is_explained || !codes.split(' ').any(|code| code.parse().ok() == output.status.code())
         {
             wrong.push(format!(
