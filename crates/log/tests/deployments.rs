@@ -1,10 +1,11 @@
 //! Other programs on the data of a cluster, and the way back.
 
 use crate::members::{folder, with_disks};
-use heardof_log::{Builder, Config, Entry, Error, Log, State};
+use heardof_log::{Builder, Config, Entry, Error, Log, RequestError, State};
 use heardof_test_support::wait_until;
 use serde::{Deserialize, Serialize};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 const GOOD: u8 = 0;
 /// It panics on amounts from 100 on.
@@ -210,11 +211,21 @@ fn programs_that_panic_on_an_old_command_stop_until_the_rollback() {
     configs.iter().for_each(|config| remove(config, "digest"));
 
     let logs = open_all(&configs, &Account::<STRICT> { total: 1000, bonus: 0 });
-    for log in &logs {
+    let has_stopped = |log: &&Log<Account<STRICT>>| {
         assert!(!log.status().health.is_ready);
-        wait_until("it stops", || matches!(total(log), Err(Error::Failed(_))));
-        assert_fails(total(log), "may have answered it");
+        let read = log.read(|account| account.total).timeout(Duration::from_millis(100));
+        let error = read.wait().expect_err("no read is answered");
+        matches!(error, RequestError::NotExecuted(Error::Failed(_)))
+    };
+
+    // The last replica may lose the majority first. Then it cannot know that there is no verdict.
+    wait_until("a majority stops", || logs.iter().filter(has_stopped).count() >= 2);
+    for log in &logs {
+        if has_stopped(&log) {
+            assert_fails(total(log), "may have answered it");
+        }
     }
+    logs.iter().for_each(|log| drop(log.close().wait()));
 
     let logs = open_all(&configs, &Account::<GOOD> { total: 1000, bonus: 0 });
     logs.iter().for_each(|log| assert_eq!(total(log), Ok(1508)));
