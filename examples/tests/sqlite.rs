@@ -11,7 +11,7 @@ use heardof_test_support::{poll_for, wait_for, wait_until};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicBool, AtomicI64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicUsize, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
 const CLIENTS: usize = 4;
@@ -315,13 +315,15 @@ fn kills_and_a_replaced_replica_lose_nothing() {
 }
 
 /// Adds amounts that no other client has, each until it is answered. Returns the sum after each,
-/// and how many needed a retry.
+/// and counts those that needed a retry.
 fn retrying_client(
     http: &[SocketAddr],
     me: usize,
     stop: &AtomicBool,
-) -> (BTreeMap<i64, i64>, usize) {
-    let (mut sums, mut server, mut retried) = (BTreeMap::new(), me, 0);
+    retried: &AtomicUsize,
+) -> BTreeMap<i64, i64> {
+    let mut sums = BTreeMap::new();
+    let mut server = me;
     for sequence in (0..).take_while(|_| !stop.load(Relaxed)) {
         let (amount, id) = (
             (1 + sequence * CLIENTS + me) as i64,
@@ -333,7 +335,7 @@ fn retrying_client(
         };
         let mut attempts = 0;
         let sum = wait_for("a retry is answered", || add(&mut attempts));
-        retried += usize::from(attempts > 1);
+        retried.fetch_add(usize::from(attempts > 1), Relaxed);
         if sequence % 8 == 0 {
             assert_eq!(
                 wait_for("a retry is answered", || add(&mut attempts)),
@@ -343,7 +345,7 @@ fn retrying_client(
         }
         sums.insert(amount, sum);
     }
-    (sums, retried)
+    sums
 }
 
 /// Follows the changes at any server that has them, until they add up to `end`. Returns each amount
@@ -383,9 +385,11 @@ fn killed_leaders_repeat_no_increment_and_no_entry() {
     let (leaders, mut cluster) = (setting("LEADERS", 3), Cluster::start());
     let (http, stop, has_failed) = (cluster.http, &AtomicBool::new(false), &AtomicBool::new(false));
     let (seen, end) = (&AtomicI64::new(0), &AtomicI64::new(i64::MAX));
+    let retried = &AtomicUsize::new(0);
     let (answers, entries) = std::thread::scope(|scope| {
-        let clients: Vec<_> =
-            (0..CLIENTS).map(|me| scope.spawn(move || retrying_client(http, me, stop))).collect();
+        let clients: Vec<_> = (0..CLIENTS)
+            .map(|me| scope.spawn(move || retrying_client(http, me, stop, retried)))
+            .collect();
         let (subscriber, _guard, stop) =
             (scope.spawn(|| subscriber(http, seen, end, has_failed)), Stop(has_failed), Stop(stop));
         let mut restarted = 0;
@@ -395,8 +399,12 @@ fn killed_leaders_repeat_no_increment_and_no_entry() {
             let sum = cluster.counter(restarted, "sum");
             wait_until("the subscriber follows", || seen.load(Relaxed) > sum);
             restarted = cluster.leader();
+            let earlier = retried.load(Relaxed);
             cluster.kill(restarted);
             cluster.counter((restarted + 1) % 3, "sum");
+
+            // The clients take the servers in turn, so they reach the killed one.
+            wait_until("a client retries", || retried.load(Relaxed) > earlier);
             cluster.restart(restarted..restarted + 1);
         }
         drop(stop);
@@ -407,8 +415,8 @@ fn killed_leaders_repeat_no_increment_and_no_entry() {
         wait_until("the subscriber follows", || seen.load(Relaxed) >= sum);
         (answers, subscriber.join().expect("its entries"))
     });
-    let retried: usize = answers.iter().map(|(_, retried)| retried).sum();
-    let mut answered: Vec<(i64, i64)> = answers.into_iter().flat_map(|(sums, _)| sums).collect();
+    let retried = retried.load(Relaxed);
+    let mut answered: Vec<(i64, i64)> = answers.into_iter().flatten().collect();
     answered.sort_by_key(|(_, sum)| *sum);
     let total: i64 = answered.iter().map(|(amount, _)| amount).sum();
     assert_eq!(
@@ -423,5 +431,4 @@ fn killed_leaders_repeat_no_increment_and_no_entry() {
         answered.len()
     );
     println!("{leaders} leaders killed, {} increments, {retried} of them retried", answered.len());
-    assert!(retried > 0);
 }
