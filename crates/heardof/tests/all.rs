@@ -2,7 +2,6 @@
 
 #[path = "pass/ben_or.rs"]
 mod ben_or;
-mod compile_fail;
 mod components;
 mod control;
 mod describe;

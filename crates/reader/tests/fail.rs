@@ -1,4 +1,4 @@
-//! The mistakes that the macros explain: each file of `heardof/tests/fail` has the same errors at
+//! The mistakes that the macros explain: each file of `mistakes/tests/fail` has the same errors at
 //! the same places when it is read.
 
 use heardof_reader::read;
@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 const PROBLEMS: &str = include_str!("../../language/src/problems.rs");
 
 fn folder() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../heardof/tests/fail")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testing/mistakes/tests/fail")
 }
 
 /// `12:5 message help`, in the order of the places.

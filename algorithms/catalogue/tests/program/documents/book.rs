@@ -3,7 +3,7 @@
 //! Its commands are tested by `commands.rs` and `examples/tests/book.rs`, its Rust by the doc tests
 //! of `heardof-book`. Here: every chapter is in the summary and in the doc tests, no Rust block is
 //! ignored, every message of the compiler is one of the golden files of
-//! `crates/heardof/tests/fail`, and the README's algorithm is that of the catalogue.
+//! `testing/mistakes/tests/fail`, and the README's algorithm is that of the catalogue.
 
 use super::markdown::{blocks, documents, root};
 use std::fs;
@@ -40,7 +40,7 @@ fn messages_of_the_compiler_are_real() {
             let Some(name) = block.info().get(1).filter(|name| name.ends_with(".stderr")) else {
                 continue;
             };
-            let golden = read(Path::new("crates/heardof/tests/fail").join(name));
+            let golden = read(Path::new("testing/mistakes/tests/fail").join(name));
             let text = block.text().join("\n");
             let (whole, text) = match text.strip_suffix("\n...") {
                 Some(start) => (false, start),

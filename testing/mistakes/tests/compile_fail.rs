@@ -2,7 +2,7 @@
 //! it beside it.
 //!
 //! After a deliberate change of a message:
-//! `TRYBUILD=overwrite cargo test -p heardof compile_fail -- --ignored`.
+//! `TRYBUILD=overwrite cargo test --test compile_fail -- --ignored`.
 
 #[test]
 #[ignore = "slow"]
