@@ -55,6 +55,8 @@ mod resources;
 mod restore;
 mod rollout;
 mod runbook;
+#[cfg(test)]
+mod sample;
 mod segments;
 mod state_faults;
 mod storage_faults;

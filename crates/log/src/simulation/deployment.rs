@@ -243,13 +243,13 @@ impl Deployment {
 
 #[cfg(test)]
 mod tests {
+    use super::super::sample::assert_covered;
     use super::*;
-    use heardof_test_support::by_tier;
 
     #[test]
     #[ignore = "slow"]
     fn no_deployment_changes_an_acknowledged_result() {
-        let mut missing = vec![
+        let events = [
             "rollbacks",
             "deployments after a snapshot",
             "new disks under a new program",
@@ -258,14 +258,9 @@ mod tests {
             "stops without a verdict",
             "stops at other results",
         ];
-        for seed in 0..300 {
-            if seed >= by_tier(12, 200) && missing.is_empty() {
-                return;
-            }
+        assert_covered(&events, (12, 200), |seed| {
             let again = format!("to repeat: log-canaries deployment {seed}");
-            let covered = std::panic::catch_unwind(|| run_deployment(seed, false)).expect(&again);
-            missing.retain(|event| !covered.contains_key(event));
-        }
-        panic!("no run has {missing:?}");
+            std::panic::catch_unwind(|| run_deployment(seed, false)).expect(&again)
+        });
     }
 }

@@ -45,6 +45,7 @@ pub fn run_ordered(ordering: &str, kind: Kind, seed: u64, is_traced: bool) -> Co
 mod tests {
     use super::super::failing_node::{Failure, Flaw};
     use super::super::resources::run_under;
+    use super::super::sample::assert_covered;
     use super::super::world::{Crash, Shape, World};
     use super::super::{MS, TIMEOUT};
     use super::*;
@@ -56,7 +57,7 @@ mod tests {
     #[test]
     #[ignore = "slow"]
     fn random_runs_with_algorithms_lose_no_acknowledged_write() {
-        let mut missing = vec![
+        let events = [
             "seals",
             "seals for a member without votes",
             "returns to the slots",
@@ -72,17 +73,12 @@ mod tests {
             "faults during a forced seal",
             "returns to an abandoned algorithm",
         ];
-        for (seed, ordering) in (0..300).zip(ORDERINGS[1..].iter().cycle()) {
-            if seed >= 18 && missing.is_empty() {
-                return;
-            }
+        assert_covered(&events, (18, 72), |seed| {
+            let algorithms = &ORDERINGS[1..];
+            let ordering = algorithms[seed as usize % algorithms.len()];
             let again = format!("to repeat: log-canaries trace {seed} {ordering} faults");
-            let covered =
-                std::panic::catch_unwind(|| run_ordered(ordering, Kind::Faults, seed, false))
-                    .expect(&again);
-            missing.retain(|event| covered.get(event).is_none_or(|count| *count == 0));
-        }
-        panic!("no run has {missing:?}");
+            catch_unwind(|| run_ordered(ordering, Kind::Faults, seed, false)).expect(&again)
+        });
     }
 
     #[test]

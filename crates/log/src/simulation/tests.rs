@@ -1,9 +1,10 @@
 //! A sample of the random runs, and scenarios with an expected outcome.
 
 use super::ledger::{Command, ID_LIFETIME, request};
+use super::sample::assert_covered;
 use super::system::START;
 use super::world::{Crash, Shape, World};
-use super::{Coverage, MS, TIMEOUT, digest_of, run};
+use super::{MS, TIMEOUT, digest_of, run};
 use crate::RequestId;
 use crate::error::ReplicaError;
 use crate::platform::environment::lock;
@@ -62,26 +63,13 @@ fn random_runs_lose_no_acknowledged_write() {
         "subscribers of another history",
         "neighbouring clusters",
     ];
-    let mut coverage = Coverage::new();
-    let missing =
-        |coverage: &Coverage| events.into_iter().find(|event| !coverage.contains_key(event));
-    // Any change of the server changes the runs, so the sample goes on until it has the rare
-    // events.
-    for seed in 0..400 {
-        if seed >= by_tier(24, 72) && missing(&coverage).is_none() {
-            break;
-        }
+    assert_covered(&events, (24, 72), |seed| {
         let again = format!(
             "to repeat: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin \
              log-canaries -- trace {seed} faults"
         );
-        let covered = std::panic::catch_unwind(|| run(seed, false)).expect(&again);
-        covered
-            .into_iter()
-            .filter(|(_, count)| *count > 0)
-            .for_each(|(event, count)| *coverage.entry(event).or_default() += count);
-    }
-    assert_eq!(missing(&coverage), None, "{coverage:?}");
+        std::panic::catch_unwind(|| run(seed, false)).expect(&again)
+    });
 }
 
 /// In this run, a connection ends after the next one has taken over its session.
