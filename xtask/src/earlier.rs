@@ -36,7 +36,7 @@ const PLANS: [Plan; RELEASES.len()] = [
 
 /// How many releases `--recent` builds. The tests of the others are in modules named
 /// `older_releases`, which CI leaves to `deep releases`.
-pub const RECENT_RELEASES: usize = 2;
+pub const RECENT_RELEASES: usize = 1;
 
 /// The parts of the root of `heardof-algorithms` that the log needs.
 const SLOTS: &str = "pub mod slot_voting; pub use slot_voting::SlotVoting;";

@@ -31,7 +31,7 @@ Commands:
   instructions  Checks the budgets of the engine and the log; exits with 3 without valgrind
   production    Builds heardof-store into target/production with profile-guided optimisation
   earlier       Builds earlier releases for the upgrade tests, and prints their directory;
-                with --recent, only the last two
+                with --recent, only the last one
   semver        Checks that no published library breaks the API of an earlier release;
                 with --latest, only that of the last one
   package       Packages the published crates into target/package, and checks the archives

@@ -8,6 +8,7 @@ use super::{Database, apply, bytes, commit, contents, generate, open, run};
 use crate::sqlite::setting;
 use heardof_log::DiskState;
 use heardof_log::testing::Kit;
+use heardof_test_support::by_tier;
 
 /// Returns the number of accepted commands.
 fn compare(seed: u64, commands: usize) -> usize {
@@ -49,7 +50,7 @@ fn a_few_commands_do_not_depend_on_the_connection() {
 #[test]
 #[ignore = "slow"]
 fn a_replica_that_always_reopens_equals_one_that_never_does() {
-    let commands = setting("SQL_COMMANDS", 1000);
+    let commands = setting("SQL_COMMANDS", by_tier(400, 1000));
     for seed in seeds() {
         let accepted = compare(seed, commands);
         println!("seed {seed}: {accepted} of {commands} commands accepted");

@@ -9,7 +9,7 @@ use heardof_prove::condition::Problem;
 use heardof_prove::lower::lower;
 use heardof_prove::prove::{Settings, Shortcuts, Verdict, prove_each_with};
 use heardof_prove::solver::{Choice, locate};
-use heardof_test_support::not_tested;
+use heardof_test_support::{by_tier, not_tested};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -112,7 +112,7 @@ fn correct_protocols_are_proved_and_certified() {
     if !has_solver() {
         return;
     }
-    for name in PROVED {
+    for name in PROVED.iter().step_by(by_tier(3, 1)) {
         let here = project(name, &source(name));
         for line in ["prove p.rs --certificates . --timeout 600s", "certify . p.rs --complete"] {
             let (code, printed) = run(&here, line, "");

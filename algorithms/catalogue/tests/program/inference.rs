@@ -102,7 +102,7 @@ fn algorithms_without_invariants_are_proved_and_certified() {
 #[test]
 #[ignore = "slow"]
 fn standard_protocols_are_proved_and_certified_without_invariants() {
-    for algorithm in [
+    let all = [
         "raft_election",
         "sharded_kv",
         "learning_switch",
@@ -112,7 +112,8 @@ fn standard_protocols_are_proved_and_certified_without_invariants() {
         "kafka_txn",
         "fast_paxos",
         "parallel_commit",
-    ] {
+    ];
+    for algorithm in by_tier(&all[..2], &all[..]) {
         let Some(directory) = Directory::copy("testdata/suite", "suite", algorithm, |text| text)
         else {
             return;

@@ -15,20 +15,8 @@ const LATER_FORMATS: &str = "the cluster has finalised the formats of a later re
 
 #[test]
 #[ignore = "slow"]
-fn replicas_of_0_1_4_are_replaced_one_by_one() {
-    upgrade_from("0.1.4", true);
-}
-
-#[test]
-#[ignore = "slow"]
 fn replicas_of_0_1_5_are_replaced_one_by_one() {
     upgrade_from("0.1.5", true);
-}
-
-#[test]
-#[ignore = "slow"]
-fn release_0_1_4_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
-    hold_and_finalize("0.1.4", LATER_FORMATS);
 }
 
 #[test]
@@ -69,6 +57,18 @@ mod older_releases {
     #[ignore = "slow"]
     fn release_0_1_3_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
         hold_and_finalize("0.1.3", "runs an earlier release than this cluster");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn replicas_of_0_1_4_are_replaced_one_by_one() {
+        upgrade_from("0.1.4", true);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn release_0_1_4_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
+        hold_and_finalize("0.1.4", LATER_FORMATS);
     }
 }
 

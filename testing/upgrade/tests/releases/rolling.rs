@@ -29,20 +29,8 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_4_keeps_every_acknowledged_command() {
-    upgrade_from("0.1.4");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_rolling_upgrade_from_0_1_5_keeps_every_acknowledged_command() {
     upgrade_from("0.1.5");
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_4_keeps_request_ids_and_a_state_on_disk() {
-    upgrade_on_disk_from("0.1.4", None);
 }
 
 #[test]
@@ -53,32 +41,14 @@ fn a_rolling_upgrade_from_0_1_5_keeps_request_ids_and_a_state_on_disk() {
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_4_stays_ordered_by_stable_log() {
-    upgrade_on_disk_from("0.1.4", Some("stable_log"));
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_rolling_upgrade_from_0_1_5_stays_ordered_by_stable_log() {
     upgrade_on_disk_from("0.1.5", Some("stable_log"));
 }
 
 #[test]
 #[ignore = "slow"]
-fn held_formats_let_all_members_return_to_0_1_4() {
-    return_to("0.1.4", None);
-}
-
-#[test]
-#[ignore = "slow"]
 fn held_formats_let_all_members_return_to_0_1_5() {
     return_to("0.1.5", None);
-}
-
-#[test]
-#[ignore = "slow"]
-fn held_formats_let_all_members_return_to_0_1_4_under_stable_log() {
-    return_to("0.1.4", Some("stable_log"));
 }
 
 #[test]
@@ -137,6 +107,36 @@ mod older_releases {
     #[ignore = "slow"]
     fn held_formats_let_all_members_return_to_0_1_3_under_stable_log() {
         return_to("0.1.3", Some("stable_log"));
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_4_keeps_every_acknowledged_command() {
+        upgrade_from("0.1.4");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_4_keeps_request_ids_and_a_state_on_disk() {
+        upgrade_on_disk_from("0.1.4", None);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_4_stays_ordered_by_stable_log() {
+        upgrade_on_disk_from("0.1.4", Some("stable_log"));
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn held_formats_let_all_members_return_to_0_1_4() {
+        return_to("0.1.4", None);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn held_formats_let_all_members_return_to_0_1_4_under_stable_log() {
+        return_to("0.1.4", Some("stable_log"));
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::client::Server;
 use super::{SAMPLER, expect, prepared, serve, write};
+use heardof_test_support::by_tier;
 use serde_json::{Value, json};
 
 /// Performs an action whose page has to contain `part`, and returns that page.
@@ -24,7 +25,7 @@ pub fn saved(server: &mut Server) -> String {
 #[ignore = "slow"]
 fn every_algorithm_takes_ten_steps_that_the_replay_of_recordings_confirms() {
     let here = prepared("catalogue");
-    for entry in heardof_catalogue::registry().right() {
+    for entry in heardof_catalogue::registry().right().step_by(by_tier(4, 1)) {
         let (name, mut server) = (&entry.name, serve(&here, &entry.name));
         for round in 1..10 {
             shows(&mut server, json!({ "do": "next" }), &format!("Round {round} <b>"));
@@ -103,7 +104,7 @@ fn a_malformed_url_gets_a_message_with_the_cause() {
         (format!("{start}%FF&at=0"), "not UTF-8"),
         (format!("{start}phase+0+Elect&at=0"), "line 4: raft has no round <code>Elect</code>"),
         (format!("{start}%3Cimg%3E&at=0"), "unknown statement <code>&lt;img&gt;</code>"),
-        (format!("{}&at=0", start.replace("+1;", "+4;")), "this program reads version 1"),
+        (format!("{}&at=0", start.replace("+1;", "+5;")), "this program reads version 1"),
     ] {
         server.url.clone_from(&url);
         assert!(!shows(&mut server, json!({ "do": "next" }), cause).contains("<img"), "{url}");
