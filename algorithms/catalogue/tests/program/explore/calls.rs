@@ -104,7 +104,7 @@ fn a_malformed_url_gets_a_message_with_the_cause() {
         (format!("{start}%FF&at=0"), "not UTF-8"),
         (format!("{start}phase+0+Elect&at=0"), "line 4: raft has no round <code>Elect</code>"),
         (format!("{start}%3Cimg%3E&at=0"), "unknown statement <code>&lt;img&gt;</code>"),
-        (format!("{}&at=0", start.replace("+1;", "+5;")), "this program reads version 1"),
+        (format!("{}&at=0", start.replace("+1;", "+99;")), "this program reads versions 1 to"),
     ] {
         server.url.clone_from(&url);
         assert!(!shows(&mut server, json!({ "do": "next" }), cause).contains("<img"), "{url}");
