@@ -22,8 +22,10 @@ const RUNS: [u64; 2] = [8_000, 18_000];
 
 /// Dependencies that are slow to optimise, and that run only at the start of a measured program, or
 /// not at all. A mistake in this list can only raise a count.
-const UNMEASURED: [&str; 8] = [
+const UNMEASURED: [&str; 10] = [
     "heardof-ir",
+    "heardof-reader",
+    "heardof-syntax",
     "proptest",
     "regex-syntax",
     "ring",
