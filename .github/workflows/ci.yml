@@ -17,6 +17,10 @@ jobs:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
     timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        steps: ["", "tools package site page"]
     # Some tests mount file systems and create network namespaces.
     container:
       image: rust:1.95-bookworm
@@ -34,7 +38,7 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 20
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.steps }}
 
   macos:
     if: github.event_name != 'schedule'

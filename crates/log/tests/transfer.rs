@@ -145,12 +145,15 @@ fn join_under_load(name: &str, delay: Duration) -> Fallible<Vec<String>> {
         ..Scene::default()
     });
     let open = |config: Config, start, delay| {
-        let storage = Some(folder.join(format!("{}-{}", config.client_addresses.len(), config.me)));
+        let label = format!("{}-{}", config.client_addresses.len(), config.me);
+        let storage = Some(folder.join(&label));
         let store = Store { scene: scene.clone(), delay, committed: Content::default(), bytes: 0 };
         let scene = scene.clone();
         Builder::new(Config { storage, ..config })
             .retain_log(retained as usize)
             .on_event(move |it| {
+                // A failure shows what each replica did.
+                println!("{label}: {it:?}");
                 scene.events.lock().expect("no holder panics").push(it.event.into())
             })
             .start(start)
@@ -172,9 +175,11 @@ fn join_under_load(name: &str, delay: Duration) -> Fallible<Vec<String>> {
     let contact = founders[0].client_addresses[0].clone();
     let joining = open(configs(1).remove(0), Start::Join(contact), delay);
     let joining = std::thread::spawn(move || joining.wait());
-    // With so little retained, a slow joiner could fall behind again once it is a member.
-    let has_asked = || scene.events.lock().expect("no holder panics").contains(&"joins".into());
-    while !joining.is_finished() && (delay.is_zero() || !has_asked()) {
+    // With so little retained, a member that pauses for a second rightly needs the state again. So
+    // the writes end when the joiner is added, or when a slow one asks for that.
+    let last_event = String::from(if delay.is_zero() { "members" } else { "joins" });
+    let has_ended = || scene.events.lock().expect("no holder panics").contains(&last_event);
+    while !joining.is_finished() && !has_ended() {
         write();
         assert!(scene.transfers.load(SeqCst) <= 1, "the transfer begins again");
     }

@@ -5,6 +5,7 @@
 
 use super::markdown::{blocks, documents};
 use super::session::Session;
+use heardof_test_support::by_tier;
 use std::path::PathBuf;
 
 const STARTED: &str = "crates/store/tests/service/ starts three of them, and speaks to them";
@@ -58,7 +59,7 @@ fn is_skipped(line: &str) -> bool {
 /// How often a document that is not as shown is run again, by itself.
 const MOST_RUNS: usize = 5;
 
-/// Transcripts that only serve as tests.
+/// Transcripts that only serve as tests. Only the deep tier runs the last.
 const TRANSCRIPTS: [&str; 2] = [
     "algorithms/catalogue/testdata/transcripts.txt",
     "algorithms/catalogue/testdata/kafka-transcript.txt",
@@ -68,7 +69,7 @@ const TRANSCRIPTS: [&str; 2] = [
 #[ignore = "slow"]
 fn documents_show_what_the_program_prints() {
     let mut documents = documents();
-    documents.extend(TRANSCRIPTS.map(String::from));
+    documents.extend(TRANSCRIPTS.map(String::from).into_iter().take(by_tier(1, 2)));
 
     let failed: Vec<&String> = std::thread::scope(|scope| {
         let threads: Vec<_> = documents
