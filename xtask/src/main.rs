@@ -1,6 +1,7 @@
 //! The development tasks of the project, for example `cargo run -p xtask -- tidy`.
 
 mod arguments;
+mod bugs;
 mod cache;
 mod deep;
 mod earlier;
@@ -38,6 +39,7 @@ Commands:
   installed     Installs heardof from those packages alone, and runs its first commands
   deep          Runs canaries, campaigns and fuzz targets within a time limit; see `deep --help`
   suite         Measures the inference of invariants, and prints a table; see `suite --help`
+  bugs          Measures how soon `check` refutes wrong algorithms; see `bugs --help`
   help          Prints this
 
 Example: cargo run -p xtask -- tidy
@@ -58,6 +60,7 @@ fn main() -> ExitCode {
 fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, String> {
     match command {
         "deep" => return deep::run(root, arguments),
+        "bugs" => return bugs::run(root, arguments),
         "suite" => return suite::run(root, arguments),
         "help" | "--help" | "-h" => println!("{HELP}"),
         _ if arguments == ["--help"] || arguments == ["-h"] => println!("{HELP}"),

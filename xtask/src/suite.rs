@@ -159,7 +159,8 @@ impl Runner {
 }
 
 /// Builds the program for release.
-fn build(root: &Path, supervisor: &Supervisor) -> Result<PathBuf, String> {
+/// A release build of `heardof`.
+pub fn build(root: &Path, supervisor: &Supervisor) -> Result<PathBuf, String> {
     let mut command = cargo(root);
     command.args(["build", "--release", "-p", "heardof-catalogue", "--bin", "heardof"]);
     match supervisor.run(command, Duration::MAX)? {

@@ -15,6 +15,7 @@
 //! * [`induct`]: every state that satisfies the invariants, reachable or not, through one round
 //! * [`fault`]: what may be heard instead of what was sent
 //! * `explore`, `live`: everything reachable; leads-to under good phases
+//! * `walk`, `guided`: samples of runs beyond the exhaustive bounds
 //! * [`sift()`]: which of many invariants reachable states violate
 //! * [`counterexample`]: runs that a person can follow and a machine can replay
 //! * [`mutants`]: mutations of an algorithm, and the matrix of what kills them
@@ -32,6 +33,7 @@ mod explore;
 pub mod fault;
 mod footprint;
 mod formula;
+mod guided;
 mod hash;
 pub mod induct;
 #[cfg(not(feature = "canaries"))]

@@ -82,7 +82,8 @@ pub struct Requirement {
     pub kind: SpecKind,
     /// Its result.
     pub status: Status,
-    /// If it is [`Status::Reached`]: a shortest run whose last state, or last step, satisfies it.
+    /// If it is [`Status::Reached`]: a run whose last state, or last step, satisfies it. It is a
+    /// shortest one, unless a search has only sampled it.
     pub witness: Option<Counterexample>,
     /// If it is a termination and unknown: a run that does not reach it in many good phases.
     pub stall: Option<Counterexample>,

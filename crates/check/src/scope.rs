@@ -29,6 +29,12 @@ pub fn describe(scopes: &[Scope]) -> Option<String> {
     } else {
         format!("{fewest} to {most} values")
     };
+    Some(format!("n = {} with {values}: exhaustive for {}", all_sizes(scopes), depths(scopes)))
+}
+
+/// `all rounds (n = 1..2), 5 phases (n = 3)`. **No stable API.**
+#[doc(hidden)]
+pub fn depths(scopes: &[Scope]) -> String {
     let groups: Vec<&[Scope]> = scopes
         .chunk_by(|a, b| (a.phases, a.all_parameters) == (b.phases, b.all_parameters))
         .collect();
@@ -40,11 +46,7 @@ pub fn describe(scopes: &[Scope]) -> Option<String> {
             (_, false) => format!("{phases} (n = {}, only some parameters)", sizes(group)),
         }
     };
-    let all = all_sizes(scopes);
-    Some(format!(
-        "n = {all} with {values}: exhaustive for {}",
-        groups.iter().map(depth).collect::<Vec<_>>().join(", ")
-    ))
+    groups.iter().map(depth).collect::<Vec<_>>().join(", ")
 }
 
 /// `1..3, 5`, or `3..3` for a single size.

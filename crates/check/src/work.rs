@@ -280,7 +280,8 @@ fn operations<'t>(
     count
 }
 
-fn nodes(value: &Datum) -> u64 {
+/// The scalars and containers of a value.
+pub(crate) fn nodes(value: &Datum) -> u64 {
     1 + match value {
         Datum::Tuple(items) | Datum::Struct(_, _, items) | Datum::Variant(_, _, _, items) => {
             items.iter().map(nodes).sum()

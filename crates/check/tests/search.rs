@@ -142,6 +142,26 @@ fn samples_find_bugs_far_beyond_the_exhaustive_bounds() {
     }
 }
 
+#[test]
+#[ignore = "slow"]
+fn guided_samples_refute_designs_with_handlers_in_short_runs() {
+    for (name, n) in [("raft_old_vote_bug", 3), ("raft_counts_twice_bug", 5)] {
+        let machine = Interpreted::new(read(&format!("../handlers/{name}")));
+        let searched = searched(&machine, &Options::default(), 20_000);
+        let [(_, size, rounds)] = found(&searched)[..] else { panic!("{name}: {searched:?}") };
+        assert!(size == n && rounds <= 25, "{name}: n = {size}, {rounds} rounds");
+    }
+}
+
+#[test]
+fn a_panic_after_many_requests_is_sampled() {
+    let update = "if let Some(request) = ctx.request() { p.log.push(*request); }
+                  assert!(p.log.len() < 24);";
+    let machine = with_requests(Sketch { update, ..HISTORY }, "u64");
+    let searched = searched(&machine, &with(3), 2_000);
+    assert_eq!((found(&searched), searched.origin), (vec![("stuck", 3, 23)], Origin::Walk));
+}
+
 /// `sketch` with requests of this type.
 fn with_requests(sketch: Sketch<'_>, sort: &str) -> Interpreted {
     sketch.edited(&|source| {

@@ -192,7 +192,7 @@ pub struct Explain {
                       --time-limit 5m\n  heardof check one_third_rule -n 1..9 --values 2\n  \
                       heardof check paxos.rs --watch\n  heardof check last_voting -n 1..4 \
                       --phases 2 --param shortcut=false\n  heardof check ben_or --induction -n \
-                      2..4\n  heardof check ben_or_two_votes --html run.html\n\nWithout -n and \
+                      2..4\n  heardof check ben_or_two_votes --html run.html\n\nWithout \
                       --phases, check searches for about 20 CPU seconds: it deepens phases and \
                       sizes, checks safety alone for more phases, and samples runs beyond them. \
                       A check covers only the \
@@ -222,8 +222,8 @@ pub struct Check {
     #[arg(brief = "How many values an input can have")]
     pub values: Option<Values>,
     /// How many phases to explore if the algorithm depends on the phase number; otherwise all
-    /// phases are explored [default: as many as the search reaches; with -n or --all 2, or n + 1
-    /// where a phase is one round; 3 with --induction]
+    /// phases are explored [default: as many as the search reaches. With -n at least, and with
+    /// --all or --shallow exactly: 2, or n + 1 where a phase is one round. 3 with --induction]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     #[arg(brief = "How many phases to explore")]
     pub phases: Option<usize>,
@@ -252,9 +252,9 @@ pub struct Check {
     /// Skips liveness: checks only safety and invariants
     #[arg(long)]
     pub no_liveness: bool,
-    /// Time for each algorithm. Without --phases and --all, it is spent on a search, also with -n;
-    /// what was finished by then is reported [default: a search of about 20s; 60s with --all or
-    /// --phases; no limit with -n]
+    /// Time for each algorithm. Without --phases and --all, it is spent on a search; beyond
+    /// 20s, each thread adds samples; what was finished by then is reported [default: a search of
+    /// about 20s; 60s with --all or --phases; no limit for the least phases with -n]
     #[arg(long, visible_alias = "timeout", value_parser = parse::duration, value_name = "TIME")]
     #[arg(brief = "Time for each algorithm")]
     pub time_limit: Option<Duration>,
@@ -265,6 +265,13 @@ pub struct Check {
     /// Worker threads [default: as many as cores]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER")]
     pub threads: Option<usize>,
+    /// Selects the samples of a search. Jobs with different seeds try different runs [default: 0]
+    #[arg(long, value_name = "NUMBER", brief = "Selects the samples of a search")]
+    #[arg(conflicts_with_all = ["phases", "all", "induction", "shallow"])]
+    pub seed: Option<u64>,
+    /// With -n, checks only the default phases instead of searching deeper
+    #[arg(long)]
+    pub shallow: bool,
     /// Prints every heard-of set and every state of a run, instead of the changes and their causes
     #[arg(long, brief = "Prints every state of a run")]
     pub full: bool,

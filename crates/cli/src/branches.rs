@@ -6,6 +6,10 @@
 //!
 //! Example: ``raft.rs:97:9: the condition is never true, in `update` of Ack``.
 
+mod split;
+
+pub use split::SplitRecorder;
+
 use crate::registry::Entry;
 use heardof_check::scope::describe;
 use heardof_check::{Assessment, Report};
@@ -86,6 +90,13 @@ impl<'a> Recorder<'a> {
             })
         };
         json!({ "bounds": bounds, "untaken": self.untaken().map(one).collect::<Vec<_>>(), "native": self.branches.has_native() })
+    }
+
+    /// Records the branches of a call that another machine has made.
+    fn repeat_update(&self, k: usize, state: &Datum, mailbox: &Mailbox<Datum>, at: &Moment<'_>) {
+        // The first call has used up the tape.
+        let ties = Tape::new(mailbox.tape().map_or(vec![], |tape| tape.script()));
+        let _ = self.program.update(k, state, &mailbox.clone().with_ties(ties), &at.clone());
     }
 
     /// The untaken branches of the algorithm's own code. A component is checked by itself.
@@ -169,9 +180,7 @@ impl Machine for Recorder<'_> {
     ) -> Result<Datum, Stuck> {
         let next = self.entry.machine.update(k, state, mailbox, at)?;
         if self.branches.is_update_open(k) {
-            // The first call has used up the tape.
-            let ties = Tape::new(mailbox.tape().map_or(vec![], |tape| tape.script()));
-            let _ = self.program.update(k, state, &mailbox.clone().with_ties(ties), &at.clone());
+            self.repeat_update(k, state, mailbox, at);
         }
         Ok(next)
     }

@@ -9,7 +9,7 @@ mod short;
 pub(crate) mod watchdog;
 
 use crate::args;
-use crate::branches::Recorder;
+use crate::branches::{Recorder, SplitRecorder};
 use crate::brief::{self, Detail};
 use crate::counterexample::{Printer, meant, violation_json};
 use crate::registry::{Entry, Registry, quoted};
@@ -188,6 +188,9 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
                 .map(sizes)
                 .chain(args.time_limit.map(|limit| format!("--time-limit {}", time(limit)))),
         );
+        words.extend(args.seed.map(|seed| format!("--seed {seed}")));
+        let samplers = search::samplers(args);
+        words.extend((samplers > 1).then(|| format!("--threads {samplers}")));
         None
     };
     let is_safety = matches!(origin, Origin::Safety { .. });
@@ -336,11 +339,15 @@ fn check_one(
     let (start, cpu) = (now(), cpu_seconds());
     let recorder = Recorder::new(entry, args.engine.interpret)?;
     let machine = recorder.machine();
-    let result = if search::is_requested(args)
+    let mut sampled_branches = 0;
+    let result = if search::is_requested(args, machine)
         && (unbounded == Unbounded::Search || args.time_limit.is_some())
     {
-        search::run(&entry.name, machine, &options, args, &bar)
-            .map(|searched| (searched.assessment.clone(), vec![], Some(searched)))
+        let split = SplitRecorder::new(&recorder, args.engine.interpret)?;
+        let searched =
+            search::run(&entry.name, [&split, split.for_samples()], &options, args, &bar);
+        sampled_branches = split.only_sampled();
+        searched.map(|searched| (searched.assessment.clone(), vec![], Some(searched)))
     } else {
         let progress = |news| bar.set_message(progress_text(&entry.name, news));
         within_bounds(machine, &options, limits(args), &progress, &show)
@@ -355,6 +362,8 @@ fn check_one(
         (start.elapsed().as_secs_f64(), cpu_seconds().zip(cpu).map(|(now, then)| now - then));
     let verdict = verdict(&assessment, &report.violations);
     let summary = summary(verdict, &assessment, searched.as_ref());
+    let sampled = searched.as_ref().map(|it| search::only_sampled(it, sampled_branches));
+    let sampled = sampled.unwrap_or_default();
     let origin = searched.as_ref().map_or(given, |searched| searched.origin);
     let reproduce = |v: &Violation| command(entry.argument(), args, v.run.n, origin);
     let unshown = report.violations.iter().filter(|v| !shown.contains(v));
@@ -365,7 +374,8 @@ fn check_one(
         println!("{}", entry.heading());
         unshown.for_each(|v| printer.violation(v, &reproduce(v)));
         printer.stalls(&assessment.requirements);
-        println!("{}", short::text(entry, &assessment, searched.as_ref(), seconds));
+        let text = short::text(entry, &assessment, searched.as_ref());
+        println!("{text}{sampled} ({seconds:.2} s)\n");
     } else if !args.json {
         print_figures(entry, report);
         unshown.for_each(|v| printer.violation(v, &reproduce(v)));
@@ -377,7 +387,7 @@ fn check_one(
         // A search spends much of its time on work that the table does not show.
         let rate =
             cpu.filter(|cpu| *cpu > 0.0 && searched.is_none()).map(|cpu| rate_text(report, cpu));
-        println!("{summary} ({seconds:.2} s{})\n", rate.unwrap_or_default());
+        println!("{summary}{sampled} ({seconds:.2} s{})\n", rate.unwrap_or_default());
     }
     if args.pictures.any() {
         let figures = figures_text(report) + &requirements_text(&assessment);
@@ -388,7 +398,7 @@ fn check_one(
     let mut result = report_json(entry, report, verdict, seconds, cpu, violations);
     requirements::add_json(&mut result, entry, &assessment);
     result["branches"] = recorder.json(&assessment);
-    result["search"] = json!(searched.as_ref().map(search::to_json));
+    result["search"] = json!(searched.as_ref().map(|it| search::to_json(it, sampled_branches)));
     Ok((verdict, result))
 }
 

@@ -3,6 +3,7 @@
 //! Example: `heardof conform kafka.rs -- python3 broker.py`.
 
 mod failure;
+mod group;
 mod program;
 mod report;
 
@@ -13,15 +14,19 @@ use crate::show::{now, spinner};
 use crate::{Failure, Verdict, args, explore, roles, scenario};
 use heardof_check::run::search::survey::Plan;
 use heardof_check::{CheckError, Options, Values};
-use heardof_conform::{Cause, Coins, Error, Failed, Mutants, Suite, Tester};
+use heardof_conform::{Cause, Coins, Error, Failed, Mutants, Observer, Suite, Tester, sample_runs};
 use heardof_core::typed::Effects;
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::Run;
 use heardof_explorer::scenario::{itf, text};
 use program::Program;
-use report::Report;
+use report::{Report, Tested};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// The search for a suite is not cut shorter, however small the budget is.
+const MIN_SEARCH_TIME: Duration = Duration::from_secs(3);
 
 pub fn conform(registry: &Registry, args: &args::Conform) -> Result<Verdict, Failure> {
     let start = now();
@@ -37,7 +42,7 @@ pub fn conform(registry: &Registry, args: &args::Conform) -> Result<Verdict, Fai
 
     let mut report = Report::new(args, model.algorithm(), mutants.count());
     let runs = match args.scenarios.as_slice() {
-        [] => job.generate(&mut report)?,
+        [] => job.generate(&mut report, start)?,
         paths => paths.iter().map(|path| job.open(path, &mut report)).collect::<Result<_, _>>()?,
     };
 
@@ -77,8 +82,8 @@ struct Job<'a> {
 }
 
 impl Job<'_> {
-    fn generate(self, report: &mut Report<'_>) -> Result<Vec<Run>, Failure> {
-        let Job { entry, args, model, mutants } = self;
+    fn plan(self) -> Result<Plan, Failure> {
+        let Job { args, model, .. } = self;
         let mut parameters = parameters(model.plain(), &args.parameters)?;
         if let Some(given) = &args.roles.roles {
             parameters.push(roles::fixed(model.algorithm(), given)?);
@@ -90,12 +95,25 @@ impl Job<'_> {
             parameters,
             ..Options::default()
         };
-        let plan = Plan { options, adds_values: args.values.is_none(), budget: args.budget };
+        Ok(Plan { options, adds_values: args.values.is_none(), budget: args.budget })
+    }
+
+    /// `start` is that of the command.
+    fn generate(self, report: &mut Report<'_>, start: Instant) -> Result<Vec<Run>, Failure> {
+        let Job { entry, args, model, mutants } = self;
+        let plan = self.plan()?;
+
+        // A suite that is written must not depend on the machine.
+        let is_timed = !args.program.is_empty() && args.out.is_none();
+        let time = (args.budget / 2).saturating_sub(start.elapsed()).max(MIN_SEARCH_TIME);
+        let begin = now();
+        let used_time = || if is_timed { begin.elapsed().div_duration_f64(time) } else { 0.0 };
 
         let bar = spinner(args.json);
         let progress = |n, runs| bar.set_message(format!("{}: n = {n}, {runs} runs", entry.name));
+        let observer = Observer { progress: &progress, used_time: &used_time };
         let subject = explore::subject(entry, &args.algorithm);
-        let suite = Suite::generate((model, &subject), mutants, &plan, args.late, &progress);
+        let suite = Suite::generate((model, &subject), mutants, &plan, args.late, observer);
         bar.finish_and_clear();
         let suite = suite.map_err(|error| self.refusal(error))?;
 
@@ -174,7 +192,11 @@ impl Job<'_> {
         bar.finish_and_clear();
         result.map_err(|error| self.refusal(error))?;
 
-        let Some(failed) = tester.failed() else {
+        if tester.failures().is_empty() && self.args.scenarios.is_empty() {
+            self.test_samples(&mut tester, &mut program, report)?;
+        }
+
+        let [failed, others @ ..] = tester.failures() else {
             program
                 .finish()
                 .map_err(|why| Failure::usage(format!("after the last test: {why}")))?;
@@ -183,10 +205,38 @@ impl Job<'_> {
         };
 
         let saved = self.save(failed);
-        let text = failure::text(self.model, self.args, failed, &saved);
-        let Cause::Differs(difference) = &failed.cause else { return Err(Failure::usage(text)) };
-        report.difference(&text, failure::json(self.model, failed, difference, &saved));
+        let text = failure::text(self.model, self.args, (failed, others), &saved);
+        let Cause::Differs(_) = &failed.cause else { return Err(Failure::usage(text)) };
+        report.difference(&text, failure::json(self.model, (failed, others), &saved));
         Ok(())
+    }
+
+    /// Tests with sampled runs for half of the budget, or until one fails.
+    fn test_samples(
+        self,
+        tester: &mut Tester<'_>,
+        program: &mut Program,
+        report: &mut Report<'_>,
+    ) -> Result<(), Failure> {
+        let Job { entry, args, model, .. } = self;
+        let subject = explore::subject(entry, &args.algorithm);
+        let bar = spinner(args.json);
+        let start = now();
+        let mut tested = Tested::default();
+        let mut result = Ok(());
+
+        let sampled = sample_runs((model, &subject), &self.plan()?, args.late, &mut |run| {
+            if let Some(run) = run {
+                result = tester.test_sample(&run, &mut |line| Ok(program.ask(line)?));
+                tested.add(&run);
+                bar.set_message(format!("{}: {tested}", entry.name));
+            }
+            result.is_ok() && tester.failures().is_empty() && start.elapsed() < args.budget / 2
+        });
+        bar.finish_and_clear();
+
+        report.samples(&tested);
+        sampled.and(result).map_err(|error| self.refusal(error))
     }
 
     fn save(self, failed: &Failed) -> Result<PathBuf, Failure> {

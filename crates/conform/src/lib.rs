@@ -11,6 +11,7 @@
 //! | `goals` | what a suite has to cover |
 //! | `suite` | selects runs from the checker's search |
 //! | `protocol` | calls and answers as JSON lines |
+//! | `repeated` | keys that occur twice in a JSON object |
 //! | `tester` | runs the tests, and records what was compared |
 
 mod case;
@@ -18,6 +19,7 @@ mod goals;
 mod mutants;
 mod oracle;
 mod protocol;
+mod repeated;
 mod suite;
 mod tester;
 
@@ -25,5 +27,5 @@ pub use case::{Call, Op, Part};
 pub use mutants::{Mutants, Survival};
 pub use oracle::{Coins, Difference};
 pub use protocol::Malformed;
-pub use suite::{Error, Suite};
+pub use suite::{Error, Observer, Suite, sample_runs};
 pub use tester::{Cause, Failed, Implementation, NoAnswer, Tally, Tester};

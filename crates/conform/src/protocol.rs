@@ -3,6 +3,7 @@
 //! Example: `{"op": "send", "round": "Ask", ..}` may be answered by `{"messages": {"1": 7}}`.
 
 use crate::case::{Answer, Call, Op, Part, Script};
+use crate::repeated::repeated_key;
 use heardof_core::ir::Algorithm;
 use heardof_core::{Datum, MAX_PROCESSES, Sort};
 use heardof_drivers::json_values::{Reader, Unfit, to_json};
@@ -83,8 +84,11 @@ pub(crate) fn reply(
     call: Call,
     line: &str,
 ) -> Result<Reply, Malformed> {
-    let object: Map<String, Value> =
-        serde_json::from_str(line.trim_start_matches('\u{feff}')).map_err(Malformed::NoObject)?;
+    let line = line.trim_start_matches('\u{feff}');
+    let object: Map<String, Value> = serde_json::from_str(line).map_err(Malformed::NoObject)?;
+    if let Some(key) = repeated_key(line) {
+        return Err(Malformed::Key(key, "each key only once in an object"));
+    }
 
     let mut reported = vec![];
     for (key, value) in &object {

@@ -9,7 +9,7 @@ use crate::mutants::{Mutants, Survival};
 use crate::oracle::Coins;
 use heardof_check::run::role_sizes;
 use heardof_check::run::search::survey::{
-    Collector, Extent, Interest, LocalSetup, LocalStep, Plan, survey,
+    Collector, Extent, Interest, LocalSetup, LocalStep, Plan, sample, survey,
 };
 use heardof_check::{CheckError, Counterexample};
 use heardof_core::coverage::Element;
@@ -41,6 +41,15 @@ pub struct Suite {
     pub survivors: Vec<(Survival, String)>,
 }
 
+/// What the generation of a suite tells its caller, and asks it.
+#[derive(Clone, Copy)]
+pub struct Observer<'a> {
+    /// Gets the number of processes and of the runs so far.
+    pub progress: &'a dyn Fn(usize, usize),
+    /// See [`Collector::used_time`].
+    pub used_time: &'a dyn Fn() -> f64,
+}
+
 /// Why there is no suite.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -61,13 +70,13 @@ pub enum Error {
 
 impl Suite {
     /// Generates the suite, with at most `max_late` late messages in a run or as many as the
-    /// algorithm declares. `progress` gets the number of processes and of the runs so far.
+    /// algorithm declares.
     pub fn generate(
         (model, subject): (&Model<'_>, &Subject),
         mutants: &Mutants,
         plan: &Plan,
         max_late: Option<u8>,
-        progress: &dyn Fn(usize, usize),
+        observer: Observer<'_>,
     ) -> Result<Suite, Error> {
         let machine = model.extended(max_late).map_err(Clone::clone)?;
         let typed = model.plain().typed_program()?;
@@ -77,7 +86,7 @@ impl Suite {
             subject,
             mutants,
             max_late,
-            progress,
+            observer,
             goals: Goals::new(model, &typed, mutants, &sizes),
             differences: vec![0; mutants.count()],
             runs: vec![],
@@ -122,7 +131,7 @@ struct Selection<'a> {
     subject: &'a Subject,
     mutants: &'a Mutants,
     max_late: Option<u8>,
-    progress: &'a dyn Fn(usize, usize),
+    observer: Observer<'a>,
     goals: Goals<'a>,
     /// For each mutant: in how many steps it has differed.
     differences: Vec<usize>,
@@ -132,23 +141,36 @@ struct Selection<'a> {
     stuck: Option<Stuck>,
 }
 
-impl Selection<'_> {
-    /// The run of the checker, executed again as a scenario. `None` if the two disagree, or if it
-    /// breaks an assumption: the search then offers other runs.
-    fn imported(&self, found: &Counterexample) -> Option<Run> {
-        let Selection { model, subject, max_late, .. } = *self;
-        let mut run = import::counterexample_extended(model, subject, found, max_late).ok()?;
+/// Passes sampled runs to `test` until it returns false, as [`sample`] does.
+pub fn sample_runs(
+    (model, subject): (&Model<'_>, &Subject),
+    plan: &Plan,
+    max_late: Option<u8>,
+    test: &mut dyn FnMut(Option<Run>) -> bool,
+) -> Result<(), Error> {
+    let machine = model.extended(max_late).map_err(Clone::clone)?;
+    let imported = |found: &Counterexample| imported((model, subject), max_late, found);
+    Ok(sample(machine, &plan.options, &mut |found| test(found.and_then(imported)))?)
+}
 
-        // The import drops a coin that the model does not read, but a mistake may read it.
-        let mut scenario = run.extended().clone();
-        for round in found.rounds.iter().filter(|round| model.reads_coin(round.number)) {
-            for p in Pid::all(found.n).filter(|p| round.coins[p.index()] == Some(true)) {
-                scenario.decide(round.number, p, true, &round.ties[p.index()]);
-            }
+/// The run of the checker, executed again as a scenario. `None` if the two disagree, or if it breaks
+/// an assumption: the search then offers other runs.
+fn imported(
+    (model, subject): (&Model<'_>, &Subject),
+    max_late: Option<u8>,
+    found: &Counterexample,
+) -> Option<Run> {
+    let mut run = import::counterexample_extended(model, subject, found, max_late).ok()?;
+
+    // The import drops a coin that the model does not read, but a mistake may read it.
+    let mut scenario = run.extended().clone();
+    for round in found.rounds.iter().filter(|round| model.reads_coin(round.number)) {
+        for p in Pid::all(found.n).filter(|p| round.coins[p.index()] == Some(true)) {
+            scenario.decide(round.number, p, true, &round.ties[p.index()]);
         }
-        run.replace_extended(model, scenario);
-        run.frames().iter().all(|frame| !frame.is_outside() && !frame.is_stuck()).then_some(run)
     }
+    run.replace_extended(model, scenario);
+    run.frames().iter().all(|frame| !frame.is_outside() && !frame.is_stuck()).then_some(run)
 }
 
 impl Collector for Selection<'_> {
@@ -194,13 +216,17 @@ impl Collector for Selection<'_> {
     }
 
     fn collect(&mut self, found: &Counterexample) {
-        let Some(run) = self.imported(found) else { return };
+        let Some(run) = imported((self.model, self.subject), self.max_late, found) else { return };
         let has_differed = |mutant: usize| self.differences[mutant] > 0;
         match Case::all(self.model, &run) {
             Ok(cases) if self.goals.cover(&cases, &has_differed) => self.runs.push((run, cases)),
             Ok(_) => self.wasted_calls += CALLS_PER_STEP * (found.n * found.rounds.len()) as u64,
             Err(why) => _ = self.stuck.get_or_insert(why),
         }
-        (self.progress)(found.n, self.runs.len());
+        (self.observer.progress)(found.n, self.runs.len());
+    }
+
+    fn used_time(&self) -> f64 {
+        (self.observer.used_time)()
     }
 }

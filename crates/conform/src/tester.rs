@@ -1,4 +1,5 @@
-//! Runs tests on an implementation, and keeps the earliest failure and what was compared.
+//! Runs tests on an implementation, and keeps what was compared and the earliest failure of each
+//! kind.
 //!
 //! Example: the program resolves a tie in another way than the run does. The run is then executed
 //! again with that choice, so the later mailboxes are still those of a run of the model.
@@ -70,8 +71,9 @@ pub struct Tester<'a> {
     model: &'a Model<'a>,
     coins: Coins,
     tally: Tally,
-    failed: Option<Failed>,
-    /// The calls of each test that has passed, and what was reported after them.
+    /// The earliest come first. No two have the same function and part.
+    failures: Vec<Failed>,
+    /// The calls of each test of the suite that has passed, and what was reported after them.
     passed: Vec<(Case, BTreeSet<(Call, Part)>)>,
 }
 
@@ -87,7 +89,7 @@ struct Trial<'a> {
 impl<'a> Tester<'a> {
     /// A tester that has run no test.
     pub fn new(model: &'a Model<'a>, coins: Coins) -> Self {
-        Tester { model, coins, tally: Tally::default(), failed: None, passed: vec![] }
+        Tester { model, coins, tally: Tally::default(), failures: vec![], passed: vec![] }
     }
 
     /// It is complete only if no test has failed.
@@ -95,9 +97,9 @@ impl<'a> Tester<'a> {
         &self.tally
     }
 
-    /// The failure with the fewest rounds.
-    pub fn failed(&self) -> Option<&Failed> {
-        self.failed.as_ref()
+    /// The earliest failure of each function and part. The one with the fewest rounds is the first.
+    pub fn failures(&self) -> &[Failed] {
+        &self.failures
     }
 
     /// How many mutants would have failed if they had reported what the program has.
@@ -115,8 +117,7 @@ impl<'a> Tester<'a> {
         killed.count()
     }
 
-    /// Lets the program play each correct process of each run. After a difference, it goes on with
-    /// the calls that could show an earlier one.
+    /// Lets the program play each correct process of each run, as long as it answers.
     pub fn test<'r>(
         &mut self,
         runs: impl Iterator<Item = &'r Run>,
@@ -127,14 +128,31 @@ impl<'a> Tester<'a> {
                 let Some(failed) = self.test_case(run, case, program) else { continue };
 
                 // The program may have ended, or its lines may be out of step.
-                if !matches!(failed.cause, Cause::Differs(_)) {
-                    self.failed.get_or_insert(failed);
+                if failed.kind().is_none() {
+                    self.failures.extend(self.failures.is_empty().then_some(failed));
                     return Ok(());
                 }
-                self.failed = Some(failed);
+                self.add(failed);
             }
         }
         Ok(())
+    }
+
+    /// The same for a sampled run. These are too many for [`Tester::kills`], which leaves them out.
+    pub fn test_sample(&mut self, run: &Run, program: Implementation<'_>) -> Result<(), Error> {
+        let known = self.passed.len();
+        let result = self.test(std::iter::once(run), program);
+        self.passed.truncate(known);
+        result
+    }
+
+    fn add(&mut self, failed: Failed) {
+        let is_alike = |other: &Failed| other.kind() == failed.kind();
+        if !self.failures.iter().any(|other| is_alike(other) && other.call <= failed.call) {
+            self.failures.retain(|other| !is_alike(other));
+            self.failures.push(failed);
+            self.failures.sort_by_key(|failed| failed.call);
+        }
     }
 
     fn test_case(&mut self, run: &Run, case: Case, program: Implementation<'_>) -> Option<Failed> {
@@ -145,10 +163,6 @@ impl<'a> Tester<'a> {
             Trial { run: run.clone(), case, oracle, answers: vec![], is_diverted: false };
 
         while let Some(&(call, _)) = trial.case.expected.get(trial.answers.len()) {
-            if self.failed.as_ref().is_some_and(|failed| failed.call <= call) {
-                return None;
-            }
-
             let line = protocol::line(self.model.algorithm(), &trial.case.script, call);
             let answer = match trial.ask(self.model, call, &line, program) {
                 Ok(Reply::Answer(answer)) => answer,
@@ -203,6 +217,14 @@ impl<'a> Tester<'a> {
             }
         }
         self.passed.push((case, reported));
+    }
+}
+
+impl Failed {
+    /// The function and the part that differ; `None` if the program has given no proper answer.
+    fn kind(&self) -> Option<(Op, Part)> {
+        let Cause::Differs(difference) = &self.cause else { return None };
+        Some((self.call.op, difference.part))
     }
 }
 

@@ -13,6 +13,9 @@ use std::sync::Arc;
 
 type Fields = [(&'static str, Sort)];
 
+/// JavaScript rounds larger integers, so its programs write them as strings.
+const MAX_EXACT_DOUBLE: u128 = (1 << 53) - 1;
+
 /// JSON that is not a value of a sort.
 #[derive(Debug)]
 pub struct Unfit {
@@ -58,6 +61,19 @@ fn may_be_null(sort: &Sort) -> bool {
 /// Whether the keys of a map can be those of an object.
 fn is_simple_key(sort: &Sort) -> bool {
     matches!(sort, Sort::Text | Sort::Bool | Sort::Nat | Sort::Word(_) | Sort::Pid | Sort::Phase)
+}
+
+/// Whether serde can write such keys as those of an object.
+fn may_be_named(key: &Sort) -> bool {
+    is_simple_key(unwrapped(key)) || matches!(unwrapped(key), Sort::Enum(..))
+}
+
+/// The sort inside of tuple structs with one field.
+fn unwrapped(sort: &Sort) -> &Sort {
+    match sort {
+        Sort::Struct(_, fields) if let [("0", only)] = fields.as_slice() => unwrapped(only),
+        other => other,
+    }
 }
 
 /// The JSON of a value of `sort`.
@@ -120,7 +136,8 @@ pub struct Reader {
 
 impl Reader {
     /// The value of `sort` that [`to_json`] writes as `json`. A process may also be written as
-    /// `"p1"`, and a field that is `None` may be left out.
+    /// `"p1"`, a number beyond 2^53 as a string, and a map whose keys are variants without fields as
+    /// an object. A field that is `None` may be left out.
     pub fn read(self, json: &Value, sort: &Sort) -> Result<Datum, Unfit> {
         if let Some(element) = sort.as_sequence() {
             return self.list(json, sort.array_len(), |_| element).map(Datum::sequence);
@@ -137,7 +154,9 @@ impl Reader {
             }
             Sort::Nat | Sort::Word(_) => {
                 let number = json.as_u64().map(i128::from).or(json.as_i64().map(i128::from));
+                let is_large = |k: &i128| k.unsigned_abs() > MAX_EXACT_DOUBLE;
                 number
+                    .or_else(|| json.as_str()?.parse().ok().filter(is_large))
                     .and_then(|k| sort.number(k))
                     .ok_or_else(|| unfit(format!("a number of type {sort}"), json))
             }
@@ -216,9 +235,10 @@ impl Reader {
 
     fn entries(self, json: &Value, key: &Sort, value: &Sort) -> Result<Vec<(Datum, Datum)>, Unfit> {
         match json {
-            Value::Object(entries) if is_simple_key(key) => {
+            Value::Object(entries) if may_be_named(key) => {
                 let entry = |(name, json): (&String, &Value)| {
-                    let parsed = serde_json::from_str(name).ok().filter(|_| *key != Sort::Text);
+                    let is_text = *unwrapped(key) == Sort::Text;
+                    let parsed = serde_json::from_str(name).ok().filter(|_| !is_text);
                     let key = self.read(&parsed.unwrap_or_else(|| json!(name)), key)?;
                     Ok((key, within(format_args!(".{name}"), self.read(json, value))?))
                 };

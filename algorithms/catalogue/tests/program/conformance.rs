@@ -90,6 +90,7 @@ fn a_broken_program_gets_a_clear_error() {
         (step, "print('ended')", 2, "write logs to standard error"),
         (step, "print('x' * (17 << 20))", 2, "exceeds 16 MiB"),
         (step, r"sys.stdout.buffer.write(b'\xff')", 2, "not in UTF-8"),
+        (step, r#"print('{"state": {"epoch": 9, "epoch": 1}}')"#, 2, "each key only once"),
         (step, "self.epoch = '1'", 2, "epoch: expected a number of type u64"),
         (r#""open":"#, r#""opne":"#, 2, "no field `opne`"),
         (r#""messages":"#, r#""message":"#, 2, r#"unexpected "message""#),
@@ -102,6 +103,28 @@ fn a_broken_program_gets_a_clear_error() {
     test_edits(&here, "", BROKER, &edits);
     test_edits(&here, "--timeout 200ms", BROKER, &[(step, "input()", 2, "no answer within")]);
     expect(&here, "conform model.rs -- ./missing", 2, "cannot start the program");
+}
+
+#[test]
+#[cfg(unix)]
+#[ignore = "slow"]
+fn no_process_of_the_program_outlives_a_time_out() {
+    // `run` returns only when the last writer of the standard error has closed it.
+    let here = prepared("orphan", KAFKA);
+    fs::write(here.join("hang.sh"), "(sleep 60; echo survived >&2); exit 0").expect("it is writable");
+    let line = "conform model.rs --budget 40ms --timeout 200ms -- sh hang.sh";
+    assert!(!expect(&here, line, 2, "no answer within").contains("survived"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn sampled_runs_are_tested_and_each_kind_of_difference_is_named() {
+    let here = prepared("samples", KAFKA);
+    test_edits(&here, "", BROKER, &[("", "", 0, "tested: the runs of the suite, and")]);
+
+    let twice_wrong = BROKER.replace("[sender] = ", "[1] = ");
+    let edit = ("self.epoch += 1", "pass", 1, "in another test: p1, ");
+    test_edits(&here, "", &twice_wrong, &[edit]);
 }
 
 #[test]

@@ -19,10 +19,13 @@ pub fn folder(name: &str) -> PathBuf {
     folder
 }
 
-/// The words of a command, which then compiles no file. `rustc.rs` tests that comparison.
+/// The words of a command, which then compiles no file, and with `-n` does not search. `rustc.rs`
+/// and `sampling.rs` test these two.
 pub fn without_rustc(line: &str) -> impl Iterator<Item = &str> {
     let compiles = line.starts_with("prove") || line.starts_with("certify");
-    line.split_whitespace().chain(compiles.then_some("--no-rustc"))
+    let searches = line.starts_with("check") && !line.contains("--seed");
+    let added = [(compiles, "--no-rustc"), (searches, "--shallow")];
+    line.split_whitespace().chain(added.into_iter().filter_map(|(is, flag)| is.then_some(flag)))
 }
 
 /// The exit code, and what was printed, of `heardof LINE` in this folder with this on standard

@@ -35,6 +35,7 @@ mod restarts;
 mod roles;
 mod runs;
 mod rustc;
+mod sampling;
 mod simulated;
 mod simulated_services;
 mod smoke;

@@ -9,6 +9,7 @@
 
 pub(super) mod advice;
 mod completion;
+mod guidance;
 mod job;
 mod ladder;
 mod lanes;
@@ -32,6 +33,7 @@ use crate::limits::{Cause, Incomplete, Limit, Signals};
 use crate::options::{CheckError, Options};
 use crate::requirement::{Assessment, Reason, Requirement, Status};
 use crate::scope::{Scope, counted};
+use crate::text::Facts;
 use crate::work::PER_SECOND;
 use heardof_core::Datum;
 use heardof_core::ir::SpecKind;
@@ -59,6 +61,11 @@ pub struct Search<'a> {
     /// No size has to be finished.
     is_probe: bool,
     strategies: Strategies,
+    seed: u64,
+    /// How many threads have a budget of their own for samples.
+    samplers: usize,
+    /// The machine of the samples, if they have their own.
+    sampled: Option<&'a dyn Machine>,
 }
 
 /// The kinds of jobs that a search runs.
@@ -91,7 +98,28 @@ impl<'a> Search<'a> {
             has_fixed_values: false,
             is_probe: false,
             strategies: Strategies::All,
+            seed: 0,
+            samplers: 1,
+            sampled: None,
         }
+    }
+    /// Draws other samples. The default is 0.
+    #[must_use]
+    pub fn with_seed(self, seed: u64) -> Self {
+        Search { seed, ..self }
+    }
+    /// Gives each further one of so many threads the whole budget once more, for samples of an
+    /// algorithm with requests, restarts or late messages. The result then depends on this number.
+    #[must_use]
+    pub fn with_samplers(self, threads: usize) -> Self {
+        Search { samplers: threads.max(1), ..self }
+    }
+    /// Runs the samples on an equal machine, which can so tell their calls from the others. **No
+    /// stable API.**
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sampling_on(self, machine: &'a dyn Machine) -> Self {
+        Search { sampled: Some(machine), ..self }
     }
     /// Keeps to [`Options::values`]. By default, a search that finds nothing goes on with more
     /// values and with the constants of the algorithm, for a tenth of its budget.
@@ -154,6 +182,8 @@ pub struct Searched {
     pub walks: Vec<Walked>,
     /// The states that were visited on runs with few deviations from a fault-free run.
     pub deviating_states: u64,
+    /// The `#[sometimes]` functions that only samples have reached.
+    pub reached_by_samples: Vec<String>,
     /// What found the violations.
     pub origin: Origin,
     /// Why the search ended.
@@ -226,7 +256,7 @@ pub fn search(
     monitor: Monitor<'_>,
 ) -> Result<Searched, CheckError> {
     if let Some(explored) = explored_machine(machine)? {
-        return self::search(&explored, options, search, monitor);
+        return self::search(&explored, options, Search { sampled: None, ..search }, monitor);
     }
     options.validate()?;
     if options.phases.is_some() {
@@ -261,6 +291,7 @@ fn search_batch<'a>(
     end = schedule.is_over().filter(|_| is_open).unwrap_or(end);
     let mut assessment = conclusion(&schedule, end);
     assessment.cuts.probes = probes;
+    let reached_by_samples = add_sampled_witnesses(&schedule, &mut assessment.requirements);
 
     let walks = schedule.sampler.walked.iter().filter(|walked| walked.runs > 0).cloned().collect();
     Ok(Searched {
@@ -268,10 +299,34 @@ fn search_batch<'a>(
         assessment,
         walks,
         deviating_states: schedule.sampler.deviating_states,
+        reached_by_samples,
         origin: schedule.origin,
         end,
         spent: duration(schedule.spent() + probed),
     })
+}
+
+/// Answers the `#[sometimes]` functions that no level has reached, and returns their names.
+fn add_sampled_witnesses(schedule: &Schedule<'_>, requirements: &mut [Requirement]) -> Vec<String> {
+    let marked = requirements.iter_mut().filter(|it| it.kind == SpecKind::Helper);
+    let mut names = vec![];
+    for (requirement, (spec, _)) in marked.zip(schedule.batch.machine.algorithm().sometimes()) {
+        if let Some(run) = schedule.sampler.witnesses.get(&spec)
+            && requirement.status == Status::NotReached
+        {
+            requirement.status = Status::Reached;
+            requirement.witness = Some(run.clone());
+            names.push(requirement.name.clone());
+        }
+    }
+    names
+}
+
+/// Whether a check of `machine` covers only a number of phases, so that a search can get deeper.
+/// **No stable API.**
+#[doc(hidden)]
+pub fn can_deepen(machine: &dyn Machine) -> bool {
+    Facts::of_program(machine.typed_program()).uses_round
 }
 
 /// Adds to a check that a limit has stopped what fewer phases show for the size at which it

@@ -5,6 +5,7 @@ use super::{Violation, too_large};
 use crate::counterexample::{Counterexample, Round};
 use crate::error::is_panic;
 use crate::explore::{Broken, Explored, Found};
+use crate::guided::Breach;
 use crate::joint::Numbered;
 use crate::judge::evaluated;
 use crate::live::{Failed, Failure, Phases};
@@ -259,6 +260,22 @@ impl Violation {
         Some(Violation { property: property.into(), kind: "property", explanation, run })
     }
 
+    /// The violation that the guided sampler has found in `run`.
+    pub(super) fn of_sample(machine: &dyn Machine, breach: Breach, run: &Run) -> Option<Violation> {
+        let mut run = Violation::of_run(machine, "", run)?.run;
+        let (property, kind, explanation) = match breach {
+            Breach::Claim(spec) => broken_claim(machine, spec, None, &run),
+            Breach::Undefined(spec, why) => broken_claim(machine, spec, Some(why), &run),
+            Breach::Panic(process, why) => {
+                let round = run.rounds.len();
+                let explanation = format!("{process} has no next state in round {round}: {why}");
+                run.stuck = Some((process, why));
+                ("stuck".into(), "stuck", explanation)
+            }
+        };
+        Some(Violation { property, kind, explanation, run })
+    }
+
     /// The first round of the loop, if the run never terminates: the states after the last round
     /// are those before this one.
     pub fn loop_start(&self) -> Option<usize> {
@@ -282,50 +299,12 @@ pub(super) fn show_found(
         _ => None,
     };
     let (property, kind, explanation) = match &found.what {
-        Broken::Spec(spec)
-            if let Err(why) =
-                evaluated(stepper, *spec, (&row, next.as_deref()), &explored.firsts) =>
-        {
-            let function = a.specs[*spec].name.clone();
-            if !is_panic(&why) {
-                return Err(CheckError::Stuck { function, why });
-            }
-            let explanation = format!(
-                "`{function}` has no result {}: {why}",
-                if next.is_some() { "for the last step" } else { "at the end" }
-            );
-            (function, "stuck", explanation)
-        }
-        Broken::Spec(spec) if a.linearizable() == Some(*spec) => {
-            let calls = run.calls(stepper.set.machine).and_then(|mut all| all.pop());
-            let explanation = match calls.iter().flatten().position(Calls::is_invented) {
-                Some(p) => format!(
-                    "an operation becomes pending at p{p} that is not the request of that round"
-                ),
-                None => "no order of the clients' operations explains their answers".into(),
-            };
-            (a.specs[*spec].name.clone(), "property", explanation)
-        }
         Broken::Spec(spec) => {
-            let spec = &a.specs[*spec];
-            let kind = match spec.kind {
-                SpecKind::Invariant(_) => "invariant",
-                SpecKind::Lemma { .. } => "lemma",
-                _ => "property",
-            };
-            (
-                spec.name.clone(),
-                kind,
-                format!(
-                    "`{}` does not hold{}",
-                    spec.name,
-                    if found.step_to.is_some() {
-                        last_step_text(&run, &spec.kind)
-                    } else {
-                        String::new()
-                    }
-                ),
-            )
+            let panic = evaluated(stepper, *spec, (&row, next.as_deref()), &explored.firsts).err();
+            if let Some(why) = panic.clone().filter(|why| !is_panic(why)) {
+                return Err(CheckError::Stuck { function: a.specs[*spec].name.clone(), why });
+            }
+            broken_claim(stepper.set.machine, *spec, panic, &run)
         }
         Broken::Stuck(_, _) => {
             let (process, why) = match stepper.successors(
@@ -364,6 +343,46 @@ pub(super) fn show_found(
         }
     };
     Ok(Violation { property, kind, explanation, run })
+}
+
+/// The name, the kind and the explanation of a claim that is false at the end of `run`, or panics.
+fn broken_claim(
+    machine: &dyn Machine,
+    index: usize,
+    panic: Option<Stuck>,
+    run: &Counterexample,
+) -> (String, &'static str, String) {
+    let spec = &machine.algorithm().specs[index];
+    let name = spec.name.clone();
+    let is_step = spec.speaks == Speaks::Step;
+
+    if let Some(why) = panic {
+        let place = if is_step { "for the last step" } else { "at the end" };
+        let explanation = format!("`{name}` has no result {place}: {why}");
+        return (name, "stuck", explanation);
+    }
+
+    if machine.algorithm().linearizable() == Some(index) {
+        let calls = run.calls(machine).and_then(|mut all| all.pop());
+        let explanation = match calls.iter().flatten().position(Calls::is_invented) {
+            Some(p) => {
+                format!(
+                    "an operation becomes pending at p{p} that is not the request of that round"
+                )
+            }
+            None => "no order of the clients' operations explains their answers".into(),
+        };
+        return (name, "property", explanation);
+    }
+
+    let kind = match spec.kind {
+        SpecKind::Invariant(_) => "invariant",
+        SpecKind::Lemma { .. } => "lemma",
+        _ => "property",
+    };
+    let place = if is_step { last_step_text(run, &spec.kind) } else { String::new() };
+    let explanation = format!("`{name}` does not hold{place}");
+    (name, kind, explanation)
 }
 
 /// Names the last step. The rounds of a run do not show the state before a restart.

@@ -81,6 +81,10 @@ pub trait Collector {
     fn consider(&mut self, setup: &LocalSetup, state: &Datum, step: LocalStep) -> Interest;
     /// Receives a run with the step that it has just wanted.
     fn collect(&mut self, run: &Counterexample);
+    /// The part of its time that the search has used; 0 if only its work is limited.
+    fn used_time(&self) -> f64 {
+        0.0
+    }
 }
 
 /// What lasts from one system to the next.
@@ -88,6 +92,8 @@ pub(crate) struct Surveyor<'c> {
     collector: &'c mut dyn Collector,
     /// Hashes of the steps that the collector has seen.
     seen: FastMap<u64, ()>,
+    /// The [`Collector::used_time`] at which the current part of the search ends.
+    due: f64,
     pub(crate) random: Random,
 }
 
@@ -114,7 +120,12 @@ struct Hearing<'a> {
 
 impl<'c> Surveyor<'c> {
     pub(crate) fn new(collector: &'c mut dyn Collector) -> Self {
-        Surveyor { collector, seen: FastMap::default(), random: Random::new(0) }
+        Surveyor { collector, seen: FastMap::default(), due: 0.0, random: Random::new(0) }
+    }
+
+    /// Gives the next part of the search this share of the time, and what earlier ones have left.
+    pub(crate) fn allow(&mut self, share: f64) {
+        self.due += share;
     }
 
     /// How many different steps were shown.
@@ -314,7 +325,8 @@ impl<'c> Surveyor<'c> {
         };
 
         let key = fingerprint(walker, s, &setup, &state, &step);
-        walker.meter.spend(work::CALL);
+        let is_overdue = self.collector.used_time() > self.due;
+        walker.meter.spend(if is_overdue { u64::MAX >> 8 } else { work::CALL });
         if self.seen.insert(key, ()).is_some() {
             return;
         }

@@ -53,10 +53,11 @@ pub struct Conform {
     /// algorithm declares LATE_MESSAGES]
     #[arg(long, value_parser = parse::late_messages, value_name = "NUMBER")]
     pub late: Option<u8>,
-    /// The work of the search, as a nominal time; the command may take a few times as long. Work
-    /// is counted, so the suite does not depend on the machine
+    /// The time for a test: half for the search, and half for sampled runs of the program. For a
+    /// suite that is written, it is the search's work instead, so that the suite does not depend on
+    /// the machine; that may take a few times as long
     #[arg(long, value_parser = parse::duration, default_value = "8s", value_name = "TIME")]
-    #[arg(brief = "The work of the search")]
+    #[arg(brief = "The time for the search and the tests")]
     pub budget: Duration,
     /// Tests with these scenarios instead of generating a suite
     #[arg(long = "scenario", value_name = "FILE", num_args = 1.., requires = "program")]

@@ -37,7 +37,7 @@ impl Violations {
         let explored = scheduled.as_ref().unwrap_or(entry);
         let searched = search::run(
             &entry.name,
-            &*explored.machine,
+            [&*explored.machine; 2],
             &options(explored, &args).ok()?,
             &args,
             bar,

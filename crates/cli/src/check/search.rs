@@ -1,12 +1,12 @@
 //! `check` without bounds: runs the search, shows its progress, and describes its walks.
 //!
-//! Example: `heardof check raft.rs` and `heardof check raft.rs -n 3 --time-limit 5m` search;
-//! `heardof check raft.rs -n 3` does not.
+//! Example: `heardof check raft.rs` and `heardof check raft.rs -n 3` search;
+//! `heardof check raft.rs --phases 3` does not.
 
 use super::watchdog::Limits;
 use crate::args;
 use crate::brief::Detail;
-use heardof_check::run::search::{DEFAULT_BUDGET, End, Event};
+use heardof_check::run::search::{DEFAULT_BUDGET, End, Event, can_deepen};
 use heardof_check::{CheckError, Monitor, Options, Search, Searched};
 use heardof_core::machine::Machine;
 use heardof_explorer::report::{finished_safety_text, finished_text, progress_text, walking_text};
@@ -22,13 +22,22 @@ const DEFAULT_DEADLINE: Duration = Duration::from_secs(120);
 const QUIET: Duration = Duration::from_secs(1);
 
 /// Whether these arguments leave the phases to a search.
-pub fn is_requested(args: &args::Check) -> bool {
-    args.phases.is_none() && !args.all && (args.n.is_none() || args.time_limit.is_some())
+pub fn is_requested(args: &args::Check, machine: &dyn Machine) -> bool {
+    let asks_for_samples = args.time_limit.is_some() || args.seed.is_some();
+    let is_open = args.n.is_none() || asks_for_samples || !args.shallow && can_deepen(machine);
+    args.phases.is_none() && !args.all && is_open
 }
 
+/// How many threads get a budget of their own. The result of a short search stays independent of
+/// the machine.
+pub fn samplers(args: &args::Check) -> usize {
+    if args.time_limit > Some(DEFAULT_BUDGET) { super::threads(args.threads) } else { 1 }
+}
+
+/// The samples run on the second of two equal machines.
 pub fn run(
     name: &str,
-    machine: &dyn Machine,
+    [machine, sampled]: [&dyn Machine; 2],
     options: &Options,
     args: &args::Check,
     bar: &ProgressBar,
@@ -47,9 +56,14 @@ pub fn run(
     let on_progress = |news| bar.set_message(progress_text(name, news));
     // The budget leaves a margin, so that usually the work ends the search and not the clock.
     let search = Search::new(args.time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3))
+        .with_seed(args.seed.unwrap_or(0))
+        .with_samplers(samplers(args))
+        .sampling_on(sampled)
         .on_event(&on_event);
     let search = if args.values.is_some() { search.with_fixed_values() } else { search };
-    let limits = Limits { time: args.time_limit.or(Some(DEFAULT_DEADLINE)), ..super::limits(args) };
+    // A size that the user has named is finished, however long that takes.
+    let time = args.time_limit.or(args.n.is_none().then_some(DEFAULT_DEADLINE));
+    let limits = Limits { time, ..super::limits(args) };
     limits.enforce(|interrupt| {
         heardof_check::search(
             machine,
@@ -60,7 +74,21 @@ pub fn run(
     })
 }
 
-pub fn to_json(searched: &Searched) -> Value {
+/// The end of the last line, if only samples have reached something: `; reached only by samples:
+/// commits, 4 branches`.
+pub fn only_sampled(searched: &Searched, branches: usize) -> String {
+    let noun = if branches == 1 { "branch" } else { "branches" };
+    let mut items = searched.reached_by_samples.clone();
+    items.extend((branches > 0).then(|| format!("{branches} {noun}")));
+
+    match items.is_empty() || !searched.assessment.report.violations.is_empty() {
+        true => String::new(),
+        false => format!("; reached only by samples: {}", items.join(", ")),
+    }
+}
+
+/// `branches` were taken only by samples.
+pub fn to_json(searched: &Searched, branches: usize) -> Value {
     let end = match searched.end {
         End::Violation => "violation".into(),
         End::Fixpoint => "fixpoint".into(),
@@ -78,5 +106,6 @@ pub fn to_json(searched: &Searched) -> Value {
         "safety_bounds": super::bounds::to_json(&searched.safety),
         "walks": walks,
         "deviating_states": searched.deviating_states,
+        "only_sampled": { "sometimes": searched.reached_by_samples, "branches": branches },
     })
 }

@@ -16,13 +16,8 @@ use heardof_core::{Datum, roles};
 use heardof_explorer::parameters::constraint;
 use heardof_explorer::report::{requirements_text_with, short_summary, verdict};
 
-/// The report below the runs.
-pub fn text(
-    entry: &Entry,
-    assessment: &Assessment<Report>,
-    searched: Option<&Searched>,
-    seconds: f64,
-) -> String {
+/// The report below the runs, without the end of its last line.
+pub fn text(entry: &Entry, assessment: &Assessment<Report>, searched: Option<&Searched>) -> String {
     let algorithm = entry.machine.algorithm();
     let verdict = verdict(assessment, &assessment.report.violations);
     let systems = Systems { assessment, searched, sizes: role_sizes(algorithm, &[]) };
@@ -55,7 +50,7 @@ pub fn text(
         Verdict::Violated => String::new(),
     };
     let summary = short_summary(verdict, assessment, searched);
-    format!("{}{summary} ({seconds:.2} s)\n", fitted(&text))
+    fitted(&text) + &summary
 }
 
 /// The notes that can limit a verdict. Symmetry affects only the speed.

@@ -26,16 +26,28 @@ const MAX_QUOTED: usize = 300;
 /// The file with the scenario.
 type Saved = Result<PathBuf, Failure>;
 
-pub fn text(model: &Model<'_>, args: &args::Conform, failed: &Failed, saved: &Saved) -> String {
-    let Failed { run, process, call, line, cause } = failed;
-    let algorithm = model.algorithm();
+/// The first failure, and those of other kinds.
+type Failures<'a> = (&'a Failed, &'a [Failed]);
+
+fn headline(model: &Model<'_>, Failed { run, process, call, cause, .. }: &Failed) -> String {
     let problem = match cause {
-        Cause::Differs(it) => format!("a difference in {}", it.part.name(algorithm)),
+        Cause::Differs(it) => format!("a difference in {}", it.part.name(model.algorithm())),
         Cause::Malformed(_, why) => format!("malformed answer: {why}"),
         Cause::Silent(why) => why.to_string(),
     };
     let place = run.place(model, run.frames().len() - 1);
-    let mut lines = vec![format!("{process}, {} {place}: {problem}", call.op.name())];
+    format!("{process}, {} {place}: {problem}", call.op.name())
+}
+
+pub fn text(
+    model: &Model<'_>,
+    args: &args::Conform,
+    (failed, others): Failures<'_>,
+    saved: &Saved,
+) -> String {
+    let Failed { run, process, call, line, cause } = failed;
+    let algorithm = model.algorithm();
+    let mut lines = vec![headline(model, failed)];
     lines.push(format!("  start     {}", start(model, failed)));
 
     let rounds = Vec::from_iter(run.frames().iter().filter_map(|frame| frame.round.as_ref()));
@@ -67,10 +79,19 @@ pub fn text(model: &Model<'_>, args: &args::Conform, failed: &Failed, saved: &Sa
         Ok(path) => format!("open it: {} explore {} {}", program(), args.algorithm, path.display()),
         Err(why) => format!("the scenario was not written: {why}"),
     });
+    lines.extend(others.iter().map(|other| format!("in another test: {}", headline(model, other))));
     lines.join("\n")
 }
 
-pub fn json(model: &Model<'_>, failed: &Failed, difference: &Difference, saved: &Saved) -> Value {
+pub fn json(model: &Model<'_>, (failed, others): Failures<'_>, saved: &Saved) -> Value {
+    let mut figures = difference(model, failed);
+    figures["scenario"] = json!(saved.as_ref().ok().map(|path| path.display().to_string()));
+    figures["others"] = others.iter().map(|other| difference(model, other)).collect();
+    figures
+}
+
+fn difference(model: &Model<'_>, failed: &Failed) -> Value {
+    let Cause::Differs(difference) = &failed.cause else { return Value::Null };
     let value = |value| to_json(value, &difference.part.sort(model.algorithm()));
     json!({
         "process": failed.process.index(),
@@ -79,7 +100,6 @@ pub fn json(model: &Model<'_>, failed: &Failed, difference: &Difference, saved: 
         "part": difference.part.name(model.algorithm()),
         "expected": Vec::from_iter(difference.expected.iter().map(value)),
         "actual": value(&difference.actual),
-        "scenario": saved.as_ref().ok().map(|path| path.display().to_string()),
     })
 }
 

@@ -3,6 +3,7 @@
 //! Threads read and write its pipes, so that no call waits beyond the time limit. Example: a
 //! program that never flushes its output gets "no answer within 10s".
 
+use super::group::Group;
 use crate::Failure;
 use crate::show::now;
 use std::ffi::OsString;
@@ -20,6 +21,7 @@ const EXIT_POLL: Duration = Duration::from_millis(2);
 
 pub struct Program {
     child: Child,
+    group: Group,
     /// `None` closes the standard input.
     calls: Option<Sender<String>>,
     answers: Receiver<io::Result<String>>,
@@ -32,6 +34,7 @@ impl Program {
         let [name, arguments @ ..] = words else { return Ok(None) };
         let mut command = Command::new(name);
         command.args(arguments).stdin(Stdio::piped()).stdout(Stdio::piped());
+        let group = Group::of(&mut command);
         let mut child = command.spawn().map_err(|error| {
             Failure::usage(format!("cannot start the program `{}`: {error}", name.display()))
         })?;
@@ -48,7 +51,7 @@ impl Program {
             std::iter::from_fn(|| read_line(&mut output).transpose())
                 .try_for_each(|line| sender.send(line))
         });
-        Ok(Some(Program { child, calls: Some(calls), answers, timeout }))
+        Ok(Some(Program { child, group, calls: Some(calls), answers, timeout }))
     }
 
     pub fn ask(&mut self, line: &str) -> io::Result<String> {
@@ -96,6 +99,7 @@ impl Program {
 
 impl Drop for Program {
     fn drop(&mut self) {
+        self.group.kill();
         // It may have exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();

@@ -7,7 +7,9 @@ use heardof_check::run::search::survey::Extent;
 use heardof_check::scope::counted;
 use heardof_conform::{Part, Suite, Survival, Tally};
 use heardof_core::ir::Algorithm;
+use heardof_explorer::scenario::run::Run;
 use serde_json::{Value, json};
+use std::fmt;
 use std::path::Path;
 use std::time::Duration;
 
@@ -26,6 +28,30 @@ enum Outcome {
     Passes { tests: usize, rounds: usize, never: usize },
     NothingCompared,
     Differs,
+}
+
+/// The sampled runs that the program has played.
+#[derive(Default)]
+pub struct Tested {
+    runs: usize,
+    /// The most of one run.
+    processes: usize,
+    rounds: usize,
+}
+
+impl Tested {
+    pub fn add(&mut self, run: &Run) {
+        self.runs += 1;
+        self.processes = self.processes.max(run.extended().setup.n);
+        self.rounds = self.rounds.max(run.frames().len() - 1);
+    }
+}
+
+impl fmt::Display for Tested {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let runs = counted(self.runs, "sampled run");
+        write!(f, "{runs}, up to n = {} and {}", self.processes, counted(self.rounds, "round"))
+    }
 }
 
 impl<'a> Report<'a> {
@@ -101,6 +127,15 @@ impl<'a> Report<'a> {
             "unreached": survivors(Survival::Unreached),
             "alike": survivors(Survival::Alike),
         });
+    }
+
+    pub fn samples(&mut self, tested: &Tested) {
+        let Tested { runs, processes, rounds } = tested;
+        self.say(&match runs {
+            0 => "tested: only the runs of the suite".into(),
+            _ => format!("tested: the runs of the suite, and {tested}"),
+        });
+        self.figures["samples"] = json!({ "runs": runs, "n": processes, "rounds": rounds });
     }
 
     pub fn written(&mut self, directory: &Path) {

@@ -6,7 +6,7 @@ use crate::Verdict;
 use crate::page::grouped;
 use heardof_check::cuts::Cuts;
 use heardof_check::run::search::Origin;
-use heardof_check::scope::{Scope, all_sizes, counted};
+use heardof_check::scope::{Scope, all_sizes, counted, depths};
 use heardof_check::{Assessment, InductionReport, Report, Searched};
 
 pub fn summary(
@@ -22,7 +22,7 @@ pub fn summary(
     verdict_line(verdict, assessment, searched, &(checked(verdict, assessment) + &further))
 }
 
-/// The same with only the sizes: `holds, checked for n = 1..4`.
+/// The same with only sizes and depths: `holds, checked for n = 1..4 and 2 phases`.
 pub fn short_summary(
     verdict: Verdict,
     assessment: &Assessment<Report>,
@@ -30,7 +30,7 @@ pub fn short_summary(
 ) -> String {
     let checked = match assessment.scope.as_slice() {
         [] => checked(verdict, assessment),
-        scopes => format!("checked for n = {}", all_sizes(scopes)),
+        scopes => format!("checked for n = {} and {}", all_sizes(scopes), depths(scopes)),
     };
     verdict_line(verdict, assessment, searched, &checked)
 }

@@ -2,11 +2,12 @@
 //!
 //! Example: "five phases with n = 3 and one value, given up after eight seconds of work".
 
+use super::guidance;
 use super::ladder::Depth;
 use super::level::{Level, level};
 use super::sampler::Sample;
 use super::track::Extent;
-use super::walks::{Episode, episode};
+use super::walks::{Episode, Style, episode};
 use crate::options::{CheckError, Options};
 use crate::run::Monitor;
 use crate::run::batch::Batch;
@@ -41,10 +42,16 @@ pub(super) enum Done {
 }
 
 impl Job {
-    pub(super) fn run(self, batch: Batch<'_>, monitor: Monitor<'_>) -> Result<Done, CheckError> {
+    /// A sample runs on the machine of `sampled`.
+    pub(super) fn run(
+        self,
+        batch: Batch<'_>,
+        sampled: Batch<'_>,
+        monitor: Monitor<'_>,
+    ) -> Result<Done, CheckError> {
         Ok(match self {
             Job::Level(attempt) => Done::Level(attempt, attempt.run(batch, monitor)?.into()),
-            Job::Sample(sample) => Done::Sample(sample, run_sample(batch, sample)?),
+            Job::Sample(sample) => Done::Sample(sample, run_sample(sampled, sample)?),
         })
     }
 }
@@ -59,7 +66,11 @@ impl Attempt {
 
 pub(super) fn run_sample(batch: Batch<'_>, sample: Sample) -> Result<Episode, CheckError> {
     let Sample { n, phases, quota, style, seed } = sample;
-    let episode = episode(batch, n, phases, quota, style, &mut Random::new(seed))?;
+    let random = &mut Random::new(seed);
+    let episode = match style {
+        Style::Guided => guidance::episode(batch, (n, phases), quota, random)?,
+        _ => episode(batch, n, phases, quota, style, random)?,
+    };
     let episode = episode.unwrap_or_default();
     // An episode without a system costs its quota too, so that the search ends.
     Ok(Episode { work: episode.work.max(quota), ..episode })

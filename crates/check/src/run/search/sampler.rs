@@ -6,17 +6,26 @@
 
 use super::track::Track;
 use super::walks::{Episode, Style};
-use super::{Search, Strategies, Walked, weights};
+use super::{Search, Strategies, Walked, guidance, weights};
+use crate::counterexample::Counterexample;
 use crate::quorums::tightest;
 use crate::run::batch::Batch;
 use crate::walk::{Prices, Random};
 use crate::work::PER_SECOND;
 use heardof_core::ir::adversary::Extension;
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 /// The least and the most work of an episode of walks.
 pub(super) const MIN_QUOTA: u64 = PER_SECOND / 100;
 const MAX_QUOTA: u64 = PER_SECOND / 2;
+
+/// The same for the guided sampler, which gets further with each second of an episode. Its memory
+/// is bounded.
+const GUIDED_QUOTAS: RangeInclusive<u64> = PER_SECOND / 20..=200 * PER_SECOND;
+
+/// The rounds of its runs, or the phases if that is more.
+const GUIDED_LENGTHS: [(usize, usize); 3] = [(40, 8), (48, 12), (56, 16)];
 
 /// The most work for one value of the weights.
 const MAX_WEIGHTED_QUOTA: u64 = PER_SECOND / 50;
@@ -58,6 +67,8 @@ pub(super) struct Sampler {
     pub(super) walked: Vec<Walked>,
     /// The states of all runs with few deviations.
     pub(super) deviating_states: u64,
+    /// The smallest sampled run that satisfies each `#[sometimes]` function, by its index.
+    pub(super) witnesses: BTreeMap<usize, Counterexample>,
 }
 
 impl Sampler {
@@ -68,6 +79,7 @@ impl Sampler {
         let weighted = weights::importance(batch);
         let timeouts = batch.facts.constants.quotients(&LONG_TIMEOUTS);
         let is_disturbed = Extension::of(batch.machine.algorithm()).is_some();
+        let has_handlers = guidance::has_handlers(batch);
 
         let mut sites = vec![];
         let roles = &batch.facts.sizes;
@@ -95,10 +107,28 @@ impl Sampler {
                 Some(2) => 1,
                 _ => 0,
             };
-            add(
-                Style::Branching,
-                if n < deep && !is_typical { usual + 2 } else { 3 * usual + 4 * focus },
-            );
+            let branching = if n < deep && !is_typical { usual + 2 } else { 3 * usual + 4 * focus };
+            if has_handlers {
+                // Two more processes allow one more fault; one more rarely adds anything.
+                let size = match n.checked_sub(deep) {
+                    Some(0) => 32,
+                    _ if is_typical => 16,
+                    Some(2) => 16,
+                    Some(1) => {
+                        if roles.least() > 1 {
+                            16
+                        } else {
+                            3
+                        }
+                    }
+                    _ => u64::from(n > 1),
+                };
+                add(Style::Guided, size * if timeouts.is_empty() { 128 } else { 32 });
+                add(Style::Branching, usual);
+            } else {
+                add(Style::Guided, if guidance::is_useful(batch) { 3 * focus } else { 0 });
+                add(Style::Branching, branching);
+            }
             add(Style::Steady, 2 + focus * if timeouts.is_empty() { 2 } else { 8 });
             add(Style::Weighted, weighted * focus.min(8));
             Prices::ALL.into_iter().for_each(|prices| add(Style::Deviating(prices), 2 * focus));
@@ -110,17 +140,29 @@ impl Sampler {
 
         let walked = sizes().map(|n| Walked { n, runs: 0, phases: 0 }).collect();
         let rounds = batch.machine.algorithm().rounds.len();
-        Sampler { sites, rounds, timeouts, random: Random::new(0), walked, deviating_states: 0 }
+        Sampler {
+            sites,
+            rounds,
+            timeouts,
+            random: Random::new(search.seed),
+            walked,
+            deviating_states: 0,
+            witnesses: BTreeMap::new(),
+        }
     }
 
     /// The next episode, unless too little work is `available` or no size can have a violation.
     pub(super) fn next(&mut self, tracks: &[Track], available: u64) -> Option<Sample> {
         let of_size = |n| tracks.iter().filter(move |track| track.n == n);
         let is_open = |n| !of_size(n).any(|track| track.is_full() && track.ladder.is_closed());
+        let total: u64 = self.sites.iter().map(|site| site.weight).sum();
         let open = self.sites.iter_mut().filter(|site| available >= MIN_QUOTA && is_open(site.n));
         let site = open.min_by_key(|site| (site.planned + site.quota() / 2) / site.weight)?;
 
-        let quota = site.quota().min(available);
+        // The last episodes of one site must leave the others their shares.
+        let share = (u128::from(available) * u128::from(site.weight) / u128::from(total)) as u64;
+        let most = if site.style == Style::Guided { share.max(MIN_QUOTA) } else { available };
+        let quota = site.quota().min(most);
         site.planned += quota;
 
         let exhausted = of_size(site.n).find(|track| track.is_full())?.ladder.phases();
@@ -133,6 +175,10 @@ impl Sampler {
                 long + phases * if k < 8 { 5 } else { 12 } / 4
             }
             (Style::Steady, _) => exhausted + self.random.pick(&STEADY_PHASES),
+            (Style::Guided, _) => {
+                let (rounds, phases) = *self.random.pick(&GUIDED_LENGTHS);
+                exhausted + phases.max(rounds / self.rounds)
+            }
             // Exhaustive levels have not seen these parameters.
             (Style::Weighted, k) => [1, 2, 2, 3, long][k / 2],
             (Style::Deviating(_), k) => exhausted + [long / 2, long][k % 2],
@@ -154,6 +200,13 @@ impl Sampler {
             site.planned += episode.work.saturating_sub(sample.quota);
         }
 
+        let size = |run: &Counterexample| (run.n, run.rounds.len());
+        for (spec, run) in &episode.witnesses {
+            if self.witnesses.get(spec).is_none_or(|known| size(run) < size(known)) {
+                self.witnesses.insert(*spec, run.clone());
+            }
+        }
+
         if let Style::Deviating(_) = sample.style {
             self.deviating_states += episode.walks;
         } else if let Some(walked) = self.walked.iter_mut().find(|walked| walked.n == sample.n) {
@@ -171,6 +224,7 @@ impl Site {
             Style::Deviating(_) => self.planned.saturating_mul(4).max(2 * MIN_QUOTA),
             Style::Weighted => (self.planned / 8).clamp(MIN_QUOTA, MAX_WEIGHTED_QUOTA),
             Style::Steady => (self.planned / 16).clamp(2 * MIN_QUOTA, MAX_QUOTA),
+            Style::Guided => (2 * self.planned).clamp(*GUIDED_QUOTAS.start(), *GUIDED_QUOTAS.end()),
             Style::Branching | Style::Enduring(_) => (self.planned / 2).clamp(MIN_QUOTA, MAX_QUOTA),
         }
     }

@@ -14,7 +14,7 @@ use super::pool::{Pool, Ticket, with_pool};
 use super::sampler::{MIN_QUOTA, Sample, Sampler};
 use super::track::{Extent, Track, tracks};
 use super::walks::{Episode, Style};
-use super::{End, Event, Origin, Search};
+use super::{End, Event, Origin, Search, guidance};
 use crate::limits::{Cause, Signals};
 use crate::options::CheckError;
 use crate::run::batch::Batch;
@@ -42,8 +42,9 @@ const EXPENSIVE: u64 = 6;
 /// violation, a smaller counterexample.
 const TAIL: u64 = 20;
 
-/// The most episodes that are planned ahead. Each lane of levels has one job at a time.
-const MAX_PENDING_SAMPLES: usize = 6;
+/// The most episodes that are planned ahead for each sampler. Each lane of levels has one job at a
+/// time.
+const PENDING_SAMPLES: usize = 6;
 
 pub(super) struct Schedule<'a> {
     pub(super) batch: Batch<'a>,
@@ -81,6 +82,8 @@ impl<'a> Schedule<'a> {
         search: Search<'a>,
     ) -> Result<Schedule<'a>, CheckError> {
         let tracks = tracks(batch, search)?;
+        let is_fed = guidance::is_useful(batch) && !search.is_probe;
+        let search = Search { samplers: if is_fed { search.samplers } else { 1 }, ..search };
         Ok(Schedule {
             batch,
             monitor,
@@ -89,7 +92,7 @@ impl<'a> Schedule<'a> {
             tracks,
             violations: vec![],
             origin: Origin::Bounds { phases: None },
-            lanes: Lanes::new(search.work),
+            lanes: Lanes::new(search.work, guidance::has_handlers(batch), search.samplers),
             pending: vec![],
             uses_all_lanes: false,
             end: End::Budget,
@@ -102,10 +105,11 @@ impl<'a> Schedule<'a> {
         let is_closed = AtomicBool::new(false);
         let signals = Signals { late: Some(&is_closed), ..self.batch.signals };
         let batch = Batch { signals, ..self.batch };
+        let sampled = Batch { machine: self.search.sampled.unwrap_or(batch.machine), ..batch };
         let progress = self.monitor.progress;
-        let run = |job: Job| job.run(batch, Monitor::default().on_progress(progress));
+        let run = |job: Job| job.run(batch, sampled, Monitor::default().on_progress(progress));
 
-        let threads = batch.options.threads.min(MAX_PENDING_SAMPLES + 2);
+        let threads = batch.options.threads.min(self.max_pending_samples() + 2);
         match with_pool(threads, &is_closed, &run, |pool| self.spend(pool, is_refuted))? {
             Some(Done::Level(attempt, level)) => self.refine(attempt, *level)?,
             Some(Done::Sample(sample, episode)) => {
@@ -214,7 +218,7 @@ impl<'a> Schedule<'a> {
         {
             self.submit(pool, Lane::Broad, Job::Level(attempt), estimate);
         }
-        while self.count_pending(Lane::Samples) < MAX_PENDING_SAMPLES
+        while self.count_pending(Lane::Samples) < self.max_pending_samples()
             && let Some(sample) =
                 self.sampler.next(&self.tracks, self.lanes.available(Lane::Samples))
         {
@@ -253,6 +257,10 @@ impl<'a> Schedule<'a> {
         }
     }
 
+    fn max_pending_samples(&self) -> usize {
+        PENDING_SAMPLES * self.search.samplers
+    }
+
     fn count_pending(&self, lane: Lane) -> usize {
         self.pending.iter().filter(|pending| pending.lane == lane).count()
     }
@@ -262,7 +270,10 @@ impl<'a> Schedule<'a> {
             Job::Level(attempt) => attempt.cap.unwrap_or(estimate),
             Job::Sample(sample) => sample.quota,
         };
-        let estimate = estimate.min(reserved);
+        // With handlers, a level without a cap may never end. All samples come before it.
+        let is_endless = matches!(job, Job::Level(Attempt { cap: None, .. }))
+            && guidance::has_handlers(self.batch);
+        let estimate = if is_endless { self.search.work } else { estimate.min(reserved) };
         let due = self.lanes.start(lane, estimate, reserved);
         self.pending.push(Pending { job, lane, ticket: pool.submit(job, estimate), due, reserved });
     }
@@ -514,6 +525,7 @@ impl<'a> Schedule<'a> {
         let (style, parts) = match style {
             Style::Weighted => (style, 32),
             Style::Steady => (style, 4),
+            Style::Guided => (style, 2),
             _ => (Style::Branching, 4),
         };
         while self.spent() < until && !self.batch.signals.stopped() {

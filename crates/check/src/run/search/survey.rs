@@ -6,17 +6,20 @@
 
 pub use crate::walk::{Collector, Interest, LocalSetup, LocalStep};
 
+use super::guidance;
 use super::walks::{Style, system};
 use crate::coordinators::explored_machine;
+use crate::counterexample::Counterexample;
 use crate::domain::Widened;
 use crate::explore::Halt;
+use crate::guided::{Due, Variety};
 use crate::limits::Signals;
 use crate::options::{CheckError, Options, Values};
 use crate::quorums::boundaries;
 use crate::run::batch::{Batch, Worker};
 use crate::run::cases::{Size, admissible, cases, input_values};
-use crate::run::{facts, too_large};
-use crate::walk::{Surveyor, Walker, inputs};
+use crate::run::{Violation, facts, too_large};
+use crate::walk::{Random, Surveyor, Walker, inputs};
 use crate::work::{Meter, Metered, PER_SECOND};
 use heardof_core::machine::{Interpreted, Machine};
 use std::time::Duration;
@@ -26,6 +29,12 @@ const MAX_EXHAUSTED_PHASES: usize = 8;
 
 /// The phases of the episodes of walks. Short runs make better tests, so they come first.
 const EPISODES: [usize; 16] = [2, 3, 3, 4, 4, 5, 6, 6, 8, 8, 10, 12, 16, 24, 48, 160];
+
+/// The rounds of a sampled run, or the phases if that is more.
+const SAMPLED_LENGTH: (usize, usize) = (32, 6);
+
+/// So often the sampled runs of a system double.
+const MAX_DOUBLINGS: u64 = 8;
 
 /// An episode divides its work among so many inputs.
 const INPUTS_PER_EPISODE: u64 = 6;
@@ -82,9 +91,11 @@ pub fn survey(
 
     let mut extents = vec![];
     for (n, weight) in sizes {
+        let share = weight as f64 / total as f64;
+        search.surveyor.allow(share / 3.0);
         let exhausted = search.deepen(batch, n, unit * weight / 3);
         let quota = unit * weight / 3 * 2 / EPISODES.len() as u64;
-        let sampled = search.walk(batch, n, quota, plan.adds_values);
+        let sampled = search.walk(batch, n, (quota, share * 2.0 / 3.0), plan.adds_values);
         extents.push(Extent { n, exhausted, sampled });
     }
     extents.sort_by_key(|extent| extent.n);
@@ -93,6 +104,57 @@ pub fn survey(
         Some(error) if search.surveyor.steps() == 0 => Err(error),
         _ => Ok(extents),
     }
+}
+
+/// Passes sampled runs to `test` until it returns false. It is also called without a run, so that
+/// it can end a search that finds none. With forged messages, nothing is sampled.
+///
+/// # Errors
+/// If the checker refuses the algorithm or the options.
+pub fn sample(
+    machine: &dyn Machine,
+    options: &Options,
+    test: &mut dyn FnMut(Option<&Counterexample>) -> bool,
+) -> Result<(), CheckError> {
+    if let Some(explored) = explored_machine(machine)? {
+        return sample(&explored, options, test);
+    }
+    let facts = facts(machine, options);
+    let text = Interpreted::of(machine);
+    let batch = Batch::new(machine, &text, &facts, options, Signals::default());
+    if !guidance::can_sample(batch) {
+        return Ok(());
+    }
+
+    let (rounds, phases) = SAMPLED_LENGTH;
+    let phases = options.phases.unwrap_or(phases.max(rounds / machine.algorithm().rounds.len()));
+    let sizes = weighted_sizes(batch)?;
+    let random = &mut Random::new(0);
+    let mut variety = Variety::default();
+
+    // Each cycle has twice the runs of the one before, so a longer test gets to rarer states.
+    for cycle in 2..u64::MAX {
+        for (n, weight) in &sizes {
+            let runs = weight << cycle.min(MAX_DOUBLINGS);
+            let Some(size) = system(batch, *n, phases, Style::Guided, random)? else { continue };
+            let parts = (&size, &Due::default(), &Meter::new(u64::MAX));
+            let goes_on =
+                guidance::with_guide(batch, parts, random, |mut guide, inputs, random| {
+                    (0..runs).all(|_| {
+                        let run = variety.run(&mut guide, inputs, random);
+                        let shown = run.and_then(|run| Violation::of_run(machine, "", &run));
+                        test(shown.map(|it| it.run).as_ref())
+                    })
+                })?;
+            if goes_on == Some(false) {
+                return Ok(());
+            }
+        }
+        if !test(None) {
+            break;
+        }
+    }
+    Ok(())
 }
 
 /// The admitted sizes with their shares of the budget. The first is the smallest that has a
@@ -164,13 +226,22 @@ impl Survey<'_> {
         Ok(has_run)
     }
 
-    /// Runs the episodes with `quota` each, and returns the phases of the longest walk.
-    fn walk(&mut self, batch: Batch<'_>, n: usize, quota: u64, adds_values: bool) -> usize {
+    /// Runs the episodes with `quota` each, in this `share` of the time. Returns the phases of the
+    /// longest walk.
+    fn walk(
+        &mut self,
+        batch: Batch<'_>,
+        n: usize,
+        (quota, share): (u64, f64),
+        adds_values: bool,
+    ) -> usize {
         let known = batch.options.values.count(n);
         let widened = batch.facts.with_widened(Widened::Constants);
         let mut rounds = 0;
 
         for (index, phases) in EPISODES.into_iter().enumerate() {
+            self.surveyor.allow(share / EPISODES.len() as f64);
+
             // An `#[initial]` function may ask for unique inputs, or for certain constants.
             let is_wide = adds_values && index > 0 && (index % 3 == 2 || rounds == 0);
             let (values, facts) = match (is_wide, index % 2) {

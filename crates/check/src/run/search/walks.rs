@@ -6,6 +6,7 @@
 
 use super::level::foldable;
 use super::weights;
+use crate::counterexample::Counterexample;
 use crate::explore::Halt;
 use crate::limits::Signals;
 use crate::options::{CheckError, Options};
@@ -45,6 +46,8 @@ pub(super) struct Episode {
     pub(super) depth: usize,
     pub(super) work: u64,
     pub(super) violations: Vec<Violation>,
+    /// Runs that satisfy `#[sometimes]` functions, each with the index of its function.
+    pub(super) witnesses: Vec<(usize, Counterexample)>,
 }
 
 /// Which runs an episode takes.
@@ -56,6 +59,8 @@ pub(super) enum Style {
     Weighted,
     /// The same with long stretches in which the adversary keeps its behaviour.
     Steady,
+    /// Those of the guided sampler, which computes only the steps that it takes.
+    Guided,
     /// One long one.
     Enduring(Regime),
     /// Those with the fewest deviations from a fault-free run.
@@ -144,7 +149,7 @@ fn in_one_system(
             // The same inputs would give the same runs.
             Style::Deviating(_) if draws > 1 && values.len() == 1 => break,
             Style::Deviating(prices) => walker.deviate(&inputs, prices, until),
-            Style::Branching | Style::Weighted | Style::Steady => {
+            Style::Branching | Style::Weighted | Style::Steady | Style::Guided => {
                 walker.explore(&inputs, random, until)
             }
         };
@@ -153,7 +158,7 @@ fn in_one_system(
         walks: walker.walks,
         depth: walker.depth,
         work: meter.spent(),
-        violations: vec![],
+        ..Episode::default()
     };
     // A violation is shown whatever that costs.
     stepper.signals = batch.signals;

@@ -1,0 +1,93 @@
+//! The guided samples of `check`, on the designs with handlers of `testdata/handlers`.
+
+use super::files::{folder, run};
+use serde_json::Value;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+fn handlers() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/handlers")
+}
+
+/// The exit code and the result of `heardof check ARGUMENTS --json`.
+fn checked(arguments: &str) -> (Option<i32>, Value) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
+    command.args(["check", "--json"]).args(arguments.split(' ')).current_dir(handlers());
+    let output = command.output().expect("the program starts");
+
+    let mut report: Value = serde_json::from_slice(&output.stdout).expect("it prints JSON");
+    (output.status.code(), report["algorithms"][0].take())
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_bug_has_a_scenario_that_proves_it() {
+    let names = handlers().read_dir().expect("it exists").flatten().map(|it| it.file_name());
+    let names = Vec::from_iter(names.map(|name| name.display().to_string()));
+    let bugs = Vec::from_iter(names.iter().filter_map(|name| name.strip_suffix("_bug.rs")));
+    assert!(bugs.len() >= 25, "{bugs:?}");
+
+    for bug in bugs {
+        let scenario = format!("{bug}_bug.scenario");
+        let text = std::fs::read_to_string(handlers().join(&scenario)).expect(&scenario);
+        assert!(text.contains("expect violated"), "{scenario}");
+
+        let (code, printed) = run(&handlers(), &format!("replay {scenario}"), "");
+        assert_eq!(code, Some(0), "{scenario}: {printed}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn one_size_is_searched_and_the_seed_alone_selects_the_run() {
+    let run = |flags: &str| {
+        let (code, mut result) = checked(&format!("raft_old_vote_bug.rs -n 3 {flags}"));
+        assert_eq!(code, Some(1), "{flags}: {result}");
+        (result["violations"][0]["rounds"].take(), result["search"]["walks"].take())
+    };
+
+    let first = run("--threads 1");
+    assert!(first.0.as_array().is_some_and(|rounds| rounds.len() <= 12), "{}", first.0);
+    assert_eq!(first, run("--threads 3 --seed 0"));
+    assert_ne!(first, run("--seed 1"));
+}
+
+/// It reaches its last branch and its `#[sometimes]` only after 21 requests.
+const DEEP: &str = "use heardof::prelude::*;
+#[derive(State)] #[requests(u8)] pub struct Node { pub log: Vec<u8>, pub is_full: bool }
+#[process] impl Process for Node {
+    type Input = ();
+    type Rounds = (Step,);
+    fn init(_: (), _: &Context<(), u8>) -> Self { Self { log: vec![], is_full: false } }
+}
+pub struct Step;
+#[round] impl Round<Node> for Step {
+    type Message = ();
+    fn send(_: &Node, _: &Context<(), u8>) -> Outbox<()> { silent() }
+    fn update(p: &mut Node, _: &Mailbox<()>, ctx: &Context<(), u8>) {
+        if let Some(&value) = ctx.request() { p.log.push(value); }
+        if p.log.len() > 20 { p.is_full = true; }
+    }
+}
+#[spec] impl Node {
+    #[property] pub fn has_entries(s: &System<Self>) -> bool {
+        s.forall(|i| !s[i].is_full || !s[i].log.is_empty())
+    }
+    #[sometimes] pub fn fills(s: &System<Self>) -> bool { s.exists(|i| s[i].is_full) }
+}";
+
+#[test]
+#[ignore = "slow"]
+fn the_last_line_has_the_depths_and_what_only_samples_have_reached() {
+    let here = folder("only-sampled");
+    std::fs::write(here.join("deep.rs"), DEEP).expect("the folder is writable");
+    let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
+    let output = command.args(["check", "deep.rs", "-n", "3"]).current_dir(here).output();
+    let output = output.expect("the program starts");
+
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let last = printed.trim_end().lines().last().unwrap_or_default();
+    assert_eq!(output.status.code(), Some(0), "{printed}");
+    assert!(last.starts_with("holds, checked for n = 3..3 and "), "{last}");
+    assert!(last.contains(" phases; reached only by samples: fills, 1 branch ("), "{last}");
+}

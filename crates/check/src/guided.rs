@@ -1,0 +1,175 @@
+//! Samples long runs on the plain round, and continues them from states of a rare kind.
+//!
+//! Each run draws its own `rates` of losses, requests and restarts, so many runs are calm enough to
+//! make progress. The `archive` keeps a light run to each kind of state, and `shrink` makes a
+//! violation short. A round costs at most one `update` for each process, however many outcomes it
+//! has.
+//!
+//! Example: Raft needs three elections to lose a committed entry. Few runs get that far, but each
+//! election changes how the logs relate, and so gives later runs a state to continue from.
+
+mod archive;
+mod claims;
+mod digest;
+mod local;
+mod point;
+mod rates;
+mod replay;
+mod shrink;
+mod system;
+mod turn;
+mod variety;
+
+pub(crate) use claims::Breach;
+pub(crate) use system::{Due, Setup};
+pub(crate) use variety::Variety;
+
+use crate::walk::Random;
+use crate::work;
+use archive::Archive;
+use heardof_core::Datum;
+use heardof_core::round::Run;
+use point::Point;
+use rates::{Events, Rates};
+use std::rc::Rc;
+use system::{Step, System, Violated};
+use turn::Turn;
+
+/// The rounds that a run adds, or the phases if that is more.
+const STRETCHES: [(usize, usize); 4] = [(2, 1), (4, 1), (8, 2), (12, 3)];
+
+/// A run ends after so many rounds that change no state.
+const MAX_IDLE_ROUNDS: usize = 24;
+
+/// One of so many runs begins in a first state.
+const FROM_START: usize = 8;
+
+/// The rounds that are proposed until the assumptions admit one. The last has no faults.
+const PROPOSALS: usize = 4;
+
+/// Draws the inputs of a run.
+pub(crate) type Inputs<'i> = &'i dyn Fn(&mut Random) -> Vec<Datum>;
+
+/// The runs of one system.
+pub(crate) struct Guide<'a> {
+    system: System<'a>,
+    events: Events,
+    archive: Archive,
+    /// The most rounds of a run.
+    horizon: usize,
+    ignores_idle_rounds: bool,
+    runs: u64,
+    depth: usize,
+}
+
+impl<'a> Guide<'a> {
+    /// `None` if the sampler cannot decide the assumptions of the algorithm.
+    pub(crate) fn new(
+        setup: Setup<'a>,
+        due: &Due,
+        horizon: usize,
+        random: &mut Random,
+    ) -> Option<Guide<'a>> {
+        let system = System::new(setup, due)?;
+        Some(Guide {
+            events: Events::of(&system),
+            archive: Archive::new(&system, random),
+            ignores_idle_rounds: system.ignores_idle_rounds(),
+            system,
+            horizon,
+            runs: 0,
+            depth: 0,
+        })
+    }
+
+    /// How many runs have taken a round, and the rounds of the longest.
+    pub(crate) fn extent(&self) -> (u64, usize) {
+        (self.runs, self.depth)
+    }
+
+    /// Samples while `has_time`, and returns a short run with a violation.
+    pub(crate) fn search(
+        &mut self,
+        inputs: Inputs<'_>,
+        has_time: &dyn Fn() -> bool,
+        random: &mut Random,
+    ) -> Option<(Breach, Run)> {
+        while has_time() {
+            let Some(Err(found)) = self.sample(inputs, random) else { continue };
+            let found = shrink::shortened(self, found, random);
+            if let Some(run) = replay::confirmed(&mut self.system, &found) {
+                return Some((found.breach, run));
+            }
+        }
+        None
+    }
+
+    /// The `#[sometimes]` functions that were reached, each with a run.
+    pub(crate) fn into_witnesses(mut self) -> Vec<(usize, Run)> {
+        let sightings = self.system.take_sightings().into_iter();
+        let witness = |(spec, last)| Some((spec, replay::witness(&mut self.system, spec, &last)?));
+        sightings.filter_map(witness).collect()
+    }
+
+    /// One more run; `None` if the assumptions exclude its inputs.
+    fn sample(
+        &mut self,
+        inputs: Inputs<'_>,
+        random: &mut Random,
+    ) -> Option<Result<Rc<Point>, Violated>> {
+        let known = self.archive.rare(random).filter(|_| !random.one_in(FROM_START));
+        let start = known.or_else(|| self.system.start(inputs(random)))?;
+        Some(self.extend(start, self.horizon, random))
+    }
+
+    /// Continues a run by a random number of rounds, to at most `horizon`.
+    fn extend(
+        &mut self,
+        start: Rc<Point>,
+        horizon: usize,
+        random: &mut Random,
+    ) -> Result<Rc<Point>, Violated> {
+        let (rounds, phases) = *random.pick(&STRETCHES);
+        let end = horizon.min(start.depth + rounds.max(phases * self.system.rounds()));
+        self.extend_to(start, end, random)
+    }
+
+    /// Continues a run with new rates, until it has `end` rounds or a violation.
+    fn extend_to(
+        &mut self,
+        mut at: Rc<Point>,
+        end: usize,
+        random: &mut Random,
+    ) -> Result<Rc<Point>, Violated> {
+        let Guide { system, archive, .. } = self;
+        let mut rates = Rates::new(&self.events, at.depth > 0, random);
+        system.setup.meter.spend(work::CALL);
+
+        let mut idle_rounds = 0;
+        let mut is_counted = false;
+        while at.depth < end && idle_rounds < MAX_IDLE_ROUNDS {
+            let mut proposals = (1..=PROPOSALS).map(|attempt| {
+                let mut chosen = rates.propose(&at, random);
+                chosen.iter_mut().filter(|_| attempt == PROPOSALS).for_each(Turn::remove_faults);
+                system.step(&at, chosen)
+            });
+            let step = proposals.find(|step| !matches!(step, Step::Excluded));
+            self.runs += u64::from(step.is_some() && !std::mem::replace(&mut is_counted, true));
+
+            match step {
+                Some(Step::To(next)) if self.ignores_idle_rounds && next.has_states_of(&at) => {
+                    idle_rounds += 1;
+                }
+                Some(Step::To(next)) => {
+                    self.depth = self.depth.max(next.depth);
+                    let is_settled = system.is_settled(&next);
+                    archive.add(&next, is_settled, system.setup.meter);
+                    at = next;
+                }
+                Some(Step::Violates(found)) => return Err(found),
+                Some(Step::Excluded) | None => break,
+            }
+        }
+        Ok(at)
+    }
+}
