@@ -48,7 +48,8 @@ pub fn run(root: &Path, arguments: &[String]) -> Result<ExitCode, String> {
     }
     let options = Options::parse(arguments).map_err(|error| format!("{error}; see --help"))?;
 
-    let listed = output(Command::new("git").args(["ls-files", "testdata/*_bug.rs"]).current_dir(root))?;
+    let listed =
+        output(Command::new("git").args(["ls-files", "testdata/*_bug.rs"]).current_dir(root))?;
     let is_selected =
         |file: &&str| options.texts.is_empty() || options.texts.iter().any(|it| file.contains(it));
     let files = Vec::from_iter(listed.lines().filter(is_selected));

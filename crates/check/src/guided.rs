@@ -44,6 +44,10 @@ const MAX_IDLE_ROUNDS: usize = 24;
 /// One of so many runs begins in a first state.
 const FROM_START: usize = 8;
 
+/// One of so many runs is as long as it may be. A growing log makes no new kind of state, so short
+/// runs would never fill one.
+const TO_HORIZON: usize = 128;
+
 /// The rounds that are proposed until the assumptions admit one. The last has no faults.
 const PROPOSALS: usize = 4;
 
@@ -119,7 +123,10 @@ impl<'a> Guide<'a> {
     ) -> Option<Result<Rc<Point>, Violated>> {
         let known = self.archive.rare(random).filter(|_| !random.one_in(FROM_START));
         let start = known.or_else(|| self.system.start(inputs(random)))?;
-        Some(self.extend(start, self.horizon, random))
+        Some(match random.one_in(TO_HORIZON) {
+            true => self.extend_to(start, self.horizon, random),
+            false => self.extend(start, self.horizon, random),
+        })
     }
 
     /// Continues a run by a random number of rounds, to at most `horizon`.

@@ -156,7 +156,7 @@ fn guided_samples_refute_designs_with_handlers_in_short_runs() {
 #[test]
 fn a_panic_after_many_requests_is_sampled() {
     let update = "if let Some(request) = ctx.request() { p.log.push(*request); }
-                  assert!(p.log.len() < 24);";
+                  assert!(p.log.len() < 24 || p.log[0] == p.log[23]);";
     let machine = with_requests(Sketch { update, ..HISTORY }, "u64");
     let searched = searched(&machine, &with(3), 2_000);
     assert_eq!((found(&searched), searched.origin), (vec![("stuck", 3, 23)], Origin::Walk));
@@ -224,7 +224,7 @@ fn a_size_is_recommended_only_if_its_check_can_start() {
     let bounded = bounded.expect("it is covered");
 
     for notes in
-        [bounded.report.notes, searched(&machine, &Options::default(), 1).assessment.report.notes]
+        [bounded.report.notes, searched(&machine, &Options::default(), 4).assessment.report.notes]
     {
         let has = |text: &str| notes.iter().any(|note| note.contains(text));
         assert!(has("check it with `-n 4`") && !has("`-n 5`"), "{notes:?}");

@@ -14,7 +14,9 @@ use crate::show::{now, spinner};
 use crate::{Failure, Verdict, args, explore, roles, scenario};
 use heardof_check::run::search::survey::Plan;
 use heardof_check::{CheckError, Options, Values};
-use heardof_conform::{Cause, Coins, Error, Failed, Mutants, Observer, Suite, Tester, sample_runs};
+use heardof_conform::{
+    Cause, Coins, Error, Failed, Mutants, Observer, Suite, Tester, repeat_calls, sample_runs,
+};
 use heardof_core::typed::Effects;
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::Run;
@@ -38,7 +40,8 @@ pub fn conform(registry: &Registry, args: &args::Conform) -> Result<Verdict, Fai
     let program = Program::start(&args.program, args.timeout)?;
     let model = Model::interpreting(entry.machine.algorithm());
     let mutants = Mutants::of(model.algorithm());
-    let job = Job { entry, args, model: &model, mutants: &mutants };
+    let recorder = Recorder::new(entry, true)?;
+    let job = Job { entry, args, model: &model, mutants: &mutants, recorder: &recorder };
 
     let mut report = Report::new(args, model.algorithm(), mutants.count());
     let runs = match args.scenarios.as_slice() {
@@ -79,6 +82,7 @@ struct Job<'a> {
     args: &'a args::Conform,
     model: &'a Model<'a>,
     mutants: &'a Mutants,
+    recorder: &'a Recorder<'a>,
 }
 
 impl Job<'_> {
@@ -100,7 +104,7 @@ impl Job<'_> {
 
     /// `start` is that of the command.
     fn generate(self, report: &mut Report<'_>, start: Instant) -> Result<Vec<Run>, Failure> {
-        let Job { entry, args, model, mutants } = self;
+        let Job { entry, args, model, mutants, recorder } = self;
         let plan = self.plan()?;
 
         // A suite that is written must not depend on the machine.
@@ -117,8 +121,7 @@ impl Job<'_> {
         bar.finish_and_clear();
         let suite = suite.map_err(|error| self.refusal(error))?;
 
-        let recorder = Recorder::new(entry, true)?;
-        suite.repeat_calls(model, recorder.machine());
+        suite.runs.iter().for_each(|run| repeat_calls(model, run, recorder.machine()));
         report.suite(&suite, &recorder.lines());
         Ok(suite.runs)
     }
@@ -218,7 +221,7 @@ impl Job<'_> {
         program: &mut Program,
         report: &mut Report<'_>,
     ) -> Result<(), Failure> {
-        let Job { entry, args, model, .. } = self;
+        let Job { entry, args, model, recorder, .. } = self;
         let subject = explore::subject(entry, &args.algorithm);
         let bar = spinner(args.json);
         let start = now();
@@ -229,13 +232,16 @@ impl Job<'_> {
             if let Some(run) = run {
                 result = tester.test_sample(&run, &mut |line| Ok(program.ask(line)?));
                 tested.add(&run);
+                if !recorder.lines().is_empty() {
+                    repeat_calls(model, &run, recorder.machine());
+                }
                 bar.set_message(format!("{}: {tested}", entry.name));
             }
             result.is_ok() && tester.failures().is_empty() && start.elapsed() < args.budget / 2
         });
         bar.finish_and_clear();
 
-        report.samples(&tested);
+        report.samples(&tested, &recorder.lines());
         sampled.and(result).map_err(|error| self.refusal(error))
     }
 

@@ -27,5 +27,5 @@ pub use case::{Call, Op, Part};
 pub use mutants::{Mutants, Survival};
 pub use oracle::{Coins, Difference};
 pub use protocol::Malformed;
-pub use suite::{Error, Observer, Suite, sample_runs};
+pub use suite::{Error, Observer, Suite, repeat_calls, sample_runs};
 pub use tester::{Cause, Failed, Implementation, NoAnswer, Tally, Tester};

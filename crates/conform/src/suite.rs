@@ -117,12 +117,12 @@ impl Suite {
         });
         Ok(Suite { runs, extents, included, missing, survivors: survivors.collect() })
     }
+}
 
-    /// Makes the calls of every test on `machine`, which may record its branches.
-    pub fn repeat_calls(&self, model: &Model<'_>, machine: &dyn Machine) {
-        for case in self.runs.iter().flat_map(|run| Case::all(model, run)).flatten() {
-            case.script.play(machine).for_each(drop);
-        }
+/// Makes the calls of every test of `run` on `machine`, which may record its branches.
+pub fn repeat_calls(model: &Model<'_>, run: &Run, machine: &dyn Machine) {
+    for case in Case::all(model, run).into_iter().flatten() {
+        case.script.play(machine).for_each(drop);
     }
 }
 

@@ -334,6 +334,18 @@ mod tests {
     }
 
     #[test]
+    fn large_numbers_as_strings_and_variants_as_keys_are_read() {
+        let key = Sort::Enum("Key", vec![("A", vec![]), ("B", vec![])]);
+        let sort = Sort::Map(Box::new(key), Box::new(u64::sort()));
+        let read = |json| Reader { n: 1 }.read(&json, &sort).ok();
+
+        let pairs = read(json!([["A", u64::MAX]])).expect("it fits");
+        assert_eq!(read(json!({ "A": u64::MAX.to_string() })), Some(pairs));
+        assert_eq!(read(json!({ "A": "7" })), None);
+        assert_eq!(read(json!({ "C": 7 })), None);
+    }
+
+    #[test]
     fn json_is_read_or_refused_with_its_place() {
         let cases = [
             (r#""Get""#, "Get"),

@@ -75,6 +75,7 @@ chapters! {
     SqliteRules = "../../../docs/book/src/sqlite-rules.md";
     StableLog = "../../../docs/book/src/stable-log.md";
     Safeguards = "../../../docs/book/src/safeguards.md";
+    Sampling = "../../../docs/book/src/sampling.md";
     SignedBatches = "../../../docs/book/src/signed-batches.md";
     StateOnDisk = "../../../docs/book/src/state-on-disk.md";
     StoreAccess = "../../../docs/book/src/store-access.md";

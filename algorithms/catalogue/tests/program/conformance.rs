@@ -111,7 +111,8 @@ fn a_broken_program_gets_a_clear_error() {
 fn no_process_of_the_program_outlives_a_time_out() {
     // `run` returns only when the last writer of the standard error has closed it.
     let here = prepared("orphan", KAFKA);
-    fs::write(here.join("hang.sh"), "(sleep 60; echo survived >&2); exit 0").expect("it is writable");
+    fs::write(here.join("hang.sh"), "(sleep 60; echo survived >&2); exit 0")
+        .expect("it is writable");
     let line = "conform model.rs --budget 40ms --timeout 200ms -- sh hang.sh";
     assert!(!expect(&here, line, 2, "no answer within").contains("survived"));
 }
@@ -122,9 +123,9 @@ fn sampled_runs_are_tested_and_each_kind_of_difference_is_named() {
     let here = prepared("samples", KAFKA);
     test_edits(&here, "", BROKER, &[("", "", 0, "tested: the runs of the suite, and")]);
 
-    let twice_wrong = BROKER.replace("[sender] = ", "[1] = ");
-    let edit = ("self.epoch += 1", "pass", 1, "in another test: p1, ");
-    test_edits(&here, "", &twice_wrong, &[edit]);
+    let here = prepared("kinds", LOTTERY);
+    let edit = ("[0, best]", "[1]", 1, "in another test: ");
+    test_edits(&here, "-n 2", &PLAYER.replace("> n", ">= n"), &[edit]);
 }
 
 #[test]

@@ -32,7 +32,7 @@ fn each_bug_has_a_scenario_that_proves_it() {
         let text = std::fs::read_to_string(handlers().join(&scenario)).expect(&scenario);
         assert!(text.contains("expect violated"), "{scenario}");
 
-        let (code, printed) = run(&handlers(), &format!("replay {scenario}"), "");
+        let (code, printed) = run(&handlers(), &format!("replay {bug}_bug.rs {scenario}"), "");
         assert_eq!(code, Some(0), "{scenario}: {printed}");
     }
 }
@@ -47,12 +47,12 @@ fn one_size_is_searched_and_the_seed_alone_selects_the_run() {
     };
 
     let first = run("--threads 1");
-    assert!(first.0.as_array().is_some_and(|rounds| rounds.len() <= 12), "{}", first.0);
+    assert!(first.0.as_array().is_some_and(|rounds| rounds.len() <= 25), "{}", first.0);
     assert_eq!(first, run("--threads 3 --seed 0"));
     assert_ne!(first, run("--seed 1"));
 }
 
-/// It reaches its last branch and its `#[sometimes]` only after 21 requests.
+/// It reaches its last branch and its `#[sometimes]` only after 21 requests with two values.
 const DEEP: &str = "use heardof::prelude::*;
 #[derive(State)] #[requests(u8)] pub struct Node { pub log: Vec<u8>, pub is_full: bool }
 #[process] impl Process for Node {
@@ -66,7 +66,7 @@ pub struct Step;
     fn send(_: &Node, _: &Context<(), u8>) -> Outbox<()> { silent() }
     fn update(p: &mut Node, _: &Mailbox<()>, ctx: &Context<(), u8>) {
         if let Some(&value) = ctx.request() { p.log.push(value); }
-        if p.log.len() > 20 { p.is_full = true; }
+        if p.log.len() > 20 && p.log[0] != p.log[20] { p.is_full = true; }
     }
 }
 #[spec] impl Node {

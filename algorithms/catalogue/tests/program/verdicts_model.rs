@@ -53,7 +53,14 @@ fn the_shipped_inquiry_conforms() {
     let script = format!(
         "{ANSWERS}=/dev/fd/3 exec {program:?} {CONFORM_TEST} --exact --ignored 3>&1 >/dev/null"
     );
-    expect("verdicts-conform", MODEL, &script, "conform a.rs -n 2..3 --budget 30s -- sh a.sh", 0, "pass");
+    expect(
+        "verdicts-conform",
+        MODEL,
+        &script,
+        "conform a.rs -n 2..3 --budget 30s -- sh a.sh",
+        0,
+        "pass",
+    );
 }
 
 fn serve(path: &str) {

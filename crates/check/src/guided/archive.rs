@@ -25,11 +25,17 @@ use std::rc::Rc;
 /// The most kinds on a shelf. Each keeps the states of a run, so this bounds the memory.
 const MAX_KINDS: usize = 1 << 13;
 
-/// A run continues from the rarest of so many kinds.
-const CANDIDATES: usize = 8;
+/// A run continues from the rarest of so many kinds: of one shelf, or of all.
+const CANDIDATES: (usize, usize) = (8, 32);
 
-/// So many states of a kind count as much as one run that continues from it.
-const VISITS_PER_USE: u64 = 16;
+/// So many states of a kind count as much as one run that continues from it, in these two cases.
+const VISITS_PER_USE: (u64, u64) = (16, 4);
+
+/// The shelves that come first, and that get runs of their own.
+const MAIN_SHELVES: usize = 7;
+
+/// The others have few fields. A state that a bug has caused is rare on many of them.
+const SMALL_SHELVES: usize = 16;
 
 /// The work for comparing one field of two processes.
 const WORK_PER_RELATION: u64 = 30;
@@ -77,7 +83,7 @@ impl Archive {
             Fields::of((0..all.len()).map(|k| fields.contains(&k)))
         };
         let everything = Fields::of((0..all.len()).map(|k| own.contains(&k)));
-        let features = [
+        let main: [Feature; MAIN_SHELVES] = [
             Feature::Relations(claimed_and(0)),
             Feature::Relations(claimed_and(2)),
             Feature::SettledRelations(claimed_and(0)),
@@ -86,9 +92,16 @@ impl Archive {
             Feature::SettledRelations(everything),
             Feature::Effect,
         ];
+        let small = (0..SMALL_SHELVES).map(|k| match k % 4 {
+            3 => Feature::Relations(claimed_and(1)),
+            _ => Feature::SettledRelations(claimed_and(2 + k % 2)),
+        });
 
         let shelf = |feature| Shelf { feature, numbers: FastMap::default(), cells: vec![] };
-        Archive { shelves: features.map(shelf).into(), rounds: system.rounds() }
+        Archive {
+            shelves: main.into_iter().chain(small).map(shelf).collect(),
+            rounds: system.rounds(),
+        }
     }
 
     pub(super) fn add(&mut self, point: &Rc<Point>, is_settled: bool, meter: &Meter) {
@@ -99,7 +112,8 @@ impl Archive {
         };
         let needed = self.shelves.iter().map(fields).fold(Fields::NONE, Fields::union);
         let relations = Relations::of(&point.locals, needed);
-        meter.spend(WORK_PER_RELATION * relations.all.len() as u64);
+        let factor = if is_settled { 2 } else { 1 };
+        meter.spend(factor * WORK_PER_RELATION * relations.all.len() as u64);
 
         for shelf in &mut self.shelves {
             match shelf.feature {
@@ -117,16 +131,35 @@ impl Archive {
 
     /// A point to continue from, unless there is none yet.
     pub(super) fn rare(&mut self, random: &mut Random) -> Option<Rc<Point>> {
-        let count = self.shelves.len();
-        let first = random.below(count);
-        let mut order = (first..count).chain(0..first);
-        let filled = order.find(|k| !self.shelves[*k].cells.is_empty())?;
-        let cells = &mut self.shelves[filled].cells;
+        let (shelf, number) =
+            if random.one_in(2) { self.rare_on_one(random) } else { self.rare_on_any(random) }?;
+        let cell = &mut self.shelves[shelf].cells[number];
+        cell.uses += 1;
+        Some(cell.lightest.clone())
+    }
 
-        let candidates = (0..CANDIDATES).map(|_| random.below(cells.len()));
-        let number = candidates.min_by_key(|number| cells[*number].commonness())?;
-        cells[number].uses += 1;
-        Some(cells[number].lightest.clone())
+    /// The positions of a main shelf, and of a cell on it.
+    fn rare_on_one(&self, random: &mut Random) -> Option<(usize, usize)> {
+        let first = random.below(MAIN_SHELVES);
+        let mut order = (first..MAIN_SHELVES).chain(0..first);
+        let shelf = order.find(|k| !self.shelves[*k].cells.is_empty())?;
+
+        let cells = &self.shelves[shelf].cells;
+        let candidates = (0..CANDIDATES.0).map(|_| random.below(cells.len()));
+        Some((shelf, candidates.min_by_key(|k| cells[*k].commonness(VISITS_PER_USE.0))?))
+    }
+
+    /// The same for any shelf. To be rare among few kinds means more.
+    fn rare_on_any(&self, random: &mut Random) -> Option<(usize, usize)> {
+        let candidates = (0..CANDIDATES.1).filter_map(|_| {
+            let shelf = random.below(self.shelves.len());
+            let count = self.shelves[shelf].cells.len();
+            (count > 0).then(|| (shelf, random.below(count)))
+        });
+        candidates.min_by_key(|(shelf, number)| {
+            let cells = &self.shelves[*shelf].cells;
+            cells[*number].commonness(VISITS_PER_USE.1) * cells.len().isqrt() as u64
+        })
     }
 }
 
@@ -151,8 +184,8 @@ impl Shelf {
 
 impl Cell {
     /// Heavy runs count as common, because their rounds cost more and are rarely cached.
-    fn commonness(&self) -> u64 {
-        (1 + self.uses + self.visits / VISITS_PER_USE) * (self.lightest.weight as u64 + 4)
+    fn commonness(&self, visits_per_use: u64) -> u64 {
+        (1 + self.uses + self.visits / visits_per_use) * (self.lightest.weight as u64 + 4)
     }
 }
 

@@ -20,7 +20,7 @@ use std::ops::Range;
 const LOSSES: &[usize] = &[2, 3, 4, 8, 16, 0, 0];
 const PARTITIONS: &[usize] = &[2, 4, 8, 16, 0, 0];
 const LATE_MESSAGES: &[usize] = &[4, 8, 16, 32, 0, 0];
-const RESTARTS: &[usize] = &[8, 16, 32, 64, 128, 0, 0, 0];
+const RESTARTS: &[usize] = &[8, 16, 16, 32, 64, 0, 0, 0];
 const COINS: &[usize] = &[2, 4, 8, 16, 32, 64, 0];
 const TIES: &[usize] = &[1, 1, 1, 4, 16, 0];
 /// For each kind, with three processes and one round in a phase.

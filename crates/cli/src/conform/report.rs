@@ -92,8 +92,7 @@ impl<'a> Report<'a> {
             }
         }
 
-        self.say(if untaken.is_empty() { "branches: all taken" } else { "branches not taken:" });
-        untaken.iter().for_each(|branch| self.say(&format!("  {branch}")));
+        self.branches("branches", untaken);
 
         let survivors = |wanted: Survival| {
             let all = suite.survivors.iter().filter(|(survival, _)| *survival == wanted);
@@ -129,13 +128,26 @@ impl<'a> Report<'a> {
         });
     }
 
-    pub fn samples(&mut self, tested: &Tested) {
+    /// `untaken` describes the branches that neither they nor the suite take.
+    pub fn samples(&mut self, tested: &Tested, untaken: &[String]) {
         let Tested { runs, processes, rounds } = tested;
         self.say(&match runs {
             0 => "tested: only the runs of the suite".into(),
             _ => format!("tested: the runs of the suite, and {tested}"),
         });
-        self.figures["samples"] = json!({ "runs": runs, "n": processes, "rounds": rounds });
+        if self.figures["suite"]["untaken"] != json!(untaken) {
+            self.branches("with these runs, branches", untaken);
+        }
+        self.figures["samples"] =
+            json!({ "runs": runs, "n": processes, "rounds": rounds, "untaken": untaken });
+    }
+
+    fn branches(&self, title: &str, untaken: &[String]) {
+        self.say(&format!(
+            "{title}{}",
+            if untaken.is_empty() { ": all taken" } else { " not taken:" }
+        ));
+        untaken.iter().for_each(|branch| self.say(&format!("  {branch}")));
     }
 
     pub fn written(&mut self, directory: &Path) {
@@ -168,8 +180,9 @@ impl<'a> Report<'a> {
             ));
         }
         self.say(&format!(
-            "these comparisons kill {killed} of {}",
-            counted(self.mutants, "mutant")
+            "these comparisons kill {killed} of {}{}",
+            counted(self.mutants, "mutant"),
+            if self.figures["samples"].is_null() { "" } else { " in the suite alone" }
         ));
 
         if undecided > 0 {

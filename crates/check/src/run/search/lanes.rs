@@ -57,6 +57,10 @@ impl Lanes {
         }
     }
 
+    pub(super) fn has_handlers(&self) -> bool {
+        self.has_handlers
+    }
+
     pub(super) fn spent(&self) -> u64 {
         self.spent.iter().sum()
     }

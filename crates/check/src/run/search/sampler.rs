@@ -22,7 +22,10 @@ const MAX_QUOTA: u64 = PER_SECOND / 2;
 
 /// The same for the guided sampler, which gets further with each second of an episode. Its memory
 /// is bounded.
-const GUIDED_QUOTAS: RangeInclusive<u64> = PER_SECOND / 20..=200 * PER_SECOND;
+const GUIDED_QUOTAS: RangeInclusive<u64> = PER_SECOND / 10..=300 * PER_SECOND;
+
+/// A search with more work has enough for the smallest sizes.
+const LONG_SEARCH: u64 = 60 * PER_SECOND;
 
 /// The rounds of its runs, or the phases if that is more.
 const GUIDED_LENGTHS: [(usize, usize); 3] = [(40, 8), (48, 12), (56, 16)];
@@ -109,19 +112,15 @@ impl Sampler {
             };
             let branching = if n < deep && !is_typical { usual + 2 } else { 3 * usual + 4 * focus };
             if has_handlers {
-                // Two more processes allow one more fault; one more rarely adds anything.
+                // Two more processes tolerate one more fault, and take far longer to sample.
                 let size = match n.checked_sub(deep) {
                     Some(0) => 32,
-                    _ if is_typical => 16,
-                    Some(2) => 16,
-                    Some(1) => {
-                        if roles.least() > 1 {
-                            16
-                        } else {
-                            3
-                        }
-                    }
-                    _ => u64::from(n > 1),
+                    _ if is_typical => 4 + 12 * u64::from(n > deep),
+                    Some(2) if search.work > LONG_SEARCH => 64,
+                    Some(2) => 12,
+                    Some(1) if roles.least() > 1 => 12,
+                    Some(1) => 2,
+                    _ => u64::from((2..deep).contains(&n)),
                 };
                 add(Style::Guided, size * if timeouts.is_empty() { 128 } else { 32 });
                 add(Style::Branching, usual);
@@ -224,7 +223,7 @@ impl Site {
             Style::Deviating(_) => self.planned.saturating_mul(4).max(2 * MIN_QUOTA),
             Style::Weighted => (self.planned / 8).clamp(MIN_QUOTA, MAX_WEIGHTED_QUOTA),
             Style::Steady => (self.planned / 16).clamp(2 * MIN_QUOTA, MAX_QUOTA),
-            Style::Guided => (2 * self.planned).clamp(*GUIDED_QUOTAS.start(), *GUIDED_QUOTAS.end()),
+            Style::Guided => (8 * self.planned).clamp(*GUIDED_QUOTAS.start(), *GUIDED_QUOTAS.end()),
             Style::Branching | Style::Enduring(_) => (self.planned / 2).clamp(MIN_QUOTA, MAX_QUOTA),
         }
     }

@@ -14,7 +14,7 @@ use super::pool::{Pool, Ticket, with_pool};
 use super::sampler::{MIN_QUOTA, Sample, Sampler};
 use super::track::{Extent, Track, tracks};
 use super::walks::{Episode, Style};
-use super::{End, Event, Origin, Search, guidance};
+use super::{End, Event, Origin, Search, Strategies, guidance};
 use crate::limits::{Cause, Signals};
 use crate::options::CheckError;
 use crate::run::batch::Batch;
@@ -84,6 +84,7 @@ impl<'a> Schedule<'a> {
         let tracks = tracks(batch, search)?;
         let is_fed = guidance::is_useful(batch) && !search.is_probe;
         let search = Search { samplers: if is_fed { search.samplers } else { 1 }, ..search };
+        let has_handlers = search.strategies == Strategies::All && guidance::has_handlers(batch);
         Ok(Schedule {
             batch,
             monitor,
@@ -92,7 +93,7 @@ impl<'a> Schedule<'a> {
             tracks,
             violations: vec![],
             origin: Origin::Bounds { phases: None },
-            lanes: Lanes::new(search.work, guidance::has_handlers(batch), search.samplers),
+            lanes: Lanes::new(search.work, has_handlers, search.samplers),
             pending: vec![],
             uses_all_lanes: false,
             end: End::Budget,
@@ -271,8 +272,8 @@ impl<'a> Schedule<'a> {
             Job::Sample(sample) => sample.quota,
         };
         // With handlers, a level without a cap may never end. All samples come before it.
-        let is_endless = matches!(job, Job::Level(Attempt { cap: None, .. }))
-            && guidance::has_handlers(self.batch);
+        let is_endless =
+            matches!(job, Job::Level(Attempt { cap: None, .. })) && self.lanes.has_handlers();
         let estimate = if is_endless { self.search.work } else { estimate.min(reserved) };
         let due = self.lanes.start(lane, estimate, reserved);
         self.pending.push(Pending { job, lane, ticket: pool.submit(job, estimate), due, reserved });
