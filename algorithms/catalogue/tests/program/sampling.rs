@@ -47,7 +47,7 @@ fn one_size_is_searched_and_the_seed_alone_selects_the_run() {
     };
 
     let first = run("--threads 1");
-    assert!(first.0.as_array().is_some_and(|rounds| rounds.len() <= 25), "{}", first.0);
+    assert!(first.0.as_array().is_some_and(|rounds| rounds.len() <= 12), "{}", first.0);
     assert_eq!(first, run("--threads 3 --seed 0"));
     assert_ne!(first, run("--seed 1"));
 }
