@@ -70,8 +70,20 @@ pub enum Error {
 
 impl Suite {
     /// Generates the suite, with at most `max_late` late messages in a run or as many as the
-    /// algorithm declares.
+    /// algorithm declares. `progress` gets the number of processes and of the runs so far.
     pub fn generate(
+        model: (&Model<'_>, &Subject),
+        mutants: &Mutants,
+        plan: &Plan,
+        max_late: Option<u8>,
+        progress: &dyn Fn(usize, usize),
+    ) -> Result<Suite, Error> {
+        let observer = Observer { progress, used_time: &|| 0.0 };
+        Suite::generate_observed(model, mutants, plan, max_late, observer)
+    }
+
+    /// The same, within the time of `observer`.
+    pub fn generate_observed(
         (model, subject): (&Model<'_>, &Subject),
         mutants: &Mutants,
         plan: &Plan,
@@ -117,9 +129,14 @@ impl Suite {
         });
         Ok(Suite { runs, extents, included, missing, survivors: survivors.collect() })
     }
+
+    /// Makes the calls of every test on `machine`, which may record its branches.
+    pub fn repeat_calls(&self, model: &Model<'_>, machine: &dyn Machine) {
+        self.runs.iter().for_each(|run| repeat_calls(model, run, machine));
+    }
 }
 
-/// Makes the calls of every test of `run` on `machine`, which may record its branches.
+/// [`Suite::repeat_calls`] for one run.
 pub fn repeat_calls(model: &Model<'_>, run: &Run, machine: &dyn Machine) {
     for case in Case::all(model, run).into_iter().flatten() {
         case.script.play(machine).for_each(drop);
