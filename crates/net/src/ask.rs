@@ -107,5 +107,55 @@ fn send(
 ) -> io::Result<Box<dyn Read + Send>> {
     stream.write_all(question)?;
     stream.flush()?;
-    Ok(Box::new(stream))
+    Ok(Box::new(Resuming(stream)))
+}
+
+/// Repeats interrupted reads. Linux interrupts a read with a time-out when the process is stopped
+/// and continued, or gets a signal that it handles.
+struct Resuming<R>(R);
+
+impl<R: Read> Read for Resuming<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        loop {
+            match self.0.read(buffer) {
+                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                result => return result,
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Its reads have these results, from the last one back.
+    struct Scripted(Vec<io::Result<usize>>);
+
+    impl Read for Scripted {
+        fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
+            self.0.pop().unwrap_or(Ok(0))
+        }
+    }
+
+    impl Write for Scripted {
+        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+            Ok(bytes.len())
+        }
+
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn an_interrupted_read_is_repeated_and_a_time_out_is_not() {
+        let failure = |kind: io::ErrorKind| Err(kind.into());
+        let results =
+            vec![failure(io::ErrorKind::WouldBlock), Ok(1), failure(io::ErrorKind::Interrupted)];
+        let mut stream = send(Scripted(results), b"question").unwrap();
+
+        assert_eq!(stream.read(&mut [0]).unwrap(), 1);
+        assert_eq!(stream.read(&mut [0]).unwrap_err().kind(), io::ErrorKind::WouldBlock);
+    }
 }
