@@ -128,9 +128,12 @@ fn members_that_differ_in_overflow_checks_follow_the_proposer_or_stop() {
     let checked = checked.wait().unwrap();
     // Verdicts begin when all members know each other's release.
     wait_until("all are known", || checked.status().health.formats() == Formats::Final);
+    // A replica that has never been ready cannot tell that a command is new, so it undoes none.
+    wait_until("all are ready", || wrapping.iter().all(|log| log.status().health.is_ready));
     assert_eq!(checked.propose(0).wait(), Ok(100));
 
-    assert!(matches!(checked.propose(200).wait(), Err(Error::Panicked(_))));
+    let answer = checked.propose(200).wait();
+    assert!(matches!(answer, Err(Error::Panicked(_))), "{answer:?}");
     assert_eq!(wrapping[0].read(|sum| sum.0).wait(), Ok(100));
 
     assert_eq!(wrapping[0].propose(200).wait(), Ok(44));

@@ -10,6 +10,7 @@ use crate::cluster::{
 use heardof_linear::broken;
 use heardof_log::admin;
 use heardof_net::reserve_addresses;
+use heardof_test_support::wait_until;
 use std::io::{BufRead, Read, Write};
 use std::net::SocketAddr;
 use std::process::{Command, Stdio};
@@ -149,10 +150,13 @@ fn replicas_join_and_leave_while_clients_go_on() {
             assert!(answers.is_some_and(|answer| answer.starts_with(':')), "the new one answers");
             println!("{} replicas after {} ms", 4 + k, begun.elapsed().as_millis());
         }
-        assert_eq!(
-            admin::members(&admin::Access::default(), first).expect("it answers").list.len(),
-            5
-        );
+
+        // A joiner serves clients before it votes, and a replica may learn of a change late.
+        assert!(new[2..].iter().all(|address| takes_part(*address)), "the new ones take part");
+        wait_until("there are five members", || {
+            admin::members(&admin::Access::default(), first).expect("it answers").list.len() == 5
+        });
+
         // The first to go is the one that leads.
         for gone in [0, 2] {
             let begun = now();
