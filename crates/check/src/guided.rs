@@ -1,7 +1,7 @@
 //! Samples long runs on the plain round, and continues them from states of a rare kind.
 //!
 //! Each run draws its own `rates` of losses, requests and restarts, so many runs are calm enough to
-//! make progress. The `archive` keeps a light run to each kind of state, and `shrink` makes a
+//! make progress. The `archive` keeps runs to each kind of state, and `shrink` makes a
 //! violation short. A round costs at most one `update` for each process, however many outcomes it
 //! has.
 //!
@@ -9,14 +9,17 @@
 //! election changes how the logs relate, and so gives later runs a state to continue from.
 
 mod archive;
+mod backlog;
 mod claims;
 mod digest;
 mod local;
 mod point;
+mod quantities;
 mod rates;
 mod replay;
 mod shrink;
 mod system;
+mod tallies;
 mod turn;
 mod variety;
 
@@ -36,13 +39,20 @@ use system::{Step, System, Violated};
 use turn::Turn;
 
 /// The rounds that a run adds, or the phases if that is more.
-const STRETCHES: [(usize, usize); 4] = [(2, 1), (4, 1), (8, 2), (12, 3)];
+const STRETCHES: [(usize, usize); 8] =
+    [(1, 1), (2, 1), (2, 1), (3, 1), (4, 1), (4, 1), (6, 2), (10, 3)];
+
+/// The same for a calm run.
+const CALM_STRETCH: (usize, usize) = (8, 2);
+
+/// So many of eight runs are calm.
+const CALM_EIGHTHS: usize = 3;
 
 /// A run ends after so many rounds that change no state.
 const MAX_IDLE_ROUNDS: usize = 24;
 
 /// One of so many runs begins in a first state.
-const FROM_START: usize = 8;
+const FROM_START: usize = 64;
 
 /// One of so many runs is as long as it may be. A growing log makes no new kind of state, so short
 /// runs would never fill one.
@@ -53,6 +63,13 @@ const PROPOSALS: usize = 4;
 
 /// Draws the inputs of a run.
 pub(crate) type Inputs<'i> = &'i dyn Fn(&mut Random) -> Vec<Datum>;
+
+/// Which rates a run draws.
+#[derive(Clone, Copy, PartialEq)]
+enum Faults {
+    Random,
+    Calm,
+}
 
 /// The runs of one system.
 pub(crate) struct Guide<'a> {
@@ -121,10 +138,11 @@ impl<'a> Guide<'a> {
         inputs: Inputs<'_>,
         random: &mut Random,
     ) -> Option<Result<Rc<Point>, Violated>> {
-        let known = self.archive.rare(random).filter(|_| !random.one_in(FROM_START));
+        let meter = self.system.setup.meter;
+        let known = self.archive.rare(meter, random).filter(|_| !random.one_in(FROM_START));
         let start = known.or_else(|| self.system.start(inputs(random)))?;
         Some(match random.one_in(TO_HORIZON) {
-            true => self.extend_to(start, self.horizon, random),
+            true => self.extend_to(start, self.horizon, Faults::Random, random),
             false => self.extend(start, self.horizon, random),
         })
     }
@@ -136,9 +154,12 @@ impl<'a> Guide<'a> {
         horizon: usize,
         random: &mut Random,
     ) -> Result<Rc<Point>, Violated> {
-        let (rounds, phases) = *random.pick(&STRETCHES);
+        let (faults, (rounds, phases)) = match random.below(8) < CALM_EIGHTHS {
+            true => (Faults::Calm, CALM_STRETCH),
+            false => (Faults::Random, *random.pick(&STRETCHES)),
+        };
         let end = horizon.min(start.depth + rounds.max(phases * self.system.rounds()));
-        self.extend_to(start, end, random)
+        self.extend_to(start, end, faults, random)
     }
 
     /// Continues a run with new rates, until it has `end` rounds or a violation.
@@ -146,21 +167,22 @@ impl<'a> Guide<'a> {
         &mut self,
         mut at: Rc<Point>,
         end: usize,
+        faults: Faults,
         random: &mut Random,
     ) -> Result<Rc<Point>, Violated> {
         let Guide { system, archive, .. } = self;
-        let mut rates = Rates::new(&self.events, at.depth > 0, random);
+        let mut rates = match faults {
+            Faults::Random => Rates::new(&self.events, at.depth > 0, random),
+            Faults::Calm => Rates::calm(&self.events, random),
+        };
         system.setup.meter.spend(work::CALL);
 
         let mut idle_rounds = 0;
         let mut is_counted = false;
         while at.depth < end && idle_rounds < MAX_IDLE_ROUNDS {
-            let mut proposals = (1..=PROPOSALS).map(|attempt| {
-                let mut chosen = rates.propose(&at, random);
-                chosen.iter_mut().filter(|_| attempt == PROPOSALS).for_each(Turn::remove_faults);
-                system.step(&at, chosen)
-            });
-            let step = proposals.find(|step| !matches!(step, Step::Excluded));
+            let is_quiet = faults == Faults::Calm && system.rounds() == 1 && system.is_settled(&at);
+            let prompted = is_quiet.then(|| prompted_step(system, &mut rates, &at, random));
+            let step = prompted.flatten().or_else(|| random_step(system, &mut rates, &at, random));
             self.runs += u64::from(step.is_some() && !std::mem::replace(&mut is_counted, true));
 
             match step {
@@ -179,4 +201,34 @@ impl<'a> Guide<'a> {
         }
         Ok(at)
     }
+}
+
+/// A round with one request that has an effect, if the drawn kind has such a request.
+fn prompted_step(
+    system: &mut System<'_>,
+    rates: &mut Rates<'_>,
+    at: &Rc<Point>,
+    random: &mut Random,
+) -> Option<Step> {
+    let mut steps = rates.prompts(at, random).into_iter().map(|chosen| system.step(at, chosen));
+    steps.find(|step| match step {
+        Step::To(next) => !next.has_states_of(at),
+        Step::Violates(_) => true,
+        Step::Excluded => false,
+    })
+}
+
+/// A round that the assumptions admit, if one of a few proposals is that.
+fn random_step(
+    system: &mut System<'_>,
+    rates: &mut Rates<'_>,
+    at: &Rc<Point>,
+    random: &mut Random,
+) -> Option<Step> {
+    let mut proposals = (1..=PROPOSALS).map(|attempt| {
+        let mut chosen = rates.propose(at, random);
+        chosen.iter_mut().filter(|_| attempt == PROPOSALS).for_each(Turn::remove_faults);
+        system.step(at, chosen)
+    });
+    proposals.find(|step| !matches!(step, Step::Excluded))
 }

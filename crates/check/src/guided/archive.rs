@@ -1,8 +1,9 @@
-//! Keeps the lightest run to each kind of state, and offers those of rare kinds.
+//! Keeps runs to each kind of state, and offers those of rare kinds.
 //!
 //! The kind of a state is how its processes relate, pair by pair, in some of their fields. No choice
 //! of fields suits all algorithms, so an archive has several shelves with different ones. Some hold
-//! only states without messages in flight, of which there are far fewer kinds.
+//! only states without messages in flight, of which there are far fewer kinds. One more shelf has
+//! the [tallies](super::tallies).
 //!
 //! Example: "two logs are equal, and a third is longer but does not extend them" is one kind.
 //!
@@ -12,11 +13,14 @@
 use super::digest::{Digest, relation};
 use super::local::Local;
 use super::point::Point;
+use super::quantities::Layout;
 use super::system::System;
+use super::tallies::Tallies;
 use crate::footprint::Fields;
 use crate::hash::FastMap;
 use crate::walk::Random;
 use crate::work::Meter;
+use heardof_core::Sort;
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::adversary::is_hidden;
 use heardof_core::typed::{Expr, Node};
@@ -25,11 +29,19 @@ use std::rc::Rc;
 /// The most kinds on a shelf. Each keeps the states of a run, so this bounds the memory.
 const MAX_KINDS: usize = 1 << 13;
 
-/// A run continues from the rarest of so many kinds: of one shelf, or of all.
-const CANDIDATES: (usize, usize) = (8, 32);
+/// A run continues from the rarest of so many kinds: of one shelf, of all, or of the tallies.
+const CANDIDATES_OF_ONE: usize = 32;
+const CANDIDATES_OF_ALL: usize = 256;
+const CANDIDATE_TALLIES: [usize; 3] = [256, 512, 1024];
 
-/// So many states of a kind count as much as one run that continues from it, in these two cases.
-const VISITS_PER_USE: (u64, u64) = (16, 4);
+/// So many states of a kind count as much as one run that continues from it.
+const VISITS_PER_USE: u64 = 4;
+
+/// A run with this weight counts as twice as common as an empty one.
+const HEAVY: u64 = 64;
+
+/// A recent run is kept if it is at most so much heavier than the lightest.
+const SLACK: usize = 12;
 
 /// The shelves that come first, and that get runs of their own.
 const MAIN_SHELVES: usize = 7;
@@ -40,8 +52,13 @@ const SMALL_SHELVES: usize = 16;
 /// The work for comparing one field of two processes.
 const WORK_PER_RELATION: u64 = 30;
 
+/// The work for comparing the candidates of one run.
+const WORK_PER_SELECTION: u64 = 5_000;
+
 pub(super) struct Archive {
-    shelves: Vec<Shelf>,
+    shelves: Vec<(Feature, Shelf)>,
+    tallies: Tallies,
+    tally_shelf: Shelf,
     rounds: usize,
 }
 
@@ -56,14 +73,18 @@ enum Feature {
     Effect,
 }
 
+#[derive(Default)]
 struct Shelf {
-    feature: Feature,
     numbers: FastMap<Digest, usize>,
     cells: Vec<Cell>,
 }
 
 struct Cell {
     lightest: Rc<Point>,
+    /// That of `lightest`.
+    weight: usize,
+    /// It varies in what the kind ignores, such as earlier restarts.
+    recent: Rc<Point>,
     /// How many states had this kind.
     visits: u64,
     /// How many runs have continued from it.
@@ -97,15 +118,24 @@ impl Archive {
             _ => Feature::SettledRelations(claimed_and(2 + k % 2)),
         });
 
-        let shelf = |feature| Shelf { feature, numbers: FastMap::default(), cells: vec![] };
+        let others = own.iter().filter(|k| !claimed.contains(k) && !is_outbox(system, **k));
+        let layout = Layout::new(claimed.iter().chain(others).map(|k| (*k, &all[*k].sort)));
+        let extension = system.locals.extension.as_ref();
         Archive {
-            shelves: main.into_iter().chain(small).map(shelf).collect(),
+            shelves: main.into_iter().chain(small).map(|it| (it, Shelf::default())).collect(),
+            tallies: Tallies::new(layout, extension.is_some_and(|it| it.has_late_messages())),
+            tally_shelf: Shelf::default(),
             rounds: system.rounds(),
         }
     }
 
     pub(super) fn add(&mut self, point: &Rc<Point>, is_settled: bool, meter: &Meter) {
-        let fields = |shelf: &Shelf| match shelf.feature {
+        let place = point.depth % self.rounds;
+        for tally in self.tallies.of(point, meter) {
+            self.tally_shelf.visit(tally.and(place), point);
+        }
+
+        let fields = |(feature, _): &(Feature, Shelf)| match *feature {
             Feature::SettledRelations(fields) if is_settled => fields,
             Feature::Relations(fields) => fields,
             Feature::SettledRelations(_) | Feature::Effect => Fields::NONE,
@@ -115,11 +145,11 @@ impl Archive {
         let factor = if is_settled { 2 } else { 1 };
         meter.spend(factor * WORK_PER_RELATION * relations.all.len() as u64);
 
-        for shelf in &mut self.shelves {
-            match shelf.feature {
+        for (feature, shelf) in &mut self.shelves {
+            match *feature {
                 Feature::SettledRelations(_) if !is_settled => {}
                 Feature::Relations(fields) | Feature::SettledRelations(fields) => {
-                    shelf.visit(relations.kind(fields).and(point.depth % self.rounds), point);
+                    shelf.visit(relations.kind(fields).and(place), point);
                 }
                 Feature::Effect => {
                     let effects = point.edge.iter().flat_map(|edge| &edge.effects);
@@ -130,36 +160,32 @@ impl Archive {
     }
 
     /// A point to continue from, unless there is none yet.
-    pub(super) fn rare(&mut self, random: &mut Random) -> Option<Rc<Point>> {
-        let (shelf, number) =
-            if random.one_in(2) { self.rare_on_one(random) } else { self.rare_on_any(random) }?;
-        let cell = &mut self.shelves[shelf].cells[number];
+    pub(super) fn rare(&mut self, meter: &Meter, random: &mut Random) -> Option<Rc<Point>> {
+        meter.spend(WORK_PER_SELECTION);
+        let cell = if random.one_in(2) && !self.tally_shelf.cells.is_empty() {
+            self.tally_shelf.rare(*random.pick(&CANDIDATE_TALLIES), random)
+        } else if random.one_in(8) {
+            self.shelves[random.below(MAIN_SHELVES)].1.rare(CANDIDATES_OF_ONE, random)
+        } else {
+            self.rare_on_any(random)
+        }?;
+
         cell.uses += 1;
-        Some(cell.lightest.clone())
+        Some(if random.one_in(4) { &cell.lightest } else { &cell.recent }.clone())
     }
 
-    /// The positions of a main shelf, and of a cell on it.
-    fn rare_on_one(&self, random: &mut Random) -> Option<(usize, usize)> {
-        let first = random.below(MAIN_SHELVES);
-        let mut order = (first..MAIN_SHELVES).chain(0..first);
-        let shelf = order.find(|k| !self.shelves[*k].cells.is_empty())?;
-
-        let cells = &self.shelves[shelf].cells;
-        let candidates = (0..CANDIDATES.0).map(|_| random.below(cells.len()));
-        Some((shelf, candidates.min_by_key(|k| cells[*k].commonness(VISITS_PER_USE.0))?))
-    }
-
-    /// The same for any shelf. To be rare among few kinds means more.
-    fn rare_on_any(&self, random: &mut Random) -> Option<(usize, usize)> {
-        let candidates = (0..CANDIDATES.1).filter_map(|_| {
+    /// To be rare among few kinds means more.
+    fn rare_on_any(&mut self, random: &mut Random) -> Option<&mut Cell> {
+        let candidates = (0..CANDIDATES_OF_ALL).filter_map(|_| {
             let shelf = random.below(self.shelves.len());
-            let count = self.shelves[shelf].cells.len();
+            let count = self.shelves[shelf].1.cells.len();
             (count > 0).then(|| (shelf, random.below(count)))
         });
-        candidates.min_by_key(|(shelf, number)| {
-            let cells = &self.shelves[*shelf].cells;
-            cells[*number].commonness(VISITS_PER_USE.1) * cells.len().isqrt() as u64
-        })
+        let (shelf, number) = candidates.min_by_key(|(shelf, number)| {
+            let cells = &self.shelves[*shelf].1.cells;
+            cells[*number].commonness() * cells.len().isqrt() as u64
+        })?;
+        Some(&mut self.shelves[shelf].1.cells[number])
     }
 }
 
@@ -168,24 +194,42 @@ impl Shelf {
         let Some(number) = self.numbers.get(&kind) else {
             if self.cells.len() < MAX_KINDS {
                 self.numbers.insert(kind, self.cells.len());
-                self.cells.push(Cell { lightest: point.clone(), visits: 0, uses: 0 });
+                self.cells.push(Cell::new(point));
             }
             return;
         };
 
         let cell = &mut self.cells[*number];
-        if point.weight < cell.lightest.weight {
+        if point.weight < cell.weight {
             cell.lightest = point.clone();
-        } else {
-            cell.visits += 1;
+            cell.weight = point.weight;
+            return;
         }
+
+        cell.visits += 1;
+        if cell.visits.is_multiple_of(VISITS_PER_USE) && point.weight <= cell.weight + SLACK {
+            cell.recent = point.clone();
+        }
+    }
+
+    /// The rarest of so many random cells.
+    fn rare(&mut self, candidates: usize, random: &mut Random) -> Option<&mut Cell> {
+        let count = self.cells.len();
+        let candidates = (0..candidates.min(4 * count)).map(|_| random.below(count));
+        let rarest = candidates.min_by_key(|k| self.cells[*k].commonness())?;
+        Some(&mut self.cells[rarest])
     }
 }
 
 impl Cell {
-    /// Heavy runs count as common, because their rounds cost more and are rarely cached.
-    fn commonness(&self, visits_per_use: u64) -> u64 {
-        (1 + self.uses + self.visits / visits_per_use) * (self.lightest.weight as u64 + 4)
+    fn new(point: &Rc<Point>) -> Cell {
+        let weight = point.weight;
+        Cell { lightest: point.clone(), weight, recent: point.clone(), visits: 0, uses: 0 }
+    }
+
+    /// Heavy runs count as more common, because their rounds cost more and are rarely cached.
+    fn commonness(&self) -> u64 {
+        (1 + self.uses + self.visits / VISITS_PER_USE) * (self.weight as u64 + HEAVY)
     }
 }
 
@@ -227,4 +271,11 @@ fn is_claimed(system: &System<'_>, field: &str) -> bool {
     let properties = typed.specs.iter().filter(|spec| spec.kind == SpecKind::Property);
     let reads = |e: &Expr| matches!(&e.node, Node::Field(_, member) if member.name == field);
     typed.reachable(properties.map(|spec| &spec.function)).iter().any(|body| body.any(&reads))
+}
+
+/// Whether the field with this index is a collection that a handler fills for `send`.
+fn is_outbox(system: &System<'_>, field: usize) -> bool {
+    let sort = &system.setup.machine.algorithm().fields[field].sort;
+    matches!(sort.as_btree().unwrap_or(sort), Sort::Map(..) | Sort::Set(_))
+        && matches!(system.setup.dependences, [round] if round.send.fields.contains(field))
 }

@@ -52,7 +52,9 @@ impl Hasher for Digest {
 
     #[inline]
     fn write_u64(&mut self, word: u64) {
-        self.0 = Coin::scramble(self.0.wrapping_add(1).rotate_left(17) ^ word);
+        // One folded multiplication, with digits of pi and of the golden ratio.
+        let product = u128::from(self.0 ^ word ^ 0x243f_6a88_85a3_08d3) * 0x9e37_79b9_7f4a_7c15;
+        self.0 = product as u64 ^ (product >> 64) as u64;
     }
 
     fn finish(&self) -> u64 {

@@ -3,6 +3,9 @@
 //! With one rate for all, a run is either too calm for any fault or too noisy for any progress.
 //! Requests are rare in most runs, because each one makes the states larger.
 //!
+//! Some runs are *calm*: a majority has no faults, and gets a request whenever it has nothing to do.
+//! That is how a damaged state becomes a violation, for example by an election and a commit.
+//!
 //! Example: one run has many time-outs and no loss, and the next a lasting partition and no restart.
 //!
 //! Source: A. Groce, C. Zhang, E. Eide, Y. Chen, J. Regehr: Swarm testing. ISSTA 2012.
@@ -66,6 +69,8 @@ pub(super) struct Rates<'e> {
     /// One for each kind.
     requests: Vec<Rate>,
     partition: Partition,
+    /// The processes that a calm run prompts; none in other runs.
+    majority: Vec<Pid>,
 }
 
 impl Events {
@@ -133,7 +138,45 @@ impl<'e> Rates<'e> {
             ties: rate(events.has_ties, TIES),
             requests,
             partition,
+            majority: vec![],
         }
+    }
+
+    /// No faults, except that a minority is cut off.
+    pub(super) fn calm(events: &'e Events, random: &mut Random) -> Rates<'e> {
+        let most = (events.n - 1) / 2;
+        let size = if random.one_in(3) { random.below(most + 1) } else { most };
+        let mut majority = Vec::from_iter(Pid::all(events.n));
+        let minority = (0..size).map(|_| majority.swap_remove(random.below(majority.len())));
+        let minority = minority.map(|p| 1 << p.index()).sum::<u64>();
+
+        let mut rates = Rates::new(events, true, random);
+        [rates.loss, rates.late, rates.restart, rates.change] = [Rate(0); 4];
+        if events.rounds == 1 && random.one_in(2) {
+            rates.requests.fill(Rate(0));
+        }
+        Rates { partition: Partition([minority, !minority]), majority, ..rates }
+    }
+
+    /// In a calm run: candidates for the next round, each with one request of the same kind. Most
+    /// kinds have an effect at few processes, such as a command at the leader.
+    pub(super) fn prompts(&mut self, at: &Point, random: &mut Random) -> Vec<Move> {
+        if self.majority.is_empty() || self.events.kinds.is_empty() {
+            return vec![];
+        }
+
+        let kind = random.pick(&self.events.kinds);
+        let mut usual = self.propose(at, random);
+        usual.iter_mut().for_each(|turn| turn.request = None);
+
+        let first = random.below(self.majority.len());
+        self.majority.rotate_left(first);
+        let prompt = |p: &Pid| {
+            let mut chosen = usual.clone();
+            chosen[p.index()].request = Some(kind.start + random.below(kind.len()));
+            chosen
+        };
+        self.majority.iter().map(prompt).collect()
     }
 
     /// The next round.

@@ -37,7 +37,7 @@ pub(super) fn shortened(guide: &mut Guide<'_>, found: Violated, random: &mut Ran
     let mut until = meter.spent() + PATIENCE;
     while meter.spent() < until.min(end) {
         let own = random.pick(&best.path).clone();
-        let other = guide.archive.rare(random).filter(|_| random.one_in(4));
+        let other = guide.archive.rare(meter, random).filter(|_| random.one_in(4));
 
         if let Err(found) = guide.extend(other.unwrap_or(own), best.moves.len() - 1, random) {
             best = Trail::new(found);

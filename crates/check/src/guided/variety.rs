@@ -7,7 +7,7 @@
 
 use super::digest::{Digest, variant};
 use super::point::{Edge, Point};
-use super::{Guide, Inputs, replay};
+use super::{Faults, Guide, Inputs, replay};
 use crate::hash::FastMap;
 use crate::walk::Random;
 use crate::work::PER_SECOND;
@@ -43,7 +43,8 @@ impl Variety {
     ) -> Option<Run> {
         let last = if random.one_in(UNSELECTED) {
             let start = guide.system.start(inputs(random))?;
-            guide.extend_to(start, guide.horizon, random).unwrap_or_else(|found| found.last)
+            let result = guide.extend_to(start, guide.horizon, Faults::Random, random);
+            result.unwrap_or_else(|found| found.last)
         } else {
             self.best_candidate(guide, inputs, random)?
         };

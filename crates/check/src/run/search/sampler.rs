@@ -20,15 +20,15 @@ use std::ops::RangeInclusive;
 pub(super) const MIN_QUOTA: u64 = PER_SECOND / 100;
 const MAX_QUOTA: u64 = PER_SECOND / 2;
 
-/// The same for the guided sampler, which gets further with each second of an episode. Its memory
-/// is bounded.
-const GUIDED_QUOTAS: RangeInclusive<u64> = PER_SECOND / 10..=300 * PER_SECOND;
+/// The same for the guided sampler, which gets further with each second of an episode until its
+/// archive is full.
+const GUIDED_QUOTAS: RangeInclusive<u64> = PER_SECOND / 10..=30 * PER_SECOND;
 
 /// A search with more work has enough for the smallest sizes.
 const LONG_SEARCH: u64 = 60 * PER_SECOND;
 
 /// The rounds of its runs, or the phases if that is more.
-const GUIDED_LENGTHS: [(usize, usize); 3] = [(40, 8), (48, 12), (56, 16)];
+const GUIDED_LENGTHS: [(usize, usize); 3] = [(56, 8), (60, 12), (64, 16)];
 
 /// The most work for one value of the weights.
 const MAX_WEIGHTED_QUOTA: u64 = PER_SECOND / 50;
