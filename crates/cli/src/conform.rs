@@ -55,7 +55,7 @@ pub fn conform(registry: &Registry, args: &args::Conform) -> Result<Verdict, Fai
         report.written(directory);
     }
     if let Some(program) = program {
-        job.test(&runs, program, &mut report)?;
+        job.test(&runs, program, start, &mut report)?;
     }
     Ok(report.finish(start.elapsed()))
 }
@@ -182,6 +182,7 @@ impl Job<'_> {
         self,
         runs: &[Run],
         mut program: Program,
+        start: Instant,
         report: &mut Report<'_>,
     ) -> Result<(), Failure> {
         let coins = if self.args.own_coins { Coins::Own } else { Coins::Given };
@@ -197,7 +198,10 @@ impl Job<'_> {
         result.map_err(|error| self.refusal(error))?;
 
         if tester.failures().is_empty() && self.args.scenarios.is_empty() {
-            self.test_samples(&mut tester, &mut program, report)?;
+            // A search that has overrun its half must leave the samples most of theirs.
+            let budget = self.args.budget;
+            let time = budget.saturating_sub(start.elapsed()).clamp(budget / 3, budget / 2);
+            self.test_samples(&mut tester, &mut program, time, report)?;
         }
 
         let [failed, others @ ..] = tester.failures() else {
@@ -215,11 +219,12 @@ impl Job<'_> {
         Ok(())
     }
 
-    /// Tests with sampled runs for half of the budget, or until one fails.
+    /// Tests with sampled runs for this time, or until one fails.
     fn test_samples(
         self,
         tester: &mut Tester<'_>,
         program: &mut Program,
+        time: Duration,
         report: &mut Report<'_>,
     ) -> Result<(), Failure> {
         let Job { entry, args, model, recorder, .. } = self;
@@ -238,7 +243,7 @@ impl Job<'_> {
                 }
                 bar.set_message(format!("{}: {tested}", entry.name));
             }
-            result.is_ok() && tester.failures().is_empty() && start.elapsed() < args.budget / 2
+            result.is_ok() && tester.failures().is_empty() && start.elapsed() < time
         });
         bar.finish_and_clear();
 

@@ -98,9 +98,11 @@ fn parameters(model: &Model<'_>, setup: &Setup) -> Result<Datum, Finding> {
     if let Some((name, text)) =
         setup.parameters.iter().find(|(name, _)| known.iter().all(|(known, _)| known != name))
     {
+        let names = Vec::from_iter(known.iter().map(|(name, _)| format!("`{name}`"))).join(", ");
+        let hint = if known.is_empty() { names } else { format!("; it has {names}") };
         return Err(Finding::inapplicable(
             format_args!("parameter {name} = {text}"),
-            "the algorithm has no such parameter",
+            format_args!("the algorithm has no such parameter{hint}"),
         ));
     }
     let read = |(name, sort): &(&str, &Sort)| {
