@@ -86,3 +86,23 @@ fn slots(value: &Datum, place: Option<Digest>) -> Vec<Slot> {
         _ => vec![],
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn answer(index: u64, is_success: bool) -> Datum {
+        let parts = vec![Datum::Nat(index), Datum::Bool(is_success)];
+        Datum::Variant(0, "Answer", &["index", "is_success"], parts.into())
+    }
+
+    #[test]
+    fn each_kind_of_message_in_a_batch_keeps_its_largest_number() {
+        let batch = Datum::sequence(vec![answer(4, true), answer(9, false), answer(2, true)]);
+        let mut known = vec![];
+        slots(&batch, None).into_iter().for_each(|slot| raise(&mut known, slot));
+
+        assert_eq!(known, [slots(&answer(4, true), None), slots(&answer(9, false), None)].concat());
+        assert_eq!(Vec::from_iter(known.iter().map(|(_, number)| *number)), [4, 9]);
+    }
+}

@@ -23,7 +23,7 @@ use std::rc::Rc;
 const MAX_NODES: u64 = 1 << 19;
 
 /// The work for a scalar or container of a result that is not cached.
-const WORK_PER_NODE: u64 = 600;
+const WORK_PER_NODE: u64 = 700;
 
 /// The work for a call that is not cached. Its values are new to the evaluator's own caches too.
 const WORK_PER_CALL: u64 = 4 * work::CALL;

@@ -23,7 +23,7 @@ const MAX_STATES: usize = 1 << 15;
 
 /// The work for the quantities of a state that is not cached, and for one tally.
 const WORK_PER_STATE: u64 = 4_000;
-const WORK_PER_TALLY: u64 = 14;
+const WORK_PER_TALLY: u64 = 18;
 
 /// A number in an old message may equal one of the receiver, exceed it by one, or by more.
 const MAX_EXCESS: u64 = 2;

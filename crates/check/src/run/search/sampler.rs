@@ -115,11 +115,12 @@ impl Sampler {
                 // Two more processes tolerate one more fault, and take far longer to sample.
                 let size = match n.checked_sub(deep) {
                     Some(0) => 32,
-                    _ if is_typical => 4 + 12 * u64::from(n > deep),
+                    // A controller or a client often comes on top of three replicas.
+                    Some(1) if roles.least() > 1 => 32,
                     Some(2) if search.work > LONG_SEARCH => 64,
-                    Some(2) => 12,
-                    Some(1) if roles.least() > 1 => 12,
-                    Some(1) => 2,
+                    Some(2) => 16,
+                    Some(_) if is_typical => 16,
+                    Some(1) => 1,
                     _ => u64::from((2..deep).contains(&n)),
                 };
                 add(Style::Guided, size * if timeouts.is_empty() { 128 } else { 32 });
