@@ -119,7 +119,9 @@ impl Suite {
         let mut runs = Vec::from_iter(needed.map(|(run, _)| run));
         runs.sort_by_key(|run| (run.frames().len(), run.extended().setup.n));
 
-        let declared = Element::declared(&*machine.typed_program()?, &sizes);
+        // A test has one process, so it has no history of clients. A limit may spare a role.
+        let mut declared = Element::declared(&*machine.typed_program()?, &sizes);
+        declared.retain(|it| !it.is_of_clients() && !matches!(it, Element::RestartOf(_)));
         let (included, missing) = declared.into_iter().partition(|it| goals.has_element(it));
 
         let alive = mutants.iter().enumerate().filter(|(k, _)| !goals.has(&Goal::Mutant(*k)));

@@ -179,6 +179,12 @@ fn the_report_names_what_is_not_covered() {
 }
 
 #[test]
+fn the_suite_of_an_object_needs_no_history_of_clients() {
+    let object = include_str!("../../../../testdata/verdicts/clients/followers_refuse.rs");
+    expect(&prepared("object", object), "conform model.rs -n 2 --budget 100ms", 0, "generated");
+}
+
+#[test]
 fn a_native_step_is_refused() {
     let here = prepared(
         "native",
