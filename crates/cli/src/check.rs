@@ -4,7 +4,7 @@ pub(crate) mod bounds;
 pub(crate) mod for_proof;
 mod late;
 mod requirements;
-mod search;
+pub mod search;
 mod short;
 pub(crate) mod watchdog;
 
@@ -189,7 +189,7 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
                 .chain(args.time_limit.map(|limit| format!("--time-limit {}", time(limit)))),
         );
         words.extend(args.seed.map(|seed| format!("--seed {seed}")));
-        let samplers = search::samplers(args);
+        let samplers = search::samplers(args.time_limit, args.threads);
         words.extend((samplers > 1).then(|| format!("--threads {samplers}")));
         None
     };

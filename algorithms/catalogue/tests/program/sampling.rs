@@ -52,6 +52,24 @@ fn one_size_is_searched_and_the_seed_alone_selects_the_run() {
     assert_ne!(first, run("--seed 1"));
 }
 
+#[test]
+#[ignore = "slow"]
+fn explore_saves_the_run_that_a_seed_has_found() {
+    let (_, result) = checked("raft_old_vote_bug.rs -n 3 --seed 1");
+    let rounds = result["violations"][0]["rounds"].as_array().expect("it has a run").len();
+
+    let here = folder("seeded-run");
+    std::fs::copy(handlers().join("raft_old_vote_bug.rs"), here.join("a.rs"))
+        .expect("it is copied");
+    let (code, printed) = run(&here, "explore a.rs --check -n 3 --seed 1 --save a.scenario", "");
+    assert_eq!(code, Some(0), "{printed}");
+
+    let saved = std::fs::read_to_string(here.join("a.scenario")).expect("it is written");
+    let last = saved.lines().rfind(|line| line.starts_with("phase "));
+    assert_eq!(last, Some(format!("phase {} Step", rounds - 1).as_str()), "{saved}");
+    assert_eq!(run(&here, "replay a.rs a.scenario", "").0, Some(1));
+}
+
 /// It reaches its last branch and its `#[sometimes]` only after 21 requests with two values.
 const DEEP: &str = "use heardof::prelude::*;
 #[derive(State)] #[requests(u8)] pub struct Node { pub log: Vec<u8>, pub is_full: bool }

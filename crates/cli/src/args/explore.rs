@@ -61,6 +61,12 @@ pub struct Explore {
     /// How many phases --check explores [default: as many as its search reaches]
     #[arg(long, value_parser = parse::count, value_name = "NUMBER", requires = "check")]
     pub phases: Option<usize>,
+    /// Selects the samples of --check, as in `check` [default: 0]
+    #[arg(long, value_name = "NUMBER", requires = "check", conflicts_with = "phases")]
+    pub seed: Option<u64>,
+    /// The threads of --check and --prove [default: as many as cores]
+    #[arg(long, value_parser = parse::count, value_name = "NUMBER", requires = "counterexample")]
+    pub threads: Option<usize>,
     /// Lets at most this many messages of the run arrive late, also in --check and in a search from
     /// the page. Unless the algorithm declares LATE_MESSAGES, only its properties are evaluated
     /// [default: as in the scenario; else none, or any number if it declares them]

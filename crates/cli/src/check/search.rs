@@ -30,8 +30,20 @@ pub fn is_requested(args: &args::Check, machine: &dyn Machine) -> bool {
 
 /// How many threads get a budget of their own. The result of a short search stays independent of
 /// the machine.
-pub fn samplers(args: &args::Check) -> usize {
-    if args.time_limit > Some(DEFAULT_BUDGET) { super::threads(args.threads) } else { 1 }
+pub fn samplers(time_limit: Option<Duration>, threads: Option<usize>) -> usize {
+    if time_limit > Some(DEFAULT_BUDGET) { super::threads(threads) } else { 1 }
+}
+
+/// The search that these flags select, in `check` and in `explore`.
+pub fn selected<'a>(
+    time_limit: Option<Duration>,
+    seed: Option<u64>,
+    threads: Option<usize>,
+) -> Search<'a> {
+    // The budget leaves a margin, so that usually the work ends the search and not the clock.
+    Search::new(time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3))
+        .with_seed(seed.unwrap_or(0))
+        .with_samplers(samplers(time_limit, threads))
 }
 
 /// The samples run on the second of two equal machines.
@@ -54,12 +66,8 @@ pub fn run(
         _ => {}
     };
     let on_progress = |news| bar.set_message(progress_text(name, news));
-    // The budget leaves a margin, so that usually the work ends the search and not the clock.
-    let search = Search::new(args.time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3))
-        .with_seed(args.seed.unwrap_or(0))
-        .with_samplers(samplers(args))
-        .sampling_on(sampled)
-        .on_event(&on_event);
+    let search =
+        selected(args.time_limit, args.seed, args.threads).sampling_on(sampled).on_event(&on_event);
     let search = if args.values.is_some() { search.with_fixed_values() } else { search };
     // A size that the user has named is finished, however long that takes.
     let time = args.time_limit.or(args.n.is_none().then_some(DEFAULT_DEADLINE));

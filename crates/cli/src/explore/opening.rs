@@ -4,15 +4,15 @@
 //! Example: `--check -n 3 --phases 5` runs the same check as `heardof check`, and opens its
 //! violation at the last round.
 
+use crate::check::search::selected;
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::check::{no_parameters, parameters, threads};
 use crate::registry::Entry;
 use crate::replay::{self, Judging};
 use crate::show::{program, spinner};
 use crate::{Failure, args, scenario};
-use heardof_check::run::search::DEFAULT_BUDGET;
 use heardof_check::scope::describe;
-use heardof_check::{CheckError, Monitor, Options, Progress, Search, Values, assess, search};
+use heardof_check::{CheckError, Monitor, Options, Progress, Values, assess, search};
 use heardof_core::Machine;
 use heardof_explorer::report::{caveat, first_to_open};
 use heardof_explorer::scenario::model::Model;
@@ -156,7 +156,7 @@ impl Opening<'_> {
             values: Values::Fixed(args.values),
             phases: args.phases,
             parameters: parameters(model.plain(), &args.parameters)?,
-            threads: threads(None),
+            threads: threads(args.threads),
             ..Options::default()
         };
         let on_progress = |Progress { n, done, total }| {
@@ -168,7 +168,7 @@ impl Opening<'_> {
         };
         let assessment = limits.enforce(|interrupt| {
             let monitor = Monitor::default().on_progress(&on_progress).interrupted_by(interrupt);
-            let budget = Search::new(args.time_limit.map_or(DEFAULT_BUDGET, |limit| limit / 4 * 3));
+            let budget = selected(args.time_limit, args.seed, args.threads);
             match args.phases {
                 Some(_) => assess(self.machine, &options, monitor),
                 None => search(self.machine, &options, budget, monitor)
@@ -225,7 +225,7 @@ impl Opening<'_> {
             solver: solver::locate(&Choice::Z3).map_err(failed)?,
             seed: 0,
             timeout,
-            threads: threads(None),
+            threads: threads(args.threads),
         };
         let mut problem = lower_machine(self.machine, timeout).problem;
         // A helper's contract and `ready` are about no state of the system. Liveness is opened only
