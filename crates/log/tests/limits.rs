@@ -30,7 +30,7 @@ fn proposals_wait_for_a_log_that_makes_progress_and_are_refused_by_one_that_does
 
 #[test]
 fn giving_up_on_open_frees_the_data_directory_and_the_ports() {
-    let configs = with_disks(2, &folder("abandoned"));
+    let configs = with_disks(2, &folder("abandoned-requests"));
     let abandoned = Log::<Counters>::open(configs[0].clone());
     let is_listening =
         || std::net::TcpStream::connect(configs[0].peer_addresses[0].to_string()).is_ok();

@@ -73,7 +73,7 @@ fn cluster_file(folder: &Path, name: &str, from: &str, to: &str) {
 
 #[test]
 fn unknown_names() {
-    let here = folder("names");
+    let here = folder("bad-names");
     refused(
         &here,
         "check one_thrd_rule",

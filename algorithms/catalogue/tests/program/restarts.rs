@@ -156,7 +156,7 @@ fn a_disk_that_cannot_be_written_is_named() {
 #[test]
 #[ignore = "slow"]
 fn a_process_on_a_full_disk_waits_for_room_even_if_it_crashes_there() {
-    let here = folder("full");
+    let here = folder("full-disk");
     cluster_file(&here, 5);
     let run = |id: usize| {
         format!("run last_voting --cluster cluster.toml --json --wait 60s --linger 5s --id {id}")

@@ -155,7 +155,7 @@ fn journals_that_reach_the_last_byte_are_replaced_by_a_snapshot() {
 #[test]
 #[ignore = "slow"]
 fn a_replica_starts_on_a_full_disk_and_waits_for_room() {
-    let Some(small) = Small::new("full", "40m") else { return };
+    let Some(small) = Small::new("full-at-start", "40m") else { return };
     let mut host = Host::start(&small.0);
     host.goes_on(0..100);
     drop(host);
