@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        steps: ["", "tools package site page"]
+        steps: ["", "tools docs outside package site page"]
     # Some tests mount file systems and create network namespaces.
     container:
       image: rust:1.95-bookworm

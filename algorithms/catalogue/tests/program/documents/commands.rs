@@ -59,7 +59,10 @@ fn is_skipped(line: &str) -> bool {
 /// How often a document that is not as shown is run again, by itself.
 const MOST_RUNS: usize = 5;
 
-/// Transcripts that only serve as tests. Only the deep tier runs the last.
+/// CI runs only these documents. The deep tier runs all, and the transcripts.
+const SAMPLE: [&str; 2] = ["README.md", "docs/book/src/tutorial.md"];
+
+/// Transcripts that only serve as tests.
 const TRANSCRIPTS: [&str; 2] = [
     "algorithms/catalogue/testdata/transcripts.txt",
     "algorithms/catalogue/testdata/kafka-transcript.txt",
@@ -68,8 +71,8 @@ const TRANSCRIPTS: [&str; 2] = [
 #[test]
 #[ignore = "slow"]
 fn documents_show_what_the_program_prints() {
-    let mut documents = documents();
-    documents.extend(TRANSCRIPTS.map(String::from).into_iter().take(by_tier(1, 2)));
+    let all = [documents(), TRANSCRIPTS.map(String::from).into()].concat();
+    let documents = by_tier(SAMPLE.map(String::from).into(), all);
 
     let failed: Vec<&String> = std::thread::scope(|scope| {
         let threads: Vec<_> = documents
