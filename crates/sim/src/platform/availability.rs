@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `cluster` | what a simulated world provides |
 //! | `episode` | the random schedule |
+//! | `links` | the shapes of broken links |
 //! | `present` | the present conditions, and the deadlines that follow from them |
 //! | `judge` | the clients, and what must hold for them |
 //! | `script` | the steps of each episode |
@@ -12,9 +13,10 @@
 mod cluster;
 mod episode;
 mod judge;
+mod links;
 mod present;
 mod script;
 
 pub use cluster::{Cluster, Death, Outcome, Routing};
-pub use episode::EVENTS;
-pub use script::run;
+pub use episode::{EVENTS, ODD_EVENTS};
+pub use script::{run, run_beside_odd_member};

@@ -139,6 +139,9 @@ pub struct Network {
     pub sent_bytes: u64,
     /// The hosts that neither send nor receive frames. Their connections work.
     blocked: Vec<usize>,
+    /// The senders and receivers between which nothing passes, and what their connections hold back.
+    broken: Vec<(usize, usize)>,
+    parked: Vec<(End, Packet)>,
     /// The hosts without power, each with the remote ends that do not know that they are broken.
     powerless: BTreeMap<usize, Vec<End>>,
     /// By sender and receiver.
@@ -229,6 +232,15 @@ impl Network {
         self.blocked = hosts.to_vec();
     }
 
+    /// Lets nothing pass from these senders to these receivers, and mends all other links. Their
+    /// connections stay open, and then deliver all that was sent meanwhile.
+    pub fn break_links(&mut self, ways: &[(usize, usize)]) {
+        self.broken = ways.to_vec();
+        for (to, packet) in std::mem::take(&mut self.parked) {
+            self.transmit(to, packet);
+        }
+    }
+
     /// From now on the host neither resets nor refuses a connection.
     pub(super) fn power_off(&mut self, host: usize) {
         self.powerless.entry(host).or_default();
@@ -242,7 +254,8 @@ impl Network {
     }
 
     pub fn send_frame(&mut self, (host, from): (usize, Pid), to: usize, frame: &[u8]) {
-        if self.blocked.contains(&host) || self.blocked.contains(&to) {
+        let is_blocked = self.blocked.contains(&host) || self.blocked.contains(&to);
+        if is_blocked || self.broken.contains(&(host, to)) {
             return;
         }
 
@@ -322,6 +335,10 @@ impl Network {
     fn transmit(&mut self, to: End, packet: Packet) {
         let mut at = self.now + MS / 50;
         if let (Some(sender), Some(receiver)) = (self.sockets[to ^ 1].host, self.sockets[to].host) {
+            if self.broken.contains(&(sender, receiver)) {
+                return self.parked.push((to, packet));
+            }
+
             let leaves = self.weather.blocked_until(self.now, sender, receiver).unwrap_or(self.now);
             let length = if let Packet::Bytes(_, bytes) = &packet { bytes.len() } else { 0 };
             // A lost packet is sent again.

@@ -2,6 +2,7 @@
 //! member has clients, and kills the leader a second later.
 
 use super::cluster::Death;
+use super::links::Shape;
 use crate::platform::resources::{SECOND, magnitude};
 use crate::platform::{MS, Random};
 use std::fmt;
@@ -29,6 +30,17 @@ pub const EVENTS: [&str; 20] = [
     "restarts",
     "judged medians",
     "samples of readiness without a majority",
+];
+
+/// The same for the runs beside an odd member.
+pub const ODD_EVENTS: [&str; 7] = [
+    "broken links",
+    "stars",
+    "flapping links",
+    "distant leaders",
+    "distant members",
+    "rare slow syncs",
+    "judged medians beside an odd member",
 ];
 
 /// Nanoseconds that are printed with a unit.
@@ -89,6 +101,21 @@ pub(super) enum Trouble {
         members: Vec<usize>,
         death: Death,
         lasts: Span,
+    },
+    BrokenLinks {
+        shape: Shape,
+        centre: Target,
+    },
+    FlappingLinks {
+        target: Target,
+        period: Span,
+    },
+    Distance {
+        target: Target,
+        round_trip: Span,
+    },
+    RareSlowSyncs {
+        sync: Span,
     },
 }
 
@@ -178,6 +205,21 @@ impl Trouble {
         }
     }
 
+    fn draw_odd(random: &mut Random, n: usize) -> Trouble {
+        let target = Target::draw(random, n);
+        let mut span = |least, most| Span(magnitude(random, least * MS, most * MS));
+        let period = span(100, 3000);
+        let round_trip = span(150, 600);
+        let sync = span(60, 500);
+
+        match random.below(10) {
+            0..=4 => Trouble::BrokenLinks { shape: Shape::draw(random), centre: target },
+            5..=7 => Trouble::Distance { target, round_trip },
+            8 => Trouble::FlappingLinks { target, period },
+            _ => Trouble::RareSlowSyncs { sync },
+        }
+    }
+
     /// About how long it lasts.
     fn duration(&self) -> u64 {
         match self {
@@ -190,6 +232,10 @@ impl Trouble {
             Trouble::SlowCommands { cost, times, .. } => times * cost.0,
             Trouble::Ramp { peak, hang, .. } => 5 * peak.0 + hang.map_or(0, |hang| hang.0),
             Trouble::SlowMember { sync, .. } => 20 * sync.0,
+            Trouble::BrokenLinks { .. }
+            | Trouble::FlappingLinks { .. }
+            | Trouble::Distance { .. }
+            | Trouble::RareSlowSyncs { .. } => 5 * SECOND,
         }
     }
 
@@ -209,6 +255,12 @@ impl Trouble {
             Trouble::SlowMember { .. } => "slow members",
             Trouble::BlockedPorts { .. } => "blocked peer ports",
             Trouble::LostMajority { .. } => "lost majorities",
+            Trouble::BrokenLinks { shape: Shape::Star, .. } => "stars",
+            Trouble::BrokenLinks { .. } => "broken links",
+            Trouble::FlappingLinks { .. } => "flapping links",
+            Trouble::Distance { target: Target::Leader, .. } => "distant leaders",
+            Trouble::Distance { .. } => "distant members",
+            Trouble::RareSlowSyncs { .. } => "rare slow syncs",
         }
     }
 
@@ -226,6 +278,11 @@ impl Trouble {
             Trouble::SlowMember { .. } => "slow-member",
             Trouble::BlockedPorts { .. } => "peer-ports-blocked",
             Trouble::LostMajority { .. } => "no-majority",
+            Trouble::BrokenLinks { shape: Shape::Star, .. } => "star",
+            Trouble::BrokenLinks { .. } => "partial",
+            Trouble::FlappingLinks { .. } => "flapping-link",
+            Trouble::Distance { .. } => "distant",
+            Trouble::RareSlowSyncs { .. } => "jitter",
         };
 
         match kill {
@@ -239,6 +296,18 @@ impl Trouble {
 impl Episode {
     pub(super) fn draw(random: &mut Random, n: usize) -> Episode {
         let trouble = Trouble::draw(random, n);
+        Episode::around(trouble, random, n)
+    }
+
+    pub(super) fn draw_odd(random: &mut Random, n: usize) -> Episode {
+        let trouble = Trouble::draw_odd(random, n);
+        let episode = Episode::around(trouble, random, n);
+
+        // Most bounds on the changes of the leader are tight only without a death.
+        Episode { kill: episode.kill.filter(|_| random.one_in(2)), ..episode }
+    }
+
+    fn around(trouble: Trouble, random: &mut Random, n: usize) -> Episode {
         let clients = match trouble {
             Trouble::Idle { .. } => 0,
             _ => random.pick(&[0, 0, 1, 2, n, n]),

@@ -19,6 +19,7 @@ pub(super) struct Member {
     pub(super) delays: Arc<Delays>,
     /// How long each sync takes.
     pub(super) sync: u64,
+    pub(super) round_trip: u64,
     pub(super) is_alive: bool,
     pub(super) is_port_blocked: bool,
     /// It has clients, or has to catch up. That lasts until it answers with a quick disk.
@@ -29,6 +30,8 @@ pub(super) struct Member {
 
 pub(super) struct Present {
     pub(super) members: Vec<Member>,
+    /// The senders and receivers between which nothing passes.
+    pub(super) broken: Vec<(usize, usize)>,
     pub(super) now: u64,
     /// When the schedule has last changed a condition.
     pub(super) changed_at: u64,
@@ -64,6 +67,7 @@ impl Present {
         let healthy = |member| Member {
             delays: cluster.delays(member),
             sync: 0,
+            round_trip: 0,
             is_alive: true,
             is_port_blocked: false,
             needs_lead: false,
@@ -72,6 +76,7 @@ impl Present {
 
         Present {
             members: (0..cluster.size()).map(healthy).collect(),
+            broken: vec![],
             now,
             changed_at: now,
             excused_until: now,
@@ -88,12 +93,36 @@ impl Present {
         (0..self.members.len()).filter(|member| self.members[*member].is_alive).collect()
     }
 
-    /// Whether the member exchanges frames with a majority. A stalled disk does not prevent that.
+    fn are_linked(&self, a: usize, b: usize) -> bool {
+        !self.broken.contains(&(a, b)) && !self.broken.contains(&(b, a))
+    }
+
+    /// The smallest groups that can serve this member: itself, and a majority around a member to
+    /// which it is linked. All of them are connected.
+    fn groups_for(&self, member: usize) -> impl Iterator<Item = impl Iterator<Item = &Member>> {
+        let n = self.members.len();
+        let listed = move |set: u32| (0..n).filter(move |k| set >> k & 1 == 1);
+        let has_hub = move |set: &u32| {
+            let is_hub = |hub| listed(set | 1 << member).all(|k| self.are_linked(hub, k));
+            listed(*set).any(is_hub)
+        };
+
+        (0..1_u32 << n)
+            .filter(|set| set.count_ones() as usize == self.majority())
+            .filter(has_hub)
+            .map(move |set| listed(set | 1 << member).map(|k| &self.members[k]))
+            .filter(|group| group.clone().all(Member::is_connected))
+    }
+
+    /// Whether the frames of the member reach a majority. A stalled disk does not prevent that.
     pub(super) fn reaches_majority(&self, member: usize) -> bool {
-        let takes_part =
-            |member: &&Member| member.is_connected() && member.delays.paused_until() <= self.now;
-        takes_part(&&self.members[member])
-            && self.members.iter().filter(takes_part).count() >= self.majority()
+        let is_awake = |member: &Member| member.delays.paused_until() <= self.now;
+        self.groups_for(member).any(|mut group| group.all(is_awake))
+    }
+
+    /// Whether the member is served without a distant one.
+    pub(super) fn is_served_nearby(&self, member: usize) -> bool {
+        self.groups_for(member).any(|mut group| group.all(|member| member.round_trip == 0))
     }
 
     /// Whether this member is slow, and even a quick majority may wait for it.
@@ -114,22 +143,17 @@ impl Present {
         let pacers = self.members.iter().filter(|member| self.sets_pace(member));
         let pace = pacers.map(|member| member.sync).max().unwrap_or(0);
 
-        let deadline_of = |set: u32| {
+        let deadlines = self.groups_for(member).map(|group| {
             let mut begins = earliest;
             let mut sync = pace;
-            for (_, member) in self.members.iter().enumerate().filter(|(k, _)| set >> k & 1 == 1) {
-                if !member.is_connected() {
-                    return None;
-                }
+            let mut round_trip = 0;
+            for member in group {
                 begins = begins.max(member.free_at());
                 sync = sync.max(member.sync);
+                round_trip = round_trip.max(member.round_trip);
             }
-            Some(begins + ANSWER_TIMEOUTS * self.timeout + LONGEST_STEPS * step(sync))
-        };
-
-        (0..1_u32 << self.members.len())
-            .filter(|set| set >> member & 1 == 1 && set.count_ones() as usize == self.majority())
-            .filter_map(deadline_of)
-            .min()
+            begins + ANSWER_TIMEOUTS * self.timeout + LONGEST_STEPS * (step(sync) + round_trip)
+        });
+        deadlines.min()
     }
 }

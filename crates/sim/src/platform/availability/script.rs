@@ -1,6 +1,8 @@
 //! The steps of each episode. For example, a stall holds up some disks, begins a write that meets
 //! them, and waits. After every episode, each member of a majority has to answer and to be ready.
 
+mod odd;
+
 use super::cluster::{Cluster, Death};
 use super::episode::{Disks, Episode, Kill, Moment, Span, Target, Trouble};
 use super::judge::{Command, Judge, READINESS_TIME, UNANSWERED_TIME};
@@ -34,7 +36,20 @@ pub fn run(cluster: &mut dyn Cluster, mut random: Random) {
     let n = cluster.size();
     let count = 1 + random.below(MAX_EPISODES);
     let episodes: Vec<Episode> = (0..count).map(|_| Episode::draw(&mut random, n)).collect();
+    play(cluster, random, episodes);
+}
 
+/// The same with broken links, a distant member or rare slow syncs. The members have to forward
+/// commands, and the network needs limits for each of them.
+pub fn run_beside_odd_member(cluster: &mut dyn Cluster, mut random: Random) {
+    let n = cluster.size();
+    let count = 1 + random.below(2);
+    let episodes = (0..count).map(|_| Episode::draw_odd(&mut random, n)).collect();
+    play(cluster, random, episodes);
+}
+
+fn play(cluster: &mut dyn Cluster, random: Random, episodes: Vec<Episode>) {
+    let n = cluster.size();
     let judge = Judge::new(cluster);
     let mut script = Script { judge, random, begun: vec![], planned: None, killed: None };
     let Err(panic) = catch_unwind(AssertUnwindSafe(|| script.play_all(episodes))) else { return };
@@ -182,6 +197,14 @@ impl Script<'_> {
                 let first = self.random.pick(&members);
                 self.restart(first);
             }
+            Trouble::BrokenLinks { shape, centre } => self.break_links(shape, self.resolve(centre)),
+            Trouble::FlappingLinks { target, period } => {
+                self.flap_links(self.resolve(target), period)
+            }
+            Trouble::Distance { target, round_trip } => {
+                self.move_away(self.resolve(target), round_trip)
+            }
+            Trouble::RareSlowSyncs { sync } => self.slow_down_rarely(sync),
         }
     }
 
