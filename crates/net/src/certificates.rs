@@ -98,7 +98,8 @@ impl Issuance {
     }
 
     /// Replaces the certificate and the key of every process. The authority and the signing keys
-    /// stay, so processes with old and new files accept each other.
+    /// stay, so processes with old and new files accept each other. Each file keeps its owner and its
+    /// mode.
     ///
     /// # Errors
     /// If the folder lacks the authority or its key, or a file cannot be written.
@@ -229,7 +230,30 @@ fn replace(path: &Path, text: &str, mode: u32) -> Result<(), NetError> {
     // It is there only after an interrupted renewal.
     let _ = fs::remove_file(&new);
     write(&new, text, mode)?;
-    fs::rename(new, path).map_err(|error| NetError::File { path: path.into(), error })
+
+    let replaced = copy_access(path, &new).and_then(|()| fs::rename(&new, path));
+    replaced.map_err(|error| {
+        // The earlier file stays in use.
+        let _ = fs::remove_file(&new);
+        NetError::File { path: path.into(), error }
+    })
+}
+
+/// Gives a new file the owner and the mode of the one that it replaces, if there is one.
+fn copy_access(old: &Path, new: &Path) -> io::Result<()> {
+    let old = match fs::metadata(old) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+        other => other?,
+    };
+
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::{MetadataExt, chown};
+        chown(new, Some(old.uid()), Some(old.gid())).map_err(|error| {
+            io::Error::new(error.kind(), format!("cannot keep the owner of this file: {error}"))
+        })?;
+    }
+    fs::set_permissions(new, old.permissions())
 }
 
 /// Writes a new file. A key is for its owner alone.
@@ -295,6 +319,24 @@ mod tests {
             verifier.verify_client_cert(&certificate, &[], UnixTime::since_unix_epoch(time)).is_ok()
         };
         assert_eq!([0, 29, 31].map(is_valid_after), [true, true, false]);
+        fs::remove_dir_all(&folder).unwrap();
+    }
+
+    #[test]
+    fn a_replaced_key_keeps_its_owner_and_its_mode() {
+        use std::os::unix::fs::{MetadataExt, chown};
+
+        let folder = crate::disk::tests::folder("replaced-key");
+        issue_certificates(&folder, &[vec!["one".into()]]).unwrap();
+        let key = files_of(&folder, "one").1;
+        fs::set_permissions(&key, fs::Permissions::from_mode(0o640)).unwrap();
+        // Only root can give the file away. For any other user, the owner is compared with itself.
+        let _ = chown(&key, Some(4711), Some(4712));
+
+        let access = || fs::metadata(&key).map(|it| (it.uid(), it.gid(), it.mode())).unwrap();
+        let before = access();
+        replace(&key, "new", 0o600).unwrap();
+        assert_eq!((access(), fs::read_to_string(&key).unwrap()), (before, "new".into()));
         fs::remove_dir_all(&folder).unwrap();
     }
 

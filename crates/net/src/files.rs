@@ -140,3 +140,16 @@ impl disk::File for OsFile {
         std::os::unix::fs::FileExt::write_all_at(&self.0, bytes, offset)
     }
 }
+
+/// The free space at this directory; `None` if the file system does not report its size.
+#[cfg(unix)]
+pub fn free_bytes(directory: &Path) -> Option<u64> {
+    let disk = rustix::fs::statvfs(directory).ok().filter(|disk| disk.f_blocks > 0)?;
+    Some(disk.f_bavail.saturating_mul(disk.f_frsize))
+}
+
+/// The free space is not known on this platform.
+#[cfg(not(unix))]
+pub fn free_bytes(_: &Path) -> Option<u64> {
+    None
+}

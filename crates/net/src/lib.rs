@@ -81,7 +81,7 @@ pub use serve::{Extensions, SHORTEST_SLEEP, ServeOptions, Served, Service, serve
 #[doc(hidden)]
 pub use serve::{Serving, Setup};
 pub use thread::{PolledNode, Scheduler, SharedThread};
-pub use tls::{AUTHORITY, Certificates, certificate_files, certificate_name};
+pub use tls::{AUTHORITY, Certificates, Validity, certificate_files, certificate_name};
 
 #[deprecated(note = "renamed to `Workload`")]
 #[doc(hidden)]

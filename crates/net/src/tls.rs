@@ -12,6 +12,8 @@
 //! Clients see the certificate of the process and need none themselves. A caller on the client port
 //! that presents a certificate of the authority is reported to the service as authenticated.
 
+mod watch;
+
 use crate::error::would_block;
 use crate::refused::Why;
 use crate::{Cluster, NetError};
@@ -33,6 +35,8 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::net::Shutdown;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use watch::{Contents, Watch};
 
 /// The certificate of the authority, in the folder of the cluster's certificates.
 pub const AUTHORITY: &str = "ca.pem";
@@ -63,10 +67,23 @@ pub(crate) fn files_of(folder: &Path, name: &str) -> (PathBuf, PathBuf) {
 /// The certificates of a process, which can be replaced while it runs. Clones share them.
 ///
 /// The first node that [gets](crate::Extensions::certificates) them reads the files. Later nodes
-/// use what is in memory.
+/// use what is in memory. Changed files are read before a new connection, at most once a second.
 #[derive(Clone, Default)]
 #[non_exhaustive]
-pub struct Certificates(Arc<Mutex<Option<Loaded>>>);
+pub struct Certificates {
+    loaded: Arc<Mutex<Option<Loaded>>>,
+    watch: Arc<Mutex<Watch>>,
+}
+
+/// When a certificate is valid, in seconds since 1970.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Validity {
+    /// The first second.
+    pub not_before: u64,
+    /// The last second.
+    pub not_after: u64,
+}
 
 #[derive(Clone)]
 struct Loaded {
@@ -75,6 +92,8 @@ struct Loaded {
     /// For clients: they need no certificate.
     for_clients: Arc<ServerConfig>,
     source: Source,
+    contents: Contents,
+    validity: Option<Validity>,
 }
 
 /// Where the certificates of a process are, and which names its cluster has.
@@ -122,8 +141,33 @@ impl Certificates {
         Ok(true)
     }
 
+    /// [Reloads](Certificates::reload) the files if they have changed, at most once a second. Returns
+    /// the result of the last such reload, once.
+    pub fn refresh(&self) -> Option<Result<(), NetError>> {
+        self.follow_files().take_news()
+    }
+
+    /// That of the certificate in use; `None` if no node has used TLS with these.
+    pub fn validity(&self) -> Option<Validity> {
+        self.lock().as_ref()?.validity
+    }
+
+    fn follow_files(&self) -> MutexGuard<'_, Watch> {
+        let mut watch = self.watch.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = |loaded: &Loaded| (loaded.source.clone(), loaded.contents);
+        let due = self.lock().as_ref().filter(|_| watch.take_due()).map(known);
+
+        if let Some((source, known)) = due {
+            let contents = source.contents();
+            if contents != known {
+                watch.note(contents, self.reload().map(drop));
+            }
+        }
+        watch
+    }
+
     fn lock(&self) -> MutexGuard<'_, Option<Loaded>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.loaded.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -140,7 +184,13 @@ impl Source {
         NetError::Certificate { path: self.certificate.clone(), why: why.to_string() }
     }
 
+    fn contents(&self) -> Contents {
+        watch::contents([&self.authority, &self.certificate, &self.key])
+    }
+
     fn load(&self) -> Result<(Loaded, Credentials), NetError> {
+        // In this order, a change while the files are read causes another reload.
+        let contents = self.contents();
         let credentials = Credentials::read(&self.authority, &self.certificate, &self.key)?;
         let client = credentials.client().map_err(|error| self.error(&error))?.into();
         let server =
@@ -150,6 +200,8 @@ impl Source {
             server: server(false)?,
             for_clients: server(true)?,
             source: self.clone(),
+            contents,
+            validity: credentials.validity(),
         };
         // Report a wrong certificate now, before every peer refuses it.
         match self.names.holder(&credentials.chain[0]) {
@@ -203,6 +255,7 @@ impl Tls {
     }
 
     fn current<T>(&self, part: impl FnOnce(&Loaded) -> &Arc<T>) -> Arc<T> {
+        drop(self.certificates.follow_files());
         part(self.certificates.lock().as_ref().expect("`open` has loaded them")).clone()
     }
 
@@ -306,6 +359,23 @@ impl Credentials {
             Err(rustls::Error::InvalidCertificate(error)) => Err(error.to_string().into()),
             Err(error) => Err(error.into()),
         }
+    }
+
+    /// The verifier names the bounds when it refuses a time outside them.
+    fn validity(&self) -> Option<Validity> {
+        let verifier = WebPkiClientVerifier::builder_with_provider(self.roots.clone(), provider());
+        let verifier = verifier.build().ok()?;
+        let bound = |seconds| {
+            let time = UnixTime::since_unix_epoch(Duration::from_secs(seconds));
+            match verifier.verify_client_cert(&self.chain[0], &self.chain[1..], time) {
+                Err(rustls::Error::InvalidCertificate(
+                    CertificateError::NotValidYetContext { not_before: bound, .. }
+                    | CertificateError::ExpiredContext { not_after: bound, .. },
+                )) => Some(bound.as_secs()),
+                _ => None,
+            }
+        };
+        Some(Validity { not_before: bound(0).unwrap_or(0), not_after: bound(u64::MAX)? })
     }
 
     fn read(authority: &Path, certificate: &Path, key: &Path) -> Result<Credentials, NetError> {
