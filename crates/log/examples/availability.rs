@@ -23,7 +23,7 @@ use std::{env, thread};
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error + Send + Sync>>;
 
 const USAGE: &str = "usage: availability slots|stable_log ID PEERS CLIENTS DIRECTORY SERVICE \
-                     [--listen-peers ADDRESS]";
+                     [--listen-peers ADDRESS --listen-clients ADDRESS]";
 /// Longer than any client of the benchmark waits.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
 /// During an outage, each retry of a client leaves a waiting thread behind.
@@ -61,7 +61,11 @@ fn main() -> Result<()> {
     };
     let builder = match options {
         [] => builder,
-        [name, address] if name == "--listen-peers" => builder.listen_for_peers(address.parse()?),
+        [first, peers, second, clients]
+            if first == "--listen-peers" && second == "--listen-clients" =>
+        {
+            builder.listen_for_peers(peers.parse()?).listen_for_clients(clients.parse()?)
+        }
         _ => return Err(USAGE.into()),
     };
     let log = builder.open(Counter::default()).wait()?;

@@ -14,6 +14,7 @@ use heardof_algorithms::StableLog;
 use heardof_log::{Batches, Builder, Config, LocalReplica, Log};
 use heardof_net::reserve_addresses;
 use payload::{Command, Folded, Payload};
+use std::future::poll_fn;
 use std::path::Path;
 use std::task::{Context, Poll, Waker};
 
@@ -81,6 +82,15 @@ impl<C: Command> Cluster<C> {
         Ok(())
     }
 
+    /// A replica outside the quickest majority gets its slots late and in bulk, so it might do the
+    /// work of the warm-up between the marks.
+    fn await_followers(&mut self) -> Result<()> {
+        let applied = self.logs[0].status().applied;
+        let are_level = || self.logs.iter().all(|log| log.status().applied >= applied);
+        let level = poll_fn(|_| if are_level() { Poll::Ready(()) } else { Poll::Pending });
+        finish(&mut self.replicas, level)
+    }
+
     fn check_states(&mut self) -> Result<()> {
         let mut expected = Fold::default();
         (0..self.sent).for_each(|serial| command::<C>(serial).apply_to(&mut expected));
@@ -136,6 +146,10 @@ fn run<C: Command>(
         cluster.send(1, 1)?;
     }
     cluster.send(in_flight, warm_up)?;
+    if in_flight > 1 {
+        // There are few such windows, so one bulk of them would weigh much.
+        cluster.await_followers()?;
+    }
 
     let before = mark()?;
     cluster.send(in_flight, windows)?;

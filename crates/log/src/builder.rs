@@ -172,6 +172,13 @@ impl Builder {
         self
     }
 
+    /// Lets a replica that catches up after a transfer hold the writes of this one back for at most this
+    /// percentage of the time. The default is 20, and the maximum 90. Reads never wait for it.
+    pub fn transfer_share(mut self, percent: u8) -> Builder {
+        self.settings.transfer_share = percent.min(90);
+        self
+    }
+
     /// Begins a new data directory with a journal of the full size, 32 MB. By default the first one
     /// has 2 MB, and a busy log prepares larger ones during its first 8 MB of writes.
     pub fn large_journals(mut self) -> Builder {

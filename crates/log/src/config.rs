@@ -24,8 +24,8 @@ pub struct Config {
     pub client_addresses: Vec<Address>,
     /// The [names](Location::name) of the replicas, as far as they have any.
     pub names: Vec<Option<String>>,
-    /// How long the leader may be silent before another replica takes over. Distant replicas use
-    /// six round trips if that is more.
+    /// The least time-out of a round. Distant replicas use six round trips if that is more. A leader
+    /// is replaced when it has been silent for four of these.
     pub timeout: Duration,
     /// The folder in which this replica keeps log, votes and snapshots. Without one, commands
     /// survive as long as a majority does not crash, and the replica
@@ -223,7 +223,7 @@ pub struct Setup {
     pub peers: Vec<SocketAddr>,
     /// The addresses for clients.
     pub doors: Vec<SocketAddr>,
-    /// How long to wait for a silent leader.
+    /// See [`Config::timeout`].
     pub timeout: Duration,
     /// The folder for this replica's durable state. With `None` the state is only in memory, and is
     /// lost if all replicas stop at once.

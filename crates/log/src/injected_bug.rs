@@ -28,6 +28,12 @@ heardof_core::bugs! {
     HolderUnrecorded "holder-unrecorded",
     /// A member goes on from a directory with less than it had confirmed.
     OlderCopyVotes "older-copy-votes",
+    /// A member stands for election as soon as it has lost the leader itself.
+    StandsAlone "stands-alone",
+    /// A member that lacks the leader or a majority uses no relay.
+    RelayUnused "relay-unused",
+    /// A distant member counts like a near one.
+    DistanceIgnored "distance-ignored",
     /// A read is answered without asking other replicas.
     ReadAtOnce "read-at-once",
     /// A new replica takes part before it knows where its epoch begins.

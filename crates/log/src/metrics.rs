@@ -78,6 +78,11 @@ impl Metrics {
                 "Bytes of long messages that other replicas have not received yet.",
             ),
             (
+                "members_lost",
+                load.lost_members,
+                "Members whose answers or votes do not reach this replica.",
+            ),
+            (
                 "unproved",
                 health.is_unproved().into(),
                 "1 if no proof record covers the current or the preferred ordering.",
@@ -106,6 +111,9 @@ impl Metrics {
                 "1 if the log has left the algorithm that this replica prefers, because it failed.",
             ),
         ])
+        .with(load.certificate_expiry.map(|end| {
+            ("certificate_expiry_seconds", end, "When its certificate expires, in seconds since 1970.")
+        }))
     }
 
     pub(crate) fn with(

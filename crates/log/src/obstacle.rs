@@ -18,6 +18,8 @@ type Names = Arc<[String]>;
 pub(crate) enum Obstacle {
     /// Members are missing, and the process cannot open or accept connections.
     Descriptors,
+    /// Its certificate has expired. It still serves over the connections that it has.
+    Certificate,
     /// It has no stored votes, and these members do not answer.
     Start(Names),
     /// These members do not vote.
@@ -39,6 +41,7 @@ impl Obstacle {
     fn name(&self) -> &'static str {
         match self {
             Obstacle::Descriptors => "descriptors",
+            Obstacle::Certificate => "certificate",
             Obstacle::Start(_) => "start",
             Obstacle::Majority(_) => "majority",
             Obstacle::PeerPorts(_) => "peer_ports",
@@ -66,6 +69,10 @@ impl fmt::Display for Obstacle {
             Obstacle::Descriptors => f.write_str(
                 "the process has no file descriptors left for its connections (too many open \
                  files); raise `ulimit -n`",
+            ),
+            Obstacle::Certificate => f.write_str(
+                "the certificate of this replica has expired, so no new connection succeeds; \
+                 replace its files",
             ),
             Obstacle::Start(names) => write!(
                 f,

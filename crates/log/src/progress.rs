@@ -21,6 +21,7 @@
 //!   stall NANOSECONDS                               how long a turn of the sender may take, unless they are quick
 //!   waiting                                         the sender waits, so a receiver with slow syncs probes its disk
 //!   unheard PROCESS,..  or  -                       the sender sends keepalives, and misses those of these members
+//!   outlook NANOSECONDS|- PROCESS,..|- DROPS [stalled]    the round trip to its nearest majority, and the members that it has lost
 //!   pace BYTES                                      the log is to grow by at most so much each second, for a transfer
 //!   follows                                         the sender is a learner that will not join
 //!   unready                                         the sender is not ready, so it counts as no copy of the data
@@ -169,6 +170,10 @@ pub(crate) struct Load {
     /// How often the ordering has stalled, and whether it is stalled now.
     pub(crate) stalls: u64,
     pub(crate) has_stalled: bool,
+    /// How many members it has lost.
+    pub(crate) lost_members: u64,
+    /// In seconds since 1970; `None` without TLS.
+    pub(crate) certificate_expiry: Option<u64>,
 }
 
 impl Health {
@@ -292,6 +297,8 @@ pub(crate) struct Heartbeat {
     pub(crate) is_waiting: bool,
     /// `None` if the sender sends no keepalives.
     pub(crate) unheard: Option<Vec<usize>>,
+    /// `None` for a learner.
+    pub(crate) outlook: Option<Outlook>,
     pub(crate) pace: Option<u64>,
     pub(crate) only_follows: bool,
     pub(crate) is_unready: bool,
@@ -300,6 +307,28 @@ pub(crate) struct Heartbeat {
     pub(crate) holders: Holders,
     pub(crate) claim: Option<Claim>,
     pub(crate) time: Option<u64>,
+}
+
+/// Whom a member reaches at present.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Outlook {
+    /// The round trip to its nearest majority, in nanoseconds; `None` if it reaches none.
+    pub(crate) nearest: Option<u64>,
+    /// The members whose answers or frames it misses.
+    pub(crate) lost: Vec<usize>,
+    /// How often it has dropped forwarded commands as stale.
+    pub(crate) drops: u64,
+    /// It has waited for the next slot for longer than a working leader explains.
+    pub(crate) is_stalled: bool,
+}
+
+fn parse_members(list: &str) -> Vec<usize> {
+    list.split(',').flat_map(str::parse).collect()
+}
+
+fn format_members(members: &[usize]) -> String {
+    let members: Vec<String> = members.iter().map(usize::to_string).collect();
+    if members.is_empty() { "-".into() } else { members.join(",") }
 }
 
 /// The epoch in which the sender of a heartbeat takes part.
@@ -416,8 +445,14 @@ impl Heartbeat {
                 ["ending", ref words @ ..] => beat.ending = Report::parse(words),
                 ["stall", stall, ..] => beat.stall = stall.parse().ok()?,
                 ["waiting", ..] => beat.is_waiting = true,
-                ["unheard", members, ..] => {
-                    beat.unheard = Some(members.split(',').flat_map(str::parse).collect())
+                ["unheard", members, ..] => beat.unheard = Some(parse_members(members)),
+                ["outlook", nearest, lost, drops, ref more @ ..] => {
+                    beat.outlook = Some(Outlook {
+                        drops: drops.parse().ok()?,
+                        nearest: nearest.parse().ok(),
+                        lost: parse_members(lost),
+                        is_stalled: more.first() == Some(&"stalled"),
+                    })
                 }
                 ["pace", pace, ..] => beat.pace = Some(pace.parse().ok()?),
                 ["follows", ..] => beat.only_follows = true,
@@ -498,12 +533,12 @@ impl fmt::Display for Heartbeat {
             writeln!(f, "waiting")?;
         }
         if let Some(unheard) = &self.unheard {
-            let members: Vec<String> = unheard.iter().map(usize::to_string).collect();
-            writeln!(
-                f,
-                "unheard {}",
-                if members.is_empty() { "-".into() } else { members.join(",") }
-            )?;
+            writeln!(f, "unheard {}", format_members(unheard))?;
+        }
+        if let Some(Outlook { nearest, lost, drops, is_stalled }) = &self.outlook {
+            let nearest = nearest.map_or("-".into(), |nearest| nearest.to_string());
+            let stalled = if *is_stalled { " stalled" } else { "" };
+            writeln!(f, "outlook {nearest} {} {drops}{stalled}", format_members(lost))?;
         }
         self.pace.iter().try_for_each(|pace| writeln!(f, "pace {pace}"))?;
         if self.only_follows {
@@ -532,7 +567,7 @@ mod tests {
                     leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
                     state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\nversions 1 2\n\
                     founding confirmed 0:7\n\
-                    waiting\nunheard 0,2\npace 9\nfollows\n";
+                    waiting\nunheard 0,2\noutlook 5 1,2 3 stalled\npace 9\nfollows\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         for read in [text, &later] {
             assert_eq!(Heartbeat::parse(read).map(|beat| beat.to_string()).as_deref(), Some(text));

@@ -32,6 +32,7 @@
 //! | `forwarding` | commands on their way to the leader, and those of other replicas' clients |
 //! | `proposals` | what this replica proposes while it leads |
 //! | `leadership` | which replica leads which slot; silent leaders, candidates and successors |
+//! | `advice` | what the server knows of the links between the members |
 //! | `voting` | in which slots this replica votes |
 //! | `recovery` | what an earlier incarnation has voted, and may have forgotten |
 //! | `log`, `catch_up` | what slots have decided; serving a replica that is behind, and learning when this one is |
@@ -43,6 +44,7 @@
 //! | `checkpoints` | the slots at which replicas compare their states |
 //! | `integrity` | the hash of the applied log; the failure that has stopped this replica |
 
+mod advice;
 mod answers;
 mod catch_up;
 mod checkpoints;
@@ -66,6 +68,7 @@ mod sessions;
 mod snapshots;
 mod voting;
 
+pub(crate) use advice::{Access, Advice};
 pub use answers::Answered;
 pub use forwarding::ForwardReason;
 pub(crate) use log::Block;
@@ -141,6 +144,8 @@ pub struct Replica<S> {
     forwarded: Forwarded,
     proposals: Proposals,
     leadership: Leadership,
+    /// `None` without a server. The replica then stands for election whenever its timer expires.
+    advice: Option<Advice>,
     voting: Voting,
     recovery: Recovery,
     catch_up: CatchUp,
@@ -189,6 +194,7 @@ impl<S: StateMachine> Replica<S> {
             forwarded: Forwarded::default(),
             proposals: Proposals::default(),
             leadership: Leadership::new(me, incarnation),
+            advice: None,
             voting: Voting::default(),
             recovery: Recovery::default(),
             catch_up: CatchUp::default(),
@@ -345,6 +351,9 @@ impl<S: StateMachine> Replica<S> {
         if self.leadership.timer.expires(patience) {
             self.time_out(node, now);
         }
+        if self.leadership.deposed.is_some() {
+            self.depose(node, now);
+        }
     }
 
     /// Another replica waits for the decisions so far.
@@ -454,6 +463,9 @@ impl<S: StateMachine> Replica<S> {
                 self.forwarded.take_back();
             }
         }
+        if is_replaced || self.leadership.timer.expired > 0 {
+            self.skip_reserved();
+        }
         self.leadership.pass(slot, batch.lead());
         if batch.lead().is_none() && self.leader_of(slot) != self.me && self.proposer() != self.me {
             self.forwarded.set_aside(slot);
@@ -504,7 +516,7 @@ impl<S: StateMachine> Replica<S> {
                 self.fail_machine(MachineStep::Apply { slot: self.applied - 1 });
                 break;
             }
-            if incarnation == self.incarnation {
+            if incarnation == self.incarnation && !self.commands.is_retired(session) {
                 self.commands.is_applied(record.length());
                 self.answers.push(session, number, from);
                 executed.own = true;

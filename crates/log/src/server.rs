@@ -15,7 +15,7 @@
 //! | `clients`, `protocol` | connections and their limits; what a protocol may ask of the replica |
 //! | `peers`, `dispatch` | the links to the other replicas; the handler of each message |
 //! | `heartbeats`, `peer_table` | asks the others how far they are; keeps their reports |
-//! | `timing`, `comparison` | how long they take; whether they have the same state |
+//! | `timing`, `topology`, `comparison` | how long they take; which of them reach each other; whether they have the same state |
 //! | `health`, `readiness`, `warm_up` | whether commands can reach a majority, and what is in their way; whether the next member may go |
 //! | `catch_up`, `fetching` | decides how to get the log or a state when this replica is behind; does so |
 //! | `serving`, `transfer` | serves replicas that are behind; streams a state |
@@ -26,7 +26,7 @@
 //! | `membership`, `joining`, `versions` | which replicas there are, how this one becomes one of them, and which commands all of them know |
 //! | `formats` | holds the formats of an earlier release, and finalises those of this one |
 //! | `segments` | runs an algorithm in the place of the slots, by the rules in the crate's `ordering` |
-//! | `operations` | transfers of the leadership, snapshots on demand, backups, new certificates |
+//! | `operations`, `renewal` | transfers of the leadership, snapshots on demand, backups; new and expiring certificates |
 //! | `events`, `shutdown` | what the operator learns; how the replica ends |
 
 mod catch_up;
@@ -49,17 +49,19 @@ mod peers;
 mod protocol;
 mod readiness;
 mod reads;
+mod renewal;
 mod segments;
 mod serving;
 mod shutdown;
 mod startup;
 mod timing;
+mod topology;
 mod transfer;
 mod versions;
 mod warm_up;
 
 use catch_up::CatchUp;
-use clients::connections::{Connection, Connections, WAITING, session_of};
+use clients::connections::{Connection, Connections, Flow, WAITING};
 use clients::embedded::Sessions;
 use clients::handle::{Calls, Handle, ServerState};
 use clients::waiting::Waiting;
@@ -78,6 +80,7 @@ use peer_table::PeerTable;
 use peers::Peers;
 pub use protocol::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
 use reads::UnansweredPolls;
+use renewal::Renewal;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use segments::Recorded;
 pub(crate) use segments::Segmented;
@@ -113,6 +116,7 @@ use heardof_net::{
     Address, ClientId, Clients, Cluster, Extensions, FromClient, NetError, Refused, SHORTEST_SLEEP,
     Scheduler, ServeOptions, Served, Service, serve_on,
 };
+use heardof_node::lineage::SILENT;
 use heardof_node::turn::TurnTimes;
 use heardof_node::{Alarm, App, InstanceId, Join, Node};
 use std::path::PathBuf;
@@ -146,6 +150,7 @@ pub struct Server<S, F: Protocol> {
     /// Sessions of the embedding application.
     embedded: Option<Sessions>,
     operations: Operations,
+    renewal: Renewal,
 
     // The other replicas.
     peers: Peers,
@@ -244,6 +249,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let spool = Spool::new(env, disk.as_ref().map(Disk::directory));
         Server {
             operations: Operations::new(config),
+            renewal: Renewal::default(),
             events: Events::new(config.events.clone(), disk.as_ref()),
             peers: Peers::new(me, &members, directory, config),
             identity: Identity::new(replica.credentials()),
@@ -253,6 +259,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             changes: Changes::new(&replica, disk.is_some()),
             startup: Startup::new(me.index() as u16, replica.life(), n),
             founders: Founders::default(),
+            timing: Timing::new(config.timeout, me, n, replica.place().1),
             replica,
             disk,
             protocol,
@@ -264,7 +271,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             heartbeats: Schedule::default(),
             comparison: Comparison::default(),
             versions: Versions::default(),
-            outgoing: Outgoing::new(config.retained_log, spool),
+            outgoing: Outgoing::new(config, spool),
             catch_up: CatchUp::new(me.index(), n),
             embedded: None,
             polls: UnansweredPolls::default(),
@@ -277,7 +284,6 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             health: Health::default(),
             warm_up: WarmUp::default(),
             shutdown: Shutdown::new(config.stops.clone()),
-            timing: Timing::new(config.timeout, me, n),
             env: env.clone(),
             now: 0,
         }
@@ -406,23 +412,46 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// memory, or may be soon. During a rolling upgrade it waits, too, so that it is written in the
     /// new format.
     fn postpones_snapshot(&self) -> bool {
-        self.outgoing.is_there()
+        self.outgoing.is_there() && !self.outgoing.lacks_space
             || self.catch_up.is_fetching()
             || self.peers.has_others() && self.now < catch_up::SETTLED
             || self.identity.is_upgrading()
     }
 
+    /// Releases the writes that a transfer has held back, and drops the commands that are not wanted
+    /// any more. It precedes the replica's turn, which may send them again.
+    #[inline]
+    fn review_requests(&mut self, now: u64) {
+        let Server { replica, outgoing, connections, timing, .. } = self;
+        let passed = now.saturating_sub(self.now);
+        timing.pass(passed);
+        if passed > SILENT && replica.drop_forwarded() {
+            timing.note_drop();
+        }
+
+        if outgoing.brake.is_active() {
+            outgoing.brake.turn(replica.log_bytes(), now, |session, command| {
+                replica.submit(session, command)
+            });
+        }
+        if connections.sessions.is_due(now)
+            && connections.sessions.review(replica, timing.timeout(), timing.allowance(), now)
+        {
+            self.withdraw_embedded();
+        }
+    }
+
     fn answer_clients(&mut self, clients: &mut impl Network) {
         let Server { replica, protocol, connections, waiting, embedded, .. } = self;
         for client in
-            replica.overflowed_sessions().map(|session| connections.by_session.get(session))
+            replica.overflowed_sessions().map(|session| connections.sessions.client_of(session))
         {
             if !embedded.as_mut().is_some_and(|embedded| embedded.forget(client)) {
                 clients.cut(client);
             }
         }
         replica.answers(|answered, bytes| {
-            let client = connections.by_session.get(answered[0].session);
+            let client = connections.sessions.client_of(answered[0].session);
             if embedded.as_mut().is_some_and(|embedded| embedded.answered(client, answered)) {
                 return;
             }
@@ -432,7 +461,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             };
             let first = flow.first;
             clients.write(client, |out| {
-                // The next client in the same place does not get them.
+                // The next client of the same session does not get them.
                 for answered in
                     answered.iter().filter(|answered| answered.number.wrapping_sub(first) < 1 << 31)
                 {
@@ -461,16 +490,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             waiting,
             versions,
             health,
+            outgoing,
             ..
         } = self;
         let state = ServerState::of(replica, versions, disk.as_ref(), connections, health);
-        let Connections { all, by_session, held, is_full, out, overflow, .. } = connections;
+        let Connections { all, sessions, held, is_full, out, overflow, .. } = connections;
         let connection = all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
-            *connection = connection.identified(bytes, peers, replica.next(session_of(client)))?;
-            // The end of the last connection in this place may be reported only later.
-            replica.forget_reads(session_of(client));
-            by_session.put(client);
+            *connection =
+                connection.identified(bytes, peers, || Flow::new(client, sessions, replica))?;
             if let Connection::Caller { .. } = connection {
                 return self
                     .handle_messages(client, Side::Caller, &bytes[1..])
@@ -488,8 +516,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         {
             return Some(0);
         }
-        let mut handle =
-            Handle { replica, me: *me, client, flow, waiting, state, calls: Calls::default() };
+        let mut handle = Handle {
+            replica,
+            me: *me,
+            client,
+            flow,
+            brake: &mut outgoing.brake,
+            waiting,
+            state,
+            calls: Calls::default(),
+        };
         let used = protocol.hear(connection, bytes, &mut handle);
         let (open, room, is_busy) =
             (handle.flow.open, handle.room(), handle.replica.waiting() > WAITING);
@@ -550,6 +586,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             node.handle_frame(now, from, &frame, self);
         }
         let patience = self.timing.election_timeout();
+        self.review_requests(now);
         self.submit_embedded();
         self.replica.turn(node, now, patience);
         self.now = now;
@@ -622,13 +659,16 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                 None
             }
             FromClient::Gone => {
-                self.connections.all.remove(&client);
+                if let Some(Connection::Client(_, flow)) = self.connections.all.remove(&client) {
+                    let Server { replica, outgoing, connections, now, .. } = self;
+                    outgoing.brake.release_session(flow.session, |command| {
+                        replica.submit(flow.session, command)
+                    });
+                    connections.sessions.leave(flow.session, replica, *now);
+                }
                 self.outgoing.is_gone(client, self.now);
                 self.operations.is_gone(client);
                 self.waiting.remove(client);
-                if self.connections.by_session.is_last(client) {
-                    self.replica.forget_reads(session_of(client));
-                }
                 if let Some(to) = self.peers.at(client) {
                     let peer = Pid::new(to);
                     let has_commands = peer == self.replica.forwards_to();
@@ -662,7 +702,9 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         }
         // While too many bytes wait, only a decision makes room for further requests.
         let has_room = self.replica.waiting() <= WAITING && !self.connections.is_full;
-        let has_requests = has_room && self.embedded.as_ref().is_some_and(Sessions::have_more);
+        let is_braking = self.outgoing.brake.is_holding();
+        let has_requests =
+            has_room && !is_braking && self.embedded.as_ref().is_some_and(Sessions::have_more);
         if self.outgoing.streams.more || has_requests {
             return Duration::ZERO;
         }
@@ -675,11 +717,12 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
         if self.outgoing.is_being_written()
             || self.catch_up.waits()
             || is_beginning
+            || is_braking
             || self.warm_up.needs_write()
         {
             return SHORTEST_SLEEP;
         }
-        let patience = if self.replica.open() > 0 {
+        let patience = if self.replica.open() > 0 || self.timing.is_watching(self.now) {
             // The evidence for a longer time-out may end at any moment.
             Duration::from_nanos(self.timing.configured() / 4)
         } else {

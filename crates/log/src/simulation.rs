@@ -16,7 +16,8 @@
 //! | `deployment` | new programs, good and defective, and the way back |
 //! | `operations`, `restore` | transfers, snapshots and backups during those faults; restores and recoveries, killed and repeated; commands that they skip |
 //! | `resources` | a run with slow disks, narrow links and long commands |
-//! | `availability` | a run with stalls, pauses, blocked ports and deaths, judged as a client would |
+//! | `availability` | a run with stalls, pauses, deaths, broken links or a distant member, judged as a client would |
+//! | `abandonment` | writes whose clients give up at a member that is cut off |
 //! | `neighbour` | a second cluster at an address of the first |
 //! | `defects`, `state_faults` | errors and wrong results of a state; what may and may not follow from them |
 //! | `absence`, `upgrade` | pauses of hours and days; mixed releases and programs |
@@ -27,6 +28,8 @@
 //! | `digest` | one number for the behaviour of a run, which a refactoring must keep |
 //! | [`testing`] | the same world for a user's state |
 
+#[cfg(test)]
+mod abandonment;
 mod absence;
 mod application;
 mod attempts;

@@ -141,4 +141,42 @@ fn certificates_are_replaced_without_a_restart_and_bad_ones_are_refused() {
         [&first, &second].map(|folder| admin(&config, Some(folder)).members().is_ok()),
         [false, true]
     );
+
+    install(&first, &["ca.pem", &certificate, &key]);
+    wait_until("the files are read unasked", || admin(&config, Some(&first)).members().is_ok());
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_replica_with_an_expired_certificate_is_not_ready_until_it_is_renewed() {
+    let folder = folder("expiry");
+    let certificates = folder.join("certificates");
+    let config = with_disks(1, &folder).remove(0);
+    let config = Config { certificates: Some(certificates.clone()), ..config };
+    let holders = [config.locations().expect("it is valid")[0].certificate_names()];
+    let issue = |days| {
+        let own = holders[0][0].split('.').next().expect("it has a name");
+        for extension in ["pem", "key"] {
+            let _ = std::fs::remove_file(certificates.join(format!("{own}.{extension}")));
+        }
+        let issuance = heardof_net::Issuance::default().valid_for_days(days);
+        issuance.issue(&certificates, &holders).is_ok()
+    };
+
+    // This certificate ends with the present second, so it may expire before it is checked.
+    wait_until("it is issued", || issue(0));
+    let (sender, events) = std::sync::mpsc::channel();
+    let builder = Builder::new(config).on_event(move |it| _ = sender.send(it.event));
+    let log = builder.open(Counters::default()).wait().expect("it opens");
+    wait_until("it warns", || events.try_iter().any(|event| event == "certificates_expire"));
+    let reason = || log.status().health.waits_for().unwrap_or_default();
+    wait_until("it is not ready", || reason().contains("has expired"));
+    assert_eq!(add(&log, "a", 1), Ok(1));
+
+    let expiry = || log.metrics().get("certificate_expiry_seconds").expect("it uses TLS");
+    let earlier = expiry();
+    assert!(issue(30));
+    wait_until("it has the new one", || {
+        reason().is_empty() && expiry() >= earlier + 30 * 24 * 3600
+    });
 }

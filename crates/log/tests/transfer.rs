@@ -139,6 +139,8 @@ impl DiskState for Store {
 fn join_under_load(name: &str, delay: Duration) -> Fallible<Vec<String>> {
     let folder = folder(name);
     let retained = megabytes("RETAINED_MB", 16);
+    // The default share does not slow these writers enough for a slow joiner.
+    let share = if delay.is_zero() { 20 } else { 90 };
     let scene = Arc::new(Scene {
         state_bytes: megabytes("STATE_MB", 8),
         overlap: megabytes("WRITTEN_MB", 40),
@@ -151,6 +153,7 @@ fn join_under_load(name: &str, delay: Duration) -> Fallible<Vec<String>> {
         let scene = scene.clone();
         Builder::new(Config { storage, ..config })
             .retain_log(retained as usize)
+            .transfer_share(share)
             .on_event(move |it| {
                 // A failure shows what each replica did.
                 println!("{label}: {it:?}");

@@ -135,7 +135,8 @@ impl Detector {
         self.overdue(peer) > least.max(TURNS_PER_ROUND * turn) + self.network_round_trip(peer)
     }
 
-    fn network_round_trip(&self, peer: Observation) -> u64 {
+    /// Its round trip without the turns that it may have met.
+    pub fn network_round_trip(&self, peer: Observation) -> u64 {
         peer.round_trip.saturating_sub(2 * (self.own_turn + peer.turn))
     }
 

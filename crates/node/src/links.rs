@@ -61,6 +61,8 @@ pub(crate) struct Delays {
 struct Link {
     delays: Delays,
     verdict: Verdict,
+    /// The driver finds it too far away to wait for.
+    is_remote: bool,
     /// Its delays do not count for the time-out.
     is_ignored: bool,
     /// The pings since the last answer, and the time of the first of them.
@@ -193,6 +195,14 @@ impl Links {
     pub(crate) fn set_needed_turn(&mut self, needed: NeededTurn) {
         if self.need.set(needed) {
             self.set_stall(self.load.turn, false);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn set_remote(&mut self, q: Pid, is_remote: bool) {
+        let Some(link) = self.links.get_mut(q.index()) else { return };
+        if std::mem::replace(&mut link.is_remote, is_remote) != is_remote {
+            self.measure();
         }
     }
 
@@ -388,7 +398,12 @@ impl Links {
         let observations = peers.map(|q| self.links[q.index()].observation());
         let detector = Detector::new(self.round_timeout, self.load.turn, observations);
         self.majority_time = detector.round_time();
-        self.links.iter_mut().for_each(|link| link.verdict = detector.judge(link.observation()));
+        for link in &mut self.links {
+            link.verdict = match detector.judge(link.observation()) {
+                Verdict::Timely if link.is_remote => Verdict::Slow,
+                verdict => verdict,
+            };
+        }
 
         let is_stuck = |link: &Link| {
             link.delays.load.is_stuck && link.verdict == Verdict::Timely && !link.is_down

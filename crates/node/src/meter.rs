@@ -69,6 +69,13 @@ impl Meter<'_> {
         self.0.links().into_iter().for_each(|links| links.set_needed_turn(needed));
     }
 
+    /// For a long-lived node whose driver finds this peer far beside the nearest majority. Its rounds
+    /// then treat the peer as a slow one.
+    #[inline]
+    pub fn set_distant(&mut self, peer: Pid, is_distant: bool) {
+        self.0.links().into_iter().for_each(|links| links.set_remote(peer, is_distant));
+    }
+
     /// The state at this time.
     pub fn reading(&self, now: u64) -> Reading {
         let timeout = self.0.timeout();

@@ -51,6 +51,9 @@ const OF_DEPLOYMENTS: [Bug; 7] = [
 ];
 const DEPLOYMENTS: &str = "deployments";
 
+/// The bugs that only broken links or a distant member show.
+const OF_TOPOLOGY: [Bug; 3] = [Bug::StandsAlone, Bug::RelayUnused, Bug::DistanceIgnored];
+
 /// A bug of the log or of its node.
 #[derive(Clone, Copy)]
 enum Canary {
@@ -90,7 +93,11 @@ fn is_found(bug: Option<Canary>, ordering: &str, seeds: u64) -> bool {
     inject(if let Some(Canary::Log(bug)) = bug { Some(bug) } else { None });
     node::inject(if let Some(Canary::Node(bug)) = bug { Some(bug) } else { None });
     let name = bug.map_or(format!("nothing ({ordering})"), |bug| bug.to_string());
-    let kind = if let Some(Canary::Node(bug)) = bug { seeds::kind_for(bug) } else { Kind::Faults };
+    let kind = match bug {
+        Some(Canary::Node(bug)) => seeds::kind_for(bug),
+        Some(Canary::Log(bug)) if OF_TOPOLOGY.contains(&bug) => Kind::Availability,
+        _ => Kind::Faults,
+    };
     let run = |seed| match ordering {
         DEPLOYMENTS => run_deployment(seed, false),
         _ => run_ordered(ordering, kind, seed, false),

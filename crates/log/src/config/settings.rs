@@ -10,6 +10,8 @@ use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::sync::Arc;
 
+const DEFAULT_TRANSFER_SHARE: u8 = 20;
+
 /// Returns true to stop a replica.
 pub(crate) type StopCondition = Arc<dyn Fn() -> bool + Send + Sync>;
 
@@ -23,6 +25,8 @@ pub(crate) struct Settings {
     pub(crate) kept_entries: usize,
     /// How many bytes of slots are kept at least for replicas that are behind.
     pub(crate) retained_log: usize,
+    /// For what percentage of the time a transfer may hold writes back.
+    pub(crate) transfer_share: u8,
     pub(crate) has_large_journals: bool,
     /// The program has chosen to run without a data directory.
     pub(crate) is_in_memory: bool,
@@ -82,6 +86,7 @@ impl From<Config> for Settings {
             stops,
             kept_entries: 0,
             retained_log: RETAINED,
+            transfer_share: DEFAULT_TRANSFER_SHARE,
             has_large_journals: false,
             is_in_memory: false,
             unanswered: BTreeSet::new(),

@@ -71,7 +71,29 @@ pub(super) fn journal_limit(env: &Environment, snapshot_bytes: u64) -> u64 {
         .max(snapshot_bytes)
 }
 
+/// What the disk has free, besides the space that the log needs until its next snapshot is written.
+#[derive(Clone, Copy)]
+pub(crate) struct SpareSpace {
+    /// Negative if even that does not fit.
+    pub(crate) bytes: i64,
+    /// The journals may also grow to twice their usual length.
+    pub(crate) allows_postponement: bool,
+}
+
 impl Disk {
+    /// `None` if the file system does not tell.
+    pub(crate) fn spare_space(&self) -> Option<SpareSpace> {
+        let env = &self.files.env;
+        let free = env.system.free_bytes(&self.files.directory)?;
+        let limit = journal_limit(env, self.snapshots.bytes);
+
+        // Two journals are prepared, and the state may grow by as much as it has.
+        let growth = limit.saturating_sub(self.journal_bytes()) + 2 * env.scaled(JOURNAL_BYTES);
+        let needed = growth + 2 * self.snapshots.bytes;
+        let bytes = i64::try_from(free).unwrap_or(i64::MAX).saturating_sub_unsigned(needed);
+        Some(SpareSpace { bytes, allows_postponement: free > needed + limit })
+    }
+
     /// Each turn asks this.
     #[inline]
     pub(super) fn needs_snapshot(&self) -> bool {

@@ -35,10 +35,14 @@ impl Claim {
 
     /// Whether the caller has given up, or its deadline has passed before the log had the request.
     pub(crate) fn is_withdrawn(&self) -> bool {
-        if lock(&self.0.deadline).is_some_and(|deadline| deadline.remaining().is_none()) {
+        if self.has_expired() {
             self.take(Claimant::Caller);
         }
         self.0.claimant.get() == Some(&Claimant::Caller)
+    }
+
+    pub(crate) fn has_expired(&self) -> bool {
+        lock(&self.0.deadline).is_some_and(|deadline| deadline.remaining().is_none())
     }
 
     pub(crate) fn expire_after(&self, timeout: Duration) {

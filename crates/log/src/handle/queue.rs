@@ -508,6 +508,10 @@ impl<S: Replicated> Embedded for Program<S> {
         }
     }
 
+    fn withdraw(&mut self) -> bool {
+        self.requests.borrow_mut().withdraw()
+    }
+
     fn ends(&self) -> bool {
         // An attempt that was accepted before `close` gets its turn.
         if self.requests.borrow().catch_up == CatchUp::Passed {

@@ -17,7 +17,8 @@ const MAX_TIMEOUT: Duration = Duration::from_secs(10 * 365 * 24 * 60 * 60);
 /// a thread.
 ///
 /// Dropping it cancels the request. The replica hands a request to the log only while it reaches a
-/// majority; until then a cancelled command is certainly not executed.
+/// majority; until then a cancelled command is certainly not executed. If the log stands still for
+/// two seconds afterwards, the replica does not send that command again.
 #[must_use = "a request is cancelled when it is dropped"]
 #[derive(Debug)]
 #[non_exhaustive]
@@ -52,6 +53,11 @@ impl<T> Reply<T> {
 
     pub(crate) fn fail(self, error: Error) {
         self.send(Err(error.into()));
+    }
+
+    /// Whether a [`Request`] was dropped or has expired. Any other command goes on without a caller.
+    pub(crate) fn is_given_up(&self) -> bool {
+        matches!(self, Reply::Cancellable(sender, claim) if sender.is_closed() || claim.has_expired())
     }
 
     #[inline]

@@ -46,6 +46,8 @@ struct Part<A> {
     number: u64,
     /// The last part of a command has it.
     answer: Option<Reply<A>>,
+    /// It is the only part of its command.
+    is_whole: bool,
 }
 
 /// What goes with an encoded command until it has its numbers.
@@ -147,14 +149,15 @@ impl<A: 'static> Requests<A> {
         version: u16,
         bytes: &[u8],
         answer: Option<Reply<A>>,
+        is_whole: bool,
     ) {
-        let part = Part { kind, version, number: self.next_part, answer };
+        let part = Part { kind, version, number: self.next_part, answer, is_whole };
         self.parts.push(part, |out| out.extend_from_slice(bytes));
         self.next_part += 1;
     }
 
     fn put_verdict(&mut self, verdict: Verdict, command: CommandId) {
-        self.put_record(RecordKind::Verdict, 0, &verdict.to_bytes(command), None);
+        self.put_record(RecordKind::Verdict, 0, &verdict.to_bytes(command), None, true);
     }
 
     /// Proposes what this run has to say about the commands that have panicked.
@@ -207,7 +210,7 @@ impl<A: 'static> Requests<A> {
         commands.move_to(&mut self.parts, |Proposal { kind, reply, .. }| {
             let number = self.next_part;
             self.next_part += 1;
-            Part { kind, version, number, answer: Some(reply) }
+            Part { kind, version, number, answer: Some(reply), is_whole: true }
         });
     }
 
@@ -232,8 +235,8 @@ impl<A: 'static> Requests<A> {
         }
 
         let (leading, rest) = parts(command);
-        leading.for_each(|bytes| self.put_record(RecordKind::Part, version, bytes, None));
-        self.put_record(last, version, rest, Some(reply));
+        leading.for_each(|bytes| self.put_record(RecordKind::Part, version, bytes, None, false));
+        self.put_record(last, version, rest, Some(reply), rest.len() == command.len());
     }
 
     /// Drops the cancelled commands at the front. If the replica has all earlier commands, it
@@ -384,6 +387,39 @@ impl<A: 'static> Requests<A> {
         self.questions.ask_again();
     }
 
+    /// Empties the commands whose callers have given up since the log got them. Returns whether there
+    /// were any; the replica then gets all records again.
+    ///
+    /// The numbers must stay consecutive, and an empty leading part changes no state. A command in
+    /// several parts goes on, because the log may have some of them already.
+    ///
+    /// Nothing is withdrawn while a wanted record may be in the log. Its copy would have another
+    /// session, and would be executed again once the state has [forgotten](FORGOTTEN) this program.
+    #[cold]
+    pub(crate) fn withdraw(&mut self) -> bool {
+        let is_given_up =
+            |part: &Part<A>| part.is_whole && part.answer.as_ref().is_some_and(Reply::is_given_up);
+        let may_repeat = |(bytes, part): (&[u8], &Part<A>)| {
+            let is_emptied = part.kind == RecordKind::Part && bytes.is_empty();
+            part.number <= self.last_submitted && !is_emptied && !is_given_up(part)
+        };
+        if !self.parts.skip(0).any(|(_, part)| is_given_up(part))
+            || self.parts.skip(0).any(may_repeat)
+        {
+            return false;
+        }
+
+        std::mem::take(&mut self.parts).drain(|bytes, mut part| {
+            if !is_given_up(&part) {
+                return self.parts.push(part, |out| out.extend_from_slice(bytes));
+            }
+            part.answer.take().into_iter().for_each(|reply| reply.fail(Error::Unknown));
+            self.parts.push(Part { kind: RecordKind::Part, ..part }, |_| ());
+        });
+        self.submitted = 0;
+        true
+    }
+
     /// A part was executed; with the last one of a command comes its answer.
     #[cfg_attr(not(debug_assertions), inline(always))]
     pub(crate) fn executed(&mut self, number: u64, answer: Option<Result<A, RequestError>>) {
@@ -505,6 +541,25 @@ mod tests {
         requests.sweep();
         assert_eq!(requests.size(), 2 * REQUEST_BYTES);
         assert_eq!(never_polled.0.wait(), Err(RequestError::Cancelled));
+    }
+
+    #[test]
+    fn nothing_is_withdrawn_beside_a_wanted_command_that_may_be_in_the_log() {
+        let mut requests = proposing_as(1);
+        let [wanted, given_up] = [(); 2].map(|()| {
+            let (reply, request) = Request::new();
+            requests.put_command(&[1], Proposal { kind: RecordKind::Last, required: 0, reply });
+            requests.release(true);
+            assert!(requests.submit().is_some());
+            request
+        });
+
+        drop(given_up);
+        assert!(!requests.withdraw());
+
+        drop(wanted);
+        assert!(requests.withdraw());
+        assert_eq!(requests.parts.total_length(), 0);
     }
 
     #[test]

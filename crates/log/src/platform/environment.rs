@@ -7,6 +7,7 @@ use super::fs::{FileSystem, OsFiles};
 use heardof_net::Deadline;
 use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::Path;
 use std::sync::mpsc::{Sender, channel};
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
@@ -44,6 +45,10 @@ pub(crate) trait System: Send + Sync {
     /// Whether connections fail because the process has too many open files.
     fn lacks_descriptors(&self) -> bool {
         false
+    }
+    /// The free space of the file system with this directory, if that is known.
+    fn free_bytes(&self, _directory: &Path) -> Option<u64> {
+        None
     }
     /// Whether a panic may end the process of the replica. A simulated one has no panic hook.
     fn may_abort(&self) -> bool {
@@ -190,6 +195,10 @@ impl System for Os {
 
     fn lacks_descriptors(&self) -> bool {
         heardof_net::lacks_descriptors()
+    }
+
+    fn free_bytes(&self, directory: &Path) -> Option<u64> {
+        heardof_net::files::free_bytes(directory)
     }
 
     fn unix_time(&self) -> u64 {

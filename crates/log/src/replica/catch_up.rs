@@ -67,6 +67,13 @@ impl<S: StateMachine> Replica<S> {
         std::mem::take(&mut self.catch_up.is_behind)
     }
 
+    /// Whether it gets every slot from another replica's log, because the leader sends it none.
+    #[inline]
+    pub(crate) fn tails_log(&self) -> bool {
+        self.is_learner()
+            || self.relay().is_some_and(|relay| self.elected().is_some_and(|it| it != relay))
+    }
+
     pub(crate) fn note_behind(&mut self) {
         self.catch_up.is_behind = true;
     }

@@ -10,11 +10,11 @@
 //! command of a session, so a command that is sent twice is executed once.
 
 use super::retry::{CommandId, Retry};
-use super::sessions::Sessions;
 use super::{Replica, WINDOW};
 use crate::batch::{Record, Records, put_command, speakers, whole};
 use crate::machine::StateMachine;
 use heardof_node::limits::MAX_ROOM;
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// Applied commands are removed when `records` has doubled and grown by so many bytes.
@@ -27,6 +27,10 @@ pub(super) struct Commands {
     records: Vec<u8>,
     /// How many bytes of `records` were proposed or forwarded.
     sent: usize,
+    /// How many had been before they were last to be sent again.
+    exposed: usize,
+    /// Sessions whose commands were abandoned, and may be executed nevertheless.
+    retired: BTreeSet<u32>,
     /// The number of the last command, by session.
     numbers: Vec<u32>,
     /// How many commands are not applied.
@@ -106,6 +110,11 @@ impl Commands {
         self.open_bytes -= length;
     }
 
+    #[inline]
+    pub(super) fn is_retired(&self, session: u32) -> bool {
+        !self.retired.is_empty() && self.retired.contains(&session)
+    }
+
     /// Whether commands that are missing in this slot were lost since they were last sent again.
     pub(super) fn were_sent_for(&self, slot: u64) -> bool {
         slot >= self.resent_for
@@ -118,7 +127,7 @@ impl Commands {
 
     /// All commands are applied.
     pub(super) fn clear(&mut self) {
-        (self.sent, self.compacted) = (0, 0);
+        (self.sent, self.exposed, self.compacted) = (0, 0, 0);
         self.records.clear();
         self.records.shrink_to(MAX_ROOM);
     }
@@ -136,26 +145,52 @@ impl Commands {
         })
     }
 
-    /// Removes applied commands, as `sessions` have them for the `own` incarnation. `again`: the
-    /// others count as not sent.
-    fn remove_applied(&mut self, (sessions, own): (&Sessions, usize), again: bool) {
-        let (mut kept, mut sent) = (std::mem::take(&mut self.scratch), 0);
+    /// Removes the commands that are not `is_kept`. That also learns whether one has ever left.
+    fn retain(&mut self, mut is_kept: impl FnMut(&Record<'_>, bool) -> bool) {
+        let mut kept = std::mem::take(&mut self.scratch);
         kept.clear();
         kept.shrink_to(MAX_ROOM);
+        let sent = std::mem::take(&mut self.sent);
+        let exposed = std::mem::take(&mut self.exposed).max(sent);
         self.open = 0;
+
         let mut records = Records(&self.records);
         while let Some(record) = records.next() {
-            let was_sent = self.records.len() - records.0.len() <= self.sent;
-            if sessions.is_new(own, &record) {
+            let end = self.records.len() - records.0.len();
+            if is_kept(&record, end <= exposed) {
                 record.put(&mut kept);
                 self.open += 1;
-                sent = if was_sent && !again { kept.len() } else { sent };
+                self.sent = if end <= sent { kept.len() } else { self.sent };
+                self.exposed = if end <= exposed { kept.len() } else { self.exposed };
             }
         }
         assert!(records.0.is_empty(), "own commands are whole records");
+
         self.scratch = std::mem::replace(&mut self.records, kept);
-        (self.sent, self.compacted, self.open_bytes) =
-            (sent, self.records.len(), self.records.len());
+        self.compacted = self.records.len();
+        self.open_bytes = self.records.len();
+    }
+
+    /// Drops the commands of these sessions. None is applied, and `last` has the number before them.
+    /// Returns the sessions that may be used again.
+    fn abandon(&mut self, sessions: &[u32], last: impl Fn(u32) -> u32) -> Vec<u32> {
+        let abandoned = BTreeSet::from_iter(sessions.iter().copied());
+        let mut retired = BTreeSet::new();
+        self.retain(|record, is_exposed| match record {
+            Record::Command { session, .. } if abandoned.contains(session) => {
+                retired.extend(is_exposed.then_some(*session));
+                false
+            }
+            _ => true,
+        });
+
+        // A copy that is on its way would be taken for the next command with its number.
+        let reusable = Vec::from_iter(abandoned.difference(&retired).copied());
+        for session in &reusable {
+            self.numbers.get_mut(*session as usize).into_iter().for_each(|it| *it = last(*session));
+        }
+        self.retired.extend(retired);
+        reusable
     }
 }
 
@@ -163,7 +198,24 @@ impl<S: StateMachine> Replica<S> {
     /// Removes own commands that are applied.
     pub(super) fn remove_applied(&mut self) {
         let own = self.sessions.of(self.incarnation);
-        self.commands.remove_applied((&self.sessions, own), false);
+        self.commands.retain(|record, _| self.sessions.is_new(own, record));
+    }
+
+    pub(crate) fn has_open_commands(&mut self, session: u32) -> bool {
+        let own = self.sessions.of(self.incarnation);
+        self.next(session).wrapping_sub(1) != self.sessions.last(own, session)
+    }
+
+    /// Sends no open command of these sessions again. Returns those that may be used again.
+    pub(crate) fn abandon(&mut self, sessions: &[u32]) -> Vec<u32> {
+        self.remove_applied();
+        if self.has_algorithm() {
+            self.offers.drop_commands();
+            self.send_again();
+        }
+
+        let own = self.sessions.of(self.incarnation);
+        self.commands.abandon(sessions, |session| self.sessions.last(own, session))
     }
 
     /// Has all own commands sent again that are not applied.
@@ -173,7 +225,7 @@ impl<S: StateMachine> Replica<S> {
         } else {
             self.applied + WINDOW
         };
-        let own = self.sessions.of(self.incarnation);
-        self.commands.remove_applied((&self.sessions, own), true);
+        self.remove_applied();
+        self.commands.sent = 0;
     }
 }

@@ -10,7 +10,7 @@
 
 use super::retry::Route;
 use super::sessions::Sessions;
-use super::{FORWARDED, MOST, Replica, WINDOW};
+use super::{Access, FORWARDED, MOST, Replica, WINDOW};
 use crate::batch::{HEADER, ORIGIN_LENGTH, Record, Records, are_commands, put_origin};
 use crate::machine::StateMachine;
 use heardof_core::Pid;
@@ -171,9 +171,41 @@ impl<S: StateMachine> Replica<S> {
             Route::Direct if self.has_algorithm() => {
                 self.commands.retry.delegate.unwrap_or(self.me)
             }
-            Route::Direct => self.proposer(),
+            Route::Direct => self.way_to_leader(),
             Route::Through { relay, .. } => relay,
         }
+    }
+
+    /// The leader, or the member through which this one reaches it.
+    #[inline]
+    fn way_to_leader(&self) -> Pid {
+        let leader = self.proposer();
+        if leader == self.me { leader } else { self.relay().unwrap_or(leader) }
+    }
+
+    #[inline]
+    pub(crate) fn access(&self) -> Access {
+        self.advice.as_ref().map_or(Access::Direct, |advice| advice.access)
+    }
+
+    #[inline]
+    pub(super) fn relay(&self) -> Option<Pid> {
+        self.access().relay()
+    }
+
+    /// A broken link would keep commands, and deliver them when their clients have given up.
+    fn is_unanswering(&self, who: Pid) -> bool {
+        self.advice.as_ref().is_some_and(|advice| advice.unanswering.contains(&who))
+    }
+
+    /// This process was paused for so long that the senders may have given up. They repeat the
+    /// commands that are still wanted. Returns whether there were any.
+    pub(crate) fn drop_forwarded(&mut self) -> bool {
+        let Forwarded { to_propose, to_pass_on, .. } = &mut self.forwarded;
+        let has_any = !to_propose.is_empty() || !to_pass_on.is_empty();
+        to_propose.clear();
+        to_pass_on.clear();
+        has_any
     }
 
     /// How many bytes of own commands wait for another replica.
@@ -235,20 +267,27 @@ impl<S: StateMachine> Replica<S> {
     /// of which incarnation, and the records.
     pub fn forward(&mut self) -> Option<(Pid, ForwardReason, u64, &[u8])> {
         while let Some(Part { incarnation, records, .. }) = self.forwarded.to_pass_on.pop() {
-            if self.proposer() != self.me {
+            // A spoke passes nothing on to another relay, so no command goes round in a circle.
+            let to = match self.access() {
+                Access::Detour(_) => self.way_to_leader(),
+                _ => self.proposer(),
+            };
+            if to == self.me {
+                // This replica was elected since the commands came.
+                self.take_forwarded(incarnation, &records);
+            } else if !self.is_unanswering(to) {
+                let is_leader = to == self.proposer();
+                let reason = if is_leader { ForwardReason::Propose } else { ForwardReason::PassOn };
                 self.forwarded.passed_on = records;
-                return Some((
-                    self.proposer(),
-                    ForwardReason::Propose,
-                    incarnation,
-                    &self.forwarded.passed_on,
-                ));
+                return Some((to, reason, incarnation, &self.forwarded.passed_on));
             }
-            // This replica was elected since the commands came.
-            self.take_forwarded(incarnation, &records);
         }
         let to = self.forwards_to();
-        if to == self.me || self.commands.are_sent() || self.commands.on_hold {
+        if to == self.me
+            || self.commands.are_sent()
+            || self.commands.on_hold
+            || self.is_unanswering(to)
+        {
             return self.ask_to_lead();
         }
         // A replica that may not vote yet needs one that does something about a leader that has

@@ -4,10 +4,11 @@
 //!   slot 17 decides "p2 is to lead" ──► p2 leads from slot 17 + WINDOW on
 //! ```
 //!
-//! A replica whose clients wait for a silent leader proposes itself in all slots of the window that
-//! the leader has not opened. That is its candidacy; the first one that is decided elects a leader.
-//! A leader can also name its successor: before it stops, or where another replica has all the
-//! clients.
+//! When its [advice](super::advice) says that a majority has lost the leader, a replica proposes a
+//! successor in all slots of the window that the leader has not opened. That is its candidacy; the
+//! first one that is decided elects a leader.
+//! A leader can also name its successor: before it stops, if it is slow or distant, or where another
+//! replica has all the clients.
 //!
 //! An idle log elects no leader. So what else needs the log to advance, a restarted replica or a
 //! change of members, makes a [`Demand`].
@@ -29,8 +30,10 @@ const ALONE: u64 = 16 * WINDOW;
 pub(super) struct Leadership {
     /// The leaders of the slots that are not applied; never empty.
     terms: Vec<Term>,
-    /// What this replica proposes in slots that it does not lead: that it leads itself.
+    /// What this replica proposes in slots that it does not lead: the next leader.
     candidacy: Batch,
+    /// The leader that the next turn is to replace.
+    pub(super) deposed: Option<Pid>,
     pub(super) suspicion: Option<Suspicion>,
     /// Which replica this one names as the next leader, if it leads.
     pub(super) successor: Option<Pid>,
@@ -62,6 +65,8 @@ pub(super) struct Term {
 pub(super) struct Suspicion {
     leader: Pid,
     from: u64,
+    /// A majority shares the suspicion.
+    is_shared: bool,
 }
 
 /// For how long nothing was applied while clients waited. Only the time counts for which this
@@ -123,6 +128,7 @@ impl Leadership {
         Leadership {
             terms: vec![Term { from: 0, leader: Pid::new(0) }],
             candidacy: candidacy(me, incarnation),
+            deposed: None,
             suspicion: None,
             successor: None,
             own_slots: 0,
@@ -194,10 +200,10 @@ impl Leadership {
         }
     }
 
-    /// Whether this replica is silent, and another one is elected already.
+    /// Whether this replica is silent, and a majority has lost it or elected another one.
     pub(super) fn is_replaced(&self, leader: Pid) -> bool {
-        self.suspicion
-            .is_some_and(|suspect| suspect.leader == leader && leader != self.last().leader)
+        let suspicion = self.suspicion.filter(|suspect| suspect.leader == leader);
+        suspicion.is_some_and(|suspect| suspect.is_shared || leader != self.last().leader)
     }
 
     /// A slot had commands: of own clients alone, or not.
@@ -211,6 +217,12 @@ impl<S: StateMachine> Replica<S> {
     /// The leader that was elected last. It may lead from a slot on that is not applied yet.
     pub fn leader(&self) -> Pid {
         self.acting_leader().unwrap_or_else(|| self.leadership.last().leader)
+    }
+
+    /// The same; `None` under an algorithm.
+    #[inline]
+    pub(crate) fn elected(&self) -> Option<Pid> {
+        (!self.has_algorithm()).then(|| self.leadership.last().leader)
     }
 
     /// The first slot of that leader, unless an algorithm orders the log.
@@ -241,6 +253,16 @@ impl<S: StateMachine> Replica<S> {
         Batch::new(self.incarnation, self.proposals.number, None, 0, &[])
     }
 
+    /// Makes this member the one that the candidacies of this replica name.
+    pub(super) fn nominate(&mut self, favourite: Pid) {
+        if self.leadership.candidacy.lead() != Some(favourite) {
+            self.proposals.number += 1;
+            let number = self.proposals.number;
+            self.leadership.candidacy =
+                Batch::new(self.incarnation, number, Some(favourite), 0, &[]);
+        }
+    }
+
     /// Transfers or a silent majority may delay the next decision by so many nanoseconds.
     pub(crate) fn set_allowance(&mut self, allowance: u64) {
         self.leadership.timer.allowance = allowance;
@@ -259,8 +281,8 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Nothing was applied for a time-out: the leader has stopped, or a decision was missed. Opens
-    /// the slots that are missing. If clients or a demand wait, all that the leader has not opened,
-    /// too: so another replica leads soon.
+    /// the slots that are missing. If clients or a demand wait for a leader whose successor is
+    /// elected, all that it has not opened, too.
     pub(super) fn time_out(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
         self.leadership.timer.expired += 1;
         let expired = self.leadership.timer.expired;
@@ -286,11 +308,9 @@ impl<S: StateMachine> Replica<S> {
         // The leader of the next slot. One that was elected since then had no time to propose
         // anything.
         let leader = self.leader_of(self.applied);
-        let unopened =
-            (self.applied..).find(|slot| !self.is_decided(*slot) && node.status(*slot).is_none());
-        self.leadership.suspicion =
-            unopened.map(|from| Suspicion { leader, from }).filter(|_| leader != self.me);
-        self.bypass_suspect(node, now);
+        if leader != self.leadership.last().leader || self.advice.is_none() {
+            self.suspect(leader, false, node, now);
+        }
         if expired > 1 && expired.is_power_of_two() {
             // Commands may be lost with a connection. If everything is slow, sending them again
             // makes it slower.
@@ -301,10 +321,34 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// A majority has lost the leader that was elected last.
+    #[cold]
+    pub(super) fn depose(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
+        let leader = self.leader_of(self.applied);
+        let is_current = self.leadership.deposed.take() == Some(self.leadership.last().leader);
+        if is_current && !self.has_algorithm() {
+            self.suspect(leader, true, node, now);
+        }
+    }
+
+    fn suspect(
+        &mut self,
+        leader: Pid,
+        is_shared: bool,
+        node: &mut Node<SlotVoting<Batch>>,
+        now: u64,
+    ) {
+        let unopened =
+            (self.applied..).find(|slot| !self.is_decided(*slot) && node.status(*slot).is_none());
+        let suspicion = unopened.map(|from| Suspicion { leader, from, is_shared });
+        self.leadership.suspicion = suspicion.filter(|_| leader != self.me);
+        self.bypass_suspect(node, now);
+    }
+
     /// Opens the slots of a silent leader, up to the end of the window: the next one leads when
     /// they are decided.
     pub(super) fn bypass_suspect(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) {
-        let Some(Suspicion { leader, from }) = self.leadership.suspicion else { return };
+        let Some(Suspicion { leader, from, .. }) = self.leadership.suspicion else { return };
         for slot in from.max(self.applied)..self.applied + WINDOW {
             if self.leader_of(slot) == leader {
                 self.open_slot(slot, node, now);

@@ -11,7 +11,7 @@
 use super::relay::Relay;
 use super::retry::Route;
 use super::seals::padding;
-use super::{MOST, Replica};
+use super::{Access, MOST, Replica};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
 use crate::ordering::segment::Marker;
@@ -51,6 +51,11 @@ impl Offers {
         self.is_sealing = false;
         self.needs_seal = false;
         self.relay.next_segment();
+    }
+
+    /// The replicas with the clients send these commands again, as far as they are still wanted.
+    pub(super) fn drop_commands(&mut self) {
+        self.open.retain(|batch| !batch.has_commands());
     }
 
     fn push(&mut self, batch: Batch) {
@@ -232,7 +237,10 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn offer_commands(&mut self, time: u64) {
-        let takes_own = !self.commands.on_hold && self.forwards_to() == self.me;
+        // The algorithm keeps a request that it has read, even if its client gives up.
+        let takes_own = !self.commands.on_hold
+            && self.forwards_to() == self.me
+            && self.access() != Access::CutOff;
         while (takes_own && !self.commands.are_sent() || !self.forwarded.to_propose.is_empty())
             && self.request().count() < MAX_REQUEST_BATCHES
             && self.request().map(|batch| batch.bytes().len()).sum::<usize>() < MAX_REQUEST_BYTES

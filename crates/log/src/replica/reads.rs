@@ -6,7 +6,8 @@
 //!
 //! In each session commands are answered in order. A read that follows a command in the log goes
 //! through the log, too, and a command that follows a read is held back until that is answered. A
-//! read also goes through an idle log if it needs the time, or if a member does not vote.
+//! read also goes through an idle log if it needs the time, or if a member does not vote. At a replica
+//! that reaches a majority only through a relay, all reads go through the log.
 
 mod poll;
 mod question;
@@ -16,7 +17,7 @@ pub(crate) use poll::RunEnd;
 pub(super) use question::Question;
 pub(crate) use queue::{Barrier, ReadQueue};
 
-use super::Replica;
+use super::{Access, Replica};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use heardof_core::Pid;
@@ -63,8 +64,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn queue_read(&mut self, session: u32, command: &[u8]) -> bool {
-        let own = self.sessions.of(self.incarnation);
-        if self.next(session).wrapping_sub(1) != self.sessions.last(own, session) {
+        if self.has_open_commands(session) {
             // A command before it is in the log.
             return false;
         }
@@ -89,6 +89,10 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn answer_or_ask(&mut self, now: u64, timeout: u64) {
+        if matches!(self.access(), Access::Spoke(_)) && !self.has_algorithm() {
+            self.go_through_log();
+        }
+
         let (me, n) = self.place();
         let do_all_vote =
             self.membership.voters().len() + usize::from(injected(Bug::ReadOmitsMember)) >= n;
@@ -118,7 +122,7 @@ impl<S: StateMachine> Replica<S> {
             if !self.reads.is_asking() {
                 return;
             }
-            self.question.begin(&facts);
+            self.question.begin(&facts, &self.asked_last());
         }
 
         if let Some(holders) = self.membership.current_holders() {
@@ -136,6 +140,19 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// The other members that may answer late, and then those that do not vote, and so never answer.
+    fn asked_last(&self) -> Vec<Pid> {
+        let (me, n) = self.place();
+        let votes = |who: &Pid| self.membership.voters().contains(who);
+        let is_avoided =
+            |who: &Pid| self.advice.as_ref().is_some_and(|it| it.avoided.contains(who));
+
+        let others = Pid::all(n).filter(|who| *who != me);
+        let mut last = Vec::from_iter(others.filter(|who| is_avoided(who) || !votes(who)));
+        last.sort_by_key(|who| !votes(who));
+        last
+    }
+
     fn answer_reads(&mut self) {
         self.reads.pass_barriers();
 
@@ -151,8 +168,7 @@ impl<S: StateMachine> Replica<S> {
         self.submit_held();
     }
 
-    /// No command has moved the clock of the log for long: the reads of the question do. Later reads
-    /// follow, to keep their order.
+    /// Makes the reads of the question commands. Later reads follow, to keep their order.
     fn go_through_log(&mut self) {
         self.reads.drain_all(|session, read| self.commands.push(session, read));
         self.submit_held();

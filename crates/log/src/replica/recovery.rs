@@ -320,6 +320,16 @@ impl<S: StateMachine> Replica<S> {
             || slot < *led_before && self.leader_of(slot) == self.me
     }
 
+    /// A proposal was lost or late. In the slots that an earlier incarnation has reserved, that
+    /// could happen to each command. So a replica that keeps the lead fills all of them at once.
+    #[cold]
+    pub(super) fn skip_reserved(&mut self) {
+        if self.elected() == Some(self.me) {
+            let reserved = self.recovery.led_before.saturating_sub(self.proposals.next);
+            self.proposals.empty_slots = self.proposals.empty_slots.max(reserved);
+        }
+    }
+
     /// Whether an earlier incarnation has voted in this slot in a later epoch: what the slot
     /// decides in this epoch is never applied, and that vote must not be forgotten. While an
     /// algorithm orders the log, all instances are void.

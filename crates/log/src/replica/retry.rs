@@ -3,9 +3,10 @@
 //!
 //! The log may go on without such a command, and its client may send nothing more that would show
 //! the gap. So a replica looks now and then at its oldest command. If that has not moved for long,
-//! all commands are sent again, through another replica: the leader may be out of reach.
+//! all commands are sent again, through another replica: the leader may be out of reach. That ends
+//! when the server [abandons](Replica::abandon) the commands of a client that has given up.
 
-use super::Replica;
+use super::{Advice, Replica};
 use crate::machine::StateMachine;
 use heardof_core::Pid;
 
@@ -43,9 +44,18 @@ impl<S: StateMachine> Replica<S> {
         self.commands.are_misrouted |= self.commands.open > 0;
     }
 
-    /// A slow member does not ask to lead. Under an algorithm, its delegate offers its commands.
-    pub(crate) fn set_delegate(&mut self, delegate: Option<Pid>) {
+    /// A slow or distant member has a `delegate`, and does not ask to lead. Under an algorithm, the
+    /// delegate offers its commands, as does the relay of a spoke.
+    pub(crate) fn follow_advice(&mut self, advice: &Advice, delegate: Option<Pid>) {
+        let delegate = advice.access.relay().filter(|_| self.has_algorithm()).or(delegate);
         let earlier = self.forwards_to();
+        if self.relay() != advice.access.relay() {
+            self.commands.retry.route = Route::Direct;
+        }
+
+        self.advice.get_or_insert_default().clone_from(advice);
+        self.leadership.deposed = advice.deposed;
+        self.nominate(advice.favourite.unwrap_or(self.me));
         self.commands.retry.delegate = delegate;
         if earlier != self.forwards_to() {
             // Later commands must not overtake those on the earlier route.
@@ -54,6 +64,14 @@ impl<S: StateMachine> Replica<S> {
 
         // No round waits for it, so it may have missed the one with its command.
         self.catch_up.is_behind |= delegate.is_some() && self.has_algorithm() && self.open() > 0;
+    }
+
+    /// The next replica after the present route that is not avoided, if there is one.
+    fn next_relay(&self) -> Pid {
+        let first = self.forwards_to().index() + 1;
+        let mut others = (first..first + self.membership.n()).map(|from| self.next_other(from));
+        let avoided = self.advice.as_ref().map_or(&[][..], |advice| &advice.avoided);
+        others.find(|other| !avoided.contains(other)).unwrap_or_else(|| self.next_other(first))
     }
 
     /// Sends all own commands again, through another replica, if the oldest has not been applied
@@ -84,7 +102,7 @@ impl<S: StateMachine> Replica<S> {
             let needs_peer = self.has_algorithm() || self.leader() != self.me;
             let is_lost = oldest == self.commands.retry.oldest && needs_peer;
             if is_lost {
-                let relay = self.next_other(self.forwards_to().index() + 1);
+                let relay = self.next_relay();
                 self.commands.retry.route = Route::Through { relay, since: now };
                 self.send_again();
             }

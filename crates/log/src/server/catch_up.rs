@@ -312,7 +312,8 @@ impl CatchUp {
         let is_busy =
             self.fetch.as_ref().is_some_and(|fetch| fetch.source != source || fetch.is_paused());
         let is_old = matches!(offer, Offer::Stream { slot, .. } | Offer::Snapshot { slot, .. } if slot <= applied);
-        if is_busy || is_old {
+        let has_all = matches!(&self.fetch, Some(Fetch { transfer: Transfer::Stream(it), .. }) if it.has_all());
+        if is_busy || is_old || has_all {
             return Response::Decline;
         }
         if let Some(donor) = self.donor.as_mut().filter(|donor| donor.source != source)

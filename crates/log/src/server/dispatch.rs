@@ -36,6 +36,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let callee = if sender == Side::Callee { self.peers.at(from) } else { None };
         if let Some(who) = callee {
             self.peers.note_answer(who);
+            self.timing.peers.note_answer(who, self.now);
+        } else if let Some(Connection::Caller { freshness, .. }) =
+            self.connections.all.get_mut(&from)
+        {
+            freshness.note_bytes(self.timing.awake());
         }
 
         let mut rest = bytes;
@@ -102,6 +107,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             (Message::Heartbeat(beat), None) => self.answer_heartbeat(from, *beat)?,
 
             // Commands.
+            (Message::Forward { .. } | Message::Carry { .. }, _)
+                if self.connections.is_stale(from) =>
+            {
+                self.timing.note_drop()
+            }
             (Message::Forward { reason, incarnation, records }, _) => {
                 self.replica.receive(reason, incarnation, records)
             }

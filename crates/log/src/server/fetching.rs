@@ -19,14 +19,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         Time { now: self.now, answer_delay: self.timing.answer_delay() }
     }
 
-    /// A learner has no other way to get slots, so it always asks. After its start, a replica holds
-    /// its own commands back until it is clear whether it is behind.
+    /// A replica that does not hear the leader always asks. After its start, a replica holds its own
+    /// commands back until it is clear whether it is behind.
     #[inline]
     pub(super) fn look_whether_behind(&mut self) {
-        if self.catch_up.may_ask(self.now)
-            && (self.replica.is_behind() || self.replica.is_learner())
+        if self.catch_up.may_ask(self.now) && (self.replica.is_behind() || self.replica.tails_log())
         {
-            self.catch_up.ask_next(self.time());
+            match self.replica.access().relay() {
+                Some(relay) => self.catch_up.ask_soon(relay.index(), self.time()),
+                None => self.catch_up.ask_next(self.time()),
+            }
         }
         if self.catch_up.releases_commands(self.now) {
             self.replica.hold(false);
@@ -48,7 +50,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
         let slot = self.replica.applied();
         let asker = match self.asker(None) {
-            Asker::Behind { .. } if self.replica.is_learner() => Asker::Learner,
+            Asker::Behind { .. } if self.replica.tails_log() => Asker::Learner,
             asker => asker,
         };
         clients.write(link, |out| Message::AskLog { slot, asker }.encode(out));
@@ -183,8 +185,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     fn finish_install(&mut self, unanswered: Option<Vec<u32>>) {
         // Otherwise the replica has failed.
         let Some(unanswered) = unanswered else { return };
-        let Connections { by_session, hang_up, .. } = &mut self.connections;
-        for client in unanswered.into_iter().map(|session| by_session.get(session)) {
+        let Connections { sessions, hang_up, .. } = &mut self.connections;
+        for client in unanswered.into_iter().map(|session| sessions.client_of(session)) {
             if !self.embedded.as_mut().is_some_and(|sessions| sessions.forget(client)) {
                 hang_up.push(client);
             }

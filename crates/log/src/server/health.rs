@@ -10,6 +10,7 @@ use crate::machine::StateMachine;
 use crate::obstacle::Obstacle;
 use crate::ordering::choice::{self, Decision};
 use crate::progress::{Health, Load, Progress, Role, VersionReport, VersionSurvey};
+use crate::replica::Access;
 use heardof_core::Pid;
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
@@ -43,6 +44,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let obstacle = self.obstacle(&reach, has_stalled);
         let is_serving = obstacle.is_none();
         let obstacle = self.review_warm_up(obstacle);
+        let obstacle = self.renewal.has_expired().then_some(Obstacle::Certificate).or(obstacle);
         self.events.report_wait(self.now, obstacle.as_ref());
         let is_ready = obstacle.is_none();
 
@@ -157,6 +159,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         } else if replica.is_learner() && disk.is_some() {
             // It is about to be added, or was removed.
             Stage::Joining
+        } else if replica.knows_log() && matches!(replica.access(), Access::Spoke(_)) {
+            Stage::Relayed
         } else if replica.knows_log() {
             Stage::Serving
         } else if replica.knows_place() || replica.is_learner() {
@@ -184,6 +188,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             seals: self.replica.chain.seals(),
             stalls: self.events.stalls(),
             has_stalled,
+            certificate_expiry: self.renewal.expires_at(),
+            lost_members: self
+                .timing
+                .topology
+                .outlook(self.replica.applied())
+                .map_or(0, |own| own.lost.len() as u64),
         }
     }
 }

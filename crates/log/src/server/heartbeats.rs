@@ -56,7 +56,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.compare_states();
         self.expire_request();
         self.propose_charter();
+        let seconds = self.env.system.unix_time() / 1000;
+        let certificates = &self.operations.control.certificates;
+        self.renewal.review(certificates, seconds, |event| self.events.emit(event));
         self.update_health();
+
+        let warning = self.outgoing.review(self.disk.as_ref(), self.replica.log_bytes(), self.now);
+        warning.inspect(|event| self.events.emit(event));
 
         let paces = self.table.paces(self.now);
         let pace = paces.chain(self.outgoing.backlog.pace(&self.env, self.now)).min();
@@ -64,7 +70,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.events.emit(&event);
         }
 
-        self.timing.peers.ask_all(self.now);
+        self.timing.peers.ask_all(self.now, self.replica.elected());
         for to in self.peers.others() {
             if let Some(link) = self.link(to, clients).filter(|_| !self.table.owes_answer(to)) {
                 self.send_heartbeat(to, link, clients);
@@ -139,6 +145,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                     .filter(|who| self.timing.misses_frames_of(*who, self.now))
                     .collect()
             }),
+            outlook: self.timing.topology.outlook(applied),
             pace: backlog.pace(&self.env, self.now),
             only_follows: replica.is_learner() && !self.is_joiner(),
             is_unready: !self.health.is_ready,
@@ -165,9 +172,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return None;
         }
         if beat.from.is_some() {
-            if let Some(Connection::Caller { credentials, .. }) =
+            if let Some(Connection::Caller { credentials, freshness, .. }) =
                 self.connections.all.get_mut(&from)
             {
+                freshness.note_heartbeat(beat.time);
                 *credentials = Some(beat.credentials.clone().into());
             }
             let is_addressed = beat.to.is_some_and(|to| to.identity == own.identity);
@@ -187,7 +195,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.command_versions.hear(member, beat, self.now);
         self.health.versions = self.survey_versions();
         if beat.is_waiting {
-            self.timing.note_wait();
+            self.timing.note_wait(self.now);
+            if member.is_some() && !self.timing.is_waiting() {
+                // This member has to find out whether it has lost the leader, too.
+                self.heartbeats.hurry();
+            }
         }
 
         if let Some((sender, progress)) =
@@ -205,6 +217,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         {
             self.compare_call(who, beat);
             self.timing.peers.hear(who, beat, self.keepalive_epoch(beat));
+            self.hear_outlook(who, beat);
             if self.table.is_newly_frozen(who, beat) {
                 // Only answers count, and that member waits.
                 self.heartbeats.hurry();
@@ -232,6 +245,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.hear_formats(&beat, Some(who));
         self.command_versions.hear(Some(who), &beat, self.now);
         self.timing.peers.hear(who, &beat, self.keepalive_epoch(&beat));
+        self.hear_outlook(who, &beat);
 
         let before = self.table.report_of(who);
         let round_trip = self.table.note_answer(who, &beat, self.replica.applied(), self.now);
@@ -262,6 +276,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.propose_charter();
         }
         self.update_health();
+    }
+
+    /// If the log stands still for another member, this one tries the leader itself.
+    fn hear_outlook(&mut self, who: usize, beat: &Heartbeat) {
+        let is_stalled = self.timing.hear_outlook(who, beat, self.members.epoch);
+        let is_level = beat.from.is_some_and(|sender| sender.applied >= self.replica.applied());
+        if is_stalled && is_level && !self.replica.has_algorithm() {
+            self.replica.demand_progress();
+        }
+
+        if self.timing.take_drop(who) && self.replica.forwards_to() != self.me {
+            self.replica.note_lost_route();
+        }
     }
 
     fn hear_founding(&mut self, who: usize, beat: &Heartbeat) {

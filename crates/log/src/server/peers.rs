@@ -4,6 +4,7 @@
 //! trusts answers only on connections that it has opened.
 
 use super::clients::connections::{Connection, Flow};
+use super::clients::freshness::Freshness;
 use super::{Protocol, Server};
 use crate::cluster::Credentials;
 use crate::cluster::directory::{Directory, Endpoints};
@@ -44,6 +45,8 @@ pub(super) struct Peer {
     pub(super) credentials: Option<Credentials>,
     /// Since when it owes an answer.
     owes_since: Option<u64>,
+    /// When commands were last sent to it.
+    forwarded_at: u64,
     /// It has gone on to the next epoch.
     pub(super) has_moved: bool,
 }
@@ -58,7 +61,14 @@ impl Peers {
         let peer = |member| {
             let endpoints = Endpoints::default();
             directory.locate(member).inspect(|location| endpoints.set(location));
-            Peer { endpoints, link: None, credentials: None, owes_since: None, has_moved: false }
+            Peer {
+                endpoints,
+                link: None,
+                credentials: None,
+                owes_since: None,
+                forwarded_at: 0,
+                has_moved: false,
+            }
         };
         let list = members.list.iter().map(peer).collect();
         Peers {
@@ -149,9 +159,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         while let Some((to, reason, incarnation, records)) = self.replica.forward() {
             let out = Message::Forward { reason, incarnation, records }.to_bytes();
-            if let Some(link) = self.link(to.index(), clients) {
-                clients.send(link, &out);
+            let Some(link) = self.link(to.index(), clients) else { continue };
+
+            // No heartbeat leaves while one is unanswered, so the commands would seem stale.
+            let last = std::mem::replace(&mut self.peers.list[to.index()].forwarded_at, self.now);
+            if self.now - last > SILENT && self.table.owes_answer(to.index()) {
+                self.send_untimed_heartbeat(to.index(), link, clients);
             }
+            clients.send(link, &out);
         }
     }
 
@@ -208,19 +223,22 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 }
 
 impl<C: Default> Connection<C> {
-    /// What a new connection is, by its first bytes; `next`: the number of the next command in its
-    /// session. `None`: a replica that does not show a certificate where it has to.
+    /// What a new connection is, by its first bytes; a client gets the `flow` of a new session.
+    /// `None`: a replica that does not show a certificate where it has to.
     pub(super) fn identified(
         &self,
         bytes: &[u8],
         peers: &Peers,
-        next: u32,
+        flow: impl FnOnce() -> Flow,
     ) -> Option<Connection<C>> {
         if bytes.first() != Some(&HELLO) {
-            return Some(Connection::Client(C::default(), Flow::new(next)));
+            return Some(Connection::Client(C::default(), flow()));
         }
         let is_welcome = !peers.are_certified || matches!(self, Connection::Certified);
-        is_welcome
-            .then(|| Connection::Caller { is_trusted: peers.secret.is_empty(), credentials: None })
+        is_welcome.then(|| Connection::Caller {
+            is_trusted: peers.secret.is_empty(),
+            credentials: None,
+            freshness: Freshness::default(),
+        })
     }
 }

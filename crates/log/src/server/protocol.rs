@@ -151,6 +151,12 @@ pub trait Embedded {
     /// Submits requests of this kind, as many as there is [room](ReplicaHandle::room) for. Returns
     /// whether there are more.
     fn submit(&mut self, kind: Requests, replica: &mut dyn ReplicaHandle) -> bool;
+    /// The log has stood still for long. Returns true if the program wants some of its open commands
+    /// no longer. The replica then forgets all of them, and the program submits the others again.
+    /// The forgotten ones may still be executed, so the state has to recognise a repetition.
+    fn withdraw(&mut self) -> bool {
+        false
+    }
     /// Whether the replica is to end, as with [`Setup::ends`](crate::Setup::ends).
     fn ends(&self) -> bool {
         false

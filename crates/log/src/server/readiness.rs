@@ -13,6 +13,8 @@ pub(super) enum Stage {
     Fetching,
     Joining,
     Serving,
+    /// It serves through a member that reaches a majority.
+    Relayed,
 }
 
 /// The members as this replica reaches them.
@@ -45,6 +47,7 @@ impl<'a> Reach<'a> {
 
         match stage {
             Stage::Fetching => Some(Obstacle::State),
+            Stage::Relayed => None,
             Stage::Serving if self.has_majority() => None,
             _ if self.has_majority() => Some(Obstacle::Admission),
             Stage::Starting if self.members.iter().any(is_silent) => {
@@ -86,6 +89,7 @@ mod tests {
                 &[],
                 Some(Obstacle::Start(names(&[2]))),
             ),
+            (Stage::Relayed, [Leader, Silent, Silent], &[], None),
             (Stage::Joining, all, &[], Some(Obstacle::Admission)),
             (Stage::Fetching, all, &[], Some(Obstacle::State)),
         ] {

@@ -385,6 +385,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             if server.timing.is_due(now) {
                 server.timing.read_segment(run.meter().reading(now));
                 run.update_needed_turn(&server.replica);
+                server.timing.peers.distances().for_each(|(q, is)| run.meter().set_distant(q, is));
             }
             run.handle_timer(now);
             run.scan(&mut server.replica)?;

@@ -9,12 +9,13 @@
 //! ```
 
 pub(super) mod backlog;
-mod brake;
+pub(super) mod brake;
 pub(super) mod frozen;
 pub(super) mod spool;
 mod streams;
 
 use super::{Protocol, Server};
+use crate::config::settings::Settings;
 use crate::disk::Disk;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
@@ -44,8 +45,9 @@ pub(super) struct Outgoing {
     /// The state for replicas that read it while it is written.
     pub(super) streams: Streams,
     pub(super) backlog: Backlog,
-    /// Only while a replica asks for a pace.
-    pub(super) brake: Option<Brake>,
+    pub(super) brake: Brake,
+    /// The disk has no room for more journals than usual.
+    pub(super) lacks_space: bool,
     /// When a replica last asked for the snapshot.
     used_at: u64,
     /// Learners that have the whole log, and the slot that each waits for.
@@ -55,13 +57,18 @@ pub(super) struct Outgoing {
 }
 
 impl Outgoing {
-    pub(super) fn new(retained: usize, spool: Spool) -> Outgoing {
-        Outgoing { retained: retained as u64, backlog: Backlog::new(spool), ..Outgoing::default() }
+    pub(super) fn new(config: &Settings, spool: Spool) -> Outgoing {
+        Outgoing {
+            retained: config.retained_log as u64,
+            backlog: Backlog::new(spool),
+            brake: Brake::new(config.transfer_share),
+            ..Outgoing::default()
+        }
     }
 
     pub(super) fn is_gone(&mut self, client: ClientId, now: u64) {
         self.backlog.is_gone(client, now);
-        self.streams.is_gone(client);
+        self.streams.is_gone(client, now);
         self.learners.remove(&client);
     }
 
@@ -72,11 +79,37 @@ impl Outgoing {
         log_bytes: u64,
         now: u64,
     ) -> Option<Event> {
-        let Some(pace) = pace else { return self.brake.take().map(|_| Event::info("pace_ended")) };
-        let event =
-            self.brake.is_none().then(|| Event::warn("paced").with("bytes_per_second", pace));
-        self.brake.get_or_insert(Brake::new(log_bytes, now)).set_pace(pace);
-        event
+        let was_on = self.brake.is_on();
+        self.brake.set_pace(pace, log_bytes, now);
+        match (was_on, pace.filter(|_| self.brake.is_on())) {
+            (false, Some(pace)) => Some(Event::warn("paced").with("bytes_per_second", pace)),
+            (true, None) => Some(Event::info("pace_ended")),
+            _ => None,
+        }
+    }
+
+    /// Looks at the disk and at the speed of the receivers. Returns a warning if one cannot finish.
+    pub(super) fn review(
+        &mut self,
+        disk: Option<&Disk>,
+        log_bytes: u64,
+        now: u64,
+    ) -> Option<Event> {
+        if !self.backlog.is_needed() && !self.is_there() {
+            return None;
+        }
+
+        let space = disk.and_then(Disk::spare_space);
+        self.lacks_space = space.is_some_and(|space| !space.allows_postponement);
+        self.backlog.set_spare_bytes(space.map(|space| space.bytes));
+
+        let (received, written) = self.backlog.take_speeds(log_bytes, now)?;
+        let why = "at these speeds the receiver never catches up; widen its link, write less, or \
+                   raise the transfer share";
+        (received < self.brake.unbraked(written)).then(|| {
+            let event = Event::warn("transfer_too_slow").with("received_per_second", received);
+            event.with("written_per_second", written).with("why", why)
+        })
     }
 
     /// Whether there is something in memory that is as long as the state, or soon will be.
@@ -99,6 +132,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let is_unreplayable =
             slot == 0 && self.replica.machine().has_voided() && !injected(Bug::VoidReplayed);
         let needs_state = matches!(asker, Asker::Stateless { .. }) && slot < self.replica.applied();
+        self.outgoing.streams.note_position(to, slot);
         let spooled = self.outgoing.backlog.read(&self.env, slot);
         let is_kept = spooled.is_some() || self.replica.log_from(slot).is_some();
         if is_unreplayable || needs_state || slot < self.replica.applied() && !is_kept {
@@ -159,6 +193,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// A replica asks for these bytes of a stream, or of the snapshot with the digest `id`.
     pub(super) fn serve_parts(&mut self, to: ClientId, id: u64, range: Range<u64>) {
         if self.outgoing.streams.goes_on(&self.env, to, id, &range, self.now) {
+            self.outgoing.backlog.note_request(to, self.now);
             return;
         }
         let snapshot = self.outgoing.snapshot.as_ref().and_then(Shared::get);

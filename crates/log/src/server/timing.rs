@@ -1,32 +1,37 @@
 //! The time-outs of a server, which follow the round trips, the turns of the replicas and their
 //! transfers; and its wall clock. For example, syncs of 300 ms give a time-out of 2.4 s.
 //!
-//! The [detector](heardof_node::detector) decides whose delays count.
+//! The [detector](heardof_node::detector) decides whose delays count, and the [topology](super::topology)
+//! what follows from the members that are lost.
 
+mod hiccups;
 mod laggard;
 mod peers;
 mod upload;
 mod wait;
 
 use super::catch_up::Time;
+use super::topology::{Facts, Topology, Urgency};
 use super::{Protocol, Server};
 use crate::batch::Batch;
 use crate::machine::StateMachine;
+use crate::progress::Heartbeat;
+use crate::replica::Access;
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
-use heardof_node::detector::{MAX_TRANSFER_SILENCE, TURNS_PER_ROUND, Verdict};
+use heardof_node::detector::{Detector, MAX_TRANSFER_SILENCE, TURNS_PER_ROUND, Verdict};
 use heardof_node::lineage::{SILENT, is_majority};
 use heardof_node::meter::{Meter, Reading};
-use heardof_node::turn::TurnTimes;
+use heardof_node::turn::{LONGEST_SLEEP, TurnTimes};
 use laggard::{Laggard, Pace};
 use peers::{Delays, PeerDelays};
 use std::time::Duration;
 use upload::Upload;
 use wait::Wait;
 
-/// The time-out has this many round trips. A command at a follower takes two, and the leader is
-/// suspected after half a time-out.
+/// The time-out has this many round trips of the nearest majority, or of the leader. A command at a
+/// follower takes two, and missing slots are opened after half a time-out.
 const ROUND_TRIPS_PER_TIMEOUT: u64 = 6;
 /// And this many turns: that command takes two rounds.
 const TURNS_PER_TIMEOUT: u64 = 2 * TURNS_PER_ROUND;
@@ -43,6 +48,7 @@ const UPDATE_PERIOD: u64 = 1_000_000;
 pub(super) struct Timing {
     configured: u64,
     pub(super) peers: PeerDelays,
+    pub(super) topology: Topology,
     delays: Delays,
     /// The longest turn of all other replicas that answer.
     longest_turn: u64,
@@ -62,29 +68,45 @@ pub(super) struct Timing {
     wait: Wait,
     /// A heartbeat has said that its sender waits.
     is_awaited: bool,
+    awaited_until: u64,
     laggard: Laggard,
     /// The replicas whose connections have ended in this turn.
     disconnected: Vec<Pid>,
     update_at: u64,
+    /// When the topology is next reviewed, if a member is overdue or this one waits.
+    review_at: u64,
+    awake: u64,
     /// Heartbeats were sent or received since the last verdicts.
     has_news: bool,
+}
+
+/// Where the replica stands.
+#[derive(Clone, Copy)]
+struct Position {
+    applied: u64,
+    /// Something waits for the next slot.
+    waits: bool,
+    /// `None` under an algorithm.
+    leader: Option<Pid>,
 }
 
 /// What the server has to do about new verdicts.
 struct News {
     /// The time-out has fallen by half, so the deadlines that follow from it are too late.
     is_relieved: bool,
-    /// The others are to learn at once how long the own turns take.
+    /// The others are to learn at once how long the own turns take, or whom this one has lost.
     is_worth_telling: bool,
     pace: Pace,
 }
 
 impl Timing {
-    pub(super) fn new(timeout: Duration, me: Pid, n: usize) -> Timing {
+    /// There are `n` replicas. A learner comes after the `members`.
+    pub(super) fn new(timeout: Duration, me: Pid, n: usize, members: usize) -> Timing {
         let configured = timeout.as_nanos().try_into().unwrap_or(u64::MAX);
         Timing {
             configured,
-            peers: PeerDelays::new(me, n),
+            peers: PeerDelays::new(me, n, configured),
+            topology: Topology::new(me, members.min(n), configured),
             delays: Delays::default(),
             longest_turn: 0,
             timeout: configured,
@@ -97,9 +119,12 @@ impl Timing {
             upload: Upload::default(),
             wait: Wait::default(),
             is_awaited: false,
+            awaited_until: 0,
             laggard: Laggard::default(),
             disconnected: vec![],
             update_at: 0,
+            review_at: 0,
+            awake: 0,
             has_news: false,
         }
     }
@@ -124,8 +149,7 @@ impl Timing {
         self.own.allowance.max(self.upload.patience().saturating_sub(self.timeout))
     }
 
-    /// How long a leader may be silent before it is suspected. Its phase then takes one more
-    /// time-out.
+    /// How long the log may stand still before the missing slots are opened.
     #[inline]
     pub(super) fn election_timeout(&self) -> u64 {
         self.timeout / 2
@@ -184,6 +208,23 @@ impl Timing {
         self.wait.duration() >= self.configured / 2 || self.delays.majority_time > self.timeout
     }
 
+    /// Whether another member has just waited, and may need the word of this one for an election.
+    #[inline]
+    pub(super) fn is_watching(&self, now: u64) -> bool {
+        now < self.awaited_until
+    }
+
+    /// How long this process has run without its pauses, of which one may have just ended.
+    pub(super) fn awake(&self) -> u64 {
+        self.awake
+    }
+
+    /// So much time has passed since the last turn.
+    #[inline]
+    pub(super) fn pass(&mut self, passed: u64) {
+        self.awake += passed.min(LONGEST_SLEEP.as_nanos() as u64);
+    }
+
     /// Whether it has waited for longer than any failover takes.
     pub(super) fn is_stuck(&self) -> bool {
         self.wait.is_stuck()
@@ -210,9 +251,31 @@ impl Timing {
         self.update_at = 0;
     }
 
+    /// Returns whether the sender is stalled.
+    pub(super) fn hear_outlook(&mut self, who: usize, beat: &Heartbeat, epoch: u64) -> bool {
+        self.has_news = true;
+        self.topology.hear(who, beat, epoch)
+    }
+
+    /// This replica has dropped forwarded commands as stale.
+    pub(super) fn note_drop(&mut self) {
+        self.topology.note_drop();
+        self.has_news = true;
+    }
+
+    /// Whether a member has newly dropped commands. No transfer then explains the wait for them.
+    pub(super) fn take_drop(&mut self, who: usize) -> bool {
+        let has_dropped = self.topology.take_drop(who);
+        if has_dropped {
+            self.upload.lose();
+        }
+        has_dropped
+    }
+
     /// Another replica waits, perhaps because this one has reported slow turns.
-    pub(super) fn note_wait(&mut self) {
+    pub(super) fn note_wait(&mut self, now: u64) {
         self.is_awaited = true;
+        self.awaited_until = now.saturating_add(self.peers.silence_limit(now));
     }
 
     /// The connection to a replica has ended, so nothing is on its way there. `has_commands`: it
@@ -250,31 +313,39 @@ impl Timing {
         self.is_of_segment = true;
     }
 
-    /// `awaited`: the next slot, if anything waits for it.
     fn update(
         &mut self,
         node: &mut Node<SlotVoting<Batch>>,
         now: u64,
-        awaited: Option<u64>,
+        at: Position,
     ) -> Option<News> {
         self.update_at = now + UPDATE_PERIOD;
         if !std::mem::take(&mut self.is_of_segment) {
             self.own = node.meter().reading(now);
             self.own.timeout = 0;
         }
+        let awaited = at.waits.then_some(at.applied);
         self.wait.update(now, awaited, self.timeout().saturating_add(self.allowance()));
 
         let is_calm =
             self.own.stall == 0 && self.round_timeout == self.configured && !self.is_waiting();
-        (std::mem::take(&mut self.has_news) || !is_calm).then(|| self.judge(node, now))
+        let is_due = now >= self.review_at
+            && (self.topology.is_stalled()
+                || self.peers.is_any_overdue(now.saturating_sub(self.configured)));
+        (std::mem::take(&mut self.has_news) || !is_calm || is_due)
+            .then(|| self.judge(node, now, at))
     }
 
     #[cold]
-    fn judge(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> News {
+    fn judge(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64, at: Position) -> News {
         // A keepalive may wait behind other bytes.
         let observed_at = now.saturating_sub(self.allowance().min(MAX_TRANSFER_SILENCE));
         let detector = self.peers.detector(observed_at, self.configured, self.own.stall);
-        self.delays = self.peers.judge(observed_at, &detector);
+        self.delays = self.peers.judge(observed_at, &detector, self.configured, at.leader);
+        if matches!(self.topology.advice().access, Access::Spoke(_)) {
+            // The majority is silent only here.
+            self.delays.majority_time = 0;
+        }
         self.set_timeouts(node);
         self.peers.verdicts().for_each(|(q, verdict)| node.meter().set_verdict(q, verdict));
 
@@ -293,12 +364,41 @@ impl Timing {
             Pace::LastinglySlow if !detector.is_slow(self.own.sync_stall) => Pace::Slow,
             pace => pace,
         };
-        News { is_relieved, is_worth_telling, pace }
+
+        let has_new_outlook = self.review_topology(&detector, now, at, pace);
+        let pace = match pace {
+            _ if self.topology.take_lasting_distance(now) => Pace::LastinglySlow,
+            Pace::Timely if self.topology.is_distant() => Pace::Slow,
+            pace => pace,
+        };
+        News { is_relieved, is_worth_telling: is_worth_telling || has_new_outlook, pace }
+    }
+
+    /// Returns whether the outlook of this member has changed.
+    fn review_topology(&mut self, detector: &Detector, now: u64, at: Position, pace: Pace) -> bool {
+        self.review_at = now + self.configured / 8;
+        let excused = (TURNS_PER_ROUND * self.turn()).saturating_add(self.allowance());
+        let contacts = self.peers.contacts(now, excused, detector, pace != Pace::Timely);
+
+        let is_stalled = self.wait.is_stalled(self.peers.silence_limit(now), self.timeout());
+        let wait = match () {
+            () if is_stalled => Urgency::Stalled,
+            () if self.is_waiting() => Urgency::Waiting,
+            () => Urgency::None,
+        };
+        self.topology.review(&Facts {
+            now,
+            contacts: &contacts,
+            leader: at.leader,
+            applied: at.applied,
+            wait,
+            is_congested: self.own.allowance > 0,
+        })
     }
 
     fn set_timeouts(&mut self, node: &mut Node<SlotVoting<Batch>>) {
-        let needed =
-            ROUND_TRIPS_PER_TIMEOUT * self.delays.round_trip + TURNS_PER_TIMEOUT * self.turn();
+        let round_trip = self.delays.majority_round_trip.max(self.delays.leader_round_trip);
+        let needed = ROUND_TRIPS_PER_TIMEOUT * round_trip + TURNS_PER_TIMEOUT * self.turn();
         let wanted = self.configured.max(needed);
         // A change makes the node forget what its rounds have learned, so jitter causes none.
         if wanted == self.configured || wanted.abs_diff(self.timeout) > self.timeout / 8 {
@@ -329,7 +429,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
         self.replica.set_clock(self.env.system.unix_time());
         let waits = self.replica.waits() || node.live() > 0 || self.shutdown.is_draining();
-        if let Some(news) = self.timing.update(node, now, waits.then_some(self.replica.applied())) {
+        let at =
+            Position { applied: self.replica.applied(), waits, leader: self.replica.elected() };
+        if let Some(news) = self.timing.update(node, now, at) {
             self.follow_verdicts(&news, now);
         }
 
@@ -366,9 +468,18 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.timing.upload.lose();
         }
 
-        let quicker =
-            self.timing.peers.timely().find(|q| self.replica.membership.voters().contains(q));
-        self.replica.set_delegate(quicker.filter(|_| news.pace != Pace::Timely));
+        let Timing { peers, topology, .. } = &mut self.timing;
+        let votes = |q: &Pid| self.replica.membership.voters().contains(q);
+        let quicker = peers.timely().filter(votes).find(|q| topology.may_lead(*q));
+        // A very slow member is lost to all others, which can still take its commands.
+        let delegate = quicker.or_else(|| peers.timely().find(votes));
+        let delegate = delegate.filter(|_| news.pace != Pace::Timely);
+        self.replica.follow_advice(topology.advice(), delegate);
+        if topology.take_absence(now) && self.replica.has_algorithm() {
+            // The run of that member may keep a request whose client gives up. A seal voids it.
+            self.replica.demand_seal();
+        }
+
         if let Some(successor) = quicker
             && news.pace == Pace::LastinglySlow
             && self.replica.leader() == self.me

@@ -18,11 +18,14 @@ use std::task::Poll;
 
 /// Files are small, but the retained log holds all commands of a run.
 const SIZE_DIVISOR: u64 = 64;
+/// One in so many seeds has an odd member, and the others have stalls and deaths.
+const SEEDS_PER_ODD_RUN: u64 = 2;
 
 /// The run of this seed, with one of these orderings if there are any.
 pub(super) fn run_episodes(seed: u64, orderings: Vec<Ordering>, is_traced: bool) -> Coverage {
     let mut random = Random::new(seed);
-    let replicas = random.pick(&[3, 3, 3, 5]);
+    let is_odd = seed % SEEDS_PER_ODD_RUN == 1;
+    let replicas = random.pick(if is_odd { &[3, 5] } else { &[3, 3, 3, 5] });
     let shape = Shape {
         replicas,
         has_disks: true,
@@ -43,7 +46,8 @@ pub(super) fn run_episodes(seed: u64, orderings: Vec<Ordering>, is_traced: bool)
     world.await_preferred_ordering();
     world.await_handles();
 
-    availability::run(&mut Replicas { world: &mut world, open: BTreeMap::new() }, random);
+    let run = if is_odd { availability::run_beside_odd_member } else { availability::run };
+    run(&mut Replicas { world: &mut world, open: BTreeMap::new() }, random);
     world.check();
     world.oracle.borrow().coverage.clone()
 }

@@ -14,6 +14,9 @@ use std::task::Poll;
 
 const CLIENTS: usize = 2;
 const KEYS: u64 = 4;
+/// A bare client gives up one in so many operations, after this time.
+const OPERATIONS_PER_DEADLINE: usize = 3;
+const PATIENCE: u64 = 300 * MS;
 
 /// An operation without an answer.
 struct Open {
@@ -23,8 +26,8 @@ struct Open {
 }
 
 enum Call {
-    /// In the bare protocol.
-    Sent,
+    /// In the bare protocol. The client closes its connection at this time.
+    Sent(u64),
     Pending(Pending<Answer>),
     Cancellable(Attempt),
     /// A read that the client gives up at this time.
@@ -86,6 +89,10 @@ impl Clients {
         for client in &mut self.clients {
             if let Some(open) = client.open.pop_front_if(|open| open.deadline() <= now) {
                 open.abandon(now, oracle);
+                if let Some(end) = client.connection.take() {
+                    network.close(end);
+                    client.open.clear();
+                }
             } else if client.open.is_empty() && client.next_at <= now {
                 client.next_at = now + MS / 10 + network.random.below(max_pause);
                 for _ in 0..network.random.pick(&[1, 1, 1, 1, 3]) {
@@ -155,8 +162,10 @@ impl Clients {
 impl Open {
     fn deadline(&self) -> u64 {
         match &self.call {
-            Call::Cancellable(Attempt { deadline, .. }) | Call::Impatient(_, deadline) => *deadline,
-            Call::Sent | Call::Pending(_) => u64::MAX,
+            Call::Cancellable(Attempt { deadline, .. })
+            | Call::Impatient(_, deadline)
+            | Call::Sent(deadline) => *deadline,
+            Call::Pending(_) => u64::MAX,
         }
     }
 
@@ -166,7 +175,7 @@ impl Open {
                 purpose.conclude(self.operation, request.cancel(), now, oracle);
             }
             Call::Impatient(..) => oracle.count("expired reads"),
-            Call::Sent | Call::Pending(_) => {}
+            Call::Sent(_) | Call::Pending(_) => {}
         }
     }
 }
@@ -205,7 +214,8 @@ impl Client {
             _ => {
                 let end = *self.connection.get_or_insert_with(|| network.connect(None, host));
                 network.send(end, request(is_read, command));
-                Call::Sent
+                let is_impatient = operation.is_multiple_of(OPERATIONS_PER_DEADLINE);
+                Call::Sent(if is_impatient { now + PATIENCE } else { u64::MAX })
             }
         };
         Open { operation, is_read, call }
@@ -217,7 +227,7 @@ impl Client {
             Call::Pending(pending) => poll(pending).map_err(Error::into),
             Call::Impatient(read, _) => poll(read).map_err(Error::into),
             Call::Cancellable(attempt) => poll(&mut attempt.request),
-            Call::Sent => return self.next_reply(network),
+            Call::Sent(_) => return self.next_reply(network),
         };
         if let Poll::Ready(outcome) = polled { Some(outcome) } else { None }
     }

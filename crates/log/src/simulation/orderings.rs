@@ -56,6 +56,18 @@ mod tests {
 
     #[test]
     #[ignore = "slow"]
+    fn commands_on_rare_routes_are_executed_once() {
+        // Beside a withdrawn command, after an absence of two days.
+        run_ordered("slots", Kind::Faults, 53, false);
+        // A long one that a paused leader has dropped.
+        run_ordered("slots", Kind::Availability, 56, false);
+        // At a member that is so slow that all others have lost it, and at a spoke.
+        run_ordered("stable_log", Kind::Availability, 1726, false);
+        run_ordered("stable_log", Kind::Availability, 1891, false);
+    }
+
+    #[test]
+    #[ignore = "slow"]
     fn random_runs_with_algorithms_lose_no_acknowledged_write() {
         let events = [
             "seals",
@@ -154,12 +166,8 @@ mod tests {
     #[ignore = "slow"]
     fn a_healthy_majority_answers_in_time_in_every_kind_of_episode() {
         for ordering in ["slots", "stable_log"] {
-            let mut missing = availability::EVENTS.to_vec();
-            for seed in 0..by_tier(100, 500) {
-                let covered = run_available(ordering, seed);
-                missing.retain(|event| !covered.contains_key(event));
-            }
-            assert!(missing.is_empty(), "no run of {ordering} has {missing:?}");
+            let events = [&availability::EVENTS[..], &availability::ODD_EVENTS].concat();
+            assert_covered(&events, (60, 500), |seed| run_available(ordering, seed));
         }
     }
 

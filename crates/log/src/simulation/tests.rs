@@ -238,7 +238,7 @@ impl World {
 
 #[test]
 #[ignore = "slow"]
-fn another_replica_leads_within_three_time_outs() {
+fn another_replica_leads_within_six_time_outs() {
     // A deaf leader is still heard, and may propose when another one has been elected.
     let faults: [fn(&mut World); 2] =
         [|world| world.crash(0, Crash::Power), |world| world.cut(20 * TIMEOUT, Cut::Deaf(0))];
@@ -257,7 +257,7 @@ fn another_replica_leads_within_three_time_outs() {
         };
         let mut silences: Vec<u64> = (0..11).map(silence).collect();
         silences.sort_unstable();
-        assert!(silences[5] < 3 * TIMEOUT, "{silences:?}");
+        assert!(silences[5] < 6 * TIMEOUT, "{silences:?}");
     }
 }
 

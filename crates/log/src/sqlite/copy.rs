@@ -48,21 +48,11 @@ fn copy(reader: &dyn Handle, directory: &Path) -> SqlResult<NamedTempFile> {
 /// Fails unless a copy of this size leaves enough space.
 pub(super) fn check_space(directory: &Path, bytes: u64) -> SqlResult {
     let needed = bytes + SPARE_BYTES;
-    let Some(free) = free_bytes(directory).filter(|free| *free < needed) else { return Ok(()) };
+    let Some(free) = heardof_net::files::free_bytes(directory).filter(|free| *free < needed) else {
+        return Ok(());
+    };
 
     let place = directory.display();
     let message = format!("a copy needs {needed} bytes in {place}, and {free} are free");
     Err(SqlError::new(FULL, message))
-}
-
-/// `None` if the file system does not report its size.
-#[cfg(unix)]
-fn free_bytes(directory: &Path) -> Option<u64> {
-    let disk = rustix::fs::statvfs(directory).ok().filter(|disk| disk.f_blocks > 0)?;
-    Some(disk.f_bavail.saturating_mul(disk.f_frsize))
-}
-
-#[cfg(not(unix))]
-fn free_bytes(_: &Path) -> Option<u64> {
-    None
 }

@@ -38,6 +38,7 @@ pub fn read(path: &Path) -> Result<Settings, Error> {
         certificates: file.certificates.map(resolve),
         timeout: file.timeout,
         compare: file.compare,
+        transfer_share: file.transfer_share.map(|percent| percent.to_string()),
         hold_formats: file.hold_formats,
     })
 }
@@ -57,6 +58,7 @@ struct File {
     storage: Option<PathBuf>,
     password: Option<PathBuf>,
     certificates: Option<PathBuf>,
+    transfer_share: Option<u64>,
     hold_formats: Option<String>,
     replica: Vec<Replica>,
 }

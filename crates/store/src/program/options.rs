@@ -15,13 +15,40 @@ use std::path::Path;
 /// What the program does.
 #[derive(Debug)]
 pub enum Task {
-    Serve { config: Config, start: Start, listen: Listen, hold: Option<Release>, flags: Flags },
-    Request { address: Address, access: Access, request: Request },
-    Recover { folder: String, copies: Vec<String>, config: Config },
-    Inspect { folder: String, replicas: Config },
-    Certify { folder: String, replicas: Config, issuance: Issuance },
-    Restore { file: String, config: Config },
-    VerifyBackup { file: String },
+    Serve {
+        config: Config,
+        start: Start,
+        listen: Listen,
+        hold: Option<Release>,
+        transfer_share: Option<u8>,
+        flags: Flags,
+    },
+    Request {
+        address: Address,
+        access: Access,
+        request: Request,
+    },
+    Recover {
+        folder: String,
+        copies: Vec<String>,
+        config: Config,
+    },
+    Inspect {
+        folder: String,
+        replicas: Config,
+    },
+    Certify {
+        folder: String,
+        replicas: Config,
+        issuance: Issuance,
+    },
+    Restore {
+        file: String,
+        config: Config,
+    },
+    VerifyBackup {
+        file: String,
+    },
 }
 
 /// What the program asks of a running replica.
@@ -203,6 +230,7 @@ impl Options {
                 start,
                 listen: settings.listen()?,
                 hold: settings.hold()?,
+                transfer_share: settings.transfer_share()?,
                 flags: self.flags,
             },
         })

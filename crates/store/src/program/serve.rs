@@ -16,6 +16,7 @@ pub fn serve(
     start: Start,
     listen: Listen,
     hold: Option<Release>,
+    transfer_share: Option<u8>,
     flags: Flags,
 ) -> Result<(), Error> {
     let stop = flag_of(&[SIGTERM, SIGINT])?;
@@ -46,6 +47,9 @@ pub fn serve(
     }
     if let Some(release) = hold {
         builder = builder.hold_formats(release);
+    }
+    if let Some(percent) = transfer_share {
+        builder = builder.transfer_share(percent);
     }
     if flags.in_memory {
         builder = builder.in_memory();

@@ -36,12 +36,16 @@ pub struct Settings {
     /// A folder with certificates: all connections are secured (TLS 1.3)
     #[arg(long, value_name = "FOLDER")]
     pub certificates: Option<String>,
-    /// How long to wait for a silent leader: milliseconds, or a time such as 2s [default: 50]
+    /// A silent leader is replaced after four of these: milliseconds, or a time such as 2s [default: 50]
     #[arg(long, value_name = "MILLISECONDS")]
     pub timeout: Option<String>,
     /// How often the replicas compare their states: seconds, or a time such as 5m; 0: never [default: 300]
     #[arg(long, value_name = "SECONDS")]
     pub compare: Option<String>,
+    /// For what percentage of the time writes may wait for a replica that catches up, 0 to 90
+    /// [default: 20]
+    #[arg(long, value_name = "PERCENT")]
+    pub transfer_share: Option<String>,
     /// Write only what this earlier release (0.1.3 to 0.1.5) can read, so that all replicas can
     /// return to it. The cluster keeps the hold until --finalize-formats
     #[arg(long, value_name = "RELEASE")]
@@ -82,6 +86,7 @@ impl Settings {
             certificates: self.certificates.or(defaults.certificates),
             timeout: self.timeout.or(defaults.timeout),
             compare: self.compare.or(defaults.compare),
+            transfer_share: self.transfer_share.or(defaults.transfer_share),
             hold_formats: self.hold_formats.or(defaults.hold_formats),
         }
     }
@@ -120,6 +125,18 @@ impl Settings {
             peers: address("--listen-peers", &self.listen_peers)?,
             clients: address("--listen-clients", &self.listen_clients)?,
         })
+    }
+
+    pub fn transfer_share(&self) -> Result<Option<u8>, Error> {
+        let parse = |value: &String| {
+            let percent = value.trim_end_matches('%').parse().ok().filter(|percent| *percent <= 90);
+            percent.ok_or_else(|| Error::Value {
+                option: "--transfer-share",
+                value: value.clone(),
+                expected: "0 to 90".into(),
+            })
+        };
+        self.transfer_share.as_ref().map(parse).transpose()
     }
 
     pub fn hold(&self) -> Result<Option<Release>, Error> {

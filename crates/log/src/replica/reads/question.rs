@@ -81,11 +81,14 @@ pub(super) enum Step {
 }
 
 impl Facts {
-    /// So many other members, the leader among them: it knows first what is decided.
-    fn first_peers(&self, count: usize) -> Vec<Pid> {
+    /// So many other members, the leader among them: it knows first what is decided. The `avoided`
+    /// ones come last, in their own order.
+    fn first_peers(&self, count: usize, avoided: &[Pid]) -> Vec<Pid> {
         let Facts { me, n, leader, .. } = *self;
         let all = (0..n).map(|k| Pid::new((leader.index() + k) % n));
-        all.filter(|peer| *peer != me).take(count).collect()
+        let others = all.filter(|peer| *peer != me);
+        let preferred = others.filter(|peer| !avoided.contains(peer));
+        preferred.chain(avoided.iter().copied()).take(count).collect()
     }
 }
 
@@ -96,7 +99,7 @@ impl Question {
     }
 
     /// Begins the next question. Nothing that was heard before counts for it.
-    pub(super) fn begin(&mut self, facts: &Facts) {
+    pub(super) fn begin(&mut self, facts: &Facts, avoided: &[Pid]) {
         assert!(facts.me.index() < facts.n || !facts.is_member, "only members count as voters");
         self.number = self.number.wrapping_add(1);
         self.answered.clear();
@@ -106,7 +109,10 @@ impl Question {
         self.marker = Marker::Unneeded;
 
         match self.subject(facts) {
-            None => self.unasked = facts.first_peers(facts.n / 2 + usize::from(!facts.is_member)),
+            None => {
+                self.unasked =
+                    facts.first_peers(facts.n / 2 + usize::from(!facts.is_member), avoided)
+            }
             Some(subject) if facts.may_poll => {
                 self.polls.begin(subject, facts.n, facts.now + self.poll_timeout);
                 if facts.me.index() < facts.n {
@@ -146,7 +152,7 @@ impl Question {
 
     /// A member offers its marker itself. Any other replica asks a member for one.
     fn ask_for_marker(&mut self, facts: &Facts) -> Step {
-        self.unasked = facts.first_peers(usize::from(!facts.is_member));
+        self.unasked = facts.first_peers(usize::from(!facts.is_member), &[]);
         self.asked_at = facts.now;
         self.marker = Marker::Awaited;
         Step::OfferMarker(self.number)
@@ -261,7 +267,7 @@ mod tests {
         let end = |slot| Some(RunEnd { segment: 70, slot });
         let mut question = Question::after(7);
         question.prepare_polls(end(75), 5);
-        question.begin(&facts);
+        question.begin(&facts, &[]);
         let mut step = question.step(&facts);
 
         for event in events {

@@ -1,12 +1,12 @@
 //! The connections of a server, and the limits on each client's requests in flight.
-//!
-//! The index of a connection is its client's session in the log: the next client at that index
-//! continues the command numbers.
 
+use super::freshness::Freshness;
+use super::sessions::SessionPool;
 use crate::cluster::Credentials;
 use crate::machine::StateMachine;
 use crate::message::Message;
 use crate::platform::network::Network;
+use crate::replica::Replica;
 use crate::server::{Protocol, Server};
 use heardof_net::ClientId;
 use std::collections::BTreeMap;
@@ -31,7 +31,7 @@ pub(crate) enum Connection<C> {
     Client(C, Flow),
     /// A replica that has called this one, and may ask. It is trusted if it knows the secret of the
     /// replicas, or they have none. An operator is such a caller, too, but shows no credentials.
-    Caller { is_trusted: bool, credentials: Option<Box<Credentials>> },
+    Caller { is_trusted: bool, credentials: Option<Box<Credentials>>, freshness: Freshness },
     /// A replica that this one has called: its answers are believed.
     Called,
 }
@@ -46,6 +46,7 @@ impl<C> Connection<C> {
 /// What a client has under way.
 #[derive(Clone, Copy)]
 pub(crate) struct Flow {
+    pub(crate) session: u32,
     /// The number of its first command in the session.
     pub(crate) first: u32,
     /// How many commands are not answered.
@@ -61,13 +62,28 @@ pub(crate) struct Flow {
 }
 
 impl Flow {
-    pub(crate) fn new(first: u32) -> Flow {
-        Flow { first, open: 0, length: UNKNOWN, served_at: 0, is_held: false, waits: false }
+    /// Gives a client a session.
+    pub(crate) fn new<S: StateMachine>(
+        client: ClientId,
+        sessions: &mut SessionPool,
+        replica: &Replica<S>,
+    ) -> Flow {
+        let session = sessions.take(client);
+        let first = replica.next(session);
+        Flow {
+            session,
+            first,
+            open: 0,
+            length: UNKNOWN,
+            served_at: 0,
+            is_held: false,
+            waits: false,
+        }
     }
 
     /// For commands whose answers are not sent.
-    pub(crate) fn without_answers(first: u32) -> Flow {
-        Flow { length: 1, ..Flow::new(first) }
+    pub(crate) fn without_answers(self) -> Flow {
+        Flow { length: 1, ..self }
     }
 
     /// How many commands it may have under way.
@@ -84,10 +100,10 @@ impl Flow {
 /// All connections, and what is to be done with them at the end of the turn.
 pub(crate) struct Connections<C> {
     pub(crate) all: BTreeMap<ClientId, Connection<C>>,
-    pub(crate) by_session: BySession,
+    pub(crate) sessions: SessionPool,
     /// Clients that are [held](Flow::is_held).
     pub(crate) held: Vec<ClientId>,
-    /// More than [`WAITING`] bytes waited, and half of them still do; or the brake holds.
+    /// More than [`WAITING`] bytes waited, and half of them still do.
     pub(crate) is_full: bool,
     /// What is to be sent.
     pub(crate) out: Vec<(ClientId, Vec<u8>)>,
@@ -98,35 +114,11 @@ pub(crate) struct Connections<C> {
     pub(crate) overflow: Vec<ClientId>,
 }
 
-/// The last connection of each session.
-#[derive(Default)]
-pub(crate) struct BySession(Vec<ClientId>);
-
-impl BySession {
-    /// Whether no later connection has taken the session of this one.
-    pub(crate) fn is_last(&self, client: ClientId) -> bool {
-        self.0.get(session_of(client) as usize) == Some(&client)
-    }
-
-    pub(crate) fn put(&mut self, client: ClientId) {
-        let session = session_of(client) as usize;
-        if self.0.len() <= session {
-            self.0.resize(session + 1, 0);
-        }
-        self.0[session] = client;
-    }
-
-    #[inline]
-    pub(crate) fn get(&self, session: u32) -> ClientId {
-        self.0[session as usize]
-    }
-}
-
 impl<C> Default for Connections<C> {
     fn default() -> Connections<C> {
         Connections {
             all: BTreeMap::new(),
-            by_session: BySession::default(),
+            sessions: SessionPool::default(),
             held: vec![],
             is_full: false,
             out: vec![],
@@ -141,13 +133,19 @@ impl<C> Connections<C> {
         self.all.values().filter(|connection| matches!(connection, Connection::Client(..))).count()
     }
 
+    /// Whether a replica has called, and its bytes may be old.
+    #[inline]
+    pub(crate) fn is_stale(&self, client: ClientId) -> bool {
+        matches!(self.all.get(&client), Some(Connection::Caller { freshness, .. }) if freshness.is_stale())
+    }
+
     /// Notes which connections are beyond the limit of clients, and keeps those of replicas.
     #[inline]
     pub(crate) fn update_overflow(&mut self, clients: &mut impl Network) {
         let is_replica = |client: &&ClientId| {
             matches!(
                 self.all.get(client),
-                Some(Connection::Caller { is_trusted: true, credentials: Some(_) })
+                Some(Connection::Caller { is_trusted: true, credentials: Some(_), .. })
             )
         };
         self.overflow.iter().filter(is_replica).for_each(|client| clients.keep(*client));
@@ -169,21 +167,10 @@ impl<C> Connections<C> {
     }
 }
 
-/// The session of a connection.
-pub(crate) fn session_of(client: ClientId) -> u32 {
-    heardof_net::clients::place(client) as u32
-}
-
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Reads again from clients that were held, once half of what they may have under way is
     /// answered. The one that was served longest ago goes first: a few may fill all there is.
     pub(crate) fn listen_again(&mut self, clients: &mut impl Network) {
-        if let Some(brake) = &mut self.outgoing.brake
-            && brake.holds(self.replica.log_bytes(), self.now)
-        {
-            self.connections.is_full = true;
-            return;
-        }
         if self.replica.waiting() > WAITING / 2 {
             return;
         }
@@ -192,7 +179,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let mut next = vec![];
         held.retain(|client| match all.get_mut(client) {
             Some(Connection::Client(_, flow)) => {
-                flow.is_held = 2 * flow.open > flow.most();
+                flow.is_held =
+                    2 * flow.open > flow.most() || self.outgoing.brake.holds(flow.session);
                 if !flow.is_held {
                     next.push((flow.served_at, *client));
                 }

@@ -8,7 +8,7 @@
 //! Answers do not come back this way: the state machine belongs to the program, so the program sees
 //! each command when it is executed.
 
-use super::connections::{Flow, session_of};
+use super::connections::Flow;
 use super::handle::{Calls, Handle, ServerState};
 use crate::events::Event;
 use crate::machine::StateMachine;
@@ -64,13 +64,31 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         self.embedded = Some(Sessions([(); 2].map(|()| {
             let client = clients.reserve();
-            self.connections.by_session.put(client);
             Session {
                 client,
-                flow: Flow::without_answers(self.replica.next(session_of(client))),
+                flow: Flow::new(client, &mut self.connections.sessions, &self.replica)
+                    .without_answers(),
                 has_more: true,
             }
         })));
+    }
+
+    /// The log has stood still for long. If callers have given commands up, the program submits the
+    /// others again in a new session.
+    #[cold]
+    pub(crate) fn withdraw_embedded(&mut self) {
+        let Server { replica, protocol, connections, embedded, outgoing, .. } = self;
+        let (Some(Sessions([commands, _])), Some(program)) = (embedded, protocol.embedded()) else {
+            return;
+        };
+        if !program.withdraw() {
+            return;
+        }
+
+        outgoing.brake.release(|session, command| replica.submit(session, command));
+        connections.sessions.abandon(&[commands.flow.session], replica);
+        commands.flow =
+            Flow::new(commands.client, &mut connections.sessions, replica).without_answers();
     }
 
     /// Takes the program's requests of this turn.
@@ -89,6 +107,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             versions,
             embedded,
             health,
+            outgoing,
             ..
         } = self;
         let (Some(Sessions(sessions)), Some(program)) = (embedded, protocol.embedded()) else {
@@ -103,6 +122,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 me: *me,
                 client: *client,
                 flow,
+                brake: &mut outgoing.brake,
                 waiting,
                 state,
                 calls: Calls::default(),
@@ -118,7 +138,10 @@ mod tests {
 
     #[test]
     fn lost_answers_take_no_room() {
-        let session = |client| Session { client, flow: Flow::without_answers(1), has_more: false };
+        let replica =
+            crate::Replica::new(heardof_core::Pid::new(0), 1, 7, crate::machine::Plain::default());
+        let flow = |client| Flow::new(client, &mut Default::default(), &replica).without_answers();
+        let session = |client| Session { client, flow: flow(client), has_more: false };
         let mut sessions = Sessions([session(7), session(8)]);
         sessions.0[1].flow.open = sessions.0[1].flow.most();
         sessions.0[1].has_more = true;

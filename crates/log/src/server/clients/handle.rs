@@ -1,12 +1,13 @@
 //! What the protocol of a client may ask of the replica.
 
-use super::connections::{Connections, Flow, WAITING, session_of};
+use super::connections::{Connections, Flow, WAITING};
 use super::waiting::Waiting;
 use crate::batch::MAX_COMMAND;
 use crate::disk::Disk;
 use crate::machine::StateMachine;
 use crate::progress::Health;
 use crate::replica::Replica;
+use crate::server::serving::brake::Brake;
 use crate::server::serving::frozen::in_memory;
 use crate::server::versions::Versions;
 use crate::server::{Figures, ReplicaHandle, Wake};
@@ -21,6 +22,7 @@ pub(crate) struct Handle<'a, S> {
     pub(crate) me: Pid,
     pub(crate) client: ClientId,
     pub(crate) flow: &'a mut Flow,
+    pub(crate) brake: &'a mut Brake,
     pub(crate) waiting: &'a Waiting,
     pub(crate) state: ServerState<'a>,
     pub(crate) calls: Calls,
@@ -77,11 +79,21 @@ impl<S: StateMachine> ReplicaHandle for Handle<'_, S> {
             return;
         }
         self.flow.open += 1;
-        self.replica.submit(session_of(self.client), command);
+
+        let session = self.flow.session;
+        if self.brake.is_holding()
+            && (self.brake.holds(session) || !self.replica.machine().is_read(command))
+        {
+            return self.brake.hold(session, command);
+        }
+        self.replica.submit(session, command);
     }
     #[inline]
     fn room(&self) -> usize {
-        if self.state.is_full || self.replica.waiting() > WAITING {
+        if self.state.is_full
+            || self.replica.waiting() > WAITING
+            || self.brake.holds(self.flow.session)
+        {
             0
         } else {
             self.flow.most().saturating_sub(self.flow.open)

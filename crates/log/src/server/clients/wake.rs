@@ -29,8 +29,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let state = ServerState::of(replica, versions, disk.as_ref(), &self.connections, health);
         let Connections { all, out, .. } = &mut self.connections;
         let Some(Connection::Client(connection, flow)) = all.get_mut(&client) else { return };
-        let mut handle =
-            Handle { replica, me: *me, client, flow, waiting, state, calls: Calls::default() };
+        let mut handle = Handle {
+            replica,
+            me: *me,
+            client,
+            flow,
+            brake: &mut self.outgoing.brake,
+            waiting,
+            state,
+            calls: Calls::default(),
+        };
         protocol.wake(connection, why, &mut handle);
         let Calls { said, .. } = handle.calls;
         if !said.is_empty() {

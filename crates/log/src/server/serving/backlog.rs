@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 const SECOND: u64 = 1_000_000_000;
 /// How long a receiver may take to connect again, in nanoseconds.
-const RECONNECT_TIMEOUT: u64 = 10 * SECOND;
+pub(super) const RECONNECT_TIMEOUT: u64 = 10 * SECOND;
 /// No writer waits for a receiver that has been silent for longer, in nanoseconds.
 const PACED_SILENCE: u64 = 10 * SECOND;
 /// A receiver is silent while it installs the state. It gets a second more for so many bytes.
@@ -33,6 +33,8 @@ const DISK_BYTES_PER_STATE_BYTE: u64 = 2;
 const MEMORY_BYTES: u64 = 128 << 20;
 /// A spool that is half full asks for the pace at which its rest would last so many seconds.
 const RESERVE_SECONDS: u64 = 30;
+/// The speed of a receiver is compared with that of the writers over so many nanoseconds.
+const COMPARISON_TIME: u64 = 20 * SECOND;
 /// No pace is lower, in bytes per second.
 const MIN_PACE: u64 = 64 << 10;
 
@@ -46,6 +48,10 @@ pub(crate) struct Backlog {
     has_spilled: bool,
     /// How often the disk had been full when the spool was last empty.
     full_disks: u64,
+    /// How long the spool may be without taking the space of the journals, if that is known.
+    disk_limit: Option<u64>,
+    /// When the present comparison of speeds began, and the bytes of the log then.
+    comparison: Option<(u64, u64)>,
 }
 
 struct Receiver {
@@ -55,6 +61,8 @@ struct Receiver {
     kind: Kind,
     /// Only while it catches up with the log.
     speed: Option<Speed>,
+    /// The bytes of the state and of the log that it was sent in the present comparison.
+    delivered: u64,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -77,7 +85,7 @@ struct Speed {
 /// Why the receivers have to begin again.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Loss {
-    #[error("the writes during the transfer exceed {0} bytes")]
+    #[error("the writes during the transfer exceed {0} bytes, the limit or the spare disk space")]
     Overflow(u64),
     #[error("the writes during the transfer cannot be stored: {0}")]
     Disk(#[from] io::Error),
@@ -96,10 +104,42 @@ impl Backlog {
     /// A receiver has been sent so many bytes of the state before `slot`.
     pub(crate) fn note_transfer(&mut self, to: ClientId, slot: u64, sent: u64, now: u64) {
         self.state_bytes = self.state_bytes.max(sent);
+        let new = Receiver { slot, expires_at: 0, kind: Kind::Member, speed: None, delivered: 0 };
+        let receiver = self.receivers.entry(to).or_insert(new);
+        receiver.slot = slot;
+        receiver.speed = None;
+        self.note_request(to, now);
+    }
+
+    /// A receiver is still taking the state.
+    pub(crate) fn note_request(&mut self, to: ClientId, now: u64) {
         let installation = (self.state_bytes / INSTALLED_PER_SECOND).saturating_mul(SECOND);
         let expires_at = (now + STALL_TIMEOUT).saturating_add(installation);
-        let kind = self.receivers.get(&to).map_or(Kind::Member, |known| known.kind);
-        self.receivers.insert(to, Receiver { slot, expires_at, kind, speed: None });
+        self.receivers.entry(to).and_modify(|receiver| receiver.expires_at = expires_at);
+    }
+
+    pub(crate) fn note_delivery(&mut self, to: ClientId, bytes: usize) {
+        self.receivers.entry(to).and_modify(|receiver| receiver.delivered += bytes as u64);
+    }
+
+    /// So many more bytes fit on the disk, besides what the journals and snapshots may need.
+    pub(crate) fn set_spare_bytes(&mut self, spare: Option<i64>) {
+        self.disk_limit = spare.map(|spare| self.spool.bytes().saturating_add_signed(spare));
+    }
+
+    /// At the end of a comparison: the bytes per second of the slowest receiver that has advanced
+    /// and still lags, and those of the log.
+    pub(crate) fn take_speeds(&mut self, log_bytes: u64, now: u64) -> Option<(u64, u64)> {
+        let (since, earlier) = *self.comparison.get_or_insert((now, log_bytes));
+        if now - since < COMPARISON_TIME {
+            return None;
+        }
+
+        self.comparison = Some((now, log_bytes));
+        let delivered = self.receivers.values_mut().map(|it| std::mem::take(&mut it.delivered));
+        let slowest = delivered.filter(|bytes| *bytes > 0).min()?;
+        let per_second = |bytes: u64| bytes / ((now - since) / SECOND);
+        Some((per_second(slowest), per_second(log_bytes.saturating_sub(earlier))))
     }
 
     /// A replica has been sent so many bytes of the log from `slot` on.
@@ -110,9 +150,10 @@ impl Backlog {
             return;
         }
 
-        let new = Receiver { slot, expires_at: 0, kind: Kind::Member, speed: None };
+        let new = Receiver { slot, expires_at: 0, kind: Kind::Member, speed: None, delivered: 0 };
         let receiver = self.receivers.entry(to).or_insert(new);
         receiver.slot = slot;
+        receiver.delivered += bytes as u64;
         receiver.expires_at = now + STALL_TIMEOUT;
 
         let speed = receiver.speed.get_or_insert(Speed { since: now, bytes: 0, measured: None });
@@ -174,6 +215,9 @@ impl Backlog {
         self.receivers.retain(|_, receiver| {
             // From here on its speed would be that of the writers.
             let has_caught_up = receiver.slot >= near && receiver.speed.take().is_some();
+            if has_caught_up {
+                receiver.delivered = 0;
+            }
             let is_done = has_caught_up && receiver.kind != Kind::Joiner;
             receiver.slot >= first && now < receiver.expires_at && !is_done
         });
@@ -212,7 +256,8 @@ impl Backlog {
 
     fn limit(&self, env: &Environment) -> u64 {
         if self.spool.is_on_disk() {
-            env.scaled(DISK_BYTES) + DISK_BYTES_PER_STATE_BYTE * self.state_bytes
+            let limit = env.scaled(DISK_BYTES) + DISK_BYTES_PER_STATE_BYTE * self.state_bytes;
+            limit.min(self.disk_limit.unwrap_or(limit))
         } else {
             env.scaled(MEMORY_BYTES) + self.state_bytes
         }
@@ -311,6 +356,25 @@ mod tests {
 
         source.backlog.note_kind(RECEIVER, Kind::Bystander);
         assert_eq!(source.backlog.pace(&source.env, SECOND), None);
+    }
+
+    #[test]
+    fn a_backlog_takes_only_the_spare_space_of_the_disk() {
+        let mut source = Source::new(true);
+        source.write(200, 0).unwrap();
+        source.backlog.set_spare_bytes(Some(100 << 10));
+        source.write(50, 0).unwrap();
+        assert!(matches!(source.write(100, 0), Err(Loss::Overflow(_))));
+    }
+
+    #[test]
+    fn speeds_are_compared_only_for_a_receiver_that_advances() {
+        let mut backlog = Source::new(true).backlog;
+        assert_eq!(backlog.take_speeds(1000, 0), None);
+        backlog.note_delivery(RECEIVER, 200);
+        assert_eq!(backlog.take_speeds(5000, COMPARISON_TIME - 1), None);
+        assert_eq!(backlog.take_speeds(5000, COMPARISON_TIME), Some((10, 200)));
+        assert_eq!(backlog.take_speeds(9000, 2 * COMPARISON_TIME), None);
     }
 
     #[test]

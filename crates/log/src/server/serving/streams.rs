@@ -4,7 +4,7 @@
 //! Receivers share a frozen state in memory. A view of a state on disk has one writer at a time,
 //! which waits for its receiver, so each receiver gets its own.
 
-use super::backlog::Backlog;
+use super::backlog::{Backlog, RECONNECT_TIMEOUT};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::message::Message;
@@ -48,6 +48,8 @@ struct Stream {
     senders: Vec<StateSender>,
     /// When a receiver last asked for something, took something, or waited for the writer.
     used_at: u64,
+    /// It is kept so long for a receiver that has lost its connection.
+    kept_until: u64,
 }
 
 impl Stream {
@@ -66,7 +68,7 @@ impl Streams {
         range: &Range<u64>,
         now: u64,
     ) -> bool {
-        let Some(Stream { source, is_shared, senders, used_at }) =
+        let Some(Stream { source, is_shared, senders, used_at, .. }) =
             self.streams.iter_mut().find(|stream| stream.source.id == id)
         else {
             return false;
@@ -87,9 +89,19 @@ impl Streams {
         self.offered.contains_key(&client)
     }
 
-    pub(crate) fn is_gone(&mut self, client: ClientId) {
-        for stream in &mut self.streams {
+    /// A receiver asks for the log from this slot on, so it has all earlier states. Until then the
+    /// last parts may be on their way, and may have to be sent again.
+    pub(crate) fn note_position(&mut self, client: ClientId, slot: u64) {
+        for stream in self.streams.iter_mut().filter(|stream| stream.source.slot <= slot) {
             stream.senders.retain(|sender| sender.to != client);
+        }
+    }
+
+    pub(crate) fn is_gone(&mut self, client: ClientId, now: u64) {
+        for stream in &mut self.streams {
+            if stream.senders.extract_if(.., |sender| sender.to == client).count() > 0 {
+                stream.kept_until = now + RECONNECT_TIMEOUT;
+            }
         }
         self.offered.remove(&client);
     }
@@ -108,6 +120,7 @@ impl Streams {
         for Stream { source, senders, used_at, .. } in &mut self.streams {
             for sender in senders.iter_mut().filter(|sender| sender.waits()) {
                 clients.write(sender.to, |out| {
+                    let unsent = out.len();
                     let has_more = sender.put(out);
                     if has_more && !sender.has_sent_all() {
                         self.furthest = self.furthest.max(sender.sent);
@@ -115,6 +128,7 @@ impl Streams {
                     if has_more || out.is_empty() {
                         *used_at = now;
                         backlog.note_transfer(sender.to, source.slot, self.furthest, now);
+                        backlog.note_delivery(sender.to, out.len() - unsent);
                     }
                     if tells && out.is_empty() {
                         sender.is_there(out);
@@ -149,7 +163,8 @@ impl Streams {
     /// Frees the states that no replica takes. Returns whether a receiver has stalled in one.
     pub(crate) fn close_idle(&mut self, env: &Environment, now: u64) -> bool {
         let is_idle = |stream: &mut Stream| {
-            now > stream.used_at + if stream.is_unfinished() { STALL_TIMEOUT } else { KEPT }
+            let lifetime = if stream.senders.is_empty() { KEPT } else { STALL_TIMEOUT };
+            now > stream.kept_until.max(stream.used_at + lifetime)
         };
         let mut has_stalled = false;
         for stream in self.streams.extract_if(.., is_idle) {
@@ -194,6 +209,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 is_shared: !replica.has_own_storage() || injected(Bug::ViewShared),
                 senders: vec![],
                 used_at: *now,
+                kept_until: 0,
             },
         };
         offered.insert(to, stream.source.id);
@@ -215,7 +231,8 @@ mod tests {
         let replica = Replica::new(Pid::new(0), 3, 1, Plain::default());
         for (is_requested, lifetime) in [(false, KEPT), (true, STALL_TIMEOUT)] {
             let source = StateSource::new(&replica, 17);
-            let stream = Stream { source, is_shared: false, senders: vec![], used_at: 0 };
+            let stream =
+                Stream { source, is_shared: false, senders: vec![], used_at: 0, kept_until: 0 };
             let mut streams = Streams { streams: vec![stream], ..Streams::default() };
             if is_requested {
                 assert!(streams.goes_on(&env, 5, 17, &(0..1), 0));
@@ -224,6 +241,31 @@ mod tests {
             streams.close_idle(&env, lifetime);
             assert!(!streams.is_empty());
             assert_eq!(streams.close_idle(&env, lifetime + 1), is_requested);
+            assert!(streams.is_empty());
+        }
+    }
+
+    #[test]
+    fn a_state_outlives_a_lost_connection_but_not_its_installation() {
+        let env = Environment::os();
+        let replica = Replica::new(Pid::new(0), 3, 1, Plain::default());
+        type End = fn(&mut Streams);
+        let ends: [(End, u64); 2] = [
+            (|streams| streams.is_gone(5, KEPT), KEPT + RECONNECT_TIMEOUT),
+            (|streams| streams.note_position(5, 0), KEPT),
+        ];
+
+        for (end, lifetime) in ends {
+            let source = StateSource::new(&replica, 17);
+            let stream =
+                Stream { source, is_shared: true, senders: vec![], used_at: 0, kept_until: 0 };
+            let mut streams = Streams { streams: vec![stream], ..Streams::default() };
+            assert!(streams.goes_on(&env, 5, 17, &(0..1), 0));
+            end(&mut streams);
+
+            streams.close_idle(&env, lifetime);
+            assert!(!streams.is_empty());
+            streams.close_idle(&env, lifetime + 1);
             assert!(streams.is_empty());
         }
     }

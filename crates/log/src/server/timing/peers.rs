@@ -4,7 +4,9 @@
 //! heartbeat also with a *keepalive* at the peer address, and only a frame there ends its silence.
 //! For example, behind a firewall that blocks the peer ports, all members are silent.
 
+use super::hiccups::Hiccups;
 use crate::progress::Heartbeat;
+use crate::server::topology::{Contact, Link, is_far};
 use heardof_core::Pid;
 use heardof_node::detector::{Detector, Observation, Verdict};
 
@@ -28,12 +30,18 @@ struct Peer {
     turn: u64,
     /// The time of the first heartbeat since its last sign.
     asked_at: Option<u64>,
+    /// The same since the last bytes on the link to it, and whether it was the leader then.
+    called_at: Option<(u64, bool)>,
+    /// The wait for its last answer, if it was the leader.
+    silence_as_leader: u64,
     /// Its connection has ended since its last frame or heartbeat.
     is_disconnected: bool,
     keepalive_at: u64,
     /// The members whose frames it misses, by its own report.
     unheard: Vec<usize>,
     verdict: Verdict,
+    /// It is slow because of its round trip.
+    is_distant: bool,
 }
 
 impl Peer {
@@ -50,9 +58,11 @@ impl Peer {
 /// The delays that count at present, in nanoseconds.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Delays {
-    /// The longest round trip and turn of a timely replica.
+    /// The longest round trip and turn of a replica with timely turns, however distant it is.
     pub(super) round_trip: u64,
     pub(super) turn: u64,
+    /// That of the leader, if it is such a replica.
+    pub(super) leader_round_trip: u64,
     /// The round trip within the nearest majority.
     pub(super) majority_round_trip: u64,
     /// See [`Detector::round_time`].
@@ -67,11 +77,13 @@ pub(in crate::server) struct PeerDelays {
     peers: Vec<Peer>,
     /// No keepalive is due before this time.
     keepalive_at: u64,
+    hiccups: Hiccups,
 }
 
 impl PeerDelays {
-    pub(super) fn new(me: Pid, n: usize) -> PeerDelays {
-        PeerDelays { me, peers: vec![Peer::default(); n], keepalive_at: 0 }
+    pub(super) fn new(me: Pid, n: usize, configured: u64) -> PeerDelays {
+        let hiccups = Hiccups::new(configured);
+        PeerDelays { me, peers: vec![Peer::default(); n], keepalive_at: 0, hiccups }
     }
 
     fn others(&self) -> impl Iterator<Item = (Pid, &Peer)> + Clone {
@@ -80,8 +92,67 @@ impl PeerDelays {
     }
 
     /// All replicas get a heartbeat, or would if they were connected.
-    pub(in crate::server) fn ask_all(&mut self, now: u64) {
-        self.peers.iter_mut().for_each(|peer| _ = peer.asked_at.get_or_insert(now));
+    pub(in crate::server) fn ask_all(&mut self, now: u64, leader: Option<Pid>) {
+        for (who, peer) in self.peers.iter_mut().enumerate() {
+            peer.asked_at.get_or_insert(now);
+            peer.called_at.get_or_insert((now, leader == Some(Pid::new(who))));
+        }
+    }
+
+    /// Bytes have arrived on the link to this replica, in a turn that follows the one at `now`.
+    #[inline]
+    pub(in crate::server) fn note_answer(&mut self, who: usize, now: u64) {
+        let peer = &mut self.peers[who];
+        let Some((called_at, was_leader)) = peer.called_at.take() else { return };
+        let silence = now - called_at;
+
+        // A lasting delay is no hiccup, so a silence counts only when the next answer is quicker.
+        if peer.silence_as_leader > 2 * silence {
+            self.hiccups.note(peer.silence_as_leader - silence, now);
+        }
+        peer.silence_as_leader = if was_leader && !peer.is_disconnected { silence } else { 0 };
+    }
+
+    /// Whether some replica has not answered a question from before this time.
+    pub(super) fn is_any_overdue(&self, time: u64) -> bool {
+        let is_overdue = |peer: &Peer| {
+            let called_at = peer.called_at.map(|(at, _)| at);
+            called_at.into_iter().chain(peer.asked_at).any(|asked_at| asked_at < time)
+        };
+        self.others().any(|(_, peer)| is_overdue(peer))
+    }
+
+    /// How long a near member with quick turns may be silent before it is lost.
+    pub(super) fn silence_limit(&self, now: u64) -> u64 {
+        self.hiccups.limit(now)
+    }
+
+    /// By process id. Turns and transfers explain a silence of `excused`. `is_slow`: this replica is.
+    pub(super) fn contacts(
+        &self,
+        now: u64,
+        excused: u64,
+        detector: &Detector,
+        is_slow: bool,
+    ) -> Vec<Contact> {
+        let limit = self.silence_limit(now).saturating_add(excused);
+        let contact = |(who, peer): (usize, &Peer)| {
+            if who == self.me.index() {
+                return Contact { link: Link::Works, round_trip: 0, is_slow };
+            }
+
+            let round_trip = detector.network_round_trip(peer.observation(now));
+            let limit = limit.saturating_add(round_trip + round_trip / 2);
+            let is_unanswered = peer.called_at.is_some_and(|(at, _)| now - at > limit);
+
+            let link = match () {
+                () if peer.is_disconnected || is_unanswered => Link::NoAnswers,
+                () if self.frameless_time(who, now) > limit => Link::NoFrames,
+                () => Link::Works,
+            };
+            Contact { link, round_trip, is_slow: peer.verdict == Verdict::Slow }
+        };
+        self.peers.iter().enumerate().map(contact).collect()
     }
 
     /// A frame of this cluster has arrived at the peer address.
@@ -119,8 +190,11 @@ impl PeerDelays {
     /// Returns the round trip before this one.
     pub(super) fn add_round_trip(&mut self, who: usize, round_trip: u64) -> u64 {
         let round_trips = &mut self.peers[who].round_trips;
-        *round_trips = [round_trip, round_trips[0]];
-        round_trips[1]
+        let earlier = round_trips[0];
+
+        // The first one counts at once, or the first slots would have far too short rounds.
+        *round_trips = [round_trip, if earlier == 0 { round_trip } else { earlier }];
+        earlier
     }
 
     /// Calls `send` for each member whose keepalive is due.
@@ -143,27 +217,46 @@ impl PeerDelays {
         Detector::new(configured, own_turn, self.others().map(|(_, peer)| peer.observation(now)))
     }
 
-    /// Renews the verdicts.
-    pub(super) fn judge(&mut self, now: u64, detector: &Detector) -> Delays {
+    /// Renews the verdicts. A replica is also slow if it is far beside the nearest majority.
+    pub(super) fn judge(
+        &mut self,
+        now: u64,
+        detector: &Detector,
+        configured: u64,
+        leader: Option<Pid>,
+    ) -> Delays {
         let mut delays = Delays { majority_time: detector.round_time(), ..Delays::default() };
-        let mut round_trips = vec![];
-        let me = self.me.index();
-        for (_, peer) in self.peers.iter_mut().enumerate().filter(|(who, _)| *who != me) {
-            let observation = peer.observation(now);
-            let earlier = std::mem::replace(&mut peer.verdict, detector.judge(observation));
-            if peer.verdict == Verdict::Timely {
-                round_trips.push(observation.round_trip());
-                delays.turn = delays.turn.max(observation.turn());
-            } else {
-                delays.has_lost_peer |= earlier == Verdict::Timely;
-            }
-        }
+        let observations = self.others().map(|(_, peer)| peer.observation(now));
+        let mut timely =
+            Vec::from_iter(observations.filter(|it| detector.judge(*it) == Verdict::Timely));
+        delays.turn = timely.iter().map(Observation::turn).max().unwrap_or(0);
+        delays.round_trip = timely.iter().map(Observation::round_trip).max().unwrap_or(0);
 
-        round_trips.sort_unstable();
-        delays.round_trip = round_trips.last().copied().unwrap_or(0);
-        round_trips.truncate(self.peers.len() / 2);
-        delays.majority_round_trip = round_trips.last().copied().unwrap_or(0);
+        timely.sort_unstable_by_key(Observation::round_trip);
+        timely.truncate(self.peers.len() / 2);
+        delays.majority_round_trip = timely.last().map_or(0, Observation::round_trip);
+
+        let me = self.me.index();
+        for (who, peer) in self.peers.iter_mut().enumerate().filter(|(who, _)| *who != me) {
+            let observation = peer.observation(now);
+            let verdict = detector.judge(observation);
+            if verdict == Verdict::Timely && leader == Some(Pid::new(who)) {
+                delays.leader_round_trip = observation.round_trip();
+            }
+
+            let distance = detector.network_round_trip(observation);
+            peer.is_distant = verdict == Verdict::Timely
+                && is_far(distance, delays.majority_round_trip, configured);
+            let verdict = if peer.is_distant { Verdict::Slow } else { verdict };
+            let earlier = std::mem::replace(&mut peer.verdict, verdict);
+            delays.has_lost_peer |= earlier == Verdict::Timely && verdict != Verdict::Timely;
+        }
         delays
+    }
+
+    /// For each other replica, whether it is slow only because of its round trip.
+    pub(in crate::server) fn distances(&self) -> impl Iterator<Item = (Pid, bool)> {
+        self.others().map(|(q, peer)| (q, peer.is_distant))
     }
 
     pub(super) fn verdicts(&self) -> impl Iterator<Item = (Pid, Verdict)> {

@@ -7,6 +7,9 @@ use heardof_node::lineage::SILENT;
 /// The log is stuck after so many time-outs, and twice the time in which a lost majority is noticed.
 const STUCK_TIMEOUTS: u64 = 20;
 
+/// A leader that answers is suspected after so many time-outs without a slot.
+const STALL_TIMEOUTS: u64 = 4;
+
 #[derive(Default)]
 pub(super) struct Wait {
     applied: u64,
@@ -28,6 +31,12 @@ impl Wait {
         // A longer gap was a turn of this replica, which the time-out does not cover yet.
         let earlier = std::mem::replace(&mut self.duration, now - self.since);
         self.elapsed.add(timeout.min(self.duration - earlier), timeout);
+    }
+
+    /// Whether it has lasted longer than a silent leader may take.
+    pub(super) fn is_stalled(&self, silence_limit: u64, timeout: u64) -> bool {
+        self.duration > silence_limit.max(timeout).saturating_mul(2)
+            && self.elapsed.exceeds(STALL_TIMEOUTS)
     }
 
     pub(super) fn is_stuck(&self) -> bool {
