@@ -4,7 +4,8 @@ import inspect
 import re
 import signal
 from dataclasses import dataclass
-from time import sleep
+from itertools import combinations
+from time import monotonic, sleep
 
 from cluster import SetupError
 from load import GIVE_UP_SECONDS, LIMIT_SECONDS, Load, slowest_first_write
@@ -12,6 +13,8 @@ from members import SYSTEMS, describe
 from threads import until
 
 CASES = {}
+# How often the leader may change when links break.
+MAX_LEADER_CHANGES = 2
 
 
 @dataclass
@@ -214,20 +217,17 @@ def first_start(cluster):
 @case(has_failure=False)
 def peer_ports_blocked(cluster, seconds=25, count=3):
     """Peer ports are blocked. Only members that answer are ready, and the algorithm stays."""
-    cluster.start(has_firewalls=True)
+    cluster.start(has_proxies=True)
     load = Load(cluster.running(), patience=3)
 
-    blocked = cluster.members[::-1][:count]
-    for member in blocked:
-        member.firewall.is_blocking = True
+    cluster.links.blocked.update(cluster.members[::-1][:count])
     sleep(seconds)
 
     running = cluster.running()
     mute = [member.name for member in running if not member.write(2) and member.is_ready()]
     print(describe(running))
 
-    for member in blocked:
-        member.firewall.is_blocking = False
+    cluster.links.blocked.clear()
     outcome = judge(load.longest_pause())
     sleep(5)
 
@@ -237,3 +237,48 @@ def peer_ports_blocked(cluster, seconds=25, count=3):
     is_abandoned = cluster.members[0].metric("ordering_abandoned")
     outcome.expect(not is_abandoned, "the healthy algorithm is abandoned")
     return outcome.expect(not mute, f"ready, but without answers: {', '.join(mute)}")
+
+
+def _break_links(cluster, pairs, witness, seconds):
+    """Judges the longest pause at any member, and the changes of the leader that `witness` sees."""
+    loads = [Load([member]) for member in cluster.members]
+    sleep(2)
+
+    leaders, began = witness.leaders_seen(), monotonic()
+    for pair in pairs:
+        cluster.links.cut(*pair)
+    sleep(seconds)
+
+    pauses = [load.longest_gap(began) for load in loads]
+    changes = witness.leaders_seen() - leaders
+    print(f"{changes} changes of the leader; pauses:", ", ".join(f"{it:.2f} s" for it in pauses))
+    return judge(max(pauses)).expect(changes <= MAX_LEADER_CHANGES, f"{changes} leaders")
+
+
+@case(has_failure=False)
+def broken_link(cluster, seconds=15, n=3):
+    """One link of the leader breaks. The clients of every member have to be served."""
+    leader = cluster.start(n, has_proxies=True)
+    pair = (leader, cluster.after(leader, 1))
+    return _break_links(cluster, [pair], cluster.after(leader, 2), seconds)
+
+
+@case(has_failure=False)
+def star(cluster, seconds=15, n=5):
+    """Only the links of one follower work. The clients of every member have to be served."""
+    hub = cluster.after(cluster.start(n, has_proxies=True), 2)
+    return _break_links(cluster, combinations(cluster.running(without=hub), 2), hub, seconds)
+
+
+@case(has_failure=True)
+def distant_member(cluster, millis=400, n=5):
+    """The member after the leader has this round trip, and the leader fails."""
+    leader = cluster.start(n, has_proxies=True)
+    distant = cluster.after(leader, 1)
+    Load([distant], patience=5)
+    load = Load(cluster.running(without=distant), patience=0.5 + 2 * millis / 1000 * (n < 5))
+    cluster.links.round_trips[distant] = millis / 1000
+    sleep(10)
+
+    cluster.fail(cluster.leader())
+    return judge(load.longest_pause(), load.median_latency(5))

@@ -2,7 +2,7 @@
 
 from time import sleep
 
-from firewall import Firewall
+from links import Links
 from members import SYSTEMS
 from ports import MAX_MEMBERS, Ports, require_free
 from threads import spawn, until
@@ -17,6 +17,7 @@ class SetupError(Exception):
 class Cluster:
     def __init__(self, system, program, first_port, failure):
         self.members = []
+        self.links = None
         self._system = system
         self._program = program
         self._first_port = first_port
@@ -31,12 +32,11 @@ class Cluster:
         ports = [Ports.of(self._first_port, index) for index in range(n)]
         self.members = [SYSTEMS[self._system](self._program, index, ports) for index in range(n)]
 
-    def start(self, n=3, has_firewalls=False):
+    def start(self, n=3, has_proxies=False):
         """Starts a cluster, warms it up, and returns its leader."""
         self.create(n)
-        if has_firewalls:
-            for member in self.members:
-                member.firewall = Firewall(member.ports)
+        if has_proxies:
+            self.links = Links(self.members)
         for member in self.members:
             member.launch()
 

@@ -38,15 +38,18 @@ class Load:
         latencies = sorted(answered - sent for sent, answered in self._answers[first:])
         return latencies[len(latencies) // 2] if latencies else seconds
 
+    def longest_gap(self, since):
+        """The longest time without an answer, from that moment until now."""
+        moments = [answered for _, answered in self._answers if answered > since]
+        moments = sorted([since, monotonic(), *moments])
+        return max(later - earlier for earlier, later in zip(moments, moments[1:]))
+
     def longest_pause(self, since=None):
         """Waits for further answers, and returns the longest time in which no client had one."""
         since = since or monotonic()
         count = len(self._answers) + RECOVERY_ANSWERS
         _await_recovery(self.members, lambda: len(self._answers) >= count)
-
-        moments = [answered for _, answered in self._answers if answered > since]
-        moments = sorted([since, monotonic(), *moments])
-        return max(later - earlier for earlier, later in zip(moments, moments[1:]))
+        return self.longest_gap(since)
 
 
 def slowest_first_write(members, patience):

@@ -2,6 +2,7 @@
 
 import http.client
 import json
+import os
 import re
 import signal
 import socket
@@ -16,6 +17,7 @@ class Member:
     """A process with its disk. Its data and its events are in the current directory."""
 
     LEADER_METRIC = "leads"
+    LEADER_EVENT = "event=leader "
 
     def __init__(self, program, index, all_ports):
         self.program = program
@@ -25,7 +27,7 @@ class Member:
         self.name = f"p{index}"
         self.events = Path(f"{self.name}.log")
         self.disk = Disk()
-        self.firewall = None
+        self.has_proxies = False
         self._process = None
         self._is_suspended = False
 
@@ -55,6 +57,25 @@ class Member:
     def leads(self):
         return bool(self.metric(self.LEADER_METRIC))
 
+    def leaders_seen(self):
+        return len(re.findall(self.LEADER_EVENT, self.events.read_text()))
+
+    def open_files(self):
+        """The targets of its descriptors, such as `socket:[4711]`."""
+        names = []
+        with suppress(OSError, AttributeError):
+            for entry in os.scandir(f"/proc/{self._process.pid}/fd"):
+                with suppress(OSError):
+                    names.append(os.readlink(entry.path))
+        return names
+
+    def _own_ports(self):
+        """Where it listens for peers and for clients."""
+        ports = self.ports
+        if self.has_proxies:
+            return ports.behind_peer, ports.behind_client
+        return ports.peer, ports.client
+
     def metric(self, name):
         """Returns None without an answer, or if the system has no such metric."""
         found = re.search(rf"^\w+?_{name} (\S+)", self._metrics(), re.MULTILINE)
@@ -65,7 +86,7 @@ class Member:
 
     def _http(self, path, body=None, seconds=2):
         """Returns the body of an answer with the status 200, and otherwise an empty text."""
-        server = http.client.HTTPConnection(HOST, self.ports.client, timeout=seconds)
+        server = http.client.HTTPConnection(HOST, self._own_ports()[1], timeout=seconds)
         with suppress(OSError, http.client.HTTPException), closing(server):
             server.request("POST" if body else "GET", path, body and json.dumps(body))
             answer = server.getresponse()
@@ -95,7 +116,8 @@ class Heardof(Member):
     def _arguments(self):
         peers = ",".join(address(ports.peer) for ports in self.all_ports)
         clients = ",".join(address(ports.client) for ports in self.all_ports)
-        listen = ["--listen-peers", address(self.ports.behind_firewall)] if self.firewall else []
+        own_peer, own_client = map(address, self._own_ports())
+        listen = ["--listen-peers", own_peer, "--listen-clients", own_client] * self.has_proxies
         return self._cluster_arguments(str(self.index), peers, clients) + listen
 
 
@@ -104,7 +126,7 @@ class Store(Heardof):
         return bool(self._http("/ready"))
 
     def _request_port(self):
-        return self.ports.client
+        return self._own_ports()[1]
 
     def _cluster_arguments(self, index, peers, clients):
         return ["--id", index, "--peers", peers, "--clients", clients, "--storage", self.name]
@@ -134,6 +156,7 @@ class StableLog(Slots):
 
 class Etcd(Member):
     LEADER_METRIC = "server_is_leader"
+    LEADER_EVENT = "elected leader|changed leader"
 
     def write(self, seconds=1):
         return bool(self._http("/v3/kv/put", {"key": "YQ==", "value": "YQ=="}, seconds))
@@ -147,14 +170,15 @@ class Etcd(Member):
 
     def _arguments(self):
         peers = [f"p{k}=http://{address(ports.peer)}" for k, ports in enumerate(self.all_ports)]
-        listen = self.ports.behind_firewall if self.firewall else self.ports.peer
+        own_peer, own_client = map(address, self._own_ports())
         return [
+            f"--pre-vote={str(self.has_proxies).lower()}",
             f"--name={self.name}",
             f"--data-dir={self.name}",
             f"--initial-cluster={','.join(peers)}",
-            f"--listen-peer-urls=http://{address(listen)}",
+            f"--listen-peer-urls=http://{own_peer}",
             f"--initial-advertise-peer-urls=http://{address(self.ports.peer)}",
-            f"--listen-client-urls=http://{address(self.ports.client)}",
+            f"--listen-client-urls=http://{own_client}",
             f"--advertise-client-urls=http://{address(self.ports.client)}",
         ]
 

@@ -17,6 +17,9 @@ GROUPS = {
         "kill-in-stall",
         "stall-then-kill 10 1 0 2 90",
         "passing-stall 10 3 1 10",
+        "distant-member",
+        "broken-link",
+        "star",
     ],
     "others": [
         "dying-disk 5000 130",

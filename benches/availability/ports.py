@@ -1,4 +1,4 @@
-"""The ports of one cluster. For example, `Ports.of(26000, 1).client` is 26006."""
+"""The ports of one cluster. For example, `Ports.of(26000, 1).client` is 26007."""
 
 import socket
 from typing import NamedTuple
@@ -11,8 +11,9 @@ class Ports(NamedTuple):
     """The ports of one member."""
 
     peer: int
-    behind_firewall: int
+    behind_peer: int
     client: int
+    behind_client: int
     service: int
 
     @staticmethod

@@ -22,7 +22,7 @@ def tables(results, systems):
 
     timed = [(trial, outcome) for trial, outcome in results if outcome.latency is not None]
     if timed:
-        text += "\n\nMedian write beside the slow disk, in seconds:\n\n"
+        text += "\n\nMedian write beside the slow or distant member, in seconds:\n\n"
         text += _table(timed, systems, _latency_cell)
     return text
 
