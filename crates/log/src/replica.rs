@@ -463,7 +463,10 @@ impl<S: StateMachine> Replica<S> {
                 self.forwarded.take_back();
             }
         }
-        if is_replaced || self.leadership.timer.expired > 0 {
+        if self.is_reserved(slot) && batch.origin() != self.incarnation
+            || is_replaced
+            || self.leadership.timer.expired > 0
+        {
             self.skip_reserved();
         }
         self.leadership.pass(slot, batch.lead());

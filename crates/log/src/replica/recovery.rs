@@ -315,13 +315,18 @@ impl<S: StateMachine> Replica<S> {
     /// Whether an earlier incarnation may have voted in this slot, or proposed something as its
     /// leader.
     pub(super) fn has_voted_before(&self, slot: u64) -> bool {
-        let Recovery { votes, led_before, .. } = &self.recovery;
-        votes.get(&slot).is_some_and(|vote| vote.epoch == self.membership.epoch())
-            || slot < *led_before && self.leader_of(slot) == self.me
+        self.recovery.votes.get(&slot).is_some_and(|vote| vote.epoch == self.membership.epoch())
+            || self.is_reserved(slot)
+    }
+
+    /// Whether this replica leads the slot, and an earlier incarnation may have done so.
+    #[inline]
+    pub(super) fn is_reserved(&self, slot: u64) -> bool {
+        slot < self.recovery.led_before && self.leader_of(slot) == self.me
     }
 
     /// A proposal was lost or late. In the slots that an earlier incarnation has reserved, that
-    /// could happen to each command. So a replica that keeps the lead fills all of them at once.
+    /// could happen to each proposal. So a replica that keeps the lead fills all of them at once.
     #[cold]
     pub(super) fn skip_reserved(&mut self) {
         if self.elected() == Some(self.me) {

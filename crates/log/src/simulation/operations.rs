@@ -282,6 +282,26 @@ mod tests {
         world.check();
     }
 
+    /// Its proposal may be lost in each slot that its last incarnation has reserved.
+    #[test]
+    fn a_restarted_leader_of_an_idle_log_changes_the_members_soon() {
+        for leader in 0..3 {
+            let mut world = cluster(0);
+            world.load = None;
+            operate(&mut world, leader, Action::Transfer(name_of(leader))).expect("all run");
+            world.run_for(TIMEOUT);
+            world.crash(leader, Crash::Process);
+            world.start(leader);
+            world.run_for(20 * TIMEOUT);
+
+            let began = world.now();
+            let removal = Action::Remove { name: name_of((leader + 1) % 3), was_member: false };
+            operate(&mut world, leader, removal).expect("all run");
+            let time = world.now() - began;
+            assert!(time < 20 * TIMEOUT, "host {leader}: {time} ns");
+        }
+    }
+
     #[test]
     fn without_a_majority_only_a_snapshot_succeeds() {
         let mut world = cluster(2);
