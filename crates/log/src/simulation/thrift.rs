@@ -19,12 +19,11 @@ struct Busy {
 }
 
 impl Busy {
-    fn new(ordering: &str, replicas: usize) -> Busy {
+    fn new(ordering: &str, replicas: usize, seed: u64) -> Busy {
         let size_divisor = 1 << 6;
         let shape =
             Shape { replicas, has_disks: true, is_typed: false, has_store: false, size_divisor };
-        // With about half of the seeds, a follower's first write under an algorithm takes a time-out.
-        let mut world = World::new(2, shape);
+        let mut world = World::new(seed, shape);
         world.use_orderings(orderings_named(ordering));
         for host in &world.hosts {
             host.machine.orderings.borrow_mut().segment_bytes = Orderings::default().segment_bytes;
@@ -59,10 +58,10 @@ impl Busy {
 }
 
 /// Each ordering with each follower of three replicas.
-fn followers() -> impl Iterator<Item = (&'static str, Busy, usize)> {
+fn followers(seed: u64) -> impl Iterator<Item = (&'static str, Busy, usize)> {
     let cases = ORDERINGS.into_iter().flat_map(|ordering| [(ordering, 1), (ordering, 2)]);
-    cases.map(|(ordering, distance)| {
-        let busy = Busy::new(ordering, 3);
+    cases.map(move |(ordering, distance)| {
+        let busy = Busy::new(ordering, 3, seed);
         let follower = (busy.leader + distance) % 3;
         (ordering, busy, follower)
     })
@@ -76,7 +75,7 @@ fn only_a_majority_syncs_each_write_and_all_get_it() {
     let of_segments = [(2, 2), (3, 2), (5, 4)].map(|case| ("stable_log", case));
 
     for (ordering, (replicas, needed)) in of_slots.into_iter().chain(of_segments) {
-        let mut busy = Busy::new(ordering, replicas);
+        let mut busy = Busy::new(ordering, replicas, 2);
         let before = busy.syncs();
         busy.write(200);
         let syncs = busy.syncs() - before;
@@ -92,7 +91,7 @@ fn only_a_majority_syncs_each_write_and_all_get_it() {
 #[test]
 #[ignore = "slow"]
 fn the_crash_of_a_follower_delays_one_write_briefly() {
-    for (ordering, mut busy, follower) in followers() {
+    for (ordering, mut busy, follower) in followers(2) {
         busy.world.crash(follower, Crash::Power);
 
         let mut delays = busy.write(600);
@@ -108,7 +107,7 @@ fn the_crash_of_a_follower_delays_one_write_briefly() {
 #[test]
 #[ignore = "slow"]
 fn the_clients_of_a_follower_wait_for_no_held_frame() {
-    for (ordering, mut busy, follower) in followers() {
+    for (ordering, mut busy, follower) in (0..3).flat_map(followers) {
         let own = busy.world.connect(follower);
         for _ in 0..20 {
             busy.write(1);
@@ -121,7 +120,7 @@ fn the_clients_of_a_follower_wait_for_no_held_frame() {
 #[test]
 #[ignore = "slow"]
 fn a_read_at_a_follower_waits_for_no_held_frame() {
-    for (ordering, mut busy, follower) in followers() {
+    for (ordering, mut busy, follower) in followers(2) {
         let world = &mut busy.world;
         let own = world.connect(follower);
         let began = world.now();

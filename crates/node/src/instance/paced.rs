@@ -431,6 +431,9 @@ impl<P: Process> Instance<P> {
             return;
         }
         pacing(shared).peer_entered(from, section.round);
+        if section.kind == SectionKind::Ask && section.round < self.round {
+            pacing(shared).note_late_call(from);
+        }
         if self.faulty > 0 {
             // One claim of a far round would otherwise keep this process from resting for ever.
             pacing(shared).entries.call(section.round.min(self.round + P::Rounds::len() as u64));

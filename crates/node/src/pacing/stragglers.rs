@@ -130,6 +130,10 @@ impl Stragglers {
         self.accounts[q.index()].is_spare && !self.awaited.contains(&q)
     }
 
+    pub(crate) fn is_idle_spare(&self, q: Pid) -> bool {
+        self.are_peers_idle && self.accounts[q.index()].is_spare
+    }
+
     /// From now on the round waits for these peers.
     #[inline]
     pub(crate) fn wait_for(&mut self, now: u64, peers: &[Pid]) {

@@ -276,6 +276,9 @@ impl Pacing {
             self.update_outlook(growth);
         }
 
+        if self.leader() == Some(self.me) {
+            self.last_course.drives = earlier.drives.saturating_sub(1);
+        }
         match self.leader() {
             // The next phase announces the commit.
             Some(leader) if leader == self.me && growth > 0 => self.idle_phases = 1,
@@ -314,6 +317,15 @@ impl Pacing {
         let follows = self.outlook.is_led && leader != Some(self.me);
         let lenience = if follows { Lenience::None } else { Lenience::Needy };
         self.links.set_lenience(lenience, self.outlook.is_stuck());
+    }
+
+    /// `q` has begun a phase that is over here. If its frames were delayed as those of an idle peer,
+    /// it now spends the phases for its request on old ones. So the leader begins them instead.
+    #[cold]
+    pub(crate) fn note_late_call(&mut self, q: Pid) {
+        if self.leader() == Some(self.me) && self.stragglers.is_idle_spare(q) {
+            self.last_course.drives = PHASES_AFTER_FORWARDING + u32::from(self.pass != Pass::Rest);
+        }
     }
 
     /// Transfers hold up the rounds, so the request has not had its chance yet.
