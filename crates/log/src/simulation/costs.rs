@@ -11,9 +11,13 @@ const ALGORITHMS: [&str; 2] = ["raft", "stable_log"];
 
 /// A cluster with typed states that has answered some requests, and has then become idle.
 fn cluster(ordering: &str, replicas: usize) -> World {
+    seeded_cluster(ordering, replicas, 0)
+}
+
+fn seeded_cluster(ordering: &str, replicas: usize, seed: u64) -> World {
     let shape =
         Shape { replicas, has_disks: true, is_typed: true, has_store: false, size_divisor: 1 << 6 };
-    let mut world = World::new(0, shape);
+    let mut world = World::new(seed, shape);
     world.use_orderings(orderings_named(ordering));
     for host in &world.hosts {
         host.machine.orderings.borrow_mut().segment_bytes = Orderings::default().segment_bytes;
@@ -92,30 +96,41 @@ fn few_reads_wait_for_a_member_that_is_down_and_none_syncs_after_its_return() {
     }
 }
 
+/// The longest pause of the clients around the shutdown of each of three members.
+fn pauses_of_shutdowns(ordering: &str, replicas: usize, seed: u64) -> [u64; 3] {
+    let mut world = seeded_cluster(ordering, replicas, seed);
+    let pauses = [0, 1, 2].map(|host| {
+        world.load = Some(40 * MS);
+        world.run_for(6 * TIMEOUT);
+        world.oracle.borrow_mut().silence.longest = 0;
+
+        let began = world.now();
+        world.terminate(host);
+        let closing = world.now() - began;
+        assert!(closing < 3 * TIMEOUT, "{ordering}, host {host} of {replicas}: {closing} ns");
+
+        world.run_for(4 * TIMEOUT);
+        let pause = world.oracle.borrow().silence.longest;
+        world.make_whole();
+        pause
+    });
+
+    world.check();
+    pauses
+}
+
 #[test]
 #[ignore = "slow"]
-fn a_member_that_shuts_down_pauses_no_client_for_two_time_outs() {
-    for ordering in ALGORITHMS {
-        for replicas in [3, 5] {
-            let mut world = cluster(ordering, replicas);
-            for host in 0..3 {
-                world.load = Some(40 * MS);
-                world.run_for(6 * TIMEOUT);
-                world.oracle.borrow_mut().silence.longest = 0;
+fn a_member_that_shuts_down_makes_no_client_wait_for_an_election() {
+    // Raft's coordinators compete under load, which costs a time-out now and then, and rarely two.
+    for (ordering, usual, longest) in [("stable_log", 1, 1), ("raft", 2, 3)] {
+        let cases = [(3, 0), (3, 1), (5, 0), (5, 1)].into_iter();
+        let pauses = cases.flat_map(|(n, seed)| pauses_of_shutdowns(ordering, n, seed));
+        let mut pauses = Vec::from_iter(pauses);
+        pauses.sort_unstable_by(|a, b| b.cmp(a));
 
-                let began = world.now();
-                world.terminate(host);
-                let closing = world.now() - began;
-                world.run_for(4 * TIMEOUT);
-                let silence = world.oracle.borrow().silence.longest;
-                assert!(
-                    closing < 3 * TIMEOUT && silence < 2 * TIMEOUT,
-                    "{ordering}, host {host} of {replicas}: {closing} ns, pause of {silence} ns"
-                );
-                world.make_whole();
-            }
-            world.check();
-        }
+        let is_brief = pauses[0] < longest * TIMEOUT && pauses[1] < usual * TIMEOUT;
+        assert!(is_brief, "{ordering}: {pauses:?}");
     }
 }
 
