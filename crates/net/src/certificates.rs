@@ -12,7 +12,7 @@ use rcgen::{
 use std::fmt::{self, Display};
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 const DAY: Duration = Duration::from_hours(24);
@@ -99,18 +99,19 @@ impl Issuance {
 
     /// Replaces the certificate and the key of every process. The authority and the signing keys
     /// stay, so processes with old and new files accept each other. Each file keeps its owner and its
-    /// mode.
+    /// mode, and a symbolic link stays one. All new files are written before the first is replaced.
     ///
     /// # Errors
     /// If the folder lacks the authority or its key, or a file cannot be written.
     pub fn renew(self, cluster: &Cluster) -> Result<(), NetError> {
         let folder = &cluster.certificates;
+        let mut replacements = vec![];
         for Issued { name, certificate, key } in self.sign_all(folder, &holders(cluster))? {
             let files = files_of(folder, &name);
-            replace(&files.0, &certificate, 0o644)?;
-            replace(&files.1, &key, 0o600)?;
+            replacements.push(Replacement::prepare(&files.0, &certificate, 0o644)?);
+            replacements.push(Replacement::prepare(&files.1, &key, 0o600)?);
         }
-        Ok(())
+        replacements.into_iter().try_for_each(Replacement::apply)
     }
 
     /// Writes nothing, so a failure leaves no invalid certificate.
@@ -224,19 +225,37 @@ fn exists(path: &Path) -> NetError {
     }
 }
 
-/// Replaces a file in one step.
-fn replace(path: &Path, text: &str, mode: u32) -> Result<(), NetError> {
-    let new = path.with_added_extension("new");
-    // It is there only after an interrupted renewal.
-    let _ = fs::remove_file(&new);
-    write(&new, text, mode)?;
+/// A new file beside the one that it is to replace in one step. Dropping it keeps the old one.
+struct Replacement {
+    old: PathBuf,
+    new: PathBuf,
+}
 
-    let replaced = copy_access(path, &new).and_then(|()| fs::rename(&new, path));
-    replaced.map_err(|error| {
-        // The earlier file stays in use.
-        let _ = fs::remove_file(&new);
-        NetError::File { path: path.into(), error }
-    })
+impl Replacement {
+    fn prepare(path: &Path, text: &str, mode: u32) -> Result<Replacement, NetError> {
+        // A missing file is created. Any other error recurs below.
+        let old = fs::canonicalize(path).unwrap_or_else(|_| path.into());
+        let replacement = Replacement { new: old.with_added_extension("new"), old };
+
+        // It is there only after an interrupted renewal.
+        let _ = fs::remove_file(&replacement.new);
+        write(&replacement.new, text, mode)?;
+        copy_access(&replacement.old, &replacement.new)
+            .map_err(|error| NetError::File { path: path.into(), error })?;
+        Ok(replacement)
+    }
+
+    fn apply(self) -> Result<(), NetError> {
+        fs::rename(&self.new, &self.old)
+            .map_err(|error| NetError::File { path: self.old.clone(), error })
+    }
+}
+
+impl Drop for Replacement {
+    fn drop(&mut self) {
+        // It is gone if it was applied.
+        let _ = fs::remove_file(&self.new);
+    }
 }
 
 /// Gives a new file the owner and the mode of the one that it replaces, if there is one.
@@ -323,8 +342,8 @@ mod tests {
     }
 
     #[test]
-    fn a_replaced_key_keeps_its_owner_and_its_mode() {
-        use std::os::unix::fs::{MetadataExt, chown};
+    fn a_replaced_key_keeps_its_owner_its_mode_and_its_link() {
+        use std::os::unix::fs::{MetadataExt, chown, symlink};
 
         let folder = crate::disk::tests::folder("replaced-key");
         issue_certificates(&folder, &[vec!["one".into()]]).unwrap();
@@ -335,8 +354,15 @@ mod tests {
 
         let access = || fs::metadata(&key).map(|it| (it.uid(), it.gid(), it.mode())).unwrap();
         let before = access();
-        replace(&key, "new", 0o600).unwrap();
+        let link = folder.join("link");
+        symlink(&key, &link).unwrap();
+        Replacement::prepare(&link, "new", 0o600).unwrap().apply().unwrap();
         assert_eq!((access(), fs::read_to_string(&key).unwrap()), (before, "new".into()));
+        assert!(link.is_symlink());
+
+        drop(Replacement::prepare(&link, "later", 0o600).unwrap());
+        assert_eq!(fs::read_to_string(&link).unwrap(), "new");
+        assert!(!key.with_added_extension("new").exists());
         fs::remove_dir_all(&folder).unwrap();
     }
 
