@@ -629,7 +629,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     fn take_frame(&mut self, now: u64, from: Pid, frame: &[u8]) -> bool {
         let is_of_cluster = self.identity.is_named_in(frame);
         if is_of_cluster || self.identity.is_upgrading() {
-            self.timing.peers.note_frame(from);
+            self.timing.peers.note_frame(from, frame.len(), now);
         }
         !self.trusts_frames_of(from, now) && is_of_cluster && self.hold_frame(from, frame)
     }

@@ -451,7 +451,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
             return self.server.take_frame(now, from, frame);
         }
 
-        self.server.timing.peers.note_frame(from);
+        self.server.timing.peers.note_frame(from, frame.len(), now);
         if !self.server.trusts_frames_of(from, now) && self.server.hold_frame(from, frame) {
             return true;
         }

@@ -20,7 +20,7 @@ use crate::replica::Access;
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_node::Node;
-use heardof_node::detector::{Detector, MAX_TRANSFER_SILENCE, TURNS_PER_ROUND, Verdict};
+use heardof_node::detector::{Detector, MAX_TRANSFER_SILENCE, TURNS_PER_ROUND};
 use heardof_node::lineage::{SILENT, is_majority};
 use heardof_node::meter::{Meter, Reading};
 use heardof_node::turn::{LONGEST_SLEEP, TurnTimes};
@@ -367,8 +367,8 @@ impl Timing {
 
         let has_new_outlook = self.review_topology(&detector, now, at, pace);
         let pace = match pace {
-            _ if self.topology.take_lasting_distance(now) => Pace::LastinglySlow,
-            Pace::Timely if self.topology.is_distant() => Pace::Slow,
+            _ if self.topology.take_hand_over(now) => Pace::LastinglySlow,
+            Pace::Timely if self.topology.is_distant(now) => Pace::Slow,
             pace => pace,
         };
         News { is_relieved, is_worth_telling: is_worth_telling || has_new_outlook, pace }
@@ -378,7 +378,8 @@ impl Timing {
     fn review_topology(&mut self, detector: &Detector, now: u64, at: Position, pace: Pace) -> bool {
         self.review_at = now + self.configured / 8;
         let excused = (TURNS_PER_ROUND * self.turn()).saturating_add(self.allowance());
-        let contacts = self.peers.contacts(now, excused, detector, pace != Pace::Timely);
+        let contacts =
+            self.peers.contacts(now, (self.turn(), excused), detector, pace != Pace::Timely);
 
         let is_stalled = self.wait.is_stalled(self.peers.silence_limit(now), self.timeout());
         let wait = match () {
@@ -441,7 +442,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.heartbeats.hurry();
         }
 
-        self.timing.upload.update(now, self.replica.forwarded_bytes(), self.replica.own_applied());
+        let open_bytes = self.replica.forwarded_bytes();
+        if self.timing.upload.update(now, open_bytes, self.replica.own_applied()) {
+            self.timing.peers.note_bulk(self.replica.forwards_to(), now);
+        }
 
         // Without a majority, elections and copies of commands would only fill the journal.
         let for_majority = self.timing.delays.majority_time.saturating_sub(self.timing.timeout);
@@ -463,8 +467,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
 
         let route = self.replica.forwards_to();
-        if self.timing.peers.verdicts().any(|(q, verdict)| q == route && verdict != Verdict::Timely)
-        {
+        if self.timing.peers.is_slow_or_silent(route) {
             self.timing.upload.lose();
         }
 

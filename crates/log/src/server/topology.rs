@@ -24,8 +24,9 @@ use heardof_node::lineage::{SILENT, is_majority};
 
 /// A round trip is far if it exceeds the configured time-out, and this multiple of a near one.
 const DISTANCE_FACTOR: u64 = 4;
-/// A distant leader hands over after so many configured time-outs. A relay stays in use for as long
-/// after the leader is back, because each change of the route sends all open commands again.
+/// A member acts on its distance after so many configured time-outs, because the others may report a
+/// longer round trip later. A relay stays in use for as long after the leader is back. Each change of
+/// the route sends all open commands again.
 const LASTING_TIMEOUTS: u64 = 20;
 /// A member that was distant is named last for so many nanoseconds, which outlast a failover.
 const REMOTE_TIME: u64 = 5_000_000_000;
@@ -44,6 +45,8 @@ pub(super) struct Contact {
     pub(super) link: Link,
     /// Without the turns of both sides, in nanoseconds.
     pub(super) round_trip: u64,
+    /// By so much its measurements may be too short, because it deducts turns that they have not met.
+    pub(super) uncertainty: u64,
     pub(super) is_slow: bool,
 }
 
@@ -88,7 +91,11 @@ pub(super) struct Topology {
     advice: Advice,
     /// The leader that was last out of reach, and when.
     missed_leader: Option<(Pid, u64)>,
+    /// Some neighbour certainly reaches a majority within this round trip.
+    best: Option<u64>,
     distant_since: Option<u64>,
+    /// When it has last asked for a hand-over because of that.
+    handed_over_at: u64,
     /// By process id: until when it counts as distant in an election.
     remote_until: Vec<u64>,
     /// By process id: since when it has not answered. That is the end of time once it was taken.
@@ -113,7 +120,9 @@ impl Topology {
             reached: vec![true; n],
             advice: Advice::default(),
             missed_leader: None,
+            best: None,
             distant_since: None,
+            handed_over_at: 0,
             remote_until: vec![0; n],
             absences: vec![None; n],
             drops: vec![0; n],
@@ -161,16 +170,23 @@ impl Topology {
         &self.advice
     }
 
-    pub(super) fn is_distant(&self) -> bool {
-        self.distant_since.is_some()
+    fn lasting_time(&self) -> u64 {
+        self.configured.saturating_mul(LASTING_TIMEOUTS)
     }
 
-    /// Whether this member is lastingly distant. A hand-over takes some round trips, so the answer
-    /// is repeated only after the same time.
-    pub(super) fn take_lasting_distance(&mut self, now: u64) -> bool {
-        let lasting = self.configured.saturating_mul(LASTING_TIMEOUTS);
-        let since = self.distant_since.as_mut().filter(|since| now - **since >= lasting);
-        since.map(|since| *since = now).is_some()
+    /// Whether this member is lastingly distant.
+    pub(super) fn is_distant(&self, now: u64) -> bool {
+        self.distant_since.is_some_and(|since| now - since >= self.lasting_time())
+    }
+
+    /// Whether it should therefore hand over the lead. That takes some round trips, so the answer is
+    /// not repeated at once.
+    pub(super) fn take_hand_over(&mut self, now: u64) -> bool {
+        let is_due = self.is_distant(now) && now - self.handed_over_at >= self.lasting_time();
+        if is_due {
+            self.handed_over_at = now;
+        }
+        is_due
     }
 
     /// Whether a member has newly been without answers for [`SILENT`]. Only the first of those that
@@ -225,6 +241,11 @@ impl Topology {
             is_waiting: facts.wait > Urgency::None,
             votes: true,
         });
+
+        let upper_bound = |who: Pid| {
+            Some(self.nearest(who)?.saturating_add(facts.contacts[who.index()].uncertainty))
+        };
+        self.best = self.neighbours().filter_map(upper_bound).min();
 
         let is_distant = !facts.is_congested && self.is_remote(self.me);
         self.distant_since = is_distant.then(|| self.distant_since.unwrap_or(facts.now));
@@ -284,8 +305,8 @@ impl Topology {
     }
 
     fn is_remote(&self, who: Pid) -> bool {
-        let best = self.neighbours().filter_map(|other| self.nearest(other)).min();
-        self.nearest(who).zip(best).is_some_and(|(own, best)| is_far(own, best, self.configured))
+        let round_trips = self.nearest(who).zip(self.best);
+        round_trips.is_some_and(|(own, best)| is_far(own, best, self.configured))
     }
 
     fn is_fit(&self, who: Pid) -> bool {
@@ -353,7 +374,7 @@ impl Topology {
             self.missed_leader = Some((leader, facts.now));
         }
 
-        let lasting = self.configured.saturating_mul(LASTING_TIMEOUTS);
+        let lasting = self.lasting_time();
         let has_detour = matches!(self.advice.access, Access::Detour(_));
         let was_missed = |(leader, at)| Some(leader) == facts.leader && facts.now - at < lasting;
         let needs_detour =

@@ -130,6 +130,16 @@ mod tests {
         }
     }
 
+    /// Equal round trips must make no member distant, and a full link must not seem broken. Each change
+    /// of a route would send all open commands again.
+    #[test]
+    #[ignore = "slow"]
+    fn long_and_narrow_links_change_no_route() {
+        for (ordering, seed) in [("stable_log", 8), ("stable_log", 35), ("slots", 10)] {
+            run_ordered(ordering, Kind::Resources, seed, false);
+        }
+    }
+
     #[test]
     #[ignore = "slow"]
     fn slow_disks_and_narrow_links_are_endured() {

@@ -9,6 +9,7 @@ use crate::progress::Heartbeat;
 use crate::server::topology::{Contact, Link, is_far};
 use heardof_core::Pid;
 use heardof_node::detector::{Detector, Observation, Verdict};
+use heardof_node::meter::BULK;
 
 /// A member whose heartbeats do not arrive gets a keepalive after so many nanoseconds.
 const KEEPALIVE_INTERVAL: u64 = 300_000_000;
@@ -104,13 +105,19 @@ impl PeerDelays {
     pub(in crate::server) fn note_answer(&mut self, who: usize, now: u64) {
         let peer = &mut self.peers[who];
         let Some((called_at, was_leader)) = peer.called_at.take() else { return };
-        let silence = now - called_at;
+        let silence = now.saturating_sub(called_at);
 
         // A lasting delay is no hiccup, so a silence counts only when the next answer is quicker.
         if peer.silence_as_leader > 2 * silence {
             self.hiccups.note(peer.silence_as_leader - silence, now);
         }
         peer.silence_as_leader = if was_leader && !peer.is_disconnected { silence } else { 0 };
+    }
+
+    /// Bulk passes the link to this replica. A heartbeat or its answer may wait behind much more.
+    pub(super) fn note_bulk(&mut self, who: Pid, now: u64) {
+        let called_at = &mut self.peers[who.index()].called_at;
+        *called_at = called_at.map(|_| (now, false));
     }
 
     /// Whether some replica has not answered a question from before this time.
@@ -127,40 +134,46 @@ impl PeerDelays {
         self.hiccups.limit(now)
     }
 
-    /// By process id. Turns and transfers explain a silence of `excused`. `is_slow`: this replica is.
+    /// By process id. `turn` is the longest of this replica and of the timely ones. Turns and transfers
+    /// explain a silence of `excused`. `is_slow`: this replica is.
     pub(super) fn contacts(
         &self,
         now: u64,
-        excused: u64,
+        (turn, excused): (u64, u64),
         detector: &Detector,
         is_slow: bool,
     ) -> Vec<Contact> {
         let limit = self.silence_limit(now).saturating_add(excused);
         let contact = |(who, peer): (usize, &Peer)| {
+            let uncertainty = 2 * (turn + turn.max(self.turn_of(who)));
             if who == self.me.index() {
-                return Contact { link: Link::Works, round_trip: 0, is_slow };
+                return Contact { link: Link::Works, round_trip: 0, uncertainty, is_slow };
             }
 
             let round_trip = detector.network_round_trip(peer.observation(now));
             let limit = limit.saturating_add(round_trip + round_trip / 2);
-            let is_unanswered = peer.called_at.is_some_and(|(at, _)| now - at > limit);
+            let is_unanswered =
+                peer.called_at.is_some_and(|(at, _)| now.saturating_sub(at) > limit);
 
             let link = match () {
                 () if peer.is_disconnected || is_unanswered => Link::NoAnswers,
                 () if self.frameless_time(who, now) > limit => Link::NoFrames,
                 () => Link::Works,
             };
-            Contact { link, round_trip, is_slow: peer.verdict == Verdict::Slow }
+            Contact { link, round_trip, uncertainty, is_slow: peer.verdict == Verdict::Slow }
         };
         self.peers.iter().enumerate().map(contact).collect()
     }
 
     /// A frame of this cluster has arrived at the peer address.
     #[inline]
-    pub(in crate::server) fn note_frame(&mut self, from: Pid) {
-        if let Some(peer) = self.peers.get_mut(from.index()) {
-            peer.asked_at = None;
-            peer.is_disconnected = false;
+    pub(in crate::server) fn note_frame(&mut self, from: Pid, bytes: usize, now: u64) {
+        let Some(peer) = self.peers.get_mut(from.index()) else { return };
+        peer.asked_at = None;
+        peer.is_disconnected = false;
+
+        if bytes >= BULK {
+            self.note_bulk(from, now);
         }
     }
 
@@ -257,6 +270,11 @@ impl PeerDelays {
     /// For each other replica, whether it is slow only because of its round trip.
     pub(in crate::server) fn distances(&self) -> impl Iterator<Item = (Pid, bool)> {
         self.others().map(|(q, peer)| (q, peer.is_distant))
+    }
+
+    /// A long round trip does not count here, because an upload to that replica may cause it.
+    pub(super) fn is_slow_or_silent(&self, who: Pid) -> bool {
+        self.others().any(|(q, it)| q == who && it.verdict != Verdict::Timely && !it.is_distant)
     }
 
     pub(super) fn verdicts(&self) -> impl Iterator<Item = (Pid, Verdict)> {

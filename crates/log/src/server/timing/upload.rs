@@ -24,8 +24,11 @@ pub(super) struct Upload {
 
 impl Upload {
     /// `bytes` of forwarded commands are open, and so many own commands were `applied` in all.
-    pub(super) fn update(&mut self, now: u64, bytes: usize, applied: u64) {
-        if std::mem::replace(&mut self.applied, applied) != applied {
+    /// Returns whether a long upload has advanced.
+    pub(super) fn update(&mut self, now: u64, bytes: usize, applied: u64) -> bool {
+        let has_applied = std::mem::replace(&mut self.applied, applied) != applied;
+        let has_advanced = has_applied && self.since.is_some();
+        if has_applied {
             // A gap with a broken connection says nothing about the link.
             let was_lost = std::mem::take(&mut self.is_lost);
             if let Some(since) = self.since.take().filter(|_| !was_lost) {
@@ -45,6 +48,7 @@ impl Upload {
         let assumed = bytes.min(MOST) as u64 * SECOND / ASSUMED_RATE;
         let gap = self.measured.map_or(assumed, |(gap, _)| gap);
         self.patience = if self.since.is_some() && !self.is_lost { GAPS * gap } else { 0 };
+        has_advanced
     }
 
     pub(super) fn lose(&mut self) {

@@ -20,7 +20,7 @@ fn cluster_with(
         let is_broken = broken.contains(&(me, who)) || broken.contains(&(who, me));
         let is_far = me != who && (far == Some(me) || far == Some(who));
         let link = if is_broken { Link::NoAnswers } else { Link::Works };
-        Contact { link, round_trip: if is_far { 400 } else { 0 }, is_slow: false }
+        Contact { link, round_trip: if is_far { 400 } else { 0 }, uncertainty: 0, is_slow: false }
     };
 
     let mut all = Vec::from_iter(Pid::all(n).map(|me| Topology::new(me, n, TIMEOUT)));
@@ -59,7 +59,7 @@ fn a_healthy_cluster_names_its_leader() {
     let all = cluster(5, &[], None);
     assert!(candidates(&all).is_empty());
     assert_eq!(favourites(&all), [0; 5]);
-    assert!(all.iter().all(|it| it.advice.access == Access::Direct && !it.is_distant()));
+    assert!(all.iter().all(|it| it.advice.access == Access::Direct && !it.is_distant(u64::MAX)));
 }
 
 #[test]
@@ -92,9 +92,10 @@ fn a_distant_member_is_passed_over_and_hands_over() {
     assert_eq!(favourites(&all)[1..], [2; 4]);
 
     let lasting = 2 + LASTING_TIMEOUTS * TIMEOUT;
-    let answers = [3, lasting, lasting].map(|now| all[1].take_lasting_distance(now));
+    assert_eq!([3, lasting].map(|now| all[1].is_distant(now)), [false, true]);
+    let answers = [3, lasting, lasting].map(|now| all[1].take_hand_over(now));
     assert_eq!(answers, [false, true, false]);
-    assert!(!all[2].take_lasting_distance(lasting));
+    assert!(!all[2].take_hand_over(lasting));
 }
 
 #[test]
