@@ -161,6 +161,13 @@ impl Pacing {
         self.settings.shortcuts != Shortcuts::None
     }
 
+    /// Whether each round tells the peers that get no message, so that they need not wait for one.
+    /// A log would pay for that with a sync in each of its local steps.
+    #[inline]
+    pub(crate) fn announces_silence(&self) -> bool {
+        self.has_shortcuts() && !self.settings.has_quorums
+    }
+
     /// Decides how to spend the next phase.
     #[inline]
     pub(crate) fn begin(&mut self, now: u64, next: &NextPhase) {

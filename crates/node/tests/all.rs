@@ -23,6 +23,7 @@ mod recovery;
 mod rotation;
 mod rounds;
 mod signatures;
+mod silence;
 mod support;
 #[path = "support/timed.rs"]
 mod timed;

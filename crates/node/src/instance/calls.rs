@@ -89,8 +89,8 @@ pub(crate) enum Asks {
     /// The processes not heard in the previous round, which ended at its deadline. A long-lived
     /// instance also puts others into that list.
     Unheard,
-    /// All: a round of the previous phase ended before enough processes were heard, or a
-    /// coordinator begins an instance.
+    /// All: a round of the previous phase ended before enough processes were heard, a coordinator
+    /// begins an instance, or a long-lived one announces its silence.
     Everybody,
     /// None, and the messages of the round are lost on purpose, because it is skipped or executed
     /// again.

@@ -100,6 +100,7 @@ impl<P: Process> Instance<P> {
         }
         let closes_term =
             usize::from(self.k) + 1 == P::Rounds::len() && pacing(turn.shared).has_opened_term();
+        let announces_silence = pacing(turn.shared).announces_silence();
         let asks = match pacing(turn.shared).pass {
             Pass::Rest => {
                 if pacing(turn.shared).is_asleep() {
@@ -115,6 +116,7 @@ impl<P: Process> Instance<P> {
                 return None;
             }
             Pass::Skip => return Some(Asks::Muted),
+            Pass::Lead | Pass::Join if announces_silence => Asks::Everybody,
             Pass::Lead | Pass::Join if self.k == 0 => self.wakes(turn.shared, by_deadline),
             // The peers of a coordinator that has failed would wait for it until their deadline.
             Pass::Lead | Pass::Join if closes_term => Asks::Everybody,

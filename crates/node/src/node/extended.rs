@@ -429,7 +429,14 @@ impl<P: Process> Node<P> {
             None if section.kind == SectionKind::Here => {
                 self.shared.counters.messages_malformed += u64::from(!section.payload.is_empty())
             }
-            None => self.whole_section(now, from, section, app),
+            None => {
+                if section.kind == SectionKind::Ask
+                    && let Some(pacing) = &mut self.shared.pacing
+                {
+                    pacing.entries.note_silence(from, round);
+                }
+                self.whole_section(now, from, section, app)
+            }
             Some(Signal::Body(signal)) => self.body_signal(now, from, section, signal, app),
             Some(Signal::Fragment(fragment)) => self.fragment(now, from, section, fragment, app),
             Some(Signal::More { offset }) => {

@@ -150,7 +150,12 @@ impl Pacing {
 
     /// Decides how long a round waits. Call it whenever its mailbox has changed.
     pub(crate) fn wait(&mut self, now: u64, open: &OpenRound<'_>) -> Wait {
-        if self.has_suspects() && open.unheard.iter().all(|q| self.suspects(*q)) {
+        let has_suspects = self.has_suspects();
+        let is_silent = |q: &Pid| {
+            self.announces_silence() && self.entries.has_finished(*q, open.round)
+                || has_suspects && self.suspects(*q)
+        };
+        if (has_suspects || self.announces_silence()) && open.unheard.iter().all(is_silent) {
             return Wait::Over;
         }
 
