@@ -10,8 +10,8 @@
 //! | `machine` | the network, volume and clock of one process |
 //! | `program` | the algorithms, and the application around each |
 //! | `world` | the hosts, their clients and the virtual time |
-//! | `oracle` | what must hold |
-//! | `faults`, `resources`, `availability`, `byzantine` | the four kinds of runs |
+//! | `oracle`, `register` | what must hold |
+//! | `faults`, `resources`, `availability`, `byzantine`, `calls` | the five kinds of runs |
 //! | `pace` | the Byzantine runs in which a member is far behind, late or down |
 //! | `releases` | certificates and a release, at the end of a run with single decisions |
 //! | `liar`, `forgery` | what a faulty member does to frames, and the batches that it invents |
@@ -19,6 +19,7 @@
 
 mod availability;
 mod byzantine;
+mod calls;
 mod echo_log;
 mod faults;
 mod forgery;
@@ -27,6 +28,7 @@ mod machine;
 mod oracle;
 mod pace;
 mod program;
+mod register;
 mod releases;
 mod resources;
 #[cfg(test)]
@@ -57,4 +59,12 @@ pub fn run(kind: Kind, seed: u64, traces: bool) -> Coverage {
 /// catch up, or waits for a time-out without need.
 pub fn run_byzantine(seed: u64, traces: bool) -> Coverage {
     if seed % 8 == 7 { pace::run(seed, traces) } else { byzantine::run(seed, traces) }
+}
+
+/// Executes one run with faults in which clients call a register.
+///
+/// # Panics
+/// If their history is not linearizable, a refused call has an effect, or the cluster does not recover.
+pub fn run_calls(seed: u64, traces: bool) -> Coverage {
+    calls::run(seed, traces)
 }

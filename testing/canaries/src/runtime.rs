@@ -9,14 +9,14 @@
 //! ```
 //!
 //! `campaign` and `trace` take a kind of run as their last word: `faults`, `resources`,
-//! `availability` or `byzantine`. Without one they run the first three.
+//! `availability`, `byzantine` or `calls`. Without one they run the first three.
 
 mod seeds;
 
 use heardof_canaries::OF_RUNTIME;
 use heardof_node::injected_bug as node;
 use heardof_runtime::injected_bug as runtime;
-use heardof_runtime::simulation::{Kind, run, run_byzantine};
+use heardof_runtime::simulation::{Coverage, Kind, run, run_byzantine, run_calls};
 use std::panic::set_hook;
 use std::process::ExitCode;
 
@@ -78,11 +78,20 @@ fn find_bugs(seeds: u64) -> bool {
     !fails("nothing", Some(Kind::Faults), seeds) && !fails("only lies", None, seeds) && missed == 0
 }
 
+/// The kinds of runs that the log does not have.
+fn own_kind(name: &str) -> Option<fn(u64, bool) -> Coverage> {
+    match name {
+        "byzantine" => Some(run_byzantine),
+        "calls" => Some(run_calls),
+        _ => None,
+    }
+}
+
 /// Whether the result is as expected; `None` for wrong arguments.
 fn execute(words: &[&str]) -> Option<bool> {
     let (kinds, words) = seeds::split_kinds(words);
-    if let ["trace", seed, "byzantine"] = words {
-        run_byzantine(seed.parse().ok()?, true);
+    if let ["trace", seed, kind] = words {
+        own_kind(kind)?(seed.parse().ok()?, true);
         return Some(true);
     }
     if let ["trace", seed] = words {
@@ -104,9 +113,14 @@ fn execute(words: &[&str]) -> Option<bool> {
             let run = |kind, seed| run(kind, seed, false);
             seeds::campaign(&kinds, &run, first.parse().ok()?, count.parse().ok()?)
         }
-        ["campaign", first, count, "byzantine"] => {
-            let run = |seed| run_byzantine(seed, false);
-            seeds::all_pass("byzantine", &run, first.parse().ok()?, count.parse().ok()?)
+        ["campaign", first, count, kind] => {
+            let run = own_kind(kind)?;
+            seeds::all_pass(
+                kind,
+                &|seed| run(seed, false),
+                first.parse().ok()?,
+                count.parse().ok()?,
+            )
         }
         _ => return None,
     })

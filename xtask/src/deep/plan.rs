@@ -26,7 +26,7 @@ const CERTIFICATES: (&str, &str) = (WORKSPACE, "-p heardof-certify --example cor
 
 /// Name, program, arguments, and the number of seeds in a batch. In the arguments, `FIRST` stands
 /// for the first seed of a batch, and `COUNT` for that number.
-const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 19] = [
+const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 20] = [
     ("verdicts", TOOLS, "--seed FIRST --cases COUNT", 100),
     ("verdicts, ordinary Rust", TOOLS, "--ordinary --seed FIRST --cases COUNT", 50),
     ("verdicts, loops and sums", TOOLS, "--loops --seed FIRST --cases COUNT", 16),
@@ -44,6 +44,7 @@ const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 19] = [
     ("log with new programs", LOG, "deployments FIRST COUNT", 200),
     ("runtime simulation", RUNTIME, "campaign FIRST COUNT", 200),
     ("runtime with a faulty member", RUNTIME, "campaign FIRST COUNT byzantine", 200),
+    ("runtime with calls", RUNTIME, "campaign FIRST COUNT calls", 200),
     ("hostile frames", FRAMES, "--seed FIRST", 1),
     ("corrupt certificates", CERTIFICATES, "--count 200 --seed FIRST crates/certify/proofs", 1),
 ];

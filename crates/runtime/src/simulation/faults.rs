@@ -10,7 +10,7 @@ use heardof_sim::platform::{Cut, MS, Random, Weather};
 /// Each step of a storm has some requests, perhaps a fault, and a pause.
 const STEPS: u64 = 30;
 /// After the storm, the start of all processes and each request may take this long.
-const RECOVERY_TIME: u64 = 30 * SECOND;
+pub(super) const RECOVERY_TIME: u64 = 30 * SECOND;
 
 #[derive(Clone, Copy, Debug)]
 enum Fault {
@@ -49,6 +49,15 @@ pub(super) fn run(seed: u64, traces: bool) -> Coverage {
     let size_divisor = random.pick(&[1 << 14, 1 << 12, 1 << 10]);
     let mut world = World::new(random, algorithm, n, size_divisor, traces);
 
+    storm(&mut world, |_| ());
+    recover(&mut world);
+    let host = world.any_host();
+    certify_and_release(&mut world, host);
+    world.coverage()
+}
+
+/// Requests and faults. `disturb` begins each step.
+pub(super) fn storm(world: &mut World, disturb: fn(&mut World)) {
     // Each run has only some kinds of faults, so that they do not hide each other.
     let mut faults = vec![world.random.pick(&FAULTS)];
     faults.extend(FAULTS.into_iter().filter(|_| world.random.one_in(2)));
@@ -57,24 +66,20 @@ pub(super) fn run(seed: u64, traces: bool) -> Coverage {
     }
 
     for step in 0..STEPS {
-        (0..world.random.below(4)).for_each(|_| request(&mut world, step));
+        disturb(world);
+        (0..world.random.below(4)).for_each(|_| request(world, step));
         let delay = world.random.below(4 * MS);
         world.run_for(delay);
 
         if world.random.one_in(3) {
             let fault = world.random.pick(&faults);
-            strike(&mut world, fault, step);
+            strike(world, fault, step);
         } else if world.random.one_in(4) {
-            relent(&mut world);
+            relent(world);
         }
         let pause = duration(&mut world.random, 300 * MS);
         world.run_for(pause);
     }
-
-    recover(&mut world);
-    let host = world.any_host();
-    certify_and_release(&mut world, host);
-    world.coverage()
 }
 
 /// Mostly a small part of `longest`.
@@ -161,13 +166,18 @@ fn relent(world: &mut World) {
     world.hosts.iter().for_each(|host| lock(&host.machine.volume).is_full = false);
 }
 
-/// Ends all faults. Every process has to start, to answer, and to have every result.
-pub(super) fn recover(world: &mut World) {
+/// Ends all faults. Every process has to start.
+pub(super) fn calm(world: &mut World) {
     relent(world);
     world.network.borrow_mut().weather = Weather::calm();
     world.hosts.iter().for_each(|host| lock(&host.machine.volume).changes_left = None);
     let have_started = world.run_until(RECOVERY_TIME, World::are_all_started);
     assert!(have_started, "a process does not start after the faults");
+}
+
+/// Ends all faults. Every process has to start, to answer, and to have every result.
+pub(super) fn recover(world: &mut World) {
+    calm(world);
 
     // A log ignores the instance. Each decided instance has to give its decision again.
     let mut instances = world.oracle.decided();

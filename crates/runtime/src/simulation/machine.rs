@@ -83,6 +83,11 @@ impl Machine {
         now.max(self.delays.stalled_until()) + self.limits.get().sync
     }
 
+    /// Its present process does not run before this time.
+    pub(super) fn suspend(&self, until: u64) {
+        self.blocked_until.update(|earlier| earlier.max(until));
+    }
+
     pub(super) fn wake(&self) {
         self.is_woken.set(true);
     }

@@ -10,7 +10,8 @@ use crate::{
     Batch, Builder, Cluster, Described, Error, Instances, Mode, Payload, Pending, Runtime,
     TransportKind, Validity,
 };
-use heardof_algorithms::{Hotstuff, LastVoting, Raft, StableLog, Tendermint};
+use heardof_algorithms::abd::Operation;
+use heardof_algorithms::{Abd, Hotstuff, LastVoting, Raft, StableLog, Tendermint};
 use heardof_core::{Pid, Process, Set};
 use heardof_log::shared::lock;
 use heardof_net::Setup;
@@ -49,6 +50,8 @@ pub(super) type Task<T> = Pin<Box<dyn Future<Output = T>>>;
 pub(super) enum Algorithm {
     StableLog,
     Raft,
+    /// A register that takes calls.
+    Abd,
     /// In the mode of instances.
     LastVoting,
     /// These tolerate a faulty member: a log, and two in the mode of instances.
@@ -57,7 +60,7 @@ pub(super) enum Algorithm {
     Hotstuff,
 }
 
-/// A command for a log, or a proposal of its id.
+/// A command for a log, a proposal of its id, or a [call](Request::operation).
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Request {
     pub(super) id: u64,
@@ -65,6 +68,13 @@ pub(super) struct Request {
     pub(super) bytes: u64,
     /// The instance of a proposal.
     pub(super) instance: u64,
+}
+
+impl Request {
+    /// Half of the requests are reads, and no two writes have the same value.
+    pub(super) fn operation(self) -> Operation {
+        if self.bytes.is_multiple_of(2) { Operation::Read } else { Operation::Write(self.id + 1) }
+    }
 }
 
 /// A call of `apply`.
@@ -77,7 +87,7 @@ pub(super) struct Applied {
 
 /// The handle of a process, whatever its algorithm.
 pub(super) trait Handle {
-    /// Completes with the index of the command, or with the decision of the instance.
+    /// Completes with the index of the command, the decision of the instance, or the answer of the call.
     fn request(&self, request: Request, timeout: Duration) -> Task<Result<u64, Error>>;
     /// Completes with the leader that the process follows, if the algorithm has a stable one.
     fn leader(&self) -> Task<Option<Pid>> {
@@ -134,6 +144,7 @@ impl Algorithm {
             Algorithm::Raft => {
                 launch_log::<Raft<Batch<Command>>>(machine, cluster, |_| None, |_| &[])
             }
+            Algorithm::Abd => launch_register(machine, cluster),
             Algorithm::LastVoting => {
                 let cluster =
                     cluster.with_parameter("first", "p0").with_parameter("shortcut", "false");
@@ -243,6 +254,14 @@ fn launch_log<P: Described<Input = (), Request = Batch<Command>>>(
         drop(runtime.apply(0, apply));
         Box::new(Log { runtime, leader, stream })
     })
+}
+
+fn launch_register(machine: &Rc<Machine>, cluster: Cluster) -> Launched {
+    let mut random = || machine.network.borrow_mut().random.number();
+    let builder = builder::<Abd>(machine, cluster);
+    let checked = checked::<Abd>(machine, || builder.check_long_lived());
+    let prepared = builder.prepare(checked, (), &mut random);
+    launch(machine, prepared, Arc::default(), |runtime: Runtime<Abd>| Box::new(runtime))
 }
 
 fn launch_instances<P: Described>(
@@ -368,6 +387,24 @@ impl<P: Process<Request = Batch<Command>>> Handle for Log<P> {
 
     fn ended(&self) -> Pending<()> {
         self.runtime.ended()
+    }
+}
+
+impl Handle for Runtime<Abd> {
+    fn request(&self, request: Request, timeout: Duration) -> Task<Result<u64, Error>> {
+        Box::pin(self.with_timeout(timeout).call(request.operation()))
+    }
+
+    fn health(&self) -> Health {
+        Runtime::health(self)
+    }
+
+    fn close(&self) {
+        drop(Runtime::close(self));
+    }
+
+    fn ended(&self) -> Pending<()> {
+        Runtime::ended(self)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::program::Algorithm;
 use super::world::{Crash, SECOND, World};
-use super::{Coverage, Kind, faults, pace, run, run_byzantine};
+use super::{Coverage, Kind, faults, pace, run, run_byzantine, run_calls};
 use heardof_log::shared::lock;
 use heardof_sim::platform::{Random, availability};
 use heardof_test_support::by_tier;
@@ -57,6 +57,13 @@ fn no_acknowledged_command_is_lost_under_faults() {
         "unknown outcomes",
     ];
     passes(Kind::Faults, 0..by_tier(40, 1000), &events);
+}
+
+#[test]
+#[ignore = "slow"]
+fn calls_are_linearizable_under_faults() {
+    let events = ["cuts", "losses of power", "refusals", "suspensions", "unknown outcomes"];
+    all_pass("calls", &|seed| run_calls(seed, false), 0..by_tier(20, 1000), &events);
 }
 
 #[test]

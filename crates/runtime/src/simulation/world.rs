@@ -5,6 +5,7 @@ use super::forgery::Forgery;
 use super::machine::Machine;
 use super::oracle::Oracle;
 use super::program::{Algorithm, Handle, Launched, Task};
+use super::register::Register;
 use crate::Error;
 use heardof_log::shared::lock;
 use heardof_sim::platform::{Content, Limits, MS, Network, Random, Weather};
@@ -84,6 +85,8 @@ pub(super) struct World {
     pub(super) network: Rc<RefCell<Network>>,
     pub(super) hosts: Vec<Host>,
     pub(super) oracle: Oracle,
+    /// It is empty unless the algorithm is one.
+    pub(super) register: Register,
     /// For each successful request, by its id, the time until its answer.
     pub(super) latencies: BTreeMap<u64, u64>,
     /// The host that has given the last successful answer.
@@ -131,6 +134,7 @@ impl World {
             hosts: (0..n).map(host).collect(),
             network,
             oracle: Oracle::default(),
+            register: Register::default(),
             latencies: BTreeMap::new(),
             last_answerer: 0,
             turns_left: u64::MAX,
@@ -239,6 +243,9 @@ impl World {
         let handle = handle.as_ref()?;
 
         let request = self.oracle.send(*number, bytes, instance);
+        if self.algorithm == Algorithm::Abd {
+            self.register.begin(request.id, request.operation());
+        }
         let answer = handle.request(request, Duration::from_nanos(timeout));
         open.push(Open { id: request.id, sent_at, answer });
         machine.wake();
@@ -393,7 +400,12 @@ impl World {
     fn take_answer(&mut self, host: usize, open: &mut Open) -> bool {
         let Some(answer) = poll(&mut open.answer) else { return false };
         self.trace(format_args!("p{host} answers request {}: {answer:?}", open.id));
+        if self.algorithm == Algorithm::Abd {
+            self.register.end(open.id, &answer);
+        }
+
         match answer {
+            Ok(_) if self.algorithm == Algorithm::Abd => {}
             Ok(index) if self.algorithm.is_log() => self.oracle.acknowledged(open.id, index),
             Ok(decision) => self.oracle.decided_as(host, open.id, decision),
             Err(error) => {
