@@ -18,7 +18,7 @@ fn open_files(cluster: &Cluster, id: usize) -> usize {
 #[ignore = "slow"]
 fn clients_leave_files_for_the_disk() {
     let mut cluster = Cluster::new(1);
-    cluster.storage = Some(folder("files"));
+    cluster.storage = Some(folder("open-files"));
     cluster.by = vec![["sh", "-c", r#"ulimit -n 150 && exec "$0" "$@""#].map(String::from).into()];
     let mut cluster = cluster.started();
     let mut client =
