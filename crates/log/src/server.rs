@@ -425,7 +425,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let Server { replica, outgoing, connections, timing, .. } = self;
         let passed = now.saturating_sub(self.now);
         timing.pass(passed);
-        if passed > SILENT && replica.drop_forwarded() {
+        // The time-out follows the syncs, so a lastingly slow disk is no pause.
+        if passed > SILENT && passed - SILENT > timing.timeout() && replica.drop_forwarded() {
             timing.note_drop();
         }
 

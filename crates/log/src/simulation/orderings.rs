@@ -142,6 +142,12 @@ mod tests {
 
     #[test]
     #[ignore = "slow"]
+    fn a_leader_with_syncs_of_two_seconds_keeps_forwarded_commands() {
+        run_ordered("slots", Kind::Resources, 692, false);
+    }
+
+    #[test]
+    #[ignore = "slow"]
     fn slow_disks_and_narrow_links_are_endured() {
         let slow = Limits { sync: 300 * MS, ..Limits::default() };
         let narrow = Limits { byte_time: 1000, ..Limits::default() };
