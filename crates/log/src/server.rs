@@ -42,6 +42,7 @@ mod health;
 mod heartbeats;
 mod identity;
 mod joining;
+mod log_request;
 mod membership;
 mod operations;
 mod peer_table;

@@ -149,7 +149,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
             // This replica is behind.
             (Message::Decided { slot, batch }, _) => {
-                self.learn(slot, Batch::from_bytes(batch).ok()?)
+                self.learn(callee, slot, Batch::from_bytes(batch).ok()?)
             }
             (Message::LogEnd { time, .. }, _) => self.heard_log_end(callee, time),
             (Message::OfferStream { slot, id, head }, Some(who)) => {

@@ -49,6 +49,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
 
         let slot = self.replica.applied();
+        if !self.peers.list[source].log_request.begin(slot, self.now, self.timing.allowance()) {
+            return;
+        }
+
         let asker = match self.asker(None) {
             Asker::Behind { .. } if self.replica.tails_log() => Asker::Learner,
             asker => asker,
@@ -65,7 +69,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// A replica has sent what a slot has decided.
-    pub(super) fn learn(&mut self, slot: u64, batch: Batch) {
+    pub(super) fn learn(&mut self, source: Option<usize>, slot: u64, batch: Batch) {
         // Since the comparison, other replicas may have filled the first slots of this answer.
         if self.replica.contradicts(slot, &batch)
             && self.checks_histories()
@@ -76,18 +80,24 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
         self.replica.learn(slot, batch);
         self.catch_up.note_slot(self.time());
+        if let Some(source) = source {
+            self.peers.list[source].log_request.note_slot(slot);
+        }
     }
 
     pub(super) fn heard_log_end(&mut self, source: Option<usize>, log_time: Option<u64>) {
         if let Some(time) = log_time {
             self.replica.hear_time(time);
         }
-        if self.catch_up.note_log_end(source) {
+
+        let has_sequel = source.is_some_and(|who| self.peers.list[who].log_request.end_answer());
+        if !has_sequel && self.catch_up.note_log_end(source) {
             self.replica.hold(false);
         }
     }
 
     pub(super) fn heard_offer(&mut self, source: usize, offer: Offer<'_>) {
+        self.peers.list[source].log_request.end_answer();
         match self.catch_up.consider(source, offer, self.replica.applied(), self.time()) {
             Response::Decline => return,
             Response::Continue => return self.replica.hold(true),

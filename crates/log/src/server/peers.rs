@@ -5,6 +5,7 @@
 
 use super::clients::connections::{Connection, Flow};
 use super::clients::freshness::Freshness;
+use super::log_request::LogRequest;
 use super::{Protocol, Server};
 use crate::cluster::Credentials;
 use crate::cluster::directory::{Directory, Endpoints};
@@ -43,6 +44,8 @@ pub(super) struct Peer {
     pub(super) link: Option<ClientId>,
     /// What it has last shown on that connection.
     pub(super) credentials: Option<Credentials>,
+    /// What this server has asked for on that connection.
+    pub(super) log_request: LogRequest,
     /// Since when it owes an answer.
     owes_since: Option<u64>,
     /// When commands were last sent to it.
@@ -65,6 +68,7 @@ impl Peers {
                 endpoints,
                 link: None,
                 credentials: None,
+                log_request: LogRequest::default(),
                 owes_since: None,
                 forwarded_at: 0,
                 has_moved: false,
@@ -185,6 +189,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(super) fn replace_link(&mut self, to: usize, link: Option<ClientId>) {
         let peer = &mut self.peers.list[to];
         peer.link = link;
+        peer.log_request = LogRequest::default();
         if peer.credentials.take().is_some() {
             self.histories.forget(to, self.now);
         }

@@ -146,6 +146,13 @@ mod tests {
         run_ordered("slots", Kind::Resources, 692, false);
     }
 
+    /// Its requests for the log queue behind its own commands.
+    #[test]
+    #[ignore = "slow"]
+    fn a_follower_catches_up_on_a_narrow_link_with_long_commands() {
+        run_ordered("slots", Kind::Resources, 61, false);
+    }
+
     #[test]
     #[ignore = "slow"]
     fn slow_disks_and_narrow_links_are_endured() {
