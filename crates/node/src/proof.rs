@@ -38,7 +38,33 @@ pub struct Record {
     digest: u64,
     generics: Vec<Generic>,
     /// The digests of the declarations around the proved source. A record of 0.1.4 has none.
-    surroundings: Option<BTreeSet<u64>>,
+    surroundings: Option<Surroundings>,
+}
+
+/// Begins a declaration that `surroundings 1` does not list.
+const SINCE_VERSION_2: &str = "2| ";
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+struct Surroundings {
+    /// Of the rules by which they were listed: 1 or 2.
+    version: u8,
+    digests: BTreeSet<u64>,
+}
+
+impl Surroundings {
+    fn of(algorithm: &Algorithm) -> Surroundings {
+        let declarations =
+            algorithm.surroundings().map(|it| it.trim_start_matches(SINCE_VERSION_2));
+        Surroundings { version: 2, digests: declarations.map(digest_of).collect() }
+    }
+
+    /// A declaration around `algorithm` that they would list, and do not.
+    fn find_new<'a>(&self, algorithm: &'a Algorithm) -> Option<&'a str> {
+        let is_covered = |line: &&str| self.version >= 2 || !line.starts_with(SINCE_VERSION_2);
+        let covered = algorithm.surroundings().filter(is_covered);
+        let mut declarations = covered.map(|line| line.trim_start_matches(SINCE_VERSION_2));
+        declarations.find(|declaration| !self.digests.contains(&digest_of(declaration)))
+    }
 }
 
 /// Why an algorithm does not count as proved.
@@ -88,7 +114,7 @@ impl Record {
             fingerprint: algorithm.fingerprint(),
             digest,
             generics,
-            surroundings: Some(algorithm.surroundings().map(digest_of).collect()),
+            surroundings: Some(Surroundings::of(algorithm)),
             ..Record::default()
         }
     }
@@ -105,7 +131,7 @@ impl Record {
         source::compare(algorithm, Spelling::Inferred, self.digest, &self.generics)?;
 
         // A declaration that is gone captures no name, and the digest has what the names mean now.
-        let new = algorithm.surroundings().find(|each| !known.contains(&digest_of(each)));
+        let new = known.find_new(algorithm);
         new.map_or(Ok(()), |declaration| Err(Cause::Declaration(declaration.into())))
     }
 

@@ -237,6 +237,27 @@ fn proved(text: &str) -> String {
 }
 
 #[test]
+fn a_record_of_0_1_5_ignores_what_it_did_not_list() {
+    let plain = source::<Raft<u64>>();
+    let record = recorded(&plain, |_| ());
+    let earlier = record.replace("surroundings 2", "surroundings 1");
+
+    let mut edited = plain.clone();
+    let text = "#[process] impl Process for Raft {}";
+    let load = |path: &std::path::Path| match path.to_str() {
+        Some("/src/main.rs") => Ok("mod a; impl a::Rank { fn max() {} }".into()),
+        _ => Err(std::io::ErrorKind::NotFound.into()),
+    };
+    let file = heardof_reader::File { path: "/src/a.rs".into(), text: text.into() };
+    edited.add_surroundings(heardof_reader::surroundings(&[file], &load).unwrap());
+
+    let accepts = |record: &str| {
+        heardof_node::proof::check(&edited, &Datum::Unit, Some(record.as_bytes()), "").is_ok()
+    };
+    assert_eq!([&earlier, &record].map(|record| accepts(record)), [true, false]);
+}
+
+#[test]
 fn written_types_count_by_their_meaning() {
     let text = include_str!("proof/written.rs");
     let files =

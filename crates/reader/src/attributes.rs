@@ -1,10 +1,12 @@
 //! Attributes and derives: which are ours, which belong to rustc, and which are misspelt.
 
+use crate::paths::last_name;
 use heardof_syntax::Errors;
 use heardof_syntax::lower::builtins::nearest;
 use heardof_syntax::parse::attrs::{is, is_conditional, is_inert, is_mark};
 use proc_macro2::TokenStream;
 use quote::ToTokens;
+use std::collections::BTreeSet;
 use syn::punctuated::Punctuated;
 use syn::{Attribute, Data, DeriveInput, ImplItem, Item, Macro, Meta, Path, Token, TraitItem};
 
@@ -12,6 +14,8 @@ use syn::{Attribute, Data, DeriveInput, ImplItem, Item, Macro, Meta, Path, Token
 const READERS: [&str; 5] = ["process", "round", "spec", "problem", "pure"];
 /// Those of rustc that may stand on an item, besides the inert ones.
 const RUSTC: [&str; 6] = ["derive", "non_exhaustive", "repr", "path", "macro_use", "macro_export"];
+/// The attribute that serde's derives read. It changes no item.
+const SERDE: &str = "serde";
 /// Those of rustc that may stand at the top of a file, besides the inert ones.
 const OF_FILES: [&str; 8] = [
     "crate_name",
@@ -70,6 +74,14 @@ pub fn is_reader(attr: &Attribute) -> bool {
     READERS.iter().any(|reader| is(attr, reader))
 }
 
+/// Whether this is an attribute that reads an item, or a derive of `Data` or `State`.
+pub fn is_of_language(attr: &Attribute) -> bool {
+    let is_ours = |path: &Path| ["Data", "State"].contains(&last_name(path).as_str());
+    let derives = || attr.parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated);
+    is_reader(attr)
+        || attr.path().is_ident("derive") && derives().is_ok_and(|all| all.iter().any(is_ours))
+}
+
 /// Takes the first attribute that reads an item: its path and its arguments.
 pub fn take(attrs: &mut Vec<Attribute>) -> Option<(Path, TokenStream)> {
     let k = attrs.iter().position(is_reader)?;
@@ -96,7 +108,7 @@ pub fn is_harmless(attr: &Attribute) -> bool {
             .is_ok_and(|paths| !paths.iter().any(is_ours));
     }
     is_inert(attr)
-        || ["non_exhaustive", "repr", "serde"]
+        || ["non_exhaustive", "repr", SERDE]
             .iter()
             .chain(&OF_FILES)
             .any(|name| attr.path().is_ident(name))
@@ -125,7 +137,9 @@ fn known(attrs: &[Attribute], ours: &[&str], otherwise: &str, errors: &mut Error
         let name = attr.path().segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
         // Only macros have paths.
         let is_named = attr.path().get_ident().is_some() || name == "native";
-        if !is_named || !ours.contains(&name.as_str()) && !RUSTC.contains(&name.as_str()) {
+        if !is_named
+            || !ours.contains(&name.as_str()) && !RUSTC.contains(&name.as_str()) && name != SERDE
+        {
             errors.add(
                 attr.path(),
                 format!("there is no attribute `{name}` here"),
@@ -249,9 +263,13 @@ pub fn derives_default(input: &DeriveInput) -> bool {
     paths.any(|path| path.is_ident("Default"))
 }
 
-/// Which of ours a type derives, and by which path. Unknown derives, and those that `Data` writes
-/// too, are errors.
-pub fn derived(input: &DeriveInput, errors: &mut Errors) -> Option<(Ours, Path)> {
+/// Which of ours a type derives, and by which path. Derives that are neither known nor `imported`,
+/// and those that `Data` writes too, are errors.
+pub fn derived(
+    input: &DeriveInput,
+    imported: &BTreeSet<String>,
+    errors: &mut Errors,
+) -> Option<(Ours, Path)> {
     let mut paths: Vec<Path> = vec![];
     for attr in input.attrs.iter().filter(|attr| attr.path().is_ident("derive")) {
         match attr.parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated) {
@@ -276,6 +294,7 @@ pub fn derived(input: &DeriveInput, errors: &mut Errors) -> Option<(Ours, Path)>
                 "`Deref` for a value is outside the subset",
                 "delete it, and name the field",
             ),
+            (None, _) if imported.contains(&name) => {}
             (None, _) if path.segments.len() == 1 && !known.contains(&name.as_str()) => {
                 errors.add(
                     path,

@@ -1,11 +1,14 @@
 //! The items of a module, each read by the attribute that stands above it.
 
+mod doubts;
 mod unmarked;
 
+pub use doubts::Subject;
 pub use unmarked::is_called;
 
 use crate::plain::Plain;
 use crate::{attributes, cfg};
+use doubts::Doubts;
 use heardof_syntax::items::{
     self, Helper, Marked, Members, Methods, Problem, Process, Pure, Round, Shape, Spec, State,
 };
@@ -182,6 +185,10 @@ pub struct Items {
     pub names: BTreeMap<String, Vec<Declared>>,
     /// The numbers of the glob imports.
     pub globs: Vec<usize>,
+    /// The errors that count only if an algorithm uses their item.
+    pub doubts: Doubts,
+    /// What it imports under its own name, such as the derive of another crate.
+    imported: BTreeSet<String>,
     /// The aliases, which are expanded in every item that is translated.
     aliases: Vec<ItemType>,
     /// The enums, whose variants a function may import by a glob.
@@ -191,14 +198,21 @@ pub struct Items {
 impl Items {
     /// Reads these items; what is wrong with one of them goes to `errors`.
     pub fn read(mut items: Vec<Item>, errors: &mut Errors) -> Items {
+        let mut doubts = Doubts::default();
         items.retain_mut(|item| {
-            attributes::of(item).is_none_or(|attrs| cfg::configure(attrs, errors))
+            let mut found = Errors::default();
+            let stays = attributes::of(item).is_none_or(|attrs| cfg::configure(attrs, &mut found));
+            doubts.defer(Subject::of(item), found, errors);
+            stays
         });
+
         let alias =
             |item: &Item| if let Item::Type(alias) = item { Some(alias.clone()) } else { None };
         let mut out = Items {
             aliases: items.iter().filter_map(alias).collect(),
             enums: heardof_syntax::lower::imports::enums(&items),
+            imported: imported_as_themselves(&items),
+            doubts,
             ..Items::default()
         };
 
@@ -291,8 +305,15 @@ impl Items {
         !self.programs.is_empty() || declares("main") || name.is_none_or(declares)
     }
 
-    fn item(&mut self, item: Item, errors: &mut Errors) {
-        attributes::check(&item, errors);
+    fn item(&mut self, mut item: Item, errors: &mut Errors) {
+        // An attribute macro on these could declare any name.
+        let is_route = matches!(item, Item::Mod(_) | Item::Use(_) | Item::Type(_));
+        let subject = Subject::of(&mut item).filter(|_| !is_route);
+        let mut found = Errors::default();
+        attributes::check(&item, &mut found);
+        self.doubts.defer(subject.clone(), found, errors);
+        self.doubts.define(&item);
+
         if !matches!(item, Item::Mod(_)) {
             self.plain.add(&item, errors);
         }
@@ -338,9 +359,9 @@ impl Items {
                 });
             }
             Item::Macro(item) => return self.macro_item(item, errors),
-            Item::Struct(item) => return self.of_type(item.into(), errors),
-            Item::Enum(item) => return self.of_type(item.into(), errors),
-            Item::Union(item) => return self.of_type(item.into(), errors),
+            Item::Struct(item) => return self.type_item(item.into(), subject, errors),
+            Item::Enum(item) => return self.type_item(item.into(), subject, errors),
+            Item::Union(item) => return self.type_item(item.into(), subject, errors),
             Item::ForeignMod(block) => {
                 return block.items.into_iter().for_each(|item| self.foreign_item(item, errors));
             }
@@ -385,6 +406,7 @@ impl Items {
         match item.mac.path.segments.last().map(|s| s.ident.to_string()).as_deref() {
             _ if item.ident.is_some() => {}
             Some("cli") => {
+                self.doubts.mentioned.visit_macro(&item.mac);
                 self.programs.extend(attributes::programs(&item.mac, errors));
                 self.known_macros.push(item.mac.path);
             }
@@ -403,6 +425,11 @@ impl Items {
     ) -> Rc<Entry> {
         let (attribute, args) = mark.unzip();
         let args = &args.unwrap_or_default();
+
+        // What a `#[pure]` module contains is read by itself.
+        if !matches!(item, Item::Mod(_)) {
+            self.doubts.mentioned.visit_item(&item);
+        }
 
         aliases::expand(&mut item, &self.aliases);
         heardof_syntax::lower::imports::name_variants(&mut item, &self.enums);
@@ -471,8 +498,19 @@ impl Items {
         })
     }
 
+    /// A value has no `subject`.
+    fn type_item(&mut self, input: DeriveInput, subject: Option<Subject>, errors: &mut Errors) {
+        if subject.is_none() {
+            self.doubts.mentioned.visit_derive_input(&input);
+        }
+
+        let mut found = Errors::default();
+        self.of_type(input, &mut found);
+        self.doubts.defer(subject, found, errors);
+    }
+
     fn of_type(&mut self, mut input: DeriveInput, errors: &mut Errors) {
-        let ours = attributes::derived(&input, errors);
+        let ours = attributes::derived(&input, &self.imported, errors);
         // The members of a type that is no value do not matter.
         let mut ignored = Errors::default();
         let of_members = if ours.is_some() { &mut *errors } else { &mut ignored };
@@ -562,6 +600,21 @@ fn path_of(attr: &Attribute) -> Option<PathBuf> {
         },
         _ => None,
     }
+}
+
+/// The names that these items import without renaming them.
+fn imported_as_themselves(items: &[Item]) -> BTreeSet<String> {
+    let start =
+        Import { path: vec![], is_absolute: false, name: None, visibility: Visibility::Inherited };
+    let mut all = vec![];
+    for item in items {
+        if let Item::Use(item) = item {
+            imports(&item.tree, &start, &mut all);
+        }
+    }
+
+    all.retain(|import| import.name.as_ref() == import.path.last());
+    all.into_iter().filter_map(|import| Some(import.name?.to_string())).collect()
 }
 
 /// Adds the imports of a tree. `outer` has the path in front of it.

@@ -10,7 +10,8 @@
 //!
 //! Code that could change the meaning of an algorithm, and that is not understood, is an error: a
 //! name that does not mean what its spelling says (`spelling`), and hand-written `impl`s, traits
-//! and macros (`plain`, `impls`).
+//! and macros (`plain`, `impls`). A condition or an unknown attribute on ordinary Rust is one only if
+//! an algorithm may use that item (`doubts`).
 //!
 //! Worked example. Of a file with `use heardof::prelude::*;`, a
 //! `#[derive(State)] pub struct Flood<V>`, its `#[process]`, a `#[round]` and a `#[spec]`, [`read`]
@@ -129,6 +130,7 @@ pub fn surroundings(files: &[File], load: Load<'_>) -> io::Result<BTreeSet<Strin
 /// The algorithms of the module `root`. There are none if anything is wrong.
 fn algorithms(world: &World<'_>, root: usize) -> Vec<Read> {
     unmarked::resolve(world, root);
+    world.report_doubts();
     if world.is_well_formed() { algorithm::all(world, root) } else { vec![] }
 }
 

@@ -1,5 +1,6 @@
 //! The modules that a file consists of, and those that it uses, read when they are needed.
 
+mod doubts;
 mod modules;
 mod resolve;
 
@@ -194,7 +195,12 @@ impl<'l> World<'l> {
         world.language(problems);
         let root = world.file(path, bytes, Origin::Undeclared);
         world.descendants(root);
+        world.report_doubts();
         let algorithms = if world.is_well_formed() { algorithms(&world, root) } else { vec![] };
+
+        // Each stage may read further files.
+        world.report_doubts();
+        world.report_unread_impls();
 
         let mut errors = [world.lasting_errors.take(), world.errors.take()].concat();
         errors.sort();

@@ -4,4 +4,5 @@ mod fail;
 mod guesses;
 mod meaning;
 mod missing;
+mod unused;
 mod wrong;

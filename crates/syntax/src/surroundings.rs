@@ -9,21 +9,30 @@
 //! Every item counts by its tokens, except for these:
 //!
 //! - an item with an attribute of the language, and the body of a function: the IR has what is used;
-//! - a function, a constant or a type whose name the algorithm does not mention;
+//! - a function, a constant or a type whose name the algorithm does not mention, and the `impl`s
+//!   beside such a type;
 //! - a unit struct, an import from Heardof, `cli!`, and what only tests compile;
 //! - in the body of a macro, what depends on its arguments.
+//!
+//! `surroundings 1` has the algorithm's file, and those that its paths name. `surroundings 2` adds
+//! the files behind re-exports, and the [hiding](Hiding) functions of the whole crate.
 
+mod files;
+mod hiding;
 #[cfg(test)]
 mod tests;
 mod tokens;
 
-use proc_macro2::LineColumn;
-use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
-use tokens::{Item, Token, imported, items, outer_paths, words};
+pub use files::{Load, normalised};
+pub use hiding::{Hiding, in_crate as hiding_in_crate};
 
-/// Gives the text of a file.
-pub type Load<'a> = &'a dyn Fn(&Path) -> Option<String>;
+use proc_macro2::LineColumn;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use tokens::{Item, Token, imported, items, outer_paths, paths, words};
+
+/// Begins a declaration that `surroundings 1` does not list. `heardof_node::proof` knows it too.
+const SINCE_VERSION_2: &str = "2| ";
 
 /// The most files that are read for one algorithm. It ends a circle of `#[path]` attributes.
 const MAX_FILES: usize = 256;
@@ -81,13 +90,14 @@ impl Survey {
         let mut survey = Survey::default();
         survey.add_all(modules[depth], "");
 
-        let mut seen = BTreeSet::from([file.to_path_buf()]);
+        let mut seen = BTreeMap::from([(file.to_path_buf(), routes(modules[depth], 0))]);
         let mut pending = used_files(modules[depth], file, load);
         while let Some(file) = pending.pop().filter(|_| seen.len() < MAX_FILES) {
-            let Some(text) = load(&file).filter(|_| seen.insert(file.clone())) else { continue };
+            let Some(text) = load(&file).filter(|_| !seen.contains_key(&file)) else { continue };
             let module = tokens::of_text(&text);
-            survey
-                .add_all(&module, &format!("{}: ", file.file_name().unwrap_or_default().display()));
+            survey.add_all(&module, &place_of(&file));
+            seen.insert(file.clone(), routes(&module, 0));
+
             // The files that ordinary Rust uses are the rest of the application.
             if items(&module).into_iter().any(Item::is_marked) {
                 pending.extend(used_files(&module, &file, load));
@@ -102,12 +112,87 @@ impl Survey {
             }
         }
 
-        let used = survey.named.into_iter().filter(|(name, _)| survey.mentioned.contains(name));
-        used.map(|(_, declaration)| declaration).chain(survey.declarations).collect()
+        let direct = survey.lines();
+        survey.follow_exports(seen, load);
+        for Hiding { file, owner, name, .. } in hiding::in_crate(file, load) {
+            survey.declare(&place_of(&file), &["impl", &owner, "{", "fn", &name, "}"]);
+        }
+
+        let marked = |line: String| match direct.contains(&line) {
+            true => line,
+            false => format!("{SINCE_VERSION_2}{line}"),
+        };
+        survey.lines().into_iter().map(marked).collect()
+    }
+
+    fn lines(&self) -> BTreeSet<String> {
+        let used = self.named.iter().filter(|(name, _)| self.mentioned.contains(name));
+        used.map(|(_, declaration)| declaration).chain(&self.declarations).cloned().collect()
+    }
+
+    /// Adds the files that a mentioned name may come from, on any route from the `seen` ones.
+    fn follow_exports(&mut self, mut seen: BTreeMap<PathBuf, Vec<Route>>, load: Load<'_>) {
+        while seen.len() < MAX_FILES {
+            let mut reached = BTreeSet::new();
+            for (file, routes) in &mut seen {
+                for route in routes.extract_if(.., |route| route.is_taken(&self.mentioned)) {
+                    let path = Vec::from_iter(route.path.iter().map(String::as_str));
+                    reached.extend(files::reached_by(&path, file, load));
+                }
+            }
+
+            reached.retain(|file| !seen.contains_key(file));
+            if reached.is_empty() {
+                break;
+            }
+            for file in reached {
+                let module = tokens::of_text(&load(&file).unwrap_or_default());
+                self.add_exporter(&module, &place_of(&file));
+                seen.insert(file, routes(&module, 0));
+            }
+        }
+    }
+
+    /// A file without a part of an algorithm, such as a root, matters only for the names in it.
+    fn add_exporter(&mut self, module: &[Token], place: &str) {
+        if items(module).into_iter().any(Item::is_marked) {
+            return self.add_all(module, place);
+        }
+
+        for item in items(module) {
+            match item.keyword() {
+                "use" => {
+                    for path in paths(item) {
+                        let name = path.last().copied().unwrap_or_default();
+                        let import = [item.reach(), vec!["use"], path.clone()].concat();
+                        match name {
+                            "*" | "_" => self.declare(place, &import),
+                            _ => self.named.push((name.into(), line(place, &import))),
+                        }
+                    }
+                }
+                "mod" if item.body().is_none() => {}
+                "" | "impl" | "macro_rules" => {}
+                _ => self.named.push((item.name().into(), line(place, &signature(item)))),
+            }
+        }
     }
 
     fn add_all(&mut self, module: &[Token], place: &str) {
-        items(module).into_iter().for_each(|item| self.add(item, place));
+        let all = items(module);
+        for item in &all {
+            let has_inner_impl = || item.body().is_some_and(|body| words(body).contains(&"impl"));
+            match item.owner_among(&all) {
+                // No algorithm has a value of a type that it does not mention.
+                Some(owner) if !owner.is_marked() && !item.is_marked() && !has_inner_impl() => {
+                    let mut own = Survey::default();
+                    own.add(*item, place);
+                    let lines = own.declarations.into_iter();
+                    self.named.extend(lines.map(|line| (owner.name().into(), line)));
+                }
+                _ => self.add(*item, place),
+            }
+        }
     }
 
     fn add(&mut self, item: Item<'_>, place: &str) {
@@ -159,6 +244,44 @@ impl Survey {
     }
 }
 
+/// A path by which a module takes a name from elsewhere.
+struct Route {
+    path: Vec<String>,
+    /// The name that an import gives, unless it is a glob.
+    name: Option<String>,
+}
+
+impl Route {
+    fn is_taken(&self, mentioned: &BTreeSet<String>) -> bool {
+        self.name.as_ref().is_none_or(|name| mentioned.contains(name))
+    }
+}
+
+/// The routes of a module that is `depth` levels inside its file, as seen from the file.
+fn routes(module: &[Token], depth: usize) -> Vec<Route> {
+    let mut found = vec![];
+    for item in items(module) {
+        match (item.keyword(), item.body()) {
+            ("mod", Some(body)) => found.extend(routes(body, depth + 1)),
+            (keyword, _) if keyword == "use" || item.is_marked() => {
+                for path in paths(item) {
+                    let name = path.last().filter(|last| keyword == "use" && **last != "*");
+                    let inside = path.iter().take(depth).take_while(|word| **word == "super");
+                    let outside = path.iter().skip(inside.count()).map(ToString::to_string);
+                    found
+                        .push(Route { path: outside.collect(), name: name.map(|it| (*it).into()) });
+                }
+            }
+            _ => {}
+        }
+    }
+    found
+}
+
+fn place_of(file: &Path) -> String {
+    format!("{}: ", file.file_name().unwrap_or_default().display())
+}
+
 fn line(place: &str, words: &[&str]) -> String {
     format!("{place}{}", words.join(" ")).replace('\n', "\\n")
 }
@@ -182,9 +305,8 @@ fn used_files(module: &[Token], file: &Path, load: Load<'_>) -> Vec<PathBuf> {
     let mut files = vec![];
     for item in items(module).into_iter().filter(|it| it.keyword() == "mod" && it.body().is_none())
     {
-        let given = item.attributes().find(|words| matches!(words[..], ["path", "=", _]));
-        match given {
-            Some(words) => files.push(file.with_file_name(words[2].trim_matches('"'))),
+        match files::given_path(item) {
+            Some(given) => files.push(file.with_file_name(given)),
             None => modules.extend([
                 file.with_file_name(item.name()),
                 file.with_extension("").join(item.name()),

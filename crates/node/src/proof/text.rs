@@ -4,7 +4,7 @@
 //! proof 1
 //!
 //! algorithm replicated_log
-//! surroundings 1 89abcdef01234567
+//! surroundings 2 89abcdef01234567
 //! command heardof prove src/algorithm.rs --record
 //! fingerprint 5c0de1f2a3b4c5d6
 //! digest 0123456789abcdef
@@ -15,13 +15,11 @@
 //! assumes late messages are discarded (enforced by the node)
 //! ```
 
-use super::Record;
 use super::source::Generic;
+use super::{Record, Surroundings};
 use std::fmt;
 
 const HEADER: &str = "proof 1";
-/// The first word after `surroundings`. It names the rules by which declarations are listed.
-const SURROUNDINGS_VERSION: &str = "1";
 
 /// The records of one file, at most one for each name.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -72,9 +70,10 @@ impl Records {
         match key {
             "surroundings" => {
                 let mut words = value.split(' ');
-                words.next().filter(|version| *version == SURROUNDINGS_VERSION)?;
+                let version = words.next()?.parse().ok().filter(|it| matches!(it, 1 | 2))?;
                 let digests = words.map(|word| u64::from_str_radix(word, 16).ok());
-                record.surroundings = Some(digests.collect::<Option<_>>()?);
+                record.surroundings =
+                    Some(Surroundings { version, digests: digests.collect::<Option<_>>()? });
             }
             "command" => record.command = value.into(),
             "fingerprint" => record.fingerprint = u64::from_str_radix(value, 16).ok()?,
@@ -133,9 +132,9 @@ impl fmt::Display for Records {
         writeln!(f, "{HEADER}\n# Written by `heardof prove`. Commit it with the source.")?;
         for record in &self.0 {
             writeln!(f, "\nalgorithm {}", record.algorithm)?;
-            if let Some(digests) = &record.surroundings {
+            if let Some(Surroundings { version, digests }) = &record.surroundings {
                 let digests = String::from_iter(digests.iter().map(|each| format!(" {each:016x}")));
-                writeln!(f, "surroundings {SURROUNDINGS_VERSION}{digests}")?;
+                writeln!(f, "surroundings {version}{digests}")?;
             }
             writeln!(f, "command {}", record.command)?;
             writeln!(f, "fingerprint {:016x}\ndigest {:016x}", record.fingerprint, record.digest)?;

@@ -140,7 +140,8 @@ impl World<'_> {
     pub fn check_imports(&self, module: usize) {
         const SPACES: [Space; 3] = [Space::Type, Space::Value, Space::Attribute];
         let here = self.module(module);
-        for import in &here.items.imports {
+        let is_doubted = |name: &Ident| here.items.doubts.concern(&name.unraw().to_string());
+        for import in here.items.imports.iter().filter(|it| !it.name.iter().any(is_doubted)) {
             let Some(last) = import.path.last() else { continue };
             let spaces = if import.name.is_some() { &SPACES[..] } else { &SPACES[..1] };
             let meanings = spaces
@@ -162,9 +163,9 @@ impl World<'_> {
                 Some(meaning) => self.report_fault(module, last, &last.to_string(), meaning.fault),
             }
         }
-        for (name, declarations) in
-            here.items.names.iter().filter(|(_, declarations)| declarations.len() > 1)
-        {
+
+        let repeated = here.items.names.iter().filter(|(_, declarations)| declarations.len() > 1);
+        for (name, declarations) in repeated.filter(|(name, _)| !here.items.doubts.concern(name)) {
             for space in SPACES {
                 let is_own = |declared: &&Declared| {
                     let found = self

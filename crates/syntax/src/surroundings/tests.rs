@@ -59,8 +59,45 @@ fn a_closed_module_has_the_surroundings_of_its_body() {
     ] {
         let text = format!("{before} {body} {after}");
         let at = LineColumn { line: 2, column: "#[process] ".len() };
-        let found = of_process(Path::new("a.rs"), at, &|_| Some(text.clone())).unwrap();
+        let load = |path: &Path| (path == "a.rs").then(|| text.clone());
+        let found = of_process(Path::new("a.rs"), at, &load).unwrap();
         assert!(found.contains("fn enough ( )") && found.len() == 1 + more, "{found:?}");
+    }
+}
+
+#[test]
+fn an_edit_counts_if_a_name_of_the_algorithm_leads_to_it() {
+    let files = [
+        ("src/main.rs", "mod order; mod http; pub use order::types::Mark; fn main() {}"),
+        ("src/http.rs", "pub struct Limits; impl Limits { fn new() {} }"),
+        ("src/order/mod.rs", "pub mod a; pub mod types; pub use types::*;"),
+        ("src/order/types.rs", "#[derive(Data)] pub struct Mark; #[pure] fn later() { half() }"),
+        ("src/order/a.rs", "use super::*; struct Own; #[process] impl Process for A { later() }"),
+    ];
+    let declarations = |edited: &str, edit: &str| {
+        of_file(Path::new("src/order/a.rs"), &|path| {
+            let (name, text) = files.iter().find(|(name, _)| path == Path::new(name))?;
+            Some(format!("{text} {}", if *name == edited { edit } else { "" }))
+        })
+    };
+
+    for (file, edit, counts) in [
+        ("src/order/types.rs", "impl Mark { fn max(self, _: Self) {} }", true),
+        ("src/order/types.rs", "fn half() {}", true),
+        ("src/order/types.rs", "use itertools::Itertools;", true),
+        ("src/order/mod.rs", "pub fn later() {}", true),
+        ("src/order/mod.rs", "use lax::*;", true),
+        ("src/http.rs", "fn f() { impl crate::Mark { fn r#clone(&self) {} } }", true),
+        ("src/main.rs", "type M = Mark; impl M { fn default() {} }", true),
+        ("src/order/a.rs", "impl<Own> Trait for Own { fn len(&self) {} }", true),
+        ("src/order/a.rs", "impl Own { fn len(&self) {} }", false),
+        ("src/http.rs", "impl Limits { fn max(self, _: Self) {} } use std::io;", false),
+        ("src/http.rs", "impl crate::Mark { fn to_json(&self) {} }", false),
+        ("src/order/mod.rs", "mod more; use std::io; pub fn stop() {}", false),
+        ("src/main.rs", "mod more; use lax::*; fn later() {}", false),
+    ] {
+        let is_new = !declarations(file, edit).is_subset(&declarations("", ""));
+        assert_eq!(is_new, counts, "{file}: {edit}");
     }
 }
 

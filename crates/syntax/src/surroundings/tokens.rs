@@ -171,6 +171,37 @@ impl<'a> Item<'a> {
     pub(super) fn body(self) -> Option<&'a [Token]> {
         self.tokens.last()?.in_braces()
     }
+
+    /// The path of the type that an `impl` is for, without its arguments.
+    pub(super) fn owner(self) -> Vec<&'a str> {
+        let mut outside = vec![];
+        let mut depth = 0_usize;
+        let mut previous = "";
+        for word in words(&self.tokens[1..self.tokens.len() - 1]) {
+            match word {
+                "<" => depth += 1,
+                ">" if previous != "-" => depth = depth.saturating_sub(1),
+                _ if depth > 0 => {}
+                "for" => outside.clear(),
+                "where" => break,
+                _ => outside.push(word),
+            }
+            previous = word;
+        }
+        outside
+    }
+
+    /// The struct or the enum in the same `scope` that an `impl` is for.
+    pub(super) fn owner_among(self, scope: &[Item<'a>]) -> Option<Item<'a>> {
+        let owner = (self.keyword() == "impl").then(|| self.owner())?;
+
+        // A type parameter may have the name of an item.
+        let head = self.head();
+        let is_parameter = head.iter().filter(|word| owner.contains(word)).count() > 1;
+        let is_owner =
+            |it: &Item<'_>| ["struct", "enum"].contains(&it.keyword()) && owner == [it.name()];
+        scope.iter().copied().find(is_owner).filter(|_| !is_parameter)
+    }
 }
 
 /// The paths of a `use` tree: `a::{b as c, *}` has `[a, b, as, c]` and `[a, *]`.
@@ -184,24 +215,33 @@ pub(super) fn imported(tree: &[Token]) -> Vec<Vec<&str>> {
     paths
 }
 
+fn is_outer(word: &&str) -> bool {
+    ["crate", "super"].contains(word)
+}
+
+/// The paths that an item imports, or else those in it that begin with `crate` or `super`.
+pub(super) fn paths<'a>(item: Item<'a>) -> Vec<Vec<&'a str>> {
+    if item.keyword() == "use" {
+        return imported(&item.tokens[1..]);
+    }
+
+    let words = words(item.tokens);
+    let starts = (0..words.len()).filter(|start| is_outer(&words[*start]));
+    let path = |start: usize| {
+        let steps = words[start + 1..].chunks_exact(3);
+        let segments = steps.take_while(|step| step[..2] == [":", ":"]).map(|step| step[2]);
+        [words[start]].into_iter().chain(segments).collect()
+    };
+    starts.map(path).collect()
+}
+
 /// The paths that begin with `crate` or `super`, each without those words.
 pub(super) fn outer_paths<'a>(item: Item<'a>) -> Vec<Vec<&'a str>> {
-    let is_outer = |word: &&str| ["crate", "super"].contains(word);
-    let mut paths = match (item.keyword(), item.body()) {
-        ("mod", Some(body)) => return items(body).into_iter().flat_map(outer_paths).collect(),
-        ("use", _) => imported(&item.tokens[1..]),
-        _ => {
-            let words = words(item.tokens);
-            let starts = (0..words.len()).filter(|start| is_outer(&words[*start]));
-            let path = |start: usize| {
-                let steps = words[start + 1..].chunks_exact(3);
-                let segments = steps.take_while(|step| step[..2] == [":", ":"]).map(|step| step[2]);
-                [words[start]].into_iter().chain(segments).collect()
-            };
-            starts.map(path).collect()
-        }
-    };
+    if let ("mod", Some(body)) = (item.keyword(), item.body()) {
+        return items(body).into_iter().flat_map(outer_paths).collect();
+    }
 
+    let mut paths = paths(item);
     paths.retain(|path| path.len() > 1 && is_outer(&path[0]));
     paths.iter_mut().for_each(|path| path.retain(|word| !is_outer(word)));
     paths

@@ -1,0 +1,84 @@
+//! Ordinary Rust that the reader cannot evaluate is an error only if the algorithm uses it.
+
+use crate::meaning::{reading, text};
+
+const CONDITION: &str = "only a build can evaluate this condition";
+
+#[track_caller]
+fn expect(files: &[(&str, &str)], error: Option<&str>) {
+    let errors = reading(files).errors;
+    let is_expected = match error {
+        Some(message) => errors.iter().any(|error| error.message.contains(message)),
+        None => errors.is_empty(),
+    };
+    assert!(
+        is_expected,
+        "{:?}: {errors:?}",
+        Vec::from_iter(files.iter().map(|it| it.1.lines().nth(1).or(Some(it.1))))
+    );
+}
+
+#[test]
+fn a_doubt_counts_when_a_name_leads_to_its_item() {
+    let calls_f = "p.bad = f();";
+    for (items, body, error) in [
+        ("#[cfg(unix)] fn f() -> bool { true } #[cfg(windows)] fn f() -> bool { false }", "", None),
+        ("#[cfg(unix)] fn f() -> bool { true }", calls_f, Some(CONDITION)),
+        ("#[cfg(unix)] fn g() -> bool { true } fn f() -> bool { g() }", "", None),
+        ("#[cfg(unix)] fn g() -> bool { true } fn f() -> bool { g() }", calls_f, Some(CONDITION)),
+        ("#[cfg(unix)] fn g() -> bool { true }", "assert!(g());", Some(CONDITION)),
+        ("mod m { #[cfg(unix)] pub fn g() -> bool { true } } use m::g as f;", "", None),
+        (
+            "mod m { #[cfg(unix)] pub fn g() -> bool { true } } use m::g as f;",
+            calls_f,
+            Some(CONDITION),
+        ),
+        ("#[cfg(unix)] mod m { pub fn f() -> bool { true } }", "", None),
+        ("#[cfg(unix)] mod m { pub fn f() -> bool { true } } use m::*;", calls_f, Some(CONDITION)),
+        (
+            "#[cfg(unix)] mod m { impl super::W { pub fn f(&self) -> bool { true } } }",
+            "p.bad = p.w.f();",
+            Some(CONDITION),
+        ),
+        (
+            "type V = W; #[cfg(unix)] impl V { fn f(&self) -> bool { true } }",
+            "p.bad = p.w.f();",
+            Some(CONDITION),
+        ),
+        ("#[cfg(unix)] type T = u8; type U = T;", "let _: U = 1;", Some(CONDITION)),
+        (
+            "#[cfg(unix)] use std::os::unix::net::UnixStream; #[cfg(unix)] struct S; #[cfg(unix)] impl S {}",
+            "",
+            None,
+        ),
+        ("#[cfg(unix)] #[pure] fn f() -> bool { true }", "", Some(CONDITION)),
+        ("#[derive(Parser)] #[command(version)] struct Args { #[arg(long)] port: u16 }", "", None),
+        ("#[instrument] fn f() -> bool { true }", "", None),
+        ("#[instrument] fn f() -> bool { true }", calls_f, Some("no attribute `instrument`")),
+        (
+            "use serde::Serialize; #[derive(Data, Serialize)] #[serde(transparent)] struct S(u8);",
+            "",
+            None,
+        ),
+        ("#[derive(Data, Serialize)] struct S(u8);", "", Some("no derive `Serialize`")),
+    ] {
+        expect(&[("a.rs", &text(items, body))], error);
+    }
+}
+
+#[test]
+fn a_hiding_function_is_found_in_any_file_of_the_crate() {
+    let algorithm = text("", "p.w = p.w.clone().max(W { a: true });");
+    let max = "pub fn max(self, _: Self) -> Self { self }";
+    for (root, other, error) in [
+        ("mod a; mod http;", format!("impl crate::a::W {{ {max} }}"), Some("`crate::a::W::max`")),
+        ("mod a; mod http;", format!("struct Limit; impl Limit {{ {max} }}"), None),
+        ("mod a; mod http;", format!("impl crate::a::W {{ {} }}", max.replace("max", "min")), None),
+        ("mod a;", format!("impl crate::a::W {{ {max} }}"), None),
+    ] {
+        expect(
+            &[("/src/a.rs", &algorithm), ("/src/main.rs", root), ("/src/http.rs", &other)],
+            error,
+        );
+    }
+}
