@@ -19,6 +19,7 @@ mod record;
 mod reuse;
 mod second;
 mod short;
+mod stored;
 pub(crate) mod witness;
 mod words;
 mod write;
@@ -51,6 +52,7 @@ use record::Recorder;
 use reuse::Reuse;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
+use stored::Stored;
 
 /// The most work for minimising one proof, or for putting it into words.
 const PROOF_EDITING: Duration = Duration::from_secs(10);
@@ -69,6 +71,10 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
         entries.iter().map(|entry| components::contracted(registry, entry, args.timeout));
     let contracted = contracted.collect::<Result<Vec<_>, _>>()?;
     let entries = entries.into_iter().zip(&contracted);
+    let entries = Vec::from_iter(entries.map(|(own, with)| with.as_ref().unwrap_or(own)));
+
+    let stored = entries.iter().copied().map(stored::extended).collect::<Result<Vec<_>, _>>()?;
+    let entries = entries.into_iter().zip(&stored);
     let entries = Vec::from_iter(entries.map(|(own, with)| with.as_ref().unwrap_or(own)));
     if args.list || args.show {
         return list(entries, args);
@@ -483,11 +489,11 @@ fn finish_proofs(
         let work = times(PROOF_EDITING, count) + Duration::from_secs(certificates::LIMIT);
         let _stage = stage(&entry.name, "writing the certificates", work);
         certificates::write(entry, folder, problem, proofs)?;
-        certificates::write_inferred(
-            entry,
-            folder,
-            &inferred.map(Inferred::unwritten).unwrap_or_default(),
-        )?;
+
+        let stored = Stored::of(entry)?;
+        let unwritten = inferred.map(Inferred::unwritten).unwrap_or_default();
+        let source = format!("{}{unwritten}", stored.as_ref().map_or("", Stored::source));
+        certificates::write_inferred(entry, folder, &source)?;
     }
     Ok(())
 }
@@ -515,7 +521,8 @@ fn print_report(
         .into_iter()
         .filter(|it| it.name == entry.name)
         .flat_map(|it| warnings::notes(&it.program()));
-    let notes = String::from_iter(notes.map(|note| format!("note: {note}\n")));
+    let stale = (judgement.verdict != Verdict::Holds).then(|| stored::advice(entry)).flatten();
+    let notes = String::from_iter(notes.map(|note| format!("note: {note}\n")).chain(stale));
     let last_line = format!("{totals}{with}{rustc}{reservation}{scope} ({seconds:.2} s)");
 
     let heading = confirmation.heading(entry);

@@ -1,8 +1,8 @@
 //! The sets of sent messages, under names that invariants can use.
 //!
 //! With late messages, the tools keep such a set for each round, in a hidden field unless the state
-//! has one with `#[sent]`. Inferred functions call the hidden field by the name that `--write`
-//! gives it in the file.
+//! has one with `#[sent]`. Inferred functions call the hidden field by the name that the user
+//! would give it.
 //!
 //! Example: `s[i].sent_ask` reads the hidden `$sent0`, if `Ask` is the first round.
 

@@ -132,6 +132,8 @@ mod value;
 mod words;
 mod world;
 
+#[doc(hidden)]
+pub use coverage::ONLY_REGISTERS;
 pub use duties::is_asked;
 
 use crate::condition::Problem;

@@ -340,6 +340,33 @@ fn write_only_adds_to_the_file_and_plain_prove_then_succeeds() {
 
 #[test]
 #[ignore = "slow"]
+fn invariants_about_old_messages_are_stored_beside_the_unchanged_source() {
+    let Some(directory) = Directory::new("stored", "late_epoch", |text| text) else { return };
+    let before = directory.source();
+    directory.expect("prove a.rs --write --budget 10m", 0, &["written to a.invariants"]);
+    assert_eq!(directory.source(), before);
+    directory.expect("prove a.rs --no-infer --certificates proofs", 0, &["all proved"]);
+    directory.expect("certify proofs a.rs --complete", 0, &[]);
+
+    // They are claims, and no assumptions.
+    let wrong = before.replace("broadcast(p.epoch)", "broadcast(p.epoch + 1)");
+    fs::write(directory.0.join("a.rs"), wrong).expect("it is writable");
+    directory.expect("prove a.rs", 1, &["includes the invariants in a.invariants"]);
+
+    for (text, message) in [
+        ("// invariants 2", "expected `// invariants 1`"),
+        (
+            "\u{feff}// invariants 1\r\n#[initial] fn no(_: &System<Self>) -> bool { false }",
+            "#[invariant]",
+        ),
+    ] {
+        fs::write(directory.0.join("a.invariants"), text).expect("it is writable");
+        directory.expect("prove a.rs", 2, &[message, "delete it"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_wrong_algorithm_gets_a_run_and_its_file_stays() {
     for (algorithm, old, new) in [
         ("one_vote", "len() > ctx.n() / 2", "len() >= ctx.n() / 2"),

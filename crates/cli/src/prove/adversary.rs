@@ -44,7 +44,8 @@ pub fn history_advice(entry: &Entry) -> Option<String> {
     };
     Some(format!(
         "help: the proof must allow any late message in `{}`; to restrict them, add a field such as \
-         `#[sent({round})] pub sent: Set<(Pid, Message)>`, and state in an invariant what it holds",
+         `#[sent({round})] pub sent: Set<(Pid, Message)>`, and state in an invariant what it holds. A \
+         service refuses its data after a new field; `--infer --write` needs none",
         unnamed.join("`, `")
     ))
 }

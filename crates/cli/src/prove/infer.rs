@@ -5,6 +5,7 @@
 
 use super::components::contracts;
 use super::judgement::Judgement;
+use super::stored::Stored;
 use super::{cross_check, write};
 use crate::check::for_proof::Violations;
 use crate::registry::{Entry, Registry};
@@ -15,6 +16,7 @@ use heardof_check::scope::counted;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_infer::source::{joined, sent_fields};
 use heardof_infer::{End, Found, Settings, find_with_texts};
+use heardof_prove::lower::ONLY_REGISTERS;
 use heardof_prove::prove;
 use heardof_prove::requirement::{Requirement, Status};
 use heardof_prove::ways::Ways;
@@ -42,11 +44,12 @@ pub struct Inferred {
 
 /// Where the inferred functions are, or can be put.
 enum Storage {
-    /// In this file, which now has this algorithm.
-    Written(String, Box<Algorithm>),
+    /// In this file. If that is the source, it now has this algorithm.
+    Written(String, Option<Box<Algorithm>>),
     /// `--write` had nothing to add to this file.
     Unchanged(String),
-    Writable,
+    /// `--write` would add them to the source, or else to this file beside it.
+    Writable(Option<String>),
     PrintedOnly,
 }
 
@@ -73,7 +76,12 @@ pub fn of(
     // The search would translate the algorithm again, up to the same limit.
     let is_interrupted =
         lowering.problem.uncovered.iter().any(|gap| gap.starts_with("everything else"));
+    // No invariant helps with the only property.
+    let is_out_of_reach =
+        lowering.problem.uncovered.iter().any(|gap| gap.ends_with(ONLY_REGISTERS))
+            && algorithm.specs.iter().filter(|spec| spec.kind == SpecKind::Property).count() == 1;
     if is_interrupted
+        || is_out_of_reach && !is_asked
         || !lowering.requirements.has_claim()
         || (entry.is_compiled || entry.file.is_some())
             && cross_check::of_entry(registry, entry, &lowering, args.timeout).is_err()
@@ -112,20 +120,38 @@ pub fn of(
     if violations.is_some() {
         found.functions.clear();
     }
-    let mut storage = if write::file(entry).is_ok() && entry.fixed().is_empty() {
-        Storage::Writable
-    } else {
-        Storage::PrintedOnly
-    };
-    if let Some(file) = file.filter(|_| !found.functions.is_empty()) {
-        let rewritten = write::add(registry, entry, &joined(&found.functions))?;
-        found.algorithm = contracts(&rewritten)?;
-        storage = Storage::Written(file.into(), Box::new(rewritten));
-    } else if let Some(file) = file {
-        storage = Storage::Unchanged(file.into());
-    }
+    let storage = store(registry, entry, file, &mut found)?;
     let extended = (!found.functions.is_empty()).then(|| entry.extended(found.algorithm.clone()));
     Ok(Some(Inferred { found, extended, violations, storage, time: start.elapsed() }))
+}
+
+/// Writes the functions if `--write` has named the `file` of the entry.
+fn store(
+    registry: &Registry,
+    entry: &Entry,
+    file: Option<&str>,
+    found: &mut Found,
+) -> Result<Storage, Failure> {
+    let functions = joined(&found.functions);
+    let needs_fields = !sent_fields(entry.machine.algorithm(), &functions).is_empty();
+    let is_general = entry.fixed().is_empty();
+    let beside = Stored::of(entry)?.filter(|it| is_general && (needs_fields || !it.is_empty()));
+    let name = |stored: &Stored| stored.path().display().to_string();
+
+    Ok(match (file, beside) {
+        (None, _) if write::file(entry).is_err() || !is_general => Storage::PrintedOnly,
+        (None, beside) => Storage::Writable(beside.as_ref().map(name)),
+        (Some(file), _) if functions.is_empty() => Storage::Unchanged(file.into()),
+        (Some(_), Some(stored)) => {
+            stored.append(&functions)?;
+            Storage::Written(name(&stored), None)
+        }
+        (Some(file), None) => {
+            let rewritten = write::add(registry, entry, &functions)?;
+            found.algorithm = contracts(&rewritten)?;
+            Storage::Written(file.into(), Some(Box::new(rewritten)))
+        }
+    })
 }
 
 impl Inferred {
@@ -141,9 +167,9 @@ impl Inferred {
     }
     /// The algorithm in the file, if the inferred functions were added to it.
     pub fn rewritten(&self) -> Option<&Algorithm> {
-        if let Storage::Written(_, algorithm) = &self.storage { Some(algorithm) } else { None }
+        if let Storage::Written(_, algorithm) = &self.storage { algorithm.as_deref() } else { None }
     }
-    /// The source of the inferred functions, unless they are in the file.
+    /// The source of the inferred functions, unless they are in a file.
     pub fn unwritten(&self) -> String {
         if let Storage::Written(..) = self.storage {
             String::new()
@@ -195,12 +221,16 @@ impl Inferred {
         }
         let place = match &self.storage {
             Storage::Written(file, _) => format!(", written to {file}"),
-            Storage::Unchanged(_) | Storage::Writable => ", which --write adds to the file".into(),
+            Storage::Writable(Some(file)) => format!(", which --write adds to {file}"),
+            Storage::Unchanged(_) | Storage::Writable(None) => {
+                ", which --write adds to the file".into()
+            }
             Storage::PrintedOnly => ", for the `#[spec]` block".into(),
         };
         let source = joined(&self.found.functions);
         let fields = sent_fields(&self.found.algorithm, &source);
-        let notes = fields.iter().map(|field| format!("    // The state needs `{field}`.\n"));
+        let notes =
+            fields.iter().map(|field| format!("    // In the source they need `{field}`.\n"));
         format!("{}{place}:\n\n{}{source}", self.amount(), String::from_iter(notes))
     }
 
@@ -210,14 +240,17 @@ impl Inferred {
             Storage::Unchanged(file) => format!("--write had nothing to add to {file}"),
             _ if !self.has_functions() => return None,
             Storage::Written(file, _) => format!("review the {}, written to {file}", self.amount()),
-            Storage::Writable => format!("--write adds the {} to the file", self.amount()),
+            Storage::Writable(beside) => {
+                let file = beside.as_deref().unwrap_or("the file");
+                format!("--write adds the {} to {file}", self.amount())
+            }
             Storage::PrintedOnly => format!("copy the {} from the whole report", self.amount()),
         })
     }
 
     /// Whether an inferred function restricts the late messages of some round.
     pub fn reads_sent_fields(&self) -> bool {
-        !sent_fields(&self.found.algorithm, &self.unwritten()).is_empty()
+        !sent_fields(&self.found.algorithm, &joined(&self.found.functions)).is_empty()
     }
 
     /// Says why the search has ended without a proof, and what may help.
@@ -234,7 +267,7 @@ impl Inferred {
             false => format!("no invariants were inferred for {}", list(names)),
         };
         let keep = match self.storage {
-            Storage::Writable if self.has_functions() => "keep the inferred ones with --write, ",
+            Storage::Writable(_) if self.has_functions() => "keep the inferred ones with --write, ",
             _ => "",
         };
         let help = format!(

@@ -1,5 +1,5 @@
-//! `prove --write`: adds inferred functions to the `#[spec]` block in the user's file, and the
-//! `#[sent]` fields that they read to its state.
+//! `prove --write`: adds inferred functions to the `#[spec]` block in the user's file. That changes
+//! no fingerprint.
 //!
 //! The file is replaced in one step, and only after the reader has accepted its new text. What is
 //! proved afterwards is that text.
@@ -8,7 +8,7 @@ use super::components::contracts;
 use crate::registry::{Entry, Registry};
 use crate::{Failure, source};
 use heardof_core::ir::Algorithm;
-use heardof_infer::source::{inserted, sent_fields, with_fields};
+use heardof_infer::source::inserted;
 use heardof_reader::{Read, Reading};
 use std::path::Path;
 use std::{fs, io};
@@ -49,10 +49,7 @@ pub fn add(registry: &Registry, entry: &Entry, functions: &str) -> Result<Algori
         return Err(failed("the algorithm was edited during the search".into()));
     }
     let text = fs::read_to_string(path).map_err(|error| failed(error.to_string()))?;
-    let fields = sent_fields(entry.machine.algorithm(), functions);
-    let text = inserted(&text, current.at, functions)
-        .and_then(|text| with_fields(&text, &fields))
-        .map_err(|error| failed(error.to_string()))?;
+    let text = inserted(&text, current.at, functions).map_err(|error| failed(error.to_string()))?;
     let load = |other: &Path| {
         let known = if other == path { Some(text.as_str()) } else { registry.module(other) };
         known.map_or_else(|| fs::read(other), |known| Ok(known.into()))
