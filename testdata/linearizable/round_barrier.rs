@@ -2,9 +2,17 @@
 //! a client has seen before the call arrived. It holds with late messages and restarts.
 //!
 //! The *frontier* of a process is the first round of the served algorithm that it has not entered.
-//! Processes advance it independently. The rounds of this model are just steps in real time.
+//! Processes advance it independently. The rounds of this model are just steps in real time. Every
+//! process takes calls, and only the members of the barrier count for its majorities.
 
 use heardof::prelude::*;
+use heardof::roles::Roles;
+
+#[derive(Data, Copy)]
+pub enum Role {
+    Member,
+    Other,
+}
 
 #[derive(Data, Copy)]
 pub enum Event {
@@ -29,9 +37,10 @@ pub struct Report {
 }
 
 /// The property is about the calls that arrive in the step `moment`, which is arbitrary.
-#[derive(Data, Copy)]
+#[derive(Data)]
 pub struct Watch {
     pub moment: usize,
+    pub roles: Roles<Role>,
 }
 
 #[derive(State, Default)]
@@ -67,6 +76,16 @@ type Ctx = Context<Watch, Event>;
 #[pure]
 fn of(numbers: &Map<Pid, u64>, q: Pid) -> u64 {
     numbers.get(&q).copied().unwrap_or(0)
+}
+
+#[pure]
+fn is_member(watch: &Watch, q: Pid) -> bool {
+    watch.roles.is(q, Role::Member)
+}
+
+#[pure]
+fn is_majority(watch: &Watch, members: usize) -> bool {
+    2 * members > watch.roles.count(Role::Member)
 }
 
 #[process]
@@ -105,32 +124,37 @@ impl Round<RoundBarrier> for Exchange {
             p.known.insert(q, of(&p.known, q).max(report.frontier));
         }
 
+        let watch = ctx.parameters();
         match ctx.request().copied() {
             Some(Event::Enter) => p.frontier += 1,
             Some(Event::Sync) => p.durable = p.frontier,
             Some(Event::Answer(end)) => {
-                if 2 * ctx.processes().count(|q| of(&p.known, *q) >= end) > ctx.n() {
+                let entered =
+                    ctx.processes().count(|q| is_member(watch, *q) && of(&p.known, *q) >= end);
+                if is_majority(watch, entered) {
                     p.answered = p.answered.max(end);
                 }
             }
             Some(Event::Ask) => {
                 p.question += 1;
-                if ctx.round() == ctx.parameters().moment {
+                if ctx.round() == watch.moment {
                     p.watched = p.question;
                 }
             }
             Some(Event::Read(round)) => {
-                let fresh = ctx
-                    .processes()
-                    .count(|q| of(&p.replied, *q) >= p.watched && of(&p.known, *q) <= round);
-                if p.watched > 0 && 2 * fresh > ctx.n() {
+                let fresh = ctx.processes().count(|q| {
+                    is_member(watch, *q)
+                        && of(&p.replied, *q) >= p.watched
+                        && of(&p.known, *q) <= round
+                });
+                if p.watched > 0 && is_majority(watch, fresh) {
                     p.read_in = Some(round);
                 }
             }
             None => {}
         }
 
-        if ctx.round() <= ctx.parameters().moment {
+        if ctx.round() <= watch.moment {
             p.answered_before = p.answered;
             p.durable_before = p.durable;
         }
@@ -139,6 +163,10 @@ impl Round<RoundBarrier> for Exchange {
 
 #[spec]
 impl RoundBarrier {
+    #[resilience]
+    pub fn has_members(_n: usize, watch: &Watch) -> bool {
+        watch.roles.count(Role::Member) > 0
+    }
     /// A call is read after the round of every answer that has left before it arrived.
     #[property]
     pub fn follows_answers(s: &System<Self>) -> bool {
@@ -170,11 +198,18 @@ impl RoundBarrier {
     }
     #[invariant]
     pub fn at_a_majority(s: &System<Self>) -> bool {
-        s.forall(|i| 2 * s.count(|j| s[j].durable >= s[i].answered) > s.n())
+        let watch = s.parameters();
+        s.forall(|i| {
+            is_majority(watch, s.count(|j| is_member(watch, j) && s[j].durable >= s[i].answered))
+        })
     }
     #[invariant]
     pub fn was_at_a_majority(s: &System<Self>) -> bool {
-        s.forall(|i| 2 * s.count(|j| s[j].durable_before >= s[i].answered_before) > s.n())
+        let watch = s.parameters();
+        s.forall(|i| {
+            let end = s[i].answered_before;
+            is_majority(watch, s.count(|j| is_member(watch, j) && s[j].durable_before >= end))
+        })
     }
     #[invariant]
     pub fn replies_are_fresh(s: &System<Self>) -> bool {
@@ -192,8 +227,11 @@ impl RoundBarrier {
     }
     #[invariant]
     pub fn read_late(s: &System<Self>) -> bool {
+        let watch = s.parameters();
         s.forall(|i| {
-            s[i].read_in.is_none_or(|round| 2 * s.count(|j| s[j].durable_before <= round) > s.n())
+            s[i].read_in.is_none_or(|round| {
+                is_majority(watch, s.count(|j| is_member(watch, j) && s[j].durable_before <= round))
+            })
         })
     }
 }

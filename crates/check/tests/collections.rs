@@ -264,6 +264,25 @@ fn ghosts_are_followed_through_loops_and_methods() {
 }
 
 #[test]
+fn a_ghost_is_inert_unless_a_step_can_depend_on_it() {
+    for (update, is_inert) in [
+        ("for v in mailbox.values() { p.note(*v); p.raise(*v); }", true),
+        ("if p.seen.len() + 1 > 2 { p.seen.push(p.x); }", true),
+        ("p.y = p.x - 1; p.note(p.y);", true),
+        ("if p.seen.is_empty() { return; } p.log.push(1);", false),
+        ("p.note(*p.seen.first().unwrap());", false),
+        ("p.note(p.seen.len() as u8 - 1);", false),
+        ("assert!(p.seen.contains(&1));", false),
+        ("if p.seen.is_empty() { p.note(p.log[0]); }", false),
+        ("let k = p.log.iter().map(|v| 9 / v).take(p.seen.len()).count(); p.note(k as u8);", false),
+    ] {
+        let typed = Typed::new(&read(update, "")).expect(update);
+        assert_eq!(ghost::inert_fields(&typed, &|_| false) == ["seen"], is_inert, "{update}");
+        assert!(ghost::inert_fields(&typed, &|_| true).is_empty());
+    }
+}
+
+#[test]
 fn a_claim_about_logs_transfers_if_it_is_local() {
     let table = [
         ("p.log.push(1);", "s.forall(|i| s[i].log.iter().all(|v| *v > 0))", true),

@@ -151,6 +151,8 @@ pub trait Part: Sized {
     fn encode_to(&self, out: &mut Vec<u8>);
     /// `Value::decode`
     fn decode_from(input: &mut &[u8]) -> Result<Self, DecodeError>;
+    /// `Value::heardof_shorten`
+    fn shorten_to(&mut self, count: usize);
     /// `Value::is_there`
     fn there(&self) -> bool;
     /// `Value::heardof_sequence`
@@ -192,6 +194,9 @@ impl<T: Value> Part for T {
     }
     fn decode_from(input: &mut &[u8]) -> Result<Self, DecodeError> {
         Self::decode(input)
+    }
+    fn shorten_to(&mut self, count: usize) {
+        self.heardof_shorten(count);
     }
     fn there(&self) -> bool {
         self.is_there()

@@ -9,7 +9,7 @@ use std::ops::Index;
 
 /// A finite partial function. Kept sorted by key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Map<K, V>(Vec<(K, V)>);
+pub struct Map<K, V>(pub(crate) Vec<(K, V)>);
 
 impl<K, V> Default for Map<K, V> {
     fn default() -> Self {

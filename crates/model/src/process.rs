@@ -42,6 +42,9 @@ pub trait State: Value {
             Some(Datum::sequence(value.as_sequence()?.get(skip..)?.to_vec()))
         }
     }
+    /// [`Value::heardof_shorten`] for a ghost field.
+    #[doc(hidden)]
+    fn heardof_shorten_ghost(&mut self, _field: &str, _count: usize) {}
     /// The first output of a compiled algorithm that is a `Vec`.
     #[doc(hidden)]
     fn heardof_stream(&self) -> Option<&dyn Sequence> {

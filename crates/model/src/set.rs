@@ -47,7 +47,7 @@ pub fn merged<T: Clone>(first: &[T], second: &[T], compare: impl Fn(&T, &T) -> O
 
 /// A finite set. Kept sorted, so equal sets have equal representations and iteration is in order.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Set<T>(Elements<T>);
+pub struct Set<T>(pub(crate) Elements<T>);
 
 impl<T> std::ops::Deref for Set<T> {
     type Target = Elements<T>;

@@ -110,6 +110,12 @@ impl<T: Value, E: Value> Value for Result<T, E> {
             found => Err(DecodeError::BadTag { of: "Result", found }),
         }
     }
+    fn heardof_shorten(&mut self, count: usize) {
+        match self {
+            Ok(value) => value.heardof_shorten(count),
+            Err(error) => error.heardof_shorten(count),
+        }
+    }
 }
 
 /// Reads the field `nanos`.

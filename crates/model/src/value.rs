@@ -48,6 +48,10 @@ pub trait Value: Clone + Eq + Hash + fmt::Debug + Send + Sync + 'static {
     /// Records the generic fields of this type and of the types inside it.
     #[doc(hidden)]
     fn declare(_: &mut Declarations) {}
+    /// Keeps only the last `count` entries of each collection in it. The elements of a set or a
+    /// `Vec` stay whole.
+    #[doc(hidden)]
+    fn heardof_shorten(&mut self, _count: usize) {}
 }
 
 /// A `Vec` with the type of its elements erased.
@@ -417,6 +421,9 @@ impl<T: Value> Value for Option<T> {
     fn is_there(&self) -> bool {
         self.is_some()
     }
+    fn heardof_shorten(&mut self, count: usize) {
+        self.iter_mut().for_each(|value| value.heardof_shorten(count));
+    }
 }
 
 macro_rules! tuples {
@@ -437,6 +444,7 @@ macro_rules! tuples {
             fn encode(&self, out: &mut Vec<u8>) { $(self.$k.encode(out);)* }
             #[inline]
             fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> { Ok(($($t::decode(input)?,)*)) }
+            fn heardof_shorten(&mut self, count: usize) { $(self.$k.heardof_shorten(count);)* }
         }
     )*};
 }
@@ -474,6 +482,9 @@ impl<T: Value + Ord> Value for Set<T> {
         } else {
             Err(DecodeError::NotCanonical { of: "set" })
         }
+    }
+    fn heardof_shorten(&mut self, count: usize) {
+        self.0.0.heardof_shorten(count);
     }
 }
 
@@ -520,6 +531,10 @@ impl<K: Value + Ord, V: Value> Value for Map<K, V> {
         } else {
             Err(DecodeError::NotCanonical { of: "map" })
         }
+    }
+    fn heardof_shorten(&mut self, count: usize) {
+        self.0.heardof_shorten(count);
+        self.0.iter_mut().for_each(|(_, value)| value.heardof_shorten(count));
     }
 }
 

@@ -8,6 +8,7 @@
 //! round_timeout = "50ms"             # the default
 //! assume = []                        # the safety predicates that the network is trusted to keep
 //! recovery = "disk"                  # processes that crash come back from their disks; "none", the default: they stay away
+//! barrier = "Store"                  # optional, for `Linearizable`: the roles of which a call needs a majority
 //! loss = 0.2                         # optional, for tests: this share of what comes in is thrown away
 //!
 //! [parameters]                       # of the algorithm, if it has any
@@ -19,9 +20,11 @@
 //! role = "Store"                     # if the algorithm has roles
 //! ```
 
+mod barrier;
 mod roles;
 
 use crate::{Address, Endpoint, NetError};
+use barrier::BarrierRoles;
 use heardof_core::assumptions::network_predicates;
 use heardof_core::ir::typed::Typed;
 use heardof_core::ir::{Algorithm, SpecKind};
@@ -121,6 +124,7 @@ pub struct Cluster {
     pub endpoints: Vec<Endpoint>,
     parameters: BTreeMap<String, toml::Value>,
     roles: WrittenRoles,
+    barrier: Option<BarrierRoles>,
 }
 
 #[derive(Deserialize)]
@@ -134,6 +138,7 @@ struct File {
     #[serde(default)]
     assume: Vec<String>,
     recovery: Option<Spanned<String>>,
+    barrier: Option<BarrierRoles>,
     loss: Option<Spanned<f64>>,
     #[serde(default)]
     parameters: BTreeMap<String, toml::Value>,
@@ -193,6 +198,7 @@ impl Cluster {
             endpoints: vec![],
             parameters: BTreeMap::new(),
             roles: WrittenRoles::default(),
+            barrier: None,
         }
     }
 
@@ -254,6 +260,7 @@ impl Cluster {
             endpoints: addresses.iter().filter(|_| has_names).map(Endpoint::at).collect(),
             parameters: parsed.parameters,
             roles: parsed.process.into_iter().filter_map(role).collect(),
+            barrier: parsed.barrier,
         })
     }
 
@@ -322,6 +329,11 @@ impl Cluster {
         let (name, assumed) = (&algorithm.name, assumed_predicates(algorithm));
         if let Some(other) = self.algorithm.as_ref().filter(|other| *other != name) {
             return Err(self.problem(format!("the cluster runs {other}, not {name}")));
+        }
+        if self.barrier.is_some() && algorithm.linearizable().is_none() {
+            return Err(
+                self.problem(format!("expected no barrier, because {name} is not `Linearizable`"))
+            );
         }
         if let Some(missing) = assumed.iter().find(|predicate| !self.assume.contains(predicate)) {
             return Err(self.problem(format!(
@@ -408,6 +420,23 @@ impl Cluster {
     pub fn with_parameter(mut self, name: &str, value: &str) -> Cluster {
         self.parameters.insert(name.to_string(), toml::Value::String(value.to_string()));
         self
+    }
+
+    /// The same with `barrier = [ROLE, ..]`: a call needs only a majority of the processes with
+    /// these roles.
+    pub fn with_barrier(mut self, roles: impl IntoIterator<Item: Into<String>>) -> Cluster {
+        self.barrier = Some(BarrierRoles::Several(roles.into_iter().map(Into::into).collect()));
+        self
+    }
+
+    /// The members of the round barrier of an algorithm with these parameters, in the order of their
+    /// ids. **No stable API.**
+    #[doc(hidden)]
+    pub fn barrier_members(&self, parameters: &Datum) -> Result<Vec<Pid>, NetError> {
+        match &self.barrier {
+            Some(roles) => roles.members(parameters, self.n()).map_err(|why| self.problem(why)),
+            None => Ok(Pid::all(self.n()).collect()),
+        }
     }
 
     /// An error in this file, without a line.

@@ -12,11 +12,11 @@ use crate::refused::{Greeting, Origin, Refusals, Refused};
 use crate::tls::{Certificates, Tls};
 use crate::transport::Transport;
 use crate::{Address, Cluster, NetError, Scheduler, TransportKind};
-use heardof_core::Pid;
 use heardof_core::ir::typed::Typed;
 use heardof_core::process::{Faults, Process};
 use heardof_core::trace::{Header, algorithm_name, has_messages};
 use heardof_core::value::{Value, digest_bytes};
+use heardof_core::{Pid, Set};
 use heardof_node::storage::{Entry, Owner, Refusal};
 use heardof_node::turn::{self, Durable, Io};
 use heardof_node::{Engine, InstanceId, Output, wire};
@@ -191,7 +191,15 @@ impl Identity {
         // Processes with different public keys would lose each other's messages, so they refuse
         // each other as for different parameters.
         let keys = signers(cluster)?.map(|digest| format!(" and signers.pem {digest:016x}"));
-        let parameters = format!("{}{}", parameters.to_datum(), keys.unwrap_or_default());
+
+        // Majorities of different barriers need not intersect, so a barrier cannot change either.
+        let parameters = parameters.to_datum();
+        let members = cluster.barrier_members(&parameters)?;
+        let barrier = (members.len() < cluster.n())
+            .then(|| format!(" and barrier {}", Set::from_iter(members).to_datum()));
+
+        let parameters =
+            format!("{parameters}{}{}", keys.unwrap_or_default(), barrier.unwrap_or_default());
         let greeting = Greeting::of::<P>(&cluster.name, fingerprint, cluster.n(), &parameters);
         Ok(Identity {
             header: header(cluster, me, fingerprint, &parameters),

@@ -125,7 +125,8 @@ fn bad_files_are_refused_with_line_and_what_was_expected() {
         "loss",
         "lost",
         "c.toml:7: unknown field `lost`, expected one of `cluster`, `algorithm`, `transport`, \
-         `certificates`, `round_timeout`, `assume`, `recovery`, `loss`, `parameters`, `process`",
+         `certificates`, `round_timeout`, `assume`, `recovery`, `barrier`, `loss`, `parameters`, \
+         `process`",
     );
     refused(
         "id = 0",

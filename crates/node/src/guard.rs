@@ -24,6 +24,7 @@ pub use signers::{KeySupport, Provenance};
 
 use crate::limits::{HEARTBEAT_INTERVAL, MISSED_HEARTBEATS};
 use crate::lineage::is_majority;
+use crate::quorums::Quorums;
 use crate::wire::{self, Header, Sections};
 use heardof_core::Pid;
 use heardof_core::value::DecodeError;
@@ -60,6 +61,8 @@ pub(crate) struct Guard {
     me: Pid,
     /// How many peers may lie.
     pub(crate) faulty: usize,
+    /// Whose majority the service needs.
+    pub(crate) quorums: Quorums,
     incarnation: u64,
     roster: Roster,
     /// The roster has changed since it was last taken.
@@ -89,6 +92,7 @@ impl Guard {
         Guard {
             me,
             faulty,
+            quorums: Quorums::of_all(n),
             incarnation: random,
             roster: Roster::new(me, n, random),
             is_changed: true,
@@ -388,7 +392,10 @@ impl Guard {
         }
 
         match (self.is_reported_without_majority, has_majority) {
-            (false, false) => self.notify(Notice::NoMajority(unresponsive)),
+            (false, false) => {
+                let missing = self.quorums.members().filter(|q| unresponsive.contains(q));
+                self.notify(Notice::NoMajority(missing.collect()));
+            }
             (true, true) => self.notify(Notice::MajorityRestored),
             _ => {}
         }
@@ -423,7 +430,7 @@ impl Guard {
     pub(crate) fn health(&self) -> Health {
         let unresponsive = self.those(&|peer| !peer.is_responsive());
         let has_majority = match self.faulty {
-            0 => is_majority(self.peers.len() - unresponsive.len(), self.peers.len()),
+            0 => self.quorums.has_majority(|q| !unresponsive.contains(&q)),
             faulty => unresponsive.len() <= faulty,
         };
         let is_behind = self.is_behind();

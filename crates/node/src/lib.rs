@@ -64,6 +64,8 @@ mod evidence;
 pub mod faulty;
 mod flow;
 mod gather;
+#[doc(hidden)]
+pub mod ghosts;
 mod guard;
 mod held;
 mod hosted;
@@ -95,6 +97,7 @@ mod pacing;
 pub mod proof;
 #[doc(hidden)]
 pub mod proposer;
+mod quorums;
 mod resources;
 mod screen;
 mod send_queues;

@@ -105,6 +105,9 @@ pub(crate) const SHORTEST_REST_DIVISOR: u64 = 8;
 /// The longest pause between two phases of a long-lived instance, in round time-outs.
 pub const LONGEST_REST: u64 = 20;
 
+/// How many entries a service keeps of each collection in a ghost field.
+pub const GHOST_ENTRIES: usize = 64;
+
 /// A journal of fewer bytes is not replaced by a checkpoint.
 pub const SHORTEST_JOURNAL: usize = 4096;
 

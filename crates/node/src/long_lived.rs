@@ -22,6 +22,8 @@ pub struct LongLived {
     pub(crate) is_replicated_log: bool,
     /// The processes agree on their streams, so they probably need a majority, and no more.
     pub(crate) has_quorums: bool,
+    /// One bit for each position in the phase whose round does not announce silence.
+    unannounced: u64,
 }
 
 /// How rounds may end before their deadline although `ready` waits.
@@ -58,7 +60,13 @@ impl LongLived {
         let has_quorums = agreed_stream(typed).is_some();
         let is_replicated_log =
             has_quorums && typed.source.problems.iter().any(|name| name == "ReplicatedLog");
-        LongLived { is_replicated_log, has_quorums, ..LongLived::with(shortcuts) }
+
+        // A log would pay for an announcement with a sync in each of its local steps. Its `ready`
+        // says whom a round needs.
+        let positions = typed.rounds.iter().zip(0..u64::BITS);
+        let directed = positions.filter(|(round, _)| has_quorums && round.ready.is_some());
+        let unannounced = directed.map(|(_, k)| 1 << k).sum();
+        LongLived { is_replicated_log, has_quorums, unannounced, ..LongLived::with(shortcuts) }
     }
 
     fn with(shortcuts: Shortcuts) -> LongLived {
@@ -71,7 +79,13 @@ impl LongLived {
             defers_syncs: false,
             is_replicated_log: false,
             has_quorums: false,
+            unannounced: u64::MAX,
         }
+    }
+
+    #[inline]
+    pub(crate) fn announces_silence(&self, k: u8) -> bool {
+        self.unannounced.unbounded_shr(k.into()) & 1 == 0
     }
 
     /// Whether the fastest majority sets the pace of the rounds.

@@ -20,6 +20,7 @@ use crate::detector::review_interval;
 use crate::limits::{LONGEST_REST, SHORTEST_REST_DIVISOR};
 use crate::links::{Lenience, Links};
 use crate::long_lived::{Attempt, LongLived, Offer, Shortcuts};
+use crate::quorums::Quorums;
 use entries::Entries;
 use heardof_core::Pid;
 use opener::Opener;
@@ -95,6 +96,7 @@ pub(crate) struct NextPhase {
 pub(crate) struct Pacing {
     pub(crate) settings: LongLived,
     me: Pid,
+    quorums: Quorums,
     trust: Vec<Trust>,
     /// For each process, the first round of the phase that it has claimed.
     claims: Vec<Option<u64>>,
@@ -134,6 +136,7 @@ impl Pacing {
         Pacing {
             settings,
             me,
+            quorums: Quorums::of_all(n),
             trust: vec![Trust::Alive; n],
             claims: vec![None; n],
             entries: Entries::new(n),
@@ -161,11 +164,23 @@ impl Pacing {
         self.settings.shortcuts != Shortcuts::None
     }
 
-    /// Whether each round tells the peers that get no message, so that they need not wait for one.
-    /// A log would pay for that with a sync in each of its local steps.
+    /// Whether round `k` of a phase tells the peers that get no message, so that they need not wait
+    /// for one. Among liars, the pacemaker ends the rounds.
     #[inline]
-    pub(crate) fn announces_silence(&self) -> bool {
-        self.has_shortcuts() && !self.settings.has_quorums
+    pub(crate) fn announces_silence(&self, k: u8) -> bool {
+        self.settings.announces_silence(k) && self.entries.faulty == 0
+    }
+
+    /// Whether a frame without a message may end round `k` of a phase.
+    #[inline]
+    pub(crate) fn may_end_early(&self, k: u8) -> bool {
+        self.has_shortcuts() || self.announces_silence(k)
+    }
+
+    /// The instance takes calls, and needs only a majority of the barrier's members.
+    pub(crate) fn serve_behind_barrier(&mut self, quorums: Quorums) {
+        self.settings.has_barrier = true;
+        self.quorums = quorums;
     }
 
     /// Decides how to spend the next phase.
@@ -289,11 +304,11 @@ impl Pacing {
             && self.suspects(coordinator)
     }
 
-    /// Whether some processes are suspected, but fewer than half. A process that suspects more is
+    /// Whether some processes are suspected, and a majority is not. A process that suspects more is
     /// probably cut off, and would spin.
     pub(crate) fn has_suspects(&self) -> bool {
-        let n = self.trust.len();
-        (1..n.div_ceil(2)).contains(&Pid::all(n).filter(|q| self.suspects(*q)).count())
+        Pid::all(self.trust.len()).any(|q| self.suspects(q))
+            && self.quorums.has_majority(|q| !self.suspects(q))
     }
 
     /// Whether `q` is probably down, or too slow to wait for.

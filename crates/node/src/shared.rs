@@ -6,6 +6,7 @@ use crate::clock::Pace;
 use crate::coordinators::Coordinators;
 use crate::early::Kept;
 use crate::evidence::Signing;
+use crate::ghosts::Ghosts;
 use crate::injected_bug::{Bug, injected};
 use crate::journal::Journal;
 use crate::large::Incoming;
@@ -64,7 +65,7 @@ pub(crate) struct Ending {
     pub(crate) before: Vec<(&'static str, Datum)>,
 }
 
-/// How a node treats the values inside messages.
+/// How a node treats the values inside messages and states.
 #[derive(Debug, Default)]
 pub(crate) struct Values {
     /// The result of [`validation::most_blobs`], once it was needed.
@@ -75,6 +76,8 @@ pub(crate) struct Values {
     pub(crate) screen: Option<Box<Screen>>,
     /// The calls of clients, if the algorithm is `Linearizable`.
     pub(crate) operations: Option<Box<Operations>>,
+    /// Empty unless the node [bounds](crate::Node::bound_ghosts) them.
+    pub(crate) ghosts: Ghosts,
 }
 
 impl Values {

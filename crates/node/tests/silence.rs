@@ -1,7 +1,7 @@
 //! Rounds in which live processes send nothing. For example, only the caller of `abd` speaks in the
 //! second round of a phase.
 
-use heardof::core::describe::describe;
+use heardof::core::describe::{Described, describe};
 use heardof::core::ir::Algorithm;
 use heardof::prelude::*;
 use heardof_algorithms::abd::{Abd, Operation};
@@ -151,4 +151,105 @@ fn a_later_broadcast_in_the_same_frame_is_no_sign_of_silence() {
     let phases = receiver.round(0).unwrap() / 2;
     assert!(phases > 10);
     assert_eq!(receiver.state(0).unwrap().received, phases);
+}
+
+/// A log in which only p0 speaks, without a `ready`.
+#[derive(State, Default)]
+#[requests(u8)]
+struct Scribe {
+    #[output]
+    log: Vec<u8>,
+}
+
+#[process]
+impl Process for Scribe {
+    type Input = ();
+    type Rounds = (Dictate,);
+    const TRANSFERABLE: bool = false;
+    fn init(_: (), _: &Context<(), u8>) -> Self {
+        Self::default()
+    }
+}
+
+struct Dictate;
+
+#[round]
+impl Round<Scribe> for Dictate {
+    type Message = Vec<u8>;
+    fn send(p: &Scribe, ctx: &Context<(), u8>) -> Outbox<Vec<u8>> {
+        if ctx.id() == Pid::new(0) { broadcast(p.log.clone()) } else { silent() }
+    }
+    fn update(p: &mut Scribe, mailbox: &Mailbox<Vec<u8>>, ctx: &Context<(), u8>) {
+        if ctx.id() == Pid::new(0) {
+            p.log.extend(ctx.request().copied());
+        } else if let Some(log) = mailbox.from(Pid::new(0)) {
+            p.log = log.clone();
+        }
+    }
+}
+
+#[spec]
+impl Scribe {
+    #[property]
+    fn prefix_agreement(s: &System<Self>) -> bool {
+        s.forall_pairs(|i, j| s[i].log.starts_with(&s[j].log) || s[j].log.starts_with(&s[i].log))
+    }
+}
+
+/// The second round waits for everybody without a deadline.
+#[derive(State, Default)]
+#[requests(u8)]
+struct Muster {
+    phases: u64,
+}
+
+#[process]
+impl Process for Muster {
+    type Input = ();
+    type Rounds = (Pause, Attend);
+    fn init(_: (), _: &Context<(), u8>) -> Self {
+        Self::default()
+    }
+}
+
+struct Pause;
+struct Attend;
+
+#[round]
+impl Round<Muster> for Pause {
+    type Message = ();
+    fn send(_: &Muster, _: &Context<(), u8>) -> Outbox<()> {
+        silent()
+    }
+    fn update(_: &mut Muster, _: &Mailbox<()>, _: &Context<(), u8>) {}
+}
+
+#[round]
+impl Round<Muster> for Attend {
+    type Message = ();
+    fn send(_: &Muster, _: &Context<(), u8>) -> Outbox<()> {
+        broadcast(())
+    }
+    fn update(p: &mut Muster, _: &Mailbox<()>, _: &Context<(), u8>) {
+        p.phases += 1;
+    }
+    fn ready(_: &Muster, mailbox: &Mailbox<()>, ctx: &Context<(), u8>) -> Progress {
+        if mailbox.len() == ctx.n() { Progress::GoAhead } else { Progress::Block }
+    }
+}
+
+#[spec]
+impl Muster {}
+
+#[test]
+fn neither_a_log_nor_a_blocking_algorithm_waits_for_silent_peers() {
+    fn check<P: Described<Input = (), Parameters = ()>>() {
+        let cluster = Cluster::<P>::new(&describe::<P>().unwrap(), 3, 3);
+        for counters in cluster.nodes.iter().map(Node::counters) {
+            assert!(counters.rounds > 10 && counters.rounds_by_deadline == 0, "{counters:?}");
+        }
+    }
+
+    check::<Scribe>();
+    check::<Muster>();
 }

@@ -46,6 +46,7 @@ pub struct Builder<P> {
     recording: Option<PathBuf>,
     queue_limit: usize,
     rotates: bool,
+    keeps_ghosts: bool,
     proof: Option<Vec<u8>>,
     allows_unproved: bool,
     urgency: Urgency,
@@ -74,6 +75,7 @@ impl<P: Described> Runtime<P> {
             recording: None,
             queue_limit: MAX_QUEUED,
             rotates: true,
+            keeps_ghosts: false,
             proof: None,
             allows_unproved: false,
             urgency: Urgency::None,
@@ -124,6 +126,13 @@ impl<P: Described> Builder<P> {
     /// the first start on.
     pub fn record(self, file: impl Into<PathBuf>) -> Self {
         Builder { recording: Some(file.into()), ..self }
+    }
+
+    /// Keeps all entries of the `#[ghost]` fields of a long-lived algorithm, for a program that reads
+    /// them. By default each of their collections keeps its last 64, unless the process
+    /// [records](Builder::record).
+    pub fn keep_ghost_state(self) -> Self {
+        Builder { keeps_ghosts: true, ..self }
     }
 
     /// Compares the algorithm with the file that `heardof prove FILE --record` has written:
@@ -270,7 +279,7 @@ impl<P: Described> Builder<P> {
     ) -> Result<Prepared<P, long_lived::Driver<P>, handle::LongLived>, Error> {
         let cluster = &self.cluster;
         let me = cluster.process(self.id).map_err(failed)?;
-        let parameters = cluster.parameters().map_err(failed)?;
+        let parameters: P::Parameters = cluster.parameters().map_err(failed)?;
         let typed = checked.typed.clone();
         checked.extensions.recording = self.recording.clone().map(|file| {
             let fingerprint = typed.source.fingerprint();
@@ -288,7 +297,10 @@ impl<P: Described> Builder<P> {
             }
             _ => None,
         };
-        let driver = long_lived::Driver::new(me, typed, parameters, input, random(), notary);
+        let barrier = cluster.barrier_members(&parameters.to_datum()).map_err(failed)?;
+        let keeps_ghosts = self.keeps_ghosts || self.recording.is_some();
+        let initial = long_lived::Initial { typed, parameters, input, barrier, keeps_ghosts };
+        let driver = long_lived::Driver::new(me, initial, random(), notary);
         let feed = driver.batcher.feed.clone();
         Ok(self.assemble(me, checked, random(), driver, feed))
     }

@@ -17,6 +17,7 @@ use heardof_core::value::{Value, decode_all, encoded};
 use heardof_core::{Datum, Pid, Process};
 use heardof_log::Error;
 use heardof_log::shared::panic_message;
+use heardof_node::ghosts::Ghosts;
 use heardof_node::operations::{Unserved, served_object};
 use heardof_node::proposer::{Progress, Proposal, Proposer, Retries, Shrunk};
 use heardof_node::{
@@ -96,10 +97,20 @@ enum Open {
     OfNotary(Offers),
 }
 
+/// What the instance starts with.
+pub(crate) struct Initial<P: Process> {
+    pub(crate) typed: Arc<Typed>,
+    pub(crate) parameters: P::Parameters,
+    pub(crate) input: P::Input,
+    /// The members of the round barrier.
+    pub(crate) barrier: Vec<Pid>,
+    pub(crate) keeps_ghosts: bool,
+}
+
 pub(crate) struct Driver<P: Process> {
     me: Pid,
-    /// The program, the parameters and the input, until the instance starts.
-    initial: Option<(Arc<Typed>, P::Parameters, P::Input)>,
+    /// `None` once the instance has started.
+    initial: Option<Initial<P>>,
     requests: VecDeque<(P::Request, Ticket<()>)>,
     /// It has had such a request. Nothing shows when the algorithm is done with one.
     has_plain_requests: bool,
@@ -122,15 +133,13 @@ pub(crate) struct Driver<P: Process> {
 impl<P: Process> Driver<P> {
     pub(crate) fn new(
         me: Pid,
-        typed: Arc<Typed>,
-        parameters: P::Parameters,
-        input: P::Input,
+        initial: Initial<P>,
         origin: u64,
         notary: Option<Notary>,
     ) -> Driver<P> {
         Driver {
             me,
-            initial: Some((typed, parameters, input)),
+            initial: Some(initial),
             requests: VecDeque::new(),
             has_plain_requests: false,
             callers: Callers::default(),
@@ -305,7 +314,8 @@ impl<P: Process> Work<P> for Driver<P> {
     type Job = Job<P>;
 
     fn begin(&mut self, node: &mut Node<P>) -> Result<(), Error> {
-        let Some((typed, parameters, input)) = self.initial.take() else { return Ok(()) };
+        let Some(initial) = self.initial.take() else { return Ok(()) };
+        let Initial { typed, parameters, input, barrier, keeps_ghosts } = initial;
         node.guard_stream(agreed_stream(&typed));
         if !typed
             .source
@@ -333,9 +343,13 @@ impl<P: Process> Work<P> for Driver<P> {
                 .map_err(|error| Error::Failed(error.to_string()))?;
         }
 
+        if !keeps_ghosts {
+            node.bound_ghosts(Ghosts::of(&typed, object.as_deref()));
+        }
+
         let Some(object) = object else { return Ok(()) };
         self.wrap = None;
-        node.serve_object(object, self.batcher.new_origin()).map_err(unserved)
+        node.serve_object(object, &barrier, self.batcher.new_origin()).map_err(unserved)
     }
 
     fn accept(&mut self, job: Job<P>, node: &mut Node<P>, now: u64) {

@@ -16,6 +16,7 @@
 //! | `releases` | certificates and a release, at the end of a run with single decisions |
 //! | `liar`, `forgery` | what a faulty member does to frames, and the batches that it invents |
 //! | `echo_log` | a log that tolerates such a member |
+//! | `served_register` | a register with clients, whose barrier has only its servers |
 
 mod availability;
 mod byzantine;
@@ -31,6 +32,7 @@ mod program;
 mod register;
 mod releases;
 mod resources;
+mod served_register;
 #[cfg(test)]
 mod tests;
 mod world;

@@ -35,6 +35,7 @@ impl Served {
 
 pub struct Caller<'a, R> {
     me: Pid,
+    n: usize,
     served: &'a Served,
     pool: &'a [R],
     chance: Chance,
@@ -58,6 +59,7 @@ impl<'a, R: Value> Caller<'a, R> {
         let max_open = 1 + chance.below(MAX_OPEN_CALLS) as usize;
         Caller {
             me: Pid::new(k),
+            n: plan.n,
             served,
             pool,
             chance,
@@ -74,7 +76,8 @@ impl<'a, R: Value> Caller<'a, R> {
         if node.operations().is_none() {
             // The calls of the last life stay open for ever. The replay reports a stuck method.
             self.open.clear();
-            _ = node.serve_object(self.served.object.clone(), self.chance.bits());
+            let members = Vec::from_iter(Pid::all(self.n));
+            _ = node.serve_object(self.served.object.clone(), &members, self.chance.bits());
         }
 
         let mut history = self.served.history.borrow_mut();

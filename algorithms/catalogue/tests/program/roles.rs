@@ -6,6 +6,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 const PUBLISH: &str = include_str!("../../../../testdata/modelling/roles.rs");
+const BACKUP_QUEUE: &str = include_str!("../../../../testdata/linearizable/backup_queue.rs");
 const WAL_FENCE_BUG: &str = include_str!("../../../../testdata/systems/wal_fence_bug.rs");
 
 fn project(name: &str, source: &str) -> PathBuf {
@@ -41,6 +42,33 @@ fn a_cluster_file_gives_each_process_a_known_role() {
         }
         fs::write(here.join("c.toml"), file).expect("the folder is writable");
         expect(&here, &format!("run {algorithm} --cluster c.toml --id 0"), 2, &message);
+    }
+}
+
+#[test]
+fn a_barrier_has_roles_of_processes_and_never_changes() {
+    let here = project("barrier", BACKUP_QUEUE);
+    fs::write(here.join("other.rs"), PUBLISH).expect("the folder is writable");
+    let addresses = heardof_net::reserve_addresses(3).expect("ports are free").leak();
+
+    for (algorithm, barrier, code, message) in [
+        ("p.rs", "'Server'", 2, r#""Backup" or "Client" or "Owner"; found "Server""#),
+        ("p.rs", "[]", 2, "found none"),
+        ("p.rs", "3", 2, "expected a role such as"),
+        ("other.rs", "'Owner'", 2, "is not `Linearizable`"),
+        ("p.rs", "['Owner', 'Backup']", 0, ""),
+        ("p.rs", "['Backup', 'Owner']", 0, ""),
+        ("p.rs", "'Owner'", 2, "or the barrier"),
+    ] {
+        let mut file = format!("cluster = 'queue'\nrecovery = 'disk'\nbarrier = {barrier}\n");
+        for (id, role) in ["Owner", "Backup", "Client"].into_iter().enumerate() {
+            let address = addresses[id];
+            file += &format!("[[process]]\nid = {id}\naddress = '{address}'\nrole = '{role}'\n");
+        }
+        fs::write(here.join("c.toml"), file).expect("the folder is writable");
+        let line =
+            format!("run {algorithm} --cluster c.toml --id 0 --storage data --time-limit 10ms");
+        expect(&here, &line, code, message);
     }
 }
 

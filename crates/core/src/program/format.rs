@@ -135,6 +135,49 @@ impl Format {
         }
     }
 
+    /// [`Value::heardof_shorten`] for one field of a struct.
+    pub(super) fn shorten_field(&self, value: &mut AnyValue, field: &str, count: usize) {
+        if let (Format::Struct(_, names, formats), Bare::Fields(values)) = (self, &mut value.bare)
+            && let Some(k) = names.iter().position(|name| *name == field)
+        {
+            formats[k].shorten(&mut Arc::make_mut(values)[k].bare, count);
+        }
+    }
+
+    fn shorten(&self, bare: &mut Bare, count: usize) {
+        fn keep_last<T: Clone>(entries: &mut Arc<[T]>, count: usize) {
+            if entries.len() > count {
+                *entries = entries[entries.len() - count..].into();
+            }
+        }
+        let all = |formats: &mut dyn Iterator<Item = &Format>, values: &mut Arc<[AnyValue]>| {
+            let parts = formats.zip(Arc::make_mut(values));
+            parts.for_each(|(format, value)| format.shorten(&mut value.bare, count));
+        };
+
+        match (self, bare) {
+            (Format::Option(inner), bare) => inner.shorten(bare, count),
+            (Format::Tuple(formats) | Format::Struct(_, _, formats), Bare::Fields(values)) => {
+                all(&mut formats.iter(), values)
+            }
+            (Format::Enum(_, variants), Bare::Variant(k, values)) => {
+                all(&mut variants[*k as usize].2.iter(), values)
+            }
+            (Format::Sequence(element, Some(_)), Bare::Fields(values)) => {
+                all(&mut std::iter::repeat(&**element), values)
+            }
+            (Format::Sequence(_, None), Bare::Fields(elements))
+            | (Format::Set(_), Bare::Set(elements)) => keep_last(elements, count),
+            (Format::Map(entry), Bare::Map(entries)) => {
+                keep_last(entries, count);
+                for (_, value) in Arc::make_mut(entries) {
+                    entry.1.shorten(&mut value.bare, count);
+                }
+            }
+            _ => {}
+        }
+    }
+
     /// Reads what [`encode`](Format::encode) wrote; never panics on other bytes.
     pub(super) fn decode(&self, input: &mut &[u8]) -> Result<AnyValue, DecodeError> {
         let all = |formats: &[Format], input: &mut &[u8]| {

@@ -219,6 +219,9 @@ impl State for TextProcess {
     fn heardof_output(&self, field: &str, skip: usize) -> Option<Datum> {
         program().output(&self.0, field, skip)
     }
+    fn heardof_shorten_ghost(&mut self, field: &str, count: usize) {
+        program().state.shorten_field(&mut self.0, field, count);
+    }
 }
 
 #[diagnostic::do_not_recommend]

@@ -8,7 +8,9 @@
 //! Example: in `if p.seen { p.x = 1; }` the new value of `x` depends on the ghost field `seen`, and
 //! `Self { x: 1, ..p.clone() }` does not.
 
-use super::{Constructor, Effects, Expr, Function, Lambda, Node, Pattern, Ty, Typed};
+use super::{
+    Builtin, Constructor, Effects, Expr, Function, Lambda, NewOp, Node, Pattern, Ty, Typed,
+};
 use heardof_lean::LeanCollect;
 use heardof_model::ir::local::RESTART;
 use heardof_model::ir::{Op, Pos};
@@ -66,13 +68,9 @@ pub fn leaks(typed: &Typed) -> Vec<Leak> {
     if !fields.iter().any(|field| field.ghost) {
         return vec![];
     }
-    let own = |k: usize| {
-        Value::of(Sources(
-            fields[k].ghost.then_some((k, Pos::default())).into_iter().lean_collect(),
-        ))
-    };
-    let state = Value::record((0..fields.len()).map(|k| (k, own(k))));
-    let (mut found, mut analysis) = (vec![], Analysis { typed, calls: BTreeMap::new() });
+    let state = Value::of_state(typed);
+    let mut analysis = Analysis::new(typed);
+    let mut found = vec![];
     let mut report = |sources: Sources, target: Target| {
         found.extend(sources.0.into_iter().map(|(k, at)| Leak {
             ghost: fields[k].name,
@@ -110,6 +108,49 @@ pub fn leaks(typed: &Typed) -> Vec<Leak> {
     found
 }
 
+/// The ghost fields that a process can change at will between two rounds: no message, no panic and
+/// no other kind of field depends on them. `is_needed` names further fields that must stay exact.
+pub fn inert_fields(typed: &Typed, is_needed: &dyn Fn(usize) -> bool) -> Vec<&'static str> {
+    let fields = &typed.source.fields;
+    let executed = || typed.round_functions().chain(&typed.halted);
+    if !fields.iter().any(|field| field.ghost) || executed().any(|it| it.body.is_err()) {
+        return vec![];
+    }
+
+    let state = Value::of_state(typed);
+    let mut analysis = Analysis::new(typed);
+    let mut needed = Sources::default();
+    let mut next = Value::default();
+    for function in executed() {
+        let (result, after) = analysis.method(function, &state);
+        needed = needed.union(&result.all());
+        next = next.join(&after);
+    }
+    needed = needed.union(&analysis.panics);
+
+    // A field is needed if a needed one depends on it.
+    let is_exact =
+        |k: usize, needed: &Sources| !fields[k].ghost || is_needed(k) || needed.0.contains_key(&k);
+    for _ in fields {
+        for k in 0..fields.len() {
+            if is_exact(k, &needed) {
+                needed = needed.union(&next.part(k).all());
+            }
+        }
+    }
+    (0..fields.len()).filter(|k| !is_exact(*k, &needed)).map(|k| fields[k].name).collect()
+}
+
+/// Whether the node itself panics for some operands. No count reaches the end of 64 bits.
+fn may_panic(e: &Expr) -> bool {
+    match &e.node {
+        Node::Op(Op::Add, ..) => !matches!(e.ty, Ty::Nat | Ty::Word("u64")),
+        Node::Op(Op::Sub | Op::Mul | Op::Div | Op::Rem, ..) | Node::Index(..) => true,
+        Node::Builtin(Builtin::Phase(_) | Builtin::Pid(_) | Builtin::New(NewOp::Repeat), _) => true,
+        _ => e.is_partial(),
+    }
+}
+
 /// Ghost fields by index, each with the first place that reads it; the default position until it is
 /// read.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -141,6 +182,13 @@ struct Value {
 impl Value {
     fn of(whole: Sources) -> Value {
         Value { whole, ..Value::default() }
+    }
+
+    /// Each ghost field depends on itself.
+    fn of_state(typed: &Typed) -> Value {
+        let ghosts = typed.source.fields.iter().enumerate().filter(|(_, field)| field.ghost);
+        let own = |k| Value::of(Sources([(k, Pos::default())].into_iter().lean_collect()));
+        Value::record(ghosts.map(|(k, _)| (k, own(k))))
     }
 
     fn record(parts: impl IntoIterator<Item = (usize, Value)>) -> Value {
@@ -194,9 +242,29 @@ struct Analysis<'a> {
     typed: &'a Typed,
     /// The results of helpers, by index and arguments.
     calls: BTreeMap<(usize, Vec<Value>), Value>,
+    /// What decides whether the functions so far panic.
+    panics: Sources,
 }
 
-impl Analysis<'_> {
+impl<'a> Analysis<'a> {
+    fn new(typed: &'a Typed) -> Self {
+        Analysis { typed, calls: BTreeMap::new(), panics: Sources::default() }
+    }
+
+    /// Whether `e` or a function that it calls can panic.
+    fn may_fail(&self, e: &Expr) -> bool {
+        let in_callee = |callee| {
+            let bodies = self.typed.reachable([self.typed.function(callee)]);
+            bodies.into_iter().any(|body| body.any(&may_panic))
+        };
+        e.effects().contains(Effects::NATIVE)
+            || e.any(&|e| may_panic(e) || matches!(e.node, Node::Call(it, _) if in_callee(it)))
+    }
+
+    fn note_panic(&mut self, cause: &Sources) {
+        self.panics = std::mem::take(&mut self.panics).union(cause);
+    }
+
     /// The result of a function whose first parameter is the state, and the state afterwards.
     fn method(&mut self, function: &Function, state: &Value) -> (Value, Value) {
         let (Ok(body), Some(receiver)) = (&function.body, function.params.first()) else {
@@ -219,6 +287,9 @@ impl Analysis<'_> {
             }
             Node::Call(callee, args) => {
                 let args = args.iter().map(|arg| self.eval(arg, variables, control)).collect();
+                if !control.0.is_empty() && self.may_fail(e) {
+                    self.note_panic(control);
+                }
                 self.call(callee.index, args, e.at)
             }
             Node::Builtin(op, args) => {
@@ -344,6 +415,13 @@ impl Analysis<'_> {
             };
             sources = sources.union(&value.all().read_at(e.at));
         }
+
+        // An iterator is lazy: what consumes it decides how often its closures run.
+        let iterates =
+            matches!(e.node, Node::Builtin(Builtin::Adapter(_) | Builtin::Consumer(_), _));
+        if may_panic(e) || iterates && !sources.0.is_empty() && self.may_fail(e) {
+            self.note_panic(&sources.clone().union(control));
+        }
         Value::of(sources)
     }
 
@@ -374,6 +452,8 @@ impl Analysis<'_> {
         let sources =
             args.iter().fold(Sources::default(), |sources, arg| sources.union(&arg.all()));
         let (Ok(body), false) = (&function.body, sources.0.is_empty()) else {
+            // Native code may panic for any argument.
+            self.note_panic(&sources);
             return Value::of(sources.read_at(at));
         };
         let key = (index, args);

@@ -29,6 +29,7 @@ pub fn implement(shape: &Shape, input: &DeriveInput) -> TokenStream {
     let (sort, to_datum, from_datum) = (sort(shape), to_datum(shape), from_datum(shape));
     let (visit, encode, decode) = (visit(shape), encode(shape), decode(shape));
     let (declare, members) = (declare(shape, input), members::declare(shape, input));
+    let shorten = shorten(shape);
     let value = shape.implement(
         &quote!(::heardof::__private::Value),
         &quote! {
@@ -46,6 +47,8 @@ pub fn implement(shape: &Shape, input: &DeriveInput) -> TokenStream {
             fn decode(
                 __input: &mut &[u8],
             ) -> ::heardof::__private::std::result::Result<Self, ::heardof::__private::DecodeError> { #decode }
+            #[inline]
+            fn heardof_shorten(&mut self, __count: usize) { #shorten }
         },
         vec![],
     );
@@ -125,6 +128,13 @@ fn visit(shape: &Shape) -> TokenStream {
         quote!({ #(#visit(#names, __f);)* })
     });
     quote!(__f(self); #parts)
+}
+
+fn shorten(shape: &Shape) -> TokenStream {
+    shape.arms(|_, v, names| {
+        let shorten = v.fields.iter().map(|f| part(&f.ty, "shorten_to"));
+        quote!({ #(#shorten(#names, __count);)* })
+    })
 }
 
 fn encode(shape: &Shape) -> TokenStream {

@@ -33,6 +33,10 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
         let suffix = part(ty, "suffix");
         quote!(#name => #suffix(&self.#ident, _skip),)
     });
+    let ghosts = fields.iter().filter(|f| f.ghost).map(|StateField { name, ident, ty, .. }| {
+        let shorten = part(ty, "shorten_to");
+        quote!(if _field == #name { #shorten(&mut self.#ident, _count) })
+    });
     let fields = fields.iter().map(|StateField { name, ty, output, ghost, .. }| {
         let sort = part(ty, "its_sort");
         quote!(::heardof::__private::Field { name: #name, sort: #sort(), output: #output, ghost: #ghost })
@@ -57,6 +61,8 @@ pub fn expand(tokens: TokenStream) -> TokenStream {
                     _ => ::heardof::__private::std::option::Option::None,
                 }
             }
+            #[inline]
+            fn heardof_shorten_ghost(&mut self, _field: &str, _count: usize) { #(#ghosts)* }
             fn heardof_stream(&self) -> ::heardof::__private::std::option::Option<&dyn ::heardof::__private::Sequence> {
                 ::heardof::__private::std::option::Option::None #(#sequences)*
             }

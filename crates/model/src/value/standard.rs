@@ -36,6 +36,10 @@ impl<T: Value> Value for Vec<T> {
     fn heardof_sequence(&self) -> Option<&dyn super::Sequence> {
         Some(self)
     }
+    fn heardof_shorten(&mut self, count: usize) {
+        self.drain(..self.len().saturating_sub(count));
+        self.shrink_to(4 * count);
+    }
 }
 
 impl<T: Value> super::Sequence for Vec<T> {
@@ -75,6 +79,9 @@ impl<T: Value, const N: usize> Value for [T; N] {
             .try_into()
             .map_err(|_| DecodeError::NotCanonical { of: "array" })
     }
+    fn heardof_shorten(&mut self, count: usize) {
+        self.iter_mut().for_each(|element| element.heardof_shorten(count));
+    }
 }
 
 impl<T: Value + Ord> Value for BTreeSet<T> {
@@ -100,6 +107,9 @@ impl<T: Value + Ord> Value for BTreeSet<T> {
     }
     fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> {
         Set::<T>::decode(input).map(|set| set.into_iter().collect())
+    }
+    fn heardof_shorten(&mut self, count: usize) {
+        (count..self.len()).for_each(|_| _ = self.pop_first());
     }
 }
 
@@ -132,6 +142,10 @@ impl<K: Value + Ord, V: Value> Value for BTreeMap<K, V> {
     }
     fn decode(input: &mut &[u8]) -> Result<Self, DecodeError> {
         Map::<K, V>::decode(input).map(|map| map.into_iter().collect())
+    }
+    fn heardof_shorten(&mut self, count: usize) {
+        (count..self.len()).for_each(|_| _ = self.pop_first());
+        self.values_mut().for_each(|value| value.heardof_shorten(count));
     }
 }
 

@@ -43,7 +43,7 @@ impl Edition {
         match stored {
             Some(stored) if stored.admits(own) => {
                 "algorithm setting: the number of processes, the parameters or the signing keys \
-                 have changed"
+                 have changed, or the barrier"
             }
             Some(_) => {
                 "algorithm: the types differ, or the code that a process executes, or a `ready` \

@@ -22,6 +22,7 @@ use heardof_core::spec::{Spec, Specified};
 use heardof_core::trace::{Header, Record};
 use heardof_core::value::encoded;
 use heardof_core::{Datum, Pid, Value};
+use heardof_node::ghosts::Ghosts;
 use heardof_node::operations::{CallEvent, Unserved, served_object};
 use heardof_node::proposer::{Progress, Proposal, Proposer, Retries};
 use heardof_node::storage::NODE_KEY;
@@ -171,6 +172,7 @@ pub fn run_long_lived<P: Specified>(
     crate::keys::equip(&mut node, cluster, me)?;
     let header =
         Header::of::<P>(options.fingerprint, &cluster.name, me, cluster.n(), &parameters, &input);
+    let members = cluster.barrier_members(&parameters.to_datum())?;
     let is_restart = entries.keys().any(|key| *key != NODE_KEY);
     host.trace = match &options.trace {
         None => None,
@@ -187,8 +189,11 @@ pub fn run_long_lived<P: Specified>(
         node.recover(key, &entry, &mut NoApp).map_err(NetError::Recover)?;
     }
     node.extend_history_from_stream();
+    if let Some(typed) = typed.as_ref().filter(|_| options.trace.is_none()) {
+        node.bound_ghosts(Ghosts::of(typed, object.as_deref()));
+    }
     if let Some(object) = object {
-        node.serve_object(object, crate::random_seed()).map_err(unserved)?;
+        node.serve_object(object, &members, crate::random_seed()).map_err(unserved)?;
     }
     let outputs = Outputs::new(node.state(INSTANCE).filter(|_| !is_restart));
     let outcome = Outcome::new(node.round(INSTANCE).filter(|_| is_restart));

@@ -13,7 +13,8 @@ pub struct Health {
     /// has to execute more than 64 rounds that it has missed; or a runtime lacks single decisions
     /// that a peer has. If f processes may lie, f + 1 must say so.
     pub is_behind: bool,
-    /// A majority responds, this process included. If f processes may lie: all but f.
+    /// A majority responds, this process included. If f processes may lie: all but f. If the
+    /// cluster names the roles of its barrier: a majority of those.
     pub has_majority: bool,
     /// The process waits for room on its disk.
     pub is_disk_full: bool,

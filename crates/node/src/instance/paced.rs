@@ -6,6 +6,7 @@ use super::calls::{Asks, Miss, Pools, Why};
 use super::life::Awaits;
 use super::{Instance, Turn};
 use crate::flow::Flow;
+use crate::ghosts::Ghosts;
 use crate::long_lived::{Attempt, Offer, Shortcuts};
 use crate::pacing::{NextPhase, OpenRound, Pacing, Pass, Wait};
 use crate::shared::{Doing, Shared};
@@ -100,7 +101,7 @@ impl<P: Process> Instance<P> {
         }
         let closes_term =
             usize::from(self.k) + 1 == P::Rounds::len() && pacing(turn.shared).has_opened_term();
-        let announces_silence = pacing(turn.shared).announces_silence();
+        let announces_silence = pacing(turn.shared).announces_silence(self.k);
         let asks = match pacing(turn.shared).pass {
             Pass::Rest => {
                 if pacing(turn.shared).is_asleep() {
@@ -302,9 +303,15 @@ impl<P: Process> Instance<P> {
 
     /// How long the round waits while `ready` does.
     pub(super) fn wait(&mut self, turn: &mut Turn<'_, P>) -> Wait {
-        let Some(paced) = turn.shared.pacing.as_mut().filter(|paced| paced.has_shortcuts()) else {
-            return Wait::Usual;
-        };
+        let Some(paced) = turn.shared.pacing.as_mut() else { return Wait::Usual };
+        if !paced.has_shortcuts() {
+            let (k, round) = (self.k, self.round);
+            let (paced, unheard) = self.unheard(turn.shared, turn.pools);
+            let is_complete = paced.announces_silence(k)
+                && unheard.iter().all(|q| paced.entries.has_finished(*q, round));
+            return if is_complete { Wait::Over } else { Wait::Usual };
+        }
+
         let flow = turn.shared.resources.as_ref().map(|resources| &resources.flow);
         let congested = flow.into_iter().flat_map(Flow::congested_peers);
         let fetching = turn.shared.send_queues.fetching_peers().chain(congested);
@@ -320,6 +327,7 @@ impl<P: Process> Instance<P> {
         let is_uploading = |q: &Pid| resources.iter().any(|all| all.flow.is_delayed(times, *q));
         let open = OpenRound {
             round: self.round,
+            k: self.k,
             phase: self.ctx.phase().number(),
             unheard,
             behind: self.rounds_behind(),
@@ -367,7 +375,13 @@ impl<P: Process> Instance<P> {
             let paced = pacing(shared);
             let growth = paced.stream.as_mut().map_or(0, |stream| stream.growth(&self.state));
             paced.end_phase(now, self.ctx.coordinator(), growth);
+            self.shorten_ghosts(&shared.values.ghosts);
         }
+    }
+
+    #[inline]
+    pub(crate) fn shorten_ghosts(&mut self, ghosts: &Ghosts) {
+        ghosts.shorten(&mut self.state);
     }
 
     /// Replaces the request.
@@ -410,7 +424,7 @@ impl<P: Process> Instance<P> {
         if self.rests() {
             self.wake(turn);
         } else if self.life.is_in_round()
-            && (pacing(turn.shared).has_shortcuts() || self.lead > self.round)
+            && (pacing(turn.shared).may_end_early(self.k) || self.lead > self.round)
         {
             let asked = self.ask(turn);
             self.run(turn, Some(asked));

@@ -5,6 +5,7 @@ use super::Node;
 use crate::admission::Admission;
 use crate::app::{App, NoApp};
 use crate::barrier::Barrier;
+use crate::ghosts::Ghosts;
 use crate::journal::Journal;
 use crate::large::{Incoming, Received, WINDOW};
 use crate::limits::MAX_LARGE_MESSAGE;
@@ -12,6 +13,7 @@ use crate::long_lived::{Attempt, LongLived, Offer};
 use crate::operations::{CallEvent, CallId, Operations, Unserved};
 use crate::output::Output;
 use crate::pacing::{Pacing, Stream};
+use crate::quorums::Quorums;
 use crate::signal::{FlowSignal, Fragment, Signal};
 use crate::storage::NODE_KEY;
 use crate::wire::{Section, SectionKind, Sections};
@@ -142,15 +144,38 @@ impl<P: Process> Node<P> {
     }
 
     /// Makes a long-lived instance take [calls](Node::operations) instead of offers. Call it once the
-    /// instance is proposed or recovered. `life` must differ between starts. **No stable API.**
+    /// instance is proposed or recovered. `life` must differ between starts. The `members` of the
+    /// barrier are sorted, and the same at every process and every start. **No stable API.**
     #[doc(hidden)]
-    pub fn serve_object(&mut self, object: Arc<Object>, life: u64) -> Result<(), Unserved> {
+    pub fn serve_object(
+        &mut self,
+        object: Arc<Object>,
+        members: &[Pid],
+        life: u64,
+    ) -> Result<(), Unserved> {
         let view = object.view(&|field| self.state(LONG_LIVED)?.heardof_output(field, 0));
-        let barrier = Barrier::new(self.shared.config.n, life);
+        let Config { me, n, .. } = self.shared.config;
+        let quorums = Quorums::of(members);
+        let barrier = Barrier::new(me, n, quorums.clone(), life);
         let operations = Operations::new(object, view.map_err(Unserved::Stuck)?, barrier);
         self.shared.values.operations = Some(Box::new(operations));
-        self.shared.pacing.iter_mut().for_each(|pacing| pacing.settings.has_barrier = true);
+
+        self.guard.iter_mut().for_each(|guard| guard.quorums = quorums.clone());
+        self.shared
+            .pacing
+            .iter_mut()
+            .for_each(|pacing| pacing.serve_behind_barrier(quorums.clone()));
         Ok(())
+    }
+
+    /// Bounds the [ghost fields](Ghosts) of a long-lived instance, now and after each phase. Call it
+    /// once the instance is proposed or recovered, unless it is recorded. **No stable API.**
+    #[doc(hidden)]
+    pub fn bound_ghosts(&mut self, ghosts: Ghosts) {
+        if let Some(place) = self.long_lived_place() {
+            self.instances.get_mut(place).shorten_ghosts(&ghosts);
+        }
+        self.shared.values.ghosts = ghosts;
     }
 
     /// The calls, if the node serves an object. **No stable API.**

@@ -34,7 +34,7 @@ impl Entries {
     /// Whether no further message of this round comes from `q`. A later message would not show that:
     /// within a frame, broadcasts precede the messages for one peer.
     #[inline]
-    pub(super) fn has_finished(&self, q: Pid, round: u64) -> bool {
+    pub(crate) fn has_finished(&self, q: Pid, round: u64) -> bool {
         self.silent[q.index()] >= Some(round)
     }
 

@@ -61,6 +61,8 @@ impl Deadline {
 /// A round whose `ready` waits.
 pub(crate) struct OpenRound<'a> {
     pub(crate) round: u64,
+    /// Its position in the phase.
+    pub(crate) k: u8,
     pub(crate) phase: usize,
     pub(crate) unheard: &'a [Pid],
     /// By how many rounds a peer is ahead.
@@ -151,11 +153,12 @@ impl Pacing {
     /// Decides how long a round waits. Call it whenever its mailbox has changed.
     pub(crate) fn wait(&mut self, now: u64, open: &OpenRound<'_>) -> Wait {
         let has_suspects = self.has_suspects();
+        let is_announced = self.announces_silence(open.k);
         let is_silent = |q: &Pid| {
-            self.announces_silence() && self.entries.has_finished(*q, open.round)
+            is_announced && self.entries.has_finished(*q, open.round)
                 || has_suspects && self.suspects(*q)
         };
-        if (has_suspects || self.announces_silence()) && open.unheard.iter().all(is_silent) {
+        if (has_suspects || is_announced) && open.unheard.iter().all(is_silent) {
             return Wait::Over;
         }
 

@@ -1,9 +1,10 @@
-//! A run in which clients [call](crate::Runtime::call) the register `abd` during a storm. For example,
+//! A run in which clients [call](crate::Runtime::call) a register during a storm. For example,
 //! a process is suspended while others write, and gets a read before it has heard of them.
 
 use super::faults::{self, RECOVERY_TIME};
 use super::program::Algorithm;
-use super::world::{Coverage, SECOND, World};
+use super::world::{Coverage, Crash, SECOND, World};
+use heardof_net::cluster::DEFAULT_ROUND_TIMEOUT;
 use heardof_sim::platform::Random;
 
 /// `abd` abandons an operation that misses a majority, as it may while a process catches up.
@@ -11,16 +12,20 @@ const ATTEMPTS: usize = 3;
 
 pub(super) fn run(seed: u64, traces: bool) -> Coverage {
     let mut random = Random::new(seed);
-    let n = random.pick(&[1, 2, 3, 3, 3, 3, 5]);
+    let servers = random.pick(&[1, 2, 3, 3, 3, 3, 5]);
+    let clients = random.pick(&[0, 0, 0, 1, 2, 4]);
+    let n = servers + clients;
+    let algorithm = if clients == 0 { Algorithm::Abd } else { Algorithm::ServedRegister(servers) };
     let size_divisor = random.pick(&[1 << 14, 1 << 12, 1 << 10]);
-    let mut world = World::new(random, Algorithm::Abd, n, size_divisor, traces);
+    let mut world = World::new(random, algorithm, n, size_divisor, traces);
 
     faults::storm(&mut world, suspend_sometimes);
     faults::calm(&mut world);
     for host in 0..n {
-        let is_answered = (0..ATTEMPTS).any(|_| reads(&mut world, host));
+        let is_answered = (0..ATTEMPTS).any(|_| read(&mut world, host).is_some());
         assert!(is_answered, "p{host} answers no call after the faults");
     }
+    serve_without_clients(&mut world, servers);
 
     assert_eq!(world.register.check(), Ok(()));
     world.coverage()
@@ -36,9 +41,33 @@ fn suspend_sometimes(world: &mut World) {
     }
 }
 
-fn reads(world: &mut World, host: usize) -> bool {
+/// Only a bare majority of the servers and the last host stay up.
+fn serve_without_clients(world: &mut World, servers: usize) {
+    let last = world.hosts.len() - 1;
+    let is_up = |host: usize| host == last || (servers.div_ceil(2) - 1..servers).contains(&host);
+    for host in (0..last).filter(|host| !is_up(*host)) {
+        world.crash(host, Crash::Kill, u64::MAX);
+        world.count(if host < servers { "absent servers" } else { "absent clients" });
+    }
+    world.run_for(10 * SECOND);
+
+    for host in (0..=last).filter(|host| is_up(*host)) {
+        assert!(
+            world.hosts[host].is_ready(),
+            "p{host} is not ready with a majority of the servers"
+        );
+
+        // The first calls may show who is missing.
+        let latency = (0..=ATTEMPTS).map(|_| read(world, host)).last().flatten();
+        let is_quick = latency.is_some_and(|it| u128::from(it) < DEFAULT_ROUND_TIMEOUT.as_nanos());
+        assert!(is_quick, "a call at p{host} waits for absent processes: {latency:?} ns");
+    }
+}
+
+/// Returns the time until the answer, if there is one.
+fn read(world: &mut World, host: usize) -> Option<u64> {
     let id = world.request(host, 0, 0, RECOVERY_TIME).expect("all have started");
     let has_ended = world.run_until(RECOVERY_TIME + SECOND, |world| !world.is_open(id));
     assert!(has_ended, "a call has no answer after its time-out");
-    world.latencies.contains_key(&id)
+    world.latencies.get(&id).copied()
 }

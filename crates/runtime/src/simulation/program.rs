@@ -4,12 +4,14 @@
 use super::echo_log::EchoLog;
 use super::forgery::{CLUSTER, Command, Forgery};
 use super::machine::Machine;
+use super::served_register::ServedRegister;
 use crate::builder::{Checked, Prepared};
 use crate::service::Work;
 use crate::{
     Batch, Builder, Cluster, Described, Error, Instances, Mode, Payload, Pending, Runtime,
     TransportKind, Validity,
 };
+use heardof::prelude::Linearizable;
 use heardof_algorithms::abd::Operation;
 use heardof_algorithms::{Abd, Hotstuff, LastVoting, Raft, StableLog, Tendermint};
 use heardof_core::{Pid, Process, Set};
@@ -52,6 +54,8 @@ pub(super) enum Algorithm {
     Raft,
     /// A register that takes calls.
     Abd,
+    /// The same on so many servers, which are the first hosts and form the barrier.
+    ServedRegister(usize),
     /// In the mode of instances.
     LastVoting,
     /// These tolerate a faulty member: a log, and two in the mode of instances.
@@ -124,6 +128,10 @@ impl Algorithm {
         matches!(self, Algorithm::StableLog | Algorithm::Raft | Algorithm::EchoLog)
     }
 
+    pub(super) fn is_register(self) -> bool {
+        matches!(self, Algorithm::Abd | Algorithm::ServedRegister(_))
+    }
+
     /// Forges the messages of the algorithm, unless they need signatures.
     pub(super) fn forger(self, n: usize, seed: u64) -> Option<Forger> {
         (self == Algorithm::EchoLog).then(|| Forger::new::<ByzantineLog>(n, seed))
@@ -144,7 +152,13 @@ impl Algorithm {
             Algorithm::Raft => {
                 launch_log::<Raft<Batch<Command>>>(machine, cluster, |_| None, |_| &[])
             }
-            Algorithm::Abd => launch_register(machine, cluster),
+            Algorithm::Abd => launch_register::<Abd>(machine, cluster),
+            Algorithm::ServedRegister(servers) => {
+                let role = |host| if host < servers { "Server" } else { "Client" };
+                let roles = format!("[{}]", Vec::from_iter((0..n).map(role)).join(", "));
+                let cluster = cluster.with_parameter("roles", &roles).with_barrier(["Server"]);
+                launch_register::<ServedRegister>(machine, cluster)
+            }
             Algorithm::LastVoting => {
                 let cluster =
                     cluster.with_parameter("first", "p0").with_parameter("shortcut", "false");
@@ -256,12 +270,15 @@ fn launch_log<P: Described<Input = (), Request = Batch<Command>>>(
     })
 }
 
-fn launch_register(machine: &Rc<Machine>, cluster: Cluster) -> Launched {
+fn launch_register<P>(machine: &Rc<Machine>, cluster: Cluster) -> Launched
+where
+    P: Described<Input = (), Request = Operation> + Linearizable<Answer = u64>,
+{
     let mut random = || machine.network.borrow_mut().random.number();
-    let builder = builder::<Abd>(machine, cluster);
-    let checked = checked::<Abd>(machine, || builder.check_long_lived());
+    let builder = builder::<P>(machine, cluster);
+    let checked = checked::<P>(machine, || builder.check_long_lived());
     let prepared = builder.prepare(checked, (), &mut random);
-    launch(machine, prepared, Arc::default(), |runtime: Runtime<Abd>| Box::new(runtime))
+    launch(machine, prepared, Arc::default(), |runtime: Runtime<P>| Box::new(runtime))
 }
 
 fn launch_instances<P: Described>(
@@ -390,7 +407,7 @@ impl<P: Process<Request = Batch<Command>>> Handle for Log<P> {
     }
 }
 
-impl Handle for Runtime<Abd> {
+impl<P: Linearizable<Request = Operation, Answer = u64>> Handle for Runtime<P> {
     fn request(&self, request: Request, timeout: Duration) -> Task<Result<u64, Error>> {
         Box::pin(self.with_timeout(timeout).call(request.operation()))
     }

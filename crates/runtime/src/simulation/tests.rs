@@ -62,7 +62,14 @@ fn no_acknowledged_command_is_lost_under_faults() {
 #[test]
 #[ignore = "slow"]
 fn calls_are_linearizable_under_faults() {
-    let events = ["cuts", "losses of power", "refusals", "suspensions", "unknown outcomes"];
+    let events = [
+        "absent clients",
+        "cuts",
+        "losses of power",
+        "refusals",
+        "suspensions",
+        "unknown outcomes",
+    ];
     all_pass("calls", &|seed| run_calls(seed, false), 0..by_tier(20, 1000), &events);
 }
 

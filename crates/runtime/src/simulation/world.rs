@@ -243,7 +243,7 @@ impl World {
         let handle = handle.as_ref()?;
 
         let request = self.oracle.send(*number, bytes, instance);
-        if self.algorithm == Algorithm::Abd {
+        if self.algorithm.is_register() {
             self.register.begin(request.id, request.operation());
         }
         let answer = handle.request(request, Duration::from_nanos(timeout));
@@ -400,12 +400,12 @@ impl World {
     fn take_answer(&mut self, host: usize, open: &mut Open) -> bool {
         let Some(answer) = poll(&mut open.answer) else { return false };
         self.trace(format_args!("p{host} answers request {}: {answer:?}", open.id));
-        if self.algorithm == Algorithm::Abd {
+        if self.algorithm.is_register() {
             self.register.end(open.id, &answer);
         }
 
         match answer {
-            Ok(_) if self.algorithm == Algorithm::Abd => {}
+            Ok(_) if self.algorithm.is_register() => {}
             Ok(index) if self.algorithm.is_log() => self.oracle.acknowledged(open.id, index),
             Ok(decision) => self.oracle.decided_as(host, open.id, decision),
             Err(error) => {
