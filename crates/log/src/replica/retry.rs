@@ -44,6 +44,10 @@ impl<S: StateMachine> Replica<S> {
         self.commands.are_misrouted |= self.commands.open > 0;
     }
 
+    pub(crate) fn delegate(&self) -> Option<Pid> {
+        self.commands.retry.delegate
+    }
+
     /// A slow or distant member has a `delegate`, and does not ask to lead. Under an algorithm, the
     /// delegate offers its commands, as does the relay of a spoke.
     pub(crate) fn follow_advice(&mut self, advice: &Advice, delegate: Option<Pid>) {

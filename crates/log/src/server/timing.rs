@@ -475,7 +475,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let votes = |q: &Pid| self.replica.membership.voters().contains(q);
         let quicker = peers.timely().filter(votes).find(|q| topology.may_lead(*q));
         // A very slow member is lost to all others, which can still take its commands.
-        let delegate = quicker.or_else(|| peers.timely().find(votes));
+        let candidates = || peers.timely().filter(votes);
+        // Each change of the delegate sends all open commands again.
+        let kept = candidates().find(|q| self.replica.delegate() == Some(*q));
+        let delegate = kept.or(quicker).or_else(|| candidates().next());
         let delegate = delegate.filter(|_| news.pace != Pace::Timely);
         self.replica.follow_advice(topology.advice(), delegate);
         if topology.take_absence(now) && self.replica.has_algorithm() {

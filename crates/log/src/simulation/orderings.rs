@@ -146,6 +146,13 @@ mod tests {
         run_ordered("slots", Kind::Resources, 692, false);
     }
 
+    /// After each of its syncs it reads a backlog of reports, which favour other delegates in turn.
+    #[test]
+    #[ignore = "slow"]
+    fn a_slow_member_keeps_its_delegate() {
+        run_ordered("stable_log", Kind::Resources, 260, false);
+    }
+
     /// Its requests for the log queue behind its own commands.
     #[test]
     #[ignore = "slow"]
