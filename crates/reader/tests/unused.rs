@@ -70,11 +70,24 @@ fn a_doubt_counts_when_a_name_leads_to_its_item() {
 fn a_hiding_function_is_found_in_any_file_of_the_crate() {
     let algorithm = text("", "p.w = p.w.clone().max(W { a: true });");
     let max = "pub fn max(self, _: Self) -> Self { self }";
+    let hiding = format!("impl crate::a::W {{ {max} }}");
+    let refused = Some("`crate::a::W::max`");
+    let in_macro = |body: &str| format!("macro_rules! m {{ ($t:tt) => {{ {body} }} }}");
     for (root, other, error) in [
-        ("mod a; mod http;", format!("impl crate::a::W {{ {max} }}"), Some("`crate::a::W::max`")),
+        ("mod a; mod http;", hiding.clone(), refused),
         ("mod a; mod http;", format!("struct Limit; impl Limit {{ {max} }}"), None),
         ("mod a; mod http;", format!("impl crate::a::W {{ {} }}", max.replace("max", "min")), None),
-        ("mod a;", format!("impl crate::a::W {{ {max} }}"), None),
+        ("mod a;", hiding.clone(), None),
+        ("mod a; #[cfg_attr(unix, path = \"http.rs\")] mod sys;", hiding.clone(), refused),
+        ("mod a; cfg_if::cfg_if! { if #[cfg(unix)] { mod http; } }", hiding.clone(), refused),
+        ("mod a; include!(\"http.rs\");", hiding.clone(), refused),
+        ("mod a; mod http;", format!("wrap!({hiding});"), refused),
+        ("mod a; mod http;", hiding.replace("W {", "W where for<'a> &'a u8: Copy {"), refused),
+        ("mod a; mod http;", "impl crate::a::W { pick!(max); }".into(), refused),
+        ("mod a; mod http;", "impl crate::a::W { pick!(first); }".into(), None),
+        ("mod a; mod http;", in_macro(max) + "impl crate::a::W { m!(u8); }", refused),
+        ("mod a; mod http;", in_macro("impl crate::a::W { fn $t() {} }") + "m!(max);", refused),
+        ("mod a; mod http;", in_macro(&format!("struct $t; impl $t {{ {max} }}")), None),
     ] {
         expect(
             &[("/src/a.rs", &algorithm), ("/src/main.rs", root), ("/src/http.rs", &other)],

@@ -91,7 +91,7 @@ impl World<'_> {
                      {}, which the tools do not read",
                     file.display()
                 );
-                let help = "give that function another name, or move it beside its type";
+                let help = "give that function another name";
                 self.report_at(file::at(1, 1, message, help));
             }
         }

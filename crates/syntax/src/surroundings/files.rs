@@ -86,26 +86,44 @@ fn tree(root: PathBuf, load: Load<'_>) -> BTreeMap<PathBuf, String> {
         // Most files declare none, and tokens are expensive in a macro.
         let is_declaration =
             |statement: &str| statement.split_whitespace().nth_back(1) == Some("mod");
-        if text.split(';').any(is_declaration) {
-            let module = tokens::of_text(&text);
-            declared(&module, &directory_of(&file), &file.with_file_name(""), &mut pending);
+        if text.split(';').any(is_declaration) || text.contains("include!") {
+            let base = file.with_file_name("");
+            // A file that `#[path]` names has its modules beside it.
+            for directory in [directory_of(&file), base.clone()] {
+                declared(&tokens::of_text(&text), &directory, &base, &mut pending);
+            }
         }
         texts.insert(file, text);
     }
     texts
 }
 
-/// Adds the files that the `mod` items may mean. `#[path]` is relative to `base`.
-fn declared(module: &[Token], directory: &Path, base: &Path, files: &mut Vec<PathBuf>) {
-    for item in items(module).into_iter().filter(|item| item.keyword() == "mod") {
-        let given = given_path(item).map(|path| base.join(path));
-        match (item.body(), given) {
-            (Some(body), given) => {
-                let inner = given.unwrap_or_else(|| directory.join(item.name()));
-                declared(body, &inner, &inner, files);
+/// Adds the files that the tokens may mean, under any condition and in any macro: by `mod`, by
+/// `path = ".."` or by `include!`. The last two are relative to `base` or to `directory`.
+fn declared(tokens: &[Token], directory: &Path, base: &Path, files: &mut Vec<PathBuf>) {
+    for (position, token) in tokens.iter().enumerate() {
+        let before = |distance| position.checked_sub(distance).map_or("", |k| tokens[k].word());
+        let given = |literal: &Token| {
+            let path = literal.word().trim_start_matches(['r', '#']).trim_matches(['"', '#']);
+            [base.join(path), directory.join(path)]
+        };
+
+        match (before(2), before(1), token) {
+            ("mod", name, Token::Word(end)) if end == ";" => {
+                files.extend(files_of(&directory.join(name)));
             }
-            (None, Some(file)) => files.push(file),
-            (None, None) => files.extend(files_of(&directory.join(item.name()))),
+            ("mod", name, Token::Group(_, body)) => {
+                let item = items(&tokens[..=position]).pop();
+                let given = item.and_then(given_path).map(|path| base.join(path));
+                let inner = given.unwrap_or_else(|| directory.join(name));
+                declared(body, &inner, base, files);
+            }
+            ("path", "=", literal) => files.extend(given(literal)),
+            ("include", "!", Token::Group(_, inner)) => files.extend(inner.iter().flat_map(given)),
+            (.., Token::Group(_, inner) | Token::Attribute(inner)) => {
+                declared(inner, directory, base, files);
+            }
+            _ => {}
         }
     }
 }

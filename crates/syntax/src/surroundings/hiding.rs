@@ -3,8 +3,10 @@
 //! `Mark` calls `Ord::max`.
 
 use super::files::{self, Load};
-use super::tokens::{self, Item, Token, items};
+use super::tokens::{self, Token, items};
 use crate::lower::builtins::ERASED;
+use std::cell::LazyCell;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// What `Ord`, `Clone` and `Default` add to [`ERASED`].
@@ -26,13 +28,16 @@ pub struct Hiding {
 
 /// All of them in the crate that contains `file`.
 pub fn in_crate(file: &Path, load: Load<'_>) -> Vec<Hiding> {
+    let texts = files::of_crate(file, load);
+    let in_macros = LazyCell::new(|| {
+        let mut names = BTreeSet::new();
+        texts.values().for_each(|text| add_macro_names(&tokens::of_text(text), &mut names));
+        names
+    });
+
     let mut found = vec![];
-    for (file, text) in files::of_crate(file, load) {
-        let words = text.split(|c: char| !c.is_alphanumeric() && c != '_');
-        let words = Vec::from_iter(words.filter(|word| !["", "r"].contains(word)));
-        if words.windows(2).any(|pair| pair[0] == "fn" && hides(pair[1])) {
-            add(&tokens::of_text(&text), &file, &mut found);
-        }
+    for (file, text) in texts.iter().filter(|(_, text)| has_ordinary_impl(text)) {
+        add(&tokens::of_text(text), file, &|| &in_macros, &mut found);
     }
     found
 }
@@ -41,27 +46,68 @@ fn hides(name: &str) -> bool {
     OF_TRAITS.contains(&name) || ERASED.contains(&name)
 }
 
-fn add(scope: &[Token], file: &Path, found: &mut Vec<Hiding>) {
-    let all = items(scope);
-    for item in &all {
-        let inner = item.tokens.iter().filter_map(Token::in_braces);
-        inner.for_each(|block| add(block, file, found));
+/// False only if every `impl` is evidently for a trait or of the language. Tokens are expensive in a
+/// macro.
+fn has_ordinary_impl(text: &str) -> bool {
+    text.match_indices("impl").any(|(at, _)| {
+        let head = text[at..].split(['{', ';', '/']).next().unwrap_or_default();
+        let is_for_trait = head.contains(" for ") && !head.contains("for <");
+        let is_word = !text[at + "impl".len()..].starts_with(char::is_alphanumeric);
+        is_word && !is_for_trait && !text[..at].trim_end().ends_with("\n#[pure]")
+    })
+}
 
-        let is_inherent = item.keyword() == "impl" && !item.head().contains(&"for");
+/// The hiding names that the calls and definitions of macros contain, other than in a path or a call
+/// of a method.
+fn add_macro_names(scope: &[Token], names: &mut BTreeSet<String>) {
+    for (position, token) in scope.iter().enumerate() {
+        let Token::Group(_, inner) = token else { continue };
+        let mut before = scope[..position].iter().rev().take(2);
+        if !before.any(|token| token.word() == "!") {
+            add_macro_names(inner, names);
+            continue;
+        }
+
+        let words = tokens::words([token]);
+        let own = words.windows(2).filter(|pair| ![".", ":"].contains(&pair[0]) && hides(pair[1]));
+        names.extend(own.map(|pair| pair[1].to_string()));
+    }
+}
+
+fn add<'a>(
+    scope: &[Token],
+    file: &Path,
+    in_macros: &dyn Fn() -> &'a BTreeSet<String>,
+    found: &mut Vec<Hiding>,
+) {
+    let all = items(scope);
+    for token in all.iter().flat_map(|item| item.all_tokens()) {
+        if let Token::Group(_, inner) = token {
+            add(inner, file, in_macros, found);
+        }
+    }
+
+    for item in &all {
         let declaration = item.owner_among(&all);
-        if !is_inherent || item.is_marked() || declaration.is_some_and(|it| !it.is_marked()) {
+        if !item.is_inherent() || item.is_marked() || declaration.is_some_and(|it| !it.is_marked())
+        {
             continue;
         }
 
         let members = items(item.body().unwrap_or_default());
-        let functions = members.into_iter().filter(|member| member.keyword() == "fn");
-        for name in functions.map(Item::name).filter(|name| hides(name)) {
-            found.push(Hiding {
-                file: file.into(),
-                owner: item.owner().concat(),
-                name: name.into(),
-                is_beside_type: declaration.is_some(),
-            });
+        let functions = members.iter().filter(|member| member.keyword() == "fn");
+        let mut names = BTreeSet::from_iter(functions.map(|function| function.name()));
+        // A macro may write a function of any name that it knows.
+        let is_written = |token: &Token| ["!", "$"].contains(&token.word());
+        if item.body().unwrap_or_default().iter().any(is_written) {
+            names.extend(in_macros().iter().map(String::as_str));
         }
+
+        found.extend(names.into_iter().filter(|name| hides(name)).map(|name| Hiding {
+            file: file.into(),
+            owner: item.owner().concat(),
+            name: name.into(),
+            is_beside_type: declaration.is_some(),
+        }));
     }
 }

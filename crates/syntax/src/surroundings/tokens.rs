@@ -146,10 +146,20 @@ impl<'a> Item<'a> {
     }
 
     pub(super) fn attributes(self) -> impl Iterator<Item = Vec<&'a str>> {
-        self.prefix.iter().chain(self.tokens).filter_map(|token| match token {
+        self.all_tokens().filter_map(|token| match token {
             Token::Attribute(inner) => Some(words(inner)),
             _ => None,
         })
+    }
+
+    pub(super) fn all_tokens(self) -> impl Iterator<Item = &'a Token> {
+        self.prefix.iter().chain(self.tokens)
+    }
+
+    /// Whether it is an `impl` without a trait. `for<'a>` belongs to a bound.
+    pub(super) fn is_inherent(self) -> bool {
+        let names_trait = |pair: &[&str]| pair[0] == "for" && pair[1] != "<";
+        self.keyword() == "impl" && !self.head().windows(2).any(names_trait)
     }
 
     /// Whether it has an attribute of the language.
@@ -197,9 +207,12 @@ impl<'a> Item<'a> {
 
         // A type parameter may have the name of an item.
         let head = self.head();
-        let is_parameter = head.iter().filter(|word| owner.contains(word)).count() > 1;
-        let is_owner =
-            |it: &Item<'_>| ["struct", "enum"].contains(&it.keyword()) && owner == [it.name()];
+        let is_parameter = head.iter().filter(|word| owner.last() == Some(word)).count() > 1;
+        let is_owner = |it: &Item<'_>| {
+            // In a macro the name may be a variable.
+            let name = it.after_keyword().take(if it.name() == "$" { 2 } else { 1 });
+            ["struct", "enum"].contains(&it.keyword()) && name.eq(owner.iter().copied())
+        };
         scope.iter().copied().find(is_owner).filter(|_| !is_parameter)
     }
 }
