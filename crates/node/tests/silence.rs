@@ -15,6 +15,8 @@ const ROUNDS_PER_PHASE: u64 = 3;
 struct Cluster<P: Process> {
     nodes: Vec<Node<P>>,
     now: u64,
+    /// The sender and the receiver of frames that are lost.
+    cut: Option<[usize; 2]>,
 }
 
 impl<P: Process<Input = (), Parameters = ()>> Cluster<P> {
@@ -28,7 +30,7 @@ impl<P: Process<Input = (), Parameters = ()>> Cluster<P> {
             node
         };
 
-        let mut cluster = Cluster { nodes: (0..running).map(start).collect(), now: 0 };
+        let mut cluster = Cluster { nodes: (0..running).map(start).collect(), now: 0, cut: None };
         cluster.run_for(10 * LONGEST_REST * TIMEOUT);
         cluster
     }
@@ -40,7 +42,8 @@ impl<P: Process<Input = (), Parameters = ()>> Cluster<P> {
         for from in 0..self.nodes.len() {
             while let Some(to) = self.nodes[from].poll_transmit(&mut frame) {
                 has_any = true;
-                if let Some(node) = self.nodes.get_mut(to.index()) {
+                let is_lost = self.cut == Some([from, to.index()]);
+                if let Some(node) = self.nodes.get_mut(to.index()).filter(|_| !is_lost) {
                     node.handle_frame(self.now, Pid::new(from), &frame, &mut NoApp);
                 }
             }
@@ -85,6 +88,22 @@ fn no_round_waits_for_a_live_peer_that_has_nothing_to_send() {
             assert!(cluster.writes_at_once(caller, value), "{running} of {n}: write {value}");
         }
     }
+}
+
+#[test]
+fn a_process_that_only_follows_its_peers_soon_suspects_a_dead_one() {
+    let mut cluster = Cluster::of_abd(3, 3);
+    cluster.cut = Some([2, 0]);
+    cluster.writes_at_once(0, 1);
+    cluster.run_for(4 * TIMEOUT);
+
+    // Now p0 suspects p2, and p1 does not.
+    cluster.nodes.pop();
+    for value in 2..4 {
+        cluster.writes_at_once(0, value);
+        cluster.run_for(2 * TIMEOUT);
+    }
+    assert!(cluster.writes_at_once(0, 4));
 }
 
 #[test]

@@ -58,7 +58,7 @@ fn a_barrier_has_roles_of_processes_and_never_changes() {
         ("other.rs", "'Owner'", 2, "is not `Linearizable`"),
         ("p.rs", "['Owner', 'Backup']", 0, ""),
         ("p.rs", "['Backup', 'Owner']", 0, ""),
-        ("p.rs", "'Owner'", 2, "or the barrier"),
+        ("p.rs", "'Owner'", 2, "the barrier or the signing keys"),
     ] {
         let mut file = format!("cluster = 'queue'\nrecovery = 'disk'\nbarrier = {barrier}\n");
         for (id, role) in ["Owner", "Backup", "Client"].into_iter().enumerate() {

@@ -42,8 +42,8 @@ impl Edition {
     pub(crate) fn explain(stored: Option<&Edition>, own: &Edition) -> &'static str {
         match stored {
             Some(stored) if stored.admits(own) => {
-                "algorithm setting: the number of processes, the parameters or the signing keys \
-                 have changed, or the barrier"
+                "algorithm setting: the number of processes, the parameters, the barrier or the \
+                 signing keys have changed"
             }
             Some(_) => {
                 "algorithm: the types differ, or the code that a process executes, or a `ready` \

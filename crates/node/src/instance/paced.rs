@@ -364,10 +364,17 @@ impl<P: Process> Instance<P> {
                 pacing(shared).offer = Offer::Read { round: self.round };
             }
         }
-        if why == Why::Deadline && pacing(shared).has_shortcuts() {
+        // A process that follows its peers after each grace period reaches no deadline. By then
+        // every live peer has announced the round.
+        let had_grace = why == Why::CatchUp && self.rounds_behind() == 1;
+        let is_overdue =
+            why == Why::Deadline || had_grace && pacing(shared).announces_silence(self.k);
+        if is_overdue && pacing(shared).has_shortcuts() {
             for q in shared.unheard.clone() {
-                pacing(shared).missed(q);
-                shared.signal(q, self.id, self.round, Signal::Probe);
+                if !had_grace || !pacing(shared).entries.has_finished(q, self.round) {
+                    pacing(shared).missed(q);
+                    shared.signal(q, self.id, self.round, Signal::Probe);
+                }
             }
         }
 

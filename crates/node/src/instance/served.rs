@@ -17,12 +17,15 @@ impl<P: Process> Instance<P> {
         shared.signal(to, self.id, frontier, Signal::Frontier(signal));
     }
 
-    /// Before `send`. The report travels with the messages, so an answer rarely waits for it.
+    /// Before `send`. The report travels with the last messages of a phase, so an answer needs no
+    /// question. In other rounds it would cost a silent process a sync.
     #[cold]
     pub(super) fn enter_served(&mut self, shared: &mut Shared) {
         let call = shared.values.operations.as_mut().and_then(|all| all.enter_round(self.round));
         self.ctx.ask(call.and_then(P::Request::from_datum));
-        shared.others().for_each(|q| self.report_frontier(shared, q, FrontierSignal::Entered));
+        if usize::from(self.k) + 1 == P::Rounds::len() {
+            shared.others().for_each(|q| self.report_frontier(shared, q, FrontierSignal::Entered));
+        }
     }
 
     /// After `update`, and before the journal has the round. `None`: the instance has stopped.

@@ -207,8 +207,10 @@ impl<P: Process> Node<P> {
             false
         });
 
-        let has_events = self.operations().is_some_and(|operations| operations.has_events());
-        (has_events && self.request_sync()) || has_acted
+        // Between phases, all sync while the caller does, and the next question finds them ready.
+        let rests = self.rests();
+        let is_due = self.operations().is_some_and(|operations| rests || operations.has_events());
+        (is_due && self.request_sync()) || has_acted
     }
 
     /// Tells the peers of an instance that this process has proposed. Its first round may send them
