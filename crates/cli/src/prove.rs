@@ -558,6 +558,7 @@ fn print_report(
     if judgement.runs.is_none()
         && judgement.conditions.iter().any(|judged| !judged.is_proved())
         && !inferred.is_some_and(Inferred::reads_sent_fields)
+        && stored::advice(entry).is_none()
         && let Some(advice) = adversary::history_advice(entry)
     {
         println!("{advice}");

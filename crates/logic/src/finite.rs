@@ -6,7 +6,7 @@
 //! which knows nothing of the expansion. **Only a validated model is ever reported.**
 //!
 //! Where there are collections ([`crate::keys`]), short ones are tried first, and those of the
-//! state are finite.
+//! state are finite. Relations with many arguments get only a few rows (`sparse`).
 //!
 //! Elements of opaque sorts are interchangeable, so of models that differ by a permutation of them
 //! only one is searched (`expand`).
@@ -29,6 +29,7 @@ mod expand;
 mod extract;
 mod model;
 mod show;
+mod sparse;
 #[cfg(test)]
 mod tests;
 mod tight;
@@ -45,6 +46,7 @@ use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use expand::{Expander, Scope, Short};
 use heardof_lean::{LeanCollect, LeanSort};
+use sparse::Sparse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::Range;
@@ -133,10 +135,11 @@ pub fn search(
 ) -> Result<Outcome, SolverError> {
     let mut failures = Vec::new();
     let mut too_large: Vec<Scope> = vec![];
-    for scope in universes(terms, formulas, sizes) {
+    let question = Question::new(terms, formulas);
+    for scope in question.universes(sizes) {
         let outcome = match too_large.iter().any(|smaller| scope.includes(smaller)) {
             true => Err(Obstacle::TooLarge),
-            false => attempt(solver, terms, formulas, &scope),
+            false => question.attempt(solver, &scope),
         };
         too_large.extend((outcome == Err(Obstacle::TooLarge)).then(|| scope.clone()));
 
@@ -167,18 +170,14 @@ pub fn resume(
     wanted: &mut Range<usize>,
 ) -> Result<Option<Box<Model>>, SolverError> {
     let meter = solver.effort().meter();
-    for (k, scope) in universes(terms, formulas, sizes)
-        .into_iter()
-        .enumerate()
-        .take(wanted.end)
-        .skip(wanted.start)
-    {
+    let question = Question::new(terms, formulas);
+    let universes = question.universes(sizes).into_iter().enumerate();
+    for (k, scope) in universes.take(wanted.end).skip(wanted.start) {
         if meter.exceeds(budget) {
             break;
         }
         solver.set_limit(meter.left(budget));
-        let outcome = attempt(solver, terms, formulas, &scope);
-        match outcome {
+        match question.attempt(solver, &scope) {
             Ok(Some(model)) => return Ok(Some(Box::new(model))),
             Err(Obstacle::Solver(error)) if !matches!(error, SolverError::Refused { .. }) => {
                 return Err(error);
@@ -190,17 +189,48 @@ pub fn resume(
     Ok(None)
 }
 
-/// The universes of all sizes, in the order in which they are tried: the shortest collections
-/// first, then the fewest processes.
-fn universes(terms: &Terms, formulas: &[Term], sizes: &Sizes) -> Vec<Scope> {
-    let mut all: Vec<Scope> =
-        (sizes.from.max(1)..=sizes.to).flat_map(|n| scopes(terms, formulas, n)).collect();
-    all.lean_sort_by_key(|scope| scope.short.as_ref().map_or(i64::MAX, |short| short.longest));
-    all
+/// The formulas whose model is wanted, and the simpler ones that the solver gets in their place.
+struct Question<'a> {
+    terms: &'a Terms,
+    formulas: &'a [Term],
+    sparse: Option<Sparse>,
 }
 
-/// One question: a model of this size, judged.
-fn attempt(
+impl<'a> Question<'a> {
+    fn new(terms: &'a Terms, formulas: &'a [Term]) -> Question<'a> {
+        Question { terms, formulas, sparse: Sparse::of(terms, formulas) }
+    }
+
+    fn asked(&self) -> (&Terms, &[Term]) {
+        self.sparse.as_ref().map_or((self.terms, self.formulas), Sparse::question)
+    }
+
+    /// The universes of all sizes, in the order in which they are tried: the shortest collections
+    /// first, then the fewest processes.
+    fn universes(&self, sizes: &Sizes) -> Vec<Scope> {
+        let (terms, formulas) = self.asked();
+        let mut all: Vec<Scope> =
+            (sizes.from.max(1)..=sizes.to).flat_map(|n| scopes(terms, formulas, n)).collect();
+        all.lean_sort_by_key(|scope| scope.short.as_ref().map_or(i64::MAX, |short| short.longest));
+        all
+    }
+
+    /// A validated model of this size.
+    fn attempt(&self, solver: &mut Solver, scope: &Scope) -> Result<Option<Model>, Obstacle> {
+        let (terms, formulas) = self.asked();
+        let Some(mut model) = solve(solver, terms, formulas, scope)? else { return Ok(None) };
+        if let Some(sparse) = &self.sparse {
+            let unlisted = || Obstacle::Rejected("the rows of a relation cannot be listed".into());
+            model = sparse.restore(model).ok_or_else(unlisted)?;
+        }
+
+        validate(self.terms, &model, self.formulas)?;
+        Ok(Some(model))
+    }
+}
+
+/// What the solver takes for a model of this size.
+fn solve(
     solver: &mut Solver,
     terms: &Terms,
     formulas: &[Term],
@@ -224,9 +254,12 @@ fn attempt(
     solver.push();
     let model = extract::ask(solver, terms, &mut expander, scope, &expanded);
     solver.pop();
-    let Some(model) = model? else { return Ok(None) };
+    model
+}
+
+fn validate(terms: &Terms, model: &Model, formulas: &[Term]) -> Result<(), Obstacle> {
     for &formula in formulas {
-        match evaluate::holds(terms, &model, formula) {
+        match evaluate::holds(terms, model, formula) {
             Ok(true) => {}
             Ok(false) => {
                 return Err(Obstacle::Rejected(format!(
@@ -237,7 +270,7 @@ fn attempt(
             Err(why) => return Err(Obstacle::Rejected(why.to_string())),
         }
     }
-    Ok(Some(model))
+    Ok(())
 }
 
 fn shorten(text: &str) -> String {

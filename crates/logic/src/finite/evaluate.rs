@@ -10,6 +10,7 @@
 
 mod guards;
 mod range;
+mod rows;
 mod support;
 
 use super::conversion::converted;
@@ -21,6 +22,9 @@ use std::fmt;
 
 /// How many terms may be looked at, repetitions counted.
 pub const MOST_STEPS: u64 = 40_000_000;
+
+/// With this many numbers in a body, it pays to find out which of them matter.
+const WIDE_BODY: usize = 3;
 
 /// Why a formula could not be evaluated.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -247,12 +251,33 @@ impl<'a> Evaluation<'a> {
     /// Whether no choice of the variables gives the body the truth value `breaks`.
     fn try_all(&mut self, vars: &[Var], body: Term, breaks: bool) -> Result<bool, Obstacle> {
         let Some((&var, rest)) = vars.split_first() else { return Ok(self.truth(body)? != breaks) };
-        for candidate in self.choices(var, rest, body)? {
+        for candidate in self.deciding(var, rest, body, breaks)? {
             if !self.with(var, &candidate, |evaluation| evaluation.try_all(rest, body, breaks))? {
                 return Ok(false);
             }
         }
         Ok(true)
+    }
+    /// Those of the [choices](Evaluation::choices) that may give the body this truth value.
+    pub(super) fn deciding(
+        &mut self,
+        var: Var,
+        rest: &[Var],
+        body: Term,
+        value: bool,
+    ) -> Result<Vec<Element>, Obstacle> {
+        let is_number = |var: &&Var| self.terms.variable_sort(**var).is_number();
+        let is_wide = self.terms.free(body).iter().filter(is_number).count() >= WIDE_BODY;
+        if !is_wide || !is_number(&&var) {
+            return self.choices(var, rest, body);
+        }
+
+        let Some(possible) = self.possible(var, body, value)? else {
+            return self.choices(var, rest, body);
+        };
+        // The range of other variables relies on the bounds of this one.
+        let (low, high) = self.range.guarded(var).unwrap_or((i64::MIN, i64::MAX));
+        Ok(possible.range(low..=high).copied().map(Element::Number).collect())
     }
     /// The values that a variable is tried with, the variables `rest` and `body` standing below it.
     pub(super) fn choices(

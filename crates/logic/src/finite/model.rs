@@ -18,7 +18,11 @@ pub enum Element {
     Elsewhere,
 }
 
-/// Values by arguments. Every combination of arguments has one.
+/// The fewest arguments of a [`Table`] that leaves entries out.
+pub(super) const SPARSE_ARITY: usize = 4;
+
+/// Values by arguments. Every combination of arguments has one, except that the table of a relation
+/// with four or more arguments may leave out those for which it is false.
 pub type Table = BTreeMap<Vec<Element>, Element>;
 
 /// A structure with `n` processes. The number sorts are all integers; a function of numbers has the
@@ -55,7 +59,8 @@ impl Model {
                 *argument = Element::Elsewhere;
             }
         }
-        self.tables.get(&fun)?.get(&*arguments)
+        let is_left_out = arguments.len() >= SPARSE_ARITY;
+        self.tables.get(&fun)?.get(&*arguments).or(is_left_out.then_some(&Element::Bool(false)))
     }
     /// All subsets of a finite sort; none where there are too many.
     pub(super) fn subsets(&self, element: Sort) -> Option<Vec<Element>> {

@@ -10,7 +10,7 @@
 //! coord: 0 ↦ p1, 1 ↦ p0, else p0
 //! ```
 
-use super::model::{Element, Model, Table};
+use super::model::{Element, Model, SPARSE_ARITY, Table};
 use crate::term::{Fun, Sort, Terms};
 
 impl Model {
@@ -79,8 +79,12 @@ impl Model {
     pub fn entries(&self, terms: &Terms, fun: Fun, table: &Table) -> String {
         let symbol = terms.symbol(fun);
         let count = |value: &Element| table.values().filter(|other| *other == value).count();
-        // The first of the most frequent values.
-        let usual = table.values().rev().max_by_key(|value| count(value));
+        let is_sparse = symbol.result == Sort::Bool && symbol.arguments.len() >= SPARSE_ARITY;
+        let usual = match is_sparse {
+            true => Some(&Element::Bool(false)),
+            // The first of the most frequent values.
+            false => table.values().rev().max_by_key(|value| count(value)),
+        };
         let mut parts: Vec<String> = table
             .iter()
             .filter(|(_, value)| Some(*value) != usual)

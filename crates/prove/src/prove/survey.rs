@@ -1,4 +1,5 @@
-//! One search for a small counterexample to all conditions of a round at once, before any proof.
+//! One search for a small counterexample to all conditions with the same hypotheses, such as those of
+//! a round, before any proof.
 //!
 //! An algorithm with collections has hundreds of conditions. Their proofs take seconds together,
 //! and an error shows in one or two of them. With short collections the solver finds it in a
@@ -8,10 +9,11 @@
 //! `H ∧ (¬a ∨ ¬b)`. One in which both goals are false refutes the first condition, and not the
 //! second.
 
+use super::task::has_channels;
 use super::{ALLOWANCES, Proof, Settings, Verdict, solver_options, within};
 use crate::clock::Stopwatch;
 use crate::condition::{Condition, ConditionKind, Problem};
-use crate::finite::{self, Model, Sizes, evaluate};
+use crate::finite::{self, Model, Outcome, Sizes, evaluate};
 use crate::limit;
 use crate::origin::Origin;
 use crate::portfolio::SHARE;
@@ -22,9 +24,13 @@ use heardof_logic::keys;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// The numbers of processes, each with the shares of the time for one round. All rounds get one
-/// size before any gets the next.
-const SIZES: [(u32, u32); 3] = [(1, 1), (2, 1), (3, 2)];
+/// How many processes a system has beyond the fewest, and the shares of the time for one round. All
+/// rounds get one size before any gets the next.
+const SIZES: [(u32, u32); 3] = [(0, 1), (1, 1), (2, 2)];
+/// The same with old messages. Each failed proof then takes long, and most errors need two processes.
+const SIZES_WITH_MESSAGES: [(u32, u32); 3] = [(0, 4), (1, 24), (2, 8)];
+/// A resilience condition that needs more processes leaves nothing small to search.
+const MOST_NEEDED: u32 = 5;
 
 /// The refuted conditions of the first round in which the search succeeds, by their numbers; none
 /// if it succeeds in no round.
@@ -36,6 +42,10 @@ pub(super) fn survey(
     if rounds.is_empty() {
         return Ok(BTreeMap::new());
     }
+    let Some(fewest) = fewest_processes(problem, &rounds[0], settings)? else {
+        return Ok(BTreeMap::new());
+    };
+
     let first = AtomicUsize::new(usize::MAX);
     let work = |solver: &mut Option<Solver>,
                 (job, (size, round)): (usize, ((u32, u32), &Vec<usize>))| {
@@ -48,20 +58,46 @@ pub(super) fn survey(
         }
         Ok(found)
     };
+    let has_messages = |it: &Condition| has_channels(&problem.terms, &it.hypotheses);
+    let sizes =
+        if problem.conditions.iter().any(has_messages) { SIZES_WITH_MESSAGES } else { SIZES };
+    let sizes = sizes.into_iter().map(|(more, shares)| (fewest + more, shares));
     let jobs: Vec<_> =
-        SIZES.into_iter().flat_map(|size| rounds.iter().map(move |round| (size, round))).collect();
+        sizes.flat_map(|size| rounds.iter().map(move |round| (size, round))).collect();
     let found =
         heardof_parallel::map(settings.threads, jobs.into_iter().enumerate(), || Ok(None), work)?;
     Ok(found.into_iter().find(|found| !found.is_empty()).unwrap_or_default())
 }
 
-/// The numbers of the safety conditions that assume the same round in the same states, where there
-/// are collections.
+/// The least n that the resilience conditions of a round admit.
+fn fewest_processes(
+    problem: &Problem,
+    round: &[usize],
+    settings: &Settings,
+) -> Result<Option<u32>, SolverError> {
+    let hypotheses = problem.conditions[round[0]].hypotheses.iter();
+    let resilience = hypotheses.filter(|it| matches!(it.origin(), Origin::Resilience(_)));
+    let formulas = Vec::from_iter(resilience.map(|it| it.formula));
+    if formulas.is_empty() {
+        return Ok(Some(1));
+    }
+
+    let mut solver = Solver::start(&settings.solver, &solver_options(settings.seed, SHARE))?;
+    let sizes = Sizes { from: 1, to: MOST_NEEDED };
+    match finite::search(&mut solver, &problem.terms, &formulas, &sizes) {
+        Ok(Outcome::Found(model)) => Ok(Some(model.n)),
+        Err(error) if !error.is_limit() => Err(error),
+        _ => Ok(None),
+    }
+}
+
+/// The numbers of the safety conditions that assume the same of the same states, where there are
+/// collections. Without old messages, only those about a round are worth it.
 fn rounds(problem: &Problem) -> Vec<Vec<usize>> {
     let mut rounds: Vec<(BTreeSet<Term>, Vec<usize>)> = vec![];
     for (k, condition) in problem.conditions.iter().enumerate() {
         let takes_a_step = condition.hypotheses.iter().any(|h| h.origin().round().is_some());
-        if !takes_a_step
+        if !takes_a_step && !has_channels(&problem.terms, &condition.hypotheses)
             || condition.kind == ConditionKind::Liveness
             || !condition.missing.is_empty()
         {
@@ -90,7 +126,9 @@ fn rounds(problem: &Problem) -> Vec<Vec<usize>> {
         }
     }
     let is_worth_it = |(shared, round): &(BTreeSet<Term>, Vec<usize>)| {
-        round.len() > 1 && keys::occur(&problem.terms, &shared.iter().copied().collect::<Vec<_>>())
+        let has_messages = has_channels(&problem.terms, &problem.conditions[round[0]].hypotheses);
+        (round.len() > 1 || has_messages)
+            && keys::occur(&problem.terms, &shared.iter().copied().collect::<Vec<_>>())
     };
     rounds.into_iter().filter(is_worth_it).map(|(_, round)| round).collect()
 }

@@ -530,7 +530,8 @@ fn by_quantifiers(
     })
 }
 
-fn has_channels(terms: &Terms, assumptions: &[Hypothesis]) -> bool {
+/// Whether a state has a collection for each peer, such as the messages that it has sent.
+pub(super) fn has_channels(terms: &Terms, assumptions: &[Hypothesis]) -> bool {
     terms.occurring(&formulas_of(assumptions)).into_iter().any(|fun| {
         let symbol = terms.symbol(fun);
         symbol.role == Role::State && matches!(symbol.arguments[..], [_, Sort::Process, _, ..])

@@ -1,6 +1,7 @@
 //! Models with collections.
 
 use super::*;
+use crate::term::Role;
 
 const LOGS: &str = "(declare-sort Pid 0)(declare-fun at (Pid Int) Int)(declare-fun has (Pid Int) \
                     Bool)(declare-fun len (Pid) Int)(declare-fun p () Pid)(declare-fun x () \
@@ -83,7 +84,9 @@ fn the_order_encoding_agrees_with_the_evaluator() {
         let (terms, formulas) = (&script.terms, formulas(&script));
         let scope = scopes(terms, &formulas, 1).remove(0);
         assert!(scope.short.is_some() || !expected, "{comparison}");
-        let found = attempt(&mut solver, terms, &formulas, &scope).map(|model| model.is_some());
+        let found = Question::new(terms, &formulas)
+            .attempt(&mut solver, &scope)
+            .map(|model| model.is_some());
         assert_eq!(found, Ok(expected), "x = {x}, y = {y}: {comparison}");
     }
 }
@@ -102,4 +105,42 @@ fn a_resumed_search_skips_the_universes_without_a_model() {
         (found.map(|model| model.n), wanted.start)
     };
     assert_eq!([from(0, 0), from(0, 60), from(2, 60)], [(None, 0), (Some(2), 1), (Some(3), 2)]);
+}
+
+#[test]
+fn a_wide_relation_has_only_the_rows_that_it_needs() {
+    let Some(mut solver) = solver() else { return };
+    let symbols = "(declare-sort Pid 0)(declare-fun p () Pid)(declare-fun x (Pid) Int)\
+                   (declare-fun sent (Pid Int Int Int Int Int Int) Bool)\
+                   (declare-fun sent_ (Pid Int Int Int Int Int Int) Bool)";
+    let all = "((i Pid) (a Int) (b Int) (c Int) (d Int) (e Int) (f Int))";
+    let new = "(and (= a (x i)) (= b (+ (x i) 20)) (= c 0) (= d 0) (= e 0) (= f 0))";
+    let round = format!("(forall {all} (= (sent_ i a b c d e f) (or (sent i a b c d e f) {new})))");
+    let claim =
+        |name: &str, test: &str| format!("(forall {all} (=> ({name} i a b c d e f) {test}))");
+
+    for (before, after, rows) in [
+        ("(< a b)", "(< a b)", None),
+        ("(< b 3)", "(< b 3)", Some(0)),
+        ("(< a b)", "(= f 0)", Some(1)),
+    ] {
+        let formula =
+            format!("(and {round} {} (not {}))", claim("sent", before), claim("sent_", after));
+        let script = read_one(symbols, &formula).expect("a formula");
+        let mut terms = script.terms.clone();
+        let fields = [("sent", Role::State), ("sent_", Role::Primed)].map(|(name, role)| {
+            let given = terms.find(name).expect("it is declared");
+            let arguments = terms.symbol(given).arguments.clone();
+            (given, terms.declare(name, &arguments, Sort::Bool, role))
+        });
+        let question =
+            terms.replace_symbols(formulas(&script)[0], &fields.into(), &mut BTreeMap::new());
+
+        let sizes = Sizes { from: 1, to: 2 };
+        let found = match search(&mut solver, &terms, &[question], &sizes).unwrap() {
+            Outcome::Found(model) => Some(model.tables[&fields[0].1].len()),
+            Outcome::NotFound(why) => why.first().map(|why| panic!("{why}")),
+        };
+        assert_eq!(found, rows, "{formula}");
+    }
 }
