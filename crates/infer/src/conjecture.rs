@@ -1,9 +1,10 @@
 //! Runs the search for each requirement, level by level, and conjectures invariants for those that
 //! hold in all small systems.
 
-use crate::atoms::{Breadth, Tier};
+use crate::atoms::Tier;
 use crate::budget::{Account, Budget};
 use crate::finite::Size;
+use crate::passes::Pass;
 use crate::rows::Literal;
 use crate::search::{ClauseId, Failure, Item, Level, Search};
 use crate::survey::MAX_PROCESSES;
@@ -13,13 +14,7 @@ use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::OpenGoal;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The work for one requirement in one level, in propagations. A second has about ten million.
-const WORK: u64 = 250_000_000;
-/// The same in the later passes.
-const LATER_WORK: u64 = 120_000_000;
-/// The same in the pass for designs, which has only one level.
-const DESIGN_WORK: u64 = 500_000_000;
-/// The work of a glance at all requirements.
+/// The work of a glance at all requirements, in propagations.
 const GLANCE_WORK: u64 = 40_000_000;
 /// The same for a stage of progress, which is not the purpose of the search.
 const LIVENESS_WORK: u64 = 30_000_000;
@@ -80,11 +75,7 @@ impl<'a> Conjecturer<'a> {
     pub fn new(system: &'a System, budget: &'a Budget<'a>) -> Self {
         let search = Search::new(system);
         let is_liveness = |goal: &OpenGoal| goal.condition.kind == ConditionKind::Liveness;
-        let work = match system.breadth {
-            Breadth::Types => WORK,
-            Breadth::Design => DESIGN_WORK,
-            Breadth::Program | Breadth::Triples => LATER_WORK,
-        };
+        let Pass { work, levels, .. } = *system.pass;
         let mut groups: Vec<((bool, &Option<String>), Group)> = vec![];
         for (number, goal) in system.open.goals.iter().enumerate() {
             let key = (is_liveness(goal), &goal.requirement);
@@ -94,7 +85,7 @@ impl<'a> Conjecturer<'a> {
                         key,
                         Group {
                             conditions: vec![],
-                            level: Some(Level::ALL[0]),
+                            level: Some(levels[0]),
                             failed: vec![],
                             work: if key.0 { LIVENESS_WORK } else { work },
                         },
@@ -109,10 +100,7 @@ impl<'a> Conjecturer<'a> {
                 .occurring(&[goal.condition.goal])
                 .is_disjoint(&system.open.symbols.inputs)
             {
-                group.level = Some(Level { tier: Tier::Inputs, has_counts: false });
-            }
-            if system.breadth == Breadth::Design {
-                group.level = Some(Level { tier: Tier::Inputs, has_counts: true });
+                group.level = levels.iter().copied().find(|level| level.tier >= Tier::Inputs);
             }
         }
         // Definedness comes first, because the formulas of a round say nothing true without it.
@@ -194,10 +182,10 @@ impl<'a> Conjecturer<'a> {
             // After a lack of work, a level with the same clauses continues the search.
             group.failed.extend((failure == Failure::NoClauses).then_some(level));
             let is_new = |next: Level| {
-                self.system.breadth != Breadth::Design
-                    && !group.failed.iter().any(|failed| self.search.includes(*failed, next))
+                !group.failed.iter().any(|failed| self.search.includes(*failed, next))
             };
-            group.level = Level::ALL.into_iter().find(|next| *next > level && is_new(*next));
+            group.level =
+                self.system.pass.levels.iter().copied().find(|next| *next > level && is_new(*next));
         }
     }
 

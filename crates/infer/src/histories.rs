@@ -6,6 +6,7 @@
 //!
 //! Example: `s[i].sent_ask` reads the hidden `$sent0`, if `Ask` is the first round.
 
+use crate::term::{I, J, Term, pair, path, state};
 use heardof_core::Sort;
 use heardof_core::describe::snake_case;
 use heardof_core::ir::adversary::{Extension, is_hidden};
@@ -21,8 +22,9 @@ pub(crate) struct History {
     pub field: String,
     /// Its name in the algorithm, if the file does not declare it.
     pub hidden: Option<String>,
-    /// The variable for one of its messages, which is a reference.
-    pub variable: String,
+    /// The variable for one of its messages, which is a reference, and its name.
+    pub variable: Term,
+    pub name: String,
     pub message: Sort,
 }
 
@@ -49,7 +51,8 @@ impl History {
                 round: position,
                 field: if is_hidden(own) { unused } else { own.clone() },
                 hidden: is_hidden(own).then(|| own.clone()),
-                variable: format!("old_{stem}"),
+                variable: path(format!("old_{stem}")),
+                name: format!("old_{stem}"),
                 message: round.message.clone(),
             });
         }
@@ -57,13 +60,13 @@ impl History {
     }
 
     /// The set of a process.
-    pub fn of(&self, process: &str) -> String {
-        format!("s[{process}].{}", crate::rust::member(&self.field))
+    pub fn of(&self, process: &Term) -> Term {
+        state(process).field(&self.field)
     }
 
     /// That i has sent the message in the variable to j.
-    pub fn guard(&self) -> String {
-        format!("{}.contains(&(j, {}.clone()))", self.of("i"), self.variable)
+    pub fn guard(&self) -> Term {
+        self.of(&I).method("contains", &[&pair(&J, &self.variable.get("clone")).reference()])
     }
 
     /// Makes a function read the hidden field. Returns whether it uses that.

@@ -11,12 +11,14 @@
 //! Example: that a majority stays above a decided value follows from "the proposal of i only grows"
 //! and "i decides only what a majority has proposed".
 
-use crate::atoms::{Atom, Breadth, Kind, Scope, Span, Tier};
+use crate::atoms::{Atom, Kind, Scope, Span, Tier};
 use crate::budget::{Account, Budget};
 use crate::finite::{Instance, Outcome, Question, Side, Stage};
 use crate::naming::{self, Function};
+use crate::passes;
 use crate::rows::{Allowed, Grammar, Literal};
 use crate::system::System;
+use crate::term::{self, Node, OLD};
 use heardof_core::ir::Algorithm;
 use heardof_lean::LeanSort;
 use heardof_prove::lower::open::OpenGoal;
@@ -48,7 +50,7 @@ pub(crate) fn lemmas(
     rejected: &BTreeSet<String>,
     budget: &Budget<'_>,
 ) -> Vec<Function> {
-    let scope = Scope { span: Span::Step, breadth: Breadth::Types, properties: &[] };
+    let scope = Scope { span: Span::Step, pass: &passes::TYPES, properties: &[] };
     let Ok(system) = System::new(algorithm, scope, budget) else { return vec![] };
     let (excluded, max_literals) = match wanted {
         Wanted::Counting => (Kind::Count, 3),
@@ -58,11 +60,10 @@ pub(crate) fn lemmas(
     let steps = Steps::new(&system.atoms);
     // Without the old state a clause would only repeat the goal.
     let is_useful = |clause: &[Literal]| {
-        let is_old = |literal: &Literal| {
-            ["old[", "old.kernel"]
-                .iter()
-                .any(|old| system.atoms[literal.atom].texts[1].contains(old))
+        let is_old_state = |it: &term::Term| {
+            it.is(&Node::Index) && it.parts()[0] == OLD || *it == OLD.get("kernel")
         };
+        let is_old = |literal: &Literal| system.atoms[literal.atom].term.count(&is_old_state) > 0;
         let is_law = |literal: &Literal| system.atoms[literal.atom].kind == Kind::Sizes;
         let is_rejected =
             |step: &Vec<Literal>| rejected.contains(&naming::body(&steps.atoms, Span::Step, step));
@@ -123,7 +124,7 @@ impl Steps {
         for (position, atom) in atoms.iter().enumerate() {
             let Some(reason) = &atom.reason else { continue };
             steps.reasons[position] = steps.atoms.len();
-            steps.atoms.push(Atom { texts: [String::new(), reason.clone()], ..atom.clone() });
+            steps.atoms.push(Atom { term: reason.clone(), ..atom.clone() });
             steps.atoms[position].words[1].insert_str(0, "size_of_");
         }
         steps

@@ -3,7 +3,7 @@
 //!
 //! | module | step |
 //! |---|---|
-//! | `atoms`, `probes`, `system` | conditions on two or three processes and a key, from the types and the text of the algorithm |
+//! | `term`, `atoms`, `probes`, `system` | conditions on two or three processes and a key, from the types and the text of the algorithm |
 //! | `finite` | the algorithm with few processes, for a SAT solver |
 //! | `histories`, `runs` | its sent messages, and its long random runs |
 //! | `scale`, `survey` | small constants for a design, and what its runs say of possible atoms |
@@ -46,6 +46,7 @@ pub mod source;
 mod stages;
 mod survey;
 mod system;
+mod term;
 mod written;
 
 #[allow(deprecated, reason = "earlier programs import these from here")]

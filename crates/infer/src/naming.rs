@@ -6,20 +6,20 @@
 
 mod layout;
 
-use crate::atoms::{Atom, BODY, Kind, Span};
+use crate::atoms::{Atom, Kind, Span};
 use crate::rows::Literal;
-use crate::rust::{self, mentions};
+use crate::rust;
+use crate::term::{BODY, I, IGNORED, J, K, M, NEW, OLD, S, Term, forall_pairs, path};
 use heardof_core::describe::snake_case;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::components::written_name;
-use heardof_lean::LeanCollect;
 use layout::Body;
 use std::collections::BTreeSet;
 
 /// A name has further words only while it is shorter than this.
 const NAME_LENGTH: usize = 40;
 /// The variables of a clause, in the order in which it uses them.
-const PROCESSES: [&str; 3] = ["i", "j", "m"];
+const PROCESSES: [Term; 3] = [I, J, M];
 
 /// An inferred invariant, lemma or progress predicate.
 #[derive(Clone, Debug)]
@@ -82,17 +82,12 @@ fn marked(
             .expect("there are infinitely many names");
         taken.insert(name.clone());
         let body = clause.body(span);
-        let parameter = |system: &str| {
-            format!(
-                "{}{system}: &System<Self>",
-                if mentions(&body.line(), system) { "" } else { "_" }
-            )
+        let whole = body.whole();
+        let systems = if span == Span::State { vec![S] } else { vec![OLD, NEW] };
+        let parameter = |system: &Term| {
+            format!("{}{system}: &System<Self>", if whole.mentions(system) { "" } else { "_" })
         };
-        let parameters = if span == Span::State {
-            parameter("s")
-        } else {
-            format!("{}, {}", parameter("old"), parameter("new"))
-        };
+        let parameters = Vec::from_iter(systems.iter().map(parameter));
 
         let source = match literals[..] {
             [only] if let Some(property) = &atoms[only.atom].property => {
@@ -100,14 +95,14 @@ fn marked(
             }
             _ => layout::function(&mark, &name, &parameters, &body),
         };
-        Function { source, body: body.line(), name }
+        Function { source, body: whole.to_string(), name }
     };
     clauses.into_iter().map(function).collect()
 }
 
 /// What a clause says, on one line.
 pub(crate) fn body(atoms: &[Atom], span: Span, literals: &[Literal]) -> String {
-    Clause::new(atoms, literals).body(span).line()
+    Clause::new(atoms, literals).body(span).whole().to_string()
 }
 
 fn mark(algorithm: &Algorithm, span: Span, rounds: &[&str]) -> String {
@@ -157,37 +152,39 @@ impl<'a> Clause<'a> {
     }
 
     fn body(&self, span: Span) -> Body {
-        let system = if span == Span::State { "s" } else { "old" };
-        let premises = self.premises.iter().map(|atom| atom.texts[1].clone()).collect();
-        let conclusions =
-            self.conclusions.iter().map(|(atom, sign)| atom.texts[*sign].clone()).collect();
+        let system = if span == Span::State { S } else { OLD };
+        let literal = |(atom, sign): &(&Atom, usize)| match sign {
+            0 => atom.term.negated(),
+            _ => atom.term.clone(),
+        };
+        let premises = self.premises.iter().map(|atom| atom.term.clone()).collect();
+        let conclusions = self.conclusions.iter().map(literal).collect();
         let mut body = Body { wrappers: vec![], premises, conclusions };
-        if let Some(binder) = self.guard.and_then(|guard| guard.binder.as_ref()) {
-            let message = self.guard.filter(|guard| guard.message.is_some());
-            let variable = message.map_or("k", |guard| &guard.subjects[0]);
-            body.wrap(&if mentions(&body.line(), variable) {
-                binder.clone()
-            } else {
-                rust::rename(binder, variable, "_").replace("|&_|", "|_|")
+        if let Some(Atom { binder: Some(binder), message, subjects, .. }) = self.guard {
+            let variable = if message.is_some() { path(&subjects[0]) } else { K };
+            body.wrap(&match body.whole().mentions(&variable) {
+                true => binder.clone(),
+                false => binder.replace(&K.reference(), &IGNORED).replace(&variable, &IGNORED),
             });
         }
 
-        let line = body.line();
-        let used = PROCESSES.into_iter().filter(|process| mentions(&line, process));
-        let used: Vec<&str> = used.collect();
-        used.iter().zip(PROCESSES).for_each(|(process, name)| body.rename(process, name));
+        let whole = body.whole();
+        let used = Vec::from_iter(PROCESSES.into_iter().filter(|process| whole.mentions(process)));
+        used.iter().zip(PROCESSES).for_each(|(process, name)| body.rename(process, &name));
         if used.len() == 3 {
-            body.wrap(&format!("{system}.forall(|m| {BODY})"));
+            body.wrap(&system.with("forall", &M, &BODY));
         }
         match used.len() {
             0 => {}
-            1 => body.wrap(&format!("{system}.forall(|i| {BODY})")),
-            _ => body.wrap(&format!("{system}.forall_pairs(|i, j| {BODY})")),
+            1 => body.wrap(&system.with("forall", &I, &BODY)),
+            _ => body.wrap(&forall_pairs(&I, &J, &BODY).replace(&S, &system)),
         }
 
-        let definitions: BTreeSet<&String> =
-            self.conclusions.iter().filter_map(|(atom, _)| atom.definition.as_ref()).lean_collect();
-        definitions.into_iter().for_each(|definition| body.wrap(definition));
+        for definition in self.conclusions.iter().filter_map(|(atom, _)| atom.definition.as_ref()) {
+            if !body.wrappers.contains(definition) {
+                body.wrap(definition);
+            }
+        }
         body
     }
 

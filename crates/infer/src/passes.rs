@@ -13,12 +13,13 @@
 //!
 //! Example: the ring election has no invariant about two processes, and is proved in the last pass.
 
-use crate::atoms::{Breadth, Scope, Span, has_drift, key_sort, names_process};
+use crate::atoms::{self, Recipe, Scope, Span, Tier, has_drift, key_sort, names_process};
 use crate::attempt::Prover;
 use crate::budget::Budget;
 use crate::naming::Function;
 use crate::refine::{DEFINEDNESS, glance, refine};
 use crate::scale::Scale;
+use crate::search::Level;
 use crate::source::{extended, joined};
 use crate::stages;
 use crate::survey::Survey;
@@ -37,14 +38,71 @@ const MAX_ATTEMPTS: usize = 4;
 /// They get this fraction of the work for a condition.
 const SHARE: u32 = 6;
 
+/// One search for invariants.
+pub(crate) struct Pass {
+    pub atoms: Recipe,
+    pub sizes: Sizes,
+    /// In the order in which they are tried.
+    pub levels: &'static [Level],
+    /// For one requirement in one level, in propagations. A second has about ten million.
+    pub work: u64,
+    pub unknown: Unknown,
+    /// A condition that stays unknown may be false for this n.
+    pub suspected_size: Option<u32>,
+    /// Whether it keeps the clauses that are inductive by themselves, if it fails.
+    pub has_spare: bool,
+}
+
+/// The small systems of a pass.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Sizes {
+    /// With at most so many processes.
+    UpTo(i64),
+    /// With as many as the long runs have, and with wide ranges of numbers.
+    Surveyed,
+}
+
+/// What a pass does about conditions that are hard for the prover.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Unknown {
+    Lemmas,
+    /// Each gets so many times the usual work.
+    Patience(u32),
+}
+
+pub(crate) const TYPES: Pass = Pass {
+    atoms: atoms::TYPES,
+    sizes: Sizes::UpTo(5),
+    levels: &Level::ALL,
+    work: 250_000_000,
+    unknown: Unknown::Lemmas,
+    // The first with two processes outside a majority. With collections, the search begins with
+    // smaller systems, and the prover refutes too slowly.
+    suspected_size: Some(5),
+    has_spare: true,
+};
+pub(crate) const PROGRAM: Pass =
+    Pass { atoms: atoms::PROGRAM, work: 120_000_000, has_spare: false, ..TYPES };
+pub(crate) const TRIPLES: Pass = Pass { atoms: atoms::TRIPLES, sizes: Sizes::UpTo(4), ..PROGRAM };
+pub(crate) const DESIGN: Pass = Pass {
+    atoms: atoms::DESIGN,
+    sizes: Sizes::Surveyed,
+    levels: &[Level { tier: Tier::Inputs, has_counts: true }],
+    work: 500_000_000,
+    // Lemmas lack these atoms.
+    unknown: Unknown::Patience(10),
+    suspected_size: None,
+    has_spare: true,
+};
+
 pub(crate) fn search(
     algorithm: &Algorithm,
     properties: &[Property],
     settings: &Settings,
     budget: &Budget<'_>,
 ) -> Result<Found, SolverError> {
-    let scope = |breadth| Scope { span: Span::State, breadth, properties };
-    let system = match System::new(algorithm, scope(Breadth::Types), budget) {
+    let scope = |pass| Scope { span: Span::State, pass, properties };
+    let system = match System::new(algorithm, scope(&TYPES), budget) {
         Ok(system) => system,
         Err(reason) => return Ok(Found::nothing(algorithm, End::Unsupported(reason))),
     };
@@ -69,7 +127,8 @@ pub(crate) fn search(
     let lacks_stages = stages::are_lacking(algorithm, &system);
     drop(system);
 
-    for breadth in [Breadth::Program, Breadth::Triples] {
+    // A pass with no more atoms than the first would fail like it, unless it has other systems.
+    for pass in [&PROGRAM, &TRIPLES] {
         let End::Lacking(names) = &found.end else { break };
         // If even the smallest system was too large, more atoms cannot help.
         if found.left.searched == 0 {
@@ -81,10 +140,10 @@ pub(crate) fn search(
             break;
         }
 
-        let Ok(system) = System::new(&found.algorithm, scope(breadth), budget) else {
+        let Ok(system) = System::new(&found.algorithm, scope(pass), budget) else {
             continue;
         };
-        if breadth == Breadth::Triples || system.atoms.len() > atoms {
+        if pass.sizes != TYPES.sizes || system.atoms.len() > atoms {
             let (more, _) = refine(&found.algorithm, &system, settings, budget)?;
             found = combined(found, more);
         }
@@ -105,7 +164,7 @@ pub(crate) fn search(
     }
 
     if found.end == End::Complete && lacks_stages {
-        let progress = progress(&found.algorithm, scope(Breadth::Types), settings, budget)?;
+        let progress = progress(&found.algorithm, scope(&TYPES), settings, budget)?;
         if let Some(more) = progress {
             found = combined(found, more);
         }
@@ -147,7 +206,7 @@ fn design(
 ) -> Result<Option<(Found, Vec<Function>)>, SolverError> {
     budget.ask_caller();
 
-    let key = Typed::new(algorithm).ok().and_then(|typed| key_sort(&typed));
+    let key = Typed::new(algorithm).ok().and_then(|typed| key_sort(&typed, &DESIGN.atoms));
     let mut best: Option<(Found, Vec<Function>)> = None;
     for scale in scales {
         // With the real constants, the same atoms would fail again, and much more slowly. But
@@ -171,7 +230,8 @@ fn design(
             continue;
         }
 
-        let system = System::of_design(algorithm, properties, survey, &settings.solver, budget);
+        let scope = Scope { span: Span::State, pass: &DESIGN, properties };
+        let system = System::surveyed(algorithm, scope, survey, &settings.solver, budget);
         let Ok(system) = system else { break };
         let result = refine(algorithm, &system, settings, budget)?;
         if result.0.end == End::Complete {

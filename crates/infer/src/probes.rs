@@ -4,6 +4,7 @@
 
 use crate::histories::History;
 use crate::rust;
+use crate::term::{K, M, Term};
 use heardof_core::ir::{Algorithm, SpecText};
 use heardof_core::typed::Typed;
 
@@ -27,7 +28,7 @@ pub(crate) fn with(algorithm: &Algorithm, functions: &[SpecText]) -> Algorithm {
 /// typed.
 pub(crate) fn functions(
     algorithm: &Algorithm,
-    conditions: &[String],
+    conditions: &[Term],
     span: Span,
 ) -> Vec<Option<SpecText>> {
     let (system, parameters) = if span == Span::State {
@@ -36,15 +37,15 @@ pub(crate) fn functions(
         ("old", "old: &System<Self>, new: &System<Self>")
     };
     let histories = History::all(algorithm);
-    let function = |(number, condition): (usize, &String)| {
-        let mut body = condition.clone();
-        for history in histories.iter().filter(|it| rust::mentions(condition, &it.variable)) {
+    let function = |(number, condition): (usize, &Term)| {
+        let mut body = condition.to_string();
+        for history in histories.iter().filter(|it| condition.mentions(&it.variable)) {
             // The guard gives the variable its type.
             let typed = format!("let _ = false && {}; {body}", history.guard());
             body = format!("s.forall_value(|{}| {{ {typed} }})", history.variable);
         }
-        for (variable, quantifier) in [("k", "forall_value"), ("m", "forall")] {
-            if rust::mentions(condition, variable) {
+        for (variable, quantifier) in [(K, "forall_value"), (M, "forall")] {
+            if condition.mentions(&variable) {
                 body = format!("{system}.{quantifier}(|{variable}| {body})");
             }
         }

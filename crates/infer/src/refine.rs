@@ -6,12 +6,13 @@
 //!
 //! Example: for lattice agreement one condition is unknown at first, and two lemmas prove it.
 
-use crate::atoms::{Breadth, Span};
+use crate::atoms::Span;
 use crate::attempt::{Open, Prover};
 use crate::budget::Budget;
 use crate::conjecture::{Conjecture, Conjecturer};
 use crate::lemmas::{Wanted, lemmas};
 use crate::naming::{self, Function};
+use crate::passes::Unknown;
 use crate::scale::Scale;
 use crate::search::ClauseId;
 use crate::source::{extended, joined};
@@ -33,11 +34,6 @@ const MAX_CONJECTURES: usize = 6;
 const MAX_SPLITS: usize = 2;
 /// The best conjecture gets so many times the work for each condition that is left.
 const PATIENCE: u32 = 4;
-/// The same for each condition of a design, which gets no lemmas.
-const DESIGN_PATIENCE: u32 = 10;
-/// An unknown condition may be false for this n, the first with two processes outside a majority.
-/// With collections, the search begins with smaller systems, and the prover refutes too slowly.
-const SUSPECTED_SIZE: u32 = 5;
 
 /// A conjecture and what the prover says of it.
 struct Candidate {
@@ -83,8 +79,7 @@ struct Refiner<'a> {
     rejected: BTreeSet<String>,
 }
 
-/// What one pass finds. If it is the first or that for designs, and fails, also the invariants
-/// that are inductive by themselves in all small systems.
+/// What one pass finds. If it fails, also its [spare](crate::passes::Pass::has_spare) invariants.
 pub(crate) fn refine(
     algorithm: &Algorithm,
     system: &System,
@@ -155,8 +150,7 @@ fn finish(
         };
 
     let mut spare = vec![];
-    let is_first = matches!(system.breadth, Breadth::Types | Breadth::Design);
-    if end != End::Complete && is_first && !budget.is_spent() {
+    if end != End::Complete && system.pass.has_spare && !budget.is_spent() {
         let inductive = refiner.conjecturer.inductive();
         spare = refiner.functions(&inductive);
     }
@@ -185,12 +179,11 @@ impl<'a> Refiner<'a> {
             conjecturer: Conjecturer::new(system, budget),
             prover: Prover::new(algorithm, settings, budget),
             budget,
-            timeout: match system.breadth {
-                Breadth::Design => settings
-                    .condition
-                    .saturating_mul(DESIGN_PATIENCE)
-                    .min(settings.budget / PATIENCE),
-                _ => settings.condition,
+            timeout: match system.pass.unknown {
+                Unknown::Lemmas => settings.condition,
+                Unknown::Patience(factor) => {
+                    settings.condition.saturating_mul(factor).min(settings.budget / PATIENCE)
+                }
             },
             rejected: BTreeSet::new(),
         }
@@ -231,7 +224,7 @@ impl<'a> Refiner<'a> {
 
     /// Tells the search what the prover could not prove. Returns whether that changes anything.
     fn feed_back(&mut self, candidate: &Candidate) -> bool {
-        let suspected = (self.system.breadth != Breadth::Design).then_some(SUSPECTED_SIZE);
+        let suspected = self.system.pass.suspected_size;
         let sizes: BTreeSet<u32> =
             candidate.open.iter().filter_map(|open| open.refuted.or(suspected)).lean_collect();
         if sizes.into_iter().any(|n| self.conjecturer.enlarge(n)) {
@@ -282,9 +275,8 @@ impl<'a> Refiner<'a> {
             )?;
         }
         for _ in 0..MAX_SPLITS {
-            // The lemmas lack the atoms of a design.
             if !candidate.open.iter().any(|open| open.has_round)
-                || self.system.breadth == Breadth::Design
+                || self.system.pass.unknown != Unknown::Lemmas
                 || self.budget.is_spent()
                 || candidate.open.iter().any(|open| open.refuted.is_some())
                 || !self.split(&mut candidate)?

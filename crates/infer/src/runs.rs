@@ -9,8 +9,8 @@
 use crate::histories::{History, without_histories};
 use crate::probes::with;
 use crate::rows::{Literal, Row};
-use crate::rust::mentions;
 use crate::scale::Scale;
+use crate::term::{I, J, K, Term};
 use heardof_check::Violation;
 use heardof_core::ir::adversary::Extension;
 use heardof_core::ir::{Algorithm, Speaks, SpecKind, SpecText, schedule};
@@ -81,13 +81,13 @@ struct Probe {
 }
 
 impl Probe {
-    fn new(program: &Program, spec: &Spec, text: &str, histories: &[History]) -> Option<Probe> {
+    fn new(program: &Program, spec: &Spec, term: &Term, histories: &[History]) -> Option<Probe> {
         let typed = program.typed();
         let pair =
             spec.function.body.as_ref().ok()?.call_of(SystemOp::ForallPairs)?[1].closure()?;
-        let element = match histories.iter().find(|it| mentions(text, &it.variable)) {
+        let element = match histories.iter().find(|it| term.mentions(&it.variable)) {
             Some(history) => Element::Message(history.round),
-            None if mentions(text, "k") => Element::Key,
+            None if term.mentions(&K) => Element::Key,
             None => Element::None,
         };
         let inner = match element {
@@ -98,7 +98,7 @@ impl Probe {
         let patterns = [pair].into_iter().chain(inner).flat_map(|closure| &closure.params);
         let values = Vec::from_iter(patterns.flat_map(|(pattern, _)| pattern.variables()).cloned());
         let body = &inner.unwrap_or(pair).body;
-        let [i, j] = ["i", "j"].map(|process| usize::from(mentions(text, process)));
+        let [i, j] = [I, J].map(|process| usize::from(term.mentions(&process)));
         Some(Probe {
             code: Fragment::new(program, Speaks::State, &spec.function.params, &values, body),
             element,
@@ -136,13 +136,13 @@ impl Runs {
     pub fn load(
         &mut self,
         algorithm: &Algorithm,
-        texts: &[&str],
+        terms: &[&Term],
         atoms: &[SpecText],
     ) -> Option<()> {
         let program = program(&self.typed, &self.scale.apply(with(algorithm, atoms)))?;
         let histories = History::all(algorithm);
-        let specs = program.typed().specs[algorithm.specs.len()..].iter().zip(texts);
-        let probes = specs.map(|(spec, text)| Probe::new(&program, spec, text, &histories));
+        let specs = program.typed().specs[algorithm.specs.len()..].iter().zip(terms);
+        let probes = specs.map(|(spec, term)| Probe::new(&program, spec, term, &histories));
 
         self.probes = probes.collect::<Option<_>>()?;
         self.program = program;

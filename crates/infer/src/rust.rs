@@ -129,42 +129,12 @@ pub(crate) fn member(name: &str) -> String {
     if is_keyword { format!("r#{name}") } else { name.into() }
 }
 
-/// The byte positions at which a variable occurs in an expression.
-fn occurrences<'a>(expression: &'a str, variable: &'a str) -> impl Iterator<Item = usize> + 'a {
-    let is_word = |c: char| c.is_alphanumeric() || c == '_';
-    expression.match_indices(variable).map(|(at, _)| at).filter(move |&at| {
-        let (before, after) = (&expression[..at], &expression[at + variable.len()..]);
-        let is_member = before.ends_with(['.', ':', '#']) && !before.ends_with("..");
-        !is_member
-            && !before.ends_with(is_word)
-            && !after.starts_with(is_word)
-            && !after.starts_with(':')
-    })
-}
-
-pub(crate) fn mentions(expression: &str, variable: &str) -> bool {
-    occurrences(expression, variable).next().is_some()
-}
-
-/// The expression with another name for a variable.
-pub(crate) fn rename(expression: &str, variable: &str, name: &str) -> String {
-    let mut renamed = expression.to_string();
-    let places: Vec<usize> = occurrences(expression, variable).collect();
-    places.into_iter().rev().for_each(|at| renamed.replace_range(at..at + variable.len(), name));
-    renamed
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_field_is_not_a_variable() {
-        assert_eq!(
-            rename("s[i].k < k && s.parameters().k > s[i].log[..k].len() + ki", "k", "m"),
-            "s[i].k < m && s.parameters().k > s[i].log[..m].len() + ki"
-        );
-        assert!(!mentions("s[i].j == Kind::j", "j"));
+    fn a_keyword_is_a_raw_field() {
         assert_eq!(["type", "0", "vote"].map(member), ["r#type", "0", "vote"]);
     }
 

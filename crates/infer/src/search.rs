@@ -17,12 +17,11 @@ mod inductive;
 mod minimal;
 mod screening;
 
-use crate::atoms::{Atom, Breadth, Kind, Tier};
+use crate::atoms::{Atom, Kind, Tier};
 use crate::finite::{Instance, Outcome, Question, Side, Size, Stage, Walker};
 use crate::influence::Influence;
 use crate::rows::{Allowed, Grammar, Literal, Row};
 use crate::runs::Runs;
-use crate::rust::mentions;
 use crate::system::System;
 use heardof_prove::condition::{ConditionKind, Hypothesis};
 use heardof_prove::origin::Origin;
@@ -141,10 +140,7 @@ impl<'a> Search<'a> {
         let instances = system.instances();
         let level = Level::ALL[0];
         let sampled = allowed.clone();
-        let source = match system.breadth {
-            Breadth::Design => Source::Runs(system.take_runs()),
-            _ => Source::Walks(Walker::new()),
-        };
+        let source = system.take_runs().map_or_else(|| Source::Walks(Walker::new()), Source::Runs);
         let grammars = [grammar.clone(), grammar];
         let mut search = Search {
             system,
@@ -244,9 +240,7 @@ impl<'a> Search<'a> {
     pub fn ban(&mut self, clause: ClauseId) {
         let mut weaker = self.clauses[clause].clone();
         let is_about = |process| {
-            weaker
-                .iter()
-                .any(|literal| mentions(&self.system.atoms[literal.atom].texts[1], process))
+            weaker.iter().any(|literal| self.system.atoms[literal.atom].term.mentions(process))
         };
         let is_new = |halted: &Literal| weaker.iter().all(|literal| literal.atom != halted.atom);
         let halted = self
@@ -407,7 +401,7 @@ impl<'a> Search<'a> {
                     .copied()
                     .chain(alive.into_iter().filter(|clause| !support.contains(clause)))
                     .collect();
-                if self.system.breadth == Breadth::Design {
+                if matches!(self.source, Source::Runs(_)) {
                     self.presume(goal, needed, &mut assumed);
                 }
                 let core = loop {

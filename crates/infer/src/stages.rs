@@ -12,10 +12,11 @@ use crate::budget::{Account, Budget};
 use crate::finite::{self, Instance, Outcome, Question, Side};
 use crate::naming::{self, Function};
 use crate::rows::Literal;
-use crate::rust::{MAX_STAGES, mentions};
+use crate::rust::MAX_STAGES;
 use crate::search::{Level, Search};
 use crate::source::{extended, joined};
 use crate::system::System;
+use crate::term::{J, K, Q};
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_lean::{LeanCollect, LeanSort};
 use heardof_prove::condition::ConditionKind;
@@ -89,7 +90,7 @@ fn candidates(system: &System) -> Vec<Literal> {
     let mut found = vec![];
     for (position, atom) in system.atoms.iter().enumerate() {
         let is_simple = matches!(atom.kind, Kind::Presence | Kind::Test)
-            && !["j", "k", "q"].iter().any(|variable| mentions(&atom.texts[1], variable));
+            && ![J, K, Q].iter().any(|variable| atom.term.mentions(variable));
         for (positive, cost) in [false, true].into_iter().zip(atom.costs) {
             let literal = Literal { atom: position, positive };
             match cost {

@@ -6,6 +6,7 @@ use crate::finite::{Dimension, Dimensions};
 use crate::probes::{Span, functions, with};
 use crate::runs::{Runs, Share};
 use crate::scale::Scale;
+use crate::term::{Node, Term};
 use heardof_check::run::role_sizes;
 use heardof_core::Sort;
 use heardof_core::ir::{Algorithm, SpecText};
@@ -18,8 +19,8 @@ pub(crate) const MARKER: i64 = 77;
 /// At about so many points of each round a law is tested. The search tests its clauses at all.
 const LAW_POINTS: usize = 3000;
 
-pub(crate) struct Survey<'a> {
-    algorithm: &'a Algorithm,
+pub(crate) struct Survey {
+    algorithm: Algorithm,
     scale: Scale,
     /// The sort of the variable k.
     key: Option<Sort>,
@@ -30,17 +31,17 @@ pub(crate) struct Survey<'a> {
     runs: Runs,
 }
 
-impl<'a> Survey<'a> {
+impl Survey {
     /// Takes runs with three processes, or with as many as give each role two. `None` if there are
     /// no runs.
-    pub fn new(algorithm: &'a Algorithm, scale: Scale, key: Option<Sort>) -> Option<Survey<'a>> {
+    pub fn new(algorithm: &Algorithm, scale: Scale, key: Option<Sort>) -> Option<Survey> {
         let mut runs = Runs::new(algorithm, scale.clone(), key.clone())?;
         let admitted = Vec::from_iter((1..=MAX_PROCESSES).filter(|n| runs.exist(*n)));
         let contended = role_sizes(algorithm, &[]).contended().max(3) as i64;
         let usual = admitted.partition_point(|n| *n <= contended).saturating_sub(1);
 
         runs.explore(*admitted.get(usual)?, Share::Whole);
-        Some(Survey { algorithm, scale, key, admitted, usual, runs })
+        Some(Survey { algorithm: algorithm.clone(), scale, key, admitted, usual, runs })
     }
 
     pub fn scale(&self) -> &Scale {
@@ -68,20 +69,20 @@ impl<'a> Survey<'a> {
     }
 
     /// For each condition, whether it holds somewhere in some run, or cannot be evaluated.
-    pub fn occur(&mut self, conditions: &[String]) -> Vec<bool> {
+    pub fn occur(&mut self, conditions: &[Term]) -> Vec<bool> {
         let rounds = self.rounds_with(conditions, usize::MAX).into_iter();
         rounds.map(|count| count != Some(0)).collect()
     }
 
     /// For each condition, whether it holds everywhere before some round.
-    pub fn are_laws(&mut self, conditions: &[String]) -> Vec<bool> {
-        let negations = Vec::from_iter(conditions.iter().map(|text| format!("!({text})")));
+    pub fn are_laws(&mut self, conditions: &[Term]) -> Vec<bool> {
+        let negations = Vec::from_iter(conditions.iter().map(|it| Node::Not.of(&[it])));
         let rounds = self.rounds_with(&negations, LAW_POINTS).into_iter();
         rounds.map(|count| count.is_some_and(|it| it < self.algorithm.rounds.len())).collect()
     }
 
     /// For each condition, the dimension of the number that it compares with [`MARKER`].
-    pub fn dimensions(&self, conditions: &[String]) -> Vec<Option<Dimension>> {
+    pub fn dimensions(&self, conditions: &[Term]) -> Vec<Option<Dimension>> {
         let mut found = vec![None; conditions.len()];
         let (positions, functions) = self.well_typed(conditions);
         let scaled = self.scale.apply(self.algorithm.clone());
@@ -99,7 +100,12 @@ impl<'a> Survey<'a> {
 
     /// All runs for a search with these atoms. They include larger sizes, because many clauses
     /// hold only for want of another process.
-    pub fn into_runs(mut self, texts: &[&str], atoms: &[SpecText], has_quorums: bool) -> Vec<Runs> {
+    pub fn into_runs(
+        mut self,
+        terms: &[&Term],
+        atoms: &[SpecText],
+        has_quorums: bool,
+    ) -> Vec<Runs> {
         let usual = self.admitted[self.usual];
         let larger = Vec::from_iter(self.sizes().1.iter().copied().take(2));
         if has_quorums && let [next, _] = larger[..] {
@@ -110,23 +116,23 @@ impl<'a> Survey<'a> {
         // A clause may hold only because the constants are small.
         let mut all = vec![self.runs];
         if !self.scale.is_real()
-            && let Some(mut real) = Runs::new(self.algorithm, Scale::default(), self.key)
+            && let Some(mut real) = Runs::new(&self.algorithm, Scale::default(), self.key)
         {
             real.explore(usual, Share::Part);
             all.push(real);
         }
 
-        all.retain_mut(|runs| runs.load(self.algorithm, texts, atoms).is_some());
+        all.retain_mut(|runs| runs.load(&self.algorithm, terms, atoms).is_some());
         all
     }
 
     /// For each well-typed condition, before how many rounds it holds somewhere.
-    fn rounds_with(&mut self, conditions: &[String], points: usize) -> Vec<Option<usize>> {
+    fn rounds_with(&mut self, conditions: &[Term], points: usize) -> Vec<Option<usize>> {
         let mut counts = vec![None; conditions.len()];
         let (positions, functions) = self.well_typed(conditions);
-        let texts = Vec::from_iter(positions.iter().map(|position| &conditions[*position][..]));
+        let terms = Vec::from_iter(positions.iter().map(|position| &conditions[*position]));
 
-        if self.runs.load(self.algorithm, &texts, &functions).is_some() {
+        if self.runs.load(&self.algorithm, &terms, &functions).is_some() {
             for (atom, position) in positions.into_iter().enumerate() {
                 counts[position] = Some(self.runs.rounds_with(atom, points));
             }
@@ -134,8 +140,8 @@ impl<'a> Survey<'a> {
         counts
     }
 
-    fn well_typed(&self, conditions: &[String]) -> (Vec<usize>, Vec<SpecText>) {
-        let all = functions(self.algorithm, conditions, Span::State).into_iter().enumerate();
+    fn well_typed(&self, conditions: &[Term]) -> (Vec<usize>, Vec<SpecText>) {
+        let all = functions(&self.algorithm, conditions, Span::State).into_iter().enumerate();
         all.filter_map(|(position, function)| Some((position, function?))).unzip()
     }
 }

@@ -4,16 +4,19 @@
 //! dimensions, or has the formula of an earlier one.
 
 #[cfg(test)]
+mod spellings;
+#[cfg(test)]
 mod tests;
 
-use crate::atoms::{Atom, Breadth, Kind, Scope, Span, Tier, atoms, halted};
+use crate::atoms::{Atom, Kind, Scope, Tier, atoms, halted};
 use crate::budget::Budget;
 use crate::finite::{Dimensions, Instance, Layout, MessageVariable, Size, subterms};
+use crate::passes::{Pass, Sizes};
 use crate::probes::{functions, with};
 use crate::rows::{Grammar, Key, Literal};
 use crate::runs::Runs;
 use crate::survey::{MAX_PROCESSES, Survey};
-use crate::written::Property;
+use crate::term::{self, I, J, K};
 use heardof_check::run::role_sizes;
 use heardof_core::ir::{Algorithm, Boundary, SpecKind, SpecText};
 use heardof_core::typed::Typed;
@@ -43,21 +46,21 @@ pub(crate) struct System {
     /// Each of its atoms has a formula.
     pub open: Open,
     pub atoms: Vec<Atom>,
-    pub breadth: Breadth,
+    pub pass: &'static Pass,
     layout: Layout,
-    /// For [`Breadth::Design`], the long runs, until the search takes them.
-    runs: RefCell<Vec<Runs>>,
+    /// The long runs of a survey, until the search takes them.
+    runs: Option<RefCell<Vec<Runs>>>,
     /// The sizes that have turned out too large, and the work that this took.
     too_large: RefCell<Vec<Size>>,
     wasted: Cell<u64>,
     pub dimensions: Dimensions,
     /// That i has halted, and that j has, as far as these are atoms.
-    pub halted: Vec<(&'static str, Literal)>,
+    pub halted: Vec<(term::Term, Literal)>,
     /// That some number among the parameters is not 0, for each of them.
     nonzero: Vec<Term>,
     /// The fewest processes among which each role has two.
     contended: i64,
-    /// For [`Breadth::Design`], the sizes with which the search begins.
+    /// For [`Sizes::Surveyed`], the sizes with which the search begins.
     sizes: Vec<Size>,
 }
 
@@ -69,17 +72,17 @@ impl System {
         scope: Scope<'_>,
         budget: &Budget<'_>,
     ) -> Result<System, String> {
-        Ok(System::with_functions(algorithm, scope, None, budget)?.0)
+        Ok(System::with_functions(algorithm, scope, &mut None, budget)?.0)
     }
 
     /// Also returns the function of each atom.
     fn with_functions(
         algorithm: &Algorithm,
         scope: Scope<'_>,
-        survey: Option<&mut Survey<'_>>,
+        survey: &mut Option<Survey>,
         budget: &Budget<'_>,
     ) -> Result<(System, Vec<SpecText>), String> {
-        let Scope { span, breadth, .. } = scope;
+        let Scope { span, pass, .. } = scope;
         let scale = survey.as_ref().map(|survey| survey.scale().clone()).unwrap_or_default();
         let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
         let mut atoms = atoms(&typed, &open(algorithm, 0)?, scope, survey);
@@ -92,8 +95,8 @@ impl System {
         }
         budget.spend(ATOM_WORK * atoms.len() as u32);
 
-        let texts: Vec<String> = atoms.iter().map(Atom::closed).collect();
-        let read = atoms.into_iter().zip(functions(algorithm, &texts, span));
+        let terms: Vec<_> = atoms.iter().map(Atom::closed).collect();
+        let read = atoms.into_iter().zip(functions(algorithm, &terms, span));
         let (atoms, mut functions): (Vec<Atom>, Vec<SpecText>) =
             read.filter_map(|(atom, function)| Some((atom, function?))).unzip();
         // A property may index a sequence, because the proof needs it to be defined anyway.
@@ -102,9 +105,9 @@ impl System {
         }
 
         let mut open = open(&scale.apply(with(algorithm, &functions)), atoms.len())?;
-        let is_design = breadth == Breadth::Design;
         let dimensions = Dimensions::of(&open);
-        let dimensions = if is_design { dimensions.for_design() } else { dimensions };
+        let dimensions =
+            if pass.sizes == Sizes::Surveyed { dimensions.widened() } else { dimensions };
         let mut seen = BTreeSet::new();
         let is_useful = |atom: &Atom, formula: Term| {
             !matches!(open.terms.node(formula), TermNode::Bool(_))
@@ -129,11 +132,11 @@ impl System {
             numbers.into_iter().map(|fun| (terms.int(0), terms.constant(fun))).collect::<Vec<_>>();
         let nonzero = nonzero.into_iter().map(|(zero, number)| terms.lt(zero, number)).collect();
         let has_halted = |process| {
-            let atom = halted(&typed, process)
-                .and_then(|text| atoms.iter().position(|atom| atom.texts[1] == text))?;
+            let atom = halted(&typed, &process)
+                .and_then(|term| atoms.iter().position(|atom| atom.term == term))?;
             Some((process, Literal { atom, positive: true }))
         };
-        let halted = ["i", "j"].into_iter().filter_map(has_halted).collect();
+        let halted = [I, J].into_iter().filter_map(has_halted).collect();
         let layout = Layout {
             keys: keys(&open, &dimensions, &atoms),
             variables: message_variables(&open, &atoms),
@@ -143,9 +146,9 @@ impl System {
         let system = System {
             open,
             atoms,
-            breadth,
+            pass,
             layout,
-            runs: RefCell::default(),
+            runs: None,
             too_large: RefCell::default(),
             wasted: Cell::new(0),
             dimensions,
@@ -157,29 +160,29 @@ impl System {
         Ok((system, functions))
     }
 
-    /// The system for [`Breadth::Design`], which may need the solver for its numbers.
-    pub fn of_design(
+    /// The system for a pass with long runs, which may need the solver for its numbers.
+    pub fn surveyed(
         algorithm: &Algorithm,
-        properties: &[Property],
-        mut survey: Survey<'_>,
+        scope: Scope<'_>,
+        survey: Survey,
         solver: &Choice,
         budget: &Budget<'_>,
     ) -> Result<System, String> {
-        let scope = Scope { span: Span::State, breadth: Breadth::Design, properties };
-        let (mut system, functions) =
-            System::with_functions(algorithm, scope, Some(&mut survey), budget)?;
+        let mut lent = Some(survey);
+        let (mut system, functions) = System::with_functions(algorithm, scope, &mut lent, budget)?;
+        let survey = lent.expect("the atoms give it back");
         system.layout.solver = system.dimensions.has_large_constants().then(|| solver.clone());
 
         let (usual, larger) = survey.sizes();
         system.sizes.extend(usual.iter().map(|&n| Size { n, longest: 2 }));
         system.sizes.extend(larger.first().map(|&n| Size { n, longest: 1 }));
 
-        let texts = Vec::from_iter(system.atoms.iter().map(|atom| &atom.texts[1][..]));
-        system.runs = survey.into_runs(&texts, &functions, system.has_quorums()).into();
+        let terms = Vec::from_iter(system.atoms.iter().map(|atom| &atom.term));
+        system.runs = Some(survey.into_runs(&terms, &functions, system.has_quorums()).into());
         Ok(system)
     }
 
-    /// Whether it has what only the atoms of [`Breadth::Design`] describe well: late messages,
+    /// Whether it has what only the atoms of the pass for designs describe well: late messages,
     /// large constants, a summarised loop, or a claim that some collection has an entry.
     pub fn suggests_design(&self) -> bool {
         let terms = &self.open.terms;
@@ -202,9 +205,9 @@ impl System {
                 && subterms(terms, &Vec::from_iter(claims)).into_iter().any(claims_entry)
     }
 
-    /// For [`Breadth::Design`], the long runs. Only the first call gets them.
-    pub fn take_runs(&self) -> Vec<Runs> {
-        self.runs.take()
+    /// The long runs, if it has a survey. Only the first call gets them.
+    pub fn take_runs(&self) -> Option<Vec<Runs>> {
+        self.runs.as_ref().map(RefCell::take)
     }
 
     /// The work for the small systems that were too large, in propagations.
@@ -218,7 +221,7 @@ impl System {
 
     /// The first sizes, and a small one of them again with wide ranges. Without that, only the
     /// prover would find what a step beyond the ranges breaks, and much more slowly.
-    fn design_instances(&self) -> Vec<Instance<'_>> {
+    fn surveyed_instances(&self) -> Vec<Instance<'_>> {
         let mut instances = vec![];
         for size in &self.sizes {
             // In the least system with a quorum, some clauses hold only for want of another voter.
@@ -241,9 +244,9 @@ impl System {
     /// The small systems. There are none if all that have an initial state are too large, because
     /// every clause would hold in the others.
     pub fn instances(&self) -> Vec<Instance<'_>> {
-        let mut instances = match self.breadth {
-            Breadth::Design => self.design_instances(),
-            _ => self.usual_instances(),
+        let mut instances = match self.pass.sizes {
+            Sizes::Surveyed => self.surveyed_instances(),
+            Sizes::UpTo(largest) => self.usual_instances(largest),
         };
 
         let lacks_sizes = !self.too_large.borrow().is_empty();
@@ -253,16 +256,15 @@ impl System {
         instances
     }
 
-    /// In ascending order: up to five processes, and the first larger ones in which a further
+    /// In ascending order: up to `largest` processes, and the first larger ones in which a further
     /// parameter, such as the number of faults, can be positive.
-    fn usual_instances(&self) -> Vec<Instance<'_>> {
-        let sizes: &[(i64, i64)] = match (self.dimensions.has_keys(), self.breadth) {
-            (true, _) => &[(1, 2), (2, 2), (3, 2), (2, 3), (4, 1)],
-            (false, Breadth::Triples) => &[(1, 1), (2, 1), (3, 1), (4, 1)],
-            (false, _) => &[(1, 1), (2, 1), (3, 1), (4, 1), (5, 1)],
+    fn usual_instances(&self, largest: i64) -> Vec<Instance<'_>> {
+        let sizes = match self.dimensions.has_keys() {
+            true => vec![(1, 2), (2, 2), (3, 2), (2, 3), (4, 1)],
+            false => (1..=largest).map(|n| (n, 1)).collect(),
         };
         let mut instances = vec![];
-        for &(n, longest) in sizes {
+        for &(n, longest) in &sizes {
             instances.extend(self.instance(Size { n, longest }, &instances));
         }
         // Otherwise "there is at most one client" would pass for an invariant.
@@ -343,7 +345,9 @@ fn keys(open: &Open, dimensions: &Dimensions, atoms: &[Atom]) -> Vec<Key> {
         if let Some(round) = atom.message {
             return Key::Message(round);
         }
-        let Some(variable) = open.key.filter(|_| atom.is_keyed()) else { return Key::Absent };
+        let Some(variable) = open.key.filter(|_| atom.term.mentions(&K)) else {
+            return Key::Absent;
+        };
         let Some(place) = dimensions.of_key(&open.terms, formulas.after[0], variable) else {
             return Key::Any;
         };

@@ -8,16 +8,17 @@
 //! | a deadline outlasts another, on clocks with these rates | `105 * s[i].lease + 95 * s[q].now <= 95 * s[q].until + 105 * s[i].now` |
 
 use super::operand::{Form, Operand, Root};
-use super::phrases::{constant, last_segment};
+use super::phrases::{constant, words};
 use super::relation::{Test, if_present, less, widened};
 use super::sorts::Sorts;
-use super::{Generator, Kind, core};
-use crate::rust::{mentions, rename};
+use super::{Generator, Kind, Placed, core};
 use crate::scale::{Scale, calculate};
+use crate::term::{I, J, K, Q, Term, number};
 use heardof_core::Sort;
 use heardof_core::ir::Op;
 use heardof_core::typed::{ContextOp, Expr, Node, Typed};
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 /// A counter with smaller constants is not taken for a clock.
 const MIN_DURATION: u64 = 13;
@@ -33,8 +34,9 @@ const STEP_COST: u32 = 24;
 const RATE_COST: u32 = 8;
 
 /// The numbers above 1 that a program names, and the fields that it advances.
+#[derive(Default)]
 pub(super) struct Constants {
-    by_sort: BTreeMap<Sort, BTreeMap<u64, String>>,
+    by_sort: BTreeMap<Sort, BTreeMap<u64, Term>>,
     /// With their sorts.
     clocks: BTreeMap<String, Sort>,
     /// The fields that it sets to a constant. Such a clock is a stopwatch.
@@ -48,16 +50,10 @@ pub(super) struct Constants {
 }
 
 impl Constants {
-    pub fn of(typed: &Typed, sorts: &Sorts) -> Constants {
-        let mut found = Constants {
-            by_sort: BTreeMap::new(),
-            clocks: BTreeMap::new(),
-            reset: BTreeSet::new(),
-            ticks: BTreeSet::new(),
-            compared: BTreeSet::new(),
-            sent: typed.rounds.iter().map(|round| round.message.clone()).collect(),
-        };
-        for body in typed.reachable(typed.all_functions()) {
+    pub fn of(typed: &Typed, bodies: &[Expr], sorts: &Sorts) -> Constants {
+        let sent = typed.rounds.iter().map(|round| round.message.clone()).collect();
+        let mut found = Constants { sent, ..Constants::default() };
+        for body in bodies {
             body.walk(&mut |e| found.note(typed, e));
         }
         found.by_sort.retain(|sort, _| sorts.is_copy(sort));
@@ -79,7 +75,7 @@ impl Constants {
     }
 
     /// The constants that may bound a number, in ascending order.
-    pub fn of_number(&self, number: &Operand) -> impl Iterator<Item = (&u64, &String)> + use<'_> {
+    pub fn of_number(&self, number: &Operand) -> impl Iterator<Item = (&u64, &Term)> + use<'_> {
         let has_constants = number.dimension.is_none_or(|it| it.has_constants);
         self.with_sort(&number.sort).filter(move |_| has_constants)
     }
@@ -116,9 +112,9 @@ impl Constants {
             && let Some(sort) = typed.sort(&e.ty)
         {
             let own = self.by_sort.entry(sort).or_default();
-            let text = own.entry(value).or_insert_with(|| value.to_string());
+            let term = own.entry(value).or_insert_with(|| number(value));
             if let Node::Call(callee, _) = e.node {
-                *text = constant(typed.function(callee));
+                *term = constant(typed.function(callee));
             }
             if own.len() > MAX_CONSTANTS {
                 own.pop_first();
@@ -127,7 +123,7 @@ impl Constants {
     }
 
     fn is_clock(&self, operand: &Operand) -> bool {
-        self.clocks.contains_key(field_of(operand))
+        operand.term.field_name().is_some_and(|field| self.clocks.contains_key(field))
     }
 
     /// Whether the numbers of a sort are times on a clock that no message reveals.
@@ -137,7 +133,7 @@ impl Constants {
             && !self.sent.iter().any(|message| message.any(&|part| part == sort))
     }
 
-    fn with_sort(&self, sort: &Sort) -> impl Iterator<Item = (&u64, &String)> + use<'_> {
+    fn with_sort(&self, sort: &Sort) -> impl Iterator<Item = (&u64, &Term)> + use<'_> {
         self.by_sort.get(sort).into_iter().flatten()
     }
 
@@ -145,9 +141,7 @@ impl Constants {
     pub fn outlasting(&self, of_q: &[Operand]) -> Vec<Test> {
         let numbers = || {
             of_q.iter().filter(|it| {
-                it.form == Form::Plain
-                    && mentions(&it.text, "q")
-                    && self.of_number(it).next().is_some()
+                it.form == Form::Plain && it.mentions(&Q) && self.of_number(it).next().is_some()
             })
         };
         let is_clock = |it: &&Operand| self.is_clock(it);
@@ -156,20 +150,19 @@ impl Constants {
         for clock in numbers().filter(is_clock) {
             let deadlines = || {
                 numbers().filter(|it| {
-                    it.sort == clock.sort && !is_clock(it) && self.compared.contains(field_of(it))
+                    it.sort == clock.sort
+                        && !is_clock(it)
+                        && it.term.field_name().is_some_and(|field| self.compared.contains(field))
                 })
             };
             for (long, short) in deadlines().flat_map(|a| deadlines().map(move |b| (a, b))) {
-                let [end, until, time] = [short, long, clock].map(|it| widened(&it.sort, &it.text));
-                let [end, now] = [&end, &time].map(|it| rename(it, "q", "i"));
+                let [end, until, time] = [short, long, clock].map(|it| widened(&it.sort, &it.term));
+                let [end, now] = [&end, &time].map(|it| it.replace(&Q, &I));
                 for [slow, fast] in self.rates(&clock.sort) {
-                    let small = format!("{fast}{end} + {slow}{time}");
-                    let large = format!("{slow}{until} + {fast}{now}");
-                    let texts = [">", "<="].map(|operator| format!("{small} {operator} {large}"));
-                    tests.push(Test {
-                        texts,
-                        word: format!("{}_outlasts_{}", long.name, short.name),
-                    });
+                    let small = end.times(&fast).plus(&time.times(&slow));
+                    let large = until.times(&slow).plus(&now.times(&fast));
+                    let word = format!("{}_outlasts_{}", long.name, short.name);
+                    tests.push(Test { term: small.at_most(&large), word });
                 }
             }
         }
@@ -177,33 +170,25 @@ impl Constants {
     }
 
     /// The least and the largest tick, as factors.
-    fn drift(&self, sort: &Sort) -> Option<[String; 2]> {
+    fn drift(&self, sort: &Sort) -> Option<[Term; 2]> {
         let mut ticks = self.with_sort(sort).filter(|(value, _)| self.ticks.contains(value));
-        Some([ticks.next()?, ticks.last()?].map(|(_, rate)| format!("{} * ", widened(sort, rate))))
+        Some([ticks.next()?, ticks.last()?].map(|(_, rate)| widened(sort, rate)))
     }
 
     /// Factors for a slow and a fast clock: the extreme ticks, or else none and any two constants
     /// within a factor of two.
-    fn rates(&self, sort: &Sort) -> Vec<[String; 2]> {
+    fn rates(&self, sort: &Sort) -> Vec<[Term; 2]> {
         if let Some(extremes) = self.drift(sort) {
             return vec![extremes];
         }
 
-        let mut rates = vec![[String::new(), String::new()]];
+        let mut rates = vec![[number(1), number(1)]];
         for (low, slow) in self.with_sort(sort) {
             let close = self.with_sort(sort).filter(|(high, _)| low < *high && **high / 2 <= *low);
-            rates.extend(
-                close.map(|(_, fast)| {
-                    [slow, fast].map(|rate| format!("{} * ", widened(sort, rate)))
-                }),
-            );
+            rates.extend(close.map(|(_, fast)| [slow, fast].map(|rate| widened(sort, rate))));
         }
         rates
     }
-}
-
-fn field_of(operand: &Operand) -> &str {
-    operand.text.rsplit('.').next().unwrap_or_default()
 }
 
 /// The value of an expression of literals and constants.
@@ -220,82 +205,66 @@ fn value_of(typed: &Typed, e: &Expr) -> Option<u64> {
 }
 
 impl Generator {
-    pub(super) fn bounds(
-        &mut self,
-        constants: &Constants,
-        operands: &[Operand],
-        deadlines: &[Test],
-    ) {
+    pub(super) fn bounds(&mut self, Placed { both, times, deadlines, .. }: &Placed) {
         // No constant bounds a length, unless the program compares the two.
-        let numbers =
-            || operands.iter().filter(|it| it.root == Root::State && !it.text.ends_with(".len()"));
+        let is_number = |it: &&Operand| it.root == Root::State && it.term.call_of("len").is_none();
+        let numbers = || both.iter().chain(times).filter(is_number);
 
         // A clause about j has its mirror image.
-        for a in numbers().filter(|a| !mentions(&a.text, "j")) {
-            self.limits_of(constants, a);
-            for b in numbers().filter(|b| b.text != a.text) {
-                self.differences(constants, a, b);
-                self.stopwatches(constants, a, b);
+        for a in numbers().filter(|a| !a.mentions(&J)) {
+            self.limits_of(a);
+            for b in numbers().filter(|b| b.term != a.term) {
+                self.differences(a, b);
+                self.stopwatches(a, b);
                 self.one_ahead(a, b);
             }
 
             let is_key = a.dimension.is_some_and(|dimension| dimension.is_key);
-            for key in operands.iter().filter(|it| it.text == "k" && is_key) {
-                self.differences(constants, a, key);
-                self.differences(constants, key, a);
+            for key in both.iter().chain(times).filter(|it| it.term == K && is_key) {
+                self.differences(a, key);
+                self.differences(key, a);
             }
         }
 
-        for Test { texts, word } in deadlines {
-            let texts = texts.each_ref().map(|text| rename(text, "q", "j"));
-            self.add(
-                Kind::Comparison,
-                texts,
-                [String::new(), word.clone()],
-                &[],
-                [None, core(2 * DIFFERENCE_COST)],
-            );
+        for Test { term, word } in deadlines {
+            let cost = core(2 * DIFFERENCE_COST);
+            self.claim(Kind::Comparison, term.replace(&Q, &J), word.clone(), &[], cost);
         }
     }
 
     /// Compares a number with each constant.
-    pub(super) fn limits_of(&mut self, constants: &Constants, a: &Operand) {
+    pub(super) fn limits_of(&mut self, a: &Operand) {
+        let constants = Rc::clone(&self.constants);
         for (_, limit) in constants.of_number(a).filter(|_| !constants.is_local_time(&a.sort)) {
-            let word = last_segment(limit).trim_end_matches("()").to_lowercase();
-            let bound = Operand::new(limit, &word, a.sort.clone(), Root::Global);
+            let word = words(limit).concat();
+            let bound = Operand::new(limit.clone(), &word, a.sort.clone(), Root::Global);
             let words = [format!("{}_at_most_{word}", a.name), String::new()];
             self.add(Kind::Comparison, less(&bound, a, &self.sorts), words, &[a], [core(11), None]);
+
             let words = ["at_least", "below"].map(|it| format!("{}_{it}_{word}", a.name));
-            self.add(
-                Kind::Comparison,
-                less(a, &bound, &self.sorts),
-                words,
-                &[a],
-                [core(22), core(16)],
-            );
+            let costs = [core(22), core(16)];
+            self.add(Kind::Comparison, less(a, &bound, &self.sorts), words, &[a], costs);
         }
     }
 
     /// That a counter of one process is at most one step ahead of its copy at another.
     fn one_ahead(&mut self, a: &Operand, b: &Operand) {
         let is_counter = a.dimension.is_some_and(|it| it.is_calculated);
-        let are_apart = mentions(&a.text, "i") != mentions(&b.text, "i");
-        let has_key = [a, b].iter().any(|it| mentions(&it.text, "k"));
+        let are_apart = a.mentions(&I) != b.mentions(&I);
+        let has_key = [a, b].iter().any(|it| it.mentions(&K));
         if !is_counter || (&a.sort, a.dimension) != (&b.sort, b.dimension) || !are_apart || has_key
         {
             return;
         }
 
-        let text = if_present(&[a, b], |values| {
-            let [x, y] = [values[0], values[1]].map(|it| widened(&a.sort, it));
-            format!("{x} <= {y} + 1")
-        });
-        let words = [String::new(), format!("{}_at_most_{}_plus_1", a.name, b.name)];
-        self.add(Kind::Comparison, [String::new(), text], words, &[a, b], [None, core(STEP_COST)]);
+        let term = on_numbers(a, b, |x, y| x.at_most(&y.plus(&number(1))));
+        let word = format!("{}_at_most_{}_plus_1", a.name, b.name);
+        self.claim(Kind::Comparison, term, word, &[a, b], core(STEP_COST));
     }
 
     /// That `a` is at most `b`, both as numbers of rounds, if one ticks slowly and the other fast.
-    fn stopwatches(&mut self, constants: &Constants, a: &Operand, b: &Operand) {
+    fn stopwatches(&mut self, a: &Operand, b: &Operand) {
+        let constants = &self.constants;
         let Some([slow, fast]) = constants.drift(&a.sort) else { return };
         let is_stopwatch = |it| !constants.is_clock(it) && constants.of_number(it).next().is_some();
         if constants.is_local_time(&a.sort)
@@ -307,25 +276,22 @@ impl Generator {
 
         for (cost, [left, right]) in [(RATE_COST, [&fast, &slow]), (RATE_COST + 1, [&slow, &fast])]
         {
-            let text = if_present(&[a, b], |values| {
-                let [x, y] = [values[0], values[1]].map(|it| widened(&a.sort, it));
-                format!("{left}{x} <= {right}{y}")
-            });
-            let texts = [String::new(), text];
-            let words = [String::new(), format!("{}_keeps_up_with_{}", b.name, a.name)];
-            self.add(Kind::Comparison, texts, words, &[a, b], [None, core(cost)]);
+            let term = on_numbers(a, b, |x, y| x.times(left).at_most(&y.times(right)));
+            let word = format!("{}_keeps_up_with_{}", b.name, a.name);
+            self.claim(Kind::Comparison, term, word, &[a, b], core(cost));
         }
     }
 
     /// Upper bounds on `a - b`: a constant, its negation, or the difference of two.
-    pub(super) fn differences(&mut self, constants: &Constants, a: &Operand, b: &Operand) {
+    pub(super) fn differences(&mut self, a: &Operand, b: &Operand) {
+        let constants = &self.constants;
         if !self.are_comparable(a, b)
             || [a, b].iter().any(|it| constants.of_number(it).next().is_none())
         {
             return;
         }
 
-        let is_local = !mentions(&b.text, "j");
+        let is_local = !b.mentions(&J);
         let is_time = constants.is_local_time(&a.sort);
         if is_time && !(is_local && (constants.is_clock(a) || constants.is_clock(b))) {
             return;
@@ -333,42 +299,43 @@ impl Generator {
 
         // By the largest difference that it allows: a bound, and whether it has two constants.
         let mut bounds = BTreeMap::new();
-        let mut bound = |difference: i128, [left, operator, right]: [&str; 3]| {
-            let text = if_present(&[a, b], |values| {
-                let [small, large] =
-                    [(values[0], left), (values[1], right)].map(|(value, constant)| {
-                        let parts = [value, constant].into_iter().filter(|it| !it.is_empty());
-                        Vec::from_iter(parts.map(|it| widened(&a.sort, it))).join(" + ")
-                    });
-                format!("{small} {operator} {large}")
-            });
-            bounds.entry(difference).or_insert((text, !left.is_empty() && !right.is_empty()));
+        let mut bound = |difference: i128, left: Option<&Term>, op, right: Option<&Term>| {
+            let plus = |it: Term, constant: Option<&Term>| {
+                constant.map_or(it.clone(), |constant| it.plus(&widened(&a.sort, constant)))
+            };
+            let term = on_numbers(a, b, |x, y| plus(x, left).op(op, &plus(y, right)));
+            bounds.entry(difference).or_insert((term, left.is_some() && right.is_some()));
         };
 
-        let all = || constants.with_sort(&a.sort).map(|(value, text)| (i128::from(*value), text));
-        for (x, text) in all() {
-            bound(x, ["", "<=", text]);
-            bound(-x, [text, "<=", ""]);
+        let all = || constants.with_sort(&a.sort).map(|(value, it)| (i128::from(*value), Some(it)));
+        for (x, constant) in all() {
+            bound(x, None, Op::Le, constant);
+            bound(-x, constant, Op::Le, None);
         }
         if is_time {
-            bound(0, ["", "<=", ""]);
-            bound(-1, ["", "<", ""]);
+            bound(0, None, Op::Le, None);
+            bound(-1, None, Op::Lt, None);
         }
         for (x, first) in all() {
             if !is_time {
-                bound(x - 1, ["", "<", first]);
-                bound(-x - 1, [first, "<", ""]);
+                bound(x - 1, None, Op::Lt, first);
+                bound(-x - 1, first, Op::Lt, None);
             }
             for (y, second) in all().filter(|(y, _)| is_local && *y != x) {
-                bound(y - x, [first, "<=", second]);
+                bound(y - x, first, Op::Le, second);
             }
         }
 
         // The tightest bound that the runs allow is the cheapest.
-        for (rank, (text, has_two)) in (0..).zip(bounds.into_values()) {
+        for (rank, (term, has_two)) in (0..).zip(bounds.into_values()) {
             let cost = rank + if is_time || has_two { DIFFERENCE_COST } else { OFFSET_COST };
-            let words = [String::new(), format!("{}_bounded_by_{}", a.name, b.name)];
-            self.add(Kind::Comparison, [String::new(), text], words, &[a, b], [None, core(cost)]);
+            let word = format!("{}_bounded_by_{}", a.name, b.name);
+            self.claim(Kind::Comparison, term, word, &[a, b], core(cost));
         }
     }
+}
+
+/// That one of two numbers is `None`, or that they pass a test in a wide type.
+fn on_numbers(a: &Operand, b: &Operand, test: impl Fn(Term, Term) -> Term) -> Term {
+    if_present(&[a, b], |values| test(widened(&a.sort, &values[0]), widened(&a.sort, &values[1])))
 }

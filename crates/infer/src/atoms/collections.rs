@@ -6,8 +6,9 @@
 //! | two collections have no common key | `s[i].votes.is_disjoint(&s[j].votes)` |
 
 use super::operand::{Form, Operand, Root};
-use super::relation::call;
+use super::relation::A;
 use super::{Generator, Kind, core};
+use crate::term::{E, I, L, Term, pair};
 use heardof_core::Sort;
 
 /// A set or a map.
@@ -27,41 +28,42 @@ impl<'a> Collection<'a> {
     }
 
     /// That it exists and has the key behind a reference.
-    fn has(&self, reference: &str) -> String {
+    fn has(&self, reference: &Term) -> Term {
         let method = if self.is_map { "contains_key" } else { "contains" };
         if self.operand.is_optional() {
-            self.operand.is_some_and(&format!("e.{method}({reference})"))
+            self.operand.is_some_and(&E.method(method, &[reference]))
         } else {
-            format!("{}.{method}({reference})", self.operand.text)
+            self.operand.term.method(method, &[reference])
         }
     }
 
     /// That `other` has none of its keys.
-    fn avoids(&self, other: &Collection<'_>) -> String {
-        let Operand { text, form, sort, .. } = self.operand;
+    fn avoids(&self, other: &Collection<'_>) -> Term {
+        let Operand { term, form, sort, .. } = self.operand;
         let are_plain = *form == Form::Plain && other.operand.form == Form::Plain;
         if are_plain && !self.is_map && *sort == other.operand.sort {
-            return format!("{text}.is_disjoint({})", other.operand.reference());
+            return term.method("is_disjoint", &[&other.operand.term.reference()]);
         }
 
         let keys = if self.is_map { "keys" } else { "iter" };
-        let all = format!("{keys}().all(|x| !{})", other.has("x"));
+        let key = Term::Variable("x");
+        let all = |own: &Term| own.get(keys).with("all", &key, &other.has(&key).negated());
         if self.operand.is_optional() {
-            format!("{}.is_none_or(|a| a.{all})", self.operand.borrowed())
+            self.operand.borrowed().with("is_none_or", &A, &all(&A))
         } else {
-            format!("{text}.{all}")
+            all(term)
         }
     }
 }
 
 /// That `collection` has `key`, if it is a collection of such keys.
-pub(super) fn contains(collection: &Operand, key: &Operand) -> Option<String> {
+pub(super) fn contains(collection: &Operand, key: &Operand) -> Option<Term> {
     let collection = Collection::of(collection).filter(|it| *it.key == key.sort)?;
     match key.form {
         Form::Test => None,
-        Form::Plain => Some(collection.has(&key.reference())),
+        Form::Plain => Some(collection.has(&key.term.reference())),
         Form::Optional | Form::Borrowed => {
-            Some(format!("{}.is_some_and(|a| {})", key.borrowed(), collection.has("a")))
+            Some(key.borrowed().with("is_some_and", &A, &collection.has(&A)))
         }
     }
 }
@@ -98,30 +100,27 @@ impl Generator {
     }
 
     pub(super) fn membership(&mut self, collection: &Operand, key: &Operand) {
-        let Some(text) = contains(collection, key) else { return };
+        let Some(term) = contains(collection, key) else { return };
 
         let of = [key, collection];
         let words = ["not_in", "in"].map(|word| format!("{}_{word}_{}", of[0].name, of[1].name));
-        self.add(Kind::Test, call(text), words, &of, [core(15), core(13)]);
+        self.add(Kind::Test, term, words, &of, [core(15), core(13)]);
     }
 
     /// That a collection has the pair of i and a stored number.
     fn pairs(&mut self, collection: &Collection<'_>, operands: &[Operand]) {
         let Some((process, sort)) = self.sorts.pair(collection.key) else { return };
-        let pair = |other: &str| match process {
-            0 => format!("(i, {other})"),
-            _ => format!("({other}, i)"),
-        };
+        let pair = |other: &Term| if process == 0 { pair(&I, other) } else { pair(other, &I) };
 
         let is_key = |it: &&Operand| {
             it.root == Root::State && it.sort == *sort && it.dimension.is_some_and(|it| it.is_key)
         };
         for number in operands.iter().filter(is_key) {
-            let text = match number.is_optional() {
-                true => format!("{}.map(|l| {})", number.text, pair("l")),
-                false => pair(&number.text),
+            let term = match number.is_optional() {
+                true => number.term.with("map", &L, &pair(&L)),
+                false => pair(&number.term),
             };
-            let key = Operand { text, sort: collection.key.clone(), ..number.clone() };
+            let key = Operand { term, sort: collection.key.clone(), ..number.clone() };
             self.membership(collection.operand, &key);
         }
     }
@@ -133,6 +132,6 @@ impl Generator {
         } else {
             format!("{}_disjoint_from_{}", of[0].name, of[1].name)
         };
-        self.add(Kind::Test, call(a.avoids(b)), [String::new(), word], &of, [None, core(14)]);
+        self.claim(Kind::Test, a.avoids(b), word, &of, core(14));
     }
 }

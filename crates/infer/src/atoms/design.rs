@@ -11,35 +11,30 @@
 //! | a majority of a role | `2 * s.count(\|q\| is_server(q) && s[q].done) > servers` |
 //! | a later event | `s.exists(\|q\| (0..s[q].events.len()).any(\|l\| is_write(q, l) && s[i].time < time(q, l)))` |
 
-use super::bounds::Constants;
-use super::operand::{BODY, Form, Operand, Root};
-use super::relation::{Test, call, equal, less, negated};
-use super::threshold::Threshold;
-use super::{Generator, Kind, Tier, core, drop_deepest, usage};
+use super::operand::{Form, Operand, Root};
+use super::relation::{Test, equal, less};
+use super::vocabulary::Vocabulary;
+use super::{Generator, Kind, Placed, Tier, core, drop_largest, placed, usage};
 use crate::histories::History;
-use crate::rust::{mentions, rename};
-use crate::survey::Survey;
+use crate::term::{self, BODY, E, I, J, K, L, OTHER, Q, Term, number, over_processes, path, state};
 use heardof_core::Sort;
+use heardof_core::ir::Op;
 use heardof_core::typed::{Node, Typed};
-use std::collections::BTreeSet;
 
 /// The largest key that an atom names. The small systems have no larger ones.
 const MAX_NAMED_KEY: u64 = 2;
 
 /// The process that has an operand, and the one that is its key.
-const PAIRS: [[&str; 2]; 4] = [["i", "j"], ["i", "i"], ["j", "i"], ["j", "j"]];
+const PAIRS: [[Term; 2]; 4] = [[I, J], [I, I], [J, I], [J, J]];
 
 impl Generator {
-    pub(super) fn design(
-        &mut self,
-        typed: &Typed,
-        survey: &mut Survey<'_>,
-        operands: &mut Vec<Operand>,
-    ) {
+    /// Keeps the operands that matter in the long runs.
+    pub(super) fn place_by_usage(&mut self, vocabulary: Vocabulary<'_>) -> Placed {
         // "At most one" is a claim, and no quorum.
         self.thresholds.retain(|threshold| !threshold.is_two());
+        let statistics = usage::statistics(&vocabulary);
+        let Vocabulary { typed, mut operands, roles, .. } = vocabulary;
         let histories = History::all(&typed.source);
-        let constants = Constants::of(typed, &self.sorts).for_scale(survey.scale());
         let is_event = |operand: &Operand| {
             let mut records =
                 typed.source.fields.iter().filter(|it| it.ghost && it.sort.as_sequence().is_some());
@@ -47,7 +42,7 @@ impl Generator {
         };
 
         // A ghost sequence records events. Their positions mean nothing, also to another process.
-        operands.retain(|it| !is_event(it) || mentions(&it.text, "k"));
+        operands.retain(|it| !is_event(it) || it.mentions(&K));
         operands.retain(|it| histories.iter().all(|history| !reads(it, &history.field)));
         // Only a tuple of numbers and ids, such as a ballot, says more than its parts.
         let is_rank =
@@ -62,52 +57,63 @@ impl Generator {
                 || !it.sort.any(&is_collection)
         });
 
-        let statistics = usage::statistics(typed);
         operands.retain(|it| statistics.iter().all(|field| !reads(it, field)));
-        let idle = usage::take_idle(survey, &self.sorts, operands);
-        drop_deepest(operands);
-        usage::measure(survey, operands, "true");
-        operands.extend(self.named_keys(typed, operands));
-        let is_size = |it: &mut Operand| it.root == Root::Global && it.text.contains(".count(");
-        let sizes = Vec::from_iter(operands.extract_if(.., is_size));
+        let sorts = self.sorts.clone();
+        let idle = usage::take_idle(self.survey(), &sorts, &mut operands);
+        drop_largest(&mut operands);
+        usage::measure(self.survey(), &mut operands, &path("true"));
+        operands.extend(self.named_keys(typed, &operands));
 
-        let mut both = placed(operands, &PAIRS);
-        both.retain(|it| !is_event(it) || !it.text.contains("s[j]"));
-        let mut of_q = placed(operands, &[["q", "i"]]);
-        of_q.retain(|it| matches!(it.root, Root::State | Root::Initial) && mentions(&it.text, "q"));
-        let deadlines = constants.outlasting(&[&of_q[..], &placed(&idle, &[["q", "i"]])].concat());
+        let mut both = placed(&operands, &PAIRS);
+        both.retain(|it| !is_event(it) || !it.mentions(&state(&J)));
+        let mut with_events = placed(&operands, &[[Q, I]]);
+        with_events.retain(|it| matches!(it.root, Root::State | Root::Initial) && it.mentions(&Q));
+        let timers = [&with_events[..], &placed(&idle, &[[Q, I]])].concat();
+        let deadlines = self.constants.outlasting(&timers);
 
         // Of local time, only the distances to the own clock have a meaning.
-        let times = Vec::from_iter(both.extract_if(.., |it| constants.is_local_time(&it.sort)));
-        both.retain(|it| {
-            times.iter().all(|time| !it.text.starts_with(&format!("{} == ", time.text)))
-        });
-        of_q.retain(|it| !constants.is_local_time(&it.sort));
+        let is_time = |it: &Operand| self.constants.is_local_time(&it.sort);
+        let times = Vec::from_iter(both.extract_if(.., |it| is_time(it)));
+        let is_equated = |time: &Operand, it: &Term| {
+            it.is(&term::Node::Op(Op::Eq)) && it.parts()[0] == time.term
+        };
+        both.retain(|it| !times.iter().any(|time| is_equated(time, &it.term)));
+        with_events.retain(|it| !is_time(it));
+
         // A clause about two processes has its mirror image, unless it has an event.
         let has_events = both.iter().any(is_event);
         let mut subjects = both.clone();
-        subjects.retain(|it| has_events || !it.text.contains("s[j]") && it.text != "j");
+        subjects.retain(|it| has_events || !it.mentions(&state(&J)) && it.term != J);
 
-        self.relations(&both);
-        placed(&idle, &PAIRS).iter().for_each(|operand| self.tests(operand));
-        self.bounds(&constants, &[&both[..], &times].concat(), &deadlines);
-        self.sums(survey, &constants, &subjects, &both);
+        let of_q = with_events.iter().filter(|it| !is_event(it)).cloned().collect();
+        let idle = placed(&idle, &PAIRS);
+        Placed {
+            operands,
+            both,
+            subjects,
+            of_q,
+            idle,
+            times,
+            deadlines,
+            with_events,
+            histories,
+            roles,
+        }
+    }
 
+    /// That i or j has a part of the state that is not its own, such as the table of a server.
+    pub(super) fn idle_tests(&mut self, placed: &Placed) {
+        placed.idle.iter().for_each(|operand| self.tests(operand));
+    }
+
+    /// The atoms about a collection as a whole.
+    pub(super) fn whole_relations(&mut self, Placed { operands, subjects, .. }: &Placed) {
         for operand in operands.iter().filter(|operand| operand.root == Root::State) {
-            self.of_collection(operand, &subjects);
-            if operand.form == Form::Test && operand.text.contains('$') {
-                self.only_for_j(&operand.at("i", "j"), 15);
+            self.of_collection(operand, subjects);
+            if operand.form == Form::Test && operand.mentions(&OTHER) {
+                self.only_for_j(&operand.at(&I, &J), 15);
             }
         }
-        histories.iter().for_each(|history| self.messages(survey, &constants, history, &both));
-        self.events(&of_q, &subjects);
-
-        of_q.retain(|operand| !is_event(operand));
-        of_q.iter().for_each(|number| self.maximum(number));
-        let tests = self.quorums(deadlines, &of_q, &subjects);
-        self.majorities_of_roles(&tests, &sizes, operands);
-        self.atoms
-            .retain(|atom| atom.costs.iter().flatten().any(|(_, tier)| *tier < Tier::Extended));
     }
 
     fn named_keys(&self, typed: &Typed, operands: &[Operand]) -> Vec<Operand> {
@@ -123,22 +129,15 @@ impl Generator {
         }
 
         let mut found = vec![];
-        for flag in operands
-            .iter()
-            .filter(|it| it.sort == Sort::Bool && mentions(&it.text, "k") && largest > 0)
+        for flag in
+            operands.iter().filter(|it| it.sort == Sort::Bool && it.mentions(&K) && largest > 0)
         {
-            let Operand { name, root, .. } = flag;
-            let text = &if flag.is_optional() {
-                format!("{}.unwrap_or(false)", flag.text)
-            } else {
-                flag.text.clone()
-            };
-            for key in (0..=largest).map(|key| key.to_string()) {
-                found.push(Operand::test(
-                    rename(text, "k", &key),
-                    format!("{name}_at_{key}"),
-                    *root,
-                ));
+            let Operand { term, name, root, .. } = flag;
+            let or_false = term.method("unwrap_or", &[&path("false")]);
+            let term = if flag.is_optional() { &or_false } else { term };
+            for key in 0..=largest {
+                let name = format!("{name}_at_{key}");
+                found.push(Operand::test(term.replace(&K, &number(key)), name, *root));
             }
         }
         found
@@ -146,65 +145,48 @@ impl Generator {
 
     /// That a test holds for no other process than j. This saves clauses a third process.
     pub(super) fn only_for_j(&mut self, test: &Operand, cost: u32) {
-        let text = format!("s.forall(|q| q == j || !{})", rename(&test.text, "j", "q"));
-        let words = [String::new(), format!("unique_{}", test.name)];
-        self.add(Kind::Comparison, call(text), words, &[test], [None, core(cost)]);
+        let term = over_processes("forall", &Q.equals(&J).or(&test.term.replace(&J, &Q).negated()));
+        self.claim(Kind::Comparison, term, format!("unique_{}", test.name), &[test], core(cost));
     }
 
     /// That i has the largest value of a number of q. This also saves clauses a third process.
-    fn maximum(&mut self, number: &Operand) {
-        let has_key = ["i", "k"].iter().any(|key| mentions(&number.text, key));
-        if number.root != Root::State || number.dimension.is_none() || has_key {
-            return;
+    pub(super) fn maxima(&mut self, placed: &Placed) {
+        let is_number = |it: &&Operand| it.root == Root::State && it.dimension.is_some();
+        for it in placed.of_q.iter().filter(is_number) {
+            if !it.mentions(&I) && !it.mentions(&K) {
+                let at_most = less(&it.replace(&Q, &I), it, &self.sorts).negated();
+                let term = over_processes("forall", &at_most);
+                self.claim(Kind::Comparison, term, format!("largest_{}", it.name), &[it], core(22));
+            }
         }
-
-        let own = Operand { text: rename(&number.text, "q", "i"), ..number.clone() };
-        let [at_most, _] = less(&own, number, &self.sorts);
-        let words = [String::new(), format!("largest_{}", number.name)];
-        let texts = call(format!("s.forall(|q| {at_most})"));
-        self.add(Kind::Comparison, texts, words, &[number], [None, core(22)]);
     }
 
     /// That some collection has an entry of a certain variant, with a part at or above an operand.
-    fn events(&mut self, of_q: &[Operand], subjects: &[Operand]) {
-        for collection in of_q {
-            let Some(binder) = collection.binder.as_ref().filter(|it| !it.contains("is_none_or"))
-            else {
-                continue;
+    pub(super) fn events(&mut self, Placed { with_events, subjects, .. }: &Placed) {
+        for Operand { term, binder, .. } in with_events {
+            let Some(keys) = binder.as_ref().and_then(|it| it.call_of("all")) else { continue };
+            let entry = match (term.call_of("contains_key"), term.call_of("is_some")) {
+                (Some([map, key]), _) => map.method("get", &[key]),
+                (_, Some([entry])) => entry.clone(),
+                _ => continue,
             };
-            let is_part = |it: &&Operand| {
-                it.sort != Sort::Bool
-                    && it.name.starts_with(&collection.name)
-                    && mentions(&it.text, "k")
-            };
-            let entry =
-                collection.text.replace(".contains_key(", ".get(").replace(".is_some()", "");
-            let is_variant = |it: &&Operand| {
-                it.form == Form::Test && it.binder.is_none() && it.text.starts_with(&entry)
-            };
+            let any = keys[0].method("any", &[&keys[1]]);
 
-            for variant in of_q.iter().filter(is_variant) {
-                for part in of_q.iter().filter(is_part) {
-                    self.event(binder, variant, part, subjects);
+            let inside = || with_events.iter().filter(|it| it.mentions(&entry));
+            for variant in inside().filter(|it| it.form == Form::Test && it.binder.is_none()) {
+                for part in inside().filter(|it| it.sort != Sort::Bool) {
+                    self.event(&any, variant, &part.replace(&K, &L), subjects);
                 }
             }
         }
     }
 
-    fn event(&mut self, binder: &str, variant: &Operand, part: &Operand, subjects: &[Operand]) {
-        let own = |text: &str| rename(text, "k", "l");
-        let part = Operand { text: own(&part.text), ..part.clone() };
-        for test in self.comparisons_of(&part, subjects) {
-            let body = format!("{} && {}", own(&variant.text), test.texts[1]);
-            let any = own(binder).replace(".all(", ".any(").replace(BODY, &body);
-            let words = [String::new(), format!("some_{}_with_{}", variant.name, test.word)];
-            self.add(
-                Kind::Comparison,
-                call(format!("s.exists(|q| {any})")),
-                words,
-                &[&part],
-                [None, core(23)],
-            );
+    fn event(&mut self, any: &Term, variant: &Operand, part: &Operand, subjects: &[Operand]) {
+        for test in self.comparisons_of(part, subjects) {
+            let body = variant.term.replace(&K, &L).and(&test.term);
+            let term = over_processes("exists", &any.replace(&K, &L).replace(&BODY, &body));
+            let word = format!("some_{}_with_{}", variant.name, test.word);
+            self.claim(Kind::Comparison, term, word, &[part], core(23));
         }
     }
 
@@ -213,18 +195,20 @@ impl Generator {
         let mut tests = vec![];
         for b in subjects.iter().filter(|b| b.root != Root::Computed && self.are_comparable(a, b)) {
             let test =
-                |texts, relation| Test { texts, word: format!("{}_{relation}_{}", a.name, b.name) };
+                |term, relation| Test { term, word: format!("{}_{relation}_{}", a.name, b.name) };
             tests.push(test(equal(a, b, &self.sorts), "at"));
             if a.sort != Sort::Pid && self.sorts.is_ordered(&a.sort) {
                 tests.push(test(less(b, a, &self.sorts), "above"));
-                tests.push(test(negated(less(a, b, &self.sorts)), "at_least"));
+                tests.push(test(less(a, b, &self.sorts).negated(), "at_least"));
             }
         }
         tests
     }
 
-    /// Counts the processes that pass a test, and returns these tests.
-    fn quorums(&mut self, mut timers: Vec<Test>, of_q: &[Operand], of_i: &[Operand]) -> Vec<Test> {
+    /// Counts the processes that pass a test, and the members of a role that do.
+    pub(super) fn quorums(&mut self, placed: &Placed) {
+        let Placed { of_q, subjects: of_i, .. } = placed;
+        let mut timers = placed.deadlines.clone();
         let mut simple = vec![];
         let mut links = vec![];
 
@@ -232,8 +216,8 @@ impl Generator {
             if a.root == Root::Initial {
                 self.unanimity(a);
             }
-            for (_, texts, [_, word]) in self.conditions(a) {
-                self.counts(&texts, &word, &[a], 19, Tier::Core);
+            for (_, term, [_, word]) in self.conditions(a) {
+                self.counts(&term, &word, &[a], 19, Tier::Core);
             }
             for b in of_i.iter().filter(|b| b.root != Root::Computed) {
                 if self.are_comparable(a, b) && a.sort != Sort::Bool {
@@ -242,12 +226,12 @@ impl Generator {
             }
 
             simple.extend(
-                self.conditions(a).into_iter().map(|(_, texts, [_, word])| Test { texts, word }),
+                self.conditions(a).into_iter().map(|(_, term, [_, word])| Test { term, word }),
             );
             simple.extend(self.comparisons_of(a, of_i));
             if a.sort == Sort::Pid {
-                let id = Operand::new("i", "process", Sort::Pid, Root::Variable);
-                links.push((a, Test { texts: equal(a, &id, &self.sorts), word: a.name.clone() }));
+                let id = Operand::new(I, "process", Sort::Pid, Root::Variable);
+                links.push((a, Test { term: equal(a, &id, &self.sorts), word: a.name.clone() }));
             } else if self.sorts.is_number(&a.sort) {
                 timers.extend(self.comparisons_of(a, of_i));
             }
@@ -255,44 +239,41 @@ impl Generator {
 
         for (id, link) in links {
             for test in timers.iter().map(|timer| link.and(timer)) {
-                self.counts(&test.texts, &test.word, &[id], 22, Tier::Core);
+                self.counts(&test.term, &test.word, &[id], 22, Tier::Core);
                 simple.push(test);
             }
         }
-        simple
+        self.majorities_of_roles(&simple, placed);
     }
 
-    fn majorities_of_roles(&mut self, tests: &[Test], sizes: &[Operand], operands: &[Operand]) {
-        let has = |text: String| operands.iter().any(|operand| operand.text == text);
-        for size in sizes {
-            let Some((roles, role)) = size.text.split_once(".count(") else { continue };
-            if has(format!("{roles}.only({role}")) {
-                continue;
-            }
+    fn majorities_of_roles(&mut self, tests: &[Test], Placed { operands, roles, .. }: &Placed) {
+        for role in roles.iter().filter(|role| role.only.is_none()) {
+            let Some(size) = &role.size else { continue };
+            let is_majority = |count: Term| count.times(&number(2)).op(Op::Gt, &size.term);
 
-            let is_member = |it: &&Operand| {
-                it.form == Form::Test && it.text.contains(role) && it.text.contains('@')
-            };
-            let Some(member) = operands.iter().find(is_member) else { continue };
-            let member = Test { texts: call(member.at("q", "q").text), word: String::new() };
-            let majority = Threshold::majority_of(&size.text);
             for voters in operands.iter().filter(|it| it.root == Root::State && it.has_processes())
             {
-                let voters = voters.at("i", "j");
-                let texts = match voters.is_optional() {
-                    true => call(voters.is_some_and(&majority.of_number("e.len()".into())[1])),
-                    false => majority.of_number(format!("{}.len()", voters.text)),
+                let voters = voters.at(&I, &J);
+                let term = match voters.is_optional() {
+                    true => voters.is_some_and(&is_majority(E.get("len"))),
+                    false => is_majority(voters.term.get("len")),
                 };
                 let words = ["few", "enough"].map(|word| format!("{word}_{}", voters.name));
-                self.add(Kind::Count, texts, words, &[&voters], [core(18), core(16)]);
+                self.add(Kind::Count, term, words, &[&voters], [core(18), core(16)]);
             }
 
             for test in tests {
-                let texts = majority.of_processes(&member.and(test).texts);
-                let words = [String::new(), format!("majority_with_{}", test.word)];
+                let passes = role.member.at(&Q, &Q).term.and(&test.term);
                 // One set is easier for the prover than a set for each process.
-                let cost = if mentions(&texts[1], "i") { 36 } else { 32 };
-                self.add(Kind::Count, texts, words, &[size], [None, core(cost)]);
+                let cost = core(if passes.mentions(&I) { 36 } else { 32 });
+                let term = is_majority(over_processes("count", &passes));
+                self.claim(
+                    Kind::Count,
+                    term,
+                    format!("majority_with_{}", test.word),
+                    &[size],
+                    cost,
+                );
             }
         }
     }
@@ -300,12 +281,7 @@ impl Generator {
 
 /// Whether an operand is this field of a state, or a part of it.
 fn reads(operand: &Operand, field: &str) -> bool {
-    mentions(&operand.text.replace("].", "] "), field)
-}
-
-/// The operands for each of these pairs of processes, without repetitions.
-fn placed(operands: &[Operand], pairs: &[[&str; 2]]) -> Vec<Operand> {
-    let mut seen = BTreeSet::new();
-    let all = pairs.iter().flat_map(|[own, other]| operands.iter().map(|it| it.at(own, other)));
-    all.filter(|operand| seen.insert(operand.text.clone())).collect()
+    let is_field =
+        |it: &Term| it.field_name() == Some(field) && it.parts()[0].is(&term::Node::Index);
+    operand.term.count(&is_field) > 0
 }

@@ -11,10 +11,12 @@
 
 use super::operand::{Form, Operand, Root};
 use super::relation::{equal, less};
-use super::vocabulary::KERNEL_SIZE;
-use super::{Generator, Kind, Span, core};
-use crate::rust::{mentions, rename};
+use super::vocabulary::{in_kernel, kernel_size};
+use super::{Generator, Kind, Placed, Span, core};
+use crate::term::{I, J, K, NEW, Node, OTHER, OWN, Q, S, Term};
+use crate::term::{forall_pairs, implies, joined, number, over_processes, some};
 use heardof_core::Sort;
+use heardof_core::ir::Op;
 use heardof_core::typed::{SystemOp, Typed};
 
 /// The sorts of the elements of the images in the specification.
@@ -36,7 +38,7 @@ pub(super) fn counted_sorts(typed: &Typed) -> Vec<Sort> {
 #[derive(Clone)]
 struct Image {
     value: Operand,
-    tests: Vec<String>,
+    tests: Vec<Term>,
     name: String,
 }
 
@@ -67,52 +69,47 @@ impl Direction {
 impl Image {
     fn of(operand: &Operand) -> Image {
         let name = format!("{}_values", operand.name);
-        Image { value: operand.at("q", "q"), tests: vec![], name }
+        Image { value: operand.at(&Q, &Q), tests: vec![], name }
     }
-    fn filtered(&self, word: &str, test: String) -> Image {
+    fn filtered(&self, word: &str, test: Term) -> Image {
         let mut image = Image { name: format!("{word}_{}", self.name), ..self.clone() };
         image.tests.push(test);
         image
     }
-    fn set(&self) -> String {
-        let text = &self.value.text;
+    fn size(&self) -> Term {
         let value = match self.value.form {
-            Form::Plain | Form::Test => format!("Some({text}.clone())"),
-            Form::Optional => format!("{text}.clone()"),
-            Form::Borrowed => format!("{text}.cloned()"),
+            Form::Plain | Form::Test => some(&self.value.term.get("clone")),
+            Form::Optional => self.value.term.get("clone"),
+            Form::Borrowed => self.value.term.get("cloned"),
         };
-        if self.tests.is_empty() {
-            return format!("s.image(|q| {value})");
-        }
-        format!("s.image(|q| if {} {{ {value} }} else {{ None }})", self.tests.join(" && "))
-    }
-    fn size(&self) -> String {
-        format!("{}.len()", self.set())
+        let test = joined(Op::And, self.tests.clone());
+        let value = test.map_or(value.clone(), |test| Node::If.of(&[&test, &value]));
+        over_processes("image", &value).get("len")
     }
     /// The value of another process than `q`, and the conditions under which it is an element.
-    fn element(&self, process: &str) -> (Operand, Vec<String>) {
-        let value = Operand { text: rename(&self.value.text, "q", process), ..self.value.clone() };
-        let mut tests: Vec<_> = self.tests.iter().map(|test| rename(test, "q", process)).collect();
-        tests.extend(value.is_optional().then(|| format!("{}.is_some()", value.text)));
+    fn element(&self, process: &Term) -> (Operand, Vec<Term>) {
+        let value = self.value.replace(&Q, process);
+        let mut tests: Vec<_> = self.tests.iter().map(|test| test.replace(&Q, process)).collect();
+        tests.extend(value.is_optional().then(|| value.term.get("is_some")));
         (value, tests)
     }
 }
 
 impl Generator {
-    /// Adds the atoms for the operands of the `counted` sorts.
-    pub(super) fn images(&mut self, operands: &[Operand], counted: &[Sort], span: Span) {
+    pub(super) fn images(&mut self, Placed { operands, .. }: &Placed) {
         let is_counted = |operand: &&Operand| {
-            counted.contains(&operand.sort)
+            self.counted.contains(&operand.sort)
+                && !self.limits.is_empty()
                 && matches!(operand.root, Root::State | Root::Initial)
                 && operand.form != Form::Test
-                && operand.text.contains('@')
-                && !operand.text.contains('$')
-                && !mentions(&operand.text, "k")
+                && operand.mentions(&OWN)
+                && !operand.mentions(&OTHER)
+                && !operand.mentions(&K)
         };
         let values: Vec<&Operand> = operands.iter().filter(is_counted).collect();
 
         for value in values.iter().filter(|value| value.root == Root::State) {
-            if span == Span::State {
+            if self.span == Span::State {
                 self.limited(value);
                 continue;
             }
@@ -126,31 +123,31 @@ impl Generator {
     fn directions(&self, value: &Operand) -> &'static [Direction] {
         if self.sorts.is_ordered(&value.sort) { &[Direction::Below, Direction::Above] } else { &[] }
     }
-    /// That `a` is strictly on one side of `b`, after its negation.
-    fn beyond(&self, a: &Operand, direction: Direction, b: &Operand) -> [String; 2] {
+    /// That `a` is strictly on one side of `b`.
+    fn beyond(&self, a: &Operand, direction: Direction, b: &Operand) -> Term {
         match direction {
             Direction::Below => less(a, b, &self.sorts),
             Direction::Above => less(b, a, &self.sorts),
         }
     }
     /// The value of a process, and all values on one side of it.
-    fn side(&self, value: &Operand, direction: Direction, process: &str) -> Image {
+    fn side(&self, value: &Operand, direction: Direction, process: &Term) -> Image {
         let all = Image::of(value);
-        let [test, _] = self.beyond(&value.at(process, process), direction, &all.value);
-        all.filtered(direction.word(), test)
+        let test = self.beyond(&value.at(process, process), direction, &all.value);
+        all.filtered(direction.word(), test.negated())
     }
 
     /// That the values, or those on one side of the value of i, are within a limit.
     fn limited(&mut self, value: &Operand) {
         let mut images = vec![(Image::of(value), 10)];
-        images.extend(self.directions(value).iter().map(|side| (self.side(value, *side, "i"), 16)));
+        images.extend(self.directions(value).iter().map(|side| (self.side(value, *side, &I), 16)));
 
         for (image, cost) in images {
             for limit in self.limits.clone() {
                 let words = [format!("few_{}", image.name), String::new()];
-                let texts = limit.of_number(image.size());
+                let term = limit.of_number(image.size());
                 let cost = cost + 2 * u32::from(value.is_optional());
-                self.add(Kind::Comparison, texts, words, &[value], [core(cost), None]);
+                self.add(Kind::Comparison, term, words, &[value], [core(cost), None]);
             }
         }
     }
@@ -163,14 +160,14 @@ impl Generator {
         let new = value.after();
         let all = Image::of(&new);
         self.inclusion(&all, &Image::of(source), Exception::None);
-        if source.text != value.text {
+        if source.term != value.term {
             self.inclusion(&all, &Image::of(&source.after()), Exception::None);
         }
 
         for &direction in self.directions(value) {
-            let side = self.side(&new, direction, "i");
-            self.inclusion(&all, &self.side(source, direction, "i"), Exception::None);
-            self.inclusion(&side, &self.side(source, direction, "j"), Exception::None);
+            let side = self.side(&new, direction, &I);
+            self.inclusion(&all, &self.side(source, direction, &I), Exception::None);
+            self.inclusion(&side, &self.side(source, direction, &J), Exception::None);
             self.inclusion(&side, &Image::of(source), Exception::None);
         }
     }
@@ -181,78 +178,79 @@ impl Generator {
         let all = Image::of(&new);
         let mut sent = Image::of(source);
 
-        let own = value.at("i", "i");
-        let [differs, agrees] = equal(&sent.value, &own, &self.sorts);
-        let others = sent.filtered("other", differs);
+        let own = value.at(&I, &I);
+        let agrees = equal(&sent.value, &own, &self.sorts);
+        let others = sent.filtered("other", agrees.negated());
         self.inclusion(&all, &others, Exception::Value(&own));
-        self.one_each(&others, &format!("s.count(|q| {agrees})"), "s.n()");
+        self.one_each(&others, &over_processes("count", &agrees), &S.get("n"));
 
-        let mut senders = "s.n()";
-        if operands.iter().any(|operand| operand.text == KERNEL_SIZE) {
-            senders = KERNEL_SIZE;
-            sent.tests.push("s.kernel().contains(&q)".into());
-            let crashed = sent.filtered("crashed", "!new.kernel().contains(&q)".into());
-            self.one_each(&crashed, &rename(KERNEL_SIZE, "s", "new"), senders);
+        let mut senders = S.get("n");
+        if operands.iter().any(|operand| operand.term == kernel_size()) {
+            senders = kernel_size();
+            sent.tests.push(in_kernel(&Q));
+            let crashed = sent.filtered("crashed", in_kernel(&Q).replace(&S, &NEW).negated());
+            self.one_each(&crashed, &senders.replace(&S, &NEW), &senders);
             for &direction in self.directions(value) {
                 self.inclusion(&all, &crashed, Exception::Extreme(direction));
             }
         }
 
-        let own = new.at("i", "i");
+        let own = new.at(&I, &I);
         let is_number = |number: &&Operand| {
             number.sort == Sort::Nat && number.form == Form::Plain && number.root == Root::State
         };
         for &direction in self.directions(value) {
-            let [within, beyond] = self.beyond(&sent.value, direction, &own);
-            let missed = sent.filtered(direction.word(), beyond);
-            self.inclusion(&self.side(&new, direction, "i"), &missed, Exception::Value(&own));
-            self.one_each(&missed, &format!("s.count(|q| {within})"), "s.n()");
+            let beyond = self.beyond(&sent.value, direction, &own);
+            let missed = sent.filtered(direction.word(), beyond.clone());
+            self.inclusion(&self.side(&new, direction, &I), &missed, Exception::Value(&own));
+            self.one_each(&missed, &over_processes("count", &beyond.negated()), &S.get("n"));
             for number in operands.iter().filter(is_number) {
-                self.one_each(&missed, &number.after().at("i", "j").text, senders);
+                self.one_each(&missed, &number.after().at(&I, &J).term, &senders);
             }
         }
     }
 
     /// That `small` is no larger than `large` with the exception, because it is a subset of that.
     fn inclusion(&mut self, small: &Image, large: &Image, exception: Exception<'_>) {
-        let (element, mut premises) = small.element("r");
-        let (quantifier, surplus) = match exception {
-            Exception::None => ("forall(|r|", ""),
-            Exception::Value(value) => {
-                premises.push(equal(&element, value, &self.sorts)[0].clone());
-                ("forall(|r|", " + 1")
-            }
+        let [one, another] = ["r", "t"].map(Term::Variable);
+        let (element, mut premises) = small.element(&one);
+        match exception {
+            Exception::None => {}
+            Exception::Value(value) => premises.push(equal(&element, value, &self.sorts).negated()),
             Exception::Extreme(direction) => {
-                let (other, tests) = small.element("t");
+                let (other, tests) = small.element(&another);
                 premises.extend(tests);
-                premises.push(self.beyond(&element, direction, &other)[1].clone());
-                ("forall_pairs(|r, t|", " + 1")
+                premises.push(self.beyond(&element, direction, &other));
             }
-        };
-
-        let mut tests = large.tests.clone();
-        tests.push(equal(&large.value, &element, &self.sorts)[1].clone());
-        let mut claim = format!("s.exists(|q| {})", tests.join(" && "));
-        if !premises.is_empty() {
-            claim = format!("implies({}, {claim})", premises.join(" && "));
         }
 
-        let text = format!("{} <= {}{surplus}", small.size(), large.size());
+        let same = equal(&large.value, &element, &self.sorts);
+        let test = joined(Op::And, large.tests.clone()).map_or(same.clone(), |it| it.and(&same));
+        let claim = implies(&premises, &over_processes("exists", &test));
+        let surplus = large.size().plus(&number(1));
+        let (bound, reason) = match exception {
+            Exception::None => (large.size(), S.with("forall", &one, &claim)),
+            Exception::Value(_) => (surplus, S.with("forall", &one, &claim)),
+            Exception::Extreme(_) => (surplus, forall_pairs(&one, &another, &claim)),
+        };
+
         let word = format!("{}_within_{}", small.name, large.name);
-        self.add_law(text, word, &[small, large]).reason = Some(format!("s.{quantifier} {claim})"));
+        self.add_law(small.size().at_most(&bound), word, &[small, large]).reason = Some(reason);
     }
 
     /// That an image has at most one value for each of the `total` processes but the `rest`.
-    fn one_each(&mut self, image: &Image, rest: &str, total: &str) {
-        let text = format!("{} + {rest} <= {total}", image.size());
-        self.add_law(text, format!("few_{}", image.name), &[image]);
+    fn one_each(&mut self, image: &Image, rest: &Term, total: &Term) {
+        self.add_law(
+            image.size().plus(rest).at_most(total),
+            format!("few_{}", image.name),
+            &[image],
+        );
     }
 
-    fn add_law(&mut self, text: String, word: String, images: &[&Image]) -> &mut super::Atom {
+    fn add_law(&mut self, term: Term, word: String, images: &[&Image]) -> &mut super::Atom {
         let values: Vec<&Operand> = images.iter().map(|image| &image.value).collect();
         let optional = values.iter().filter(|value| value.is_optional()).count() as u32;
-        let costs = [None, core(10 + 2 * optional + u32::from(mentions(&text, "i")))];
-        self.add(Kind::Sizes, [String::new(), text], [String::new(), word], &values, costs);
-        self.atoms.last_mut().expect("it was just added")
+        let cost = core(10 + 2 * optional + u32::from(term.mentions(&I)));
+        self.claim(Kind::Sizes, term, word, &values, cost)
     }
 }

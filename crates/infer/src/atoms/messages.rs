@@ -9,39 +9,38 @@
 //! | a part is the entry that another one names | `Some(old_put.value) == s[i].log.get(old_put.index).copied()` |
 //! | some such message has a stored value | `s[i].sent_ask.iter().any(\|(to, sent)\| *to == j && sent.epoch == s[j].epoch)` |
 
-use super::bounds::Constants;
-use super::operand::{BODY, Form, Operand, Root, parts};
-use super::relation::{call, equal};
-use super::{Generator, Kind, core, usage};
+use super::operand::{Form, Operand, Root, parts};
+use super::relation::equal;
+use super::{Generator, Kind, Placed, core, usage};
 use crate::histories::History;
-use crate::rust::{mentions, rename};
-use crate::survey::Survey;
+use crate::term::{BODY, E, I, IGNORED, J, K, L, Term, pair};
 use heardof_core::Sort;
 
+/// The receiver of a message, and the message itself, where an atom binds them.
+pub(super) const TO: Term = Term::Variable("to");
+const SENT: Term = Term::Variable("sent");
+
 impl Generator {
-    /// `stored` are the operands of the states.
-    pub(super) fn messages(
-        &mut self,
-        survey: &mut Survey<'_>,
-        constants: &Constants,
-        history: &History,
-        stored: &[Operand],
-    ) {
-        if history.message.any(&|sort| matches!(sort, Sort::Set(_) | Sort::Map(..))) {
-            return;
+    pub(super) fn messages(&mut self, placed: &Placed) {
+        let has_collection = |sort: &Sort| matches!(sort, Sort::Set(_) | Sort::Map(..));
+        for history in placed.histories.iter().filter(|it| !it.message.any(&has_collection)) {
+            self.of_history(history, &placed.both);
         }
-        let mut own = self.parts_of_message(history);
-        usage::measure(survey, &mut own, &history.guard());
+    }
+
+    /// `stored` are the operands of the states.
+    fn of_history(&mut self, history: &History, stored: &[Operand]) {
+        let History { variable, name, message, .. } = history;
+        let whole = Operand::new(variable.dereference(), name, message.clone(), Root::State);
+        let mut own = parts(whole, &self.sorts);
+        usage::measure(self.survey(), &mut own, &history.guard());
         let (keyed, stored): (Vec<_>, Vec<_>) =
-            stored.iter().cloned().partition(|it| mentions(&it.text, "k"));
+            stored.iter().cloned().partition(|it| it.mentions(&K));
 
         let first = self.atoms.len();
-        let to_j = format!("{}.iter().filter(|e| e.0 == j)", history.of("i"));
-        let binder = Some(format!("{to_j}.all(|(_, {})| {BODY})", history.variable));
-        self.tests(&Operand {
-            binder,
-            ..Operand::test(history.guard(), &history.variable, Root::State)
-        });
+        let to_j = history.of(&I).get("iter").with("filter", &E, &E.field("0").equals(&J));
+        let binder = Some(to_j.with("all", &pair(&IGNORED, variable), &BODY));
+        self.tests(&Operand { binder, ..Operand::test(history.guard(), name, Root::State) });
         for (position, part) in own.iter().enumerate() {
             self.tests(part);
             for other in own[..position].iter().chain(&stored) {
@@ -52,29 +51,30 @@ impl Generator {
             stored.iter().for_each(|collection| self.membership(collection, part));
             self.entries_at(part, &own, &keyed);
 
-            self.limits_of(constants, part);
+            self.limits_of(part);
             for number in stored.iter().filter(|it| it.root == Root::State) {
-                self.differences(constants, part, number);
-                self.differences(constants, number, part);
+                self.differences(part, number);
+                self.differences(number, part);
             }
         }
-        self.sums(survey, constants, &own, &stored);
-        self.message_laws(survey, history, &own, &stored);
+        self.sums(&own, &stored);
+        self.message_laws(history, &own, &stored);
         self.atoms[first..].iter_mut().for_each(|atom| atom.message = Some(history.round));
 
-        self.was_sent(history, "", &history.field);
+        self.was_sent(history, None, &history.field);
         for part in
             own.iter().filter(|part| matches!(part.sort, Sort::Nat | Sort::Word(_) | Sort::Phase))
         {
-            for value in
-                stored.iter().filter(|it| it.root == Root::State && !mentions(&it.text, "i"))
-            {
+            for value in stored.iter().filter(|it| it.root == Root::State && !it.mentions(&I)) {
                 // Two absent values would be equal.
                 let is_telling = !(part.is_optional() && value.is_optional());
                 if self.are_comparable(part, value) && is_telling {
-                    let [_, same] = equal(part, value, &self.sorts);
-                    let test = format!(" && {}", rename(&same, &history.variable, "sent"));
-                    self.was_sent(history, &test, &format!("{}_{}", history.field, value.name));
+                    let test = equal(part, value, &self.sorts).replace(variable, &SENT);
+                    self.was_sent(
+                        history,
+                        Some(test),
+                        &format!("{}_{}", history.field, value.name),
+                    );
                 }
             }
         }
@@ -87,19 +87,16 @@ impl Generator {
         }
 
         for entry in keyed.iter().filter(|it| it.root == Root::State) {
-            let text = match (key.is_optional(), entry.form) {
-                (false, _) => rename(&entry.text, "k", &key.text).replace("&*", ""),
-                (true, Form::Test) => {
-                    format!("{}.is_some_and(|l| {})", key.text, rename(&entry.text, "k", "l"))
-                }
-                (true, _) => {
-                    format!("{}.and_then(|l| {})", key.text, rename(&entry.text, "k", "l"))
-                }
+            let then = |method| key.term.with(method, &L, &entry.term.replace(&K, &L));
+            let term = match (key.is_optional(), entry.form) {
+                (false, _) => entry.term.replace(&K, &key.term),
+                (true, Form::Test) => then("is_some_and"),
+                (true, _) => then("and_then"),
             };
-            let entry = Operand { text, binder: None, ..entry.clone() };
+            let entry = Operand { term, binder: None, ..entry.clone() };
 
             self.tests(&entry);
-            for part in parts.iter().filter(|it| it.text != key.text && !it.excludes(key)) {
+            for part in parts.iter().filter(|it| it.term != key.term && !it.excludes(key)) {
                 if self.are_comparable(part, &entry) {
                     self.comparisons(part, &entry);
                 }
@@ -107,27 +104,17 @@ impl Generator {
         }
     }
 
-    fn parts_of_message(&self, History { variable, message, .. }: &History) -> Vec<Operand> {
-        let is_option = matches!(message, Sort::Option(_));
-        let text = if is_option { format!("(*{variable})") } else { format!("*{variable}") };
-        let mut all =
-            parts(Operand::new(text, variable, message.clone(), Root::State), &self.sorts);
-        for part in &mut all {
-            part.text = part.text.replace(&format!("*{variable}."), &format!("{variable}."));
-        }
-        all
-    }
-
     /// That some message from i to j passes a test.
-    fn was_sent(&mut self, history: &History, test: &str, name: &str) {
-        let message = if test.is_empty() { "_" } else { "sent" };
-        let text = format!("{}.iter().any(|(to, {message})| *to == j{test})", history.of("i"));
-        let operand = Operand::test(&text, name, Root::State);
+    fn was_sent(&mut self, history: &History, test: Option<Term>, name: &str) {
+        let to_j = TO.dereference().equals(&J);
+        // Most of those with a test hold for a simpler reason, which a clause about one message states.
+        let (message, test, cost) =
+            test.map_or((IGNORED, to_j.clone(), 15), |test| (SENT, to_j.and(&test), 25));
+        let term = history.of(&I).get("iter").with("any", &pair(&TO, &message), &test);
+        let operand = Operand::test(term.clone(), name, Root::State);
 
         // As a premise, the variable for a message says the same.
-        let words = [String::new(), name.to_string()];
-        self.add(Kind::Test, call(text), words, &[&operand], [None, core(26)]);
-        // Most of these hold for a simpler reason, which a clause about one message states.
-        self.only_for_j(&operand, if test.is_empty() { 15 } else { 25 });
+        self.claim(Kind::Test, term, name.into(), &[&operand], core(26));
+        self.only_for_j(&operand, cost);
     }
 }

@@ -1,21 +1,16 @@
-//! Operands: the parts of a state that atoms speak of, as Rust expressions.
-//!
-//! In their text, `@` stands for the process that has the state, `$` for a second process, and `k`
-//! for a key.
+//! Operands: the parts of a state that atoms speak of, as terms with their types.
 //!
 //! Example: the field `votes: Map<usize, Vote<V>>` gives `s[@].votes`,
 //! `s[@].votes.contains_key(&k)`, `s[@].votes.get(&k)` and `s[@].votes.get(&k).map(|e| e.ballot)`,
-//! among others.
+//! among others. `@` is [`OWN`].
 
 use super::sorts::Sorts;
 use crate::finite::Dimension;
-use crate::rust;
+use crate::term::{BODY, E, IGNORED, K, NEW, Node, OTHER, OWN, S, Term};
+use crate::term::{call, number, pair, path, some};
 use heardof_core::Sort;
+use heardof_core::datum::Variant;
 
-/// Where the body of a quantifier over keys goes.
-pub(crate) const BODY: &str = "BODY";
-/// How the operand for a field of a variant ends.
-const PAYLOAD: &str = " { Some(e) } else { None })";
 /// How deep operands reach into options, structs and collections.
 const MAX_DEPTH: usize = 4;
 
@@ -40,59 +35,47 @@ pub(super) enum Root {
     /// The process itself, or the key.
     Variable,
     Global,
-    /// An expression of the program, which may have an operator.
+    /// An expression of the program.
     Computed,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Operand {
-    pub text: String,
-    /// For the names of invariants.
+    pub term: Term,
+    /// For the names of invariants. The same place has the same name at every process.
     pub name: String,
     pub sort: Sort,
     pub form: Form,
     pub root: Root,
     /// For the test that a collection has the key `k`: the quantifier over its keys.
-    pub binder: Option<String>,
+    pub binder: Option<Term>,
     /// For a number of a design, once it is [measured](super::usage::measure).
     pub dimension: Option<Dimension>,
 }
 
 impl Operand {
-    pub fn new(
-        text: impl Into<String>,
-        name: impl Into<String>,
-        sort: Sort,
-        root: Root,
-    ) -> Operand {
-        Operand {
-            text: text.into(),
-            name: name.into(),
-            sort,
-            form: Form::Plain,
-            root,
-            binder: None,
-            dimension: None,
-        }
+    pub fn new(term: Term, name: impl Into<String>, sort: Sort, root: Root) -> Operand {
+        let name = name.into();
+        Operand { term, name, sort, form: Form::Plain, root, binder: None, dimension: None }
     }
-    pub fn test(text: impl Into<String>, name: impl Into<String>, root: Root) -> Operand {
-        Operand { form: Form::Test, ..Operand::new(text, name, Sort::Bool, root) }
+    pub fn test(term: Term, name: impl Into<String>, root: Root) -> Operand {
+        Operand { form: Form::Test, ..Operand::new(term, name, Sort::Bool, root) }
     }
 
+    pub fn mentions(&self, part: &Term) -> bool {
+        self.term.mentions(part)
+    }
+    pub fn replace(&self, from: &Term, to: &Term) -> Operand {
+        let binder = self.binder.as_ref().map(|it| it.replace(from, to));
+        Operand { term: self.term.replace(from, to), binder, ..self.clone() }
+    }
     /// The operand of one process, with `other` as the second process.
-    pub fn at(&self, process: &str, other: &str) -> Operand {
-        let fill = |text: &String| text.replace('@', process).replace('$', other);
-        Operand { text: fill(&self.text), binder: self.binder.as_ref().map(fill), ..self.clone() }
+    pub fn at(&self, process: &Term, other: &Term) -> Operand {
+        self.replace(&OWN, process).replace(&OTHER, other)
     }
     /// The operand in the state after a round.
     pub fn after(&self) -> Operand {
-        let new = |text: &String| rust::rename(text, "s", "new");
-        Operand {
-            text: new(&self.text),
-            binder: self.binder.as_ref().map(new),
-            name: format!("new_{}", self.name),
-            ..self.clone()
-        }
+        Operand { name: format!("new_{}", self.name), ..self.replace(&S, &NEW) }
     }
     pub fn is_optional(&self) -> bool {
         matches!(self.form, Form::Optional | Form::Borrowed)
@@ -104,38 +87,35 @@ impl Operand {
     }
     /// Whether the two are fields of different variants of one value.
     pub fn excludes(&self, other: &Operand) -> bool {
-        self.variant().zip(other.variant()).is_some_and(|(a, b)| a.0 == b.0 && a.1 != b.1)
+        let variants = variant(&self.term).zip(variant(&other.term));
+        variants.is_some_and(|(a, b)| a.0 == b.0 && a.1 != b.1)
     }
-    /// If it is within a variant: the text of the enum, and the path of the variant.
-    fn variant(&self) -> Option<(&str, &str)> {
-        let (arm, _) = self.text.strip_prefix("(if let ")?.split_once(PAYLOAD)?;
-        let (pattern, subject) = arm.split_once(" = ")?;
-        Some((subject, pattern.split(['(', ' ']).next()?))
-    }
-    /// As a reference.
-    pub fn reference(&self) -> String {
-        match self.text.strip_prefix('*') {
-            Some(reference) => reference.into(),
-            None if self.root == Root::Computed => format!("&({})", self.text),
-            None => format!("&{}", self.text),
-        }
-    }
-    /// That it has a value, whose reference `e` passes a test.
-    pub fn is_some_and(&self, test: &str) -> String {
-        let arm = self.text.strip_prefix("(if let ").and_then(|arm| arm.strip_suffix(PAYLOAD));
-        match arm.and_then(|arm| arm.split_once(" = ")) {
-            Some((pattern, subject)) => format!("matches!({subject}, {pattern} if {test})"),
-            None => format!("{}.is_some_and(|e| {test})", self.borrowed()),
+    /// That it has a value, whose reference [`E`] passes a test.
+    pub fn is_some_and(&self, test: &Term) -> Term {
+        match self.term.node() {
+            Some((Node::Payload, [subject, pattern])) => {
+                Node::Matches.of(&[subject, pattern, test])
+            }
+            _ => self.borrowed().with("is_some_and", &E, test),
         }
     }
     /// As an `Option<&T>`.
-    pub fn borrowed(&self) -> String {
+    pub fn borrowed(&self) -> Term {
         match self.form {
-            Form::Plain | Form::Test => format!("Some({})", self.reference()),
-            Form::Optional => format!("{}.as_ref()", self.text),
-            Form::Borrowed => self.text.clone(),
+            Form::Plain | Form::Test => some(&self.term.reference()),
+            Form::Optional => self.term.get("as_ref"),
+            Form::Borrowed => self.term.clone(),
         }
     }
+}
+
+/// If it is within a variant: the enum, and the path of the variant.
+fn variant(term: &Term) -> Option<(&Term, &str)> {
+    let (Node::Payload, [subject, pattern]) = term.node()? else {
+        return variant(term.parts().first()?);
+    };
+    let (Node::Call(path) | Node::Record(path, _), _) = pattern.node()? else { return None };
+    Some((subject, path))
 }
 
 /// Which variables an operand may still use as keys.
@@ -146,16 +126,14 @@ struct Reach {
     other: bool,
 }
 
-/// A place, and all its parts.
+/// A place, and all its parts. It may be behind an `Option<&T>`.
 pub(super) fn parts(whole: Operand, sorts: &Sorts) -> Vec<Operand> {
     let is_of_process = whole.root != Root::Global;
-    Parts { sorts }.of(whole, Reach { depth: MAX_DEPTH, key: is_of_process, other: is_of_process })
-}
-
-/// The same for a place of a process behind an `Option<&T>`.
-pub(super) fn referred(whole: Operand, sorts: &Sorts) -> Vec<Operand> {
-    let reach = Reach { depth: MAX_DEPTH, key: true, other: true };
-    Parts { sorts }.entry(whole.text, whole.name, &whole.sort, whole.root, reach)
+    let reach = Reach { depth: MAX_DEPTH, key: is_of_process, other: is_of_process };
+    match whole.form {
+        Form::Borrowed => Parts { sorts }.inside(&whole, reach),
+        _ => Parts { sorts }.of(whole, reach),
+    }
 }
 
 struct Parts<'a> {
@@ -164,16 +142,11 @@ struct Parts<'a> {
 
 impl Parts<'_> {
     fn of(&self, whole: Operand, reach: Reach) -> Vec<Operand> {
-        let Operand { text, name, root, .. } = &whole;
+        let Operand { term, name, root, .. } = &whole;
         let deeper = Reach { depth: reach.depth.saturating_sub(1), ..reach };
         let field = |member: &str, sort: &Sort| {
-            let part = Operand::new(
-                format!("{text}.{}", rust::member(member)),
-                format!("{name}_{member}"),
-                sort.clone(),
-                *root,
-            );
-            self.of(part, deeper)
+            let name = format!("{name}_{member}");
+            self.of(Operand::new(term.field(member), name, sort.clone(), *root), deeper)
         };
         let contents = whole.sort.as_btree().unwrap_or(&whole.sort);
         let inner: Vec<Operand> = match contents {
@@ -212,45 +185,25 @@ impl Parts<'_> {
 
     /// The content of an option and its parts.
     fn inside(&self, option: &Operand, reach: Reach) -> Vec<Operand> {
-        let (borrowed, content) = (
-            option.borrowed(),
-            Operand::new("e", option.name.clone(), option.sort.clone(), option.root),
-        );
+        let borrowed = option.borrowed();
+        let content = Operand::new(E, &option.name, option.sort.clone(), option.root);
         let wrap = |part: Operand| {
-            let (is_copy, inner) = (self.sorts.is_copy(&part.sort), &part.text);
-            let (text, form) = match part.form {
-                Form::Test => (option.is_some_and(inner), Form::Test),
-                Form::Plain if inner == "e" && is_copy => {
-                    (format!("{borrowed}.copied()"), Form::Optional)
+            let inner = &part.term;
+            let then = |method, body: &Term| borrowed.with(method, &E, body);
+            let (term, form) = match (part.form, self.sorts.is_copy(&part.sort), *inner == E) {
+                (Form::Test, ..) => (option.is_some_and(inner), Form::Test),
+                (Form::Plain, true, true) => (borrowed.get("copied"), Form::Optional),
+                (Form::Plain, false, true) => (borrowed.clone(), Form::Borrowed),
+                (Form::Plain, true, _) => (then("map", inner), Form::Optional),
+                (Form::Plain, false, _) => (then("map", &inner.reference()), Form::Borrowed),
+                (Form::Optional, true, true) => {
+                    (then("and_then", &E.dereference()), Form::Optional)
                 }
-                Form::Plain if inner == "e" => (borrowed.clone(), Form::Borrowed),
-                Form::Plain if is_copy => (format!("{borrowed}.map(|e| {inner})"), Form::Optional),
-                Form::Plain => (format!("{borrowed}.map(|e| &{inner})"), Form::Borrowed),
-                Form::Optional if inner == "e" && is_copy => {
-                    (format!("{borrowed}.and_then(|e| *e)"), Form::Optional)
-                }
-                Form::Optional if is_copy => {
-                    (format!("{borrowed}.and_then(|e| {inner})"), Form::Optional)
-                }
-                Form::Borrowed
-                    if let Some(choice) =
-                        inner.strip_prefix("(if ").and_then(|rest| rest.strip_suffix("})")) =>
-                {
-                    (format!("{borrowed}.and_then(|e| if {choice}}})"), Form::Borrowed)
-                }
-                Form::Optional | Form::Borrowed => {
-                    (format!("{borrowed}.and_then(|e| {})", part.borrowed()), Form::Borrowed)
-                }
+                (Form::Optional, true, _) => (then("and_then", inner), Form::Optional),
+                _ => (then("and_then", &part.borrowed()), Form::Borrowed),
             };
-            Operand {
-                text,
-                form,
-                binder: part
-                    .binder
-                    .as_ref()
-                    .map(|binder| format!("{borrowed}.is_none_or(|e| {binder})")),
-                ..part
-            }
+            let binder = part.binder.as_ref().map(|binder| then("is_none_or", binder));
+            Operand { term, form, binder, ..part }
         };
         let is_nested = matches!(option.sort, Sort::Option(_));
         let whole = is_nested.then(|| wrap(content.clone()));
@@ -258,44 +211,22 @@ impl Parts<'_> {
     }
 
     /// The parts of an expression of type `Option<&T>`.
-    fn entry(
-        &self,
-        text: String,
-        name: String,
-        sort: &Sort,
-        root: Root,
-        reach: Reach,
-    ) -> Vec<Operand> {
-        self.inside(
-            &Operand { form: Form::Borrowed, ..Operand::new(text, name, sort.clone(), root) },
-            reach,
-        )
+    fn entry(&self, term: Term, name: &str, sort: &Sort, root: Root, reach: Reach) -> Vec<Operand> {
+        let entry = Operand::new(term, name, sort.clone(), root);
+        self.inside(&Operand { form: Form::Borrowed, ..entry }, reach)
     }
 
     fn of_sequence(&self, whole: &Operand, element: &Sort, reach: Reach) -> Vec<Operand> {
-        let Operand { text, name, root, .. } = whole;
-        let mut parts =
-            vec![Operand::new(format!("{text}.len()"), format!("{name}_len"), Sort::Nat, *root)];
-        parts.extend(self.entry(
-            format!("{text}.last()"),
-            format!("last_{name}"),
-            element,
-            *root,
-            reach,
-        ));
+        let Operand { term, name, root, .. } = whole;
+        let len = term.get("len");
+        let mut parts = vec![Operand::new(len.clone(), format!("{name}_len"), Sort::Nat, *root)];
+        parts.extend(self.entry(term.get("last"), &format!("last_{name}"), element, *root, reach));
+
         if reach.key && self.sorts.key() == Some(&Sort::Nat) {
-            let binder = Some(format!("(0..{text}.len()).all(|k| {BODY})"));
-            parts.push(Operand {
-                binder,
-                ..Operand::test(format!("{text}.get(k).is_some()"), name.clone(), *root)
-            });
-            parts.extend(self.entry(
-                format!("{text}.get(k)"),
-                name.clone(),
-                element,
-                *root,
-                Reach { key: false, ..reach },
-            ));
+            let entry = term.method("get", &[&K]);
+            let binder = Some(Node::Range.of(&[&number(0), &len]).with("all", &K, &BODY));
+            parts.push(Operand { binder, ..Operand::test(entry.get("is_some"), name, *root) });
+            parts.extend(self.entry(entry, name, element, *root, Reach { key: false, ..reach }));
         }
         parts
     }
@@ -307,81 +238,59 @@ impl Parts<'_> {
         value: Option<&Sort>,
         reach: Reach,
     ) -> Vec<Operand> {
-        let Operand { text, name, root, .. } = whole;
+        let Operand { term, name, root, .. } = whole;
         let (has, keys) =
             if value.is_some() { ("contains_key", "keys") } else { ("contains", "iter") };
         let (argument, binder, reach) = match key {
-            Sort::Pid if reach.other => ("&$", None, Reach { other: false, ..reach }),
+            Sort::Pid if reach.other => (OTHER.reference(), None, Reach { other: false, ..reach }),
             _ if let Some((process, other)) = self.sorts.pair(key)
                 && reach.key
                 && reach.other
                 && self.sorts.key() == Some(other) =>
             {
-                let (argument, pattern) = [("&($, k)", "&(_, k)"), ("&(k, $)", "&(k, _)")][process];
-                let own = format!("{text}.{keys}().filter(|e| e.{process} == $)");
-                let binder = format!("{own}.all(|{pattern}| {BODY})");
-                (argument, Some(binder), Reach { key: false, other: false, ..reach })
+                let with = |it| if process == 0 { pair(it, &K) } else { pair(&K, it) }.reference();
+                let is_own = E.field(&process.to_string()).equals(&OTHER);
+                let own = term.get(keys).with("filter", &E, &is_own);
+                let binder = own.with("all", &with(&IGNORED), &BODY);
+                (with(&OTHER), Some(binder), Reach { key: false, other: false, ..reach })
             }
             _ if reach.key && self.sorts.key() == Some(key) => {
-                let (argument, pattern) =
-                    if self.sorts.is_copy(key) { ("&k", "&k") } else { ("k", "k") };
-                (
-                    argument,
-                    Some(format!("{text}.{keys}().all(|{pattern}| {BODY})")),
-                    Reach { key: false, ..reach },
-                )
+                let key = if self.sorts.is_copy(key) { K.reference() } else { K };
+                let binder = term.get(keys).with("all", &key, &BODY);
+                (key, Some(binder), Reach { key: false, ..reach })
             }
             _ => return vec![],
         };
-        let mut parts = vec![Operand {
-            binder,
-            ..Operand::test(format!("{text}.{has}({argument})"), name.clone(), *root)
-        }];
-        parts.extend(value.into_iter().flat_map(|value| {
-            self.entry(format!("{text}.get({argument})"), name.clone(), value, *root, reach)
-        }));
-        parts
+
+        let has = Operand::test(term.method(has, &[&argument]), name, *root);
+        let entry = |value| self.entry(term.method("get", &[&argument]), name, value, *root, reach);
+        [Operand { binder, ..has }].into_iter().chain(value.into_iter().flat_map(entry)).collect()
     }
 
-    fn of_variant(
-        &self,
-        whole: &Operand,
-        ty: &str,
-        (variant, fields): &heardof_core::datum::Variant,
-        reach: Reach,
-    ) -> Vec<Operand> {
+    fn of_variant(&self, whole: &Operand, ty: &str, it: &Variant, reach: Reach) -> Vec<Operand> {
+        let (variant, fields) = it;
         let name = heardof_core::describe::snake_case(variant);
         let ty = if whole.sort.as_result().is_some() { "Result" } else { ty };
+        let variant = format!("{ty}::{variant}");
         let pattern = |bound: Option<&str>| match fields.first() {
-            None => format!("{ty}::{variant}"),
+            None => path(&variant),
             Some(("0", _)) => {
-                let each: Vec<&str> = fields
-                    .iter()
-                    .map(|(field, _)| if Some(*field) == bound { "e" } else { "_" })
-                    .collect();
-                format!("{ty}::{variant}({})", each.join(", "))
+                let each = fields.iter().map(|it| if Some(it.0) == bound { E } else { IGNORED });
+                call(&variant, &Vec::from_iter(&Vec::from_iter(each)))
             }
-            Some(_) => {
-                format!(
-                    "{ty}::{variant} {{ {}.. }}",
-                    bound.map(|field| format!("{}: e, ", rust::member(field))).unwrap_or_default()
-                )
-            }
+            Some(_) => Node::Record(variant.clone(), bound.map(String::from)).of(&[]),
         };
-        let subject = if whole.text == "e" { "e".into() } else { whole.reference() };
-        let mut parts = vec![Operand::test(
-            format!("matches!({subject}, {})", pattern(None)),
-            name.clone(),
-            whole.root,
-        )];
+
+        let subject = if whole.term == E { E } else { whole.term.reference() };
+        let is_variant = Node::Matches.of(&[&subject, &pattern(None)]);
+        let mut parts = vec![Operand::test(is_variant, &name, whole.root)];
         for (field, sort) in fields {
-            let text = format!("(if let {} = {subject}{PAYLOAD}", pattern(Some(field)));
-            let name = if *field == "0" {
-                format!("{}_{name}", whole.name)
-            } else {
-                format!("{name}_{field}")
+            let payload = Node::Payload.of(&[&subject, &pattern(Some(field))]);
+            let name = match *field {
+                "0" => format!("{}_{name}", whole.name),
+                _ => format!("{name}_{field}"),
             };
-            parts.extend(self.entry(text, name, sort, whole.root, reach));
+            parts.extend(self.entry(payload, &name, sort, whole.root, reach));
         }
         parts
     }

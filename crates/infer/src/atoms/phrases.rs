@@ -7,9 +7,10 @@
 //! Example: `if p.step == 2 { p.log.push(v); p.term = seen + 1; }` gives `s[@].step == 2`,
 //! `s[@].log.len() + 1` and `s[@].term + 1`.
 
-use super::operand::{Operand, Root};
+use super::operand::{Form, Operand, Root};
 use super::sorts::Sorts;
-use crate::rust;
+use super::vocabulary::Vocabulary;
+use crate::term::{self, OTHER, OWN, S, Term, call, number, path, some, state};
 use heardof_core::Sort;
 use heardof_core::describe::snake_case;
 use heardof_core::ir::Op;
@@ -22,14 +23,11 @@ use std::collections::BTreeMap;
 
 /// The most nodes of a phrase, after its variables are replaced by their definitions.
 const MAX_NODES: usize = 40;
-/// The strength of an expression that needs no parentheses.
-const TIGHT: u8 = u8::MAX;
 
 /// The phrases of the rounds, of the specification and of their helpers.
-pub(super) fn phrases(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
-    let bodies = typed.reachable(typed.all_functions());
+pub(super) fn phrases(Vocabulary { typed, sorts, bodies, .. }: &Vocabulary<'_>) -> Vec<Operand> {
     let mut definitions = BTreeMap::new();
-    for body in &bodies {
+    for body in bodies {
         body.walk(&mut |e| {
             if let Node::Let(Pattern::Bind(variable), value) = &e.node {
                 definitions.insert(variable.id, &**value);
@@ -42,7 +40,7 @@ pub(super) fn phrases(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
     for body in bodies {
         body.walk(&mut |e| {
             for new in program.calculation(e).into_iter().chain(program.assignment(e)) {
-                if found.iter().all(|known| known.text != new.text) {
+                if found.iter().all(|known| known.term != new.term) {
                     found.push(new);
                 }
             }
@@ -52,9 +50,9 @@ pub(super) fn phrases(typed: &Typed, sorts: &Sorts) -> Vec<Operand> {
 }
 
 /// How a function without parameters is used: a constant by its name, any other by a call.
-pub(super) fn constant(function: &Function) -> String {
+pub(super) fn constant(function: &Function) -> Term {
     let name = &function.name;
-    if last_segment(name).contains(char::is_lowercase) { format!("{name}()") } else { name.clone() }
+    if last_segment(name).contains(char::is_lowercase) { call(name, &[]) } else { path(name) }
 }
 
 pub(super) fn last_segment(path: &str) -> &str {
@@ -69,9 +67,8 @@ struct Program<'a> {
 }
 
 impl Program<'_> {
-    fn write(&self, e: &Expr) -> Option<String> {
-        let mut writer = Writer { program: self, processes: vec![], nodes: 0 };
-        Some(writer.write(e)?.0)
+    fn write(&self, e: &Expr) -> Option<Term> {
+        Writer { program: self, processes: vec![], nodes: 0 }.write(e)
     }
 
     fn number_sort(&self, e: &Expr) -> Option<Sort> {
@@ -86,11 +83,15 @@ impl Program<'_> {
             _ => false,
         };
         let sort = self.typed.sort(&e.ty).filter(|_| is_calculated)?;
-        let text = self.write(e).filter(|text| text.contains('@') || text.contains("s."))?;
+        let is_global = |it: &Term| it.parts().first() == Some(&S) && !it.is(&term::Node::Index);
+        let term = self.write(e).filter(|it| it.mentions(&OWN) || it.count(&is_global) > 0)?;
+        let is_index = |it: &Term| it.is(&term::Node::Call("Pid::new".into()));
 
         match sort {
-            Sort::Bool => Some(test(text)),
-            Sort::Nat | Sort::Word(_) | Sort::Pid => Some(computed(text, sort)),
+            // The comparison of ids says the same, with the name of the constant.
+            Sort::Bool if term.parts().iter().any(is_index) && term.parts().contains(&OWN) => None,
+            Sort::Bool => Some(test(term)),
+            Sort::Nat | Sort::Word(_) | Sort::Pid => Some(computed(term, sort)),
             _ => None,
         }
     }
@@ -98,62 +99,56 @@ impl Program<'_> {
     /// That a place has the value that is assigned to it, and the place plus each constant step.
     fn assignment(&self, e: &Expr) -> Vec<Operand> {
         let Node::Set(place, value) = &e.node else { return vec![] };
-        let Some(text) = self.write(place).filter(|text| text.starts_with("s[@].")) else {
+        let Some(own) = self.write(place).filter(|it| it.mentions(&state(&OWN))) else {
             return vec![];
         };
         if value.call_of(VecOp::Concat).is_some() {
-            return vec![computed(format!("{text}.len() + 1"), Sort::Nat)];
+            return vec![computed(own.get("len").plus(&number(1)), Sort::Nat)];
         }
         let Some(sort) = self.number_sort(place) else { return vec![] };
 
-        let mut found = vec![];
-        if let Some(assigned) = self.write(value).filter(|assigned| !assigned.contains(&text)) {
-            found.push(test(format!("{text} == {assigned}")));
-        }
+        let assigned = self.write(value).filter(|assigned| !assigned.mentions(&own));
+        let mut found = Vec::from_iter(assigned.map(|assigned| test(own.equals(&assigned))));
+        let is_operation = |it: &Term| matches!(it.node(), Some((term::Node::Op(_), _)));
         value.walk(&mut |part| {
             if let Node::Op(Op::Add | Op::Sub, _, step) = &part.node
-                && let Some(step) = self.write(step).filter(|step| !step.contains(['@', '$', ' ']))
+                && let Some(step) = self.write(step)
+                && !step.mentions(&OWN)
+                && step.count(&is_operation) == 0
             {
-                found.push(computed(format!("{text} + {step}"), sort.clone()));
+                found.push(computed(own.plus(&step), sort.clone()));
             }
         });
         found
     }
 }
 
-fn test(text: String) -> Operand {
-    Operand::test(&text, name(&text), Root::Computed)
+fn test(term: Term) -> Operand {
+    Operand { form: Form::Test, ..computed(term, Sort::Bool) }
 }
 
-fn computed(text: String, sort: Sort) -> Operand {
-    Operand::new(&text, name(&text), sort, Root::Computed)
+fn computed(term: Term, sort: Sort) -> Operand {
+    let name = snake_case(&words(&term).join("_"));
+    let name = if name.starts_with(char::is_alphabetic) { name } else { format!("value_{name}") };
+    Operand::new(term, name, sort, Root::Computed)
 }
 
-/// `term_plus_1` for `s[@].term + 1`.
-fn name(text: &str) -> String {
-    let word = |token: &str| match token {
-        "+" => "plus",
-        "-" => "minus",
-        "*" => "times",
-        "/" => "over",
-        "%" => "mod",
-        "==" => "is",
-        "!=" => "is_not",
-        "<" => "below",
-        "<=" => "at_most",
-        ">" => "above",
-        ">=" => "at_least",
-        _ => "",
+/// `term`, `plus` and `1` for `s[@].term + 1`.
+pub(super) fn words(it: &Term) -> Vec<String> {
+    use term::Node::{Call, Field, Method, Number, Path};
+    /// In the order of [`Op::ALL`].
+    const OPERATORS: &str =
+        "plus minus times over mod is is_not below at_most above at_least and or";
+
+    let (position, word) = match it.node().map(|(node, _)| node) {
+        Some(Number(value)) => (0, Some(value.to_string())),
+        Some(Path(path) | Call(path)) => (0, Some(last_segment(path).to_lowercase())),
+        Some(Field(name) | Method(name)) => (1, (name != "parameters").then(|| name.clone())),
+        Some(term::Node::Op(op)) => (1, OPERATORS.split(' ').nth(*op as usize).map(String::from)),
+        _ => (0, None),
     };
-    let tokens = text.split(|c: char| c.is_whitespace() || "()[].,&@$#:".contains(c));
-    let words = tokens.filter(|token| !matches!(*token, "" | "s" | "r" | "parameters"));
-    let words = words.map(|token| match word(token) {
-        "" => token.trim_start_matches('!').to_lowercase(),
-        word => word.into(),
-    });
-
-    let name = snake_case(&words.collect::<Vec<_>>().join("_"));
-    if name.starts_with(char::is_alphabetic) { name } else { format!("value_{name}") }
+    let (before, after) = it.parts().split_at(position);
+    before.iter().flat_map(words).chain(word).chain(after.iter().flat_map(words)).collect()
 }
 
 /// Whom a state or an id in the program belongs to.
@@ -163,7 +158,7 @@ enum Process {
     Variable(u32),
 }
 
-/// Writes one expression as Rust.
+/// Turns one expression into a term.
 struct Writer<'a> {
     program: &'a Program<'a>,
     /// Those that `@` and `$` stand for.
@@ -172,80 +167,66 @@ struct Writer<'a> {
 }
 
 impl Writer<'_> {
-    /// The text, and the strength of its outermost operator.
-    fn write(&mut self, e: &Expr) -> Option<(String, u8)> {
+    fn write(&mut self, e: &Expr) -> Option<Term> {
         self.nodes += 1;
         if self.nodes > MAX_NODES {
             return None;
         }
 
         let typed = self.program.typed;
-        let text = match &e.node {
-            Node::Nat(number) => number.to_string(),
+        Some(match &e.node {
+            Node::Nat(value) => number(*value),
             Node::Var(_) if e.ty == Ty::of(&typed.source.state) => {
-                format!("s[{}]", self.process(Process::Own)?)
+                state(&self.process(Process::Own)?)
             }
             Node::Var(variable) => match self.program.definitions.get(&variable.id) {
-                Some(value) => return self.write(value),
-                None if e.ty == Ty::Pid => self.process(Process::Variable(variable.id))?.into(),
+                Some(value) => self.write(value)?,
+                None if e.ty == Ty::Pid => self.process(Process::Variable(variable.id))?,
                 None => return None,
             },
-            Node::Index(_, process) => format!("s[{}]", self.write(process)?.0),
+            Node::Index(_, process) => state(&self.write(process)?),
             Node::Field(of, member) => {
                 // The fields of collections and signatures are private.
                 let sort = typed.sort(&of.ty)?;
                 let is_public = sort.as_btree().is_none()
                     && sort.as_sequence().is_none()
-                    && !is_hidden(&member.name);
-                let name = rust::member(&member.name);
-                let of = self.within(of, TIGHT)?;
-                (is_public && !name.starts_with("heardof_")).then(|| format!("{of}.{name}"))?
+                    && !is_hidden(&member.name)
+                    && !member.name.starts_with("heardof_");
+                is_public.then_some(self.write(of)?.field(&member.name))?
             }
             Node::Call(callee, arguments) if arguments.is_empty() => {
                 constant(typed.function(*callee))
             }
             Node::Construct(Constructor::Some, fields, _) if self.is_copy(e) => {
-                format!("Some({})", self.write(&fields[0].1)?.0)
+                some(&self.write(&fields[0].1)?)
             }
-            Node::Op(op, a, b) => {
-                let strength = op.strength();
-                let a = self.within(a, strength + u8::from(a.ty == Ty::Bool))?;
-                let b = self.within(b, strength + 1)?;
-                return Some((format!("{a} {} {b}", op.symbol()), strength));
-            }
+            Node::Op(op, a, b) => self.write(a)?.op(*op, &self.write(b)?),
             Node::Builtin(op, arguments) => self.call(e, *op, arguments)?,
             _ => return None,
-        };
-        Some((text, TIGHT))
+        })
     }
 
-    /// The text as an operand of an operator of this strength.
-    fn within(&mut self, e: &Expr, strength: u8) -> Option<String> {
-        let (text, own) = self.write(e)?;
-        Some(if own < strength { format!("({text})") } else { text })
-    }
-
-    fn process(&mut self, process: Process) -> Option<&'static str> {
+    fn process(&mut self, process: Process) -> Option<Term> {
         if !self.processes.contains(&process) {
             self.processes.push(process);
         }
         let position = self.processes.iter().position(|known| *known == process)?;
-        ["@", "$"].get(position).copied()
+        [OWN, OTHER].get(position).cloned()
     }
 
     fn is_copy(&self, e: &Expr) -> bool {
         self.program.typed.sort(&e.ty).is_some_and(|sort| self.program.sorts.is_copy(&sort))
     }
 
-    fn call(&mut self, e: &Expr, op: Builtin, arguments: &[Expr]) -> Option<String> {
+    fn call(&mut self, e: &Expr, op: Builtin, arguments: &[Expr]) -> Option<Term> {
         match op {
-            Builtin::Context(ContextOp::Id) => return Some(self.process(Process::Own)?.into()),
+            Builtin::Context(ContextOp::Id) => return self.process(Process::Own),
             Builtin::New(NewOp::Pid) if let Node::Nat(index) = arguments[0].node => {
-                return Some(format!("Pid::new({index})"));
+                return Some(call("Pid::new", &[&number(index)]));
             }
             Builtin::Context(_) | Builtin::System(_) => {
                 let global = Builtin::find(Builtin::from(SystemOp::N).owner(), op.name())?;
-                return (arguments.len() == 1).then(|| format!("s.{}()", global.name()));
+                return (arguments.len() == 1).then(|| S.get(global.name()));
             }
             _ => {}
         }
@@ -259,18 +240,18 @@ impl Writer<'_> {
         }
 
         let (receiver, rest) = arguments.split_first()?;
-        let receiver = self.within(receiver, TIGHT)?;
-        let mut texts = vec![];
+        let receiver = self.write(receiver)?;
+        let mut terms = vec![];
         for (argument, parameter) in rest.iter().zip(signature.parameters) {
-            texts.push(match parameter {
-                Parameter::Arg(Type::Ref(_)) => format!("&{}", self.within(argument, TIGHT)?),
-                Parameter::Arg(_) if self.is_copy(argument) => self.write(argument)?.0,
+            terms.push(match parameter {
+                Parameter::Arg(Type::Ref(_)) => self.write(argument)?.reference(),
+                Parameter::Arg(_) if self.is_copy(argument) => self.write(argument)?,
                 _ => return None,
             });
         }
 
         // A method of a literal has no type.
-        let is_typed = !receiver.starts_with(|c: char| c.is_ascii_digit());
-        is_typed.then(|| format!("{receiver}.{}({})", op.name(), texts.join(", ")))
+        let is_typed = !matches!(receiver.node(), Some((term::Node::Number(_), _)));
+        is_typed.then(|| receiver.method(op.name(), &Vec::from_iter(&terms)))
     }
 }

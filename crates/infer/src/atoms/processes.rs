@@ -4,27 +4,35 @@
 //! Example: `const SERVER: Pid` gives `s[SERVER].log`, and the field `leader: Option<Pid>` gives
 //! `s[@].leader.map(|o| &s[o].log)`.
 
-use super::Breadth;
-use super::operand::{Form, Operand, Root, parts, referred};
+use super::operand::{Form, Operand, Root, parts};
 use super::phrases::{constant, last_segment};
-use super::sorts::Sorts;
-use crate::rust::{self, mentions};
+use super::program::bodies;
+use super::vocabulary::Vocabulary;
+use crate::term::{K, OTHER, OWN, S, Term, call, number, state};
 use heardof_core::Sort;
 use heardof_core::ir::Op;
-use heardof_core::ir::adversary::is_hidden;
 use heardof_core::typed::{Expr, Function, NewOp, Node, PidOp, Ty, Typed};
 use std::collections::BTreeMap;
 
 /// The ids that the program names: by a constant, or by their index.
-pub(super) fn constants(typed: &Typed, breadth: Breadth) -> Vec<Operand> {
-    let id = |text: String, name: String| Operand::new(text, name, Sort::Pid, Root::Global);
+pub(super) fn constants(it: &Vocabulary<'_>) -> Vec<Operand> {
+    named_in(it.typed, &it.bodies)
+}
+
+/// The same without `init`. The process that merely begins is like any other later on.
+pub(super) fn lasting(typed: &Typed) -> Vec<Operand> {
+    let later = typed.all_functions().filter(|it| !std::ptr::eq(*it, &typed.init));
+    named_in(typed, &bodies(typed, later))
+}
+
+fn named_in(typed: &Typed, bodies: &[Expr]) -> Vec<Operand> {
+    let id = |term: Term, name: String| Operand::new(term, name, Sort::Pid, Root::Global);
     let mut by_index = BTreeMap::new();
-    // The process that merely begins is like any other later on.
-    let is_lasting = |it: &&Function| breadth != Breadth::Design || !std::ptr::eq(*it, &typed.init);
-    for body in typed.reachable(typed.all_functions().filter(is_lasting)) {
+    for body in bodies {
         body.walk(&mut |e| {
             if let Some(index) = named_index(e) {
-                by_index.insert(index, id(format!("Pid::new({index})"), format!("p{index}")));
+                by_index
+                    .insert(index, id(call("Pid::new", &[&number(index)]), format!("p{index}")));
             }
         });
     }
@@ -60,50 +68,52 @@ pub(super) fn is_named(id: &&Operand) -> bool {
     id.sort == Sort::Pid
         && id.form == Form::Plain
         && id.root == Root::Global
-        && id.text != "s.coordinator()"
+        && id.term != S.get("coordinator")
 }
 
-/// The operands of each process whose id is a constant or a parameter.
-pub(super) fn named(operands: &[Operand]) -> Vec<Operand> {
+/// The operands of each process whose id is a constant or a parameter. Among Byzantine processes
+/// there are none, because only variables are known to be correct.
+pub(super) fn named(Vocabulary { operands, open, .. }: &Vocabulary<'_>) -> Vec<Operand> {
     let is_of_state = |operand: &&Operand| {
-        matches!(operand.root, Root::State | Root::Computed) && operand.text.contains("s[@]")
+        matches!(operand.root, Root::State | Root::Computed) && operand.mentions(&state(&OWN))
     };
 
     let mut found = vec![];
-    for id in operands.iter().filter(is_named) {
+    for id in operands.iter().filter(is_named).filter(|_| !open.symbols.is_byzantine) {
         for operand in operands.iter().filter(is_of_state) {
             let name = if operand.name.starts_with(&id.name) {
                 operand.name.clone()
             } else {
                 format!("{}_{}", id.name, operand.name)
             };
-            found.push(Operand { name, ..operand.at(&id.text, "$") });
+            found.push(Operand { name, ..operand.replace(&OWN, &id.term) });
         }
     }
     found
 }
 
-/// The operands of each process whose id is a part of the state of `@`.
-pub(super) fn stored(typed: &Typed, sorts: &Sorts, operands: &[Operand]) -> Vec<Operand> {
+/// The same for each process whose id is a part of the state of `@`.
+pub(super) fn stored(it: &Vocabulary<'_>) -> Vec<Operand> {
     let is_stored = |id: &&Operand| {
         id.sort == Sort::Pid
             && id.root == Root::State
-            && id.text.contains('@')
-            && !id.text.contains('$')
-            && !mentions(&id.text, "k")
+            && id.mentions(&OWN)
+            && !id.mentions(&OTHER)
+            && !id.mentions(&K)
     };
 
     let mut found = vec![];
-    for id in operands.iter().filter(is_stored) {
-        for field in typed.source.fields.iter().filter(|field| !is_hidden(field.name)) {
-            let member = rust::member(field.name);
+    for id in it.operands.iter().filter(is_stored).filter(|_| !it.open.symbols.is_byzantine) {
+        for field in it.visible_fields() {
+            let place = |process| state(process).field(field.name);
             let name = format!("{}_{}", id.name, field.name);
-            let whole = |text| Operand::new(text, &name, field.sort.clone(), Root::State);
-            found.extend(if id.is_optional() {
-                referred(whole(format!("{}.map(|o| &s[o].{member})", id.text)), sorts)
-            } else {
-                parts(whole(format!("s[{}].{member}", id.text)), sorts)
-            });
+            let mut whole = Operand::new(place(&id.term), name, field.sort.clone(), Root::State);
+            if id.is_optional() {
+                let owner = Term::Variable("o");
+                whole.term = id.term.with("map", &owner, &place(&owner).reference());
+                whole.form = Form::Borrowed;
+            }
+            found.extend(parts(whole, &it.sorts));
         }
     }
     found

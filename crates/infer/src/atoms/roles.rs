@@ -1,61 +1,81 @@
-//! What invariants can say about roles.
+//! What invariants can say about roles. The formulas tell which roles the algorithm counts.
 //!
-//! Example: `enum Role { Store, Writer }` gives `s.parameters().is(@, Role::Store)`. If the program
-//! calls `only(Role::Store)`, that process is an operand too.
+//! Example: `enum Role { Store, Writer }` gives `s.parameters().is(@, Role::Store)`.
 
-use super::Breadth;
 use super::operand::{Operand, Root};
-use crate::rust;
+use crate::finite::subterms;
+use crate::term::{Node, OWN, S, Term, path};
 use heardof_core::describe::snake_case;
-use heardof_core::typed::{Constructor, Expr, Node, Typed};
+use heardof_core::typed::{self, Constructor, Expr, Typed};
 use heardof_core::{Sort, roles};
+use heardof_prove::lower::open::Open;
+use heardof_prove::term::{self as logic, TermNode};
 
-/// The operands that read the parameter with the roles, if there is one.
-pub(super) fn operands(typed: &Typed, breadth: Breadth) -> Vec<Operand> {
+pub(super) struct Role {
+    /// That [`OWN`] has it.
+    pub member: Operand,
+    pub size: Option<Operand>,
+    pub only: Option<Operand>,
+}
+
+pub(super) fn all(typed: &Typed, bodies: &[Expr], open: &Open) -> Vec<Role> {
     let parameters = &typed.source.parameters;
     let Some((field, sort)) = roles::parameter(parameters) else { return vec![] };
     let Some(Sort::Enum(ty, variants)) = sort.as_roles() else { return vec![] };
-    let roles = match parameters.as_roles() {
-        Some(_) => "s.parameters()".into(),
-        None => format!("s.parameters().{}", rust::member(field)),
-    };
+    let roles = S.get("parameters");
+    let roles = if parameters.as_roles().is_some() { roles } else { roles.field(field) };
 
-    let mut all = vec![];
-    for (index, (variant, _)) in variants.iter().enumerate() {
-        let role = format!("{ty}::{variant}");
+    let mut formulas = Vec::from_iter(open.rounds.iter().flat_map(|it| &it.through).copied());
+    formulas.extend(open.goals.iter().map(|goal| goal.condition.goal));
+    let counted = subterms(&open.terms, &formulas).into_iter();
+    let counted = Vec::from_iter(counted.filter_map(|term| counted_role(open, term)));
+
+    // An algorithm has only those methods of `Roles` that it calls. All spellings have one formula.
+    let has = |method: &str| typed.helpers.iter().any(|helper| helper.name == method);
+    let role = |(index, (variant, _)): (i64, &(&str, _))| {
         let name = snake_case(variant);
-        // An algorithm has only those methods of `Roles` that it calls.
-        let has = |method: &str| typed.helpers.iter().any(|helper| helper.name == method);
-        let test = match breadth {
-            Breadth::Design if !has("Roles::is") && has("Roles::of") => {
-                format!("matches!({roles}.of(@), {role})")
-            }
-            Breadth::Design if !has("Roles::is") => format!("{roles}.members({role}).contains(&@)"),
-            _ => format!("{roles}.is(@, {role})"),
+        let role = path(format!("{ty}::{variant}"));
+        let members = roles.method("members", &[&role]);
+        let member = match () {
+            _ if has("Roles::is") => roles.method("is", &[&OWN, &role]),
+            _ if has("Roles::of") => Node::Matches.of(&[&roles.method("of", &[&OWN]), &role]),
+            _ => members.method("contains", &[&OWN.reference()]),
         };
-        all.push(Operand::test(test, &name, Root::State));
-        if is_argument(typed, "Roles::count", index) {
-            let text = format!("{roles}.count({role})");
-            all.push(Operand::new(text, format!("{name}_count"), Sort::Nat, Root::Global));
-        }
-        if is_argument(typed, "Roles::only", index) {
-            all.push(Operand::new(format!("{roles}.only({role})"), name, Sort::Pid, Root::Global));
-        }
-    }
-    all
-}
+        let size = match Term::Variable("z") {
+            _ if has("Roles::count") => roles.method("count", &[&role]),
+            _ if has("Roles::members") => members.get("len"),
+            process => S.with("count", &process, &member.replace(&OWN, &process)),
+        };
 
-/// Whether the program passes the role with this index to `method`.
-fn is_argument(typed: &Typed, method: &str, index: usize) -> bool {
-    let is_call = |e: &Expr| match &e.node {
-        Node::Call(callee, args) if typed.function(*callee).name == method => {
-            args.last().is_some_and(|role| is_variant(role, index))
+        let size = Operand::new(size, format!("{name}_count"), Sort::Nat, Root::Global);
+        let only = Operand::new(roles.method("only", &[&role]), &name, Sort::Pid, Root::Global);
+        Role {
+            member: Operand::test(member, name, Root::State),
+            size: counted.contains(&index).then_some(size),
+            only: bodies.iter().any(|it| it.any(&|e| is_only(typed, e, index))).then_some(only),
         }
-        _ => false,
     };
-    typed.reachable(typed.all_functions()).iter().any(|body| body.any(&is_call))
+    (0..).zip(variants).map(role).collect()
 }
 
-fn is_variant(e: &Expr, index: usize) -> bool {
-    matches!(&e.node, Node::Construct(Constructor::Variant { index: own, .. }, ..) if *own == index)
+/// Whether it is the only process of the role with this index.
+fn is_only(typed: &Typed, e: &Expr, role: i64) -> bool {
+    let typed::Node::Call(callee, arguments) = &e.node else { return false };
+    typed.function(*callee).name == "Roles::only"
+        && matches!(arguments[1].node, typed::Node::Construct(Constructor::Variant { index, .. }, ..) if index as i64 == role)
+}
+
+/// The index of a role, if the term is the number of its members.
+fn counted_role(open: &Open, term: logic::Term) -> Option<i64> {
+    let node = |term: &logic::Term| open.terms.node(*term);
+    let TermNode::Card(set) = node(&term) else { return None };
+    let TermNode::Comprehension(_, test) = node(set) else { return None };
+    let TermNode::Eq(a, b) = node(test) else { return None };
+    match (node(a), node(b)) {
+        (TermNode::App(role, _), TermNode::Int(index))
+        | (TermNode::Int(index), TermNode::App(role, _)) => {
+            (open.symbols.role == Some(*role)).then_some(*index)
+        }
+        _ => None,
+    }
 }

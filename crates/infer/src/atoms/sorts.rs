@@ -4,7 +4,6 @@
 //! The typed program has `u64` where the source has a type parameter `V`. So a sort that
 //! instantiates a parameter is treated as that parameter: it is not `Copy`, and has no parts.
 
-use super::Breadth;
 use crate::histories::without_histories;
 use heardof_core::Sort;
 use heardof_core::typed::{Expr, PidOp, Typed};
@@ -18,6 +17,7 @@ pub(super) enum Inclusion {
     Prefix,
 }
 
+#[derive(Clone)]
 pub(super) struct Sorts {
     /// With whether the parameter is a lattice.
     generics: Vec<(Sort, bool)>,
@@ -25,11 +25,21 @@ pub(super) struct Sorts {
     /// The sorts of literals and arithmetic results.
     numbers: Vec<Sort>,
     key: Option<Sort>,
-    breadth: Breadth,
+    keys: Keys,
+}
+
+/// Where the sort of the variable k comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Keys {
+    /// Collections in fields, options, structs and tuples.
+    Plain,
+    /// Also those in variants, and keys that pair a process with a number. With so many operands,
+    /// processes that have roles are not compared by their order.
+    Nested,
 }
 
 impl Sorts {
-    pub fn of(typed: &Typed, breadth: Breadth) -> Sorts {
+    pub fn of(typed: &Typed, keys: Keys) -> Sorts {
         let generics = typed
             .source
             .type_parameters()
@@ -40,7 +50,7 @@ impl Sorts {
             ordered: typed.ordered.clone(),
             numbers: typed.numbers.iter().cloned().collect(),
             key: None,
-            breadth,
+            keys,
         };
 
         // Arithmetic on ids depends on their order.
@@ -51,7 +61,7 @@ impl Sorts {
         }
 
         // `Roles::only` orders the processes, but has only one to choose from.
-        if breadth == Breadth::Design && typed.source.parameters.has_roles() {
+        if keys == Keys::Nested && typed.source.parameters.has_roles() {
             sorts.ordered.retain(|sort| *sort != Sort::Pid);
         }
         let mut uses = BTreeMap::new();
@@ -69,7 +79,7 @@ impl Sorts {
             Sort::Option(content) => (None, vec![content]),
             Sort::Tuple(items) => (None, items.iter().collect()),
             Sort::Struct(_, fields) => (None, fields.iter().map(|(_, sort)| sort).collect()),
-            Sort::Enum(_, variants) if self.breadth == Breadth::Design => (
+            Sort::Enum(_, variants) if self.keys == Keys::Nested => (
                 None,
                 variants.iter().flat_map(|(_, fields)| fields).map(|(_, sort)| sort).collect(),
             ),
@@ -91,7 +101,7 @@ impl Sorts {
             [other, Sort::Pid] => (1, other),
             _ => return None,
         };
-        (self.breadth == Breadth::Design && self.is_copy(key)).then_some(pair)
+        (self.keys == Keys::Nested && self.is_copy(key)).then_some(pair)
     }
 
     /// The sort of the variable `k`: that of the keys of most collections, apart from processes.

@@ -8,11 +8,10 @@
 //! Example: `2 * mailbox.count(..) > ctx.n() + f` with Byzantine faults becomes
 //! `s.n() > 2 * s.count(|q| !test) + s.parameters().f`.
 
-use super::relation::Texts;
 use crate::finite::subterms;
-use crate::rust;
+use crate::term::{self, S, joined, number, over_processes};
 use heardof_core::Sort as Data;
-use heardof_core::ir::Algorithm;
+use heardof_core::ir::{Algorithm, Op};
 use heardof_lean::LeanCollect;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::Open;
@@ -24,8 +23,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Larger coefficients are the limits of types.
 const MAX_COEFFICIENT: i64 = 1000;
 
-/// Coefficients by the Rust text of their numbers, and a constant.
-type Sum = (BTreeMap<String, i64>, i64);
+/// The coefficients of n (`None`) and of the parameters with these names, and a constant.
+type Sum = (BTreeMap<Option<&'static str>, i64>, i64);
 
 /// `factor * count + rest > 0`, where `factor` is positive.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -37,58 +36,41 @@ pub(super) struct Threshold {
 }
 
 impl Threshold {
-    /// More than half of a number.
-    pub fn majority_of(number: &str) -> Threshold {
-        Threshold { factor: 2, rest: ([(number.to_string(), -1)].into(), 0), is_complement: false }
-    }
-
     pub fn is_two(&self) -> bool {
         self.factor == 1 && self.rest == (BTreeMap::new(), -1)
     }
 
     /// That enough processes `q` pass a test.
-    pub fn of_processes(&self, [fails, passes]: &Texts) -> Texts {
-        let mut rest = self.rest.clone();
-        if self.is_complement {
-            *rest.0.entry(N.into()).or_default() += self.factor;
-            return positive((-self.factor, format!("s.count(|q| {fails})")), &rest);
+    pub fn of_processes(&self, test: &term::Term) -> term::Term {
+        if !self.is_complement {
+            return self.of_number(over_processes("count", test));
         }
-        positive((self.factor, format!("s.count(|q| {passes})")), &rest)
+        let mut rest = self.rest.clone();
+        *rest.0.entry(None).or_default() += self.factor;
+        positive((over_processes("count", &test.negated()), -self.factor), &rest)
     }
     /// That a number is large enough.
-    pub fn of_number(&self, number: String) -> Texts {
-        positive((self.factor, number), &self.rest)
+    pub fn of_number(&self, number: term::Term) -> term::Term {
+        positive((number, self.factor), &self.rest)
     }
 }
 
-const N: &str = "s.n()";
-
 /// That a sum is positive, without negative coefficients and with `count` on the left.
-fn positive((factor, count): (i64, String), (rest, constant): &Sum) -> Texts {
+fn positive(count: (term::Term, i64), (rest, constant): &Sum) -> term::Term {
     // `a + 1 > b` reads better as `a >= b`.
-    let (constant, operators) = if *constant == 1 {
-        (0, [["<", ">="], [">", "<="]])
-    } else {
-        (*constant, [["<=", ">"], [">=", "<"]])
-    };
+    let (constant, operators) =
+        if *constant == 1 { (0, [Op::Ge, Op::Le]) } else { (*constant, [Op::Gt, Op::Lt]) };
+    let global = |name: Option<&str>| name.map_or(S.get("n"), |it| S.get("parameters").field(it));
     let side = |sign: i64| {
         let summands =
-            std::iter::once((&count, &factor)).chain(rest).filter(|(_, k)| **k * sign > 0);
-        let mut parts: Vec<String> = summands
-            .map(
-                |(text, k)| {
-                    if k * sign == 1 { text.clone() } else { format!("{} * {text}", k * sign) }
-                },
-            )
-            .collect();
-        parts.extend(
-            (constant * sign > 0 || parts.is_empty()).then(|| (constant * sign).max(0).to_string()),
-        );
-        parts.join(" + ")
+            [count.clone()].into_iter().chain(rest.iter().map(|(it, k)| (global(*it), *k)));
+        let summands = summands.filter(|(_, k)| k * sign > 0);
+        let summands = summands.map(|(it, k)| it.times(&number(k.unsigned_abs())));
+        let constant = (constant * sign > 0).then(|| number(constant.unsigned_abs()));
+        joined(Op::Add, summands.chain(constant)).unwrap_or(number(0))
     };
-    let sign = factor.signum();
-    operators[usize::from(sign < 0)]
-        .map(|operator| format!("{} {operator} {}", side(sign), side(-sign)))
+    let sign = count.1.signum();
+    side(sign).op(operators[usize::from(sign < 0)], &side(-sign))
 }
 
 /// The thresholds of the rounds, and those of the properties and the written invariants.
@@ -174,7 +156,7 @@ fn quotients(open: &Open) -> BTreeMap<Term, (i64, Term)> {
 }
 
 fn add(sum: &mut Sum, factor: i64, other: &Sum) {
-    other.0.iter().for_each(|(text, k)| *sum.0.entry(text.clone()).or_default() += factor * k);
+    other.0.iter().for_each(|(name, k)| *sum.0.entry(*name).or_default() += factor * k);
     sum.0.retain(|_, k| *k != 0);
     sum.1 += factor * other.1;
 }
@@ -221,18 +203,18 @@ impl Reader<'_> {
 
     /// `None` unless it is a sum of n and parameters.
     fn sum(&self, (sum, constant): (BTreeMap<Term, i64>, i64)) -> Option<Sum> {
-        let text = |term: Term| {
+        let name = |term: Term| {
             let TermNode::App(fun, _) = self.open.terms.node(term) else { return None };
             match (&self.algorithm.parameters, self.open.symbols.parameters.get(fun)) {
-                _ if self.open.terms.find("n") == Some(*fun) => Some(N.to_string()),
+                _ if self.open.terms.find("n") == Some(*fun) => Some(None),
                 (Data::Struct(_, fields), Some(position)) if fields[*position].1 == Data::Nat => {
-                    Some(format!("s.parameters().{}", rust::member(fields[*position].0)))
+                    Some(Some(fields[*position].0))
                 }
                 _ => None,
             }
         };
         Some((
-            sum.into_iter().map(|(term, k)| Some((text(term)?, k))).collect::<Option<_>>()?,
+            sum.into_iter().map(|(term, k)| Some((name(term)?, k))).collect::<Option<_>>()?,
             constant,
         ))
     }

@@ -5,155 +5,135 @@
 //! the coordinator and two parameters.
 
 use super::operand::{Operand, Root, parts};
-use super::phrases::{last_segment, phrases};
+use super::phrases::last_segment;
+use super::roles::Role;
 use super::sorts::Sorts;
-use super::{Breadth, processes};
-use crate::rust;
+use crate::term::{K, OTHER, OWN, S, Term, call, state};
 use heardof_core::Sort;
+use heardof_core::ir::Field;
 use heardof_core::ir::adversary::is_hidden;
 use heardof_core::typed::{
     Constructor, Effects, Expr, Function, Node, OptionOp, Pattern, PhaseOp, Ty, Typed,
 };
 use heardof_prove::lower::open::Open;
 
-/// The operands in the order of preference: of two atoms with the same formula the first is kept.
-pub(super) fn operands(
-    typed: &Typed,
-    sorts: &Sorts,
-    open: &Open,
-    breadth: Breadth,
-) -> Vec<Operand> {
-    let algorithm = &typed.source;
-    let mut all = vec![];
-    let fields = || algorithm.fields.iter().filter(|field| !is_hidden(field.name));
-    for field in fields() {
-        all.extend(parts(
-            Operand::new(
-                format!("s[@].{}", rust::member(field.name)),
-                field.name,
-                field.sort.clone(),
-                Root::State,
-            ),
-            sorts,
-        ));
-    }
-    // A method has a better name than the expression that it stands for.
-    let methods = typed.helpers[..algorithm.functions.len()]
-        .iter()
-        .filter_map(|function| method(typed, function, sorts));
-    all.splice(
-        ..0,
-        methods
-            .flat_map(
-                |method| {
-                    if method.sort == Sort::Bool { vec![method] } else { parts(method, sorts) }
-                },
-            )
-            .collect::<Vec<_>>(),
-    );
-    let has_inputs = breadth != Breadth::Design || algorithm.input != Sort::Unit;
-    for field in fields().filter(|field| has_inputs && !is_constant_at_first(typed, field.name)) {
-        let text = format!("s.initially(@).{}", rust::member(field.name));
-        all.extend(parts(
-            Operand::new(
-                text,
-                format!("initial_{}", field.name),
-                field.sort.clone(),
-                Root::Initial,
-            ),
-            sorts,
-        ));
-    }
-    all.push(Operand::new("@", "process", Sort::Pid, Root::Variable));
-    all.extend(sorts.key().map(|key| {
-        Operand::new(
-            if sorts.is_copy(key) { "k" } else { "*k" },
-            "key",
-            key.clone(),
-            Root::Variable,
-        )
-    }));
-    all.extend(globals(typed, sorts, breadth));
-    all.extend(processes::constants(typed, breadth));
+/// An algorithm, and the operands that it has so far. Of two atoms with the same formula the first
+/// is kept, so earlier operands are preferred.
+pub(super) struct Vocabulary<'a> {
+    pub typed: &'a Typed,
+    pub open: &'a Open,
+    /// Those of all functions, with helpers [inlined](super::program).
+    pub bodies: Vec<Expr>,
+    pub sorts: Sorts,
+    pub roles: Vec<Role>,
+    pub operands: Vec<Operand>,
+}
 
-    let stored = processes::stored(typed, sorts, &all);
-    if breadth > Breadth::Types {
-        all.extend(predicates(typed));
-        all.extend(phrases(typed, sorts));
+impl Vocabulary<'_> {
+    pub fn visible_fields(&self) -> impl Iterator<Item = &Field> {
+        self.typed.source.fields.iter().filter(|field| !is_hidden(field.name))
     }
+}
 
-    // Only variables are known to be correct processes, and a third one can be any of these.
-    if !open.symbols.is_byzantine && breadth < Breadth::Triples {
-        all.extend(processes::named(&all));
-    }
-    if !open.symbols.is_byzantine && breadth == Breadth::Program {
-        all.extend(stored);
-    }
-    all
+/// The methods and the fields. A method has a better name than the expression that it stands for.
+pub(super) fn states(it: &Vocabulary<'_>) -> Vec<Operand> {
+    let helpers = &it.typed.helpers[..it.typed.source.functions.len()];
+    let methods = helpers.iter().filter_map(|function| method(it.typed, function, &it.sorts));
+    let fields = it.visible_fields().map(|field| {
+        Operand::new(state(&OWN).field(field.name), field.name, field.sort.clone(), Root::State)
+    });
+    methods.chain(fields).flat_map(|whole| parts(whole, &it.sorts)).collect()
+}
+
+pub(super) fn initial_states(it: &Vocabulary<'_>) -> Vec<Operand> {
+    let initial = |field: &Field| {
+        let term = S.method("initially", &[&OWN]).field(field.name);
+        Operand::new(term, format!("initial_{}", field.name), field.sort.clone(), Root::Initial)
+    };
+    let fields = it.visible_fields().filter(|field| !is_constant_at_first(it.typed, field.name));
+    fields.flat_map(|field| parts(initial(field), &it.sorts)).collect()
+}
+
+/// The initial states, if they depend on an input.
+pub(super) fn inputs(it: &Vocabulary<'_>) -> Vec<Operand> {
+    if it.typed.source.input == Sort::Unit { vec![] } else { initial_states(it) }
+}
+
+pub(super) fn variables(Vocabulary { sorts, .. }: &Vocabulary<'_>) -> Vec<Operand> {
+    let key = sorts.key().map(|key| {
+        let term = if sorts.is_copy(key) { K } else { K.dereference() };
+        Operand::new(term, "key", key.clone(), Root::Variable)
+    });
+    [Operand::new(OWN, "process", Sort::Pid, Root::Variable)].into_iter().chain(key).collect()
+}
+
+pub(super) fn roles(it: &Vocabulary<'_>) -> Vec<Operand> {
+    it.roles.iter().flat_map(|role| [&role.member].into_iter().chain(&role.size)).cloned().collect()
+}
+
+/// The members of roles, and the process of each role that has only one.
+pub(super) fn members(it: &Vocabulary<'_>) -> Vec<Operand> {
+    it.roles.iter().flat_map(|role| [&role.member].into_iter().chain(&role.only)).cloned().collect()
 }
 
 /// The helpers of the specification that test the system and up to two processes.
-fn predicates(typed: &Typed) -> Vec<Operand> {
+pub(super) fn predicates(Vocabulary { typed, .. }: &Vocabulary<'_>) -> Vec<Operand> {
     let predicate = |function: &Function| {
         let body = function.body.as_ref().ok().filter(|body| body.ty == Ty::Bool)?;
         let (system, processes) = function.params.split_first()?;
         let has_type = |variable, ty| body.any(&|e| e.variable() == Some(variable) && e.ty == ty);
         let fits = has_type(system, Ty::System) && processes.iter().all(|q| has_type(q, Ty::Pid));
-        let arguments = ["s", "s, @", "s, @, $"].get(processes.len()).filter(|_| fits)?;
+        let variables = [&S, &OWN, &OTHER];
+        let arguments = variables.get(..=processes.len()).filter(|_| fits)?;
 
         let name = last_segment(&function.name);
         let path =
             if name == function.name { format!("Self::{name}") } else { function.name.clone() };
-        Some(Operand::test(format!("{path}({arguments})"), name, Root::State))
+        Some(Operand::test(call(&path, arguments), name, Root::State))
     };
     typed.helpers[..typed.source.functions.len()].iter().filter_map(predicate).collect()
 }
 
-fn globals(typed: &Typed, sorts: &Sorts, breadth: Breadth) -> Vec<Operand> {
+pub(super) fn globals(Vocabulary { typed, bodies, sorts, .. }: &Vocabulary<'_>) -> Vec<Operand> {
     let has = |effects| typed.visibly_has(typed.all_functions(), effects);
-    let calls = |op: PhaseOp| {
-        typed
-            .reachable(typed.all_functions())
-            .iter()
-            .any(|body| body.any(&|e| e.call_of(op).is_some()))
-    };
-    let global = |name: &str, sort| Operand::new(format!("s.{name}()"), name, sort, Root::Global);
+    let calls = |op: PhaseOp| bodies.iter().any(|body| body.any(&|e| e.call_of(op).is_some()));
+    let global = |name: &str, sort| Operand::new(S.get(name), name, sort, Root::Global);
+    let phase = S.get("phase");
+
     let mut all = vec![global("n", Sort::Nat)];
     all.extend(has(Effects::PHASE).then(|| global("phase", Sort::Phase)));
     all.extend(has(Effects::COORDINATOR).then(|| global("coordinator", Sort::Pid)));
-    all.extend(
-        (has(Effects::ROUND) || has(Effects::PAST_KERNEL)).then(|| global("round", Sort::Nat)),
-    );
-    all.extend(
-        calls(PhaseOp::Number)
-            .then(|| Operand::new("s.phase().number()", "phase", Sort::Nat, Root::Global)),
-    );
-    all.extend(
-        calls(PhaseOp::IsFirst)
-            .then(|| Operand::test("s.phase().is_first()", "first_phase", Root::Global)),
-    );
+    if has(Effects::ROUND) || has(Effects::PAST_KERNEL) {
+        all.push(global("round", Sort::Nat));
+    }
+    if calls(PhaseOp::Number) {
+        all.push(Operand::new(phase.get("number"), "phase", Sort::Nat, Root::Global));
+    }
+    if calls(PhaseOp::IsFirst) {
+        all.push(Operand::test(phase.get("is_first"), "first_phase", Root::Global));
+    }
     if has(Effects::PAST_KERNEL) {
-        all.push(Operand::new(KERNEL_SIZE, "kernel", Sort::Nat, Root::Global));
-        all.push(Operand::test("s.kernel().contains(&@)", "always_heard", Root::State));
+        all.push(Operand::new(kernel_size(), "kernel", Sort::Nat, Root::Global));
+        all.push(Operand::test(in_kernel(&OWN), "always_heard", Root::State));
     }
+
     if let Sort::Struct(_, fields) = &typed.source.parameters {
-        let parameter = |(name, sort): &(&str, Sort)| {
-            Operand::new(
-                format!("s.parameters().{}", rust::member(name)),
-                *name,
-                sort.clone(),
-                Root::Global,
-            )
-        };
-        let plain = fields.iter().filter(|(_, sort)| sort.as_roles().is_none());
-        all.extend(plain.flat_map(|field| parts(parameter(field), sorts)));
+        for (name, sort) in fields.iter().filter(|(_, sort)| sort.as_roles().is_none()) {
+            let term = S.get("parameters").field(name);
+            all.extend(parts(Operand::new(term, *name, sort.clone(), Root::Global), sorts));
+        }
     }
-    all.extend(super::roles::operands(typed, breadth));
     all
 }
 
 /// The number of processes that all have heard in every round so far.
-pub(super) const KERNEL_SIZE: &str = "s.kernel().len()";
+pub(super) fn kernel_size() -> Term {
+    S.get("kernel").get("len")
+}
+
+pub(super) fn in_kernel(process: &Term) -> Term {
+    S.get("kernel").method("contains", &[&process.reference()])
+}
 
 /// A method of the state that computes a `Copy` value from it, or a condition from it and another
 /// state.
@@ -172,15 +152,14 @@ fn method(typed: &Typed, function: &Function, sorts: &Sorts) -> Option<Operand> 
     if !function.params.iter().all(is_state) || is_access(body) {
         return None;
     }
-    let name = rust::member(&function.name);
+    let name = &function.name;
+    let call = |arguments: &[&Term]| state(&OWN).method(name, arguments);
     match (function.params.len(), &sort) {
-        (1, Sort::Bool) => {
-            Some(Operand::test(format!("s[@].{name}()"), &function.name, Root::State))
-        }
+        (1, Sort::Bool) => Some(Operand::test(call(&[]), name, Root::State)),
         (2, Sort::Bool) => {
-            Some(Operand::test(format!("s[@].{name}(&s[$])"), &function.name, Root::State))
+            Some(Operand::test(call(&[&state(&OTHER).reference()]), name, Root::State))
         }
-        (1, _) => Some(Operand::new(format!("s[@].{name}()"), &function.name, sort, Root::State)),
+        (1, _) => Some(Operand::new(call(&[]), name, sort, Root::State)),
         _ => None,
     }
 }
@@ -211,13 +190,13 @@ fn written_init(body: &Expr) -> &Expr {
     }
 }
 
-/// That `process` has halted, as the text of an atom, if `halted` tests one field.
-pub(crate) fn halted(typed: &Typed, process: &str) -> Option<String> {
+/// That `process` has halted, if `halted` tests one field.
+pub(crate) fn halted(typed: &Typed, process: &Term) -> Option<Term> {
     let body = result(typed.halted.as_ref()?.body.as_ref().ok()?);
-    let (field, test) =
-        body.call_of(OptionOp::IsSome).map_or((body, ""), |operands| (&operands[0], ".is_some()"));
-    let Node::Field(_, member) = &field.node else { return None };
-    Some(format!("s[{process}].{}{test}", rust::member(&member.name)))
+    let option = body.call_of(OptionOp::IsSome).map(|operands| &operands[0]);
+    let Node::Field(_, member) = &option.unwrap_or(body).node else { return None };
+    let field = state(process).field(&member.name);
+    Some(if option.is_some() { field.get("is_some") } else { field })
 }
 
 /// The expression that gives a block its value.

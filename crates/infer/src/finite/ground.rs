@@ -205,7 +205,7 @@ impl<'a> Grounder<'a> {
             }
             TermNode::App(fun, arguments)
                 if let Some(sum) = terms.sum(*fun).filter(|sum| sum.total == *fun)
-                    && self.dimensions.is_design() =>
+                    && self.dimensions.is_wide() =>
             {
                 let parameters = self.numbers(arguments)?;
                 let keys = self.range(sum.key())?.map(Number::constant);

@@ -81,8 +81,8 @@ pub(crate) struct Dimensions {
     summed: BTreeSet<Place>,
     /// The dimensions to which it adds a small constant above 1.
     shifted: BTreeSet<Place>,
-    /// Whether they are those of [`Dimensions::for_design`].
-    is_design: bool,
+    /// Whether they are those of [`Dimensions::widened`].
+    is_wide: bool,
     /// Whether some numbers are keys, and whether these are compared with counts.
     has_keys: bool,
     /// The symbol of the round, if the phase has one too, and the rounds of a phase.
@@ -128,7 +128,7 @@ impl Dimensions {
             constants: BTreeMap::new(),
             summed: BTreeSet::new(),
             shifted: BTreeSet::new(),
-            is_design: false,
+            is_wide: false,
             has_keys,
             round,
         };
@@ -188,7 +188,7 @@ impl Dimensions {
 
     /// Numbers with large constants have no bounds, counters of all dimensions are comparable, and
     /// the range of a value does not depend on n.
-    pub fn for_design(mut self) -> Dimensions {
+    pub fn widened(mut self) -> Dimensions {
         // A window of 3 can only move where numbers go beyond 3.
         let counts = self.classes.of(Place::Count);
         let mut small = self.constants.clone();
@@ -201,7 +201,7 @@ impl Dimensions {
         for (class, constant) in small {
             self.numerals.insert(class, longest.filter(|_| is_timer(&class)).unwrap_or(constant));
         }
-        Dimensions { is_design: true, ..self }
+        Dimensions { is_wide: true, ..self }
     }
 
     /// Whether it computes a deadline or the end of a window. The second one needs a wide range.
@@ -228,7 +228,7 @@ impl Dimensions {
     }
 
     pub(super) fn is_unbounded(&self, fun: Fun) -> bool {
-        self.is_design && self.is_large(self.classes.of(Place::Result(fun)))
+        self.is_wide && self.is_large(self.classes.of(Place::Result(fun)))
     }
 
     /// The dimension of the number, or the part of a message, that a formula equates with `marker`.
@@ -262,8 +262,8 @@ impl Dimensions {
         })
     }
 
-    pub(super) fn is_design(&self) -> bool {
-        self.is_design
+    pub(super) fn is_wide(&self) -> bool {
+        self.is_wide
     }
 
     pub fn has_keys(&self) -> bool {
@@ -292,7 +292,7 @@ impl Dimensions {
                 let is_ordered =
                     |class| self.ordered.contains(class) || self.calculated.contains(class);
 
-                let are_counters = self.is_design
+                let are_counters = self.is_wide
                     && is_value
                     && classes.iter().all(|class| self.calculated.contains(class));
                 (classes.len() <= 1 || are_counters)
@@ -383,7 +383,7 @@ impl Dimensions {
             let of_keys = self
                 .numerals
                 .iter()
-                .filter(|(class, _)| self.is_design && self.classes.is_key(**class));
+                .filter(|(class, _)| self.is_wide && self.classes.is_key(**class));
             let named = of_keys.map(|(class, numeral)| self.beyond(*class, *numeral, size));
             range = 0..=named.chain(counts).fold(longest, i64::max);
         }
@@ -394,10 +394,10 @@ impl Dimensions {
 
     /// The end of a range with this numeral. A timer is still above it after one tick.
     fn beyond(&self, class: Place, numeral: i64, size: Size) -> i64 {
-        if self.is_design && size.longest > 2 && self.shifted.contains(&class) {
+        if self.is_wide && size.longest > 2 && self.shifted.contains(&class) {
             return 2 * numeral + 2;
         }
-        numeral + 1 + i64::from(self.is_design && numeral > 1)
+        numeral + 1 + i64::from(self.is_wide && numeral > 1)
     }
 
     fn at(&self, place: Place, sort: Sort, size: Size) -> RangeInclusive<i64> {
@@ -409,7 +409,7 @@ impl Dimensions {
             Sort::Opaque(_) => return 0..=(1 << size.lattice_bits()) - 1,
             _ if is_count => (size.n + 1).max(LARGEST),
             Sort::Int if self.classes.is_key(place) => size.longest,
-            Sort::Value if self.is_design => LARGEST.max(size.longest + 1),
+            Sort::Value if self.is_wide => LARGEST.max(size.longest + 1),
             Sort::Value if size.n != 3 && !self.ordered.contains(&class) => LARGEST - 1,
             Sort::Value if size.n > 4 => LARGEST - 1,
             _ => LARGEST,

@@ -90,7 +90,7 @@ impl Search<'_> {
 #[cfg(test)]
 mod tests {
     use super::{BTreeSet, Goal, Search, Side};
-    use crate::atoms::{Breadth, Scope, Span};
+    use crate::atoms::{Scope, Span};
     use crate::budget::Budget;
     use crate::finite::{Outcome, Size};
     use crate::system::System as Formulas;
@@ -137,7 +137,7 @@ mod tests {
     #[test]
     fn an_added_system_gets_no_clause_that_the_first_ones_refute() {
         let algorithm = describe::<Fuse>().expect("the fuse has a description");
-        let scope = Scope { span: Span::State, breadth: Breadth::Types, properties: &[] };
+        let scope = Scope { span: Span::State, pass: &crate::passes::TYPES, properties: &[] };
         let budget = Budget::start(Duration::MAX, &|_| {}, &|| false);
         let system = Formulas::new(&algorithm, scope, &budget).expect("the fuse has formulas");
 

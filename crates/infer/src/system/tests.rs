@@ -1,9 +1,10 @@
 //! Which atoms an algorithm gets in each pass.
 
 use super::System as Formulas;
-use crate::atoms::{Breadth, Scope, Span};
+use crate::atoms::{Scope, Span};
 use crate::budget::Budget;
 use crate::finite::Size;
+use crate::passes::{self, Pass};
 use crate::written;
 use heardof::prelude::*;
 use heardof_core::describe::describe;
@@ -59,18 +60,18 @@ impl<V: Value + Ord> Probe<V> {
     }
 }
 
-fn formulas(breadth: Breadth) -> Formulas {
+fn formulas(pass: &'static Pass) -> Formulas {
     let algorithm = describe::<Probe<u64>>().expect("the probe has a description");
     let properties = written::properties(&algorithm, &[include_str!("tests.rs")]);
-    let scope = Scope { span: Span::State, breadth, properties: &properties };
+    let scope = Scope { span: Span::State, pass, properties: &properties };
     let budget = Budget::start(Duration::MAX, &|_| {}, &|| false);
 
     Formulas::new(&algorithm, scope, &budget).expect("the probe has formulas")
 }
 
-fn assert_has(breadth: Breadth, present: &[&str], absent: &[&str]) {
-    let atoms = formulas(breadth).atoms.into_iter();
-    let atoms: Vec<String> = atoms.map(|atom| atom.texts[1].replace(' ', "")).collect();
+fn assert_has(pass: &'static Pass, present: &[&str], absent: &[&str]) {
+    let atoms = formulas(pass).atoms.into_iter();
+    let atoms: Vec<String> = atoms.map(|atom| atom.term.to_string().replace(' ', "")).collect();
     for (texts, is_expected) in [(present, true), (absent, false)] {
         for text in texts {
             assert_eq!(atoms.contains(&text.replace(' ', "")), is_expected, "{text}: {atoms:#?}");
@@ -94,12 +95,12 @@ fn the_first_pass_has_named_processes_collections_and_properties() {
         "s.initially(i).depth.is(&s[i].value)",
         "s[i].value == s[i].term",
     ];
-    assert_has(Breadth::Types, &present, &ill_typed);
+    assert_has(&passes::TYPES, &present, &ill_typed);
 }
 
 #[test]
 fn a_small_system_has_room_for_the_numerals_of_its_first_state() {
-    let system = formulas(Breadth::Types);
+    let system = formulas(&passes::TYPES);
     let mut instance = system.instance(Size { n: 2, longest: 1 }, &[]).expect("it is small");
     assert!(instance.admits(system.open.correct));
 }
@@ -112,6 +113,6 @@ fn later_passes_have_expressions_stored_ids_and_a_third_process() {
         "s[i].term < s[s[i].leader].term",
         "2 * s.count(|q| s[i].term <= s[q].term && s[q].leader == i) > s.n()",
     ];
-    assert_has(Breadth::Program, &present, &["s[i].leader == m"]);
-    assert_has(Breadth::Triples, &["s[i].leader == m", "s[m].voters.contains(&j)"], &[]);
+    assert_has(&passes::PROGRAM, &present, &["s[i].leader == m"]);
+    assert_has(&passes::TRIPLES, &["s[i].leader == m", "s[m].voters.contains(&j)"], &[]);
 }

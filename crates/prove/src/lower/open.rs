@@ -18,7 +18,7 @@ use super::eval::{Eval, closure, trouble};
 use super::nested::filler;
 use super::record::{Meaning, Reserved, Selector, Whole};
 use super::substitute::as_terms;
-use super::symbols::scalar;
+use super::symbols::{Symbols, scalar};
 use super::value::{Faults, Value, keys};
 use super::world::{Helper, Lowered, Place};
 use super::{LIMITS, with_conditions};
@@ -124,6 +124,8 @@ pub struct OpenSymbols {
     pub histories: BTreeMap<Fun, (usize, heardof_core::Sort)>,
     /// What a message has in the place of a process that its variant lacks.
     pub no_process: Option<Term>,
+    /// The role of a process, as the index of its variant.
+    pub role: Option<Fun>,
 }
 
 /// Lowers `algorithm`, whose last `atoms` functions of the specification are atoms.
@@ -409,6 +411,10 @@ impl<'a> Assembly<'a> {
                 None
             },
             is_byzantine: matches!(self.world.faults, Faults::Byzantine(_)),
+            role: match self.world.parameters.role() {
+                Some(Symbols::Enum(_, role, _)) => Some(*role),
+                _ => None,
+            },
             ..OpenSymbols::default()
         };
         let source = &self.algorithm.source;
