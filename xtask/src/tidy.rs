@@ -70,6 +70,7 @@ const AT_HOME: [(&str, &[&str], &str); 10] = [
             "crates/log/examples/harness/drive.rs",
             "crates/logic/src/clock.rs",
             "crates/prove/examples/",
+            "crates/runtime/examples/objects.rs",
         ],
         "only drivers read the clock; below them, time is an argument",
     ),

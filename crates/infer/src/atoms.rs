@@ -31,7 +31,6 @@ pub(crate) use crate::probes::Span;
 pub(crate) use vocabulary::halted;
 
 use crate::histories::History;
-use crate::passes::Pass;
 use crate::probes::functions;
 use crate::survey::Survey;
 use crate::term::{BODY, I, J, K, M, NEW, Node, OLD, Q, S, Term, path, state};
@@ -61,6 +60,8 @@ type Family = fn(&mut Generator, &Placed);
 /// Which atoms a pass has.
 pub(crate) struct Recipe {
     keys: Keys,
+    /// The highest that it needs.
+    tier: Tier,
     /// Each sees the operands of the earlier ones.
     sources: &'static [&'static [Source]],
     place: fn(&mut Generator, Vocabulary<'_>) -> Placed,
@@ -74,6 +75,7 @@ const FAMILIES: &[Family] = &[Generator::quantifiers, Generator::wholes];
 /// Those that the types suggest, for two processes and for those that the program names.
 pub(crate) const TYPES: Recipe = Recipe {
     keys: Keys::Plain,
+    tier: Tier::Extended,
     sources: &[SOURCES, &[named]],
     place: Generator::place_all,
     families: &[&[Generator::relations], FAMILIES],
@@ -96,6 +98,7 @@ pub(crate) const TRIPLES: Recipe = Recipe {
 /// Also those about old messages, roles and timers. They need a [`Survey`].
 pub(crate) const DESIGN: Recipe = Recipe {
     keys: Keys::Nested,
+    tier: Tier::Inputs,
     sources: &[
         &[states, inputs, variables, globals, members],
         &[|it| lasting(it.typed), predicates, phrases, named],
@@ -151,14 +154,6 @@ pub(crate) enum Kind {
     Count,
     /// A bound on a number of values, which only lemmas have.
     Sizes,
-}
-
-/// What atoms are made for, and from what besides the typed program.
-#[derive(Clone, Copy)]
-pub(crate) struct Scope<'a> {
-    pub span: Span,
-    pub pass: &'static Pass,
-    pub properties: &'a [Property],
 }
 
 /// Arrays have the negation of the atom first, and then the atom.
@@ -228,10 +223,12 @@ pub(crate) fn has_drift(typed: &Typed) -> bool {
 pub(crate) fn atoms(
     typed: &Typed,
     open: &Open,
-    Scope { span, pass, properties }: Scope<'_>,
+    recipe: &Recipe,
+    span: Span,
+    properties: &[Property],
     survey: &mut Option<Survey>,
 ) -> Vec<Atom> {
-    let vocabulary = vocabulary(typed, open, &pass.atoms);
+    let vocabulary = vocabulary(typed, open, recipe);
     let scale = survey.as_ref().map(|it| it.scale().clone()).unwrap_or_default();
     let constants = Constants::of(typed, &vocabulary.bodies, &vocabulary.sorts);
     let mut generator = Generator {
@@ -246,10 +243,11 @@ pub(crate) fn atoms(
         atoms: vec![],
     };
 
-    let placed = (pass.atoms.place)(&mut generator, vocabulary);
-    pass.atoms.families.concat().iter().for_each(|family| family(&mut generator, &placed));
-    let is_used = |tier: Tier| pass.levels.iter().any(|level| tier <= level.tier);
-    generator.atoms.retain(|atom| atom.costs.iter().flatten().any(|(_, tier)| is_used(*tier)));
+    let placed = (recipe.place)(&mut generator, vocabulary);
+    recipe.families.concat().iter().for_each(|family| family(&mut generator, &placed));
+    generator
+        .atoms
+        .retain(|atom| atom.costs.iter().flatten().any(|(_, tier)| *tier <= recipe.tier));
     properties.iter().for_each(|property| generator.property(property));
     generator.images(&placed);
 

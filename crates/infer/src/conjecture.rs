@@ -4,9 +4,9 @@
 use crate::atoms::Tier;
 use crate::budget::{Account, Budget};
 use crate::finite::Size;
-use crate::passes::Pass;
+use crate::pass::{Level, Pass};
 use crate::rows::Literal;
-use crate::search::{ClauseId, Failure, Item, Level, Search};
+use crate::search::{ClauseId, Failure, Item, Search};
 use crate::survey::MAX_PROCESSES;
 use crate::system::System;
 use heardof_lean::{LeanCollect, LeanSort};

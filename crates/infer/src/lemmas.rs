@@ -11,11 +11,11 @@
 //! Example: that a majority stays above a decided value follows from "the proposal of i only grows"
 //! and "i decides only what a majority has proposed".
 
-use crate::atoms::{Atom, Kind, Scope, Span, Tier};
+use crate::atoms::{Atom, Kind, Span, Tier};
 use crate::budget::{Account, Budget};
 use crate::finite::{Instance, Outcome, Question, Side, Stage};
 use crate::naming::{self, Function};
-use crate::passes;
+use crate::pass::{self, Scope};
 use crate::rows::{Allowed, Grammar, Literal};
 use crate::system::System;
 use crate::term::{self, Node, OLD};
@@ -50,7 +50,7 @@ pub(crate) fn lemmas(
     rejected: &BTreeSet<String>,
     budget: &Budget<'_>,
 ) -> Vec<Function> {
-    let scope = Scope { span: Span::Step, pass: &passes::TYPES, properties: &[] };
+    let scope = Scope { span: Span::Step, pass: &pass::TYPES, properties: &[] };
     let Ok(system) = System::new(algorithm, scope, budget) else { return vec![] };
     let (excluded, max_literals) = match wanted {
         Wanted::Counting => (Kind::Count, 3),

@@ -10,7 +10,7 @@
 //! | `rows`, `search`, `conjecture` | short clauses over the atoms that are inductive there and imply the requirements |
 //! | `naming`, `rust` | the clauses as Rust, and that as IR |
 //! | `attempt`, `lemmas`, `refine` | their proof for every n, with lemmas or other clauses where the prover fails |
-//! | `passes` | all this with more atoms, for the requirements that still lack invariants |
+//! | `pass`, `passes` | all this with more atoms, for the requirements that still lack invariants |
 //! | `stages` | progress predicates, for a termination that has none |
 //! | [`source`] | the functions added to an algorithm, or to its file |
 //!
@@ -34,6 +34,7 @@ mod influence;
 mod legacy;
 mod lemmas;
 mod naming;
+mod pass;
 mod passes;
 mod probes;
 mod refine;

@@ -12,7 +12,7 @@ use crate::budget::Budget;
 use crate::conjecture::{Conjecture, Conjecturer};
 use crate::lemmas::{Wanted, lemmas};
 use crate::naming::{self, Function};
-use crate::passes::Unknown;
+use crate::pass::Unknown;
 use crate::scale::Scale;
 use crate::search::ClauseId;
 use crate::source::{extended, joined};
@@ -79,7 +79,7 @@ struct Refiner<'a> {
     rejected: BTreeSet<String>,
 }
 
-/// What one pass finds. If it fails, also its [spare](crate::passes::Pass::has_spare) invariants.
+/// What one pass finds. If it fails, also its [spare](crate::pass::Pass::has_spare) invariants.
 pub(crate) fn refine(
     algorithm: &Algorithm,
     system: &System,

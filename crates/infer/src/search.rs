@@ -20,6 +20,7 @@ mod screening;
 use crate::atoms::{Atom, Kind, Tier};
 use crate::finite::{Instance, Outcome, Question, Side, Size, Stage, Walker};
 use crate::influence::Influence;
+use crate::pass::Level;
 use crate::rows::{Allowed, Grammar, Literal, Row};
 use crate::runs::Runs;
 use crate::system::System;
@@ -53,25 +54,6 @@ enum Goal {
     Initial(ClauseId),
     /// The clause holds after this round.
     After(usize, ClauseId),
-}
-
-/// Which clauses the search may use.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct Level {
-    pub tier: Tier,
-    pub has_counts: bool,
-}
-
-impl Level {
-    /// In the order in which they are tried. A proof without counts is the easiest to read and to
-    /// complete.
-    pub const ALL: [Level; 5] = [
-        Level { tier: Tier::Core, has_counts: false },
-        Level { tier: Tier::Core, has_counts: true },
-        Level { tier: Tier::Inputs, has_counts: false },
-        Level { tier: Tier::Inputs, has_counts: true },
-        Level { tier: Tier::Extended, has_counts: true },
-    ];
 }
 
 /// Why a condition has no proof.

@@ -7,13 +7,14 @@
 //!
 //! Example: in parallel commits a first good phase creates the record, and a second resolves it.
 
-use crate::atoms::{Kind, Scope, Tier};
+use crate::atoms::{Kind, Tier};
 use crate::budget::{Account, Budget};
 use crate::finite::{self, Instance, Outcome, Question, Side};
 use crate::naming::{self, Function};
+use crate::pass::{Level, Scope};
 use crate::rows::Literal;
 use crate::rust::MAX_STAGES;
-use crate::search::{Level, Search};
+use crate::search::Search;
 use crate::source::{extended, joined};
 use crate::system::System;
 use crate::term::{J, K, Q};

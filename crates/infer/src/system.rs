@@ -8,10 +8,10 @@ mod spellings;
 #[cfg(test)]
 mod tests;
 
-use crate::atoms::{Atom, Kind, Scope, Tier, atoms, halted};
+use crate::atoms::{Atom, Kind, Tier, atoms, halted};
 use crate::budget::Budget;
 use crate::finite::{Dimensions, Instance, Layout, MessageVariable, Size, subterms};
-use crate::passes::{Pass, Sizes};
+use crate::pass::{Pass, Scope, Sizes};
 use crate::probes::{functions, with};
 use crate::rows::{Grammar, Key, Literal};
 use crate::runs::Runs;
@@ -82,10 +82,10 @@ impl System {
         survey: &mut Option<Survey>,
         budget: &Budget<'_>,
     ) -> Result<(System, Vec<SpecText>), String> {
-        let Scope { span, pass, .. } = scope;
+        let Scope { span, pass, properties } = scope;
         let scale = survey.as_ref().map(|survey| survey.scale().clone()).unwrap_or_default();
         let typed = Typed::new(algorithm).map_err(|error| error.to_string())?;
-        let mut atoms = atoms(&typed, &open(algorithm, 0)?, scope, survey);
+        let mut atoms = atoms(&typed, &open(algorithm, 0)?, &pass.atoms, span, properties, survey);
         if atoms.len() > MAX_ATOMS {
             atoms.lean_sort_by_key(|atom| {
                 let cost = atom.costs.iter().flatten().map(|(cost, tier)| (*tier, *cost)).min();

@@ -78,6 +78,7 @@ fn a_hiding_function_is_found_in_any_file_of_the_crate() {
         ("mod a; mod http;", format!("struct Limit; impl Limit {{ {max} }}"), None),
         ("mod a; mod http;", format!("impl crate::a::W {{ {} }}", max.replace("max", "min")), None),
         ("mod a;", hiding.clone(), None),
+        ("mod a; fn f() { let path = \"http.rs\"; }", hiding.clone(), None),
         ("mod a; #[cfg_attr(unix, path = \"http.rs\")] mod sys;", hiding.clone(), refused),
         ("mod a; cfg_if::cfg_if! { if #[cfg(unix)] { mod http; } }", hiding.clone(), refused),
         ("mod a; include!(\"http.rs\");", hiding.clone(), refused),

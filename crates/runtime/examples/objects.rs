@@ -53,6 +53,7 @@ fn all<T>(pending: Vec<Pending<T>>) -> Result<Vec<T>> {
     pending.into_iter().map(|it| Ok(it.wait()?)).collect()
 }
 
+#[allow(clippy::disallowed_methods, reason = "a benchmark reads the clock")]
 fn milliseconds<T>(work: impl FnOnce() -> T) -> (f64, T) {
     let began = Instant::now();
     let result = work();
@@ -148,12 +149,13 @@ fn growth(directory: &Path) -> Result<()> {
         let mut stored = 0.0_f64;
         for sample in (0..RESTARTS as u64).rev() {
             writes.clear();
-            for value in written..size - sample * SIZES[0] / RESTARTS as u64 {
+            let end = size - sample * SIZES[0] / RESTARTS as u64;
+            for value in written..end {
                 let (time, answer) =
                     milliseconds(|| processes[0].call(Operation::Write(value)).wait());
                 writes.extend(answer.map(|_| time));
-                written += 1;
             }
+            written = end;
 
             stored = stored.max(stored_kilobytes(directory)?);
             all(processes.iter().map(Runtime::close).collect())?;

@@ -55,7 +55,8 @@ fn protocols_hold_and_their_twins_are_refuted_with_a_time_line() {
 #[test]
 #[ignore = "slow"]
 fn nothing_is_claimed_without_a_history_or_an_order() {
-    expect(SINGLE_COPY, "prove a.rs --no-infer", 3, &["claim `AtomicRegister`"]);
+    // Without invariants, a state may have an answer and no operation.
+    expect(SINGLE_COPY, "prove a.rs --no-infer", 1, &["claim `AtomicRegister`"]);
     // Its writes count up.
     expect(CRAQ, "prove a.rs", 3, &["is proved only for registers"]);
     expect(CRAQ, "check a.rs --induction -n 1", 3, &["not covered: linearizable"]);

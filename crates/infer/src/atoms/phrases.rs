@@ -9,7 +9,7 @@
 
 use super::operand::{Form, Operand, Root};
 use super::sorts::Sorts;
-use super::vocabulary::Vocabulary;
+use super::vocabulary::{Vocabulary, last_segment};
 use crate::term::{self, OTHER, OWN, S, Term, call, number, path, some, state};
 use heardof_core::Sort;
 use heardof_core::describe::snake_case;
@@ -53,10 +53,6 @@ pub(super) fn phrases(Vocabulary { typed, sorts, bodies, .. }: &Vocabulary<'_>) 
 pub(super) fn constant(function: &Function) -> Term {
     let name = &function.name;
     if last_segment(name).contains(char::is_lowercase) { call(name, &[]) } else { path(name) }
-}
-
-pub(super) fn last_segment(path: &str) -> &str {
-    path.rsplit("::").next().unwrap_or(path)
 }
 
 struct Program<'a> {

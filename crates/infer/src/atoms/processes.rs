@@ -5,9 +5,9 @@
 //! `s[@].leader.map(|o| &s[o].log)`.
 
 use super::operand::{Form, Operand, Root, parts};
-use super::phrases::{constant, last_segment};
+use super::phrases::constant;
 use super::program::bodies;
-use super::vocabulary::Vocabulary;
+use super::vocabulary::{Vocabulary, last_segment};
 use crate::term::{K, OTHER, OWN, S, Term, call, number, state};
 use heardof_core::Sort;
 use heardof_core::ir::Op;

@@ -5,7 +5,6 @@
 //! the coordinator and two parameters.
 
 use super::operand::{Operand, Root, parts};
-use super::phrases::last_segment;
 use super::roles::Role;
 use super::sorts::Sorts;
 use crate::term::{K, OTHER, OWN, S, Term, call, state};
@@ -162,6 +161,10 @@ fn method(typed: &Typed, function: &Function, sorts: &Sorts) -> Option<Operand> 
         (1, _) => Some(Operand::new(call(&[]), name, sort, Root::State)),
         _ => None,
     }
+}
+
+pub(super) fn last_segment(path: &str) -> &str {
+    path.rsplit("::").next().unwrap_or(path)
 }
 
 fn is_access(e: &Expr) -> bool {

@@ -90,9 +90,10 @@ impl Search<'_> {
 #[cfg(test)]
 mod tests {
     use super::{BTreeSet, Goal, Search, Side};
-    use crate::atoms::{Scope, Span};
+    use crate::atoms::Span;
     use crate::budget::Budget;
     use crate::finite::{Outcome, Size};
+    use crate::pass::Scope;
     use crate::system::System as Formulas;
     use heardof::prelude::*;
     use heardof_core::describe::describe;
@@ -137,7 +138,7 @@ mod tests {
     #[test]
     fn an_added_system_gets_no_clause_that_the_first_ones_refute() {
         let algorithm = describe::<Fuse>().expect("the fuse has a description");
-        let scope = Scope { span: Span::State, pass: &crate::passes::TYPES, properties: &[] };
+        let scope = Scope { span: Span::State, pass: &crate::pass::TYPES, properties: &[] };
         let budget = Budget::start(Duration::MAX, &|_| {}, &|| false);
         let system = Formulas::new(&algorithm, scope, &budget).expect("the fuse has formulas");
 

@@ -1,9 +1,9 @@
 //! Equivalent spellings of the benchmark's designs give the same atoms.
 
 use super::System;
-use crate::atoms::{Scope, Span, key_sort};
+use crate::atoms::{Span, key_sort};
 use crate::budget::Budget;
-use crate::passes::{DESIGN, PROGRAM};
+use crate::pass::{DESIGN, PROGRAM, Scope};
 use crate::scale::Scale;
 use crate::survey::Survey;
 use heardof_core::ir::adversary;
@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 const SUITE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../testdata/suite");
+const PROBLEMS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../language/src/problems.rs");
 const SUFFIX: &str = "_with_a_much_longer_name";
 
 /// Every field, and every variable of the same name.
@@ -58,9 +59,9 @@ fn methods(text: &str) -> String {
 
 /// Those of the two passes that have all families, each with its costs.
 fn atoms(text: &str) -> BTreeSet<String> {
-    let problems = include_str!("../../../language/src/problems.rs");
+    let problems = std::fs::read_to_string(PROBLEMS).unwrap();
     let mut reading =
-        heardof_reader::read("design.rs".as_ref(), &|_| Ok(text.into()), problems).unwrap();
+        heardof_reader::read("design.rs".as_ref(), &|_| Ok(text.into()), &problems).unwrap();
     assert!(reading.errors.is_empty(), "{:?}", reading.errors);
     let algorithm = reading.algorithms.remove(0).algorithm;
     let algorithm = adversary::extended(&algorithm).unwrap().unwrap_or(algorithm);

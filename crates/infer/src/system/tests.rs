@@ -1,10 +1,10 @@
 //! Which atoms an algorithm gets in each pass.
 
 use super::System as Formulas;
-use crate::atoms::{Scope, Span};
+use crate::atoms::Span;
 use crate::budget::Budget;
 use crate::finite::Size;
-use crate::passes::{self, Pass};
+use crate::pass::{self, Pass, Scope};
 use crate::written;
 use heardof::prelude::*;
 use heardof_core::describe::describe;
@@ -95,12 +95,12 @@ fn the_first_pass_has_named_processes_collections_and_properties() {
         "s.initially(i).depth.is(&s[i].value)",
         "s[i].value == s[i].term",
     ];
-    assert_has(&passes::TYPES, &present, &ill_typed);
+    assert_has(&pass::TYPES, &present, &ill_typed);
 }
 
 #[test]
 fn a_small_system_has_room_for_the_numerals_of_its_first_state() {
-    let system = formulas(&passes::TYPES);
+    let system = formulas(&pass::TYPES);
     let mut instance = system.instance(Size { n: 2, longest: 1 }, &[]).expect("it is small");
     assert!(instance.admits(system.open.correct));
 }
@@ -113,6 +113,6 @@ fn later_passes_have_expressions_stored_ids_and_a_third_process() {
         "s[i].term < s[s[i].leader].term",
         "2 * s.count(|q| s[i].term <= s[q].term && s[q].leader == i) > s.n()",
     ];
-    assert_has(&passes::PROGRAM, &present, &["s[i].leader == m"]);
-    assert_has(&passes::TRIPLES, &["s[i].leader == m", "s[m].voters.contains(&j)"], &[]);
+    assert_has(&pass::PROGRAM, &present, &["s[i].leader == m"]);
+    assert_has(&pass::TRIPLES, &["s[i].leader == m", "s[m].voters.contains(&j)"], &[]);
 }

@@ -99,12 +99,12 @@ fn tree(root: PathBuf, load: Load<'_>) -> BTreeMap<PathBuf, String> {
 }
 
 /// Adds the files that the tokens may mean, under any condition and in any macro: by `mod`, by
-/// `path = ".."` or by `include!`. The last two are relative to `base` or to `directory`.
+/// an attribute with `path = ".."` or by `include!`. The last two are relative to `base` or to `directory`.
 fn declared(tokens: &[Token], directory: &Path, base: &Path, files: &mut Vec<PathBuf>) {
     for (position, token) in tokens.iter().enumerate() {
         let before = |distance| position.checked_sub(distance).map_or("", |k| tokens[k].word());
-        let given = |literal: &Token| {
-            let path = literal.word().trim_start_matches(['r', '#']).trim_matches(['"', '#']);
+        let given = |literal: &str| {
+            let path = literal.trim_start_matches(['r', '#']).trim_matches(['"', '#']);
             [base.join(path), directory.join(path)]
         };
 
@@ -118,10 +118,14 @@ fn declared(tokens: &[Token], directory: &Path, base: &Path, files: &mut Vec<Pat
                 let inner = given.unwrap_or_else(|| directory.join(name));
                 declared(body, &inner, base, files);
             }
-            ("path", "=", literal) => files.extend(given(literal)),
-            ("include", "!", Token::Group(_, inner)) => files.extend(inner.iter().flat_map(given)),
-            (.., Token::Group(_, inner) | Token::Attribute(inner)) => {
-                declared(inner, directory, base, files);
+            ("include", "!", Token::Group(_, inner)) => {
+                files.extend(inner.iter().map(Token::word).flat_map(given));
+            }
+            (.., Token::Group(_, inner)) => declared(inner, directory, base, files),
+            (.., Token::Attribute(inner)) => {
+                let words = tokens::words(inner);
+                let paths = words.windows(3).filter(|it| it[..2] == ["path", "="]);
+                files.extend(paths.flat_map(|it| given(it[2])));
             }
             _ => {}
         }
