@@ -228,7 +228,7 @@ const REFUSED: &[(&str, &str, &str, &str)] = &[
     ("#[pure] #[other::rewrite] fn f() -> bool { true }", "", "other::rewrite", "there is no attribute"),
     ("#[other::rewrite] #[derive(Data)] struct X;", "", "other::rewrite", "how this attribute changes"),
     ("#[derive(Data)] enum X { #[cfg(unix)] A, B }", "", "#[cfg(unix)]", "only a build"),
-    ("#[cfg_attr(unix, derive(Data))] struct X;", "", "#[cfg_attr", "only a build"),
+    ("#[cfg_attr(unix, derive(Data))] struct X;", "let _ = X;", "#[cfg_attr", "only a build"),
     // Marks.
     ("impl P { #[property] fn f(s: &System<Self>) -> bool { false } }", "", "#[property]", "is not a mark here"),
     ("#[invariant] fn f(s: &System<P>) -> bool { false }", "", "#[invariant]", "is not a mark here"),
