@@ -254,6 +254,8 @@ pub struct Extensions {
     /// If processes may lie, a guarded node sends and stores each long value once, and its digest
     /// after that.
     pub packs_bodies: bool,
+    /// The state does not grow with the rounds, so the node's file is compacted while it is short.
+    pub keeps_file_short: bool,
     /// The signing keys of a simulated process, in place of the files. **No stable API.**
     #[doc(hidden)]
     pub keys: Option<Arc<dyn Keys>>,
@@ -447,7 +449,7 @@ fn open<P: Process>(
         Host::open_with(cluster, &setup.identity, storage, setup.seed(), setup.truncation())?;
     // After a harmless edit of the algorithm, the node keeps the fingerprint of its file.
     setup.identity = host.identity.clone();
-    host.disk.iter_mut().for_each(|disk| disk.set_packer(setup.packer::<P>()));
+    host.disk.iter_mut().for_each(|disk| setup.configure_disk::<P>(disk));
 
     let is_long_lived = setup.extensions.long_lived.is_some();
     let recording = setup.extensions.recording.take().filter(|_| is_long_lived);
@@ -508,6 +510,14 @@ impl<'a> Setup<'a> {
 
     fn packs_bodies(&self) -> bool {
         self.extensions.packs_bodies && self.extensions.is_guarded && self.identity.liars > 0
+    }
+
+    /// Configures the node's file, which has just been opened.
+    pub fn configure_disk<P: Process>(&self, disk: &mut Disk) {
+        disk.set_packer(self.packer::<P>());
+        if self.extensions.keeps_file_short {
+            disk.keep_short();
+        }
     }
 
     /// What packs the records in the node's file. A journal is not packed.

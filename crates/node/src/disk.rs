@@ -40,8 +40,9 @@ pub const FULL_DISK_RETRY: u64 = 100_000_000;
 /// A log of fewer bytes is not compacted.
 const MIN_COMPACTED_BYTES: u64 = 16 * 1024 * 1024;
 
-/// The same for a log whose instances move to the [`decisions`]. It bounds what a start reads.
-const MIN_COMPACTED_BYTES_AFTER_MOVES: u64 = 1024 * 1024;
+/// The same for a log that keeps little: its instances move to the [`decisions`], or it is
+/// [kept short](Disk::keep_short). It bounds what a start or a compaction reads.
+const MIN_COMPACTED_BYTES_IF_SHORT: u64 = 1024 * 1024;
 
 /// So many bytes of bodies bring no compaction nearer. A restart reads them quickly, and otherwise
 /// a few blocks would cause a compaction that copies most of them.
@@ -100,6 +101,7 @@ pub struct Disk {
     length: u64,
     /// How long it is when it is compacted.
     compact_at: u64,
+    is_kept_short: bool,
     /// After this many more moves, a log that was long at the start is compacted without growing.
     moves_left: usize,
     keys: Keys,
@@ -145,6 +147,10 @@ struct Stuck {
 pub struct Opened {
     pub disk: Disk,
     pub entries: BTreeMap<InstanceId, Entry>,
+}
+
+fn has_moves(entries: &BTreeMap<InstanceId, Entry>) -> bool {
+    entries.values().any(Entry::is_moved)
 }
 
 /// How many instances have to move until half of these entries are gone.
@@ -225,7 +231,8 @@ impl Disk {
             log,
             packer: None,
             length,
-            compact_at: directory.next_compaction(&found.entries, length),
+            compact_at: directory.next_compaction(has_moves(&found.entries), length),
+            is_kept_short: false,
             moves_left: moves_to_halve(&found.entries),
             keys: if was_full { Keys::Replaced } else { Keys::of(&found.entries) },
             mark,
@@ -257,6 +264,13 @@ impl Disk {
     /// Writes each body of the records once from now on. 0.1.3 refuses a log that has one.
     pub fn set_packer(&mut self, packer: Option<Packer>) {
         self.packer = packer.as_ref().map(Packer::renewed);
+    }
+
+    /// Compacts the log early from now on, because its state does not grow with its rounds. Call it
+    /// right after [`open`](Disk::open).
+    pub fn keep_short(&mut self) {
+        self.is_kept_short = true;
+        self.compact_at = self.directory.next_compaction(true, self.length);
     }
 
     pub fn path(&self) -> &Path {
@@ -300,10 +314,9 @@ impl Directory {
         MIN_COMPACTED_BYTES / self.size_divisor
     }
 
-    /// The length at which to compact a log that has these entries in `length` bytes.
-    fn next_compaction(&self, entries: &BTreeMap<InstanceId, Entry>, length: u64) -> u64 {
-        let has_moves = entries.values().any(Entry::is_moved);
-        let least = if has_moves { MIN_COMPACTED_BYTES_AFTER_MOVES } else { MIN_COMPACTED_BYTES };
+    /// The length at which to compact a log that a compaction has left with `length` bytes.
+    fn next_compaction(&self, keeps_little: bool, length: u64) -> u64 {
+        let least = if keeps_little { MIN_COMPACTED_BYTES_IF_SHORT } else { MIN_COMPACTED_BYTES };
         (least / self.size_divisor).max(GROWTH * length)
     }
 
@@ -382,7 +395,7 @@ impl Disk {
 
     fn note_move(&mut self) {
         if self.moves_left == 1 {
-            let lowered = MIN_COMPACTED_BYTES_AFTER_MOVES / self.directory.size_divisor;
+            let lowered = MIN_COMPACTED_BYTES_IF_SHORT / self.directory.size_divisor;
             self.compact_at = self.compact_at.min(lowered);
         }
         self.moves_left = self.moves_left.saturating_sub(1);
@@ -504,7 +517,8 @@ impl Disk {
         self.log = compacted.log;
         self.packer = packer;
         self.length = compacted.length;
-        self.compact_at = directory.next_compaction(&found.entries, compacted.length);
+        let keeps_little = self.is_kept_short || has_moves(&found.entries);
+        self.compact_at = directory.next_compaction(keeps_little, compacted.length);
         self.moves_left = 0;
         self.keys = Keys::of(&found.entries);
         Ok(())

@@ -256,6 +256,7 @@ impl<P: Described> Builder<P> {
         let mut checked = self.check("long-lived")?;
         checked.extensions.long_lived =
             Some(LongLived::of_typed(&checked.typed).with_deferred_syncs());
+        checked.extensions.keeps_file_short = checked.typed.source.linearizable().is_some();
         Ok(checked)
     }
 

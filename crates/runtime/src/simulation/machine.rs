@@ -124,7 +124,7 @@ impl Machine {
         };
         let Opened { mut disk, entries } =
             Disk::open(&directory, &setup.owner(), setup.truncation())?;
-        disk.set_packer(setup.packer::<P>());
+        setup.configure_disk::<P>(&mut disk);
         worker.work.mount(&directory);
         let incarnation = || self.network.borrow_mut().random.number();
         let node = setup.node::<P>(Some(entries), false, incarnation, worker)?;
