@@ -18,6 +18,7 @@ use heardof_core::{Datum, Pid, Process};
 use heardof_log::Error;
 use heardof_log::shared::panic_message;
 use heardof_node::ghosts::Ghosts;
+use heardof_node::meter::NeededTurn;
 use heardof_node::operations::{Unserved, served_object};
 use heardof_node::proposer::{Progress, Proposal, Proposer, Retries, Shrunk};
 use heardof_node::{
@@ -475,8 +476,14 @@ impl<P: Process> Work<P> for Driver<P> {
             || !self.batcher.is_empty()
     }
 
-    fn needs_turn(&self) -> bool {
-        self.has_plain_requests || self.is_busy()
+    fn needed_turn(&self) -> NeededTurn {
+        if !self.callers.is_empty() {
+            NeededTurn::Next
+        } else if self.has_plain_requests || self.is_busy() {
+            NeededTurn::Any
+        } else {
+            NeededTurn::None
+        }
     }
 
     fn alarm(&mut self, _: InstanceId, alarm: &Alarm) -> Result<(), Error> {

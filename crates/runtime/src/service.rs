@@ -56,9 +56,9 @@ pub(crate) trait Work<P: Process>: App<P> {
     fn expire(&mut self, now: u64);
     /// Whether requests are open that can still complete.
     fn is_busy(&self) -> bool;
-    /// Whether a request may depend on the peers hearing this process.
-    fn needs_turn(&self) -> bool {
-        true
+    /// How much the open requests depend on the peers hearing this process.
+    fn needed_turn(&self) -> NeededTurn {
+        NeededTurn::Any
     }
     /// An error ends the process.
     fn alarm(&mut self, instance: InstanceId, alarm: &Alarm) -> Result<(), Error>;
@@ -245,8 +245,10 @@ impl<P: Process, W: Work<P>> Service<P> for Worker<W, W::Job> {
         }
 
         self.jobs.drain(..).for_each(|job| self.work.accept(job, node, now));
-        let needs_turn = self.is_behind || self.work.needs_turn();
-        node.meter().set_needed_turn(if needs_turn { NeededTurn::Any } else { NeededTurn::None });
+        node.meter().set_needed_turn(match self.work.needed_turn() {
+            NeededTurn::None if self.is_behind => NeededTurn::Any,
+            needed => needed,
+        });
         if self.failure.is_none() {
             let advanced = self.work.advance(node, now);
             self.check(advanced);

@@ -6,7 +6,7 @@ const CONFIRMATIONS: u32 = 3;
 /// A turn of up to so many configured time-outs is too short for an outage, and needs none.
 const SHORT_TIMEOUTS: u64 = 4;
 
-/// For which turn the rounds of a replicated log should wait if this process is slow.
+/// For which turn the rounds of a long-lived node should wait if this process is slow.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum NeededTurn {
@@ -16,6 +16,8 @@ pub enum NeededTurn {
     Short,
     /// It has a request or lags, and depends on being heard.
     Any,
+    /// It has a call, whose outcome is unknown if a single phase passes it over.
+    Next,
 }
 
 #[derive(Debug)]
@@ -41,6 +43,10 @@ impl Need {
     /// measured that.
     #[inline]
     pub(crate) fn asks(&mut self, turn: u64, is_confirmed: bool) -> bool {
+        if self.needed == NeededTurn::Next {
+            return true;
+        }
+
         let is_short = turn <= self.short_turn;
         if is_short || self.needed != NeededTurn::Any {
             self.confirmations = 0;
@@ -68,5 +74,12 @@ mod tests {
         assert!(!need.asks(100, true));
         need.set(NeededTurn::Any);
         assert_eq!([true, true, false].map(|is_new| need.asks(900, is_new)), [false; 3]);
+    }
+
+    #[test]
+    fn a_call_needs_no_confirmation() {
+        let mut need = Need::new(50);
+        need.set(NeededTurn::Next);
+        assert!(need.asks(900, false));
     }
 }
