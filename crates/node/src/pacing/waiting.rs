@@ -168,7 +168,7 @@ impl Pacing {
             return Wait::Abandoned;
         }
 
-        let has_majority = 2 * open.unheard.len() < self.trust.len();
+        let has_majority = self.has_heard_majority(open.unheard);
         if leads && has_majority {
             self.stragglers.wait_for(now, open.unheard);
         }
@@ -203,6 +203,16 @@ impl Pacing {
             Wait::Stragglers
         } else {
             Wait::UnderWay
+        }
+    }
+
+    /// Behind a barrier only its members count: a client and one of two servers are no majority.
+    #[inline]
+    fn has_heard_majority(&self, unheard: &[Pid]) -> bool {
+        if self.settings.has_barrier {
+            self.quorums.has_majority(|q| !unheard.contains(&q))
+        } else {
+            2 * unheard.len() < self.trust.len()
         }
     }
 

@@ -73,6 +73,12 @@ fn calls_are_linearizable_under_faults() {
     all_pass("calls", &|seed| run_calls(seed, false), 0..by_tier(20, 1000), &events);
 }
 
+/// After the pause it finds one of the two servers distant, but needs both.
+#[test]
+fn a_client_is_served_right_after_a_pause() {
+    all_pass("calls", &|seed| run_calls(seed, false), 1855..1856, &["suspensions"]);
+}
+
 #[test]
 #[ignore = "slow"]
 fn commands_need_no_more_than_limited_resources_allow() {
