@@ -245,9 +245,9 @@ pub(crate) fn atoms(
 
     let placed = (recipe.place)(&mut generator, vocabulary);
     recipe.families.concat().iter().for_each(|family| family(&mut generator, &placed));
-    generator
-        .atoms
-        .retain(|atom| atom.costs.iter().flatten().any(|(_, tier)| *tier <= recipe.tier));
+    let is_in_tier =
+        |atom: &Atom| atom.costs.iter().flatten().any(|(_, tier)| *tier <= recipe.tier);
+    generator.atoms.retain(is_in_tier);
     properties.iter().for_each(|property| generator.property(property));
     generator.images(&placed);
 
@@ -385,10 +385,9 @@ impl Generator {
             _ => Tier::Inputs,
         };
         let costs = costs.map(|cost| cost.map(|(cost, tier)| (cost + surcharge, tier.max(least))));
-        let binder = if let ([operand], Kind::Presence) = (of, kind) {
-            operand.binder.clone()
-        } else {
-            None
+        let binder = match (of, kind) {
+            ([operand], Kind::Presence) => operand.binder.clone(),
+            _ => None,
         };
         self.atoms.push(Atom {
             term,

@@ -9,7 +9,6 @@ use crate::budget::Budget;
 use crate::naming::Function;
 use crate::source::{extended, joined};
 use heardof_core::ir::Algorithm;
-use heardof_lean::LeanCollect;
 use heardof_prove::condition::{Condition, Hypothesis, Problem};
 use heardof_prove::lower::lower_within;
 use heardof_prove::origin::Origin;
@@ -41,15 +40,22 @@ fn within_budget(
     problem: &Problem,
     settings: &prove::Settings,
     budget: &Budget<'_>,
-    report: &(dyn Fn(&prove::Proof) + Sync),
 ) -> Result<Vec<prove::Proof>, SolverError> {
+    let progress = budget.progress;
+    let done = AtomicUsize::new(0);
+    let total = problem.conditions.len();
+    let report = |proof: &prove::Proof| {
+        let number = done.fetch_add(1, Ordering::Relaxed) + 1;
+        progress(format!("proving {number} of {total}, {}", proof.name));
+    };
+
     let mut part = problem.clone();
     let mut proofs = vec![];
     while proofs.len() < problem.conditions.len() && !budget.left_for_proofs().is_zero() {
         let affordable = budget.left_for_proofs().div_duration_f64(settings.timeout) as usize;
         part.conditions =
             problem.conditions[proofs.len()..].iter().take(affordable.max(1)).cloned().collect();
-        for proof in prove::prove(&part, settings, report)? {
+        for proof in prove::prove(&part, settings, &report)? {
             budget.spend(work(&proof, settings.timeout));
             proofs.push(proof);
         }
@@ -64,6 +70,11 @@ fn within_budget(
     });
     proofs.extend(skipped);
     Ok(proofs)
+}
+
+/// Whether a condition assumes a round.
+pub(crate) fn has_round(condition: &Condition) -> bool {
+    condition.hypotheses.iter().any(|hypothesis| hypothesis.origin().round().is_some())
 }
 
 /// A condition without a proof.
@@ -102,81 +113,57 @@ impl<'a> Prover<'a> {
         wanted: &BTreeSet<&str>,
         timeout: Duration,
     ) -> Result<Vec<Open>, SolverError> {
-        let lacking = |function: &&Function| Open {
+        let lacking = |function: &Function| Open {
             condition: function.name.clone(),
             function: Some(function.name.clone()),
             refuted: None,
             has_round: false,
         };
         let Ok(algorithm) = extended(self.algorithm, &joined(functions.iter().copied())) else {
-            return Ok(functions.iter().map(lacking).collect());
+            return Ok(functions.iter().copied().map(lacking).collect());
         };
         let lowering = lower_within(&algorithm, self.settings.budget);
         let inferred =
             |name: &str| functions.iter().copied().find(|function| function.name == name);
-        let owners = lowering
-            .requirements
-            .iter()
-            .filter_map(|requirement| Some((requirement, inferred(&requirement.name)?)));
-        let owners: BTreeMap<&str, &Function> = owners
-            .flat_map(|(r, function)| r.conditions.iter().map(move |c| (c.as_str(), function)))
-            .lean_collect();
+        let mut owners = BTreeMap::new();
+        for requirement in lowering.requirements.iter() {
+            let Some(function) = inferred(&requirement.name) else { continue };
+            owners.extend(requirement.conditions.iter().map(|name| (name.as_str(), function)));
+        }
         let key = |condition: &Condition| {
             let body = owners.get(condition.name.as_str()).map(|function| function.body.clone());
             (condition.name.clone(), body.unwrap_or_default())
         };
         let used = |hypotheses: &[Hypothesis]| -> Vec<String> {
-            let function = |h: &Hypothesis| {
-                if let Origin::Invariant(name) | Origin::Lemma(name) = h.origin() {
-                    inferred(name)
-                } else {
-                    None
-                }
+            let function = |h: &Hypothesis| match h.origin() {
+                Origin::Invariant(name) | Origin::Lemma(name) => inferred(name),
+                _ => None,
             };
             hypotheses.iter().filter_map(function).map(|function| function.body.clone()).collect()
         };
         let mut problem = lowering.problem.clone();
         problem.conditions.retain(|condition| {
             let assumed = used(&condition.hypotheses);
-            let is_known = self
-                .proved
-                .get(&key(condition))
-                .is_some_and(|used| used.iter().all(|body| assumed.contains(body)));
-            (wanted.contains(condition.name.as_str())
-                || owners.contains_key(condition.name.as_str()))
-                && !is_known
+            let known = self.proved.get(&key(condition));
+            let is_known = known.is_some_and(|used| used.iter().all(|body| assumed.contains(body)));
+            let name = condition.name.as_str();
+            (wanted.contains(name) || owners.contains_key(name)) && !is_known
         });
 
         let Settings { solver, seed, threads, .. } = self.settings.clone();
-        let (total, done, progress) =
-            (problem.conditions.len(), AtomicUsize::new(0), self.budget.progress);
-        let report = |proof: &prove::Proof| {
-            progress(format!(
-                "proving {} of {total}, {}",
-                done.fetch_add(1, Ordering::Relaxed) + 1,
-                proof.name
-            ))
-        };
-        let proofs = within_budget(
-            &problem,
-            &prove::Settings { solver, seed, threads, timeout },
-            self.budget,
-            &report,
-        )?;
+        let settings = prove::Settings { solver, seed, threads, timeout };
+        let proofs = within_budget(&problem, &settings, self.budget)?;
         // A function without a formula has no condition that could fail.
         let judged = lowering.requirements.judge(&|_| Some(Outcome::Proved));
         let uncovered = judged.iter().filter(|(_, status)| matches!(status, Status::NotCovered(_)));
-        let mut open: Vec<Open> = uncovered
-            .filter_map(|(requirement, _)| inferred(&requirement.name))
-            .map(|f| lacking(&f))
-            .collect();
+        let uncovered = uncovered.filter_map(|(requirement, _)| inferred(&requirement.name));
+        let mut open = Vec::from_iter(uncovered.map(lacking));
         for (condition, proof) in problem.conditions.iter().zip(proofs) {
             let refuted = match proof.verdict {
                 Verdict::Proved(method) => {
-                    let hypotheses = if let Method::Ground { assumptions, .. } = &method {
-                        assumptions
-                    } else {
-                        &condition.hypotheses
+                    let hypotheses = match &method {
+                        Method::Ground { assumptions, .. } => assumptions,
+                        _ => &condition.hypotheses,
                     };
                     self.proved.insert(key(condition), used(hypotheses));
                     self.ways.extend(proof.way.map(|way| (proof.name, way)));
@@ -189,7 +176,7 @@ impl<'a> Prover<'a> {
                 function: owners.get(proof.name.as_str()).map(|function| function.name.clone()),
                 condition: proof.name,
                 refuted,
-                has_round: condition.hypotheses.iter().any(|h| h.origin().round().is_some()),
+                has_round: has_round(condition),
             });
         }
         Ok(open)

@@ -27,11 +27,8 @@ pub(crate) struct Completed {
 impl Completed {
     pub(crate) fn of(found: &Found, settings: &Settings) -> Result<Completed, InferError> {
         let lowering = lower_within(&found.algorithm, settings.timeout);
-        let mut proofs = prove(
-            &Problem { ways: found.ways.clone(), ..lowering.problem.clone() },
-            settings,
-            &|_| {},
-        )?;
+        let problem = Problem { ways: found.ways.clone(), ..lowering.problem.clone() };
+        let mut proofs = prove(&problem, settings, &|_| {})?;
         let mut outcomes = BTreeMap::new();
         for (proof, hypotheses) in proofs.iter_mut().zip(consistency(&lowering.problem, settings)?)
         {
@@ -39,9 +36,8 @@ impl Completed {
                 Verdict::Refuted(_) => requirement::Outcome::Refuted,
                 Verdict::Unknown(_) => requirement::Outcome::Unknown,
                 Verdict::Proved(_) if hypotheses == Consistency::Contradictory => {
-                    proof.verdict = Verdict::Unknown(
-                        "its hypotheses contradict each other, for every n".into(),
-                    );
+                    let reason = "its hypotheses contradict each other, for every n";
+                    proof.verdict = Verdict::Unknown(reason.into());
                     requirement::Outcome::Vacuous
                 }
                 Verdict::Proved(_) => requirement::Outcome::Proved,
@@ -53,31 +49,22 @@ impl Completed {
         Ok(Completed { lowering, proofs, outcomes, witnesses })
     }
 
-    fn statuses(&self) -> Vec<(&requirement::Requirement, Status)> {
-        let mut statuses =
-            self.lowering.requirements.judge(&|name| self.outcomes.get(name).copied());
-        self.witnesses.withhold(&mut statuses);
-        statuses
-    }
-
     /// For each property its conditions that are not proved, or else the reason why the property is
     /// not.
     pub(crate) fn properties(&self) -> Vec<Property> {
-        let properties = self
-            .statuses()
-            .into_iter()
-            .filter(|(requirement, _)| requirement.kind == SpecKind::Property);
+        let outcome = |name: &str| self.outcomes.get(name).copied();
+        let mut statuses = self.lowering.requirements.judge(&outcome);
+        self.witnesses.withhold(&mut statuses);
+        statuses.retain(|(requirement, _)| requirement.kind == SpecKind::Property);
+
         let property = |(requirement, status): (&requirement::Requirement, Status)| {
-            let open = requirement
-                .conditions
-                .iter()
-                .filter(|name| self.outcomes.get(*name) != Some(&requirement::Outcome::Proved));
-            let mut missing: Vec<String> = open.cloned().collect();
+            let mut missing = requirement.conditions.clone();
+            missing.retain(|name| outcome(name) != Some(requirement::Outcome::Proved));
             if missing.is_empty() {
                 missing.extend(status.reason().map(String::from));
             }
             Property { name: requirement.name.clone(), missing }
         };
-        properties.map(property).collect()
+        statuses.into_iter().map(property).collect()
     }
 }

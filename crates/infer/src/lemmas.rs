@@ -12,6 +12,7 @@
 //! and "i decides only what a majority has proposed".
 
 use crate::atoms::{Atom, Kind, Span, Tier};
+use crate::attempt::has_round;
 use crate::budget::{Account, Budget};
 use crate::finite::{Instance, Outcome, Question, Side, Stage};
 use crate::naming::{self, Function};
@@ -82,10 +83,7 @@ pub(crate) fn lemmas(
         work: 0,
     };
     let mut found: BTreeMap<Vec<Literal>, BTreeSet<usize>> = BTreeMap::new();
-    let has_round = |goal: &&OpenGoal| {
-        goal.condition.hypotheses.iter().any(|hypothesis| hypothesis.origin().round().is_some())
-    };
-    for goal in system.open.goals.iter().filter(has_round) {
+    for goal in system.open.goals.iter().filter(|goal| has_round(&goal.condition)) {
         let stage = match wanted {
             Wanted::Counting if counts_values(&system.open.terms, goal.condition.goal) => {
                 Stage::Uncounted(goal.round)
@@ -95,11 +93,9 @@ pub(crate) fn lemmas(
             }
             _ => continue,
         };
-        search
-            .split(goal, stage)
-            .into_iter()
-            .flatten()
-            .for_each(|lemma| _ = found.entry(lemma).or_default().insert(goal.round));
+        for lemma in search.split(goal, stage).unwrap_or_default() {
+            found.entry(lemma).or_default().insert(goal.round);
+        }
     }
 
     let chains: Vec<_> = found.keys().map(|lemma| steps.of(lemma)).collect();
@@ -157,11 +153,8 @@ impl Search<'_> {
     }
 
     /// Lemmas from which a goal follows at a stage.
-    fn split(
-        &mut self,
-        OpenGoal { round, condition, .. }: &OpenGoal,
-        stage: Stage,
-    ) -> Option<Vec<Vec<Literal>>> {
+    fn split(&mut self, goal: &OpenGoal, stage: Stage) -> Option<Vec<Vec<Literal>>> {
+        let OpenGoal { round, condition, .. } = goal;
         let (side, limit) = (Side::after(*round, self.allowed.len()), self.work() + WORK);
         let outside = condition.hypotheses.iter().filter(|h| {
             !matches!(h.origin(), Origin::Round(_) | Origin::Safety(_) | Origin::Kernel)
@@ -180,11 +173,7 @@ impl Search<'_> {
         lemmas.lean_sort_by_key(|lemma| self.grammar.cost(lemma));
         for position in (0..lemmas.len()).rev() {
             let lemma = lemmas.remove(position);
-            if !self
-                .instances
-                .iter_mut()
-                .all(|instance| matches!(ask(instance, &lemmas), Outcome::Follows(_)))
-            {
+            if !self.instances.iter_mut().all(|instance| ask(instance, &lemmas).follows()) {
                 lemmas.insert(position, lemma);
             }
         }
@@ -202,23 +191,18 @@ impl Search<'_> {
     ) -> Option<Vec<Literal>> {
         let side = Side::after(round, self.allowed.len());
         let rows = self.instances[instance].rows(side);
-        if let Some(known) =
-            self.valid[round].iter().find(|lemma| rows.iter().any(|row| row.violates(lemma)))
-        {
+        let excludes = |lemma: &&Vec<Literal>| rows.iter().any(|row| row.violates(lemma));
+        if let Some(known) = self.valid[round].iter().find(excludes) {
             return Some(known.clone());
         }
         while self.account.goes_on(self.work(), || format!("{name}: lemmas")) && self.work() < limit
         {
             let clause =
                 self.grammar.separate(&rows, &self.allowed[round], MAX_COST, &mut self.work)?;
-            let fails = |instance: &mut Instance<'_>| match instance.ask(
-                Stage::Through(round),
-                &[],
-                side,
-                Question::Clause(&clause, side),
-            ) {
-                Outcome::Fails => Some(instance.rows(side)),
-                Outcome::Follows(_) | Outcome::Unknown => None,
+            let fails = |instance: &mut Instance<'_>| {
+                let question = Question::Clause(&clause, side);
+                let outcome = instance.ask(Stage::Through(round), &[], side, question);
+                matches!(outcome, Outcome::Fails).then(|| instance.rows(side))
             };
             match self.instances.iter_mut().find_map(fails) {
                 Some(step) => _ = self.allowed[round].extend(step),

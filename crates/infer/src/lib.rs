@@ -66,7 +66,6 @@ use heardof_prove::lower::Lowering;
 use heardof_prove::prove::{self, Proof};
 use heardof_prove::solver::{Choice, SolverError};
 use heardof_prove::ways::Ways;
-use std::fmt;
 use std::time::Duration;
 
 /// How to infer.
@@ -166,32 +165,17 @@ pub struct Inference {
 }
 
 /// Why nothing was inferred.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum InferError {
     /// The checker does not cover the algorithm. The search does not return this.
+    #[error(transparent)]
     Check(CheckError),
     /// There is no solver, or it died.
-    Solver(SolverError),
+    #[error(transparent)]
+    Solver(#[from] SolverError),
     /// A candidate is ill typed. The search skips such atoms, and does not return this.
+    #[error("a candidate is ill typed: {0}")]
     Sort(SortError),
-}
-
-impl fmt::Display for InferError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            InferError::Check(error) => error.fmt(f),
-            InferError::Solver(error) => error.fmt(f),
-            InferError::Sort(error) => write!(f, "a candidate is ill typed: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for InferError {}
-
-impl From<SolverError> for InferError {
-    fn from(error: SolverError) -> Self {
-        InferError::Solver(error)
-    }
 }
 
 /// What [`find`] has found.

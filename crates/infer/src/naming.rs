@@ -76,10 +76,8 @@ fn marked(
         let stem = clause.name();
         let numbered = (2..).map(|number| format!("{stem}_{number}"));
         let is_free = |name: &String| rust::member(name) == *name && !taken.contains(name);
-        let name = std::iter::once(stem.clone())
-            .chain(numbered)
-            .find(is_free)
-            .expect("there are infinitely many names");
+        let mut names = std::iter::once(stem.clone()).chain(numbered);
+        let name = names.find(is_free).expect("there are infinitely many names");
         taken.insert(name.clone());
         let body = clause.body(span);
         let whole = body.whole();
@@ -129,14 +127,10 @@ struct Clause<'a> {
 
 impl<'a> Clause<'a> {
     fn new(atoms: &'a [Atom], literals: &[Literal]) -> Clause<'a> {
-        let mut literals: Vec<(&Atom, usize)> = literals
-            .iter()
-            .map(|literal| (&atoms[literal.atom], usize::from(literal.positive)))
-            .collect();
-        let guard = literals
-            .iter()
-            .position(|(atom, sign)| atom.binder.is_some() && *sign == 0)
-            .map(|position| literals.remove(position).0);
+        let signed = |literal: &Literal| (&atoms[literal.atom], usize::from(literal.positive));
+        let mut literals = Vec::from_iter(literals.iter().map(signed));
+        let guard = literals.iter().position(|(atom, sign)| atom.binder.is_some() && *sign == 0);
+        let guard = guard.map(|position| literals.remove(position).0);
         let is_premise =
             |(atom, sign): &(&Atom, usize)| *sign == 0 && atom.kind != Kind::Comparison;
         let (mut premises, mut conclusions): (Vec<_>, Vec<_>) =
@@ -144,11 +138,8 @@ impl<'a> Clause<'a> {
         if conclusions.is_empty() {
             conclusions.extend(premises.pop());
         }
-        Clause {
-            guard,
-            premises: premises.into_iter().map(|(atom, _)| atom).collect(),
-            conclusions,
-        }
+        let premises = premises.into_iter().map(|(atom, _)| atom).collect();
+        Clause { guard, premises, conclusions }
     }
 
     fn body(&self, span: Span) -> Body {
@@ -199,12 +190,9 @@ impl<'a> Clause<'a> {
         let premises =
             self.guard.iter().chain(&self.premises).filter(is_telling).map(|atom| &atom.words[1]);
         let conclusions = self.conclusions.iter().map(|(atom, sign)| &atom.words[*sign]);
-        let conclusions = conclusions
-            .enumerate()
-            .map(|(position, word)| (if position == 0 { "" } else { "_or_" }, word));
-        let premises = premises
-            .enumerate()
-            .map(|(position, word)| (if position == 0 { "_if_" } else { "_and_" }, word));
+        let joints = |first, later| std::iter::once(first).chain(std::iter::repeat(later));
+        let conclusions = joints("", "_or_").zip(conclusions);
+        let premises = joints("_if_", "_and_").zip(premises);
         let (mut name, mut used) = (String::new(), BTreeSet::new());
         for (joint, word) in conclusions.chain(premises) {
             if name.len() < NAME_LENGTH && used.insert(word) {

@@ -49,12 +49,8 @@ pub(crate) fn functions(
                 body = format!("{system}.{quantifier}(|{variable}| {body})");
             }
         }
-        rust::read(&format!(
-            "fn heardof_atom_{number}({parameters}) -> bool {{ {system}.forall_pairs(|i, j| \
-             {body}) }}"
-        ))
-        .ok()?
-        .pop()
+        let signature = format!("fn heardof_atom_{number}({parameters}) -> bool");
+        rust::read(&format!("{signature} {{ {system}.forall_pairs(|i, j| {body}) }}")).ok()?.pop()
     };
     let mut functions: Vec<Option<SpecText>> =
         conditions.iter().enumerate().map(function).collect();

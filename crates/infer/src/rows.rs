@@ -27,9 +27,9 @@ pub(crate) struct Row(Box<[u64]>);
 impl Row {
     pub fn new(values: impl ExactSizeIterator<Item = bool>) -> Row {
         let mut words = vec![0; values.len().div_ceil(64)];
-        values
-            .enumerate()
-            .for_each(|(atom, value)| words[atom / 64] |= u64::from(value) << (atom % 64));
+        for (atom, value) in values.enumerate() {
+            words[atom / 64] |= u64::from(value) << (atom % 64);
+        }
         Row(words.into())
     }
     fn has(&self, atom: usize) -> bool {
@@ -106,11 +106,8 @@ pub(crate) struct Grammar {
 impl Grammar {
     /// `None` if the clause does not belong to the grammar.
     pub fn cost(&self, clause: &[Literal]) -> Option<u32> {
-        let cost = clause
-            .iter()
-            .map(|literal| self.costs[literal.atom][usize::from(literal.positive)])
-            .sum();
-        if self.is_banned(clause) { None } else { cost }
+        let costs = clause.iter().map(|it| self.costs[it.atom][usize::from(it.positive)]);
+        if self.is_banned(clause) { None } else { costs.sum() }
     }
     /// The same clauses, with a higher cost for the marked atoms.
     pub fn with_surcharge(&self, marked: &[bool], surcharge: u32) -> Grammar {
@@ -147,16 +144,11 @@ impl Grammar {
     ) -> Option<Vec<Literal>> {
         let mut targets: Vec<Target<'_>> = vec![];
         for row in rows.iter().filter(|row| !allowed.known.contains(row)) {
-            let guards = self
-                .guards
-                .iter()
-                .copied()
-                .filter(|guard| row.has(*guard) && self.costs[*guard][0].is_some());
-            targets.extend(
-                std::iter::once(None)
-                    .chain(guards.map(Some))
-                    .filter_map(|guard| Target::new(self, row, guard, allowed, work)),
-            );
+            let is_usable = |guard: &usize| row.has(*guard) && self.costs[*guard][0].is_some();
+            let guards = self.guards.iter().copied().filter(is_usable);
+            for guard in std::iter::once(None).chain(guards.map(Some)) {
+                targets.extend(Target::new(self, row, guard, allowed, work));
+            }
         }
         let cheapest = self.costs.iter().flatten().flatten().copied().min().unwrap_or(1);
         let mut search = Search {
@@ -292,9 +284,8 @@ impl Search<'_> {
                 word &= word - 1;
                 // Later branches need not try this atom again.
                 free[index] &= !(1 << (atom % 64));
-                let cost = cost
-                    + self.grammar.costs[atom][usize::from(!target.row.has(atom))]
-                        .unwrap_or(self.bound);
+                let own = self.grammar.costs[atom][usize::from(!target.row.has(atom))];
+                let cost = cost + own.unwrap_or(self.bound);
                 if cost < self.bound {
                     self.chosen.push(atom);
                     if is_last {
@@ -309,18 +300,13 @@ impl Search<'_> {
     }
 
     fn accept(&mut self, target: &Target<'_>, cost: u32) {
-        let mut clause: Vec<Literal> = self
-            .chosen
-            .iter()
-            .map(|&atom| Literal { atom, positive: !target.row.has(atom) })
-            .collect();
+        let literal = |&atom: &usize| Literal { atom, positive: !target.row.has(atom) };
+        let mut clause = Vec::from_iter(self.chosen.iter().map(literal));
         clause.sort_unstable();
 
         let has_whole = self.chosen.iter().any(|atom| self.grammar.wholes.contains(atom));
-        if cost < self.bound
-            && !self.grammar.is_banned(&clause)
-            && (!has_whole || clause.len() == 1)
-        {
+        let is_well_formed = !has_whole || clause.len() == 1;
+        if cost < self.bound && !self.grammar.is_banned(&clause) && is_well_formed {
             (self.bound, self.best) = (cost, Some(clause));
         }
     }

@@ -270,10 +270,8 @@ impl Runs {
             }
             // Rare states come early, before the outcome of a run is settled.
             let longest = if self.points[0].len() < half { usize::MAX } else { PHASES[0] };
-            lengths
-                .next()
-                .map(|phases| phases.min(longest))
-                .filter(|_| self.points[0].len() < limit && self.work < last_work)
+            let has_room = self.points[0].len() < limit && self.work < last_work;
+            lengths.next().map(|phases| phases.min(longest)).filter(|_| has_room)
         });
     }
 
@@ -296,20 +294,13 @@ impl Runs {
             for (element, value) in elements {
                 let first = std::array::from_fn(|variables| {
                     let has = |bit: usize| variables >> bit & 1 == 1;
-                    let values = (
-                        has(0).then_some(i),
-                        has(1).then_some(j),
-                        has(2).then_some((element, value)),
-                    );
+                    let processes = (has(0).then_some(i), has(1).then_some(j));
+                    let values = (processes, has(2).then_some((element, value)));
                     *firsts.entry(values).or_insert(points.len() as u32)
                 });
-                points.push(Point {
-                    state: self.states.len(),
-                    processes: [i, j],
-                    element,
-                    value: value.clone(),
-                    first,
-                });
+                let state = self.states.len();
+                let value = value.clone();
+                points.push(Point { state, processes: [i, j], element, value, first });
             }
         }
         self.states.push(state);
@@ -362,9 +353,8 @@ fn outline(value: &Datum) -> u64 {
         FxBuildHasher.hash_one(BTreeSet::from_iter(items.map(outline)))
     };
     let of_parts = |tag: u32, parts: &[Datum]| {
-        parts
-            .iter()
-            .fold(u64::from(tag), |hash, part| FxBuildHasher.hash_one((hash, outline(part))))
+        let add = |hash, part| FxBuildHasher.hash_one((hash, outline(part)));
+        parts.iter().fold(u64::from(tag), add)
     };
     match value {
         _ if let Some(items) = value.as_sequence() => of_items(&mut items.iter()),

@@ -20,12 +20,9 @@ pub(crate) const MAX_STAGES: usize = 4;
 /// What is wrong with the first function that cannot be read.
 pub(crate) fn read(source: &str) -> Result<Vec<SpecText>, String> {
     let file = syn::parse_file(source).map_err(|error| error.to_string())?;
-    let function = |item: &syn::Item| {
-        if let syn::Item::Fn(function) = item {
-            spec(function)
-        } else {
-            Err("expected a function".into())
-        }
+    let function = |item: &syn::Item| match item {
+        syn::Item::Fn(function) => spec(function),
+        _ => Err("expected a function".into()),
     };
     file.items.iter().map(function).collect()
 }
@@ -39,10 +36,8 @@ fn spec(item: &ItemFn) -> Result<SpecText, String> {
     if let Some(error) = errors.into_iter().next() {
         return Err(error.to_string());
     }
-    let mut function: Function = text::parse_functions(&lowered.text)
-        .map_err(|error| error.to_string())?
-        .pop()
-        .ok_or("expected a body")?;
+    let mut functions = text::parse_functions(&lowered.text).map_err(|error| error.to_string())?;
+    let mut function = functions.pop().ok_or("expected a body")?;
     // Other ascriptions mark borrows and the types of the systems. The positions are in no file.
     function.body.iter_mut().for_each(|body| {
         body.walk_mut(&mut |e| {
@@ -58,15 +53,14 @@ fn spec(item: &ItemFn) -> Result<SpecText, String> {
     let kind = kind.ok_or_else(|| {
         format!("`{}`: expected `#[invariant]`, `#[lemma]` or `#[progress]`", function.name)
     })?;
+    Ok(spec_text(kind, function))
+}
+
+/// A function of a specification, about one state or about two.
+pub(crate) fn spec_text(kind: SpecKind, function: Function) -> SpecText {
+    let name = function.name.clone();
     let speaks = if function.params.len() == 2 { Speaks::Step } else { Speaks::State };
-    Ok(SpecText {
-        name: function.name.clone(),
-        kind,
-        speaks,
-        problem: None,
-        doc: String::new(),
-        function,
-    })
+    SpecText { name, kind, speaks, problem: None, doc: String::new(), function }
 }
 
 /// Whether it gives a literal or a conversion its type.
@@ -92,10 +86,9 @@ fn mark(attribute: &Attribute) -> Option<SpecKind> {
         let names = list.parse_args_with(Punctuated::<Ident, Token![,]>::parse_terminated).ok()?;
         Some(names.iter().map(Ident::to_string).collect::<Vec<String>>())
     };
-    let argument = if let Meta::List(list) = &attribute.meta {
-        Some(list.parse_args::<Meta>().ok()?)
-    } else {
-        None
+    let argument = match &attribute.meta {
+        Meta::List(list) => Some(list.parse_args::<Meta>().ok()?),
+        _ => None,
     };
     Some(match (attribute.path().get_ident()?.to_string().as_str(), argument) {
         ("invariant", None) => SpecKind::Invariant(Boundary::Phase),

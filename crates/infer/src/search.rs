@@ -18,6 +18,7 @@ mod minimal;
 mod screening;
 
 use crate::atoms::{Atom, Kind, Tier};
+use crate::attempt::has_round;
 use crate::finite::{Instance, Outcome, Question, Side, Size, Stage, Walker};
 use crate::influence::Influence;
 use crate::pass::Level;
@@ -46,6 +47,8 @@ const UNRELATED_COST: u32 = 8;
 pub(crate) type ClauseId = usize;
 /// A clause before a round.
 pub(crate) type Item = (usize, ClauseId);
+/// The clauses from which a goal follows.
+type Support = BTreeSet<ClauseId>;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Goal {
@@ -63,12 +66,6 @@ pub(crate) enum Failure {
     NoClauses,
     /// The work for it is used up.
     OutOfWork,
-}
-
-enum Settled {
-    /// With the clauses that it needs.
-    Holds(BTreeSet<ClauseId>),
-    Fails,
 }
 
 /// Where the rows of reachable states come from.
@@ -122,7 +119,7 @@ impl<'a> Search<'a> {
         let instances = system.instances();
         let level = Level::ALL[0];
         let sampled = allowed.clone();
-        let source = system.take_runs().map_or_else(|| Source::Walks(Walker::new()), Source::Runs);
+        let source = system.take_runs().map_or(Source::Walks(Walker::default()), Source::Runs);
         let grammars = [grammar.clone(), grammar];
         let mut search = Search {
             system,
@@ -177,10 +174,9 @@ impl<'a> Search<'a> {
 
     /// The work so far, in propagations of the solver.
     pub fn work(&self) -> u64 {
-        let runs = if let Source::Runs(runs) = &self.source {
-            runs.iter().map(Runs::work).sum()
-        } else {
-            0
+        let runs = match &self.source {
+            Source::Runs(runs) => runs.iter().map(Runs::work).sum(),
+            Source::Walks(_) => 0,
         };
         runs + self.system.wasted()
             + self.work
@@ -201,11 +197,8 @@ impl<'a> Search<'a> {
 
     /// Adds a size to the small systems. Returns whether it is new, and not too large.
     pub fn add_size(&mut self, size: Size) -> bool {
-        let instance = self
-            .sizes()
-            .all(|known| known != size)
-            .then(|| self.system.instance(size, &self.instances))
-            .flatten();
+        let is_new = self.sizes().all(|known| known != size);
+        let instance = is_new.then(|| self.system.instance(size, &self.instances)).flatten();
         let is_added = instance.is_some();
         self.instances.extend(instance);
         self.established.clear();
@@ -225,11 +218,8 @@ impl<'a> Search<'a> {
             weaker.iter().any(|literal| self.system.atoms[literal.atom].term.mentions(process))
         };
         let is_new = |halted: &Literal| weaker.iter().all(|literal| literal.atom != halted.atom);
-        let halted = self
-            .system
-            .halted
-            .iter()
-            .filter(|(process, halted)| is_about(process) && is_new(halted));
+        let halted = self.system.halted.iter();
+        let halted = halted.filter(|(process, halted)| is_about(process) && is_new(halted));
         weaker.extend(halted.map(|(_, halted)| *halted).collect::<Vec<_>>());
         weaker.sort_unstable();
         if weaker.len() > self.clauses[clause].len() {
@@ -296,31 +286,24 @@ impl<'a> Search<'a> {
         while let Some(&goal) = goals.get(next) {
             next += 1;
             match self.settle(goal, sizes, &items, go_on)? {
-                Settled::Holds(support) => {
-                    let round = self.round(goal);
-                    goals.extend(
-                        support
-                            .into_iter()
-                            .filter(|clause| items.insert((round, *clause)))
-                            .flat_map(|clause| self.goals((round, clause))),
-                    );
-                }
-                Settled::Fails if matches!(goal, Goal::Condition(_)) => {
-                    return Err(Failure::NoClauses);
-                }
-                Settled::Fails => return Ok(None),
+                Some(support) => goals.extend(self.new_goals(goal, support, &mut items)),
+                None if matches!(goal, Goal::Condition(_)) => return Err(Failure::NoClauses),
+                None => return Ok(None),
             }
         }
         Ok(Some(items))
     }
 
+    /// Adds the support of a goal to the items, and returns what the new ones among them need.
+    fn new_goals(&self, goal: Goal, support: Support, items: &mut BTreeSet<Item>) -> Vec<Goal> {
+        let own = support.into_iter().map(|clause| (self.round(goal), clause));
+        own.filter(|item| items.insert(*item)).flat_map(|item| self.goals(item)).collect()
+    }
     /// What an item needs.
     fn goals(&self, (round, clause): Item) -> impl Iterator<Item = Goal> + use<> {
         let previous = round.checked_sub(1).unwrap_or(self.allowed.len() - 1);
-        (round == 0)
-            .then_some(Goal::Initial(clause))
-            .into_iter()
-            .chain([Goal::After(previous, clause)])
+        let initial = (round == 0).then_some(Goal::Initial(clause));
+        initial.into_iter().chain([Goal::After(previous, clause)])
     }
     /// The round before which a goal assumes its support.
     fn round(&self, goal: Goal) -> usize {
@@ -331,25 +314,18 @@ impl<'a> Search<'a> {
         }
     }
     fn counts(&self, clause: ClauseId) -> bool {
-        self.clauses[clause]
-            .iter()
-            .any(|literal| self.system.atoms[literal.atom].kind == Kind::Count)
+        self.clauses[clause].iter().any(|it| self.system.atoms[it.atom].kind == Kind::Count)
     }
     fn cost(&self, clause: ClauseId) -> u32 {
-        let cost = |literal: &Literal| {
-            self.system.atoms[literal.atom].costs[usize::from(literal.positive)]
-                .map_or(0, |(cost, _)| cost)
-        };
-        self.clauses[clause].iter().map(cost).sum()
+        let cost = |it: &Literal| self.system.atoms[it.atom].costs[usize::from(it.positive)];
+        self.clauses[clause].iter().filter_map(cost).map(|(cost, _)| cost).sum()
     }
 
     /// Whether no allowed row violates an item, and it is not banned.
     fn is_alive(&mut self, item @ (round, clause): Item) -> bool {
         let (rows, literals) = (self.allowed[round].rows(), &self.clauses[clause]);
-        let checked = self
-            .checked
-            .entry(item)
-            .or_insert_with(|| (!self.grammars[0].is_banned(literals)).then_some(0));
+        let unchecked = || (!self.grammars[0].is_banned(literals)).then_some(0);
+        let checked = self.checked.entry(item).or_insert_with(unchecked);
         *checked = checked
             .filter(|from| !rows[*from..].iter().any(|row| row.violates(literals)))
             .map(|_| rows.len());
@@ -357,32 +333,25 @@ impl<'a> Search<'a> {
     }
 
     /// Finds the clauses from which a goal follows in the first `sizes` instances. Those among the
-    /// `needed` items are preferred.
+    /// `needed` items are preferred. `None` if the goal fails.
     fn settle(
         &mut self,
         goal: Goal,
         sizes: usize,
         needed: &BTreeSet<Item>,
         go_on: &dyn Fn(&Self) -> bool,
-    ) -> Result<Settled, Failure> {
+    ) -> Result<Option<Support>, Failure> {
         let (round, mut support) = (self.round(goal), BTreeSet::new());
         for instance in 0..sizes {
             let known = self.supports.remove(&(goal, instance));
-            let alive: Vec<ClauseId> = known
-                .iter()
-                .flatten()
-                .copied()
-                .filter(|clause| self.is_alive((round, *clause)))
-                .collect();
+            let mut alive = known.clone().unwrap_or_default();
+            alive.retain(|clause| self.is_alive((round, *clause)));
             let core = if known.is_some_and(|known| known == alive) {
                 alive
             } else {
                 self.revisions += 1;
-                let mut assumed: Vec<ClauseId> = support
-                    .iter()
-                    .copied()
-                    .chain(alive.into_iter().filter(|clause| !support.contains(clause)))
-                    .collect();
+                let mut assumed = Vec::from_iter(support.iter().copied());
+                assumed.extend(alive.into_iter().filter(|clause| !support.contains(clause)));
                 if matches!(self.source, Source::Runs(_)) {
                     self.presume(goal, needed, &mut assumed);
                 }
@@ -391,9 +360,7 @@ impl<'a> Search<'a> {
                         return Err(Failure::OutOfWork);
                     }
                     match self.ask(goal, instance, &assumed) {
-                        Outcome::Follows(core) => {
-                            break core.into_iter().map(|position| assumed[position]).collect();
-                        }
+                        Outcome::Follows(core) => break core,
                         // The prover has the last word.
                         Outcome::Unknown => break assumed,
                         Outcome::Fails if !std::mem::replace(&mut self.is_sampled, true) => {
@@ -401,7 +368,8 @@ impl<'a> Search<'a> {
                         }
                         Outcome::Fails => {
                             let Some(clause) = self.screened(goal, instance, needed, go_on)? else {
-                                return Ok(self.refute(goal, instance));
+                                self.refute(goal, instance);
+                                return Ok(None);
                             };
                             assumed.push(clause);
                         }
@@ -412,12 +380,12 @@ impl<'a> Search<'a> {
             support.extend(&core);
             self.supports.insert((goal, instance), core);
         }
-        Ok(Settled::Holds(support))
+        Ok(Some(support))
     }
 
+    /// A goal that follows has the ids of the clauses that it needs, and not their positions.
     fn ask(&mut self, goal: Goal, instance: usize, assumed: &[ClauseId]) -> Outcome {
-        let assumed: Vec<&[Literal]> =
-            assumed.iter().map(|clause| &self.clauses[*clause][..]).collect();
+        let clauses = Vec::from_iter(assumed.iter().map(|clause| &self.clauses[*clause][..]));
         let hypotheses: Vec<Term>;
         let (stage, question) = match goal {
             Goal::Condition(number) => {
@@ -435,20 +403,16 @@ impl<'a> Search<'a> {
                 Question::Clause(&self.clauses[clause], Side::after(round, self.allowed.len())),
             ),
         };
-        self.instances[instance].ask(stage, &assumed, Side::Before, question)
+        match self.instances[instance].ask(stage, &clauses, Side::Before, question) {
+            Outcome::Follows(core) => Outcome::Follows(core.iter().map(|k| assumed[*k]).collect()),
+            outcome => outcome,
+        }
     }
     fn stage(&self, number: usize) -> Stage {
         let goal = &self.system.open.goals[number];
         match goal.condition.kind {
             ConditionKind::Liveness => Stage::Alone(goal.round),
-            _ if goal
-                .condition
-                .hypotheses
-                .iter()
-                .any(|hypothesis| hypothesis.origin().round().is_some()) =>
-            {
-                Stage::Through(goal.round)
-            }
+            _ if has_round(&goal.condition) => Stage::Through(goal.round),
             _ => Stage::Before(goal.round),
         }
     }
@@ -508,12 +472,9 @@ impl<'a> Search<'a> {
             let is_used = |round| {
                 needed.contains(&(round, clause)) || self.established.contains(&(round, clause))
             };
+            let excludes = || rows.iter().any(|row| row.violates(&self.clauses[clause]));
             let cost = match grammar.cost(&self.clauses[clause]) {
-                _ if !may_count && self.counts(clause)
-                    || !rows.iter().any(|row| row.violates(&self.clauses[clause])) =>
-                {
-                    continue;
-                }
+                _ if !may_count && self.counts(clause) || !excludes() => continue,
                 _ if goal == Goal::After(round, clause) => 0,
                 // A proof without counts is easier, so they are no bargain for a goal that has none.
                 Some(cost) if is_uncounted && self.counts(clause) => cost * 3 / 4,
@@ -536,14 +497,13 @@ impl<'a> Search<'a> {
     }
 
     /// Allows the state in which the last counterexample violates a clause.
-    fn refute(&mut self, goal: Goal, instance: usize) -> Settled {
+    fn refute(&mut self, goal: Goal, instance: usize) {
         let rounds = self.allowed.len();
         match goal {
             Goal::Condition(_) => {}
             Goal::Initial(_) => _ = self.allow_run(instance, None, rounds),
             Goal::After(round, _) => _ = self.allow_run(instance, Some(round), rounds),
         }
-        Settled::Fails
     }
 
     /// Allows the state of the last assignment, which is an initial one or follows `previous`, and

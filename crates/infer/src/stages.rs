@@ -9,7 +9,7 @@
 
 use crate::atoms::{Kind, Tier};
 use crate::budget::{Account, Budget};
-use crate::finite::{self, Instance, Outcome, Question, Side};
+use crate::finite::{self, Instance, Question, Side};
 use crate::naming::{self, Function};
 use crate::pass::{Level, Scope};
 use crate::rows::Literal;
@@ -106,10 +106,7 @@ fn candidates(system: &System) -> Vec<Literal> {
     let mut instances = system.instances();
     let has_initially = |instance: &mut Instance<'_>, literal: Literal| {
         let question = Question::Clause(&[literal], Side::Before);
-        matches!(
-            instance.ask(finite::Stage::Initial, &[], Side::Before, question),
-            Outcome::Follows(_)
-        )
+        instance.ask(finite::Stage::Initial, &[], Side::Before, question).follows()
     };
     found.retain(|(_, literal)| {
         !instances.iter_mut().all(|instance| has_initially(instance, *literal))
@@ -176,21 +173,19 @@ impl Ladder<'_> {
     }
 
     fn is_reached(&mut self, candidate: usize, from: &Stage) -> bool {
-        let goals = self.goals(&self.second[candidate], self.first);
-        self.follow(&goals, self.first, from)
+        self.follow(&self.goals(&self.second[candidate]), self.first, from)
     }
     fn is_kept(&mut self, candidate: usize, stage: &Stage) -> bool {
-        let goals = self.goals(&self.first[candidate], self.first);
-        self.follow(&goals, self.first, stage)
+        self.follow(&self.goals(&self.first[candidate]), self.first, stage)
     }
     fn terminates(&mut self, stage: &Stage) -> bool {
         self.follow(&self.terminations.clone(), self.second, stage)
     }
 
-    /// The goals of a predicate that assume the predicates of a stage.
-    fn goals(&self, predicate: &Function, stage: &[Function]) -> Vec<usize> {
+    /// The goals of a predicate that assume the predicates of stage 1.
+    fn goals(&self, predicate: &Function) -> Vec<usize> {
         let is_of_stage = |origin| match origin {
-            Origin::Progress(name) => stage.iter().any(|function| function.name == name),
+            Origin::Progress(name) => self.first.iter().any(|function| function.name == name),
             _ => false,
         };
         let goals = &self.system.open.goals;

@@ -113,17 +113,13 @@ impl System {
             !matches!(open.terms.node(formula), TermNode::Bool(_))
                 && dimensions.admit(&open.terms, formula, atom.is_generic)
         };
-        let lowered = atoms
-            .into_iter()
-            .zip(functions)
-            .zip(&open.atoms)
-            .filter_map(|(atom, formulas)| Some((atom, (*formulas)?)));
+        let lowered = atoms.into_iter().zip(functions).zip(open.atoms.iter().copied());
         let kept = lowered.filter(|((atom, _), formulas)| {
+            let Some(formulas) = formulas else { return false };
             let formula = formulas.before.unwrap_or(formulas.after[0]);
             is_useful(atom, formula) && (seen.insert(formula) || atom.binder.is_some())
         });
-        let ((atoms, functions), formulas): ((Vec<Atom>, Vec<_>), Vec<_>) =
-            kept.map(|(atom, formulas)| (atom, Some(formulas))).unzip();
+        let ((atoms, functions), formulas): ((Vec<Atom>, Vec<_>), Vec<_>) = kept.unzip();
         open.atoms = formulas;
         let numbers: Vec<_> =
             open.symbols.parameters.keys().copied().filter(|fun| is_count(&open, *fun)).collect();
@@ -277,10 +273,10 @@ impl System {
         let largest =
             instances.iter().map(|instance| instance.size.n).max().unwrap_or(MAX_PROCESSES);
         for n in largest + 1..MAX_PROCESSES {
-            let Some(mut instance) = (!zero.is_empty())
-                .then(|| self.instance(Size { n, longest: 1 }, &instances))
-                .flatten()
-            else {
+            if zero.is_empty() {
+                break;
+            }
+            let Some(mut instance) = self.instance(Size { n, longest: 1 }, &instances) else {
                 break;
             };
             let before = zero.len();
@@ -323,15 +319,13 @@ impl System {
                 cost.filter(|(_, own)| *own <= tier && permits(atom)).map(|(cost, _)| cost)
             })
         };
+        let positions =
+            |test: fn(&Atom) -> bool| (0..self.atoms.len()).filter(move |k| test(&self.atoms[*k]));
         Grammar {
             costs: self.atoms.iter().map(costs).collect(),
             keys: self.layout.keys.clone(),
-            guards: (0..self.atoms.len())
-                .filter(|atom| self.atoms[*atom].binder.is_some())
-                .collect(),
-            wholes: (0..self.atoms.len())
-                .filter(|atom| self.atoms[*atom].property.is_some())
-                .collect(),
+            guards: positions(|atom| atom.binder.is_some()).collect(),
+            wholes: positions(|atom| atom.property.is_some()).collect(),
             max_literals: if tier == Tier::Extended { 5 } else { 4 },
             banned: banned.to_vec(),
             exempt: self.halted.iter().map(|(_, literal)| *literal).collect(),

@@ -9,6 +9,7 @@
 
 use super::operand::{Form, Operand, Root};
 use super::phrases::{constant, words};
+use super::program::nodes;
 use super::relation::{Test, if_present, less, widened};
 use super::sorts::Sorts;
 use super::{Generator, Kind, Placed, core};
@@ -53,9 +54,7 @@ impl Constants {
     pub fn of(typed: &Typed, bodies: &[Expr], sorts: &Sorts) -> Constants {
         let sent = typed.rounds.iter().map(|round| round.message.clone()).collect();
         let mut found = Constants { sent, ..Constants::default() };
-        for body in bodies {
-            body.walk(&mut |e| found.note(typed, e));
-        }
+        nodes(bodies).into_iter().for_each(|e| found.note(typed, e));
         found.by_sort.retain(|sort, _| sorts.is_copy(sort));
         found.clocks.retain(|field, _| !found.reset.contains(field));
         found
@@ -122,6 +121,10 @@ impl Constants {
         }
     }
 
+    fn has_bounds(&self, number: &Operand) -> bool {
+        self.of_number(number).next().is_some()
+    }
+
     fn is_clock(&self, operand: &Operand) -> bool {
         operand.term.field_name().is_some_and(|field| self.clocks.contains_key(field))
     }
@@ -139,22 +142,16 @@ impl Constants {
 
     /// That a deadline of q comes no earlier than one of i, even if the clock of q is the fast one.
     pub fn outlasting(&self, of_q: &[Operand]) -> Vec<Test> {
-        let numbers = || {
-            of_q.iter().filter(|it| {
-                it.form == Form::Plain && it.mentions(&Q) && self.of_number(it).next().is_some()
-            })
-        };
+        let is_number = |it: &&Operand| it.form == Form::Plain && self.has_bounds(it);
+        let numbers = || of_q.iter().filter(is_number).filter(|it| it.mentions(&Q));
         let is_clock = |it: &&Operand| self.is_clock(it);
+        let is_deadline = |it: &&Operand| {
+            !is_clock(it) && it.term.field_name().is_some_and(|field| self.compared.contains(field))
+        };
 
         let mut tests = vec![];
         for clock in numbers().filter(is_clock) {
-            let deadlines = || {
-                numbers().filter(|it| {
-                    it.sort == clock.sort
-                        && !is_clock(it)
-                        && it.term.field_name().is_some_and(|field| self.compared.contains(field))
-                })
-            };
+            let deadlines = || numbers().filter(is_deadline).filter(|it| it.sort == clock.sort);
             for (long, short) in deadlines().flat_map(|a| deadlines().map(move |b| (a, b))) {
                 let [end, until, time] = [short, long, clock].map(|it| widened(&it.sort, &it.term));
                 let [end, now] = [&end, &time].map(|it| it.replace(&Q, &I));
@@ -266,11 +263,9 @@ impl Generator {
     fn stopwatches(&mut self, a: &Operand, b: &Operand) {
         let constants = &self.constants;
         let Some([slow, fast]) = constants.drift(&a.sort) else { return };
-        let is_stopwatch = |it| !constants.is_clock(it) && constants.of_number(it).next().is_some();
-        if constants.is_local_time(&a.sort)
-            || a.sort != b.sort
-            || ![a, b].into_iter().all(is_stopwatch)
-        {
+        let is_stopwatch = |it| !constants.is_clock(it) && constants.has_bounds(it);
+        let are_stopwatches = a.sort == b.sort && is_stopwatch(a) && is_stopwatch(b);
+        if constants.is_local_time(&a.sort) || !are_stopwatches {
             return;
         }
 
@@ -285,9 +280,7 @@ impl Generator {
     /// Upper bounds on `a - b`: a constant, its negation, or the difference of two.
     pub(super) fn differences(&mut self, a: &Operand, b: &Operand) {
         let constants = &self.constants;
-        if !self.are_comparable(a, b)
-            || [a, b].iter().any(|it| constants.of_number(it).next().is_none())
-        {
+        if !self.are_comparable(a, b) || !constants.has_bounds(a) || !constants.has_bounds(b) {
             return;
         }
 

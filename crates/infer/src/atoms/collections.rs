@@ -20,7 +20,7 @@ struct Collection<'a> {
 
 impl<'a> Collection<'a> {
     fn of(operand: &'a Operand) -> Option<Collection<'a>> {
-        match operand.sort.as_btree().unwrap_or(&operand.sort) {
+        match operand.contents() {
             Sort::Set(key) => Some(Collection { operand, key, is_map: false }),
             Sort::Map(key, _) => Some(Collection { operand, key, is_map: true }),
             _ => None,
@@ -71,19 +71,11 @@ pub(super) fn contains(collection: &Operand, key: &Operand) -> Option<Term> {
 impl Generator {
     pub(super) fn contents(&mut self, operands: &[Operand]) {
         let is_fixed = |operand: &&Operand| operand.root == Root::Initial;
-        let mut collections: Vec<Collection<'_>> = vec![];
-        for operand in operands.iter().filter(|operand| !self.sorts.is_generic(&operand.sort)) {
-            collections.extend(Collection::of(operand));
-        }
+        let concrete = operands.iter().filter(|operand| !self.sorts.is_generic(&operand.sort));
+        let collections = Vec::from_iter(concrete.filter_map(Collection::of));
 
         for (position, collection) in collections.iter().enumerate() {
-            let is_element = |element: &&Operand| {
-                element.sort == *collection.key
-                    && element.form != Form::Test
-                    && element.root != Root::Variable
-                    && !is_fixed(element)
-            };
-            for element in operands.iter().filter(is_element) {
+            for element in operands.iter().filter(|it| it.root != Root::Variable && !is_fixed(it)) {
                 self.membership(collection.operand, element);
             }
 

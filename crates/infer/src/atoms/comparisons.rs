@@ -15,7 +15,7 @@ use super::operand::{Form, Operand, Root};
 use super::relation::{equal, if_present, included, less};
 use super::sorts::Inclusion;
 use super::vocabulary::kernel_size;
-use super::{Cost, Generator, Kind, Placed, Tier, core, distinct, extended, placed};
+use super::{Cost, Generator, Kind, Placed, core, distinct, extended, placed};
 use crate::term::{BODY, I, J, K, M, NEW, Node, Q, S, Term};
 use crate::term::{forall_pairs, number, over_processes, path, some};
 use heardof_core::Sort;
@@ -37,19 +37,14 @@ impl Generator {
     pub(super) fn quantifiers(&mut self, Placed { of_q, subjects, .. }: &Placed) {
         for a in of_q {
             self.unanimity(a);
-            for b in subjects {
-                if self.are_comparable(a, b) {
-                    self.quantified(a, b);
-                }
-            }
+            subjects.iter().for_each(|b| self.quantified(a, b));
         }
     }
 
     /// The atoms about the sizes and prefixes of collections, and about distances.
     pub(super) fn wholes(&mut self, Placed { operands, both, subjects, .. }: &Placed) {
-        let of_i = Vec::from_iter(
-            subjects.iter().filter(|it| !it.mentions(&J) || it.mentions(&I)).cloned(),
-        );
+        let mut of_i = subjects.clone();
+        of_i.retain(|it| !it.mentions(&J) || it.mentions(&I));
         for operand in operands.iter().filter(|operand| operand.root == Root::State) {
             self.of_collection(operand, &of_i);
             self.distances(operand, both);
@@ -60,11 +55,7 @@ impl Generator {
     fn relate(&mut self, operands: &[Operand]) {
         operands.iter().for_each(|operand| self.tests(operand));
         for (position, a) in operands.iter().enumerate() {
-            for b in &operands[position + 1..] {
-                if self.are_comparable(a, b) {
-                    self.comparisons(a, b);
-                }
-            }
+            operands[position + 1..].iter().for_each(|b| self.comparisons(a, b));
         }
         self.contents(operands);
     }
@@ -123,15 +114,18 @@ impl Generator {
     }
 
     pub(super) fn comparisons(&mut self, a: &Operand, b: &Operand) {
+        if !self.are_comparable(a, b) {
+            return;
+        }
+
         let is_one_process = [I, J].iter().any(|it| !a.mentions(it) && !b.mentions(it));
+        let is_change =
+            b.name == format!("initial_{}", a.name) || a.name == format!("new_{}", b.name);
         let words = match (&a.name, &b.name) {
             (a, b) if a == b => [format!("different_{a}"), format!("same_{a}")],
             (a, b) if a == "process" => [format!("not_{b}"), b.clone()],
-            (a, b)
-                if is_one_process && (*b == format!("initial_{a}") || *a == format!("new_{b}")) =>
-            {
-                ["changed", "unchanged"]
-                    .map(|word| format!("{}_{word}", a.trim_start_matches("new_")))
+            (a, _) if is_one_process && is_change => {
+                ["changed", "unchanged"].map(|it| format!("{}_{it}", a.trim_start_matches("new_")))
             }
             (a, b) if is_one_process => [format!("{a}_is_not_{b}"), format!("{a}_is_{b}")],
             (a, b) => [format!("{a}_differs_from_{b}"), format!("{a}_agrees_with_{b}")],
@@ -153,8 +147,7 @@ impl Generator {
                 self.add(Kind::Comparison, term, words, &[a, b], [Some(cost); 2]);
             }
             if let Some(inclusion) = self.sorts.inclusion(&a.sort) {
-                let words =
-                    [format!("{small}_not_within_{large}"), format!("{small}_within_{large}")];
+                let words = ["not_within", "within"].map(|it| format!("{small}_{it}_{large}"));
                 let term = included(a, b, inclusion);
                 self.add(Kind::Test, term, words, &[a, b], [core(20), core(11)]);
             }
@@ -168,7 +161,7 @@ impl Generator {
             for (test, word, opposite) in [(test.clone(), &yes, &no), (test.negated(), &no, &yes)] {
                 let words = [format!("some_{opposite}"), format!("all_{word}")];
                 self.add(Kind::Test, over_processes("forall", &test), words, &[a], [cost, None]);
-                self.counts(&test, word, &[a], 19, Tier::Core);
+                self.counts(&test, word, &[a], core(19));
             }
         }
         if a.form == Form::Plain && !a.mentions(&J) && !a.mentions(&K) {
@@ -179,76 +172,64 @@ impl Generator {
         }
     }
 
-    pub(super) fn counts(
-        &mut self,
-        test: &Term,
-        word: &str,
-        of: &[&Operand],
-        cost: u32,
-        tier: Tier,
-    ) {
+    pub(super) fn counts(&mut self, test: &Term, word: &str, of: &[&Operand], cost: Cost) {
         // A count of inputs never changes, so it can also be a premise.
-        let (kind, negation) = if of[0].root == Root::Initial {
-            (Kind::Test, Some((cost, tier)))
-        } else {
-            (Kind::Count, extended(cost + 8))
+        let (kind, negation) = match of[0].root {
+            Root::Initial => (Kind::Test, cost),
+            _ => (Kind::Count, cost.and_then(|(cost, _)| extended(cost + 8))),
         };
         for threshold in self.thresholds.clone() {
             let words = [format!("no_quorum_with_{word}"), format!("quorum_with_{word}")];
-            self.add(kind, threshold.of_processes(test), words, of, [negation, Some((cost, tier))]);
+            self.add(kind, threshold.of_processes(test), words, of, [negation, cost]);
         }
     }
 
     /// The atoms that relate `b` to the operand `a` of some processes q, or of enough of them.
     pub(super) fn quantified(&mut self, a: &Operand, b: &Operand) {
-        let (same, name) = (equal(a, b, &self.sorts), &a.name);
+        if !self.are_comparable(a, b) {
+            return;
+        }
+
+        let name = &a.name;
+        let same = equal(a, b, &self.sorts);
+        let later = less(b, a, &self.sorts);
+        let at_least = less(a, b, &self.sorts).negated();
+        let inclusion = self.sorts.inclusion(&a.sort);
+
         let word =
             if a.name == b.name { format!("same_{name}") } else { format!("{name}_at_{}", b.name) };
-        let mut tests = vec![(same, word, core(19))];
-        if let Some(cost) = self.order_cost(&a.sort, 19).filter(|_| b.root != Root::Global) {
-            tests.push((less(b, a, &self.sorts), format!("later_{name}"), Some(cost)));
-            tests.push((
-                less(a, b, &self.sorts).negated(),
-                format!("{name}_at_least_{}", b.name),
-                Some((cost.0 + 1, cost.1)),
-            ));
+        self.counts(&same, &word, &[a, b], core(19));
+        if self.sorts.is_ordered(&a.sort) && b.root != Root::Global {
+            self.counts(&later, &format!("later_{name}"), &[a, b], self.order_cost(&a.sort, 19));
+            let word = format!("{name}_at_least_{}", b.name);
+            self.counts(&at_least, &word, &[a, b], self.order_cost(&a.sort, 20));
         }
-        let inclusion = self.sorts.inclusion(&a.sort);
-        tests.extend(inclusion.map(|inclusion| {
-            (included(b, a, inclusion), format!("{name}_above_{}", b.name), core(19))
-        }));
-        for (test, word, cost) in &tests {
-            cost.iter().for_each(|(cost, tier)| self.counts(test, word, &[a, b], *cost, *tier));
+        if let Some(inclusion) = inclusion {
+            let word = format!("{name}_above_{}", b.name);
+            self.counts(&included(b, a, inclusion), &word, &[a, b], core(19));
         }
         if b.root != Root::State || a.name == b.name {
             return;
         }
+
         let (origin, cost) = match a.root {
             // Where messages can be altered, it takes a counting argument to trace a value to an
             // input. Of two truth values, unanimity says the same.
-            Root::Initial => (
-                "inputs",
-                if self.is_benign && a.sort != Sort::Bool { core(12) } else { extended(16) },
-            ),
+            Root::Initial if self.is_benign && a.sort != Sort::Bool => ("inputs", core(12)),
+            Root::Initial => ("inputs", extended(16)),
             _ => (&a.name[..], extended(18)),
         };
-        let mut origins: Vec<(&str, Term)> = vec![("from", tests.swap_remove(0).0)];
+        let mut origins = vec![("from", same)];
         if self.sorts.is_number(&a.sort) {
-            origins.extend([
-                ("below", less(a, b, &self.sorts).negated()),
-                ("above", less(b, a, &self.sorts).negated()),
-            ]);
+            origins.extend([("below", at_least), ("above", later.negated())]);
         }
         origins.extend(inclusion.map(|inclusion| ("within_one_of", included(b, a, inclusion))));
         for (word, test) in origins {
             let word = format!("{}_{word}_{origin}", b.name);
             self.claim(Kind::Comparison, over_processes("exists", &test), word, &[a, b], cost);
         }
-        if let (
-            Some(inclusion @ (Inclusion::Lattice | Inclusion::Subset)),
-            Form::Plain,
-            Root::Initial,
-        ) = (inclusion, a.form, a.root)
+        if let Some(inclusion @ (Inclusion::Lattice | Inclusion::Subset)) = inclusion
+            && (a.form, a.root) == (Form::Plain, Root::Initial)
         {
             let all = path(format!("all_{name}"));
             let term = included(b, &Operand { term: all.clone(), ..a.clone() }, inclusion);
@@ -267,49 +248,38 @@ impl Generator {
         }
         if a.has_processes() {
             for threshold in self.thresholds.clone() {
-                let words = [format!("few_{name}"), format!("enough_{name}")];
-                let term = threshold.of_number(a.term.get("len"));
-                self.add(Kind::Count, term, words, &[&a], [core(18), core(16)]);
+                self.enough(&a, threshold.of_number(a.term.get("len")));
             }
         }
-        let is_length = |length: &&Operand| {
-            length.sort == Sort::Nat
-                && length.form == Form::Plain
-                && matches!(length.root, Root::State | Root::Variable)
-        };
+        let is_length =
+            |it: &&Operand| it.is_nat() && matches!(it.root, Root::State | Root::Variable);
         for length in numbers.iter().filter(is_length).filter(|_| a.sort.as_sequence().is_some()) {
             let end = if length.term == K { K.plus(&number(1)) } else { length.term.clone() };
             let prefix = |it: &Operand| it.term.method("get", &[&Node::Range.of(&[&end])]);
             let words =
                 ["differs", "agrees"].map(|word| format!("{name}_{word}_up_to_{}", length.name));
-            self.add(
-                Kind::Test,
-                prefix(&a).equals(&prefix(&b)),
-                words,
-                &[&a, length],
-                [extended(18), core(13)],
-            );
+            let term = prefix(&a).equals(&prefix(&b));
+            self.add(Kind::Test, term, words, &[&a, length], [extended(18), core(13)]);
         }
     }
 
+    /// Adds the test that a set of processes is a quorum.
+    pub(super) fn enough(&mut self, voters: &Operand, test: Term) {
+        let words = ["few", "enough"].map(|word| format!("{word}_{}", voters.name));
+        self.add(Kind::Count, test, words, &[voters], [core(18), core(16)]);
+    }
+
     fn distances(&mut self, operand: &Operand, numbers: &[Operand]) {
-        if !self.sorts.is_number(&operand.sort) || !self.sorts.is_copy(&operand.sort) {
-            return;
-        }
         let (a, b) = (operand.at(&I, &J), operand.at(&J, &I));
-        if a.term == b.term {
+        if !self.sorts.is_number(&a.sort) || !self.sorts.is_copy(&a.sort) || a.term == b.term {
             return;
         }
         let is_distance = |d: &&Operand| {
             d.sort == a.sort && d.form == Form::Plain && d.name != a.name && !d.mentions(&I)
         };
         let one = Operand::new(number(1), "one", a.sort.clone(), Root::Global);
-        for distance in numbers
-            .iter()
-            .filter(is_distance)
-            .filter(|d| matches!(d.root, Root::State | Root::Global))
-            .chain([&one])
-        {
+        let stored = numbers.iter().filter(|d| matches!(d.root, Root::State | Root::Global));
+        for distance in stored.filter(is_distance).chain([&one]) {
             let term = if_present(&[&a, &b], |it| it[0].at_most(&it[1].plus(&distance.term)));
             let word = format!("{}_apart_at_most_{}", a.name, distance.name);
             self.claim(Kind::Comparison, term, word, &[&a, distance], extended(14));
@@ -321,24 +291,14 @@ impl Generator {
         let kernel = kernel_size();
         let all = S.get("n");
         let excluded = [kernel.replace(&S, &NEW), kernel.clone(), all.clone()];
-        let is_number = |a: &&Operand| {
-            a.sort == Sort::Nat
-                && a.form == Form::Plain
-                && !a.mentions(&J)
-                && !excluded.contains(&a.term)
-        };
+        let is_number = |a: &&Operand| a.is_nat() && !a.mentions(&J) && !excluded.contains(&a.term);
 
         let has_kernel = numbers.iter().any(|operand| operand.term == kernel);
         for a in numbers.iter().filter(is_number).filter(|_| has_kernel) {
             for (op, word) in [(Op::Le, "at_least"), (Op::Ge, "at_most")] {
                 let word = format!("{word}_{}_crashed", a.name);
-                self.claim(
-                    Kind::Comparison,
-                    kernel.plus(&a.term).op(op, &all),
-                    word,
-                    &[a],
-                    core(14),
-                );
+                let term = kernel.plus(&a.term).op(op, &all);
+                self.claim(Kind::Comparison, term, word, &[a], core(14));
             }
         }
     }

@@ -12,9 +12,10 @@
 //! | a later event | `s.exists(\|q\| (0..s[q].events.len()).any(\|l\| is_write(q, l) && s[i].time < time(q, l)))` |
 
 use super::operand::{Form, Operand, Root};
+use super::program::nodes;
 use super::relation::{Test, equal, less};
 use super::vocabulary::Vocabulary;
-use super::{Generator, Kind, Placed, Tier, core, drop_largest, placed, usage};
+use super::{Generator, Kind, Placed, core, drop_largest, placed, usage};
 use crate::histories::History;
 use crate::term::{self, BODY, E, I, J, K, L, OTHER, Q, Term, number, over_processes, path, state};
 use heardof_core::Sort;
@@ -35,11 +36,9 @@ impl Generator {
         let statistics = usage::statistics(&vocabulary);
         let Vocabulary { typed, mut operands, roles, .. } = vocabulary;
         let histories = History::all(&typed.source);
-        let is_event = |operand: &Operand| {
-            let mut records =
-                typed.source.fields.iter().filter(|it| it.ghost && it.sort.as_sequence().is_some());
-            records.any(|field| reads(operand, field.name))
-        };
+        let ghosts = typed.source.fields.iter().filter(|field| field.ghost);
+        let records = Vec::from_iter(ghosts.filter(|field| field.sort.as_sequence().is_some()));
+        let is_event = |operand: &Operand| records.iter().any(|field| reads(operand, field.name));
 
         // A ghost sequence records events. Their positions mean nothing, also to another process.
         operands.retain(|it| !is_event(it) || it.mentions(&K));
@@ -118,21 +117,17 @@ impl Generator {
 
     fn named_keys(&self, typed: &Typed, operands: &[Operand]) -> Vec<Operand> {
         let mut largest = 0;
-        for body in typed.reachable([&typed.init]) {
-            body.walk(&mut |e| {
-                if let Node::Nat(key) = e.node
-                    && typed.sort(&e.ty).as_ref() == self.sorts.key()
-                {
-                    largest = largest.max(key.min(MAX_NAMED_KEY));
-                }
-            });
+        for e in nodes(typed.reachable([&typed.init])) {
+            if let Node::Nat(key) = e.node
+                && typed.sort(&e.ty).as_ref() == self.sorts.key()
+            {
+                largest = largest.max(key.min(MAX_NAMED_KEY));
+            }
         }
 
         let mut found = vec![];
-        for flag in
-            operands.iter().filter(|it| it.sort == Sort::Bool && it.mentions(&K) && largest > 0)
-        {
-            let Operand { term, name, root, .. } = flag;
+        let flags = operands.iter().filter(|it| it.sort == Sort::Bool && it.mentions(&K));
+        for flag @ Operand { term, name, root, .. } in flags.filter(|_| largest > 0) {
             let or_false = term.method("unwrap_or", &[&path("false")]);
             let term = if flag.is_optional() { &or_false } else { term };
             for key in 0..=largest {
@@ -217,17 +212,13 @@ impl Generator {
                 self.unanimity(a);
             }
             for (_, term, [_, word]) in self.conditions(a) {
-                self.counts(&term, &word, &[a], 19, Tier::Core);
+                self.counts(&term, &word, &[a], core(19));
+                simple.push(Test { term, word });
             }
-            for b in of_i.iter().filter(|b| b.root != Root::Computed) {
-                if self.are_comparable(a, b) && a.sort != Sort::Bool {
-                    self.quantified(a, b);
-                }
+            for b in of_i.iter().filter(|b| b.root != Root::Computed && a.sort != Sort::Bool) {
+                self.quantified(a, b);
             }
 
-            simple.extend(
-                self.conditions(a).into_iter().map(|(_, term, [_, word])| Test { term, word }),
-            );
             simple.extend(self.comparisons_of(a, of_i));
             if a.sort == Sort::Pid {
                 let id = Operand::new(I, "process", Sort::Pid, Root::Variable);
@@ -239,7 +230,7 @@ impl Generator {
 
         for (id, link) in links {
             for test in timers.iter().map(|timer| link.and(timer)) {
-                self.counts(&test.term, &test.word, &[id], 22, Tier::Core);
+                self.counts(&test.term, &test.word, &[id], core(22));
                 simple.push(test);
             }
         }
@@ -258,8 +249,7 @@ impl Generator {
                     true => voters.is_some_and(&is_majority(E.get("len"))),
                     false => is_majority(voters.term.get("len")),
                 };
-                let words = ["few", "enough"].map(|word| format!("{word}_{}", voters.name));
-                self.add(Kind::Count, term, words, &[&voters], [core(18), core(16)]);
+                self.enough(&voters, term);
             }
 
             for test in tests {
@@ -267,13 +257,8 @@ impl Generator {
                 // One set is easier for the prover than a set for each process.
                 let cost = core(if passes.mentions(&I) { 36 } else { 32 });
                 let term = is_majority(over_processes("count", &passes));
-                self.claim(
-                    Kind::Count,
-                    term,
-                    format!("majority_with_{}", test.word),
-                    &[size],
-                    cost,
-                );
+                let word = format!("majority_with_{}", test.word);
+                self.claim(Kind::Count, term, word, &[size], cost);
             }
         }
     }

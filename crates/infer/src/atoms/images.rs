@@ -10,10 +10,11 @@
 //! | each process has one value | these values are no more than these processes |
 
 use super::operand::{Form, Operand, Root};
+use super::program::nodes;
 use super::relation::{equal, less};
 use super::vocabulary::{in_kernel, kernel_size};
 use super::{Generator, Kind, Placed, Span, core};
-use crate::term::{I, J, K, NEW, Node, OTHER, OWN, Q, S, Term};
+use crate::term::{I, J, NEW, Node, Q, S, Term};
 use crate::term::{forall_pairs, implies, joined, number, over_processes, some};
 use heardof_core::Sort;
 use heardof_core::ir::Op;
@@ -22,14 +23,12 @@ use heardof_core::typed::{SystemOp, Typed};
 /// The sorts of the elements of the images in the specification.
 pub(super) fn counted_sorts(typed: &Typed) -> Vec<Sort> {
     let mut sorts = vec![];
-    for body in typed.reachable(typed.all_functions()) {
-        body.walk(&mut |e| {
-            if e.call_of(SystemOp::Image).is_some()
-                && let Some(Sort::Set(element)) = typed.sort(&e.ty)
-            {
-                sorts.push((*element).clone());
-            }
-        });
+    for e in nodes(typed.reachable(typed.all_functions())) {
+        if e.call_of(SystemOp::Image).is_some()
+            && let Some(Sort::Set(element)) = typed.sort(&e.ty)
+        {
+            sorts.push((*element).clone());
+        }
     }
     sorts
 }
@@ -102,9 +101,7 @@ impl Generator {
                 && !self.limits.is_empty()
                 && matches!(operand.root, Root::State | Root::Initial)
                 && operand.form != Form::Test
-                && operand.mentions(&OWN)
-                && !operand.mentions(&OTHER)
-                && !operand.mentions(&K)
+                && operand.is_own()
         };
         let values: Vec<&Operand> = operands.iter().filter(is_counted).collect();
 
@@ -196,9 +193,7 @@ impl Generator {
         }
 
         let own = new.at(&I, &I);
-        let is_number = |number: &&Operand| {
-            number.sort == Sort::Nat && number.form == Form::Plain && number.root == Root::State
-        };
+        let is_number = |number: &&Operand| number.is_nat() && number.root == Root::State;
         for &direction in self.directions(value) {
             let beyond = self.beyond(&sent.value, direction, &own);
             let missed = sent.filtered(direction.word(), beyond.clone());
@@ -240,11 +235,8 @@ impl Generator {
 
     /// That an image has at most one value for each of the `total` processes but the `rest`.
     fn one_each(&mut self, image: &Image, rest: &Term, total: &Term) {
-        self.add_law(
-            image.size().plus(rest).at_most(total),
-            format!("few_{}", image.name),
-            &[image],
-        );
+        let term = image.size().plus(rest).at_most(total);
+        self.add_law(term, format!("few_{}", image.name), &[image]);
     }
 
     fn add_law(&mut self, term: Term, word: String, images: &[&Image]) -> &mut super::Atom {

@@ -76,7 +76,7 @@ impl Generator {
         let on_link = |test: &Term| of_sender(&to_j.negated().or(test));
         let anywhere = |test: &Term| over_processes("forall", &of_sender(test).replace(&I, &Q));
         let other = |part: &Operand| part.replace(&history.variable, &another);
-        let is_number = |it: &&Operand| matches!(it.sort, Sort::Nat | Sort::Word(_) | Sort::Phase);
+        let is_number = |it: &&Operand| it.is_numeric();
         let is_scalar = |it: &&Operand| {
             it.form != Form::Test
                 && (is_number(it) || matches!(it.sort, Sort::Bool | Sort::Pid | Sort::Text))
@@ -87,25 +87,17 @@ impl Generator {
             let tests = [equal(&other(a), a, &self.sorts), less(&other(a), a, &self.sorts)];
             let [differs, is_not_earlier] = tests.map(|test| or_absent(&other(a), test.negated()));
             let mut add = |claims, word: String| {
-                ladders.push(Ladder {
-                    claims,
-                    word: format!("{}_{word}", a.name),
-                    operands: vec![a],
-                });
+                let word = format!("{}_{word}", a.name);
+                ladders.push(Ladder { claims, word, operands: vec![a] });
             };
 
             add(vec![of_sender(&to_j.or(&differs))], "has_one_receiver".into());
-            for b in parts.iter().filter(is_scalar) {
-                if b.term == a.term || a.excludes(b) {
-                    continue;
-                }
+            for b in parts.iter().filter(is_scalar).filter(|b| b.term != a.term && !a.excludes(b)) {
                 let name = b.name.trim_start_matches(&history.name);
 
                 let test = differs.or(&equal(&other(b), b, &self.sorts));
-                add(
-                    vec![anywhere(&test), of_sender(&test), on_link(&test)],
-                    format!("determines_{name}"),
-                );
+                let claims = vec![anywhere(&test), of_sender(&test), on_link(&test)];
+                add(claims, format!("determines_{name}"));
                 if is_number(&b) {
                     let below = less(&other(b), b, &self.sorts);
                     let at_most = less(b, &other(b), &self.sorts).negated();
@@ -120,9 +112,8 @@ impl Generator {
         self.atoms.truncate(first + MAX_MESSAGE_LAWS);
 
         let pairs = parts.iter().filter(is_number).flat_map(|a| stored.iter().map(move |b| (a, b)));
-        let ladders =
-            pairs.filter_map(|(part, value)| self.only_at_receiver(part, value)).collect();
-        self.laws(ladders, MESSAGE_LAW_COST);
+        let ladders = pairs.filter_map(|(part, value)| self.only_at_receiver(part, value));
+        self.laws(ladders.collect(), MESSAGE_LAW_COST);
     }
 
     /// That no process but j has a part of the message in the place of `value`, or among that.

@@ -43,10 +43,8 @@ impl Generator {
         self.tests(&Operand { binder, ..Operand::test(history.guard(), name, Root::State) });
         for (position, part) in own.iter().enumerate() {
             self.tests(part);
-            for other in own[..position].iter().chain(&stored) {
-                if self.are_comparable(part, other) && !part.excludes(other) {
-                    self.comparisons(part, other);
-                }
+            for other in own[..position].iter().chain(&stored).filter(|it| !part.excludes(it)) {
+                self.comparisons(part, other);
             }
             stored.iter().for_each(|collection| self.membership(collection, part));
             self.entries_at(part, &own, &keyed);
@@ -62,19 +60,14 @@ impl Generator {
         self.atoms[first..].iter_mut().for_each(|atom| atom.message = Some(history.round));
 
         self.was_sent(history, None, &history.field);
-        for part in
-            own.iter().filter(|part| matches!(part.sort, Sort::Nat | Sort::Word(_) | Sort::Phase))
-        {
+        for part in own.iter().filter(|part| part.is_numeric()) {
             for value in stored.iter().filter(|it| it.root == Root::State && !it.mentions(&I)) {
                 // Two absent values would be equal.
                 let is_telling = !(part.is_optional() && value.is_optional());
                 if self.are_comparable(part, value) && is_telling {
                     let test = equal(part, value, &self.sorts).replace(variable, &SENT);
-                    self.was_sent(
-                        history,
-                        Some(test),
-                        &format!("{}_{}", history.field, value.name),
-                    );
+                    let name = format!("{}_{}", history.field, value.name);
+                    self.was_sent(history, Some(test), &name);
                 }
             }
         }
@@ -97,9 +90,7 @@ impl Generator {
 
             self.tests(&entry);
             for part in parts.iter().filter(|it| it.term != key.term && !it.excludes(key)) {
-                if self.are_comparable(part, &entry) {
-                    self.comparisons(part, &entry);
-                }
+                self.comparisons(part, &entry);
             }
         }
     }

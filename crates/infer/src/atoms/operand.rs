@@ -80,10 +80,25 @@ impl Operand {
     pub fn is_optional(&self) -> bool {
         matches!(self.form, Form::Optional | Form::Borrowed)
     }
+    /// Whether it is a `usize` outside of any option.
+    pub fn is_nat(&self) -> bool {
+        self.sort == Sort::Nat && self.form == Form::Plain
+    }
+    /// Whether it is an integer or a phase.
+    pub fn is_numeric(&self) -> bool {
+        matches!(self.sort, Sort::Nat | Sort::Word(_) | Sort::Phase)
+    }
+    /// Whether it belongs to [`OWN`], and has neither a second process nor the key.
+    pub fn is_own(&self) -> bool {
+        self.mentions(&OWN) && !self.mentions(&OTHER) && !self.mentions(&K)
+    }
+    /// Its sort, or that of the set or the map within a B-tree.
+    pub fn contents(&self) -> &Sort {
+        self.sort.as_btree().unwrap_or(&self.sort)
+    }
     /// Whether it is a set of processes, or a map from them.
     pub fn has_processes(&self) -> bool {
-        let contents = self.sort.as_btree().unwrap_or(&self.sort);
-        matches!(contents, Sort::Set(key) | Sort::Map(key, _) if **key == Sort::Pid)
+        matches!(self.contents(), Sort::Set(key) | Sort::Map(key, _) if **key == Sort::Pid)
     }
     /// Whether the two are fields of different variants of one value.
     pub fn excludes(&self, other: &Operand) -> bool {
@@ -148,36 +163,31 @@ impl Parts<'_> {
             let name = format!("{name}_{member}");
             self.of(Operand::new(term.field(member), name, sort.clone(), *root), deeper)
         };
-        let contents = whole.sort.as_btree().unwrap_or(&whole.sort);
-        let inner: Vec<Operand> = match contents {
+        let inner: Vec<Operand> = match whole.contents() {
             Sort::Unit => return vec![],
             _ if self.sorts.is_generic(&whole.sort) || whole.sort.is_duration() => vec![],
             Sort::Option(content) => {
-                let option =
-                    Operand { sort: (**content).clone(), form: Form::Optional, ..whole.clone() };
-                return std::iter::once(option.clone())
-                    .chain(self.inside(&option, deeper).into_iter().skip(1))
-                    .collect();
+                let sort = (**content).clone();
+                let option = Operand { sort, form: Form::Optional, ..whole.clone() };
+                let inner = self.inside(&option, deeper).into_iter().skip(1);
+                return std::iter::once(option).chain(inner).collect();
             }
             _ if reach.depth == 0 => vec![],
-            _ if let Some(element) = contents.as_sequence() => {
+            _ if let Some(element) = whole.contents().as_sequence() => {
                 self.of_sequence(&whole, element, deeper)
             }
-            Sort::Set(key) => self.of_keys(&whole, key, None, deeper),
-            Sort::Map(key, value) => self.of_keys(&whole, key, Some(value), deeper),
+            Sort::Set(key) | Sort::Map(key, _) => self.of_keys(&whole, key, deeper),
             // The fields of signatures are private.
-            Sort::Struct(_, fields) => fields
-                .iter()
-                .filter(|(f, _)| !f.starts_with("heardof_"))
-                .flat_map(|(f, sort)| field(f, sort))
-                .collect(),
+            Sort::Struct(_, fields) => {
+                let public = fields.iter().filter(|(f, _)| !f.starts_with("heardof_"));
+                public.flat_map(|(f, sort)| field(f, sort)).collect()
+            }
             Sort::Tuple(items) => {
                 items.iter().enumerate().flat_map(|(k, sort)| field(&k.to_string(), sort)).collect()
             }
-            Sort::Enum(ty, variants) => variants
-                .iter()
-                .flat_map(|variant| self.of_variant(&whole, ty, variant, deeper))
-                .collect(),
+            Sort::Enum(ty, variants) => {
+                variants.iter().flat_map(|it| self.of_variant(&whole, ty, it, deeper)).collect()
+            }
             _ => vec![],
         };
         std::iter::once(whole).chain(inner).collect()
@@ -231,14 +241,9 @@ impl Parts<'_> {
         parts
     }
 
-    fn of_keys(
-        &self,
-        whole: &Operand,
-        key: &Sort,
-        value: Option<&Sort>,
-        reach: Reach,
-    ) -> Vec<Operand> {
+    fn of_keys(&self, whole: &Operand, key: &Sort, reach: Reach) -> Vec<Operand> {
         let Operand { term, name, root, .. } = whole;
+        let value = if let Sort::Map(_, value) = whole.contents() { Some(&**value) } else { None };
         let (has, keys) =
             if value.is_some() { ("contains_key", "keys") } else { ("contains", "iter") };
         let (argument, binder, reach) = match key {

@@ -7,7 +7,9 @@
 //! Example: `if p.step == 2 { p.log.push(v); p.term = seen + 1; }` gives `s[@].step == 2`,
 //! `s[@].log.len() + 1` and `s[@].term + 1`.
 
+use super::distinct;
 use super::operand::{Form, Operand, Root};
+use super::program::nodes;
 use super::sorts::Sorts;
 use super::vocabulary::{Vocabulary, last_segment};
 use crate::term::{self, OTHER, OWN, S, Term, call, number, path, some, state};
@@ -27,26 +29,15 @@ const MAX_NODES: usize = 40;
 /// The phrases of the rounds, of the specification and of their helpers.
 pub(super) fn phrases(Vocabulary { typed, sorts, bodies, .. }: &Vocabulary<'_>) -> Vec<Operand> {
     let mut definitions = BTreeMap::new();
-    for body in bodies {
-        body.walk(&mut |e| {
-            if let Node::Let(Pattern::Bind(variable), value) = &e.node {
-                definitions.insert(variable.id, &**value);
-            }
-        });
+    for e in nodes(bodies) {
+        if let Node::Let(Pattern::Bind(variable), value) = &e.node {
+            definitions.insert(variable.id, &**value);
+        }
     }
 
     let program = Program { typed, sorts, definitions };
-    let mut found: Vec<Operand> = vec![];
-    for body in bodies {
-        body.walk(&mut |e| {
-            for new in program.calculation(e).into_iter().chain(program.assignment(e)) {
-                if found.iter().all(|known| known.term != new.term) {
-                    found.push(new);
-                }
-            }
-        });
-    }
-    found
+    let phrases = |e| program.calculation(e).into_iter().chain(program.assignment(e));
+    distinct(nodes(bodies).into_iter().flat_map(phrases))
 }
 
 /// How a function without parameters is used: a constant by its name, any other by a call.
@@ -65,10 +56,6 @@ struct Program<'a> {
 impl Program<'_> {
     fn write(&self, e: &Expr) -> Option<Term> {
         Writer { program: self, processes: vec![], nodes: 0 }.write(e)
-    }
-
-    fn number_sort(&self, e: &Expr) -> Option<Sort> {
-        self.typed.sort(&e.ty).filter(|sort| self.sorts.is_number(sort))
     }
 
     /// A comparison, an arithmetic result, or the result of a method of a number or an id.
@@ -101,7 +88,8 @@ impl Program<'_> {
         if value.call_of(VecOp::Concat).is_some() {
             return vec![computed(own.get("len").plus(&number(1)), Sort::Nat)];
         }
-        let Some(sort) = self.number_sort(place) else { return vec![] };
+        let sort = self.typed.sort(&place.ty).filter(|sort| self.sorts.is_number(sort));
+        let Some(sort) = sort else { return vec![] };
 
         let assigned = self.write(value).filter(|assigned| !assigned.mentions(&own));
         let mut found = Vec::from_iter(assigned.map(|assigned| test(own.equals(&assigned))));

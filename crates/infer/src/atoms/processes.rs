@@ -6,9 +6,9 @@
 
 use super::operand::{Form, Operand, Root, parts};
 use super::phrases::constant;
-use super::program::bodies;
+use super::program::{bodies, nodes};
 use super::vocabulary::{Vocabulary, last_segment};
-use crate::term::{K, OTHER, OWN, S, Term, call, number, state};
+use crate::term::{OWN, S, Term, call, number, state};
 use heardof_core::Sort;
 use heardof_core::ir::Op;
 use heardof_core::typed::{Expr, Function, NewOp, Node, PidOp, Ty, Typed};
@@ -28,13 +28,8 @@ pub(super) fn lasting(typed: &Typed) -> Vec<Operand> {
 fn named_in(typed: &Typed, bodies: &[Expr]) -> Vec<Operand> {
     let id = |term: Term, name: String| Operand::new(term, name, Sort::Pid, Root::Global);
     let mut by_index = BTreeMap::new();
-    for body in bodies {
-        body.walk(&mut |e| {
-            if let Some(index) = named_index(e) {
-                by_index
-                    .insert(index, id(call("Pid::new", &[&number(index)]), format!("p{index}")));
-            }
-        });
+    for index in nodes(bodies).into_iter().filter_map(named_index) {
+        by_index.insert(index, id(call("Pid::new", &[&number(index)]), format!("p{index}")));
     }
 
     let index_of = |function: &Function| {
@@ -94,13 +89,7 @@ pub(super) fn named(Vocabulary { operands, open, .. }: &Vocabulary<'_>) -> Vec<O
 
 /// The same for each process whose id is a part of the state of `@`.
 pub(super) fn stored(it: &Vocabulary<'_>) -> Vec<Operand> {
-    let is_stored = |id: &&Operand| {
-        id.sort == Sort::Pid
-            && id.root == Root::State
-            && id.mentions(&OWN)
-            && !id.mentions(&OTHER)
-            && !id.mentions(&K)
-    };
+    let is_stored = |id: &&Operand| id.sort == Sort::Pid && id.root == Root::State && id.is_own();
 
     let mut found = vec![];
     for id in it.operands.iter().filter(is_stored).filter(|_| !it.open.symbols.is_byzantine) {

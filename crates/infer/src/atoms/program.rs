@@ -21,6 +21,13 @@ pub(super) fn bodies<'a>(
     bodies.into_iter().map(|body| inline(typed, body.clone(), &mut 0)).collect()
 }
 
+/// Every expression in these bodies, in the order of [`Expr::walk`].
+pub(super) fn nodes<'a>(bodies: impl IntoIterator<Item = &'a Expr>) -> Vec<&'a Expr> {
+    let mut nodes = vec![];
+    bodies.into_iter().for_each(|body| body.walk(&mut |e| nodes.push(e)));
+    nodes
+}
+
 fn inlined_body<'a>(typed: &Typed, function: &'a Function) -> Option<&'a Expr> {
     let is_library = roles::is_library(&function.name, &typed.source.parameters);
     let is_written = !is_library && !is_hidden(&function.name);

@@ -40,13 +40,11 @@ pub(super) enum Keys {
 
 impl Sorts {
     pub fn of(typed: &Typed, keys: Keys) -> Sorts {
-        let generics = typed
-            .source
-            .type_parameters()
-            .map(|(_, bounds, sort)| (sort.clone(), bounds.contains("JoinSemilattice")))
-            .collect();
+        let parameters = typed.source.type_parameters();
+        let generics =
+            parameters.map(|(_, bounds, sort)| (sort.clone(), bounds.contains("JoinSemilattice")));
         let mut sorts = Sorts {
-            generics,
+            generics: generics.collect(),
             ordered: typed.ordered.clone(),
             numbers: typed.numbers.iter().cloned().collect(),
             key: None,
@@ -79,10 +77,10 @@ impl Sorts {
             Sort::Option(content) => (None, vec![content]),
             Sort::Tuple(items) => (None, items.iter().collect()),
             Sort::Struct(_, fields) => (None, fields.iter().map(|(_, sort)| sort).collect()),
-            Sort::Enum(_, variants) if self.keys == Keys::Nested => (
-                None,
-                variants.iter().flat_map(|(_, fields)| fields).map(|(_, sort)| sort).collect(),
-            ),
+            Sort::Enum(_, variants) if self.keys == Keys::Nested => {
+                let fields = variants.iter().flat_map(|(_, fields)| fields);
+                (None, fields.map(|(_, sort)| sort).collect())
+            }
             _ => return,
         };
         let key = key.map(|key| self.pair(key).map_or(key, |(_, other)| other));
@@ -126,16 +124,14 @@ impl Sorts {
         *sort == Sort::Nat || matches!(sort, Sort::Word(_)) && self.numbers.contains(sort)
     }
     pub fn is_ordered(&self, sort: &Sort) -> bool {
-        let is_used = || {
-            self.ordered.iter().any(|ordered| {
-                ordered == sort || matches!(ordered, Sort::Option(content) if **content == *sort)
-            })
+        let is_used = |ordered: &Sort| {
+            ordered == sort || matches!(ordered, Sort::Option(content) if **content == *sort)
         };
         match sort {
             _ if sort.is_duration() => true,
             Sort::Nat | Sort::Phase | Sort::Word(_) => true,
             Sort::Pid | Sort::Tuple(_) | Sort::Struct(..) | Sort::Enum(..) => {
-                self.inclusion(sort).is_none() && is_used()
+                self.inclusion(sort).is_none() && self.ordered.iter().any(is_used)
             }
             _ => false,
         }

@@ -79,35 +79,23 @@ pub(super) fn thresholds(algorithm: &Algorithm, open: &Open) -> Vec<Threshold> {
     for goal in &open.goals {
         let hypotheses = goal.condition.hypotheses.iter();
         of_rounds.extend(hypotheses.filter(|h| h.origin().round().is_some()).map(|h| h.formula));
-        of_specification.extend(
-            matches!(goal.condition.kind, ConditionKind::Property | ConditionKind::Inductive)
-                .then_some(goal.condition.goal),
-        );
+        if matches!(goal.condition.kind, ConditionKind::Property | ConditionKind::Inductive) {
+            of_specification.push(goal.condition.goal);
+        }
     }
     // A round may occur in no condition, such as one that no invariant follows.
     for round in &open.rounds {
-        of_rounds.extend(
-            round
-                .through
-                .iter()
-                .filter(|formula| !round.around.contains(formula) && is_relation(open, **formula)),
-        );
+        let own = round.through.iter().filter(|formula| !round.around.contains(formula));
+        of_rounds.extend(own.filter(|formula| is_relation(open, **formula)));
     }
+
     let reader = Reader { algorithm, open, quotients: quotients(open) };
-    let mut found = BTreeSet::new();
-    for (factor, mut rest) in
-        subterms(&open.terms, &of_rounds).into_iter().filter_map(|term| reader.threshold(term))
-    {
-        let altered =
-            open.symbols.altered.and_then(|altered| reader.sum(linear(&open.terms, altered)));
-        altered.into_iter().for_each(|altered| add(&mut rest, factor, &altered));
+    let altered = open.symbols.altered.and_then(|it| reader.sum(linear(&open.terms, it)));
+    let mut found = reader.thresholds(&of_specification, |term| !counts_values(&open.terms, term));
+    for Threshold { factor, mut rest, .. } in reader.thresholds(&of_rounds, |_| true) {
+        altered.iter().for_each(|altered| add(&mut rest, factor, altered));
         found.insert(Threshold { factor, rest, is_complement: open.symbols.is_byzantine });
     }
-    let written = subterms(&open.terms, &of_specification)
-        .into_iter()
-        .filter(|term| !counts_values(&open.terms, *term))
-        .filter_map(|term| reader.threshold(term));
-    found.extend(written.map(|(factor, rest)| Threshold { factor, rest, is_complement: false }));
     found.into_iter().collect()
 }
 
@@ -116,15 +104,7 @@ pub(super) fn limits(algorithm: &Algorithm, open: &Open) -> Vec<Threshold> {
     let goals: Vec<Term> = open.goals.iter().map(|goal| goal.condition.goal).collect();
     let reader = Reader { algorithm, open, quotients: quotients(open) };
 
-    let mut found = BTreeSet::new();
-    for term in subterms(&open.terms, &goals) {
-        if counts_values(&open.terms, term)
-            && let Some((factor, rest)) = reader.threshold(term)
-        {
-            found.insert(Threshold { factor, rest, is_complement: false });
-        }
-    }
-    found.into_iter().collect()
+    reader.thresholds(&goals, |term| counts_values(&open.terms, term)).into_iter().collect()
 }
 
 /// Whether a hypothesis relates the states before and after a round.
@@ -135,11 +115,8 @@ fn is_relation(open: &Open, formula: Term) -> bool {
 
 /// The quotients q with `d * q <= dividend` among the hypotheses, with d and the dividend.
 fn quotients(open: &Open) -> BTreeMap<Term, (i64, Term)> {
-    let hypotheses: Vec<Term> =
-        open.rounds.iter().flat_map(|round| &round.through).copied().collect();
-    let definitions = hypotheses
-        .into_iter()
-        .filter(|formula| matches!(open.terms.node(*formula), TermNode::And(_)));
+    let hypotheses = open.rounds.iter().flat_map(|round| &round.through);
+    let definitions = hypotheses.filter(|it| matches!(open.terms.node(**it), TermNode::And(_)));
     let quotient = |bound: Term| match *open.terms.node(bound) {
         TermNode::Le(multiple, dividend)
             if let TermNode::Mul(divisor, quotient) = *open.terms.node(multiple) =>
@@ -149,10 +126,7 @@ fn quotients(open: &Open) -> BTreeMap<Term, (i64, Term)> {
         }
         _ => None,
     };
-    definitions
-        .flat_map(|definition| open.terms.children(definition))
-        .filter_map(quotient)
-        .lean_collect()
+    definitions.flat_map(|it| open.terms.children(*it)).filter_map(quotient).lean_collect()
 }
 
 fn add(sum: &mut Sum, factor: i64, other: &Sum) {
@@ -168,9 +142,15 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
+    /// Those of the wanted comparisons in these formulas.
+    fn thresholds(&self, formulas: &[Term], wanted: impl Fn(Term) -> bool) -> BTreeSet<Threshold> {
+        let comparisons = subterms(&self.open.terms, formulas).into_iter().filter(|it| wanted(*it));
+        comparisons.filter_map(|term| self.threshold(term)).lean_collect()
+    }
+
     /// A comparison of one count with n and the parameters, or its negation, as
     /// `factor * count + rest > 0`.
-    fn threshold(&self, comparison: Term) -> Option<(i64, Sum)> {
+    fn threshold(&self, comparison: Term) -> Option<Threshold> {
         let terms = &self.open.terms;
         let (mut sum, constant, is_strict) = difference(terms, comparison)?;
         if sum.values().chain([&constant]).any(|k| k.abs() > MAX_COEFFICIENT) {
@@ -183,10 +163,8 @@ impl Reader<'_> {
             constant = 1 - constant;
         }
         let mut factor = sum.remove(&count)?;
-        let quotient = self
-            .quotients
-            .iter()
-            .find_map(|(quotient, division)| Some((sum.remove(quotient)?, *division)));
+        let mut quotients = self.quotients.iter();
+        let quotient = quotients.find_map(|(term, division)| Some((sum.remove(term)?, *division)));
         let mut rest = self.sum((sum, constant))?;
         if let Some((sign @ (1 | -1), (divisor, dividend))) = quotient {
             // m > ⌊e / d⌋ means d·m > e, and m + ⌊e / d⌋ > 0 means d·(m − 1) + e + 1 > 0.
@@ -198,7 +176,8 @@ impl Reader<'_> {
             return None;
         }
         // "At least one" needs no count.
-        (!rest.0.is_empty() || rest.1 < 0).then_some((factor, rest))
+        let needs_count = !rest.0.is_empty() || rest.1 < 0;
+        needs_count.then_some(Threshold { factor, rest, is_complement: false })
     }
 
     /// `None` unless it is a sum of n and parameters.
@@ -213,9 +192,7 @@ impl Reader<'_> {
                 _ => None,
             }
         };
-        Some((
-            sum.into_iter().map(|(term, k)| Some((name(term)?, k))).collect::<Option<_>>()?,
-            constant,
-        ))
+        let factors = sum.into_iter().map(|(term, k)| Some((name(term)?, k)));
+        Some((factors.collect::<Option<_>>()?, constant))
     }
 }

@@ -8,6 +8,7 @@
 
 use super::operand::{Form, Operand, Root};
 use super::processes::is_named;
+use super::program::nodes;
 use super::sorts::Sorts;
 use super::vocabulary::Vocabulary;
 use crate::survey::{MARKER, Survey};
@@ -49,23 +50,19 @@ pub(super) fn statistics(Vocabulary { typed, bodies, .. }: &Vocabulary<'_>) -> V
 
         let mut uses = 0;
         let mut own_uses = 0;
-        for body in bodies {
-            body.walk(&mut |e| {
-                uses += usize::from(is_field(e));
-                match &e.node {
-                    Node::Set(place, value) if is_field(place) && !value.any(&may_fail) => {
-                        e.walk(&mut |part| own_uses += usize::from(is_field(part)));
-                    }
-                    // A restart copies the state.
-                    Node::Construct(_, fields, _) if e.ty == state => {
-                        own_uses += fields
-                            .iter()
-                            .filter(|(to, from)| to.name == *name && is_field(from))
-                            .count();
-                    }
-                    _ => {}
+        for e in nodes(bodies) {
+            uses += usize::from(is_field(e));
+            match &e.node {
+                Node::Set(place, value) if is_field(place) && !value.any(&may_fail) => {
+                    e.walk(&mut |part| own_uses += usize::from(is_field(part)));
                 }
-            });
+                // A restart copies the state.
+                Node::Construct(_, fields, _) if e.ty == state => {
+                    let own = fields.iter().filter(|(to, _)| to.name == *name);
+                    own_uses += own.filter(|(_, from)| is_field(from)).count();
+                }
+                _ => {}
+            }
         }
         uses > 0 && uses == own_uses
     };
@@ -122,7 +119,7 @@ fn is_set(operand: &Operand, sorts: &Sorts) -> Option<Operand> {
     let is_tested = |key: &Sort| {
         *key == Sort::Pid || sorts.key() == Some(sorts.pair(key).map_or(key, |(_, other)| other))
     };
-    let test = match sort.as_btree().unwrap_or(sort) {
+    let test = match operand.contents() {
         _ if operand.is_optional() => term.get("is_some"),
         Sort::Bool => term.clone(),
         _ if sorts.is_number(sort) => term.op(Op::Ne, &number(0)),

@@ -137,11 +137,8 @@ pub(super) fn in_kernel(process: &Term) -> Term {
 /// A method of the state that computes a `Copy` value from it, or a condition from it and another
 /// state.
 fn method(typed: &Typed, function: &Function, sorts: &Sorts) -> Option<Operand> {
-    let body = function
-        .body
-        .as_ref()
-        .ok()
-        .filter(|_| function.is_method() && !is_hidden(&function.name))?;
+    let is_visible = function.is_method() && !is_hidden(&function.name);
+    let body = function.body.as_ref().ok().filter(|_| is_visible)?;
     let sort = typed.sort(&body.ty).filter(|sort| sorts.is_copy(sort))?;
     let is_state = |variable| {
         body.any(&|e| e.variable() == Some(variable) && e.ty == Ty::of(&typed.source.state))

@@ -10,13 +10,13 @@
 use super::circuit::{Circuit, Linear, Wire};
 use super::messages::messages;
 use super::number::{Number, select};
-use super::ranges::{Dimensions, Size, subterms};
+use super::ranges::{Dimensions, Range, Size, subterms};
+use heardof_logic::keys::Place;
 use heardof_prove::lower::open::Open;
 use heardof_prove::slice::{counts_values, is_image_size};
 use heardof_prove::term::{Fun, Role, Sort, Term, TermNode, Var};
 use rustc_hash::FxHashMap;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::RangeInclusive;
 use std::rc::Rc;
 
 /// The most nodes of a circuit, and the most remembered subterms.
@@ -45,6 +45,9 @@ pub(super) enum Value {
 }
 
 impl Value {
+    fn constant(value: i64) -> Value {
+        Value::Number(Number::constant(value))
+    }
     /// A truth value is 0 or 1. The value must have bounds.
     pub fn number(&self) -> Number {
         match self {
@@ -137,12 +140,18 @@ impl<'a> Grounder<'a> {
     /// The messages of a history, with numbers up to `margin` beyond their ranges.
     pub fn messages_of(&self, history: Fun, margin: i64) -> Option<Vec<Vec<i64>>> {
         let (_, message) = self.open.symbols.histories.get(&history)?;
-        let sorts = self.open.terms.symbol(history).arguments.iter().enumerate();
-        let mut ranges = sorts.skip(LINK).map(|(position, sort)| {
-            let range = self.dimensions.of_argument(history, position, *sort, self.size);
+        let sorts = &self.open.terms.symbol(history).arguments;
+        let parts = self.argument_ranges(history).zip(sorts).skip(LINK);
+        let mut ranges = parts.map(|(range, sort)| {
             *range.start()..=range.end() + if sort.is_number() { margin } else { 0 }
         });
         messages(message, &mut ranges)
+    }
+
+    fn argument_ranges(&self, fun: Fun) -> impl Iterator<Item = Range> + use<'a> {
+        let Grounder { open, dimensions, size, .. } = *self;
+        let sorts = open.terms.symbol(fun).arguments.iter().enumerate();
+        sorts.map(move |(k, sort)| dimensions.at(Place::Argument(fun, k), *sort, size))
     }
 
     pub fn bind(&mut self, variable: Var, value: i64) {
@@ -153,7 +162,7 @@ impl<'a> Grounder<'a> {
     pub fn forget(&mut self) -> usize {
         std::mem::take(&mut self.known).len()
     }
-    pub fn range(&self, variable: Var) -> Grounded<RangeInclusive<i64>> {
+    pub fn range(&self, variable: Var) -> Grounded<Range> {
         let sort = self.open.terms.variable_sort(variable);
         if sort.element().is_some() {
             Err(Unsupported)
@@ -195,9 +204,9 @@ impl<'a> Grounder<'a> {
         let terms = &self.open.terms;
         Ok(match terms.node(term) {
             TermNode::Bool(value) => Value::Truth(Wire::constant(*value)),
-            TermNode::Int(value) => Value::Number(Number::constant(*value)),
-            TermNode::Var(variable) => Value::Number(Number::constant(self.bindings[variable])),
-            _ if self.open.symbols.no_process == Some(term) => Value::Number(Number::constant(0)),
+            TermNode::Int(value) => Value::constant(*value),
+            TermNode::Var(variable) => Value::constant(self.bindings[variable]),
+            _ if self.open.symbols.no_process == Some(term) => Value::constant(0),
             TermNode::App(fun, arguments)
                 if self.open.symbols.identities.contains(fun) && arguments.len() == 1 =>
             {
@@ -229,11 +238,9 @@ impl<'a> Grounder<'a> {
                 Wire::TRUE => self.value(*then)?,
                 Wire::FALSE => self.value(*otherwise)?,
                 condition => {
-                    let cases = vec![
-                        (condition, self.value(*then)?),
-                        (!condition, self.value(*otherwise)?),
-                    ];
-                    self.select(cases)
+                    let then = self.value(*then)?;
+                    let otherwise = self.value(*otherwise)?;
+                    self.select(vec![(condition, then), (!condition, otherwise)])
                 }
             },
             TermNode::Eq(a, b) => Value::Truth(match (self.value(*a)?, self.value(*b)?) {
@@ -272,7 +279,7 @@ impl<'a> Grounder<'a> {
             }
             TermNode::Card(set) => {
                 let members = self.members(*set)?;
-                Value::Number(self.sum(members.into_iter().map(Number::of_truth).collect())?)
+                Value::Number(self.count(&members)?)
             }
             TermNode::Comprehension(..) => return Err(Unsupported),
         })
@@ -308,6 +315,9 @@ impl<'a> Grounder<'a> {
         };
         parts.into_iter().try_fold(Number::constant(0), add).ok_or(Unsupported)
     }
+    fn count(&mut self, wires: &[Wire]) -> Grounded<Number> {
+        self.sum(wires.iter().copied().map(Number::of_truth).collect())
+    }
     /// A conjunction, up to the first part that is false.
     fn all<T>(
         &mut self,
@@ -334,11 +344,8 @@ impl<'a> Grounder<'a> {
         if self.messages.is_empty() {
             return self.for_all(variables, body, value);
         }
-        let quantifier = self
-            .quantifiers
-            .get(&term)
-            .cloned()
-            .unwrap_or_else(|| self.quantifier(variables, body).into());
+        let known = self.quantifiers.get(&term).cloned();
+        let quantifier = known.unwrap_or_else(|| self.quantifier(variables, body).into());
         self.quantifiers.insert(term, quantifier.clone());
 
         let bound =
@@ -400,17 +407,20 @@ impl<'a> Grounder<'a> {
     }
     fn members(&mut self, set: Term) -> Grounded<Vec<Wire>> {
         match (self.open.terms.node(set), self.open.terms.sort(set).element()) {
-            (&TermNode::Comprehension(variable, body), _) => self
-                .range(variable)?
-                .map(|value| self.binding(variable, value, |this| this.truth(body)))
-                .collect(),
-            (TermNode::App(fun, _), Some(sort)) => self
-                .dimensions
-                .of_result(*fun, sort, self.size)
-                .map(|value| self.member(Number::constant(value), set))
-                .collect(),
+            (&TermNode::Comprehension(variable, body), _) => {
+                self.instances(variable, self.range(variable)?, body)
+            }
+            (TermNode::App(fun, _), Some(sort)) => {
+                let elements = self.dimensions.of_result(*fun, sort, self.size);
+                elements.map(|value| self.member(Number::constant(value), set)).collect()
+            }
             _ => Err(Unsupported),
         }
+    }
+
+    /// The wire of `body` for each of these values of a variable.
+    fn instances(&mut self, variable: Var, values: Range, body: Term) -> Grounded<Vec<Wire>> {
+        values.map(|value| self.binding(variable, value, |this| this.truth(body))).collect()
     }
 
     fn image_size(&mut self, image: Term) -> Grounded<Number> {
@@ -418,16 +428,13 @@ impl<'a> Grounder<'a> {
             return Err(Unsupported);
         };
         // The variable of an atom has no dimension. A value that no process can have adds no gate.
-        let mut members = vec![];
-        for value in self.size.all_values() {
-            members.push(self.binding(variable, value, |this| this.truth(body))?);
-        }
+        let mut members = self.instances(variable, self.size.all_values(), body)?;
         members.retain(|member| *member != Wire::FALSE);
         if let Some(known) = self.images.get(&members) {
             return Ok(known.clone());
         }
 
-        let mut size = self.sum(members.iter().copied().map(Number::of_truth).collect())?;
+        let mut size = self.count(&members)?;
         if self.opaque != Wire::FALSE {
             let arbitrary = Number::unknown(&mut self.circuit, 1..=self.size.n);
             let is_hidden = self.circuit.and([self.opaque, size.at_least(1)]);
@@ -439,8 +446,7 @@ impl<'a> Grounder<'a> {
 
     fn select(&mut self, cases: Vec<(Wire, Value)>) -> Value {
         if cases.iter().all(|(_, value)| matches!(value, Value::Truth(_))) {
-            let cases: Vec<(Wire, Wire)> =
-                cases.into_iter().map(|(condition, value)| (condition, value.truth())).collect();
+            let cases = Vec::from_iter(cases.iter().map(|(case, value)| (*case, value.truth())));
             return Value::Truth(select(&mut self.circuit, &cases));
         }
         if cases.iter().any(|(_, value)| value.is_unbounded()) {
@@ -451,19 +457,16 @@ impl<'a> Grounder<'a> {
             }
             return Value::Unbounded(result.into());
         }
-        let cases: Vec<(Wire, Number)> =
-            cases.into_iter().map(|(condition, value)| (condition, value.number())).collect();
+        let cases = Vec::from_iter(cases.iter().map(|(case, value)| (*case, value.number())));
         Value::Number(Number::select(&mut self.circuit, &cases))
     }
 
     fn apply(&mut self, fun: Fun, arguments: &[Number]) -> Value {
         let symbols = &self.open.symbols;
         match arguments {
-            [] if self.open.terms.find("n") == Some(fun) => {
-                Value::Number(Number::constant(self.size.n))
-            }
+            [] if self.open.terms.find("n") == Some(fun) => Value::constant(self.size.n),
             [] if let Some((_, least)) = symbols.large.filter(|(large, _)| *large == fun) => {
-                Value::Number(Number::constant(least))
+                Value::constant(least)
             }
 
             [a, b] if symbols.below == Some(fun) => {
@@ -478,11 +481,8 @@ impl<'a> Grounder<'a> {
         }
     }
     fn has_bit(&mut self, element: &Number, bit: u32) -> Wire {
-        let cases: Vec<Wire> = element
-            .values()
-            .filter(|value| value >> bit & 1 == 1)
-            .map(|value| self.circuit.and(element.bounds(value)))
-            .collect();
+        let values = element.values().filter(|value| value >> bit & 1 == 1);
+        let cases = Vec::from_iter(values.map(|value| self.circuit.and(element.bounds(value))));
         self.circuit.or(cases)
     }
     /// Chooses among the entries whose first arguments are `key`.
@@ -495,10 +495,8 @@ impl<'a> Grounder<'a> {
         let mut cases = vec![];
         for value in argument.values() {
             key.push(value);
-            cases.push((
-                self.circuit.and(argument.bounds(value)),
-                self.look_up(fun, arguments, key),
-            ));
+            let has_value = self.circuit.and(argument.bounds(value));
+            cases.push((has_value, self.look_up(fun, arguments, key)));
             key.pop();
         }
         if argument.as_constant().is_some() { cases.swap_remove(0).1 } else { self.select(cases) }
@@ -519,28 +517,19 @@ impl<'a> Grounder<'a> {
         }
         let symbol = self.open.terms.symbol(fun);
         let value = if symbol.result == Sort::Bool || symbol.result.element().is_some() {
-            let keys = symbol
-                .arguments
-                .iter()
-                .enumerate()
-                .map(|(k, sort)| self.dimensions.of_argument(fun, k, *sort, self.size));
+            let keys = self.argument_ranges(fun);
             let elements =
                 symbol.result.element().map(|sort| self.dimensions.of_result(fun, sort, self.size));
             let is_in_range = self.messages.contains_key(&fun)
                 || keys.chain(elements).zip(key).all(|(range, value)| range.contains(value));
             // Collections have no key outside of the ranges.
-            Value::Truth(if is_in_range || symbol.role == Role::Aggregate {
-                self.circuit.input()
-            } else {
-                Wire::FALSE
-            })
+            let is_free = is_in_range || symbol.role == Role::Aggregate;
+            Value::Truth(if is_free { self.circuit.input() } else { Wire::FALSE })
         } else if self.dimensions.is_unbounded(fun) {
             Value::Unbounded(Linear::unknown(&mut self.circuit).into())
         } else {
-            Value::Number(Number::unknown(
-                &mut self.circuit,
-                self.dimensions.of_result(fun, symbol.result, self.size),
-            ))
+            let range = self.dimensions.of_result(fun, symbol.result, self.size);
+            Value::Number(Number::unknown(&mut self.circuit, range))
         };
         self.tables.entry(fun).or_default().insert(key.to_vec(), value.clone());
         value

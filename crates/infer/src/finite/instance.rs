@@ -95,6 +95,12 @@ pub(crate) enum Outcome {
     Unknown,
 }
 
+impl Outcome {
+    pub fn follows(&self) -> bool {
+        matches!(self, Outcome::Follows(_))
+    }
+}
+
 /// Values of i, j and m, and of k or a message.
 struct Point {
     processes: [i64; 3],
@@ -176,13 +182,10 @@ impl<'a> Instance<'a> {
     }
 
     fn blank_points(&self) -> Result<Vec<Point>, Unsupported> {
-        let mut elements = vec![];
-        match self.open.key {
-            Some(key) => {
-                elements.extend(self.grounder.range(key)?.map(|value| (None, vec![(key, value)])))
-            }
-            None => elements.push((None, vec![])),
-        }
+        let mut elements = match self.open.key {
+            Some(key) => self.grounder.range(key)?.map(|it| (None, vec![(key, it)])).collect(),
+            None => vec![(None, vec![])],
+        };
         for (round, MessageVariable { history, parts, .. }) in &self.layout.variables {
             for message in self.grounder.messages_of(*history, 0).ok_or(Unsupported)? {
                 elements.push((Some(*round), parts.iter().copied().zip(message).collect()));
@@ -195,13 +198,8 @@ impl<'a> Instance<'a> {
         let mut points = vec![];
         for processes in pairs.flat_map(|[i, j]| (0..thirds).map(move |m| [i, j, m])) {
             for (message, element) in elements.iter().cloned() {
-                points.push(Point {
-                    processes,
-                    message,
-                    element,
-                    correct: Wire::TRUE,
-                    atoms: Default::default(),
-                });
+                let atoms = Default::default();
+                points.push(Point { processes, message, element, correct: Wire::TRUE, atoms });
             }
         }
         if points.len() * self.open.atoms.len() > MAX_WIRES { Err(Unsupported) } else { Ok(points) }
@@ -250,11 +248,8 @@ impl<'a> Instance<'a> {
         side: Side,
         question: Question<'_>,
     ) -> Outcome {
-        let Ok((given, failures)) =
-            self.hypotheses(stage).and_then(|given| self.failures(given, question))
-        else {
-            return Outcome::Unknown;
-        };
+        let Ok(mut given) = self.hypotheses(stage) else { return Outcome::Unknown };
+        let Ok(failures) = self.failures(&mut given, question) else { return Outcome::Unknown };
         let clauses: Vec<Wire> = assumed.iter().map(|clause| self.clause(clause, side)).collect();
         let (mut needed, mut is_decided) = (BTreeSet::new(), true);
         for failure in failures {
@@ -330,10 +325,8 @@ impl<'a> Instance<'a> {
         if let Some(smt) = &mut self.smt {
             return smt.solve(&self.grounder.circuit, assumptions).unwrap_or(Answer::GivenUp);
         }
-        self.solvers
-            .entry(stage)
-            .or_insert_with(Sat::new)
-            .solve(&self.grounder.circuit, assumptions)
+        let solver = self.solvers.entry(stage).or_insert_with(Sat::new);
+        solver.solve(&self.grounder.circuit, assumptions)
     }
 
     pub(super) fn hypotheses(&mut self, stage: Stage) -> Result<Vec<Wire>, Unsupported> {
@@ -350,26 +343,24 @@ impl<'a> Instance<'a> {
         formulas.iter().map(|formula| self.grounder.truth(*formula)).chain(mode).collect()
     }
 
-    /// The hypotheses of a question, and the ways in which it can fail.
+    /// The ways in which a question can fail. Adds its own hypotheses to the `given` ones.
     fn failures(
         &mut self,
-        mut given: Vec<Wire>,
+        given: &mut Vec<Wire>,
         question: Question<'_>,
-    ) -> Result<(Vec<Wire>, Vec<Vec<Wire>>), Unsupported> {
-        let failures = match question {
+    ) -> Result<Vec<Vec<Wire>>, Unsupported> {
+        match question {
             Question::Formula(hypotheses, goal) => {
                 for hypothesis in hypotheses {
                     given.push(self.grounder.truth(*hypothesis)?);
                 }
-                vec![vec![!self.grounder.truth(goal)?]]
+                Ok(vec![vec![!self.grounder.truth(goal)?]])
             }
             Question::Clause(literals, side) => {
                 let message = self.layout.message(literals);
-                let representatives = self
-                    .points
-                    .iter()
-                    .filter(|point| point.message == message)
-                    .filter(|point| matches!(point.processes, [0, 0, ..=1] | [0, 1, ..=2]));
+                let representatives = self.points.iter().filter(|it| {
+                    it.message == message && matches!(it.processes, [0, 0, ..=1] | [0, 1, ..=2])
+                });
                 let mut failures: Vec<Vec<Wire>> =
                     representatives.map(|point| point.failure(literals, side).collect()).collect();
                 failures.sort_unstable();
@@ -380,10 +371,9 @@ impl<'a> Instance<'a> {
                     let each = Vec::from_iter(failures.into_iter().map(|wires| circuit.and(wires)));
                     failures = vec![vec![circuit.or(each)]];
                 }
-                failures
+                Ok(failures)
             }
-        };
-        Ok((given, failures))
+        }
     }
 
     fn clause(&mut self, literals: &[Literal], side: Side) -> Wire {
@@ -401,9 +391,7 @@ impl<'a> Instance<'a> {
 impl Point {
     /// The wires that are all true if the clause fails here.
     fn failure(&self, literals: &[Literal], side: Side) -> impl Iterator<Item = Wire> {
-        literals
-            .iter()
-            .map(move |literal| self.atoms[side as usize][literal.atom].with(!literal.positive))
-            .chain([self.correct])
+        let atoms = &self.atoms[side as usize];
+        literals.iter().map(|it| atoms[it.atom].with(!it.positive)).chain([self.correct])
     }
 }

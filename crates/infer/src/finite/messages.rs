@@ -5,21 +5,19 @@
 //!
 //! Example: `enum Call { Get, Put(bool) }` has `[0, 0]`, `[1, 0]` and `[1, 1]`.
 
+use super::ranges::Range;
 use heardof_core::Sort;
-use std::ops::RangeInclusive;
 
 /// The most messages of one round.
 const MAX_MESSAGES: usize = 2000;
 
+/// Each message is a list of numbers.
+type Messages = Vec<Vec<i64>>;
+
 /// All messages of a sort, in ascending order. `ranges` has the values of each part. `None` if they
 /// are too many, or have collections.
-pub(super) fn messages(
-    sort: &Sort,
-    ranges: &mut dyn Iterator<Item = RangeInclusive<i64>>,
-) -> Option<Vec<Vec<i64>>> {
-    let from = |least: i64, range: RangeInclusive<i64>| {
-        range.filter(|it| *it >= least).map(|it| vec![it]).collect()
-    };
+pub(super) fn messages(sort: &Sort, ranges: &mut dyn Iterator<Item = Range>) -> Option<Messages> {
+    let from = |least, range: Range| range.filter(|it| *it >= least).map(|it| vec![it]).collect();
     match sort {
         Sort::Unit => product(&[], ranges),
         Sort::Bool => choice(&[vec![], vec![]], ranges),
@@ -42,25 +40,17 @@ fn sorts<'a>(fields: &'a [(&str, Sort)]) -> Vec<&'a Sort> {
     fields.iter().map(|(_, sort)| sort).collect()
 }
 
-fn product(
-    parts: &[&Sort],
-    ranges: &mut dyn Iterator<Item = RangeInclusive<i64>>,
-) -> Option<Vec<Vec<i64>>> {
+fn product(parts: &[&Sort], ranges: &mut dyn Iterator<Item = Range>) -> Option<Messages> {
     let mut all = vec![vec![]];
     for part in parts {
         let ends = messages(part, ranges).filter(|ends| all.len() * ends.len() <= MAX_MESSAGES)?;
-        all = all
-            .iter()
-            .flat_map(|start| ends.iter().map(|end| [&start[..], end].concat()))
-            .collect();
+        let longer = all.iter().flat_map(|start| ends.iter().map(|end| [&start[..], end].concat()));
+        all = longer.collect();
     }
     Some(all)
 }
 
-fn choice(
-    variants: &[Vec<&Sort>],
-    ranges: &mut dyn Iterator<Item = RangeInclusive<i64>>,
-) -> Option<Vec<Vec<i64>>> {
+fn choice(variants: &[Vec<&Sort>], ranges: &mut dyn Iterator<Item = Range>) -> Option<Messages> {
     ranges.next()?;
 
     let mut all = vec![];

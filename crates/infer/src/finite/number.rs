@@ -65,11 +65,8 @@ impl Number {
     }
 
     pub fn at_most(&self, circuit: &mut Circuit, other: &Number) -> Wire {
-        let steps: Vec<Wire> = self
-            .0
-            .iter()
-            .map(|&(value, wire)| circuit.or([!wire, other.at_least(value)]))
-            .collect();
+        let step = |&(value, wire): &(i64, Wire)| circuit.or([!wire, other.at_least(value)]);
+        let steps = Vec::from_iter(self.0.iter().map(step));
         circuit.and(steps)
     }
     pub fn equals(&self, circuit: &mut Circuit, other: &Number) -> Wire {
@@ -81,9 +78,8 @@ impl Number {
         let mut ways: BTreeMap<i64, Vec<Wire>> = BTreeMap::new();
         for &(a, at_least_a) in self.0.iter() {
             for &(b, at_least_b) in other.0.iter() {
-                ways.entry(a.saturating_add(b))
-                    .or_default()
-                    .push(circuit.and([at_least_a, at_least_b]));
+                let both = circuit.and([at_least_a, at_least_b]);
+                ways.entry(a.saturating_add(b)).or_default().push(both);
             }
         }
         // The sum is at least v if some pair adds up to v, or to the next larger value.
@@ -110,14 +106,11 @@ impl Number {
     pub fn select(circuit: &mut Circuit, cases: &[(Wire, Number)]) -> Number {
         let values: BTreeSet<i64> =
             cases.iter().flat_map(|(_, number)| number.values()).lean_collect();
-        let mut step = |value: i64| {
-            let wires: Vec<(Wire, Wire)> = cases
-                .iter()
-                .map(|(condition, number)| (*condition, number.at_least(value)))
-                .collect();
-            (value, select(circuit, &wires))
+        let step = |value: i64| {
+            let wires = cases.iter().map(|(case, number)| (*case, number.at_least(value)));
+            (value, select(circuit, &Vec::from_iter(wires)))
         };
-        Number::from_steps(values.into_iter().map(&mut step).collect::<Vec<_>>())
+        Number::from_steps(Vec::from_iter(values.into_iter().map(step)))
     }
 }
 

@@ -11,13 +11,15 @@ use heardof_prove::lower::open::Open;
 use heardof_prove::origin::Origin;
 use heardof_prove::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::RangeInclusive;
 
 /// The largest number of a dimension that is neither a count nor a key, unless the algorithm names
 /// a larger one.
 const LARGEST: i64 = 3;
 /// Larger numerals are mostly the limits of types, and widen no range.
 const MAX_NUMERAL: i64 = 12;
+
+/// The values that a number takes in a small system.
+pub(super) type Range = std::ops::RangeInclusive<i64>;
 
 /// The bounds of a small system.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -31,7 +33,7 @@ pub(crate) struct Size {
 
 impl Size {
     /// A range that includes those of all dimensions but the round.
-    pub(super) fn all_values(self) -> RangeInclusive<i64> {
+    pub(super) fn all_values(self) -> Range {
         -1..=MAX_NUMERAL.max(self.n) + 1
     }
     /// The lattice is that of the subsets of so many elements.
@@ -62,7 +64,7 @@ impl Dimension {
     }
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Dimensions {
     classes: Classes,
     /// The variables that the algorithm's own formulas bind.
@@ -91,20 +93,14 @@ pub(crate) struct Dimensions {
 
 impl Dimensions {
     pub fn of(open: &Open) -> Dimensions {
-        let conditions = open.goals.iter().map(|goal| &goal.condition);
-        let of_goals = conditions.flat_map(|c| {
-            c.hypotheses
-                .iter()
-                .filter(|h| h.origin() != Origin::Sort("round"))
-                .map(|h| h.formula)
-                .chain([c.goal])
-        });
-        let of_rounds = open.rounds.iter().flat_map(|round| &round.through);
-        let formulas: Vec<Term> = of_goals
-            .chain(of_rounds.chain(&open.initial).copied())
-            .collect::<BTreeSet<_>>()
-            .into_iter()
-            .collect();
+        let mut formulas = BTreeSet::from_iter(open.initial.iter().copied());
+        formulas.extend(open.rounds.iter().flat_map(|round| &round.through));
+        for condition in open.goals.iter().map(|goal| &goal.condition) {
+            let given = condition.hypotheses.iter().filter(|h| h.origin() != Origin::Sort("round"));
+            formulas.extend(given.map(|h| h.formula).chain([condition.goal]));
+        }
+        let formulas = Vec::from_iter(formulas);
+
         let (terms, classes) = (&open.terms, Classes::new(&open.terms, [&formulas[..]]));
         let has_keys = terms.occurring(&formulas).into_iter().any(|fun| {
             let arguments = terms.symbol(fun).arguments.iter().enumerate();
@@ -112,26 +108,10 @@ impl Dimensions {
                 .filter(|(_, sort)| sort.is_number())
                 .any(|(position, _)| classes.is_key(Place::Argument(fun, position)))
         });
-        let round = open
-            .symbols
-            .round
-            .filter(|_| open.symbols.phase.is_some())
-            .map(|round| (round, open.rounds.len() as i64));
-        let (variables, numerals, ordered, calculated, negative) = Default::default();
-        let mut dimensions = Dimensions {
-            classes,
-            variables,
-            numerals,
-            ordered,
-            calculated,
-            negative,
-            constants: BTreeMap::new(),
-            summed: BTreeSet::new(),
-            shifted: BTreeSet::new(),
-            is_wide: false,
-            has_keys,
-            round,
-        };
+        let round = open.symbols.round.filter(|_| open.symbols.phase.is_some());
+        let round = round.map(|round| (round, open.rounds.len() as i64));
+
+        let mut dimensions = Dimensions { classes, has_keys, round, ..Dimensions::default() };
         subterms(terms, &formulas).into_iter().for_each(|term| dimensions.note(terms, term));
         dimensions
     }
@@ -140,25 +120,19 @@ impl Dimensions {
         match *terms.node(term) {
             TermNode::Var(variable) => _ = self.variables.insert(variable),
             TermNode::Add(ref parts) => {
-                let mut classes =
-                    parts.iter().filter_map(|part| self.classes.of_term(terms, *part));
+                let mut classes = parts.iter().filter_map(|it| self.classes.of_term(terms, *it));
                 self.summed.extend(classes.nth(1));
-                if parts
-                    .iter()
-                    .flat_map(|it| numerals(terms, *it))
-                    .any(|it| (2..=MAX_NUMERAL).contains(&it))
-                {
+
+                let mut constants = parts.iter().flat_map(|it| numerals(terms, *it));
+                if constants.any(|it| (2..=MAX_NUMERAL).contains(&it)) {
                     self.shifted.extend(self.classes.of_term(terms, term));
                 }
             }
             TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b)
                 if terms.sort(a).is_number() =>
             {
-                let Some(class) =
-                    [a, b].into_iter().find_map(|side| self.classes.of_term(terms, side))
-                else {
-                    return;
-                };
+                let class = [a, b].into_iter().find_map(|side| self.classes.of_term(terms, side));
+                let Some(class) = class else { return };
                 if is_sum(terms, a) || is_sum(terms, b) {
                     self.calculated.insert(class);
                 }
@@ -206,9 +180,8 @@ impl Dimensions {
 
     /// Whether it computes a deadline or the end of a window. The second one needs a wide range.
     pub fn has_offsets(&self) -> bool {
-        self.shifted
-            .iter()
-            .any(|class| *class != self.classes.of(Place::Count) && !self.is_large(*class))
+        let counts = self.classes.of(Place::Count);
+        self.shifted.iter().any(|class| *class != counts && !self.is_large(*class))
     }
 
     pub fn has_large_constants(&self) -> bool {
@@ -278,8 +251,7 @@ impl Dimensions {
             TermNode::Eq(a, b) | TermNode::Le(a, b) | TermNode::Lt(a, b)
                 if terms.sort(a).is_number() =>
             {
-                let mut classes = BTreeSet::new();
-                [a, b].into_iter().for_each(|side| self.collect(terms, side, &mut classes));
+                let classes = self.of_parts(terms, &[a, b]);
                 let is_value = terms.sort(a) == Sort::Value;
                 let orders = is_value && !matches!(terms.node(term), TermNode::Eq(..));
                 let has_value = [a, b].iter().any(|side| terms.sort(*side) == Sort::Value);
@@ -300,9 +272,7 @@ impl Dimensions {
                     && (!(has_value && has_numeral && is_generic) || classes.iter().all(is_number))
             }
             _ => self.lookups(terms, term).into_iter().all(|(dimension, key)| {
-                let mut classes = BTreeSet::new();
-                self.collect(terms, key, &mut classes);
-                classes.iter().all(|class| *class == dimension)
+                self.of_parts(terms, &[key]).iter().all(|class| *class == dimension)
             }),
         })
     }
@@ -335,42 +305,29 @@ impl Dimensions {
         found
     }
 
-    /// Adds the dimensions of the parts of a number.
-    fn collect(&self, terms: &Terms, number: Term, classes: &mut BTreeSet<Place>) {
-        match terms.node(number) {
+    /// The dimensions of the parts of these numbers.
+    fn of_parts(&self, terms: &Terms, numbers: &[Term]) -> BTreeSet<Place> {
+        let of_number = |number: &Term| match *terms.node(*number) {
             TermNode::App(..) | TermNode::Card(_) => {
-                classes.extend(self.classes.of_term(terms, number))
+                BTreeSet::from_iter(self.classes.of_term(terms, *number))
             }
-            TermNode::Ite(_, a, b) => {
-                [a, b].into_iter().for_each(|case| self.collect(terms, *case, classes))
-            }
-            _ => terms
-                .children(number)
-                .into_iter()
-                .for_each(|part| self.collect(terms, part, classes)),
-        }
+            TermNode::Ite(_, a, b) => self.of_parts(terms, &[a, b]),
+            _ => self.of_parts(terms, &terms.children(*number)),
+        };
+        numbers.iter().flat_map(of_number).collect()
     }
 
     /// The values of a function, or the elements of its sets.
-    pub(super) fn of_result(&self, fun: Fun, sort: Sort, size: Size) -> RangeInclusive<i64> {
+    pub(super) fn of_result(&self, fun: Fun, sort: Sort, size: Size) -> Range {
         let range = self.at(Place::Result(fun), sort, size);
         match self.round {
             Some((round, rounds)) if round == fun => 0..=(*range.end()).max(rounds * (LARGEST + 1)),
             _ => range,
         }
     }
-    pub(super) fn of_argument(
-        &self,
-        fun: Fun,
-        position: usize,
-        sort: Sort,
-        size: Size,
-    ) -> RangeInclusive<i64> {
-        self.at(Place::Argument(fun, position), sort, size)
-    }
     /// A quantifier over keys sees one key more than a collection can have. So a step that would
     /// add this key is impossible, instead of one that loses it.
-    pub(super) fn of_variable(&self, variable: Var, sort: Sort, size: Size) -> RangeInclusive<i64> {
+    pub(super) fn of_variable(&self, variable: Var, sort: Sort, size: Size) -> Range {
         let place = Place::Variable(0, variable);
         let is_of_atom = !self.variables.contains(&variable);
         let mut range = self.at(place, sort, size);
@@ -387,9 +344,8 @@ impl Dimensions {
             let named = of_keys.map(|(class, numeral)| self.beyond(*class, *numeral, size));
             range = 0..=named.chain(counts).fold(longest, i64::max);
         }
-        *range.start()
-            ..=*range.end()
-                + i64::from(!is_of_atom && self.classes.is_key(place) && sort.is_number())
+        let is_over_keys = !is_of_atom && self.classes.is_key(place) && sort.is_number();
+        *range.start()..=*range.end() + i64::from(is_over_keys)
     }
 
     /// The end of a range with this numeral. A timer is still above it after one tick.
@@ -400,7 +356,7 @@ impl Dimensions {
         numeral + 1 + i64::from(self.is_wide && numeral > 1)
     }
 
-    fn at(&self, place: Place, sort: Sort, size: Size) -> RangeInclusive<i64> {
+    pub(super) fn at(&self, place: Place, sort: Sort, size: Size) -> Range {
         let class = self.classes.of(place);
         let is_count = class == self.classes.of(Place::Count);
         let largest = match sort {
@@ -414,11 +370,10 @@ impl Dimensions {
             Sort::Value if size.n > 4 => LARGEST - 1,
             _ => LARGEST,
         };
+        let named = self.numerals.get(&class).map_or(0, |it| self.beyond(class, *it, size));
+
         // -1 stands for `None` in an option of a count, a phase or a numeral.
-        -i64::from(sort != Sort::Value || self.negative.contains(&class))
-            ..=largest.max(
-                self.numerals.get(&class).map_or(0, |numeral| self.beyond(class, *numeral, size)),
-            )
+        -i64::from(sort != Sort::Value || self.negative.contains(&class))..=largest.max(named)
     }
 }
 

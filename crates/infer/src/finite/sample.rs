@@ -16,15 +16,12 @@ const DELIVERY: [u64; 6] = [16, 16, 14, 12, 10, 7];
 const CAREFUL_RETRIES: usize = 16;
 
 /// Takes random steps. The same seed gives the same runs.
+#[derive(Default)]
 pub(crate) struct Walker {
     state: u64,
 }
 
 impl Walker {
-    pub fn new() -> Walker {
-        Walker { state: 0 }
-    }
-
     /// SplitMix64.
     fn below(&mut self, bound: u64) -> u64 {
         self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
@@ -86,36 +83,25 @@ fn is_choice(instance: &Instance<'_>, fun: Fun) -> bool {
 fn state(instance: &mut Instance<'_>, round: usize, is_first: bool) -> Vec<Wire> {
     let (open, symbols) = (instance.open, &instance.open.symbols);
     let mut moves = vec![];
-    let tables: Vec<(Fun, Vec<Vec<i64>>)> = instance
-        .grounder
-        .tables
-        .iter()
-        .map(|(fun, table)| (*fun, table.keys().cloned().collect()))
-        .collect();
-    for (fun, keys) in tables {
-        if !matches!(open.terms.symbol(fun).role, Role::State | Role::Given)
-            || is_choice(instance, fun)
-        {
-            continue;
-        }
+    let is_kept = |fun: Fun| {
+        matches!(open.terms.symbol(fun).role, Role::State | Role::Given)
+            && !is_choice(instance, fun)
+    };
+    let kept = instance.grounder.tables.iter().filter(|(fun, _)| is_kept(**fun));
+    let tables = kept.map(|(fun, table)| (*fun, Vec::from_iter(table.keys().cloned())));
+    for (fun, keys) in Vec::from_iter(tables) {
         let source = symbols.successors.get(&fun).copied().filter(|_| !is_first).unwrap_or(fun);
         let advances =
             !is_first && (symbols.round == Some(fun) || symbols.phase == Some(fun) && round == 0);
         for key in keys {
-            moves.push((
-                instance.grounder.entry(source, &key).number(),
-                i64::from(advances),
-                instance.grounder.entry(fun, &key).number(),
-            ));
+            let [from, to] = [source, fun].map(|it| instance.grounder.entry(it, &key).number());
+            moves.push((from, i64::from(advances), to));
         }
     }
     let end = moves.iter().map(|(from, ..)| from.end()).max().unwrap_or(0);
     let nodes = instance.evaluate(end);
-    moves
-        .iter()
-        .flat_map(|(from, increment, to)| to.bounds(from.value(nodes) + increment))
-        .filter(|wire| *wire != Wire::TRUE)
-        .collect()
+    let wires = moves.iter().flat_map(|(from, step, to)| to.bounds(from.value(nodes) + step));
+    wires.filter(|wire| *wire != Wire::TRUE).collect()
 }
 
 /// Finds an assignment with the `fixed` wires, and with most of the wishes.
@@ -133,13 +119,8 @@ fn satisfy(
             Answer::GivenUp => break,
             Answer::Unsatisfiable(core) => core,
         };
-        let Some(last) = core
-            .last()
-            .and_then(|position| position.checked_sub(fixed.len()))
-            .map(|position| position / 2)
-        else {
-            break;
-        };
+        let position = core.last().and_then(|position| position.checked_sub(fixed.len()));
+        let Some(last) = position.map(|position| position / 2) else { break };
         wishes.remove(last);
         if retry >= CAREFUL_RETRIES {
             wishes.truncate(last + (wishes.len() - last) / 2);

@@ -40,10 +40,8 @@ pub(super) struct Sat {
 
 impl Sat {
     pub fn new() -> Sat {
-        let mut solver = Solver::new(
-            SolverOpts { min_learnts_lim: 4000, ..SolverOpts::default() },
-            Conflicts::default(),
-        );
+        let options = SolverOpts { min_learnts_lim: 4000, ..SolverOpts::default() };
+        let mut solver = Solver::new(options, Conflicts::default());
         let never = solver.new_var_default();
         solver.add_clause_reuse(&mut vec![Lit::new(never, false)]);
         Sat { solver, variables: vec![Some(never)] }
@@ -62,11 +60,8 @@ impl Sat {
         if answer == lbool::TRUE {
             Answer::Satisfiable
         } else if answer == lbool::FALSE {
-            Answer::Unsatisfiable(
-                (0..literals.len())
-                    .filter(|k| self.solver.unsat_core_contains_lit(!literals[*k]))
-                    .collect(),
-            )
+            let is_needed = |k: &usize| self.solver.unsat_core_contains_lit(!literals[*k]);
+            Answer::Unsatisfiable((0..literals.len()).filter(is_needed).collect())
         } else {
             Answer::GivenUp
         }
@@ -75,18 +70,13 @@ impl Sat {
     /// The value of an input in the last satisfying assignment. One that no question depends on is
     /// false.
     pub fn input(&self, node: usize) -> bool {
-        self.variables
-            .get(node)
-            .copied()
-            .flatten()
-            .is_some_and(|variable| self.solver.value_var(variable) == lbool::TRUE)
+        let Some(Some(variable)) = self.variables.get(node) else { return false };
+        self.solver.value_var(*variable) == lbool::TRUE
     }
 
     fn literal(&self, wire: Wire) -> Lit {
-        Lit::new(
-            self.variables[wire.node()].expect("operands are encoded before their gate"),
-            !wire.is_negated(),
-        )
+        let variable = self.variables[wire.node()].expect("operands are encoded before their gate");
+        Lit::new(variable, !wire.is_negated())
     }
 
     /// Tseitin's encoding of the gates below a wire.
@@ -95,12 +85,8 @@ impl Sat {
         while let Some(&node) = pending.last() {
             let (operands, depth) = (circuit.operands(node), pending.len());
             if self.variables[node].is_none() {
-                let lacking = operands
-                    .into_iter()
-                    .flatten()
-                    .map(|wire| wire.node())
-                    .filter(|node| self.variables[*node].is_none());
-                pending.extend(lacking);
+                let below = operands.into_iter().flatten().map(|wire| wire.node());
+                pending.extend(below.filter(|node| self.variables[*node].is_none()));
                 if pending.len() > depth {
                     continue;
                 }

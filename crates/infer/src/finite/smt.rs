@@ -48,32 +48,22 @@ impl Smt {
             self.solver.send(&format!("(assert (=> {name} {}))", literal(*wire)));
         }
 
-        Some(
-            match self
-                .solver
-                .check_assuming(&Vec::from_iter(names.iter().map(String::as_str)))
-                .ok()?
-            {
-                solver::Answer::Sat => {
-                    let names = Vec::from_iter(self.inputs.keys().map(|node| format!("n{node}")));
-                    let values = self
-                        .solver
-                        .values(&Vec::from_iter(names.iter().map(String::as_str)))
-                        .ok()?;
-                    for (input, value) in self.inputs.values_mut().zip(values) {
-                        *input = value.integer().or(value.truth().map(i64::from))?;
-                    }
-                    Answer::Satisfiable
+        match self.solver.check_assuming(&borrowed(&names)).ok()? {
+            solver::Answer::Sat => {
+                let names = Vec::from_iter(self.inputs.keys().map(|node| format!("n{node}")));
+                let values = self.solver.values(&borrowed(&names)).ok()?;
+                for (input, value) in self.inputs.values_mut().zip(values) {
+                    *input = value.integer().or(value.truth().map(i64::from))?;
                 }
-                solver::Answer::Unsat => {
-                    let core = self.solver.core().ok()?;
-                    Answer::Unsatisfiable(
-                        (0..names.len()).filter(|k| core.contains(&names[*k])).collect(),
-                    )
-                }
-                solver::Answer::Unknown(_) => Answer::GivenUp,
-            },
-        )
+                Some(Answer::Satisfiable)
+            }
+            solver::Answer::Unsat => {
+                let core = self.solver.core().ok()?;
+                let positions = (0..names.len()).filter(|k| core.contains(&names[*k]));
+                Some(Answer::Unsatisfiable(positions.collect()))
+            }
+            solver::Answer::Unknown(_) => Some(Answer::GivenUp),
+        }
     }
 
     /// The value of an input in the last model, given those of the earlier nodes.
@@ -83,11 +73,9 @@ impl Smt {
 
     fn value(&self, circuit: &Circuit, node: usize, nodes: &[bool]) -> i64 {
         let sum = |sum: &Linear| {
-            let parts = sum
-                .factors
-                .iter()
-                .map(|(own, k)| self.value(circuit, *own, nodes).saturating_mul(*k));
-            parts.fold(sum.constant, i64::saturating_add)
+            let part =
+                |(own, k): (&usize, &i64)| self.value(circuit, *own, nodes).saturating_mul(*k);
+            sum.factors.iter().map(part).fold(sum.constant, i64::saturating_add)
         };
         match circuit.meaning(node) {
             None | Some(Meaning::Unknown) => self.inputs.get(&node).copied().unwrap_or(0),
@@ -132,6 +120,10 @@ impl Smt {
         }
         self.solver.send(&definitions);
     }
+}
+
+fn borrowed(names: &[String]) -> Vec<&str> {
+    names.iter().map(String::as_str).collect()
 }
 
 fn literal(wire: Wire) -> String {

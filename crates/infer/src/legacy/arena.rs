@@ -33,6 +33,13 @@ pub struct Stage {
     demands: BTreeMap<String, Vec<Term>>,
 }
 
+impl Stage {
+    #[inline]
+    fn goals_of(&self, items: &BTreeSet<Item>) -> Vec<Term> {
+        items.iter().filter_map(|item| self.goals.get(item)).flatten().copied().collect()
+    }
+}
+
 /// All conditions.
 pub struct Arena {
     terms: Terms,
@@ -60,30 +67,18 @@ impl Arena {
     /// When there is no solver.
     #[inline]
     pub fn new(a: &Algorithm, solver: &Choice, seed: u32) -> Result<Arena, SolverError> {
-        Arena::of(a, heardof_prove::lower::lower(a), solver, seed)
-    }
-
-    /// The same, given the conditions.
-    #[inline]
-    pub(crate) fn of(
-        a: &Algorithm,
-        Problem { terms, conditions, .. }: Problem,
-        solver: &Choice,
-        seed: u32,
-    ) -> Result<Arena, SolverError> {
+        let Problem { terms, conditions, .. } = heardof_prove::lower::lower(a);
         let launch = (solver.clone(), Options { seed, limit: SEARCH, ..Options::default() });
         let solver = Solver::start(&launch.0, &launch.1)?;
+        let rounds = vec![Default::default(); a.rounds.len()];
         let (here, first) = Default::default();
-        let mut arena = Arena {
-            terms,
-            here,
-            first,
-            rounds: vec![Default::default(); a.rounds.len()],
-            solver,
-            launch,
-        };
+        let mut arena = Arena { terms, here, first, rounds, solver, launch };
         conditions.into_iter().for_each(|c| arena.take(a, c));
-        arena.only_known();
+
+        // An item without a formula is true, or says what another says: nothing is lost with it.
+        for stage in arena.rounds.iter_mut().flatten().chain([&mut arena.first]) {
+            stage.goals.retain(|item, _| arena.here.contains_key(item));
+        }
         Ok(arena)
     }
 
@@ -119,14 +114,6 @@ impl Arena {
         }
     }
 
-    /// An item without a formula is true, or says what another says: nothing is lost with it.
-    #[inline]
-    fn only_known(&mut self) {
-        let here = &self.here;
-        let stages = self.rounds.iter_mut().flatten().chain([&mut self.first]);
-        stages.for_each(|stage| stage.goals.retain(|item, _| here.contains_key(item)));
-    }
-
     /// The items that have a formula.
     #[inline]
     pub fn items(&self) -> BTreeSet<Item> {
@@ -136,10 +123,9 @@ impl Arena {
     /// Demands these properties no longer.
     #[inline]
     pub fn abandon(&mut self, properties: &[String]) {
-        self.rounds
-            .iter_mut()
-            .flatten()
-            .for_each(|stage| stage.demands.retain(|name, _| !properties.contains(name)));
+        for stage in self.rounds.iter_mut().flatten() {
+            stage.demands.retain(|name, _| !properties.contains(name));
+        }
     }
 
     /// A counterexample with n processes in first states to one of the items.
@@ -149,9 +135,7 @@ impl Arena {
         items: &BTreeSet<Item>,
         n: u32,
     ) -> Result<Option<Counterexample>, SolverError> {
-        let goals: Vec<Term> =
-            items.iter().filter_map(|i| self.first.goals.get(i)).flatten().copied().collect();
-        self.refute(self.first.common.clone(), goals, n)
+        self.refute(self.first.common.clone(), self.first.goals_of(items), n)
     }
 
     /// A counterexample with n processes in round k: all `assumed` items due before it hold, and
@@ -164,14 +148,7 @@ impl Arena {
         wanted: &BTreeSet<Item>,
         n: u32,
     ) -> Result<Option<Counterexample>, SolverError> {
-        let goals: Vec<Term> = wanted
-            .iter()
-            .filter_map(|i| self.rounds[k][1].goals.get(i))
-            .flatten()
-            .copied()
-            .collect();
-        let hypotheses = self.hypotheses(k, 1, assumed);
-        self.refute(hypotheses, goals, n)
+        self.refute(self.hypotheses(k, 1, assumed), self.rounds[k][1].goals_of(wanted), n)
     }
 
     /// A counterexample with n processes to what follows from the `chosen` items due before round
@@ -185,18 +162,12 @@ impl Arena {
         demands: bool,
         n: u32,
     ) -> Result<Option<Counterexample>, SolverError> {
-        let due: Vec<Term> = others
-            .iter()
-            .filter(|(_, round)| *round == k)
-            .filter_map(|item| self.here.get(item))
-            .copied()
-            .collect();
+        let due = self.due(k, others);
         let all = self.terms.and(due.iter().copied());
         let broken = (!due.is_empty()).then(|| self.terms.not(all));
         for stage in 0..2 {
-            let kept = wanted.iter().filter_map(|i| self.rounds[k][stage].goals.get(i)).flatten();
-            let demanded = self.rounds[k][stage].demands.values().flatten().filter(|_| demands);
-            let goals: Vec<Term> = kept.chain(demanded).copied().collect();
+            let mut goals = self.rounds[k][stage].goals_of(wanted);
+            goals.extend(self.rounds[k][stage].demands.values().flatten().filter(|_| demands));
             let mut hypotheses = self.hypotheses(k, stage, chosen);
             hypotheses.extend(broken);
             if let Some(found) = self.refute(hypotheses, goals, n)? {
@@ -208,9 +179,14 @@ impl Arena {
 
     #[inline]
     fn hypotheses(&self, k: usize, stage: usize, assumed: &BTreeSet<Item>) -> Vec<Term> {
-        let due =
-            assumed.iter().filter(|(_, round)| *round == k).filter_map(|item| self.here.get(item));
-        self.rounds[k][stage].common.iter().chain(due).copied().collect()
+        [&self.rounds[k][stage].common[..], &self.due(k, assumed)].concat()
+    }
+
+    /// What these items say before round k.
+    #[inline]
+    fn due(&self, k: usize, items: &BTreeSet<Item>) -> Vec<Term> {
+        let due = items.iter().filter(|(_, round)| *round == k);
+        due.filter_map(|item| self.here.get(item)).copied().collect()
     }
 
     #[inline]

@@ -37,10 +37,8 @@ pub fn or(a: Expr, b: Expr) -> Expr {
 /// All of them, at least one, from left to right.
 #[inline]
 pub fn and(parts: impl IntoIterator<Item = Expr>) -> Expr {
-    parts
-        .into_iter()
-        .reduce(|a, b| op(Op::And, a, b))
-        .expect("a conjunction of templates has a part")
+    let all = parts.into_iter().reduce(|a, b| op(Op::And, a, b));
+    all.expect("a conjunction of templates has a part")
 }
 #[inline]
 pub fn not(e: Expr) -> Expr {
@@ -54,13 +52,10 @@ pub fn implies(a: Expr, b: Expr) -> Expr {
 pub fn some(e: Expr) -> Expr {
     Expr::new(source::option(Some(e)))
 }
-/// `|a, b| body`, where a parameter may have its type written on it.
+/// `|a, b| body`, where the parameters may have a type written on them.
 #[inline]
-pub fn lambda(parameters: &[(&str, Option<&str>)], body: Expr) -> Expr {
-    let params = parameters
-        .iter()
-        .map(|(name, of)| (Pat::Bind(name.to_string()), of.map(str::to_string)))
-        .collect();
+pub fn lambda(names: &[&str], ty: Option<String>, body: Expr) -> Expr {
+    let params = names.iter().map(|name| (Pat::Bind(name.to_string()), ty.clone())).collect();
     Expr::new(ExprNode::Lambda(Lambda { params, body: Box::new(body), sorts: vec![] }))
 }
 /// `s`
@@ -76,10 +71,8 @@ pub fn of_s(op: SystemOp) -> Expr {
 /// `s[i].field`
 #[inline]
 pub fn at(i: Expr, field: &str) -> Expr {
-    Expr::new(ExprNode::Field(
-        Box::new(Expr::new(ExprNode::Index(Box::new(s()), Box::new(i)))),
-        field.into(),
-    ))
+    let state = Expr::new(ExprNode::Index(Box::new(s()), Box::new(i)));
+    Expr::new(ExprNode::Field(Box::new(state), field.into()))
 }
 /// `s.initially(j).field`
 #[inline]
@@ -89,7 +82,7 @@ pub fn first(j: Expr, field: &str) -> Expr {
 /// `s.forall(|i| body)`, `s.exists(|j| body)`, `s.count(|j| body)`
 #[inline]
 pub fn over(quantifier: SystemOp, i: &str, body: Expr) -> Expr {
-    method(quantifier, s(), [lambda(&[(i, None)], body)])
+    method(quantifier, s(), [lambda(&[i], None, body)])
 }
 /// `s.forall(|i| body)`
 #[inline]
@@ -99,7 +92,7 @@ pub fn forall(body: Expr) -> Expr {
 /// `s.forall_pairs(|i, j| body)`
 #[inline]
 pub fn pairs(body: Expr) -> Expr {
-    method(SystemOp::ForallPairs, s(), [lambda(&[("i", None), ("j", None)], body)])
+    method(SystemOp::ForallPairs, s(), [lambda(&["i", "j"], None, body)])
 }
 /// `many * s.count(|j| body) > of * s.n()`
 #[inline]

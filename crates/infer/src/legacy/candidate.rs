@@ -1,10 +1,12 @@
 //! Candidates at boundaries, and algorithms that have them for invariants.
 
 use crate::legacy::build::operation;
+use crate::legacy::surface;
 use crate::legacy::templates::TEMPLATES;
 use crate::legacy::vocabulary::Vocabulary;
+use crate::rust;
 use heardof_core::ir::sorts::{self, SortError};
-use heardof_core::ir::{Algorithm, Boundary, Expr, Function, Speaks, SpecKind, SpecText};
+use heardof_core::ir::{Algorithm, Boundary, Expr, Function, SpecKind, SpecText};
 use heardof_core::typed::Effects;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,11 +47,8 @@ pub fn candidates(bare: &Algorithm, words: &Vocabulary) -> Vec<Candidate> {
 pub fn cost(formula: &Expr) -> usize {
     let mut cost = 0;
     formula.walk(&mut |e| {
-        cost += if operation(e).is_some_and(|op| op.effects().contains(Effects::COUNTS)) {
-            COUNTING
-        } else {
-            1
-        }
+        let counts = operation(e).is_some_and(|op| op.effects().contains(Effects::COUNTS));
+        cost += if counts { COUNTING } else { 1 };
     });
     cost
 }
@@ -117,15 +116,8 @@ pub fn with_items(
 /// A specification function over one state.
 #[inline]
 fn invariant(name: String, boundary: Boundary, formula: Expr) -> SpecText {
-    let function = Function { name: name.clone(), params: vec!["s".into()], body: Ok(formula) };
-    SpecText {
-        name,
-        kind: SpecKind::Invariant(boundary),
-        speaks: Speaks::State,
-        problem: None,
-        doc: String::new(),
-        function,
-    }
+    let function = Function { name, params: vec!["s".into()], body: Ok(formula) };
+    rust::spec_text(SpecKind::Invariant(boundary), function)
 }
 
 /// Items as a person would write them: one function for each formula, with all its boundaries.
@@ -139,12 +131,10 @@ pub fn merged(bare: &Algorithm, candidates: &[Candidate], items: &BTreeSet<Item>
         rounds if rounds.len() == all => Boundary::Always,
         rounds => Boundary::Before(rounds.iter().map(|k| bare.rounds[*k].name.clone()).collect()),
     };
-    rounds
-        .into_iter()
-        .map(|(c, rounds)| {
-            invariant(candidates[c].name.clone(), boundary(&rounds), candidates[c].formula.clone())
-        })
-        .collect()
+    let function = |(c, rounds): (usize, Vec<usize>)| {
+        invariant(candidates[c].name.clone(), boundary(&rounds), candidates[c].formula.clone())
+    };
+    rounds.into_iter().map(function).collect()
 }
 
 /// A specification function as source, with its mark.
@@ -158,10 +148,6 @@ pub fn source(spec: &SpecText) -> String {
         }
         _ => String::new(),
     };
-    let body = spec
-        .function
-        .body
-        .as_ref()
-        .map_or_else(Clone::clone, |formula| crate::legacy::surface::body(formula, 4));
+    let body = spec.function.body.as_ref().map_or_else(Clone::clone, |it| surface::body(it, 4));
     format!("{mark}\npub fn {}(s: &System<Self>) -> bool {{\n{body}\n}}", spec.name)
 }

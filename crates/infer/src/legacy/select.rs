@@ -45,11 +45,7 @@ pub fn select(
     {
         let (k, n) = (open % rounds, (open / rounds) as u32 + 1);
         let wanted = due(&chosen, k, rounds);
-        let fresh = wanted
-            .iter()
-            .filter(|item| known[open].as_ref().is_none_or(|k| !k.contains(item)))
-            .copied()
-            .collect();
+        let fresh = &wanted - known[open].as_ref().unwrap_or(&BTreeSet::new());
         let found =
             arena.refute_chosen(k, (&chosen, &fresh, choice.alive), known[open].is_none(), n)?;
         let broken =
@@ -93,10 +89,8 @@ fn reduce(
         if !go_on(chosen.len()) {
             break;
         }
-        let fewer: BTreeSet<Item> =
-            chosen.iter().copied().filter(|(c, _)| *c != function).collect();
-        let touched: BTreeSet<usize> =
-            chosen.iter().filter(|(c, _)| *c == function).map(|(_, k)| *k).collect();
+        let (own, fewer): (BTreeSet<Item>, _) = chosen.iter().partition(|(c, _)| *c == function);
+        let touched = own.iter().map(|(_, k)| *k).collect();
         if does(arena, choice, &fewer, &touched)? {
             chosen = fewer;
         }

@@ -17,7 +17,8 @@
 mod locked;
 
 use crate::legacy::build::{
-    and, at, eq, first, forall, implies, method, more_than, not, of_s, or, over, pairs, some, var,
+    and, at, eq, first, forall, implies, lambda, method, more_than, not, of_s, op, or, over, pairs,
+    s, some, var,
 };
 use crate::legacy::vocabulary::Vocabulary;
 use heardof_core::ir::{Expr, Op};
@@ -128,10 +129,8 @@ pub(crate) fn marks(words: &Vocabulary) -> Vec<Mark<'_>> {
 #[inline]
 fn couples(words: &Vocabulary) -> Vec<(Mark<'_>, Mark<'_>)> {
     let marks = marks(words);
-    let others = |a: Mark<'_>| {
-        marks.iter().copied().filter(move |b| b.name() != a.name()).collect::<Vec<_>>()
-    };
-    marks.iter().flat_map(|&a| others(a).into_iter().map(move |b| (a, b))).collect()
+    let pairs = marks.iter().flat_map(|&a| marks.iter().map(move |&b| (a, b)));
+    pairs.filter(|(a, b)| a.name() != b.name()).collect()
 }
 
 #[inline]
@@ -147,62 +146,57 @@ fn coordinator() -> Expr {
     of_s(SystemOp::Coordinator)
 }
 
-/// That the option of process `i`, if it holds one, satisfies `test`, which speaks of its value
-/// `w`.
+/// `s[process].option.is(value)`
 #[inline]
-fn option(i: Expr, field: &str, test: Expr) -> Expr {
-    method(OptionOp::IsNoneOr, at(i, field), [crate::legacy::build::lambda(&[("w", None)], test)])
+fn is(process: Expr, option: &str, value: Expr) -> Expr {
+    method(OptionOp::Is, at(process, option), [value])
+}
+
+/// That every process `i` with this mark satisfies `claim`.
+#[inline]
+fn all_with(mark: Mark<'_>, claim: Expr) -> Expr {
+    forall(implies(mark.of(i()), claim))
+}
+
+/// Each option with each field that holds a value.
+#[inline]
+fn options_with_values(words: &Vocabulary) -> impl Iterator<Item = (&String, &String)> {
+    words.options.iter().flat_map(|o| words.values.iter().map(move |x| (o, x)))
 }
 
 #[inline]
 fn nobody(words: &Vocabulary) -> Vec<Filled> {
-    marks(words)
-        .into_iter()
-        .map(|mark| (format!("no_{}", mark.name()), forall(mark.not_of(i()))))
-        .collect()
+    let fill = |mark: Mark<'_>| (format!("no_{}", mark.name()), forall(mark.not_of(i())));
+    marks(words).into_iter().map(fill).collect()
 }
 
 #[inline]
 fn stamped(words: &Vocabulary) -> Vec<Filled> {
-    let compared = |stamp: &String, name: &str, than: Op| {
-        let body =
-            forall(crate::legacy::build::op(than, at(i(), stamp), some(of_s(SystemOp::Phase))));
-        (format!("{stamp}_{name}"), body)
+    let compared = |stamp: &String, (name, than): (&str, Op)| {
+        (format!("{stamp}_{name}"), forall(op(than, at(i(), stamp), some(of_s(SystemOp::Phase)))))
     };
-    words
-        .stamps
-        .iter()
-        .flat_map(|stamp| [compared(stamp, "past", Op::Lt), compared(stamp, "not_ahead", Op::Le)])
-        .collect()
+    let orders = [("past", Op::Lt), ("not_ahead", Op::Le)];
+    words.stamps.iter().flat_map(|stamp| orders.map(|order| compared(stamp, order))).collect()
 }
 
 #[inline]
 fn only(words: &Vocabulary) -> Vec<Filled> {
-    let led = marks(words).into_iter().filter(|_| words.coordinator);
-    led.map(|mark| {
-        (
-            format!("only_coordinator_{}", mark.name()),
-            forall(implies(mark.of(i()), eq(i(), coordinator()))),
-        )
-    })
-    .collect()
+    let fill = |mark: Mark<'_>| {
+        (format!("only_coordinator_{}", mark.name()), all_with(mark, eq(i(), coordinator())))
+    };
+    marks(words).into_iter().filter(|_| words.coordinator).map(fill).collect()
 }
 
 #[inline]
 fn also(words: &Vocabulary) -> Vec<Filled> {
-    let mut out: Vec<Filled> = marks(words)
-        .into_iter()
-        .map(|mark| (format!("all_{}", mark.name()), forall(mark.of(i()))))
-        .collect();
+    let all = |mark: Mark<'_>| (format!("all_{}", mark.name()), forall(mark.of(i())));
+    let mut out = Vec::from_iter(marks(words).into_iter().map(all));
     for (a, b) in couples(words) {
         let (x, y) = (a.name(), b.name());
-        out.push((format!("{x}_is_{y}"), forall(implies(a.of(i()), b.of(i())))));
-        out.push((format!("{x}_is_not_{y}"), forall(implies(a.of(i()), b.not_of(i())))));
+        out.push((format!("{x}_is_{y}"), all_with(a, b.of(i()))));
+        out.push((format!("{x}_is_not_{y}"), all_with(a, b.not_of(i()))));
         if words.coordinator {
-            out.push((
-                format!("{x}_of_coordinators_{y}"),
-                forall(implies(a.of(i()), b.of(coordinator()))),
-            ));
+            out.push((format!("{x}_of_coordinators_{y}"), all_with(a, b.of(coordinator()))));
         }
     }
     out
@@ -211,19 +205,13 @@ fn also(words: &Vocabulary) -> Vec<Filled> {
 #[inline]
 fn own(words: &Vocabulary) -> Vec<Filled> {
     let mut out = vec![];
-    for (option, value) in
-        words.options.iter().flat_map(|o| words.values.iter().map(move |x| (o, x)))
-    {
-        let is = |of: Expr| method(OptionOp::Is, at(of, option), [at(i(), value)]);
-        out.push((
-            format!("{option}_is_own_{value}"),
-            forall(implies(Mark::Holds(option).of(i()), is(i()))),
-        ));
+    for (option, value) in options_with_values(words) {
+        let is_value = |of: Expr| is(of, option, at(i(), value));
+        let name = format!("{option}_is_own_{value}");
+        out.push((name, all_with(Mark::Holds(option), is_value(i()))));
         for mark in marks(words).into_iter().filter(|_| words.coordinator) {
-            out.push((
-                format!("{value}_at_{}_is_coordinators_{option}", mark.name()),
-                forall(implies(mark.of(i()), is(coordinator()))),
-            ));
+            let name = format!("{value}_at_{}_is_coordinators_{option}", mark.name());
+            out.push((name, all_with(mark, is_value(coordinator()))));
         }
     }
     out
@@ -234,15 +222,14 @@ fn quorum(words: &Vocabulary) -> Vec<Filled> {
     let mut out = vec![];
     for &(k, m) in &words.thresholds {
         let size = share((k, m));
-        for (o, x) in words.options.iter().flat_map(|o| words.values.iter().map(move |x| (o, x))) {
-            out.push((
-                format!("{o}_held_by_{size}"),
-                forall(option(i(), o, more_than((k, m), "j", eq(at(j(), x), var("w"))))),
-            ));
+        for (o, x) in options_with_values(words) {
+            let is_held = lambda(&["w"], None, more_than((k, m), "j", eq(at(j(), x), var("w"))));
+            let body = forall(method(OptionOp::IsNoneOr, at(i(), o), [is_held]));
+            out.push((format!("{o}_held_by_{size}"), body));
         }
         for (a, b) in couples(words).into_iter().filter(|(a, _)| !matches!(a, Mark::Stamped(_))) {
             let name = format!("{}_after_{size}_{}", a.name(), b.name());
-            out.push((name, forall(implies(a.of(i()), more_than((k, m), "j", b.of(j()))))));
+            out.push((name, all_with(a, more_than((k, m), "j", b.of(j())))));
         }
     }
     out
@@ -284,13 +271,10 @@ fn inputs(words: &Vocabulary) -> Vec<Filled> {
     let values = words.values.iter().map(|x| {
         (format!("{x}_from_inputs"), forall(some_input(eq(at(i(), x), first(j(), input)))))
     });
-    let is = |o: &String| {
-        implies(
-            Mark::Holds(o).of(i()),
-            some_input(method(OptionOp::Is, at(i(), o), [first(j(), input)])),
-        )
-    };
-    let options = words.options.iter().map(|o| (format!("{o}_from_inputs"), forall(is(o))));
+    let options = words.options.iter().map(|o| {
+        let is_input = some_input(is(i(), o, first(j(), input)));
+        (format!("{o}_from_inputs"), all_with(Mark::Holds(o), is_input))
+    });
     values.chain(options).collect()
 }
 
@@ -298,27 +282,21 @@ fn inputs(words: &Vocabulary) -> Vec<Filled> {
 /// that one.
 #[inline]
 fn unanimous(words: &Vocabulary, input: &str) -> Vec<Filled> {
-    let both = || {
-        and([
-            over(SystemOp::Exists, "i", first(i(), input)),
-            over(SystemOp::Exists, "i", not(first(i(), input))),
-        ])
-    };
+    let exists = |test: Expr| over(SystemOp::Exists, "i", test);
+    let both = || and([exists(first(i(), input)), exists(not(first(i(), input)))]);
     let or_all = |said: Expr| {
         or(both(), some_value(words, forall(and([eq(first(i(), input), var("v")), said]))))
     };
-    let is = |o: &str| method(OptionOp::Is, at(i(), o), [var("v")]);
+    let is_v = |o: &str| is(i(), o, var("v"));
     let mut out: Vec<Filled> = vec![];
     for x in &words.values {
         out.push((format!("unanimous_{x}"), or_all(eq(at(i(), x), var("v")))));
     }
     for o in &words.options {
-        out.push((format!("unanimous_{o}"), or_all(implies(Mark::Holds(o).of(i()), is(o)))));
+        out.push((format!("unanimous_{o}"), or_all(implies(Mark::Holds(o).of(i()), is_v(o)))));
         for d in words.outputs.iter().filter(|d| *d != o) {
-            out.push((
-                format!("unanimous_{o}_before_{d}"),
-                or_all(or(Mark::Holds(d).of(i()), is(o))),
-            ));
+            let name = format!("unanimous_{o}_before_{d}");
+            out.push((name, or_all(or(Mark::Holds(d).of(i()), is_v(o)))));
         }
     }
     out
@@ -337,11 +315,7 @@ pub(crate) fn share(threshold: (u64, u64)) -> String {
 /// `s.exists_value(|v: &V| body)`
 #[inline]
 pub(crate) fn some_value(words: &Vocabulary, body: Expr) -> Expr {
-    method(
-        SystemOp::ExistsValue,
-        crate::legacy::build::s(),
-        [crate::legacy::build::lambda(&[("v", Some(&format!("&{}", words.value)))], body)],
-    )
+    method(SystemOp::ExistsValue, s(), [lambda(&["v"], Some(format!("&{}", words.value)), body)])
 }
 
 #[cfg(test)]

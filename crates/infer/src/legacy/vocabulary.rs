@@ -99,17 +99,8 @@ fn threshold(e: &Expr) -> Option<(u64, u64)> {
         Op::Lt | Op::Le => (b, a),
         _ => return None,
     };
-    let is_n = |e: &Expr| {
-        matches!(
-            e.node,
-            Node::Builtin(
-                Builtin::Context(ContextOp::N)
-                    | Builtin::System(SystemOp::N)
-                    | Builtin::HeardOf(HeardOfOp::N),
-                _
-            )
-        )
-    };
+    let sizes: [Builtin; 3] = [ContextOp::N.into(), SystemOp::N.into(), HeardOfOp::N.into()];
+    let is_n = |e: &Expr| matches!(&e.node, Node::Builtin(op, _) if sizes.contains(op));
     // Of the two sides only the one that is not n counts something; `n > k * count` asks the same
     // of the rest.
     match (multiple(large), multiple(small)) {

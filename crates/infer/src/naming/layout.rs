@@ -50,20 +50,14 @@ impl Body {
         let (line, level) = (self.inside(depth).to_string(), depth + 2);
         match self.wrappers.get(depth) {
             _ if fits(&line, level) || self.conclusions.is_empty() => vec![indented(&line, level)],
-            Some(call) => [
-                vec![indented(&format!("{}{{", call.opening()), level)],
-                self.lines(depth + 1),
-                vec![indented("})", level)],
-            ]
-            .concat(),
+            Some(call) => {
+                block(&format!("{}{{", call.opening()), self.lines(depth + 1), "})", level)
+            }
             None if self.premises.is_empty() => joined(&self.conclusions, Op::Or, "", level),
             None => {
-                let sides = [
-                    joined(&self.premises, Op::And, ",", level + 1),
-                    joined(&self.conclusions, Op::Or, ",", level + 1),
-                ];
-                [vec![indented("implies(", level)], sides.concat(), vec![indented(")", level)]]
-                    .concat()
+                let mut sides = joined(&self.premises, Op::And, ",", level + 1);
+                sides.extend(joined(&self.conclusions, Op::Or, ",", level + 1));
+                block("implies(", sides, ")", level)
             }
         }
     }
@@ -76,9 +70,8 @@ pub(super) fn function(mark: &str, name: &str, parameters: &[String], body: &Bod
     if fits(&signature, 1) {
         lines.push(indented(&signature, 1));
     } else {
-        lines.push(indented(&format!("pub fn {name}("), 1));
-        lines.extend(parameters.iter().map(|parameter| indented(&format!("{parameter},"), 2)));
-        lines.push(indented(") -> bool {", 1));
+        let parameters = parameters.iter().map(|parameter| indented(&format!("{parameter},"), 2));
+        lines.extend(block(&format!("pub fn {name}("), parameters.collect(), ") -> bool {", 1));
     }
     lines.extend(body.lines(0));
     lines.push(indented("}\n", 1));
@@ -108,6 +101,10 @@ fn joined(parts: &[Term], op: Op, end: &str, level: usize) -> Vec<String> {
     parts.iter().enumerate().map(part).collect()
 }
 
+/// The `inner` lines between an opening line and a closing one.
+fn block(opening: &str, inner: Vec<String>, closing: &str, level: usize) -> Vec<String> {
+    [vec![indented(opening, level)], inner, vec![indented(closing, level)]].concat()
+}
 fn fits(line: &str, level: usize) -> bool {
     level * INDENT.len() + line.chars().count() <= WIDTH
 }

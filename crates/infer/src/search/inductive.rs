@@ -2,7 +2,7 @@
 //! the largest such subset of the cheapest clauses, as in Houdini (Flanagan and Leino 2001).
 
 use super::{ClauseId, Goal, Item, Search};
-use crate::finite::{Outcome, Question, Side, Stage};
+use crate::finite::{Question, Side, Stage};
 use heardof_lean::{LeanCollect, LeanSort};
 use std::collections::BTreeSet;
 
@@ -18,10 +18,8 @@ impl Search<'_> {
         clauses.lean_sort_by_key(|clause| self.cost(*clause));
         clauses.truncate(MAX_CLAUSES);
 
-        let rounds = 0..self.allowed.len();
-        let mut items: BTreeSet<Item> = rounds
-            .flat_map(|round| clauses.iter().map(move |clause| (round, *clause)))
-            .lean_collect();
+        let before = |round| clauses.iter().map(move |clause| (round, *clause));
+        let mut items: BTreeSet<Item> = (0..self.allowed.len()).flat_map(before).lean_collect();
         for instance in 0..self.instances.len() {
             // Dropping an item can break one that has passed, also in a smaller system. The prover
             // finds that.
@@ -59,7 +57,7 @@ impl Search<'_> {
                     Goal::After(round, _) => before_round(items, round),
                     Goal::Initial(_) | Goal::Condition(_) => vec![],
                 };
-                if !matches!(self.ask(goal, instance, &assumed), Outcome::Follows(_)) {
+                if !self.ask(goal, instance, &assumed).follows() {
                     items.remove(&item);
                     break;
                 }
@@ -74,12 +72,11 @@ impl Search<'_> {
         let question = Question::Clause(&self.clauses[clause], Side::Before);
 
         self.instances.iter_mut().all(|instance| {
-            let outcome = instance.ask(Stage::Before(round), &assumed, Side::Before, question);
-            matches!(outcome, Outcome::Follows(_))
+            instance.ask(Stage::Before(round), &assumed, Side::Before, question).follows()
         })
     }
 }
 
-fn before_round(items: &BTreeSet<Item>, round: usize) -> Vec<ClauseId> {
+pub(super) fn before_round(items: &BTreeSet<Item>, round: usize) -> Vec<ClauseId> {
     items.iter().filter(|item| item.0 == round).map(|item| item.1).collect()
 }

@@ -1,6 +1,7 @@
 //! Removes the clauses that a goal, or a whole proof, can do without.
 
-use super::{ClauseId, Goal, Item, Search};
+use super::inductive::before_round;
+use super::{ClauseId, Goal, Item, Search, Support};
 use crate::finite::Outcome;
 use heardof_lean::LeanSort;
 use std::cmp::Reverse;
@@ -20,11 +21,8 @@ impl Search<'_> {
         let mut doubtful: Vec<ClauseId> =
             core.iter().copied().filter(|clause| !kept.contains(clause)).collect();
         doubtful.lean_sort_by_key(|clause| {
-            (
-                goal == Goal::After(round, *clause),
-                self.established.contains(&(round, *clause)),
-                Reverse(self.cost(*clause)),
-            )
+            let is_established = self.established.contains(&(round, *clause));
+            (goal == Goal::After(round, *clause), is_established, Reverse(self.cost(*clause)))
         });
         for clause in doubtful {
             let rest: Vec<ClauseId> =
@@ -32,7 +30,7 @@ impl Search<'_> {
             if rest.len() < core.len()
                 && let Outcome::Follows(needed) = self.ask(goal, instance, &rest)
             {
-                core = needed.into_iter().map(|position| rest[position]).collect();
+                core = needed;
             }
         }
         core
@@ -63,60 +61,40 @@ impl Search<'_> {
 
     /// The goals and the items that the conditions need, directly or not.
     fn needed(&self, conditions: &[usize]) -> (Vec<Goal>, BTreeSet<Item>) {
-        let (mut goals, mut items, mut next): (Vec<Goal>, _, _) =
-            (conditions.iter().copied().map(Goal::Condition).collect(), BTreeSet::new(), 0);
+        let mut goals = Vec::from_iter(conditions.iter().copied().map(Goal::Condition));
+        let mut items = BTreeSet::new();
+        let mut next = 0;
         while let Some(&goal) = goals.get(next) {
             next += 1;
-            let new = self
-                .support(goal)
-                .into_iter()
-                .map(|clause| (self.round(goal), clause))
-                .filter(|item| items.insert(*item));
-            goals.extend(new.flat_map(|item| self.goals(item)).collect::<Vec<_>>());
+            goals.extend(self.new_goals(goal, self.support(goal), &mut items));
         }
         (goals, items)
     }
-    fn support(&self, goal: Goal) -> BTreeSet<ClauseId> {
-        self.supports
-            .range((goal, 0)..=(goal, usize::MAX))
-            .flat_map(|(_, core)| core)
-            .copied()
-            .collect()
+    fn support(&self, goal: Goal) -> Support {
+        let cores = self.supports.range((goal, 0)..=(goal, usize::MAX));
+        cores.flat_map(|(_, core)| core).copied().collect()
     }
 
     /// Gives each goal that needs a clause other support, if all of them have some.
     fn remove(&mut self, conditions: &[usize], removed: ClauseId) {
-        let (goals, items) = self.needed(conditions);
+        let (mut goals, items) = self.needed(conditions);
+        goals.retain(|goal| !matches!(goal, Goal::After(_, clause) if *clause == removed));
+
         let mut replaced = BTreeMap::new();
         for instance in 0..self.instances.len() {
-            for &goal in goals
-                .iter()
-                .filter(|goal| !matches!(goal, Goal::After(_, clause) if *clause == removed))
-            {
-                let Some(core) =
-                    self.supports.get(&(goal, instance)).filter(|core| core.contains(&removed))
-                else {
-                    continue;
-                };
+            for &goal in &goals {
+                let own = self.supports.get(&(goal, instance));
+                let Some(own) = own.filter(|core| core.contains(&removed)) else { continue };
+
                 // A proof without counts is easy for the prover, and must not become one with them.
-                let (own, round) = (core.clone(), self.round(goal));
                 let may_count = self.support(goal).into_iter().any(|clause| self.counts(clause));
-                let others = items.iter().filter(|(before, clause)| {
-                    *before == round
-                        && !own.contains(clause)
-                        && (may_count || !self.counts(*clause))
-                });
-                let assumed: Vec<ClauseId> = own
-                    .iter()
-                    .chain(others.map(|(_, clause)| clause))
-                    .copied()
-                    .filter(|clause| *clause != removed)
-                    .collect();
+                let mut others = before_round(&items, self.round(goal));
+                others.retain(|it| !own.contains(it) && (may_count || !self.counts(*it)));
+
+                let mut assumed = [&own[..], &others].concat();
+                assumed.retain(|clause| *clause != removed);
                 let Outcome::Follows(needed) = self.ask(goal, instance, &assumed) else { return };
-                replaced.insert(
-                    (goal, instance),
-                    needed.into_iter().map(|position| assumed[position]).collect(),
-                );
+                replaced.insert((goal, instance), needed);
             }
         }
         self.supports.extend(replaced);
