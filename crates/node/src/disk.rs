@@ -40,9 +40,11 @@ pub const FULL_DISK_RETRY: u64 = 100_000_000;
 /// A log of fewer bytes is not compacted.
 const MIN_COMPACTED_BYTES: u64 = 16 * 1024 * 1024;
 
-/// The same for a log that keeps little: its instances move to the [`decisions`], or it is
-/// [kept short](Disk::keep_short). It bounds what a start or a compaction reads.
-const MIN_COMPACTED_BYTES_IF_SHORT: u64 = 1024 * 1024;
+/// The same for a log whose instances move to the [`decisions`]. It bounds what a start reads.
+const MIN_COMPACTED_BYTES_AFTER_MOVES: u64 = 1024 * 1024;
+
+/// The same for a log that is [kept short](Disk::keep_short). A compaction reads all of it.
+const MIN_COMPACTED_BYTES_IF_SHORT: u64 = 128 * 1024;
 
 /// So many bytes of bodies bring no compaction nearer. A restart reads them quickly, and otherwise
 /// a few blocks would cause a compaction that copies most of them.
@@ -149,8 +151,10 @@ pub struct Opened {
     pub entries: BTreeMap<InstanceId, Entry>,
 }
 
-fn has_moves(entries: &BTreeMap<InstanceId, Entry>) -> bool {
-    entries.values().any(Entry::is_moved)
+/// The fewest bytes at which a log with these entries is compacted.
+fn least_compacted(entries: &BTreeMap<InstanceId, Entry>) -> u64 {
+    let has_moves = entries.values().any(Entry::is_moved);
+    if has_moves { MIN_COMPACTED_BYTES_AFTER_MOVES } else { MIN_COMPACTED_BYTES }
 }
 
 /// How many instances have to move until half of these entries are gone.
@@ -231,7 +235,7 @@ impl Disk {
             log,
             packer: None,
             length,
-            compact_at: directory.next_compaction(has_moves(&found.entries), length),
+            compact_at: directory.next_compaction(least_compacted(&found.entries), length),
             is_kept_short: false,
             moves_left: moves_to_halve(&found.entries),
             keys: if was_full { Keys::Replaced } else { Keys::of(&found.entries) },
@@ -270,7 +274,7 @@ impl Disk {
     /// right after [`open`](Disk::open).
     pub fn keep_short(&mut self) {
         self.is_kept_short = true;
-        self.compact_at = self.directory.next_compaction(true, self.length);
+        self.compact_at = self.directory.next_compaction(MIN_COMPACTED_BYTES_IF_SHORT, self.length);
     }
 
     pub fn path(&self) -> &Path {
@@ -315,8 +319,7 @@ impl Directory {
     }
 
     /// The length at which to compact a log that a compaction has left with `length` bytes.
-    fn next_compaction(&self, keeps_little: bool, length: u64) -> u64 {
-        let least = if keeps_little { MIN_COMPACTED_BYTES_IF_SHORT } else { MIN_COMPACTED_BYTES };
+    fn next_compaction(&self, least: u64, length: u64) -> u64 {
         (least / self.size_divisor).max(GROWTH * length)
     }
 
@@ -395,7 +398,7 @@ impl Disk {
 
     fn note_move(&mut self) {
         if self.moves_left == 1 {
-            let lowered = MIN_COMPACTED_BYTES_IF_SHORT / self.directory.size_divisor;
+            let lowered = MIN_COMPACTED_BYTES_AFTER_MOVES / self.directory.size_divisor;
             self.compact_at = self.compact_at.min(lowered);
         }
         self.moves_left = self.moves_left.saturating_sub(1);
@@ -517,8 +520,11 @@ impl Disk {
         self.log = compacted.log;
         self.packer = packer;
         self.length = compacted.length;
-        let keeps_little = self.is_kept_short || has_moves(&found.entries);
-        self.compact_at = directory.next_compaction(keeps_little, compacted.length);
+        let least = match self.is_kept_short {
+            true => MIN_COMPACTED_BYTES_IF_SHORT,
+            false => least_compacted(&found.entries),
+        };
+        self.compact_at = directory.next_compaction(least, compacted.length);
         self.moves_left = 0;
         self.keys = Keys::of(&found.entries);
         Ok(())
