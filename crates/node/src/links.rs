@@ -244,6 +244,16 @@ impl Links {
             .is_some_and(|link| link.is_ignored && link.verdict == Verdict::Slow)
     }
 
+    /// Whether `q` has asked to be heard.
+    pub(crate) fn needs_turn(&self, q: Pid) -> bool {
+        self.links[q.index()].delays.load.needs_turn
+    }
+
+    /// Notes that `q` has a call. Its next report says whether it still has one.
+    pub(crate) fn note_call(&mut self, q: Pid) {
+        self.links[q.index()].delays.load.needs_turn = true;
+    }
+
     pub(crate) fn delays(&self) -> Vec<Delays> {
         let known = |&Link { delays, is_down, .. }: &Link| {
             let Delays { asked_at, silence, .. } = delays;
@@ -499,12 +509,14 @@ impl Links {
         self.is_down(q) && self.links[q.index()].pinged_at.is_some() && self.relay_for(q).is_none()
     }
 
-    /// Whether a majority answers in less than half the time that `q` needs.
-    pub(crate) fn is_distant(&self, q: Pid) -> bool {
+    /// Whether a majority of live peers answers in less than half the time that `q` needs.
+    pub(crate) fn is_distant(&self, q: Pid, is_live: impl Fn(Pid) -> bool) -> bool {
         let Some(round_trip) = self.round_trip(q) else { return false };
 
         let limit = round_trip.saturating_sub(self.round_timeout / 4) / 2;
-        let near = self.links.iter().filter_map(Link::round_trip).filter(|other| *other < limit);
+        let live = Pid::all(self.links.len()).filter(|other| is_live(*other));
+        let round_trips = live.filter_map(|other| self.links[other.index()].round_trip());
+        let near = round_trips.filter(|other| *other < limit);
         2 * (near.count() + 1) > self.links.len()
     }
 }

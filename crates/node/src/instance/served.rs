@@ -76,6 +76,7 @@ impl<P: Process> Instance<P> {
         operations.hear(from, frontier, signal);
 
         if let FrontierSignal::Ask(question) = signal {
+            turn.shared.links().into_iter().for_each(|links| links.note_call(from));
             self.report_frontier(turn.shared, from, FrontierSignal::Reply(question));
         }
         // A client waits until a process that lags has caught up.

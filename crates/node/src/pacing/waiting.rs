@@ -239,12 +239,15 @@ impl Pacing {
     /// Whether a round that has a majority, and for which a request waits, may end without `q`.
     fn excuses(&self, q: Pid, open: &OpenRound<'_>) -> bool {
         let leads = self.course.opener == Opener::Me;
-        if self.has_majority_failed() {
+        // A call that misses one round has an unknown outcome.
+        let has_call = self.settings.has_barrier && self.links.needs_turn(q);
+        if has_call || self.has_majority_failed() {
             false
         } else if leads {
             self.stragglers.is_excused(q) || self.links.is_fetching(q)
         } else {
-            open.phase % PATIENCE_PERIOD >= PATIENT_PHASES && self.links.is_distant(q)
+            open.phase % PATIENCE_PERIOD >= PATIENT_PHASES
+                && self.links.is_distant(q, |other| !self.suspects(other))
         }
     }
 

@@ -5,10 +5,13 @@ use super::faults::{self, RECOVERY_TIME};
 use super::program::Algorithm;
 use super::world::{Coverage, Crash, SECOND, World};
 use heardof_net::cluster::DEFAULT_ROUND_TIMEOUT;
-use heardof_sim::platform::Random;
+use heardof_sim::platform::{MS, Random};
 
 /// `abd` abandons an operation that misses a majority, as it may while a process catches up.
 const ATTEMPTS: usize = 3;
+
+/// So many calls of a distant host are answered in a row.
+const DISTANT_CALLS: usize = 4;
 
 pub(super) fn run(seed: u64, traces: bool) -> Coverage {
     let mut random = Random::new(seed);
@@ -25,6 +28,9 @@ pub(super) fn run(seed: u64, traces: bool) -> Coverage {
         let is_answered = (0..ATTEMPTS).any(|_| read(&mut world, host).is_some());
         assert!(is_answered, "p{host} answers no call after the faults");
     }
+    if n >= 3 && world.random.one_in(4) {
+        serve_distant_caller(&mut world);
+    }
     serve_without_clients(&mut world, servers);
 
     assert_eq!(world.register.check(), Ok(()));
@@ -39,6 +45,30 @@ fn suspend_sometimes(world: &mut World) {
         world.hosts[host].machine.suspend(until);
         world.count("suspensions");
     }
+}
+
+/// The last host is far away, and the first one never stops calling.
+fn serve_distant_caller(world: &mut World) {
+    let far = world.hosts.len() - 1;
+    let round_trip = world.random.pick(&[20, 40, 80]) * MS;
+    world.network.borrow_mut().limits[far].round_trip = round_trip;
+    world.count("distant callers");
+
+    // The hosts measure the new round trips, and forget what the storm has taught them.
+    world.run_for(10 * SECOND);
+
+    let mut near = None;
+    for _ in 0..DISTANT_CALLS {
+        let id = world.request(far, 0, 0, RECOVERY_TIME).expect("all have started");
+        while world.is_open(id) {
+            near = near.filter(|it| world.is_open(*it)).or_else(|| world.request(0, 0, 0, SECOND));
+            world.run_for(MS);
+        }
+        assert!(world.latencies.contains_key(&id), "a call at the distant p{far} has no answer");
+    }
+
+    world.run_for(2 * SECOND);
+    world.network.borrow_mut().lift_limits();
 }
 
 /// Only a bare majority of the servers and the last host stay up.

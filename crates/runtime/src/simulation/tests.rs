@@ -65,6 +65,7 @@ fn calls_are_linearizable_under_faults() {
     let events = [
         "absent clients",
         "cuts",
+        "distant callers",
         "losses of power",
         "refusals",
         "suspensions",
