@@ -4,14 +4,15 @@ set -euo pipefail
 
 usage() {
     cat <<END
-Usage: $0 [--only TOOL] HEARDOF [TLA2TOOLS_JAR]
+Usage: $0 [--only TOOL] [--model MODEL] HEARDOF [TLA2TOOLS_JAR]
 
 Runs each tool with one thread, and prints its states, its CPU time (user and
 system) and its peak resident memory. It fails if a tool reports an error, or
 counts other states without symmetry than the others do.
 
-TOOL is check, check-no-reduction, stateright or tlc. TLC runs only if its jar
-file is given. The script needs GNU time, cargo for Stateright, and Java for TLC.
+TOOL is check, check-no-reduction, stateright or tlc. MODEL is Redlock, Raft,
+LastVoting or ReplicatedLog. TLC runs only if its jar file is given. The script
+needs GNU time, cargo for Stateright, and Java for TLC.
 
 Example: $0 --only check target/release/heardof
 END
@@ -31,6 +32,12 @@ case ${1-} in
     shift 2
     ;;
 esac
+only_model=
+if [[ ${1-} == --model ]]; then
+    [[ ${2-} =~ ^(Redlock|Raft|LastVoting|ReplicatedLog)$ ]] || { usage >&2 && exit 2; }
+    only_model=$2
+    shift 2
+fi
 (($# == 1 || $# == 2)) || { usage >&2 && exit 2; }
 
 heardof=$(type -P "$1") || fail "$1 is not a program"
@@ -57,7 +64,7 @@ fi
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cp "$here"/tlc/*.{tla,rs} "$here/../algorithms/src/raft.rs" "$work"
+cp "$here"/tlc/*.{tla,rs} "$here"/../{algorithms/src/raft.rs,testdata/suite/redlock.rs} "$work"
 cd "$work"
 
 # model MODULE FILE PROCESSES PHASES VALUES STATES
@@ -69,6 +76,7 @@ model() { module=$1 file=$2 n=$3 phases=$4 values=$5 expected=$6; }
 measure() {
     local label=$1 counting=$2 pattern=$3
     shift 3
+    [[ -z $only_model || $only_model == "$module" ]] || return 0
     "$gnu_time" -o usage -f '%U %S %M' "$@" >output 2>&1 || fail "$label: $(cat output)"
     [[ $(<output) =~ $pattern ]] || fail "$label printed no result: $(cat output)"
 
@@ -91,22 +99,31 @@ check() {
     fi
 }
 
+# A check that runs on decision diagrams, which count all states.
+diagrams() {
+    is_selected check || return 0
+    measure check exact '"states": *([0-9]+)' \
+        "$heardof" check "$file" --phases "$phases" --threads 1 --json "$@"
+}
+
 # stateright symmetry|exact [FLAG]
 stateright() {
     is_selected stateright || return 0
-    measure "Stateright${2:+ $2}" "$1" 'holds: ([0-9]+) states' \
-        "$target/release/raft-stateright" "$phases" "$values" "${@:2}"
+    local command=("$target/release/${module,}-stateright" "$phases")
+    [[ $module != Raft ]] || command+=("$values")
+    measure "Stateright${2:+ $2}" "$1" 'holds: ([0-9]+) states' "${command[@]}" "${@:2}"
 }
 
 # tlc symmetry|exact
 tlc() {
     is_selected tlc && [[ -n $jar ]] || return 0
     local label=TLC
-    echo "INIT Init NEXT Next INVARIANT Invariants PROPERTY Steps" >model.cfg
+    echo "INIT Init NEXT Next INVARIANT Invariants" >model.cfg
+    [[ $module == Redlock ]] || echo "PROPERTY Steps" >>model.cfg
     echo "CONSTANTS Phases = $phases" >>model.cfg
     if [[ $module == Raft ]]; then
         echo "Values = $values" >>model.cfg
-    else
+    elif [[ $module != Redlock ]]; then
         echo "p0 = p0 p1 = p1 p2 = p2 Processes = {$(seq -s , -f 'p%g' 0 $((n - 1)))}" >>model.cfg
     fi
     if [[ $1 == symmetry ]]; then
@@ -122,6 +139,17 @@ tlc() {
 
 echo "| model | n | phases | tool | states | CPU time | peak memory |"
 echo "|---|---|---|---|---|---|---|"
+
+model Redlock redlock.rs 5 5 1 637171
+diagrams --roles Server=3,Client=2
+stateright exact
+stateright symmetry --symmetry
+tlc exact
+
+model Redlock redlock.rs 5 8 1 36084409
+diagrams --roles Server=3,Client=2
+stateright exact
+stateright symmetry --symmetry
 
 model Raft raft.rs 3 5 1 183269
 check --no-liveness

@@ -167,9 +167,9 @@ fn states(e: &Expr) -> Vec<&Expr> {
 
 /// Goes through formulas and their helpers.
 ///
-/// A *path* is a system, a process, a state, a field of a state, or the phase. Whether its
-/// evaluation panics does not depend on any state. A variable that is bound to a path is replaced
-/// by it, so that `let` and helpers hide no atom.
+/// A *path* is a system, a process, a state, a field of a state, or a constant such as the phase or
+/// the size of a role. Whether its evaluation panics does not depend on any state. A variable that
+/// is bound to a path is replaced by it, so that `let` and helpers hide no atom.
 struct Finder<'a> {
     typed: &'a Typed,
     budget: usize,
@@ -233,10 +233,29 @@ impl Finder<'_> {
     fn is_path(&self, e: &Expr) -> bool {
         match &e.node {
             Node::Var(_) => number_in(system, e).is_some() || self.is_process(e),
-            Node::Index(of, process) => number_in(system, of).is_some() && self.is_process(process),
-            Node::Field(of, _) => self.is_path(of),
-            _ => e.call_of(SystemOp::Phase).is_some_and(|args| self.is_path(&args[0])),
+            Node::Index(of, process) => {
+                number_in(system, of).is_some()
+                    && (self.is_process(process) || self.is_constant(process))
+            }
+            Node::Field(of, _) if self.is_path(of) => true,
+            // A variable for a process can be the argument of an atom, and its value cannot.
+            _ => e.ty != Ty::Pid && self.is_constant(e),
         }
+    }
+
+    /// Whether `e` is a value that depends only on the parameters and the round.
+    fn is_constant(&self, e: &Expr) -> bool {
+        ALLOWED.without(Effects::ASSIGNS).contains(e.effects())
+            && self.is_value(e)
+            && free_variables(e).iter().all(|variable| number_in(system, variable).is_some())
+    }
+
+    /// Whether `e` has a value of some sort, which is all that it gives to the code around it.
+    fn is_value(&self, e: &Expr) -> bool {
+        e.closure().is_none()
+            && e.ty.as_iterator().is_none()
+            && self.typed.sort(&e.ty).is_some()
+            && !binds_outwards(e)
     }
 
     /// Whether `e` is a variable that always stands for the same process within its scope.
@@ -292,12 +311,7 @@ impl Finder<'_> {
         let is_forbidden = |e: &Expr| {
             !matches!(e.node, Node::Index(..)) && !ALLOWED.contains(e.node.own_effects())
         };
-        if e.closure().is_some()
-            || e.ty.as_iterator().is_some()
-            || self.typed.sort(&e.ty).is_none()
-            || binds_outwards(e)
-            || e.any(&is_forbidden)
-        {
+        if !self.is_value(e) || e.any(&is_forbidden) {
             return None;
         }
 

@@ -44,7 +44,36 @@ pub struct Explored {
     pub found: Vec<Found>,
     /// The specification functions that were evaluated on some state or step.
     pub examined: BTreeSet<usize>,
+    /// The number of states of each layer that is complete.
+    pub layer_sizes: Vec<usize>,
+    /// If decision diagrams have explored it, `states` has only shortest runs to the violations and
+    /// to `#[sometimes]` states, and this stands for the others.
+    pub summary: Option<Box<Summary>>,
 }
+
+/// What is known of states that are not listed.
+pub struct Summary {
+    /// Their number, without symmetry.
+    pub states: u128,
+    /// Some of those whose steps were explored. They have no parents.
+    pub sample: Explored,
+    /// The processes whose restart may change more than ghost fields, as a mask. It is 0 without a
+    /// limit on restarts.
+    pub restarting: u64,
+    /// Before some explored round, a process has sent a message that can arrive late.
+    pub has_old_messages: bool,
+}
+
+/// The first states of an exploration that a [`Summary`] takes for its sample.
+const SAMPLED_STATES: usize = 64;
+
+/// Another search, which gets a turn before each state. If it has a result, the exploration ends with
+/// that.
+pub type Rival<'a> = &'a mut dyn FnMut(
+    &mut Stepper<'_>,
+    &mut Judge<'_>,
+    &Explored,
+) -> Result<Option<Explored>, Halt>;
 
 /// A violation in an exploration.
 #[derive(Clone, Debug)]
@@ -93,7 +122,8 @@ impl Budget {
     pub fn overspent(&self) -> bool {
         self.spent.load(Ordering::Relaxed) > self.limit
     }
-    fn spend(&self, successors: u64) {
+    /// Counts so many.
+    pub fn spend(&self, successors: u64) {
         self.spent.fetch_add(successors, Ordering::Relaxed);
     }
 }
@@ -113,6 +143,19 @@ pub struct Reach<'a> {
     pub goals_only: bool,
     /// Successors, of this exploration and others.
     pub budget: Option<&'a Budget>,
+}
+
+impl Reach<'_> {
+    /// Whether functions of this kind are evaluated on every state.
+    pub fn wants(&self, kind: &SpecKind) -> bool {
+        *kind == SpecKind::Property || !self.goals_only && matches!(kind, SpecKind::Invariant(_))
+    }
+
+    /// Whether `round` is explored, after so many others.
+    pub fn goes_on(&self, stepper: &Stepper<'_>, round: usize, depth: u32) -> bool {
+        !(stepper.set.facts.uses_round && round >= self.rounds)
+            && self.depth.is_none_or(|most| depth < most)
+    }
 }
 
 /// Why an exploration did not end.
@@ -161,6 +204,18 @@ pub fn explore(
     inputs: &[Datum],
     reach: Reach<'_>,
 ) -> Result<Option<Explored>, Halt> {
+    explore_beside(stepper, judge, rules, inputs, reach, &mut |_, _, _| Ok(None))
+}
+
+/// The same, unless the rival finishes first.
+pub fn explore_beside(
+    stepper: &mut Stepper<'_>,
+    judge: &mut Judge<'_>,
+    rules: &[Numbered],
+    inputs: &[Datum],
+    reach: Reach<'_>,
+    rival: Rival<'_>,
+) -> Result<Option<Explored>, Halt> {
     let mut explored = Explored::new(inputs, stepper.width());
     let (mut row, firsts) = stepper.start(inputs).map_err(|why| Halt::Function("init", why))?;
     explored.firsts.clone_from(&firsts);
@@ -173,9 +228,7 @@ pub fn explore(
     }
     explored.states.insert(&row);
     explored.parents.push(0);
-    let wanted = |k: &SpecKind| {
-        *k == SpecKind::Property || (!reach.goals_only && matches!(k, SpecKind::Invariant(_)))
-    };
+    let wanted = |kind: &SpecKind| reach.wants(kind);
     let due: Vec<Together> =
         (0..stepper.rounds).map(|k| judge.together(k, judge.due(k, wanted))).collect();
     let steps: Vec<Steps> = (0..stepper.rounds)
@@ -200,10 +253,9 @@ pub fn explore(
             false => judge.steps(steps[k].specs.clone()),
         };
 
-        let uses_round = stepper.set.facts.uses_round;
-        let goes_on =
-            !(uses_round && round >= reach.rounds) && reach.depth.is_none_or(|most| depth < most);
-        if goes_on && uses_round {
+        explored.layer_sizes.push(layer.len());
+        let goes_on = reach.goes_on(stepper, round, depth);
+        if goes_on && stepper.set.facts.uses_round {
             explored.states.begin_layer();
         }
 
@@ -215,6 +267,13 @@ pub fn explore(
             {
                 return Err(Halt::States(explored.states.len() as u64));
             }
+            // The rows are about to finish if this layer is the last.
+            if (goes_on || depth == 0)
+                && let Some(finished) = rival(stepper, judge, &explored)?
+            {
+                return Ok(Some(finished));
+            }
+
             row.iter_mut().zip(explored.states.row(state)).for_each(|(to, word)| *to = *word);
             if !due.is_settled() && judge.all_hold(stepper, due, &row, &firsts) != Ok(true) {
                 explored.record(stepper, judge, &due.specs, state, (&row, None))?;
@@ -364,7 +423,8 @@ impl Frontier {
 }
 
 impl Explored {
-    fn new(inputs: &[Datum], width: usize) -> Explored {
+    /// No state yet.
+    pub fn new(inputs: &[Datum], width: usize) -> Explored {
         Explored {
             inputs: inputs.to_vec(),
             firsts: vec![],
@@ -380,7 +440,26 @@ impl Explored {
             admitted: 0,
             found: vec![],
             examined: BTreeSet::new(),
+            layer_sizes: vec![],
+            summary: None,
         }
+    }
+
+    /// The number of its states. It saturates.
+    pub fn count(&self) -> u64 {
+        let count = self.summary.as_ref().map_or(self.states.len() as u128, |it| it.states);
+        count.try_into().unwrap_or(u64::MAX)
+    }
+
+    /// Adds the work of the unfinished exploration `rows`, and its first states to the sample.
+    pub fn take_over_from(&mut self, rows: &Explored) {
+        self.generated += rows.generated;
+
+        let Some(Summary { sample, .. }) = self.summary.as_deref_mut() else { return };
+        for state in 0..rows.expanded.min(SAMPLED_STATES) {
+            sample.states.insert(rows.states.row(state));
+        }
+        sample.expanded = sample.states.len();
     }
 
     /// Records those of `specs` that a state or a step from it violates for the first time.

@@ -157,6 +157,51 @@ impl<T: Eq + Hash> Interner<T> {
     }
 }
 
+/// Numbers for lists of any length, which are stored in one arena.
+pub struct Slices<T> {
+    items: Vec<T>,
+    /// Where each list begins, and where the last one ends.
+    starts: Vec<u32>,
+    index: Index,
+}
+
+impl<T> Default for Slices<T> {
+    fn default() -> Self {
+        Slices { items: vec![], starts: vec![0], index: Index::default() }
+    }
+}
+
+impl<T: Copy + Eq + Into<u64>> Slices<T> {
+    /// The number of `list`. A new list gets the next one.
+    #[inline]
+    pub fn number(&mut self, list: &[T]) -> u32 {
+        let mut hasher = Fast(list.len() as u64);
+        list.iter().for_each(|item| hasher.write_u64((*item).into()));
+
+        let found = self.index.find(hasher.0, |k| self.get(k as u32) == list);
+        found.unwrap_or_else(|place| {
+            self.items.extend_from_slice(list);
+            let end =
+                u32::try_from(self.items.len()).expect("fewer than 2^32 items fit into memory");
+            self.starts.push(end);
+            self.index.add(place, hasher.0)
+        }) as u32
+    }
+    /// The list with this number.
+    #[inline]
+    pub fn get(&self, k: u32) -> &[T] {
+        &self.items[self.starts[k as usize] as usize..self.starts[k as usize + 1] as usize]
+    }
+    /// How many lists there are.
+    pub fn len(&self) -> usize {
+        self.index.len
+    }
+    /// The sum of their lengths.
+    pub fn items(&self) -> usize {
+        self.items.len()
+    }
+}
+
 /// A set of states, each a row of `width` words, numbered in the order of insertion and stored in
 /// one arena.
 pub struct States {

@@ -11,6 +11,12 @@ heardof_core::bugs! {
     OrderIgnored "order-ignored",
     /// The coin of a process is another one in `update` than in `send`.
     TwoCoins "two-coins",
+    /// A message to an earlier process is lost in a diagram, unless that process is the next one.
+    ImageLosesMessage "image-loses-message",
+    /// The union of nodes of a diagram leaves one of them out.
+    UnionDropsNode "union-drops-node",
+    /// The projection of a diagram ignores the fields that a formula compares between processes.
+    ProjectionTooCoarse "projection-too-coarse",
     /// A termination is violated where one good phase is not enough.
     OneGoodPhase "one-good-phase",
 }

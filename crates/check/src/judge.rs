@@ -221,6 +221,11 @@ impl<'a> Judge<'a> {
         self.native[spec] || self.parts[spec].iter().any(|c| c.reads == Reads::Whole)
     }
 
+    /// The fields of the current states that a function reads.
+    pub fn fields(&self, spec: usize) -> Fields {
+        self.footprints[spec].fields[0]
+    }
+
     /// Where the verdicts on the rows of a round are kept.
     pub fn page(&mut self, stepper: &mut Stepper<'_>, round: usize) -> Result<VerdictKey, Stuck> {
         Ok(VerdictKey {
@@ -664,7 +669,7 @@ impl<'a> Judge<'a> {
     }
 
     /// The same, if it is known to hold for the processes outside the mask `open`.
-    fn step_holds_for(
+    pub fn step_holds_for(
         &mut self,
         stepper: &mut Stepper<'_>,
         spec: usize,

@@ -15,6 +15,7 @@
 //! * [`induct`]: every state that satisfies the invariants, reachable or not, through one round
 //! * [`fault`]: what may be heard instead of what was sent
 //! * `explore`, `live`: everything reachable; leads-to under good phases
+//! * `diagram`: the same safety on sets of states, where that is faster
 //! * `walk`, `guided`: samples of runs beyond the exhaustive bounds
 //! * [`sift()`]: which of many invariants reachable states violate
 //! * [`counterexample`]: runs that a person can follow and a machine can replay
@@ -26,6 +27,7 @@ mod atoms;
 pub mod coordinators;
 pub mod counterexample;
 pub mod cuts;
+mod diagram;
 mod domain;
 mod ending;
 mod error;

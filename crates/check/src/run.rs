@@ -5,6 +5,8 @@ mod batch;
 pub(crate) mod cases;
 mod contents;
 mod covered;
+#[doc(hidden)]
+pub mod engines;
 pub(crate) mod gaps;
 mod glance;
 mod lasso;
@@ -29,7 +31,7 @@ use crate::options::{CheckError, Options, Values};
 use crate::predicate::{Rule, Unsupported, of_round};
 use crate::quorums::tightest;
 use crate::requirement::{Assessment, Reason, is_liveness};
-use crate::text::Facts;
+use crate::text::{Engine, Facts};
 use assemble::assemble;
 use batch::{Batch, Outcome};
 use cases::{admissible, cases};
@@ -52,11 +54,13 @@ pub struct Figures {
     pub parameters: Datum,
     /// First configurations, up to renaming.
     pub configurations: u64,
-    /// States, up to renaming.
+    /// States, up to renaming. Decision diagrams count all states, and the count saturates.
     pub states: u64,
-    /// Successors: products of the distinct outcomes of the processes, over all states.
+    /// Successors: products of the distinct outcomes of the processes, over all states. It is 0
+    /// with decision diagrams, as is `assignments`.
     pub successors: u128,
-    /// Of them generated, the others being renamings of these.
+    /// Of them generated, the others being renamings of these. Decision diagrams count their work in
+    /// this unit.
     pub generated: u64,
     /// Heard-of assignments covered, over all states.
     pub assignments: u128,
@@ -182,6 +186,7 @@ pub(crate) fn facts(machine: &dyn Machine, options: &Options) -> Facts {
         facts.asymmetric = Some("reduction is switched off".into());
         facts.split = false;
         facts.shares_results = false;
+        facts.engine = Engine::Rows;
     }
     facts.sizes = options.role_sizes(machine, &facts).into();
     facts
@@ -310,7 +315,9 @@ pub fn assess_without_renamed_ids(
     options: &Options,
     monitor: Monitor<'_>,
 ) -> Result<Assessment<Report>, CheckError> {
-    assess_with(machine, options, monitor, Facts::without_renamed_ids)
+    assess_with(machine, options, monitor, |facts| {
+        facts.without_renamed_ids().with_engine(Engine::Rows)
+    })
 }
 
 fn assess_with(

@@ -30,6 +30,7 @@ mod renaming;
 mod seats;
 mod shapes;
 mod signed;
+mod single;
 mod situation;
 mod tailored;
 
@@ -39,6 +40,7 @@ pub use observer::{Observer, Rows, Systems};
 pub use outcomes::{Choice, STUCK, distinct, going_on};
 pub use seats::{Next, Outcomes, Seats, Summary};
 pub use shapes::{Combinations, Shapes};
+pub use single::{Failure, Single};
 pub use situation::{Inboxes, Obstacle, Situation, Viewed};
 
 pub(crate) use crate::fault::subsets;

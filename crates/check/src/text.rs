@@ -48,6 +48,17 @@ impl From<&str> for Asymmetry {
     }
 }
 
+/// How an exhaustive check stores its states.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Engine {
+    /// One row for each state.
+    Rows,
+    /// Decision diagrams, wherever they apply.
+    Diagrams,
+    /// The one that needs less work.
+    Faster,
+}
+
 /// What restricts the renaming of processes.
 #[derive(Clone, Copy, Default, Debug)]
 struct RenamingLimits {
@@ -83,6 +94,8 @@ pub struct Facts {
     /// A result is reused for all states that agree on what the function reads. Only
     /// `--no-reduction` switches this off.
     pub shares_results: bool,
+    /// Only tests and `--no-reduction` choose one.
+    pub(crate) engine: Engine,
     /// The systems that fill the roles. A check sets them, because they depend on its options.
     pub(crate) sizes: Arc<Sizes>,
     /// Some function other than `coordinator` asks for `ctx.id()`.
@@ -234,6 +247,7 @@ impl Facts {
             split: false,
             first_as_set: false,
             shares_results: true,
+            engine: Engine::Faster,
             sizes: Arc::default(),
             uses_id: effects.contains(Effects::OWN_ID),
             asks: effects.contains(Effects::REQUEST),
@@ -261,6 +275,11 @@ impl Facts {
     /// The same facts for a check that goes beyond its bounds in one domain.
     pub(crate) fn with_widened(&self, widened: Widened) -> Facts {
         Facts { widened, ..self.clone() }
+    }
+
+    /// The same facts for a check with this engine.
+    pub(crate) fn with_engine(self, engine: Engine) -> Facts {
+        Facts { engine, ..self }
     }
 
     /// Switches every kind of renaming off. An earlier reason stays.

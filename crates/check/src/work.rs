@@ -56,6 +56,9 @@ const MAX_OPERATIONS: u64 = 1 << 20;
 /// Generating a successor and looking it up.
 const SUCCESSOR: u64 = 100;
 
+/// Renaming the stored ids of a successor, for each pair of processes.
+const RENAMING: u64 = 20;
+
 /// Storing a new state and judging it, if the verdicts are cached.
 const STATE: u64 = 600;
 
@@ -72,6 +75,14 @@ pub(crate) fn with_excess<T>(evaluate: impl FnOnce() -> T) -> (T, u64) {
     let before = Program::instances();
     let result = evaluate();
     (result, INSTANCE * (Program::instances() - before).saturating_sub(USUAL_INSTANCES))
+}
+
+/// The work for so many successors of so many states, without the calls of the algorithm. The stored
+/// ids of so many processes are `renamed`.
+#[inline]
+pub(crate) fn of_rows(successors: u64, states: usize, renamed: usize) -> u64 {
+    (SUCCESSOR + RENAMING * (renamed * renamed) as u64) * successors
+        + (STATE + 2 * POLL) * states as u64
 }
 
 /// The work of one call of the algorithm outside the engine, which passes it no hidden field.

@@ -4,6 +4,7 @@ mod assumptions;
 mod brute_force;
 mod collections;
 mod corrupted;
+mod diagrams;
 mod domains;
 mod forged;
 mod limits;

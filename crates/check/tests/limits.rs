@@ -1,6 +1,7 @@
 //! A check that reaches a limit ends with the sizes that it finished, and never with "holds" for a
 //! size that it did not finish.
 
+use crate::diagrams::NEEDS_ROWS;
 use crate::sketch::{BASE, NEVER, Sketch, with};
 use heardof_check::limits::{Cause, MAX_PHASES};
 use heardof_check::requirement::Reason;
@@ -17,6 +18,7 @@ fn what_is_too_large_is_counted_and_not_built() {
     let counting = Sketch {
         fields: ("pub me: Pid, pub k: usize", "me: ctx.id(), k: 0"),
         update: "p.k = mailbox.len();",
+        specs: &[NEVER, NEEDS_ROWS],
         ..SAFE
     };
     let faulty =

@@ -1,6 +1,7 @@
 //! A search finds violations beyond the default bounds, claims only what an exhaustive check of its
 //! bounds says, and is repeatable.
 
+use crate::diagrams::NEEDS_ROWS;
 use crate::sketch::{BASE, ENDS, GOOD, NEVER, Sketch, with};
 use crate::soundness::{read, runs_are_admitted};
 use heardof_check::run::search::{End, Event, Origin, add_complete_part};
@@ -96,9 +97,8 @@ fn violations_with_many_processes_are_found() {
 fn a_walk_finds_what_is_too_large_to_enumerate_and_shrinks_it() {
     let update = "if p.k == 5 && mailbox.len() == 4 { p.done = true; } if p.k + 1 < 9 { p.k = \
                   mailbox.len(); }";
-    let machine =
-        Sketch { fields: ("pub me: Pid, pub k: usize", "me: ctx.id(), k: 0"), update, ..COUNTER }
-            .machine();
+    let fields = ("pub me: Pid, pub k: usize", "me: ctx.id(), k: 0");
+    let machine = Sketch { fields, update, specs: &[NEVER, NEEDS_ROWS], ..COUNTER }.machine();
     let one = searched(&machine, &with(9), 4_000);
     assert_eq!((found(&one), one.origin), (vec![("never", 9, 2)], Origin::Walk));
     let run = &one.assessment.report.violations[0].run;

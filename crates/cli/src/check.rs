@@ -29,7 +29,7 @@ use heardof_explorer::page::{Page, tell};
 use heardof_explorer::parameters::constraint;
 use heardof_explorer::report::{
     figures_text, induction_figures_text, induction_summary, progress_text, requirements_text,
-    summary, verdict,
+    states_text, summary, verdict,
 };
 use serde_json::{Value, json};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
@@ -472,7 +472,8 @@ fn print_figures(entry: &Entry, report: &Report) {
 
 /// Prints a success without its table, its witnesses and its branches.
 fn print_brief(entry: &Entry, assessment: &Assessment<Report>, summary: &str, seconds: f64) {
-    let states = grouped(assessment.report.figures.iter().map(|row| u128::from(row.states)).sum());
+    let counts = assessment.report.figures.iter().map(|row| row.states);
+    let states = states_text(counts.fold(0, u64::saturating_add));
 
     brief::print(&short::notes(&assessment.report));
     brief::print(&requirements_text(assessment));
@@ -480,6 +481,11 @@ fn print_brief(entry: &Entry, assessment: &Assessment<Report>, summary: &str, se
 }
 
 fn rate_text(report: &Report, cpu: f64) -> String {
+    // Decision diagrams count no successors.
+    if report.figures.iter().any(|row| row.successors == 0 && row.depth > 0) {
+        return String::new();
+    }
+
     let successors: u128 = report.figures.iter().fold(0, |sum, f| sum.saturating_add(f.successors));
     format!(", {} successors per second and core", grouped((successors as f64 / cpu) as u128))
 }

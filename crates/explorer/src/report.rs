@@ -6,12 +6,11 @@ mod figures;
 mod requirements;
 mod summary;
 
-pub use figures::{figures_text, induction_figures_text, table};
+pub use figures::{figures_text, induction_figures_text, states_text, table};
 pub use requirements::{requirements_text, requirements_text_with, stopped, verdict};
 pub use summary::{induction_summary, short_summary, summary};
 
 use crate::Verdict;
-use crate::page::grouped;
 use crate::scenario::model::Model;
 use crate::scenario::run::Run;
 use heardof_check::scope::{Scope, counted};
@@ -24,14 +23,14 @@ pub fn progress_text(name: &str, Progress { n, done, total }: Progress) -> Strin
 /// A search has finished an exhaustive check.
 pub fn finished_text(name: &str, scope: &Scope, states: u64) -> String {
     let depth = scope.phases.map_or("all rounds".into(), |phases| counted(phases, "phase"));
-    let states = grouped(states.into());
+    let states = states_text(states);
     format!("{name}: no violation with n = {} in {depth} ({states} states)", scope.n)
 }
 
 /// A search has finished an exhaustive check of safety alone.
 pub fn finished_safety_text(name: &str, scope: &Scope, states: u64) -> String {
     let bounds = summary::safety_bounds(scope);
-    format!("{name}: no violation of safety for {bounds} ({} states)", grouped(states.into()))
+    format!("{name}: no violation of safety for {bounds} ({} states)", states_text(states))
 }
 
 /// A search begins random walks.

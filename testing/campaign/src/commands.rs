@@ -1,12 +1,12 @@
-//! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `compose`, `features` and
-//! `observe`: their loops and reports.
+//! The subcommands `compile`, `rewrite`, `reduction`, `renaming`, `diagrams`, `compose`, `features`
+//! and `observe`: their loops and reports.
 
 use clap::{Args, Subcommand};
 use heardof_campaign::compiled::{self, Compiler, Disagreement, Outcome};
 use heardof_campaign::composed::{Agreement, Composer};
 use heardof_campaign::features::{self, Case};
 use heardof_campaign::rewritten::{Answer, SEEDS_PER_ALGORITHM, Tool, Trial, Verdict};
-use heardof_campaign::{Source, observed, ordinary, reduce, reduced, renamed, shrink};
+use heardof_campaign::{Source, diagrams, observed, ordinary, reduce, reduced, renamed, shrink};
 use heardof_prove::clock::Stopwatch;
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -79,6 +79,17 @@ pub enum Command {
     /// For n = 2..4, as far as the states are few, every function must get the same result, after
     /// the same number of rounds. Every counterexample and witness must replay.
     Renaming {
+        /// The number of algorithms.
+        #[arg(long, default_value_t = 1000)]
+        cases: u64,
+        #[command(flatten)]
+        common: Common,
+    },
+    /// Check random algorithms on decision diagrams, and on rows without reduction.
+    ///
+    /// For n = 1..4, as far as the states are few, each layer must have the same states, and every
+    /// function must get the same result, after the same number of rounds.
+    Diagrams {
         /// The number of algorithms.
         #[arg(long, default_value_t = 1000)]
         cases: u64,
@@ -160,6 +171,7 @@ impl Command {
             }
             Command::Observe { cases, common } => observe(Report::new(common), cases)?,
             Command::Reduction { cases, common } => reduction(Report::new(common), cases)?,
+            Command::Diagrams { cases, common } => diagrams(Report::new(common), cases)?,
             Command::Renaming { cases, common } => renaming(Report::new(common), cases)?,
         };
         report
@@ -432,6 +444,33 @@ fn reduction(mut report: Report, cases: u64) -> Result<Report, Failure> {
                 println!("repeat: {COMMAND} reduction --seed {seed} --cases 1\n");
             }
             Err(_) => {}
+        }
+        report.progress(seed, cases);
+    }
+    Ok(report)
+}
+
+fn diagrams(mut report: Report, cases: u64) -> Result<Report, Failure> {
+    for seed in report.seeds(cases) {
+        let source = diagrams::source(seed);
+        let outcome = diagrams::compare_source(&source);
+        if report.options.print {
+            println!("// seed {seed}: {outcome:?}\n{source}");
+        }
+
+        match outcome {
+            Ok(compared) => {
+                report.count("algorithms compared", usize::from(compared.sizes > 0));
+                report.count("layers with equal states", compared.layers);
+                report.count("sizes with equal results", compared.sizes);
+                report.count("runs of equal length, at least one round", compared.runs);
+            }
+            Err(difference) => {
+                if report.disagreement(&format!("seed {seed}"), "diagrams", &difference) {
+                    report.show(&format!("diagrams_{seed}.rs"), &source)?;
+                    println!("repeat: {COMMAND} diagrams --seed {seed} --cases 1\n");
+                }
+            }
         }
         report.progress(seed, cases);
     }

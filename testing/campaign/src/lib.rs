@@ -31,6 +31,7 @@
 pub mod cases;
 pub mod compiled;
 pub mod composed;
+pub mod diagrams;
 pub mod dice;
 pub mod features;
 pub mod generate;

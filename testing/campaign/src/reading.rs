@@ -14,7 +14,13 @@ pub fn read(text: &str) -> Result<Algorithm, String> {
     read_with(text, PROBLEMS)
 }
 
-/// The same for a text that names no problem. It saves parsing them.
+/// The algorithms of a file and its modules that the reader accepts.
+pub fn read_file(path: &Path) -> Vec<Algorithm> {
+    let reading = heardof_reader::read(path, &|path| std::fs::read(path), PROBLEMS).ok();
+    reading.into_iter().flat_map(|it| it.algorithms).map(|read| read.algorithm).collect()
+}
+
+/// As [`read`], for a text that names no problem. It saves parsing them.
 pub(crate) fn read_without_problems(text: &str) -> Result<Algorithm, String> {
     read_with(text, "")
 }

@@ -1,6 +1,7 @@
 //! The tests of the campaign.
 
 mod composed;
+mod diagrams;
 mod features;
 mod observed;
 mod ordinary;

@@ -10,7 +10,7 @@
 use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Fault, Judge};
 use heardof_campaign::reading::read;
-use heardof_campaign::renamed;
+use heardof_campaign::{diagrams, renamed};
 use heardof_canaries::wrong_axioms::WRONG_AXIOMS;
 use heardof_certify::injected_bug::SORTS_APART;
 use heardof_check::injected_bug as check;
@@ -105,11 +105,12 @@ fn hunt(judge: &Judge, sources: &Sources, most: usize) -> Hunt {
     Hunt { conditions, found: None }
 }
 
-/// The same among algorithms that store process ids. Each counts as one condition.
-fn hunt_renaming(most: usize) -> Hunt {
+/// The same with a comparison that may find a difference for each seed. A seed counts as one
+/// condition.
+fn hunt_difference(most: usize, kind: &str, compare: fn(u64) -> Option<String>) -> Hunt {
     for (seed, conditions) in (0..).zip(1..=most) {
-        if let Err(difference) = renamed::compare(&renamed::source(seed)) {
-            let fault = Fault { kind: "renaming changes a result".into(), what: difference };
+        if let Some(difference) = compare(seed) {
+            let fault = Fault { kind: kind.into(), what: difference };
             return Hunt { conditions, found: Some((seed, fault)) };
         }
     }
@@ -176,12 +177,21 @@ fn main() -> ExitCode {
 /// Hunts in this process, and prints what came of it: whether a bug was found, or nothing where
 /// none is injected.
 fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, String> {
+    use check::Bug::{ImageLosesMessage, OrderIgnored, ProjectionTooCoarse, UnionDropsNode};
+
     injected.inject();
     let judge = Judge::new(TIMEOUT).map_err(|error| error.to_string())?;
-    let Hunt { conditions, found } = match files {
-        [] if matches!(injected, Injected::Check(check::Bug::OrderIgnored)) => hunt_renaming(most),
-        [] => hunt(&judge, &Sources::of_the_catalogue(), most),
-        files => look(&judge, files)?,
+    let Hunt { conditions, found } = match (files, injected) {
+        ([], Injected::Check(OrderIgnored)) => {
+            let compare = |seed| renamed::compare(&renamed::source(seed)).err();
+            hunt_difference(most, "renaming changes a result", compare)
+        }
+        ([], Injected::Check(ImageLosesMessage | UnionDropsNode | ProjectionTooCoarse)) => {
+            let compare = |seed| diagrams::compare_source(&diagrams::source(seed)).err();
+            hunt_difference(most, "diagrams change a result", compare)
+        }
+        ([], _) => hunt(&judge, &Sources::of_the_catalogue(), most),
+        (files, _) => look(&judge, files)?,
     };
     let how = found.as_ref().map(|(seed, fault)| format!("seed {seed}: {}", fault.kind));
     tell(injected, conditions, how);

@@ -26,7 +26,7 @@ const CERTIFICATES: (&str, &str) = (WORKSPACE, "-p heardof-certify --example cor
 
 /// Name, program, arguments, and the number of seeds in a batch. In the arguments, `FIRST` stands
 /// for the first seed of a batch, and `COUNT` for that number.
-const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 20] = [
+const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 21] = [
     ("verdicts", TOOLS, "--seed FIRST --cases COUNT", 100),
     ("verdicts, ordinary Rust", TOOLS, "--ordinary --seed FIRST --cases COUNT", 50),
     ("verdicts, loops and sums", TOOLS, "--loops --seed FIRST --cases COUNT", 16),
@@ -35,6 +35,7 @@ const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 20] = [
     ("rewrites", TOOLS, "rewrite --seed FIRST --cases COUNT", 200),
     ("reductions", TOOLS, "reduction --seed FIRST --cases COUNT", 200),
     ("stored ids", TOOLS, "renaming --seed FIRST --cases COUNT", 200),
+    ("decision diagrams", TOOLS, "diagrams --seed FIRST --cases COUNT", 200),
     ("compositions", TOOLS, "compose --seed FIRST --cases COUNT", 100),
     ("late messages, restarts, roles", TOOLS, "features --seed FIRST --cases COUNT", 150),
     ("calls and restarts", TOOLS, "observe --seed FIRST --cases COUNT", 150),

@@ -83,10 +83,8 @@ impl Judge<'_> {
         before: &Together,
         due: &Together,
     ) -> Together {
-        let written = stepper.written_before(k);
-        let time = if k == 0 { PHASE.union(ROUND) } else { ROUND };
         let is_open = |spec: &usize| {
-            !before.specs.contains(spec) || self.may_change(stepper, *spec, written, time)
+            !before.specs.contains(spec) || self.may_change_before(stepper, *spec, k)
         };
 
         let has_shape = |spec: &&usize, shape| {
@@ -126,6 +124,12 @@ impl Judge<'_> {
                 || self.may_change(stepper, *spec, written, PHASE.union(ROUND))
         };
         self.steps(due.specs.iter().copied().filter(is_open).collect())
+    }
+
+    /// Whether the round before round `k` may change the verdict on a function of one state.
+    pub fn may_change_before(&self, stepper: &Stepper<'_>, spec: usize, k: usize) -> bool {
+        let time = if k == 0 { PHASE.union(ROUND) } else { ROUND };
+        self.may_change(stepper, spec, stepper.written_before(k), time)
     }
 
     /// Whether the verdict on a function may change with these fields and these parts of the time.

@@ -99,6 +99,7 @@ pub(super) fn assemble(
     }
     report.violations = smallest_of_each(report.violations);
     report.notes.push(symmetry_note(a, facts));
+    report.notes.extend(engine_note(rows.iter(), ""));
     if heardof_core::ir::schedule::is_scheduled(a) {
         report
             .notes
@@ -149,6 +150,21 @@ fn adversary_note(a: &Algorithm) -> Option<String> {
         limits => format!("the restarts that satisfy {limits}"),
     });
     Some(format!("a run has {}", Vec::from_iter(late.into_iter().chain(restarts)).join(", and ")))
+}
+
+/// Which of the `rows` are from decision diagrams. `part` says what these rows cover.
+pub(super) fn engine_note<'a>(
+    rows: impl Iterator<Item = &'a Outcome>,
+    part: &str,
+) -> Option<String> {
+    let sizes = distinct(rows.filter(|row| row.has_diagrams).map(|row| row.figures.n).collect());
+    let sizes = Vec::from_iter(sizes.iter().map(usize::to_string)).join(", ");
+    (!sizes.is_empty()).then(|| {
+        format!(
+            "decision diagrams explored {part}n = {sizes}; they use no symmetry reduction, and count \
+             no successors"
+        )
+    })
 }
 
 /// Which symmetry reduction was used, or what prevents it.

@@ -10,15 +10,16 @@ use super::shown::{panicking, show_found, show_init};
 use super::sighting::Sightings;
 use super::{Figures, Progress, Violation, phases, smallest_of_each, too_large};
 use crate::counterexample::Counterexample;
+use crate::diagram;
 use crate::domain::Widened;
-use crate::explore::{Broken, Budget, CutOff, Halt, Reach, explore};
+use crate::explore::{Broken, Budget, CutOff, Explored, Found, Halt, Reach};
 use crate::judge::Judge;
 use crate::limits::Signals;
 use crate::live::{self, Liveness, Phases};
 use crate::options::{CheckError, Options};
 use crate::requirement::{Coverage, Reason, is_liveness};
 use crate::step::{Setting, Stepper};
-use crate::text::Facts;
+use crate::text::{Engine, Facts};
 use heardof_core::ir::Algorithm;
 use heardof_core::machine::{Interpreted, Machine};
 use heardof_core::{Bounds, Datum};
@@ -28,6 +29,9 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 /// Configurations whose outcomes are in memory at once.
 const CONFIGURATIONS_PER_CHUNK: usize = 1 << 14;
+
+/// So many states take well under a second.
+const FEW_ROWS: u64 = 100_000;
 
 /// What the threads of a batch share.
 #[derive(Clone, Copy)]
@@ -71,6 +75,8 @@ pub(super) struct Outcome {
     pub(super) stalls: BTreeMap<String, Counterexample>,
     /// The folded system was too large.
     pub(super) unfoldable: bool,
+    /// Decision diagrams have explored some configuration.
+    pub(super) has_diagrams: bool,
 }
 
 /// What one thread remembers as long as it stays with one size.
@@ -110,6 +116,7 @@ impl Outcome {
             sightings: Sightings::default(),
             contents: Contents::default(),
             stalls: BTreeMap::new(),
+            has_diagrams: false,
             unfoldable: false,
         }
     }
@@ -139,7 +146,7 @@ impl Outcome {
     fn add(&mut self, other: Outcome) {
         let (sum, figures) = (&mut self.figures, other.figures);
         sum.configurations += figures.configurations;
-        sum.states += figures.states;
+        sum.states = sum.states.saturating_add(figures.states);
         sum.successors = sum.successors.saturating_add(figures.successors);
         sum.generated += figures.generated;
         sum.assignments = sum.assignments.saturating_add(figures.assignments);
@@ -147,6 +154,12 @@ impl Outcome {
         sum.good_phases = sum.good_phases.max(figures.good_phases);
         sum.blocked += figures.blocked;
         sum.dead_ends += figures.dead_ends;
+        self.has_diagrams |= other.has_diagrams;
+        if self.has_diagrams {
+            // The sums would cover only some of the configurations.
+            sum.successors = 0;
+            sum.assignments = 0;
+        }
         if let Some(stages) = other.good_stages {
             self.good_stages.get_or_insert_default().extend(stages);
         }
@@ -207,7 +220,10 @@ impl<'a> Batch<'a> {
                 Some((of, worker)) if *of == case => (worker, false),
                 _ => (&mut kept.insert((case, self.worker(size, self.facts)?)).1, true),
             };
-            let outcome = self.one(size, &inputs, worker, fresh);
+            // Liveness needs every state.
+            let has_liveness = self.options.liveness && !worker.phases.good.is_empty();
+            let engine = if has_liveness { Engine::Rows } else { self.facts.engine };
+            let outcome = self.one(engine, size, &inputs, worker, fresh);
             if Contents::spoils_caches(&worker.stepper) {
                 *kept = None;
             }
@@ -292,6 +308,7 @@ impl<'a> Batch<'a> {
     /// that is.
     fn one(
         &self,
+        engine: Engine,
         size: &Size,
         inputs: &[Datum],
         worker: &mut Worker<'_>,
@@ -299,7 +316,9 @@ impl<'a> Batch<'a> {
     ) -> Result<Option<Outcome>, CheckError> {
         let Worker { stepper, judge, phases } = worker;
         let a = self.machine.algorithm();
-        let again = || self.one(size, inputs, &mut self.worker(size, self.facts)?, true);
+        let with =
+            |engine| self.one(engine, size, inputs, &mut self.worker(size, self.facts)?, true);
+        let again = || with(engine);
         let rounds = size.phases * a.rounds.len();
         let Options { limit_states, hurry, goals_only, .. } = *self.options;
         let reach = Reach {
@@ -312,7 +331,7 @@ impl<'a> Batch<'a> {
         };
         let halted = |halt: Halt| too_large(a, size.n, halt);
         let mut outcome = self.empty(size);
-        let explored = match explore(stepper, judge, &phases.any, inputs, reach) {
+        let explored = match diagram::explore(engine, stepper, judge, &phases.any, inputs, reach) {
             Err(Halt::Function("init", _)) if let Some(violation) = show_init(stepper, inputs) => {
                 outcome.figures.configurations = 1;
                 return Ok(Some(outcome.ended_by(a, violation)));
@@ -324,11 +343,11 @@ impl<'a> Batch<'a> {
             return again();
         }
         for found in &explored.found {
-            outcome.violations.push(show_found(a, stepper, phases, &explored, found)?);
+            outcome.violations.push(self.shown(stepper, phases, &explored, found)?);
         }
         outcome.figures = Figures {
             configurations: 1,
-            states: explored.states.len() as u64,
+            states: explored.count(),
             successors: explored.successors,
             generated: explored.generated,
             assignments: explored.assignments,
@@ -336,6 +355,7 @@ impl<'a> Batch<'a> {
             ..outcome.figures
         };
         (outcome.due, outcome.admitted) = (explored.due, explored.admitted);
+        outcome.has_diagrams = explored.summary.is_some();
         outcome.cut_off = explored.cut_off(stepper, &phases.any, rounds).map_err(halted)?;
         outcome.coverage.examined.extend(&explored.examined);
         if !goals_only {
@@ -372,8 +392,41 @@ impl<'a> Batch<'a> {
 
         if !goals_only && (outcome.violations.is_empty() || !self.options.hurry) {
             let ending = outcome.ending(&worker.phases);
-            outcome.contents = Contents::of(&mut worker.stepper, &worker.phases, &explored, ending);
+            match Contents::of(&mut worker.stepper, &worker.phases, &explored, ending) {
+                Some(contents) => outcome.contents = contents,
+                None if outcome.violations.is_empty() => return with(Engine::Rows),
+                // The violation must not wait for many rows, so the other claims may stay unknown.
+                None => match self.with_few_rows(size, inputs) {
+                    Err(CheckError::TooLarge { .. }) => {
+                        outcome.coverage.doubt_all(a, |_| true, Reason::OtherViolation)
+                    }
+                    result => return result,
+                },
+            }
         }
         Ok(Some(outcome))
+    }
+
+    fn with_few_rows(&self, size: &Size, inputs: &[Datum]) -> Result<Option<Outcome>, CheckError> {
+        let limit_states = self.options.limit_states.min(FEW_ROWS);
+        let batch = Batch { options: &Options { limit_states, ..self.options.clone() }, ..*self };
+        batch.one(Engine::Rows, size, inputs, &mut self.worker(size, self.facts)?, true)
+    }
+
+    /// The violation that was found. A run of the diagrams is replayed by the plain round first.
+    fn shown(
+        &self,
+        stepper: &mut Stepper<'_>,
+        phases: &Phases,
+        explored: &Explored,
+        found: &Found,
+    ) -> Result<Violation, CheckError> {
+        let violation = show_found(self.machine.algorithm(), stepper, phases, explored, found)?;
+        if explored.summary.is_some() {
+            violation.run.replay(self.machine).map_err(|why| CheckError::Unsupported {
+                what: format!("a run does not replay ({why}); this is a defect of the checker"),
+            })?;
+        }
+        Ok(violation)
     }
 }

@@ -7,7 +7,7 @@
 
 mod sequel;
 
-use crate::explore::Explored;
+use crate::explore::{Explored, Summary};
 use crate::footprint::Fields;
 use crate::hash::{States, members};
 use crate::live::Phases;
@@ -45,18 +45,21 @@ pub(super) enum Ending {
 pub(super) struct Contents(BTreeMap<(Claim, Element), Evidence>);
 
 impl Contents {
+    /// `None` if only a sample of the states is listed, and the others might change the result.
     pub(super) fn of(
         stepper: &mut Stepper<'_>,
         phases: &Phases,
         explored: &Explored,
         ending: Ending,
-    ) -> Contents {
+    ) -> Option<Contents> {
+        let summary = explored.summary.as_deref();
+        let explored = summary.map_or(explored, |summary| &summary.sample);
         let set = stepper.set;
         let mut contents = Contents::default();
         let Some(program) =
             set.text.program().ok().filter(|_| set.facts.sizes.fills(set.parameters))
         else {
-            return contents;
+            return Some(contents);
         };
 
         let claims: &[(Claim, bool)] = match ending {
@@ -82,8 +85,13 @@ impl Contents {
                 let evidence = survey.evidence(&element, claim, goes_on);
                 contents.0.insert((claim, element.clone()), evidence);
             }
+
+            let evidence = contents.get(Claim::Safety, &element);
+            if summary.is_some_and(|summary| !survey.is_conclusive(summary, &element, evidence)) {
+                return None;
+            }
         }
-        contents
+        Some(contents)
     }
 
     /// Whether a stepper must explore nothing after [`Contents::of`]. That may follow runs into
@@ -141,6 +149,25 @@ impl<'s> Survey<'s, '_> {
                 .is_some_and(|it| self.rows().any(|row| self.may_hear_late(&it, row))),
             Element::RestartOf(role) => set.facts.sizes.roles_in(set.parameters).contains(role),
             Element::Request | Element::Restart => true,
+            _ => false,
+        }
+    }
+
+    /// Whether all states give the same evidence as the sample of `summary`.
+    fn is_conclusive(&self, summary: &Summary, element: &Element, evidence: Evidence) -> bool {
+        let is_watched = !element.obstacles(self.typed, Claim::Safety).is_empty();
+        match element {
+            _ if evidence.is_final() => true,
+            // The parameters decide these.
+            Element::Roles(_) | Element::ByzantineProcess | Element::AlteredMessage => true,
+            Element::RestartOf(_) if self.affected(element) == Some(0) => true,
+            Element::Request => !is_watched,
+            Element::Restart | Element::RestartOf(_) => {
+                let is_harmless =
+                    summary.restarting & self.affected(element).unwrap_or(u64::MAX) == 0;
+                is_harmless && evidence.is_covered()
+            }
+            Element::LateMessage => !summary.has_old_messages,
             _ => false,
         }
     }

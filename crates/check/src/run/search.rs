@@ -26,6 +26,7 @@ pub mod trial;
 mod walks;
 mod weights;
 
+use super::assemble::engine_note;
 use super::batch::Batch;
 use super::{LeftOut, Monitor, Report, Sweep, assessment, facts, smallest_of_each};
 use crate::coordinators::explored_machine;
@@ -291,6 +292,9 @@ fn search_batch<'a>(
     end = schedule.is_over().filter(|_| is_open).unwrap_or(end);
     let mut assessment = conclusion(&schedule, end);
     assessment.cuts.probes = probes;
+    let narrower = schedule.tracks.iter().filter(|track| !track.is_full());
+    let rows = narrower.flat_map(|track| &track.best).flat_map(|level| &level.rows);
+    assessment.report.notes.extend(engine_note(rows, "the further phases of "));
     let reached_by_samples = add_sampled_witnesses(&schedule, &mut assessment.requirements);
 
     let walks = schedule.sampler.walked.iter().filter(|walked| walked.runs > 0).cloned().collect();

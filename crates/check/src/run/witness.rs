@@ -10,7 +10,8 @@ use super::shown::show_path;
 use super::sighting::{Sighting, Sightings, shortest_path};
 use super::too_large;
 use crate::counterexample::Counterexample;
-use crate::explore::{Reach, explore};
+use crate::diagram::explore;
+use crate::explore::Reach;
 use crate::limits::Signals;
 use crate::options::CheckError;
 use crate::requirement::{Reason, Requirement, Status};
@@ -70,7 +71,7 @@ impl Batch<'_> {
             goals_only: true,
             budget: None,
         };
-        let explored = explore(&mut stepper, &mut judge, &phases.any, inputs, reach)
+        let explored = explore(facts.engine, &mut stepper, &mut judge, &phases.any, inputs, reach)
             .map_err(halted)?
             .ok_or_else(lost)?;
         let path = shortest_path(&mut stepper, &phases.any, &explored, spec)

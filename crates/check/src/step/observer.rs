@@ -8,6 +8,7 @@
 use super::Stepper;
 use crate::atoms::{Argument, Atom, atoms};
 use crate::error::is_panic;
+use crate::footprint::Fields;
 use crate::hash::members;
 use crate::hash::{FastMap, Interner};
 use crate::options::MAX_N;
@@ -68,6 +69,13 @@ impl Observer {
     pub fn new(stepper: &Stepper<'_>, specs: &[usize]) -> Option<Observer> {
         let atoms = atoms(stepper.set.text.program().ok()?, specs)?;
         Some(Observer { atoms, known: FastMap::default(), values: Interner::default() })
+    }
+
+    /// Removes the atoms that read two states, and returns the fields that they read. Call it before
+    /// the first observation.
+    pub fn remove_pairs(&mut self) -> Fields {
+        let pairs = self.atoms.extract_if(.., |atom| atom.lookups.len() > 1);
+        pairs.flat_map(|atom| atom.lookups).fold(Fields::NONE, |all, it| all.union(it.fields))
     }
 
     /// Appends the observation of `rows` to `words`. All observations have the same length. `None`

@@ -40,6 +40,8 @@ pub(super) struct Adversary {
     pub(super) extension: Extension,
     /// By message number + 1.
     offers: FastMap<u32, Offer>,
+    /// See [`Adversary::first_equivalent`].
+    by_messages: FastMap<Vec<u32>, u32>,
     /// Whether only a sample of the late messages is offered.
     pub(super) is_sampled: bool,
     /// A search leaves out the late messages of the present step.
@@ -60,10 +62,11 @@ impl Adversary {
         let without_restart = Draws::unless(set.requests, |choices| choices.restarts);
         let barrier = Barrier::new(set, &extension);
 
-        let (offers, within_limits) = Default::default();
+        let (offers, by_messages, within_limits) = Default::default();
         Some(Adversary {
             extension,
             offers,
+            by_messages,
             is_sampled: false,
             is_punctual: false,
             without_restart,
@@ -107,6 +110,19 @@ impl Adversary {
     /// The message that is sent now, given an entry of a situation's `incoming`.
     pub(super) fn current(&self, incoming: u32) -> u32 {
         self.offers.get(&incoming).map_or(incoming, |offer| offer.current)
+    }
+
+    /// The first entry of `incoming` that was found to offer the same messages, whichever of them is
+    /// sent now. If any message may be lost, and late ones are not counted, the two are equivalent.
+    pub(super) fn first_equivalent(&mut self, incoming: u32) -> u32 {
+        if self.extension.max_late().is_some() {
+            return incoming;
+        }
+
+        let earlier = self.offers.get(&incoming).map_or(&[][..], |offer| &offer.earlier);
+        let current = Some(self.current(incoming)).filter(|message| *message != 0);
+        let messages = super::distinct(earlier.iter().copied().chain(current).collect());
+        *self.by_messages.entry(messages).or_insert(incoming)
     }
 
     /// The senders of the late messages among `heard`.

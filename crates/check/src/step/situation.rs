@@ -150,6 +150,23 @@ impl Situations {
         }
     }
 
+    /// All that a process with this word may send; `None` if it has halted.
+    pub(super) fn sendings(&self, word: u32) -> Option<Vec<Sent>> {
+        let sent = |word: &u32| self.sent.value(word - 2).clone();
+        match word {
+            HALTED => None,
+            _ if word & SEVERAL == 0 => Some(vec![sent(&word)]),
+            _ => Some(self.several[(word & !SEVERAL) as usize].iter().map(sent).collect()),
+        }
+    }
+
+    /// The number of what a process is sent by each, without forgeries.
+    pub(super) fn list_number(&mut self, incoming: &[u32]) -> u32 {
+        let mut list = [0; MAX_N + 1];
+        list[..incoming.len()].copy_from_slice(incoming);
+        self.incoming.insert(&list[..=incoming.len()]).0 as u32
+    }
+
     /// The word of a process without what `disturbance` excludes.
     fn restrict(&mut self, word: u32, disturbance: Disturbance, requests: &[Datum]) -> u32 {
         use Disturbance::{Any, Calm, LateMessages, Restarts, WithoutRequests};
@@ -237,7 +254,7 @@ impl Stepper<'_> {
 
     /// What `p` sends in this local state, as a word: [`HALTED`], 2 + the number of what it sends
     /// to each, or [`SEVERAL`] of these.
-    fn word(&mut self, p: Pid, round: usize, local: u32) -> Result<u32, Stuck> {
+    pub(super) fn word(&mut self, p: Pid, round: usize, local: u32) -> Result<u32, Stuck> {
         let dependence = self.dependences[round % self.rounds].send;
         // A message may be addressed to `ctx.id()`, so senders are not interchangeable if the
         // algorithm reads the id.

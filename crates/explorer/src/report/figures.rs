@@ -15,17 +15,25 @@ pub fn figures_text(report: &Report) -> String {
         };
         let depth = f.rounds.map_or(format!("{} (all rounds)", f.depth), |r| format!("{r} rounds"));
         let good = f.good_phases.map_or("–".into(), |g| g.to_string());
+        // Decision diagrams count no successors.
+        let counted = |count| if count == 0 && f.depth > 0 { "–".into() } else { grouped(count) };
         rows.push(vec![
             f.n.to_string(),
             parameters,
-            grouped(f.states.into()),
-            grouped(f.successors),
-            grouped(f.assignments),
+            states_text(f.states),
+            counted(f.successors),
+            counted(f.assignments),
             depth,
             good,
         ]);
     }
     table(&rows)
+}
+
+/// A number of states, which saturates.
+pub fn states_text(states: u64) -> String {
+    let bound = if states == u64::MAX { "at least " } else { "" };
+    format!("{bound}{}", grouped(states.into()))
 }
 
 /// One row for the assignments of roles that differ only in their order, with their number.
@@ -41,7 +49,7 @@ fn merged(figures: &[Figures]) -> Vec<(Figures, usize)> {
         };
 
         *orders += 1;
-        sum.states += next.states;
+        sum.states = sum.states.saturating_add(next.states);
         sum.successors = sum.successors.saturating_add(next.successors);
         sum.assignments = sum.assignments.saturating_add(next.assignments);
         sum.depth = sum.depth.max(next.depth);

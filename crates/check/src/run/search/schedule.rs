@@ -454,9 +454,10 @@ impl<'a> Schedule<'a> {
 
         let is_first = !track.ladder.has_base();
         track.ladder.finish(depth, cost);
-        let states = sweep.rows.iter().map(|row| row.figures.states).sum();
+        let states = sweep.rows.iter().map(|row| row.figures.states).fold(0, u64::saturating_add);
         let values =
             sweep.rows.iter().filter(|row| row.has_runs()).map(|row| row.bounds.values).min();
+        let has_diagrams = sweep.rows.iter().any(|row| row.has_diagrams);
         // A level with a violation has no claim to safety.
         track.best = Some(sweep).filter(|_| extent == Extent::Full || self.violations.is_empty());
 
@@ -472,8 +473,13 @@ impl<'a> Schedule<'a> {
 
         let is_next = |next: &&mut Track| next.is_full() && next.ladder.spent == 0;
         if let Some(next) = self.tracks.get_mut(k + 1).filter(|next| is_first && is_next(next)) {
-            let estimate = cost.saturating_mul(GROWTH);
-            next.ladder.offer(Plan { depth: next.ladder.base, estimate });
+            let base = Plan { depth: next.ladder.base, estimate: cost.saturating_mul(GROWTH) };
+            let first_phase = Plan { depth: Depth::Phases(1), estimate: MIN_CAP / GROWTH };
+
+            // The rows give up an expensive base and climb from one phase, and so does every larger
+            // size. Diagrams may finish it, at a cost that would keep the next size from its turn.
+            let climbs = has_diagrams && base.estimate > MIN_CAP && base.depth != Depth::Fixpoint;
+            next.ladder.offer(if climbs { first_phase } else { base });
         }
         self.offer_fixpoint(k);
         if k + 1 < self.full_tracks().len() {

@@ -1,0 +1,59 @@
+//! The checker's decision diagrams against its rows.
+
+use heardof_campaign::diagrams::{compare, compare_source, source};
+use heardof_campaign::reading::read_file;
+use heardof_test_support::by_tier;
+use std::path::{Path, PathBuf};
+
+/// These test the time limit, so one of their formulas takes for ever.
+const ENDLESS: [&str; 3] =
+    ["cross_check_outlasts_timeout.rs", "deep_quantifiers_time_limit.rs", "doubling_helpers.rs"];
+
+#[test]
+#[ignore = "slow"]
+fn random_algorithms_have_the_same_layers_and_verdicts() {
+    let mut sizes = 0;
+    let mut runs = 0;
+    for seed in 0..24 {
+        let again =
+            format!("cargo run --release -p heardof-campaign -- diagrams --seed {seed} --cases 1");
+        let compared = compare_source(&source(seed))
+            .unwrap_or_else(|difference| panic!("{difference}\n{again}\n{}", source(seed)));
+        sizes += compared.sizes;
+        runs += compared.runs;
+    }
+    assert!(sizes >= 10 && runs >= 10, "{sizes} sizes and {runs} runs were compared");
+}
+
+fn sources(directory: &Path, files: &mut Vec<PathBuf>) {
+    for entry in std::fs::read_dir(directory).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            sources(&path, files);
+        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            files.push(path);
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn written_algorithms_have_the_same_layers_and_verdicts() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let mut files = vec![];
+    for directory in ["algorithms/src", "algorithms/log/src", "testdata"] {
+        sources(&root.join(directory), &mut files);
+    }
+    files.retain(|file| !ENDLESS.iter().any(|name| file.ends_with(name)));
+    files.sort();
+
+    let mut eligible = 0;
+    for file in files.iter().step_by(by_tier(25, 1)) {
+        for algorithm in read_file(file) {
+            let compared = compare(&algorithm)
+                .unwrap_or_else(|difference| panic!("{}: {difference}", file.display()));
+            eligible += usize::from(compared.sizes > 0);
+        }
+    }
+    assert!(eligible >= by_tier(10, 400), "only {eligible} algorithms were compared");
+}
