@@ -121,7 +121,9 @@ impl Adversary {
 
         let earlier = self.offers.get(&incoming).map_or(&[][..], |offer| &offer.earlier);
         let current = Some(self.current(incoming)).filter(|message| *message != 0);
-        let messages = super::distinct(earlier.iter().copied().chain(current).collect());
+        let mut messages = Vec::from_iter(earlier.iter().copied().chain(current));
+        messages.sort_unstable();
+        messages.dedup();
         *self.by_messages.entry(messages).or_insert(incoming)
     }
 

@@ -6,7 +6,7 @@
 
 use super::draw::Sent;
 use super::{Draws, STUCK, Situation, Stepper, Summary, Viewed};
-use crate::joint::Numbered;
+use crate::numbered::Numbered;
 use heardof_core::Pid;
 use heardof_core::machine::Stuck;
 
