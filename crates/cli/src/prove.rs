@@ -354,8 +354,11 @@ fn prove_these(
         reported = std::mem::replace(&mut reported, Ok(())).and(one);
     };
 
+    // A search for small counterexamples would only repeat what a complete inference has done.
+    let are_inferred = algorithms.iter().all(|it| it.inferred.is_some_and(Inferred::is_complete));
     let mut shortcuts = Shortcuts::default();
-    shortcuts.stop_at_refutation = !args.keep_going && args.evidence.certificates.is_none();
+    shortcuts.stop_at_refutation =
+        !args.keep_going && args.evidence.certificates.is_none() && !are_inferred;
     shortcuts.early_quantifiers = !args.asks_for_proofs();
     let proved = std::thread::scope(|scope| {
         // With reused proofs, rustc takes longer than the search, which leaves cores idle.

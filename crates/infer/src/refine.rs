@@ -73,6 +73,7 @@ struct Refiner<'a> {
     conjecturer: Conjecturer<'a>,
     prover: Prover<'a>,
     budget: &'a Budget<'a>,
+    unknown: Unknown,
     /// The work for one condition.
     timeout: Duration,
     /// The bodies of lemmas that did not help.
@@ -101,7 +102,13 @@ pub(crate) fn glance(
 ) -> Result<Option<Found>, SolverError> {
     let mut refiner = Refiner::new(algorithm, system, settings, budget);
     let Some(conjecture) = refiner.conjecturer.glance() else { return Ok(None) };
+
+    // The pass for designs has better clauses for what is hard to prove.
+    refiner.unknown = Unknown::Patience(1);
     let first = refiner.candidate(conjecture)?;
+    if first.open.iter().any(|open| open.refuted.is_none()) {
+        return Ok(None);
+    }
 
     // No step with a large constant fits into these small systems. So a condition may seem to need
     // no clause, and further clauses would fail like the first.
@@ -179,6 +186,7 @@ impl<'a> Refiner<'a> {
             conjecturer: Conjecturer::new(system, budget),
             prover: Prover::new(algorithm, settings, budget),
             budget,
+            unknown: system.pass.unknown,
             timeout: match system.pass.unknown {
                 Unknown::Lemmas => settings.condition,
                 Unknown::Patience(factor) => {
@@ -276,7 +284,7 @@ impl<'a> Refiner<'a> {
         }
         for _ in 0..MAX_SPLITS {
             if !candidate.open.iter().any(|open| open.has_round)
-                || self.system.pass.unknown != Unknown::Lemmas
+                || self.unknown != Unknown::Lemmas
                 || self.budget.is_spent()
                 || candidate.open.iter().any(|open| open.refuted.is_some())
                 || !self.split(&mut candidate)?

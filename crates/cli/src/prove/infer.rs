@@ -162,6 +162,9 @@ impl Inferred {
     pub fn ways(&self) -> Ways {
         self.found.ways.clone()
     }
+    pub fn is_complete(&self) -> bool {
+        self.found.end == End::Complete
+    }
     pub fn has_functions(&self) -> bool {
         self.extended.is_some()
     }
