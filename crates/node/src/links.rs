@@ -509,13 +509,13 @@ impl Links {
         self.is_down(q) && self.links[q.index()].pinged_at.is_some() && self.relay_for(q).is_none()
     }
 
-    /// Whether a majority of live peers answers in less than half the time that `q` needs.
-    pub(crate) fn is_distant(&self, q: Pid, is_live: impl Fn(Pid) -> bool) -> bool {
+    /// Whether a majority of the peers that count answers in less than half the time that `q` needs.
+    pub(crate) fn is_distant(&self, q: Pid, counts: impl Fn(Pid) -> bool) -> bool {
         let Some(round_trip) = self.round_trip(q) else { return false };
 
         let limit = round_trip.saturating_sub(self.round_timeout / 4) / 2;
-        let live = Pid::all(self.links.len()).filter(|other| is_live(*other));
-        let round_trips = live.filter_map(|other| self.links[other.index()].round_trip());
+        let counted = Pid::all(self.links.len()).filter(|other| counts(*other));
+        let round_trips = counted.filter_map(|other| self.links[other.index()].round_trip());
         let near = round_trips.filter(|other| *other < limit);
         2 * (near.count() + 1) > self.links.len()
     }

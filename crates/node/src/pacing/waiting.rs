@@ -246,8 +246,9 @@ impl Pacing {
         } else if leads {
             self.stragglers.is_excused(q) || self.links.is_fetching(q)
         } else {
-            open.phase % PATIENCE_PERIOD >= PATIENT_PHASES
-                && self.links.is_distant(q, |other| !self.suspects(other))
+            // A log repeats a round that was too short, but a call would have an unknown outcome.
+            let counts = |other| !(self.settings.has_barrier && self.suspects(other));
+            open.phase % PATIENCE_PERIOD >= PATIENT_PHASES && self.links.is_distant(q, counts)
         }
     }
 
