@@ -57,6 +57,13 @@ pub(crate) struct Delays {
     silence: u64,
 }
 
+#[cfg(test)]
+impl Delays {
+    pub(crate) fn of_round_trip(round_trip: u64) -> Delays {
+        Delays { round_trips: Some([round_trip; 2]), ..Delays::default() }
+    }
+}
+
 #[derive(Clone, Debug, Default)]
 struct Link {
     delays: Delays,

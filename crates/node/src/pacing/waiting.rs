@@ -371,3 +371,43 @@ impl Pacing {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::links::Delays;
+    use crate::long_lived::LongLived;
+    use heardof_algorithms::Abd;
+    use heardof_core::describe::describe;
+
+    const NEAR: Pid = Pid::new(1);
+    const DISTANT: Pid = Pid::new(2);
+
+    /// Whether p0 of three may end a round without the distant peer, after this preparation.
+    fn excuses_distant(has_barrier: bool, prepare: fn(&mut Pacing)) -> bool {
+        let mut settings = LongLived::of(&describe::<Abd>().expect("it is valid"));
+        settings.has_barrier = has_barrier;
+        let mut pacing = Pacing::new(settings, Pid::new(0), 3, 50_000_000, None);
+        let delays =
+            [Delays::default(), Delays::of_round_trip(1), Delays::of_round_trip(40_000_000)];
+        pacing.links.resume(&delays, 0);
+        prepare(&mut pacing);
+
+        let phase = PATIENT_PHASES;
+        let unheard = &[DISTANT];
+        let open = OpenRound { round: 0, k: 0, phase, unheard, behind: 0, awaits_upload: false };
+        pacing.excuses(DISTANT, &open)
+    }
+
+    #[test]
+    fn behind_a_barrier_a_round_waits_for_a_distant_caller_and_for_a_needed_peer() {
+        let reasons: [fn(&mut Pacing); 2] =
+            [|pacing| pacing.links.note_call(DISTANT), |pacing| pacing.suspect(NEAR)];
+
+        assert!(excuses_distant(true, |_| ()));
+        for reason in reasons {
+            assert!(!excuses_distant(true, reason));
+            assert!(excuses_distant(false, reason));
+        }
+    }
+}
