@@ -19,6 +19,11 @@ pub(super) fn run(
         );
     }
 
+    // Huge pages suit the checker. A service would grow by 2 MB whenever its allocator touches a
+    // new one. A kernel that refuses the call changes only that.
+    #[cfg(target_os = "linux")]
+    let _ = rustix::thread::disable_transparent_huge_pages(true);
+
     let typed = entry.program();
     let settings = LongLived::of_typed(&typed);
     let mut session =
