@@ -60,6 +60,8 @@ pub struct Summary {
     /// The processes whose restart may change more than ghost fields, as a mask. It is 0 without a
     /// limit on restarts.
     pub restarting: u64,
+    /// For each explored layer: its round, and the words that each process has in some state.
+    pub words: Vec<(usize, Vec<Vec<u32>>)>,
     /// Before some explored round, a process has sent a message that can arrive late.
     pub has_old_messages: bool,
 }

@@ -57,3 +57,36 @@ fn written_algorithms_have_the_same_layers_and_verdicts() {
     }
     assert!(eligible >= by_tier(10, 400), "only {eligible} algorithms were compared");
 }
+
+/// The restart clears `b`, as a round without messages does. Only a barred one shows a change.
+#[test]
+fn a_restart_that_a_limit_bars_has_the_same_verdict() {
+    let source = "
+        use heardof::prelude::*;
+        #[derive(State)]
+        pub struct Case { pub b: bool, #[restarts] pub restarts: usize }
+        #[process]
+        impl Process for Case {
+            type Input = ();
+            type Rounds = (Hear,);
+            fn init(input: (), ctx: &Context) -> Self { Self { b: false, restarts: 0 } }
+            fn restart(p: &mut Self, ctx: &Context) { p.b = false; }
+        }
+        pub struct Hear;
+        #[round]
+        impl Round<Case> for Hear {
+            type Message = bool;
+            fn send(p: &Case, ctx: &Context) -> Outbox<bool> { broadcast(true) }
+            fn update(p: &mut Case, mailbox: &Mailbox<bool>, ctx: &Context) {
+                p.b = mailbox.any(|m| *m);
+            }
+        }
+        #[spec]
+        impl Case {
+            #[restart_limit]
+            pub fn limit(s: &System<Self>) -> bool { s.count(|i| s[i].restarts > 0) < s.n() }
+            #[property]
+            pub fn clock(s: &System<Self>) -> bool { s.round() < 1000 }
+        }";
+    assert!(compare_source(source).unwrap().layers > 0);
+}

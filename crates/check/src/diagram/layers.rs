@@ -365,7 +365,8 @@ impl<'a> Layers<'a> {
 
         // A dead end would have needed rows.
         let expanded = self.layers[..self.expanded].iter();
-        explored.due = expanded.fold(0, |due, layer| due | 1 << (layer.round % stepper.rounds));
+        explored.due =
+            expanded.clone().fold(0, |due, layer| due | 1 << (layer.round % stepper.rounds));
         explored.admitted = explored.due;
 
         let mut sample = self.without_states(stepper);
@@ -380,6 +381,7 @@ impl<'a> Layers<'a> {
             states: self.counts.iter().copied().fold(0, u128::saturating_add),
             sample,
             restarting: restarting.map(|(p, _)| 1 << p).sum(),
+            words: Vec::from_iter(expanded.map(|layer| (layer.round, layer.words.clone()))),
             has_old_messages: self.has_old_messages,
         }));
         Ok(explored)

@@ -163,13 +163,31 @@ impl<'s> Survey<'s, '_> {
             Element::RestartOf(_) if self.affected(element) == Some(0) => true,
             Element::Request => !is_watched,
             Element::Restart | Element::RestartOf(_) => {
-                let is_harmless =
-                    summary.restarting & self.affected(element).unwrap_or(u64::MAX) == 0;
-                is_harmless && evidence.is_covered()
+                let affected = self.affected(element).unwrap_or(u64::MAX);
+                summary.restarting & affected == 0
+                    && evidence.is_covered()
+                    && !(is_watched && self.may_bar_a_change(summary, affected))
             }
             Element::LateMessage => !summary.has_old_messages,
             _ => false,
         }
+    }
+
+    /// Whether the restart of an `affected` process would change one of its states. That counts if
+    /// a limit bars it, although the round alone may lead to the same successor.
+    fn may_bar_a_change(&self, summary: &Summary, affected: u64) -> bool {
+        let n = self.stepper.set.n;
+        let Some(mut row) = self.rows().next().map(<[u32]>::to_vec) else { return false };
+
+        summary.words.iter().any(|(round, words)| {
+            row[n] = *round as u32;
+            (0..n).filter(|p| affected >> p & 1 == 1).any(|p| {
+                words[p].iter().any(|word| {
+                    row[p] = *word;
+                    self.impact_of_barred(&row, p).is_some()
+                })
+            })
+        })
     }
 
     /// What becomes of an element that occurs. `goes_on` tells whether any run serves `claim`.

@@ -42,6 +42,9 @@ const EXPENSIVE: u64 = 6;
 /// violation, a smaller counterexample.
 const TAIL: u64 = 20;
 
+/// The part of the budget for each size with an empty role, once the broad lane has ended.
+const EMPTY_ROLE: u64 = 200;
+
 /// The most episodes that are planned ahead for each sampler. Each lane of levels has one job at a
 /// time.
 const PENDING_SAMPLES: usize = 6;
@@ -215,7 +218,8 @@ impl<'a> Schedule<'a> {
             self.plan_deep(pool);
         }
         if self.count_pending(Lane::Broad) == 0
-            && let Some((attempt, estimate)) = self.next_broad()
+            && let Some((attempt, estimate)) =
+                self.next_broad().or_else(|| self.next_with_empty_role())
         {
             self.submit(pool, Lane::Broad, Job::Level(attempt), estimate);
         }
@@ -326,6 +330,18 @@ impl<'a> Schedule<'a> {
             .probe(k, plan)
             .unwrap_or_else(|| self.cap(plan.estimate.saturating_mul(CAP_FACTOR), available));
         Some((self.attempt(k, plan.depth, Some(cap.min(available))), self.cost(k, plan)))
+    }
+
+    /// The same for the sizes with an empty role. They come last, but cost so little that they do
+    /// not depend on what the other levels have left.
+    fn next_with_empty_role(&self) -> Option<(Attempt, u64)> {
+        let least = self.batch.facts.sizes.least();
+        let smaller = 0..self.full_tracks().partition_point(|track| track.n < least);
+
+        smaller.filter(|k| self.is_idle(*k)).flat_map(|k| self.plans(k)).find_map(|(k, plan)| {
+            let left = (self.search.work / EMPTY_ROLE).checked_sub(self.tracks[k].ladder.spent)?;
+            (plan.estimate < left).then(|| (self.attempt(k, plan.depth, Some(left)), plan.estimate))
+        })
     }
 
     /// The same for the deep track `k`.
