@@ -189,6 +189,23 @@ pub fn resume(
     Ok(None)
 }
 
+/// A model with `n` processes in the first universe that [`search`] tries, which has the shortest
+/// collections.
+///
+/// # Errors
+/// Why that universe could not be searched.
+#[doc(hidden)]
+pub fn search_smallest(
+    solver: &mut Solver,
+    terms: &Terms,
+    formulas: &[Term],
+    n: u32,
+) -> Result<Option<Model>, Obstacle> {
+    let question = Question::new(terms, formulas);
+    let universes = question.universes(&Sizes { from: n, to: n });
+    universes.first().map_or(Ok(None), |scope| question.attempt(solver, scope))
+}
+
 /// The formulas whose model is wanted, and the simpler ones that the solver gets in their place.
 struct Question<'a> {
     terms: &'a Terms,

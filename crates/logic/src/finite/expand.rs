@@ -15,6 +15,7 @@ use super::conversion::converted;
 use super::model::{Element, Model};
 use crate::keys::{self, Place};
 use crate::term::{Fun, Role, Sort, Sum, Term, TermNode, Terms, Var};
+use rustc_hash::FxBuildHasher;
 use short::Interval;
 pub(super) use short::Short;
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,7 +33,7 @@ pub(super) struct Scope {
 }
 
 /// What a variable stands for.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 enum Bound {
     Element(Element),
     /// A number that only the solver knows.
@@ -69,7 +70,7 @@ pub(super) struct Expander<'a> {
     /// The symbols that occur, and what they are called in `ground`.
     pub(super) symbols: BTreeMap<Fun, Fun>,
     environment: BTreeMap<Var, Bound>,
-    memo: BTreeMap<(Term, Vec<Bound>), Term>,
+    memo: hashbrown::HashMap<(Term, Vec<Bound>), Term, FxBuildHasher>,
     intervals: BTreeMap<Term, Interval>,
     /// The formulas that say that an expanded number is at least a constant.
     bounds: BTreeMap<(Term, i64), Term>,
@@ -335,19 +336,15 @@ impl Expander<'_> {
         if !sort.is_number() {
             return Ok(expanded);
         }
-        let known = self.known(expanded);
+        let known = self.is_among(expanded, self.scope.frame.numbers.iter().copied());
         let elsewhere = self.elsewhere();
         let elsewhere = self.ground.int(elsewhere);
         Ok(self.ground.ite(known, expanded, elsewhere))
     }
-    /// Is this number among those that tables tell apart?
-    fn known(&mut self, number: Term) -> Term {
-        let cases: Vec<Term> = self
-            .scope
-            .frame
-            .numbers
-            .iter()
-            .map(|&k| {
+    fn is_among(&mut self, number: Term, numbers: impl IntoIterator<Item = i64>) -> Term {
+        let cases: Vec<Term> = numbers
+            .into_iter()
+            .map(|k| {
                 let literal = self.ground.int(k);
                 self.ground.eq(number, literal)
             })
@@ -387,7 +384,7 @@ impl Expander<'_> {
                 let inside = self.apply(*fun, &arguments);
                 match source.symbol(*fun).result.element().is_some_and(Sort::is_number) {
                     true => {
-                        let known = self.known(element);
+                        let known = self.is_among(element, self.possible_members(*fun));
                         Ok(self.ground.and([known, inside]))
                     }
                     false => Ok(inside),

@@ -58,7 +58,7 @@ fn table(
     let element = symbol.result.element();
     let elements: Vec<Option<Element>> = match element {
         Some(sort) if sort.is_number() => {
-            frame.numbers.iter().map(|&k| Some(Element::Number(k))).collect()
+            expander.possible_members(fun).into_iter().map(|k| Some(Element::Number(k))).collect()
         }
         Some(sort) => {
             frame.elements(sort).ok_or(Obstacle::TooLarge)?.into_iter().map(Some).collect()

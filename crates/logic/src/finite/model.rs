@@ -4,7 +4,7 @@ use crate::term::{Fun, Sort, Terms};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// An element of a sort in a model.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Element {
     /// A truth value.
     Bool(bool),

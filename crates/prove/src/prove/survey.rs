@@ -13,7 +13,7 @@ use super::task::has_channels;
 use super::{ALLOWANCES, Proof, Settings, Verdict, solver_options, within};
 use crate::clock::Stopwatch;
 use crate::condition::{Condition, ConditionKind, Problem};
-use crate::finite::{self, Model, Outcome, Sizes, evaluate};
+use crate::finite::{self, Model, Obstacle, Outcome, Sizes, evaluate};
 use crate::limit;
 use crate::origin::Origin;
 use crate::portfolio::SHARE;
@@ -22,7 +22,7 @@ use crate::term::{Term, Terms};
 use heardof_lean::LeanCollect;
 use heardof_logic::keys;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 /// How many processes a system has beyond the fewest, and the shares of the time for one round. All
 /// rounds get one size before any gets the next.
@@ -47,23 +47,35 @@ pub(super) fn survey(
     };
 
     let first = AtomicUsize::new(usize::MAX);
-    let work = |solver: &mut Option<Solver>,
-                (job, (size, round)): (usize, ((u32, u32), &Vec<usize>))| {
-        if first.load(Ordering::Relaxed) < job {
+    let too_large = Vec::from_iter(rounds.iter().map(|_| AtomicBool::new(false)));
+    let work = |solver: &mut Option<Solver>, (job, (size, round)): (usize, ((u32, u32), usize))| {
+        // Later systems are larger, and an expansion takes long to reach its limit.
+        if first.load(Ordering::Relaxed) < job || too_large[round].load(Ordering::Relaxed) {
             return Ok(BTreeMap::new());
         }
-        let found = search(problem, round, size, settings, solver)?;
-        if !found.is_empty() {
-            first.fetch_min(job, Ordering::Relaxed);
+
+        match search(problem, &rounds[round], size, settings, solver) {
+            Ok(found) if !found.is_empty() => {
+                first.fetch_min(job, Ordering::Relaxed);
+                return Ok(found);
+            }
+            Err(Obstacle::TooLarge) => too_large[round].store(true, Ordering::Relaxed),
+            Err(Obstacle::Solver(error))
+                if !error.is_limit() && !matches!(error, SolverError::Refused { .. }) =>
+            {
+                return Err(error);
+            }
+            Ok(_) | Err(_) => {}
         }
-        Ok(found)
+        Ok(BTreeMap::new())
     };
+
     let has_messages = |it: &Condition| has_channels(&problem.terms, &it.hypotheses);
     let sizes =
         if problem.conditions.iter().any(has_messages) { SIZES_WITH_MESSAGES } else { SIZES };
     let sizes = sizes.into_iter().map(|(more, shares)| (fewest + more, shares));
     let jobs: Vec<_> =
-        sizes.flat_map(|size| rounds.iter().map(move |round| (size, round))).collect();
+        sizes.flat_map(|size| (0..rounds.len()).map(move |round| (size, round))).collect();
     let found =
         heardof_parallel::map(settings.threads, jobs.into_iter().enumerate(), || Ok(None), work)?;
     Ok(found.into_iter().find(|found| !found.is_empty()).unwrap_or_default())
@@ -141,10 +153,12 @@ fn search(
     (n, shares): (u32, u32),
     settings: &Settings,
     idle: &mut Option<Solver>,
-) -> Result<BTreeMap<usize, Proof>, SolverError> {
-    let (budget, started) = (settings.timeout.min(SHARE * shares), Stopwatch::start());
+) -> Result<BTreeMap<usize, Proof>, Obstacle> {
+    let budget = settings.timeout.min(SHARE * shares);
+    let started = Stopwatch::start();
     let options = solver_options(settings.seed, budget);
-    let mut solver = idle.take().map_or_else(|| Solver::start(&settings.solver, &options), Ok)?;
+    let solver = idle.take().map_or_else(|| Solver::start(&settings.solver, &options), Ok);
+    let mut solver = solver.map_err(Obstacle::Solver)?;
     solver.count_in(&solver.effort().allowing(settings.timeout / ALLOWANCES));
     solver.reset(&options);
     let outcome = limit::within(within(solver.effort().clock_limit(budget)), || {
@@ -158,16 +172,11 @@ fn search(
         let broken: Vec<Term> =
             conditions().map(|(_, condition)| terms.not(condition.goal)).collect();
         formulas.push(terms.or(broken));
-        let model = finite::resume(
-            &mut solver,
-            &terms,
-            &formulas,
-            &Sizes { from: n, to: n },
-            budget,
-            &mut (0..1),
-        )?;
+
+        solver.set_limit(budget);
+        let model = finite::search_smallest(&mut solver, &terms, &formulas, n)?;
         let Some(model) = model else { return Ok(BTreeMap::new()) };
-        let model = finite::from_zero(&terms, &model, &formulas).map_or(model, Box::new);
+        let model = Box::new(finite::from_zero(&terms, &model, &formulas).unwrap_or(model));
         let proof = |condition: &Condition| {
             let (name, verdict) = (condition.name.clone(), Verdict::Refuted(model.clone()));
             Proof { name, kind: condition.kind, verdict, way: None, time: started.elapsed() }
@@ -177,14 +186,13 @@ fn search(
             .map(|(k, condition)| (k, proof(condition)))
             .lean_collect())
     });
-    match outcome {
-        Ok(Err(error)) if SolverError::is_limit(&error) => Ok(BTreeMap::new()),
-        Err(_) => Ok(BTreeMap::new()),
-        Ok(found) => {
-            *idle = Some(solver);
-            found
-        }
+
+    // A solver that was interrupted or has failed is not used again.
+    let Ok(found) = outcome else { return Ok(BTreeMap::new()) };
+    if !matches!(found, Err(Obstacle::Solver(_))) {
+        *idle = Some(solver);
     }
+    found
 }
 
 fn refutes(terms: &Terms, model: &Model, condition: &Condition) -> bool {

@@ -60,6 +60,9 @@ impl<'a> Support<'a> {
             (&TermNode::Eq(a, b), true) if self.is_variable(a) => self.values(b),
             (&TermNode::Eq(a, b), true) if self.is_variable(b) => self.values(a),
             (TermNode::App(fun, arguments), true) => self.keys(*fun, arguments),
+            (&TermNode::Member(element, set), true) if self.is_variable(element) => {
+                self.members(set)
+            }
             _ => None,
         };
         self.known.insert((formula, value), found);
@@ -80,6 +83,15 @@ impl<'a> Support<'a> {
         let position = arguments.iter().position(|argument| self.is_variable(*argument))?;
         let entries = self.model.tables.get(&fun)?.iter();
         around(entries.filter(|(_, it)| **it == Element::Bool(true)).map(|(key, _)| &key[position]))
+    }
+
+    /// The members of all sets in the table of a function.
+    fn members(&self, set: Term) -> Option<Interval> {
+        let TermNode::App(fun, _) = self.terms.node(set) else { return None };
+        self.model.tables.get(fun)?.values().try_fold(EMPTY, |all, value| match value {
+            Element::Set(members) => Some(hull(all, around(members.iter())?)),
+            _ => None,
+        })
     }
 
     /// All values of a number.

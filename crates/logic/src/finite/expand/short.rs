@@ -265,6 +265,13 @@ impl Expander<'_> {
         }
         choice
     }
+    /// The numbers that the sets of a function may contain. A quantifier over keys tries no others,
+    /// so no formula would constrain them.
+    pub(in crate::finite) fn possible_members(&self, fun: Fun) -> Vec<i64> {
+        let longest = self.longest(Place::Result(fun));
+        let numbers = self.scope.frame.numbers.iter().copied();
+        numbers.filter(|k| longest.is_none_or(|longest| *k <= longest + 1)).collect()
+    }
     /// The numbers in an argument for which a table has entries of their own.
     pub(super) fn told_apart(&self, fun: Fun, position: usize) -> impl Iterator<Item = i64> {
         let longest = self.longest(Place::Argument(fun, position));

@@ -144,3 +144,24 @@ fn a_wide_relation_has_only_the_rows_that_it_needs() {
         assert_eq!(found, rows, "{formula}");
     }
 }
+
+#[test]
+fn the_shortest_universe_has_models_with_sets_of_keys() {
+    let Some(mut solver) = solver() else { return };
+    let symbols = format!("{LOGS}(declare-fun done (Pid) (Set Int))");
+    let done = "(set.member k (done p))";
+
+    for claim in [
+        // A solver would put the numbers that no quantifier tries into this set.
+        format!("(forall ((k Int)) (= {done} (and (<= (- 1) k 3) (or (has p k) (< y 0)))))"),
+        format!(
+            "(forall ((j Int)) (=> (has p j) (<= j (set.card (set.comprehension ((k Int)) \
+             (or {done} (= k x)) k)))))"
+        ),
+    ] {
+        let formula = format!("(and (has p 2) (< (- 2) y 0) (< x 7) {claim})");
+        let script = read_one(&symbols, &formula).expect("a formula");
+        let model = search_smallest(&mut solver, &script.terms, &formulas(&script), 1);
+        assert!(matches!(model, Ok(Some(_))), "{formula}: {model:?}");
+    }
+}
