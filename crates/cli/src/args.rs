@@ -307,8 +307,8 @@ pub struct Check {
                       requirement is proved; 1 a condition is refuted or not proved \
                       (the counterexample is \
                       explained) or vacuous; 2 usage or environment; 3 a requirement is \
-                      unknown or not covered, there is nothing to prove, or rustc contradicts \
-                      the reading of a file")]
+                      unknown or not covered, there is nothing to prove, or the cross-check \
+                      with rustc fails")]
 pub struct Prove {
     /// The algorithms: names, which `heardof list --wrong` shows, files, `FILE:NAME` for one of
     /// several in a file, or `-` for standard input

@@ -119,9 +119,9 @@ fn without_a_toolchain_the_verdict_says_so() {
     project.expect(
         "prove p.rs",
         0,
-        &["no Rust toolchain", "NOT confirm the reading: no comparison"],
+        &["no Rust toolchain", "NOT cross-checked with rustc: no comparison"],
     );
-    project.expect("prove p.rs --no-rustc", 0, &["NOT confirm the reading: skipped"]);
+    project.expect("prove p.rs --no-rustc", 0, &["NOT cross-checked with rustc: skipped"]);
     project.expect("check p.rs -n 1 --rustc", 2, &["no Rust toolchain"]);
     project.status("prove p.rs --no-rustc", 0, "skipped");
 }
@@ -142,7 +142,7 @@ fn only_a_change_of_some_module_compiles_again() {
         assert_eq!(project.status("prove p.rs --certificates .", 0, "confirmed")["cached"], false);
         assert_eq!(project.status("certify . p.rs --complete", 0, "confirmed")["cached"], true);
     }
-    project.expect("check p.rs -n 1 --rustc", 0, &["rustc confirmed the reading"]);
+    project.expect("check p.rs -n 1 --rustc", 0, &["cross-checked with rustc"]);
 }
 
 #[test]
@@ -160,7 +160,11 @@ fn a_mismatch_is_never_proved() {
         assert_eq!(project.status("prove p.rs", 3, "mismatch")["mismatch"]["subject"], subject);
     }
 
-    project.expect("prove p.rs --certificates .", 3, &["UNKNOWN: rustc did not", "NOT PROVED"]);
+    project.expect(
+        "prove p.rs --certificates .",
+        3,
+        &["UNKNOWN: the cross-check with rustc", "NOT PROVED"],
+    );
     project.status("certify . p.rs --complete", 3, "mismatch");
     project.status("check p.rs -n 1 --rustc", 3, "mismatch");
 }
@@ -218,7 +222,7 @@ fn code_that_fails_to_compile_or_to_answer_is_not_proved() {
     ] {
         project
             .misread("p.y = 1;", &format!("s/p.y = 1/{code}/; s/^#.round./& #[native(\"test\")]/"));
-        project.expect(&format!("prove p.rs{flags}"), 3, &[reason, "did NOT confirm"]);
+        project.expect(&format!("prove p.rs{flags}"), 3, &[reason, "NOT cross-checked"]);
     }
 }
 
@@ -250,7 +254,11 @@ fn a_reading_is_not_confirmed_without_an_import() {
     let Some(project) = Project::new("imports") else { return };
     project.write("p.rs", &format!("use other::Extra; {SOURCE}"));
 
-    project.expect("prove p.rs", 0, &["did NOT confirm the reading: an import", "without p.rs:1,"]);
+    project.expect(
+        "prove p.rs",
+        0,
+        &["NOT cross-checked with rustc: an import", "without p.rs:1,"],
+    );
     project.status("prove p.rs --rustc", 3, "incomplete");
 }
 

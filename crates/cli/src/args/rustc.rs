@@ -2,7 +2,7 @@
 
 use clap::Args as Arguments;
 
-/// Whether rustc has to confirm the reading of a file.
+/// Whether a file is cross-checked with rustc.
 #[derive(Arguments, Clone, Copy, Debug)]
 pub struct Rustc {
     /// Demands the comparison of a file with its compiled code: exits with 2 if it cannot be made,

@@ -1,6 +1,6 @@
 //! What the comparison with the compiled file means for a verdict, as text and as JSON.
 //!
-//! For example, the last line of a proof ends with `; rustc confirmed the reading`.
+//! For example, the last line of a proof ends with `; cross-checked with rustc`.
 
 use super::error::Error;
 use super::program::Program;
@@ -61,7 +61,7 @@ impl Confirmation {
     pub fn withhold(&self, requirements: &mut [(&Requirement, Status)]) {
         for (_, status) in requirements {
             if *status == Status::Proved && self.verdict() != Verdict::Holds {
-                *status = Status::Unknown("rustc did not confirm the reading".into());
+                *status = Status::Unknown("the cross-check with rustc has not passed".into());
             }
         }
     }
@@ -107,7 +107,7 @@ impl Confirmation {
             Some(1) => ", except for 1 branch that never ran".into(),
             Some(count) => format!(", except for {count} branches that never ran"),
         };
-        format!("; rustc confirmed the reading{except}")
+        format!("; cross-checked with rustc{except}")
     }
 
     /// The end of the last line if the reading is not confirmed.
@@ -122,7 +122,7 @@ impl Confirmation {
             }
             _ => "the comparison is incomplete",
         };
-        format!("; rustc did NOT confirm the reading: {reason}")
+        format!("; NOT cross-checked with rustc: {reason}")
     }
 
     /// The lines above the last, each with its line feed.
