@@ -26,7 +26,7 @@ const CERTIFICATES: (&str, &str) = (WORKSPACE, "-p heardof-certify --example cor
 
 /// Name, program, arguments, and the number of seeds in a batch. In the arguments, `FIRST` stands
 /// for the first seed of a batch, and `COUNT` for that number.
-const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 21] = [
+const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 23] = [
     ("verdicts", TOOLS, "--seed FIRST --cases COUNT", 100),
     ("verdicts, ordinary Rust", TOOLS, "--ordinary --seed FIRST --cases COUNT", 50),
     ("verdicts, loops and sums", TOOLS, "--loops --seed FIRST --cases COUNT", 16),
@@ -42,6 +42,8 @@ const CAMPAIGNS: [(&str, (&str, &str), &str, u64); 21] = [
     ("log simulation", LOG, "campaign FIRST COUNT", 200),
     ("log with algorithms", LOG, "campaign FIRST COUNT mixed", 200),
     ("log with stable_log", LOG, "campaign FIRST COUNT stable_log", 200),
+    ("log with raft", LOG, "campaign FIRST COUNT raft", 200),
+    ("log with failing algorithms", LOG, "campaign FIRST COUNT failing", 200),
     ("log with new programs", LOG, "deployments FIRST COUNT", 200),
     ("runtime simulation", RUNTIME, "campaign FIRST COUNT", 200),
     ("runtime with a faulty member", RUNTIME, "campaign FIRST COUNT byzantine", 200),
