@@ -5,6 +5,7 @@ mod dates;
 mod earlier;
 mod generate;
 mod hidden;
+mod inputs;
 mod library;
 mod limits;
 mod migrations;
@@ -16,6 +17,7 @@ mod rollbacks;
 mod schemas;
 mod storage;
 mod upkeep;
+mod views;
 
 use crate::database::Rusqlite;
 use heardof_log::sqlite::{Rejection, Sqlite, Tables};
@@ -163,7 +165,13 @@ fn reopen(directory: &TempDir, mut database: Database, edit: impl FnOnce(&mut [u
 }
 
 fn apply(database: &mut Database, script: &str) -> Result<String, Rejection> {
-    database.apply(script.into(), &ENTRY).unwrap_or_else(|error| panic!("{script}: {error}"))
+    apply_seeded(database, script, 0)
+}
+
+/// Executes the command with this number of a proposer.
+fn apply_seeded(database: &mut Database, script: &str, number: u64) -> Result<String, Rejection> {
+    let answer = database.apply_seeded(script.into(), &ENTRY, database.stamp(), [7, number]);
+    answer.unwrap_or_else(|error| panic!("{script}: {error}"))
 }
 
 /// Executes a command that release 0.1.3 may have executed, too.
@@ -182,7 +190,7 @@ fn apply_unaudited(database: &mut Database, script: &str) -> Result<String, Reje
 /// Executes a command with the stamp of release 0.1.5.
 fn apply_replayed(database: &mut Database, script: &str) -> Result<String, Rejection> {
     let stamp = database.stamp_for_0_1_5().inspect(|stamp| assert_eq!(stamp >> 56, 2));
-    let answer = database.apply_stamped(script.into(), &ENTRY, stamp);
+    let answer = database.apply_seeded(script.into(), &ENTRY, stamp, [7, 0]);
     answer.unwrap_or_else(|error| panic!("{script}: {error}"))
 }
 

@@ -164,6 +164,18 @@ impl Builder {
         self
     }
 
+    /// Refuses a new [request key](crate::RequestId) while the log keeps the requests of so many
+    /// keys and clients. The default is a million, and the minimum 1. A key takes about 500 bytes of
+    /// memory at every replica.
+    ///
+    /// The limit does not apply to a client that has a kept request. Another one that begins above
+    /// the sequence number 0 has twice the limit. Each command carries the limit of its proposer,
+    /// so replicas may differ; until the [formats](crate::Formats) are final, it has no effect.
+    pub fn max_request_keys(mut self, keys: usize) -> Builder {
+        self.settings.max_request_keys = keys.max(1);
+        self
+    }
+
     /// Keeps at least so many bytes of the log in memory for replicas that are behind, and twice as
     /// many while one of them receives a snapshot. Further writes during the transfer go to the
     /// data directory. The default is 64 MB, and the minimum 1 MB.

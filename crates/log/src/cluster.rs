@@ -29,8 +29,8 @@ use std::num::NonZeroU64;
 use std::str::FromStr;
 
 /// The version of the protocol between replicas that this release speaks. Charters exist since 2,
-/// commands with tag 2 since 3, groups and stamped journals since 4, forced seals since 5, and
-/// rules 2 in stamps since 6. Earlier releases report nothing. An operator can
+/// commands with tag 2 since 3, groups and stamped journals since 4, forced seals since 5,
+/// rules 2 in stamps since 6, and tag 3 since 7. Earlier releases report nothing. An operator can
 /// [hold](crate::cluster::formats) what is new from 5 on.
 pub(crate) const PROTOCOL: u32 = 7;
 

@@ -28,6 +28,7 @@ mod panics;
 mod pending;
 mod questions;
 mod queue;
+mod reads;
 mod replay;
 mod request;
 mod request_id;
@@ -46,7 +47,7 @@ mod waiters;
 mod warnings;
 
 pub use command::MAX_PROPOSAL;
-pub use disk_state::{Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError};
+pub use disk_state::{Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError, ViewOnDisk};
 pub use error::{Error, RequestError, SubscriptionError};
 pub use executor::Replicated;
 pub(crate) use fault::message;
@@ -60,6 +61,7 @@ pub(crate) use machine::Machine;
 pub use operations::Operation;
 pub use pending::Pending;
 pub use queue::MAX_QUEUED;
+pub use reads::Stale;
 pub use request::Request;
 pub use request_id::RequestId;
 pub use running_read::is_read_abandoned;
@@ -75,13 +77,11 @@ use answers::Block;
 use command::RecordKind;
 use digest::CommandDigest;
 use executor::Executor;
-use questions::Question;
 use queue::{Queue, Wake};
 use request::Reply;
 use request_id::{Attempt, Tag};
 use requests::Proposal;
 use std::cell::RefCell;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 thread_local! {
@@ -330,7 +330,8 @@ impl<S: Replicated> Log<S> {
             let length = bytes.len();
             let (named, digest) = CommandDigest::new(command, S::Executor::VERSION, is_buffered);
             // The replica fills in the time.
-            let attempt = Some(Attempt { submitted: 0, digest: named });
+            let max_keys = Some(self.0.0.settings.max_request_keys as u64);
+            let attempt = Some(Attempt { submitted: 0, digest: named, max_keys });
             Tag { digest, attempt, ..tag }.write(bytes);
             bytes.rotate_left(length);
         }
@@ -339,59 +340,10 @@ impl<S: Replicated> Log<S> {
         self.0.0.propose(bytes, Proposal { kind, required, reply }, wake);
     }
 
-    /// Reads the state as of now: with the effect of every command that was answered anywhere
-    /// before this call. Takes no place in the log. `read` runs on the replica's thread, so it
-    /// should copy what it needs and return. It does not run once the result is dropped, or its
-    /// [deadline](Pending::timeout) has passed. A long one should poll [`is_read_abandoned`].
-    ///
-    /// # Errors
-    /// If the replica has ended, or `read` panics.
-    pub fn read<T: Send + 'static>(
-        &self,
-        read: impl FnOnce(&S) -> T + Send + 'static,
-    ) -> Pending<T> {
-        self.ask(|state, _| read(state))
-    }
-
-    /// `read` also gets the index after which a subscription to the following commands begins.
-    fn ask<T: Send + 'static>(
-        &self,
-        read: impl FnOnce(&S, u64) -> T + Send + 'static,
-    ) -> Pending<T> {
-        let (sender, claim, pending) = Pending::claimed();
-        self.0.0.ask(Question {
-            claim: Some(claim.clone()),
-            read: Box::new(move |view, answering| {
-                let answer = view.and_then(|view| {
-                    let state =
-                        view.state.downcast_ref().expect("a queue serves one type of state");
-                    running_read::run(claim, view.activity, || {
-                        catch_unwind(AssertUnwindSafe(|| read(state, view.last_index)))
-                            .map_err(|panic| Error::Panicked(message(&*panic)))
-                    })
-                });
-                answering.send(Reply::Plain(sender), answer.map_err(Into::into))
-            }),
-        });
-        pending
-    }
-
     /// Follows the commands that this replica applies after this [index](Applied::index); 0 is the
     /// beginning of the log. The replica must [keep entries](crate::Builder::keep_entries).
     pub fn subscribe(&self, after: u64) -> Subscription<S> {
         Subscription::resume(self, after)
-    }
-
-    /// [Reads](Log::read) the state, and subscribes to exactly the commands that follow it.
-    ///
-    /// # Errors
-    /// Those of a read.
-    pub fn read_and_subscribe<T: Send + 'static>(
-        &self,
-        read: impl FnOnce(&S) -> T + Send + 'static,
-    ) -> Pending<(T, Subscription<S>)> {
-        let entries = self.0.0.entries.clone();
-        self.ask(|state, last_index| (read(state), Subscription::new(entries, last_index)))
     }
 
     /// The [version](State::VERSION) as which this replica proposes now: the newest one that all

@@ -128,6 +128,8 @@ heardof_core::bugs! {
     CancelIgnored "cancel-ignored",
     /// A read runs after its caller has given up.
     ExpiredReadRuns "expired-read-runs",
+    /// A view of a state on disk is opened before the batch with the answered commands is committed.
+    ViewBeforeCommit "view-before-commit",
     /// An attempt is judged by the ids that are kept when it arrives, however late that is.
     LateAttemptRuns "late-attempt-runs",
     /// A program submits its open commands again to a log that has forgotten it.

@@ -136,11 +136,11 @@ pub use events::Event;
 pub use handle::{
     Answers, Applied, Replicated, Request, RequestError, RequestId, Subscription, SubscriptionError,
 };
-pub use handle::{Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError};
+pub use handle::{Commit, Damaged, DiskSnapshot, DiskState, OnDisk, StorageError, ViewOnDisk};
 pub use handle::{
     Entry, Error, LocalReplica, Log, MAX_PROPOSAL, MAX_QUEUED, Pending, State, Status, Watch,
 };
-pub use handle::{Operation, is_read_abandoned};
+pub use handle::{Operation, Stale, is_read_abandoned};
 pub use heardof_net::{Address, SharedThread};
 pub use heardof_node::{Unproved, UnprovedCause};
 pub use machine::{

@@ -61,6 +61,7 @@ mod runbook;
 #[cfg(test)]
 mod sample;
 mod segments;
+mod stale_reads;
 mod state_faults;
 mod storage_faults;
 mod store;

@@ -28,10 +28,12 @@ mod evidence;
 mod files;
 mod functions;
 mod guard;
+mod inputs;
 mod integrity;
 mod migration;
 mod rules;
 mod session;
+mod stored_dates;
 mod temporary;
 mod text;
 mod vacuum;
@@ -41,9 +43,10 @@ pub use crate::__sqlite_driver as driver;
 pub use binding::Driver;
 pub use error::Rejection;
 
-use crate::{Answers, Commit, DiskSnapshot, DiskState, Entry, StorageError};
+use crate::{Answers, Commit, DiskSnapshot, DiskState, Entry, StorageError, ViewOnDisk};
 use binding::{Access, Handle};
 use files::Directory;
+use inputs::Inputs;
 use rules::{Edition, Rules};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -82,8 +85,8 @@ pub trait Tables: 'static {
     /// its proposer, so a new program may change it. It is kept between 10⁵ and 4 × 10¹².
     const MAX_STEPS: u64 = 1_000_000_000;
     /// A new database is refused if its [schema](Tables::SCHEMA) has a default that no command can
-    /// compute, such as `DEFAULT (unixepoch('now'))`. Set this if a cluster of release 0.1.4 or
-    /// earlier has begun with such a schema, which must not change.
+    /// compute, such as `DEFAULT (date('now', 'localtime'))`. Set this if a cluster of release
+    /// 0.1.4 or earlier has begun with such a schema, which must not change.
     const ALLOWS_FAILING_DEFAULTS: bool = false;
 
     /// As [`State::required_version`](crate::State::required_version).
@@ -124,6 +127,14 @@ pub struct ReadOnly<D> {
     driver: PhantomData<D>,
 }
 
+/// What `read_snapshot` returns. It dereferences to a `rusqlite::Connection` of its own, which keeps
+/// seeing one state and refuses to write. The write-ahead log grows until it is dropped.
+#[non_exhaustive]
+pub struct View<D> {
+    reader: Box<dyn Handle>,
+    driver: PhantomData<D>,
+}
+
 /// A snapshot that is being received.
 #[derive(Debug)]
 #[non_exhaustive]
@@ -151,6 +162,28 @@ impl<T: Tables> Sqlite<T> {
             database.vacuum()?;
         }
         Ok(database)
+    }
+
+    fn execute(
+        &mut self,
+        command: T::Command,
+        entry: Entry,
+        stamp: Option<u64>,
+        seed: Option<[u64; 2]>,
+    ) -> Result<T::Answer, StorageError> {
+        let rules = Rules::of(stamp, self.stamp)?;
+        let inputs = Inputs { time: entry.time, seed: seed.filter(|_| rules.is_seeded()) };
+        let execute = move |handle: &dyn Handle| {
+            let answer = T::execute(connection::<T::Driver>(handle), command.clone(), &entry);
+            Ok(Box::new(answer.map_err(T::Driver::error)?) as _)
+        };
+
+        Ok(match self.connection.session.apply(inputs, rules, Box::new(execute))? {
+            Ok(answer) => {
+                *(answer as Box<dyn Any>).downcast().expect("it is the answer of this command")
+            }
+            Err(rejection) => rejection.into(),
+        })
     }
 
     /// No batch is open.
@@ -214,21 +247,20 @@ impl<T: Tables> DiskState for Sqlite<T> {
     fn apply_stamped(
         &mut self,
         command: T::Command,
-        &entry: &Entry,
+        entry: &Entry,
         stamp: Option<u64>,
     ) -> Result<T::Answer, StorageError> {
-        let rules = Rules::of(stamp, self.stamp)?;
-        let execute = move |handle: &dyn Handle| {
-            let answer = T::execute(connection::<T::Driver>(handle), command.clone(), &entry);
-            Ok(Box::new(answer.map_err(T::Driver::error)?) as _)
-        };
+        self.execute(command, *entry, stamp, None)
+    }
 
-        Ok(match self.connection.session.apply(entry.time, rules, Box::new(execute))? {
-            Ok(answer) => {
-                *(answer as Box<dyn Any>).downcast().expect("it is the answer of this command")
-            }
-            Err(rejection) => rejection.into(),
-        })
+    fn apply_seeded(
+        &mut self,
+        command: T::Command,
+        entry: &Entry,
+        stamp: Option<u64>,
+        seed: [u64; 2],
+    ) -> Result<T::Answer, StorageError> {
+        self.execute(command, *entry, stamp, Some(seed))
     }
 
     fn commit(&mut self, commit: &Commit) -> Result<(), StorageError> {
@@ -282,6 +314,14 @@ impl<T: Tables> DiskState for Sqlite<T> {
     }
 }
 
+impl<T: Tables> ViewOnDisk for Sqlite<T> {
+    type View = View<T::Driver>;
+
+    fn open_view(&self) -> Result<View<T::Driver>, StorageError> {
+        Ok(View { reader: self.freeze()?, driver: PhantomData })
+    }
+}
+
 fn connection<D: Driver>(handle: &dyn Handle) -> &D::Connection {
     (handle as &dyn Any).downcast_ref::<D>().expect("this driver has opened it").connection()
 }
@@ -291,6 +331,14 @@ impl<D: Driver> Deref for ReadOnly<D> {
 
     fn deref(&self) -> &D::Connection {
         connection::<D>(self.session.read())
+    }
+}
+
+impl<D: Driver> Deref for View<D> {
+    type Target = D::Connection;
+
+    fn deref(&self) -> &D::Connection {
+        connection::<D>(&*self.reader)
     }
 }
 
@@ -313,5 +361,11 @@ impl<T: Tables> fmt::Debug for Sqlite<T> {
 impl<D> fmt::Debug for ReadOnly<D> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ReadOnly").finish_non_exhaustive()
+    }
+}
+
+impl<D> fmt::Debug for View<D> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("View").finish_non_exhaustive()
     }
 }

@@ -21,6 +21,7 @@ mod orderings;
 mod processes;
 mod profiles;
 mod proofs;
+mod reads;
 mod recovery;
 mod requests;
 mod service;

@@ -1,7 +1,7 @@
 //! Deadlines, and request ids.
 
 use crate::cluster::{Command, Counters, add, configs, open};
-use heardof_log::{Answers, Entry, Error, Log, RequestError, RequestId, State};
+use heardof_log::{Answers, Builder, Entry, Error, Formats, Log, RequestError, RequestId, State};
 use heardof_test_support::wait_until;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -45,6 +45,33 @@ fn a_retry_gets_the_first_answer_at_any_replica() {
             add_once(&logs[0], &RequestId::new(client, 0), 1),
             Err(RequestError::NotExecuted(Error::Refused(_)))
         ));
+    }
+}
+
+#[test]
+fn the_proposer_s_limit_on_keys_applies_at_all_replicas() {
+    let limits = configs(2).into_iter().zip([2, 3]);
+    let open =
+        |(config, keys)| Builder::new(config).max_request_keys(keys).open(Counters::default());
+    let opening = Vec::from_iter(limits.map(open));
+    let logs = Vec::from_iter(opening.into_iter().map(|log| log.wait().expect("it takes part")));
+    wait_until("the formats are final", || {
+        logs.iter().all(|log| log.status().health.formats() == Formats::Final)
+    });
+
+    let refused = Err(RequestError::TooManyIds);
+    for (replica, client, sequence, expected) in [
+        (0, "till", 0, Ok(1)),
+        (0, "a", 0, Ok(2)),
+        (0, "b", 0, refused.clone()),
+        (1, "b", 0, Ok(3)),
+        (0, "b", 0, Ok(3)),
+        (1, "c", 0, refused),
+        (0, "till", 1, Ok(4)),
+        (0, "paused", 9, Ok(5)),
+    ] {
+        let id = RequestId::new(client, sequence);
+        assert_eq!(add_once(&logs[replica], &id, 1), expected, "{id}");
     }
 }
 

@@ -22,6 +22,8 @@ const HELD: Formats = Formats::Held(Release::V0_1_4);
 /// The commands that have succeeded under the hold, and until after the finalisation.
 const HELD_DEEDS: &str = "drop1 default1 search1 rank1";
 const FINAL_DEEDS: &str = "drop1 default1 search1 rank1 emptied2 rank2";
+/// The same if this release finalises the formats.
+const LATEST_DEEDS: &str = "drop1 default1 search1 rank1 emptied3 default3 rank3";
 
 #[test]
 #[ignore = "slow"]
@@ -42,8 +44,8 @@ fn a_hold_that_0_1_5_stored_lasts_until_it_is_finalised() {
     wait_until("the finalisation succeeds", || logs[0].finalize_formats().wait().is_ok());
     logs.iter().for_each(|log| expect_formats(log, Formats::Final));
 
-    submit_requests(&logs[2], 2);
-    assert_eq!(deeds(&logs[0]), FINAL_DEEDS);
+    submit_requests(&logs[2], 3);
+    assert_eq!(deeds(&logs[0]), LATEST_DEEDS);
     close_all(&logs);
 }
 
@@ -146,7 +148,7 @@ fn deeds(log: &Log) -> String {
     wait(log.read(move |db| db.connection.query_row(sql, [], |row| row.get(0)))).unwrap()
 }
 
-/// Submits or retries commands whose outcome depends on whether they have the rules 1 or 2.
+/// Submits or retries commands whose outcome depends on whether they have the rules 1, 2 or later ones.
 fn submit_requests(log: &Log, rules: usize) {
     let family = |name| {
         format!(
@@ -166,11 +168,11 @@ fn submit_requests(log: &Log, rules: usize) {
     let search = "INSERT INTO visits SELECT rowid FROM words WHERE words = 'gold' OR text = 'tin'";
     let rank = "INSERT INTO visits SELECT bm25(words) FROM words WHERE words MATCH 'gold'";
     for (name, sql, expected) in [
-        ("drop", "DROP TABLE safes#", [Ok(()), Err(787)]),
-        ("emptied", emptied, [Err(787), Ok(())]),
-        ("default", "CREATE TABLE guests# (at DEFAULT (date('now')))", [Ok(()), Err(1)]),
-        ("search", search, [Ok(()), Err(23)]),
-        ("rank", rank, [Ok(()), Ok(())]),
+        ("drop", "DROP TABLE safes#", [Ok(()), Err(787), Err(787)]),
+        ("emptied", emptied, [Err(787), Ok(()), Ok(())]),
+        ("default", "CREATE TABLE guests# (at DEFAULT (date('now')))", [Ok(()), Err(1), Ok(())]),
+        ("search", search, [Ok(()), Err(23), Err(23)]),
+        ("rank", rank, [Ok(()), Ok(()), Ok(())]),
     ] {
         let answer = ask(name, &format!("{sql}; INSERT INTO deeds VALUES ('{name}#')"));
         assert_eq!(

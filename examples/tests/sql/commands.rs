@@ -49,19 +49,11 @@ the log: DROP TABLE log_index
 the log: ALTER TABLE log_index RENAME TO c
 the log: CREATE UNIQUE INDEX i ON log_records (0 + 1)
 the log: CREATE TRIGGER g INSERT ON log_index BEGIN SELECT 1; END
-deterministic: SELECT RANDOM()
 deterministic: SELECT total_changes()
 deterministic: SELECT sqlite_version()
-deterministic: CREATE TABLE c (a DEFAULT (randomblob(4))) | INSERT INTO c DEFAULT VALUES
-deterministic: CREATE TABLE c (a DEFAULT (unixepoch())) | INSERT INTO c DEFAULT VALUES
-deterministic: CREATE VIEW v AS SELECT strftime('%s') | SELECT * FROM v
-deterministic: CREATE TRIGGER g DELETE ON t0 BEGIN SELECT time('NOW'); END | DELETE FROM t0
 deterministic: CREATE INDEX i ON t0 (date(b))
 deterministic: CREATE INDEX i ON t0 (a || CURRENT_TIME)
-deterministic: SELECT julianday(x'6e6f770078')
-deterministic: SELECT datetime('subsec')
-deterministic: SELECT datetime(0, 'localtime')
-deterministic: SELECT timediff(0, 'now')";
+deterministic: SELECT datetime(0, 'localtime')";
 
 /// The output, and the command. Each one builds on those before.
 const ACCEPTED: &str = "
@@ -230,7 +222,7 @@ fn a_command_that_0_1_3_may_execute_has_the_outcome_of_that_release() {
 /// A new release of SQLite may add such a function.
 #[test]
 fn every_volatile_function_is_replaced_or_reviewed() {
-    const REVIEWED: &str = "changes last_insert_rowid load_extension sqlite_log";
+    const REVIEWED: &str = "changes last_insert_rowid load_extension random sqlite_log";
     let volatile = "SELECT name || '(' || substr('1,1,1', 1, max(0, 2 * narg - 1)) || ')'
         FROM pragma_function_list WHERE builtin AND type = 's' AND NOT flags & 0x800";
     let calls = super::values(&rusqlite::Connection::open_in_memory().unwrap(), volatile).unwrap();

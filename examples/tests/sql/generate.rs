@@ -71,6 +71,13 @@ side = n / n / a / b
 argument = ?1 / ?1 / ?1 || '*' / '*' || ?1 / coalesce((SELECT min(b) FROM n), ?1)
 input = <word> / <value> / <piece> / <piece> / <piece><input> / <piece> <input>
 piece = *id / *reads / *ID / id / * / <word> / <few> / - / \" / ( / ) / AND / OR / NEAR / a: / ^ / é
+extended = <drawn> / <drawn> | <any> / <any> | <drawn> / <drawn> | <lookup> | <drawn> / <dated> | <drawn>
+drawn = INSERT <or> INTO <table> (b) VALUES (<varying>), (<varying>) / SELECT <varying>, <varying>
+drawn = UPDATE <or> <table> SET b = <varying> WHERE <test> / SELECT a FROM <table> ORDER BY random() LIMIT 2
+drawn = INSERT INTO t3 (a) VALUES (<value>) RETURNING * / try INSERT INTO <table> (b) VALUES ('now')
+varying = random() % 9 / hex(randomblob(<few>)) / date('now', '+<few> days') / unixepoch() % 9 / time('subsec')
+dated = try DROP TABLE t3 | CREATE TABLE t3 (a, b DEFAULT (<varying>)) / CREATE INDEX i<few> ON <table> (date(b))
+dated = CREATE TRIGGER g<few> AFTER INSERT ON <table> BEGIN UPDATE <table> SET b = <varying> WHERE a = new.a; END
 change = CREATE TABLE IF NOT EXISTS f<few>_stat (a)
 any = <step> / <cached> / <search> / <search> / <change>
 read = <query> / <cached> / <cached> / <match> / <match> / <local> / columns <local> / <any>

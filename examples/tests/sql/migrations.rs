@@ -160,7 +160,7 @@ fn a_drop_is_judged_with_the_exact_values_of_its_command() {
 #[test]
 fn a_default_that_always_fails_is_refused() {
     let (_directory, mut database) = open();
-    for default in ["strftime('%s', 'now')", "hex(randomblob(8))", "date() -- today\n", "uuid()"] {
+    for default in ["date('now', 'localtime')", "sqlite_version() -- of today\n", "uuid()"] {
         let create = format!("CREATE TABLE c (a, at DEFAULT ({default}))");
         let rejection = apply(&mut database, &create).expect_err(default);
         assert!(rejection.message.contains("the default of c.at"), "{rejection}");
@@ -184,7 +184,7 @@ fn only_an_existing_cluster_may_have_such_a_default_in_its_schema() {
         type Driver = crate::database::Rusqlite;
         type Command = String;
         type Answer = Result<String, Rejection>;
-        const SCHEMA: &str = "CREATE TABLE c (at DEFAULT (strftime('%s', 'now')))";
+        const SCHEMA: &str = "CREATE TABLE c (at DEFAULT (date('now', 'localtime')))";
         const ALLOWS_FAILING_DEFAULTS: bool = EXISTS;
 
         fn execute(db: &Connection, script: String, _: &Entry) -> rusqlite::Result<Self::Answer> {
@@ -195,7 +195,7 @@ fn only_an_existing_cluster_may_have_such_a_default_in_its_schema() {
     let directory = tempfile::tempdir().unwrap();
     for _ in 0..2 {
         let error = Sqlite::<Dated<false>>::open(directory.path()).unwrap_err().to_string();
-        assert!(error.contains("c.at") && error.contains("CURRENT_TIMESTAMP"), "{error}");
+        assert!(error.contains("c.at") && error.contains("localtime"), "{error}");
     }
     Sqlite::<Dated<true>>::open(directory.path()).unwrap();
     Sqlite::<Dated<false>>::open(directory.path()).unwrap();

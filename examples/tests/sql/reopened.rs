@@ -4,7 +4,7 @@
 //! `SQL_SEEDS=100 SQL_COMMANDS=1000` makes a campaign of the slow test.
 
 use super::random::seeds;
-use super::{Database, apply, bytes, commit, contents, generate, open, run};
+use super::{Database, apply_seeded, bytes, commit, contents, generate, open, run};
 use crate::sqlite::setting;
 use heardof_log::DiskState;
 use heardof_log::testing::Kit;
@@ -24,8 +24,8 @@ fn compare(seed: u64, commands: usize) -> usize {
 
         let script = generate::extended_command(&mut random);
         let place = format!("SQL_SEED={seed}, command {k}: {script}");
-        let answer = apply(&mut kept, &script);
-        assert_eq!(answer, apply(&mut reopened, &script), "{place}");
+        let answer = apply_seeded(&mut kept, &script, k as u64);
+        assert_eq!(answer, apply_seeded(&mut reopened, &script, k as u64), "{place}");
         accepted += usize::from(answer.is_ok());
 
         commit(&mut reopened).expect(&place);

@@ -15,6 +15,13 @@ pub type Fallible = Result<(), Box<dyn std::error::Error>>;
 #[derive(Clone, Debug, Default, PartialEq, serde::Serialize, serde::Deserialize)]
 pub struct Counter(u64);
 
+impl Counter {
+    /// The sum of all commands.
+    pub fn total(&self) -> u64 {
+        self.0
+    }
+}
+
 impl State for Counter {
     type Command = u64;
     type Answer = u64;

@@ -11,6 +11,8 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 const DEFAULT_TRANSFER_SHARE: u8 = 20;
+/// Stored commands with the tags 1 and 2 depend on this number.
+pub(crate) const DEFAULT_REQUEST_KEYS: usize = 1_000_000;
 
 /// Returns true to stop a replica.
 pub(crate) type StopCondition = Arc<dyn Fn() -> bool + Send + Sync>;
@@ -23,6 +25,8 @@ pub(crate) struct Settings {
     pub(crate) stops: StopCondition,
     /// How many bytes of applied commands are kept for subscriptions.
     pub(crate) kept_entries: usize,
+    /// With so many names of clients in the log, a new request key of this replica is refused.
+    pub(crate) max_request_keys: usize,
     /// How many bytes of slots are kept at least for replicas that are behind.
     pub(crate) retained_log: usize,
     /// For what percentage of the time a transfer may hold writes back.
@@ -85,6 +89,7 @@ impl From<Config> for Settings {
             events,
             stops,
             kept_entries: 0,
+            max_request_keys: DEFAULT_REQUEST_KEYS,
             retained_log: RETAINED,
             transfer_share: DEFAULT_TRANSFER_SHARE,
             has_large_journals: false,

@@ -25,6 +25,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The greatest length of an answer that is kept, and of all of them, in bytes.
 const MAX_ANSWER: usize = 1 << 20;
 const MAX_ANSWERS: usize = 64 << 20;
+/// A higher limit on keys raises the latter to so many bytes for each.
+const ANSWER_BYTES_PER_KEY: u64 = 64;
 /// Times of expiry are rounded up to this many milliseconds, so that a busy client seldom moves in
 /// the queue.
 const GRANULARITY: u64 = 1000;
@@ -67,6 +69,8 @@ pub(crate) struct Completed {
     by_expiry: BTreeSet<(u64, String)>,
     /// The clients with a [`renewal`](Client::renewal).
     renewing: Vec<String>,
+    /// How many clients have requests that have not expired.
+    names: usize,
     /// How many requests there are, and the length of their answers.
     count: usize,
     bytes: usize,
@@ -171,6 +175,7 @@ impl From<BTreeMap<String, Client>> for Completed {
                 .filter(|(_, client)| client.renewal.is_some())
                 .map(|(name, _)| name.clone())
                 .collect(),
+            names: clients.values().filter(|client| !client.requests.is_empty()).count(),
             count: clients.values().map(|client| client.requests.len()).sum(),
             bytes: clients.values().map(|client| answer_bytes(&client.requests)).sum(),
             expired_count: expired().map(|expired| expired.requests.len()).sum(),
@@ -208,6 +213,7 @@ impl Completed {
         let Client { expires, mut requests, expired, .. } =
             self.clients.remove(name).unwrap_or_default();
         let earlier = expired.map(|expired| *expired).unwrap_or_default();
+        self.names -= usize::from(!requests.is_empty());
         self.count -= requests.len();
         self.bytes -= answer_bytes(&requests);
         self.expired_count -= earlier.requests.len();
@@ -246,16 +252,27 @@ impl Completed {
             return found;
         }
 
-        let displaced = client.map_or(0, |client| client.displaced_by(tag.sequence));
         if horizon.is_some_and(|horizon| submitted < horizon.forgotten)
             || expired.is_some_and(|expired| submitted < expired.forgotten)
         {
             Found::Late
-        } else if self.count - displaced >= RequestId::MAX_KEPT {
-            Found::Refused(RequestError::TooManyIds)
-        } else {
+        } else if self.has_room(tag, client.filter(|client| !client.requests.is_empty())) {
             Found::New
+        } else {
+            Found::Refused(RequestError::TooManyIds)
         }
+    }
+
+    /// `known` is the client of the new request, if it has others.
+    fn has_room(&self, tag: &Tag<'_>, known: Option<&Client>) -> bool {
+        let Some(max_keys) = tag.max_keys() else {
+            let displaced = known.map_or(0, |client| client.displaced_by(tag.sequence));
+            return self.count - displaced < RequestId::MAX_KEPT;
+        };
+
+        // Keys cannot take the second half, so a client that counts on after a pause finds room.
+        let max_names = if tag.sequence == 0 { max_keys } else { max_keys.saturating_mul(2) };
+        known.is_some() || (self.names as u64) < max_names
     }
 
     /// Records a request that [`look_up`](Completed::look_up) has not found.
@@ -264,6 +281,7 @@ impl Completed {
             .clients
             .entry(tag.client.into())
             .or_insert_with(|| Client { requests: Vec::with_capacity(1), ..Client::default() });
+        self.names += usize::from(client.requests.is_empty());
         if client.requests.is_empty() && client.expired.is_some() {
             // The lifetime replaces the grace period, which may be longer.
             self.by_expiry.remove(&(std::mem::take(&mut client.expires), tag.client.into()));
@@ -272,9 +290,10 @@ impl Completed {
         let displaced = client.displaced_by(tag.sequence);
         self.bytes -= answer_bytes(&client.requests[..displaced]);
         client.requests.drain(..displaced);
-        let answer = answer.filter(|answer| {
-            answer.len() <= MAX_ANSWER && self.bytes + answer.len() <= MAX_ANSWERS
-        });
+        let scaled = tag.max_keys().unwrap_or(0).saturating_mul(ANSWER_BYTES_PER_KEY);
+        let max_bytes = usize::try_from(scaled).unwrap_or(usize::MAX).max(MAX_ANSWERS);
+        let answer = answer
+            .filter(|answer| answer.len() <= MAX_ANSWER && self.bytes + answer.len() <= max_bytes);
         (self.count, self.bytes) =
             (self.count + 1 - displaced, self.bytes + answer.as_ref().map_or(0, Vec::len));
         let place = client.requests.partition_point(|outcome| outcome.sequence < tag.sequence);
@@ -352,7 +371,10 @@ mod tests {
 
     fn attempt(client: &str, sequence: u64, submitted: u64) -> Tag<'_> {
         let digest = CommandDigest { exact: 1, values: 2, program: 3 };
-        Tag { attempt: Some(Attempt { submitted, digest }), ..tag(client, sequence) }
+        Tag {
+            attempt: Some(Attempt { submitted, digest, max_keys: None }),
+            ..tag(client, sequence)
+        }
     }
 
     /// The reference never forgets an execution.
@@ -450,6 +472,32 @@ mod tests {
             (completed.answer(&tag("a", 2)), completed.count, completed.bytes),
             (Ok(None), 0, 0)
         );
+    }
+
+    #[test]
+    fn the_limit_on_keys_stops_no_counting_client() {
+        let limited = |client, sequence| {
+            let tag = attempt(client, sequence, 0);
+            Tag { attempt: tag.attempt.map(|it| Attempt { max_keys: Some(2), ..it }), ..tag }
+        };
+        let counting = (1..3 * RequestId::WINDOW).map(|sequence| ("till", sequence, true));
+        let names = [("b", 0, false), ("paused", 7, true), ("c", 1, true), ("d", 1, false)];
+        let steps = [("till", 0, true), ("a", 0, true)].into_iter().chain(names).chain(counting);
+
+        let mut completed = Completed::default();
+        for (client, sequence, has_room) in steps {
+            let tag = limited(client, sequence);
+            let expected = if has_room { Ok(None) } else { Err(RequestError::TooManyIds) };
+            assert_eq!(completed.answer(&tag), expected, "{tag:?}");
+            if has_room {
+                completed.insert(&tag, Some(vec![1]), 0);
+            }
+        }
+        assert_eq!(completed.answer(&limited("a", 0)), Ok(Some(&[1][..])));
+        assert_eq!(Completed::from(completed.clients.clone()).names, 4);
+
+        completed.expire(5001, &mut Some(Horizon { since: 0, forgotten: 0 }));
+        assert_eq!(completed.answer(&limited("b", 0)), Ok(None));
     }
 
     #[test]

@@ -179,6 +179,33 @@ pub trait DiskState: Sized + Send + 'static {
     ) -> Result<Self::Answer, StorageError> {
         self.apply(command, entry)
     }
+
+    /// The same with a seed for random numbers, which is equal on all replicas and differs between
+    /// commands.
+    #[doc(hidden)]
+    fn apply_seeded(
+        &mut self,
+        command: Self::Command,
+        entry: &Entry,
+        stamp: Option<u64>,
+        _seed: [u64; 2],
+    ) -> Result<Self::Answer, StorageError> {
+        self.apply_stamped(command, entry, stamp)
+    }
+}
+
+/// A [`DiskState`] that other threads can read while commands go on. It gives the log its method
+/// `read_snapshot`.
+pub trait ViewOnDisk: DiskState {
+    /// For example, a read transaction. It may outlive the store, also after an
+    /// [`install`](DiskState::install).
+    type View: Send + 'static;
+
+    /// Freezes the state as of the last commit. No command is executed until this returns.
+    ///
+    /// # Errors
+    /// If the storage fails. That fails only this read.
+    fn open_view(&self) -> Result<Self::View, StorageError>;
 }
 
 /// What the log stores with a batch.

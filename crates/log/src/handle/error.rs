@@ -78,11 +78,11 @@ pub enum RequestError {
     /// log has forgotten ids while this attempt was delayed. This attempt was not executed.
     #[error("not executed: the replica cannot take the request now")]
     Busy,
-    /// The log keeps [`MAX_KEPT`](crate::RequestId::MAX_KEPT) requests, and takes no new id until
+    /// The log keeps its [most keys](crate::Builder::max_request_keys), and takes no new one until
     /// some expire. It was not executed.
     #[error(
         "not executed: the log keeps as many request ids as it can; let clients count their \
-         requests, or keep ids for a shorter time"
+         requests, keep ids for a shorter time, or raise `Builder::max_request_keys`"
     )]
     TooManyIds,
     /// A different command with this id was executed. This one was not.

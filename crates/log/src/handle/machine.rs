@@ -405,6 +405,21 @@ impl<S: Replicated> Machine<S> {
         }
     }
 
+    /// Lets reads see the state.
+    #[inline]
+    fn serve(&self, reads: impl FnOnce(&mut Requests<S::Answer>, View<'_>)) {
+        let view = View {
+            state: self.executor.state(),
+            last_index: self.head.last_index.unwrap_or(self.index),
+            has_open_batch: self.executor.committed().is_some_and(|it| it.open_bytes > 0),
+            activity: &self.activity,
+        };
+
+        let outer = self.activity.enter_read();
+        reads(&mut self.requests.borrow_mut(), view);
+        self.activity.resume(outer);
+    }
+
     /// Compares the state with that of an earlier run, if this is the position of its digest.
     #[cold]
     fn check_replay(&mut self) -> Result<(), StateFault> {
@@ -446,18 +461,8 @@ impl<S: Replicated> StateMachine for Machine<S> {
     fn apply(&mut self, command: &[u8], _answer: &mut Vec<u8>) {
         let result = match Record::read(command) {
             Some(record) if record.kind == RecordKind::Read => {
-                let mut requests = self.requests.borrow_mut();
-                if record.incarnation == requests.incarnation {
-                    let outer = self.activity.enter_read();
-                    requests.answer(
-                        record.number,
-                        View {
-                            state: self.executor.state(),
-                            last_index: self.head.last_index.unwrap_or(self.index),
-                            activity: &self.activity,
-                        },
-                    );
-                    self.activity.resume(outer);
+                if record.incarnation == self.requests.borrow().incarnation {
+                    self.serve(|requests, view| requests.answer(record.number, view));
                 }
                 Ok(())
             }
@@ -622,6 +627,8 @@ impl<S: Replicated> StateMachine for Machine<S> {
         match self.executor.install(reader, self.slot) {
             Ok((head, format)) => {
                 self.take_head(head);
+                self.serve(Requests::answer_awaiting);
+
                 let mut requests = self.requests.borrow_mut();
                 requests.counters.snapshots += 1;
                 if format == Format::Cbor {
@@ -650,9 +657,10 @@ impl<S: Replicated> StateMachine for Machine<S> {
     }
 
     fn commit_own_storage(&mut self, committed: Committed) {
-        self.executor
-            .commit(&mut self.head, committed)
-            .unwrap_or_else(|fault| self.fault.set(fault));
+        match self.executor.commit(&mut self.head, committed) {
+            Ok(()) => self.serve(Requests::answer_awaiting),
+            Err(fault) => self.fault.set(fault),
+        }
     }
 
     fn sync_own_storage(&mut self) {

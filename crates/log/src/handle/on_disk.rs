@@ -210,7 +210,8 @@ impl<D: DiskState> Executor for Stored<D> {
         self.committed.open_bytes += bytes.len();
         self.version = self.version.max(entry.version);
         let apply = || {
-            let answer = self.state.0.apply_stamped(command, &entry, stamp)?;
+            let seed = [id.incarnation, id.number];
+            let answer = self.state.0.apply_seeded(command, &entry, stamp, seed)?;
             self.committed.is_batch_full = self.state.is_batch_full();
             Ok(answer)
         };

@@ -11,12 +11,26 @@ use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+/// Which state a read needs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Freshness {
+    /// Whatever this replica has applied.
+    Applied,
+    /// It has all commands that were answered anywhere before.
+    Current,
+    /// A current one that its own storage has committed.
+    Committed,
+}
+
 /// What a read sees.
+#[derive(Clone, Copy)]
 pub(crate) struct View<'a> {
     /// It has the type of the handle that asks.
     pub(crate) state: &'a dyn Any,
     /// Where a subscription to the following commands begins.
     pub(crate) last_index: u64,
+    /// Its own storage has executed commands since its last commit.
+    pub(crate) has_open_batch: bool,
     pub(crate) activity: &'a Arc<Activity>,
 }
 
@@ -24,6 +38,7 @@ pub(crate) struct View<'a> {
 type Read = Box<dyn FnOnce(Result<View<'_>, Error>, Answering) -> Option<Delivery> + Send>;
 
 pub(crate) struct Question {
+    pub(crate) freshness: Freshness,
     pub(crate) read: Read,
     /// `None` if the replica itself asks.
     pub(crate) claim: Option<Claim>,
@@ -38,7 +53,7 @@ impl Question {
             }
             None
         });
-        Question { read, claim: None }
+        Question { freshness: Freshness::Current, read, claim: None }
     }
 
     pub(crate) fn fail(self, why: Error) {
@@ -55,16 +70,27 @@ pub(crate) struct Questions {
     open: BTreeMap<u64, Question>,
     /// Those that the replica does not have.
     unasked: VecDeque<u64>,
+    /// The same for those that need no other replica.
+    stale: VecDeque<u64>,
+    /// The state is current enough for these, but its storage has not committed it.
+    awaiting_commit: Vec<Question>,
     next_number: u64,
 }
 
 impl Questions {
     pub(crate) fn new(incarnation: u64) -> Questions {
-        Questions { incarnation, open: BTreeMap::new(), unasked: VecDeque::new(), next_number: 1 }
+        Questions {
+            incarnation,
+            open: BTreeMap::new(),
+            unasked: VecDeque::new(),
+            stale: VecDeque::new(),
+            awaiting_commit: vec![],
+            next_number: 1,
+        }
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.open.len()
+        self.open.len() + self.awaiting_commit.len()
     }
 
     pub(crate) fn has_unasked(&self) -> bool {
@@ -72,24 +98,37 @@ impl Questions {
     }
 
     pub(crate) fn put(&mut self, question: Question) {
-        self.unasked.push_back(self.next_number);
+        match question.freshness {
+            Freshness::Applied => self.stale.push_back(self.next_number),
+            Freshness::Current | Freshness::Committed => self.unasked.push_back(self.next_number),
+        }
         self.open.insert(self.next_number, question);
         self.next_number += 1;
     }
 
     /// The next question for the replica, as a record.
     pub(crate) fn ask(&mut self) -> Option<Vec<u8>> {
-        let number = self.unasked.pop_front()?;
+        self.unasked.pop_front().map(|number| self.record(number))
+    }
+
+    /// The next question that the replica answers at once, as a record.
+    #[inline]
+    pub(crate) fn ask_stale(&mut self) -> Option<Vec<u8>> {
+        self.stale.pop_front().map(|number| self.record(number))
+    }
+
+    fn record(&self, number: u64) -> Vec<u8> {
         let incarnation = self.incarnation;
         let mut record = Vec::new();
         Record { kind: RecordKind::Read, version: 0, incarnation, number, bytes: &[] }
             .write(&mut record);
-        Some(record)
+        record
     }
 
     /// Questions get new numbers: the replica may still have the old ones.
     pub(crate) fn ask_again(&mut self) {
         self.unasked.clear();
+        self.stale.clear();
         for question in std::mem::take(&mut self.open).into_values() {
             self.put(question);
         }
@@ -99,15 +138,25 @@ impl Questions {
         self.open.remove(&number).filter(Question::is_wanted)
     }
 
+    pub(crate) fn await_commit(&mut self, question: Question) {
+        self.awaiting_commit.push(question);
+    }
+
+    pub(crate) fn take_awaiting(&mut self) -> impl Iterator<Item = Question> + use<> {
+        std::mem::take(&mut self.awaiting_commit).into_iter().filter(Question::is_wanted)
+    }
+
     /// Frees the questions that nobody waits for.
     pub(crate) fn sweep(&mut self) {
         self.open.retain(|_, question| question.is_wanted());
+        self.awaiting_commit.retain(Question::is_wanted);
         self.unasked.retain(|number| self.open.contains_key(number));
     }
 
     /// Answers all with this error.
     pub(crate) fn fail(&mut self, why: &Error) {
-        for question in std::mem::take(&mut self.open).into_values() {
+        let open = std::mem::take(&mut self.open).into_values();
+        for question in open.chain(self.awaiting_commit.drain(..)) {
             question.fail(why.clone());
         }
     }

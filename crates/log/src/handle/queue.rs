@@ -498,6 +498,13 @@ impl<S: Replicated> Embedded for Program<S> {
             }
             crate::Requests::Reads => {
                 let mut requests = self.requests.borrow_mut();
+                while let Some(record) = requests.questions.ask_stale() {
+                    // The machine answers within this call.
+                    drop(requests);
+                    replica.read_applied(&record);
+                    requests = self.requests.borrow_mut();
+                }
+
                 while replica.room() > 0
                     && let Some(record) = requests.questions.ask()
                 {

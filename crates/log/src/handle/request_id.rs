@@ -1,6 +1,7 @@
 //! The identity of a command that may be sent more than once.
 
 use super::digest::CommandDigest;
+use crate::config::settings::DEFAULT_REQUEST_KEYS;
 use crate::platform::environment::random_number;
 use std::fmt;
 
@@ -28,8 +29,9 @@ impl RequestId {
     /// The log keeps a request until its client has completed one whose sequence number is greater
     /// by this much.
     pub const WINDOW: u64 = 64;
-    /// How many requests the log keeps at most, of all clients.
-    pub const MAX_KEPT: usize = 1_000_000;
+    /// The default of [`Builder::max_request_keys`](crate::Builder::max_request_keys). Until the
+    /// [formats](crate::Formats) are final, it is the limit on the requests of all clients.
+    pub const MAX_KEPT: usize = DEFAULT_REQUEST_KEYS;
 
     /// The command with this number of that client.
     pub fn new(client: impl Into<String>, sequence: u64) -> RequestId {
@@ -63,8 +65,9 @@ impl fmt::Display for RequestId {
 /// What precedes a command with an id in the log:
 ///
 /// ```text
-///   format 1 │ lifetime 8 │ digest 8 │ sequence 8 │ length 1 │ client      tags 1 and 2
-///   submitted 8 │ digest by names 24                                       only tag 2
+///   format 1 │ lifetime 8 │ digest 8 │ sequence 8 │ length 1 │ client      every tag
+///   submitted 8 │ digest by names 24                                       from tag 2
+///   limit on keys 8                                                        from tag 3
 /// ```
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Tag<'a> {
@@ -85,23 +88,32 @@ pub(crate) struct Attempt {
     /// When the caller has submitted it, by the clock of the log.
     pub(crate) submitted: u64,
     pub(crate) digest: CommandDigest,
+    /// From tag 3: the proposer's limit on the names of clients. Like the lifetime, it is in the log
+    /// so that replicas with different settings agree.
+    pub(crate) max_keys: Option<u64>,
 }
 
-/// The first [protocol](crate::cluster::PROTOCOL) with tag 2.
+/// The first [protocols](crate::cluster::PROTOCOL) with these tags.
 pub(crate) const TAG_2_PROTOCOL: u32 = 3;
+pub(crate) const TAG_3_PROTOCOL: u32 = 7;
 
 impl<'a> Tag<'a> {
+    pub(crate) fn max_keys(&self) -> Option<u64> {
+        self.attempt?.max_keys
+    }
+
     pub(crate) fn write(&self, out: &mut Vec<u8>) {
-        out.push(if self.attempt.is_some() { 2 } else { 1 });
+        out.push(1 + u8::from(self.attempt.is_some()) + u8::from(self.max_keys().is_some()));
         out.extend_from_slice(
             [self.lifetime, self.digest, self.sequence].map(u64::to_le_bytes).as_flattened(),
         );
         out.push(self.client.len().try_into().expect("longer names are refused"));
         out.extend_from_slice(self.client.as_bytes());
 
-        if let Some(Attempt { submitted, digest }) = self.attempt {
+        if let Some(Attempt { submitted, digest, max_keys }) = self.attempt {
             let words = [submitted, digest.exact, digest.values, digest.program];
             out.extend_from_slice(words.map(u64::to_le_bytes).as_flattened());
+            out.extend(max_keys.into_iter().flat_map(u64::to_le_bytes));
         }
     }
 
@@ -124,9 +136,12 @@ impl<'a> Tag<'a> {
 
         let attempt = match format {
             1 => None,
-            2 => {
+            2 | 3 => {
                 let [submitted, exact, values, program] = take_words(&mut bytes)?;
-                Some(Attempt { submitted, digest: CommandDigest { exact, values, program } })
+                let digest = CommandDigest { exact, values, program };
+                let max_keys =
+                    if format == 3 { Some(take_words::<1>(&mut bytes)?[0]) } else { None };
+                Some(Attempt { submitted, digest, max_keys })
             }
             _ => return None,
         };

@@ -9,9 +9,9 @@ use super::fault::StateFault;
 use super::group::{self, GROUP_PROTOCOL};
 use super::head::FORGOTTEN;
 use super::panics::{CommandId, Doubts, Facts, Undecidable, VOUCH_PROTOCOL, Verdict};
-use super::questions::{Questions, View};
+use super::questions::{Freshness, Question, Questions, View};
 use super::request::Reply;
-use super::request_id::{Attempt, TAG_2_PROTOCOL, Tag};
+use super::request_id::{Attempt, TAG_2_PROTOCOL, TAG_3_PROTOCOL, Tag};
 use super::strings::Strings;
 use super::version::ProposedVersion;
 use crate::encoding::Format;
@@ -293,7 +293,10 @@ impl<A: 'static> Requests<A> {
             .filter(|_| {
                 self.has_tag_2 || self.protocol >= TAG_2_PROTOCOL || injected(Bug::TagTooNew)
             })
-            .map(|attempt| Attempt { submitted, ..attempt });
+            .map(|attempt| {
+                let max_keys = attempt.max_keys.filter(|_| self.protocol >= TAG_3_PROTOCOL);
+                Attempt { submitted, max_keys, ..attempt }
+            });
 
         let mut bytes = Vec::with_capacity(tagged.len());
         Tag { attempt, ..tag }.write(&mut bytes);
@@ -468,11 +471,29 @@ impl<A: 'static> Requests<A> {
     /// Answers a question from the state.
     pub(crate) fn answer(&mut self, number: u64, view: View<'_>) {
         let Some(question) = self.questions.take(number) else { return };
-        self.catch_up = match self.catch_up {
-            CatchUp::Unknown | CatchUp::Done => CatchUp::Done,
-            CatchUp::Needed | CatchUp::Asked | CatchUp::Passed => CatchUp::Passed,
-        };
 
+        // A stale read has passed no barrier.
+        if question.freshness != Freshness::Applied {
+            self.catch_up = match self.catch_up {
+                CatchUp::Unknown | CatchUp::Done => CatchUp::Done,
+                CatchUp::Needed | CatchUp::Asked | CatchUp::Passed => CatchUp::Passed,
+            };
+        }
+
+        let is_early = question.freshness == Freshness::Committed && view.has_open_batch;
+        if is_early && !injected(Bug::ViewBeforeCommit) {
+            self.questions.await_commit(question);
+        } else {
+            self.respond(question, view);
+        }
+    }
+
+    /// The storage has committed or installed a state, which includes the earlier open batch.
+    pub(crate) fn answer_awaiting(&mut self, view: View<'_>) {
+        self.questions.take_awaiting().for_each(|question| self.respond(question, view));
+    }
+
+    fn respond(&mut self, question: Question, view: View<'_>) {
         self.counters.reads += u64::from(question.claim.is_some());
         if let Some(delivery) = (question.read)(Ok(view), self.answering()) {
             self.doubts.hold(delivery);
@@ -499,7 +520,6 @@ impl<A: 'static> Requests<A> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::handle::questions::Question;
     use crate::platform::environment::Environment;
     use crate::{Pending, Request};
     use std::collections::VecDeque;

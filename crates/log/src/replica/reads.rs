@@ -55,6 +55,13 @@ impl<S: StateMachine> Replica<S> {
         self.reads.forget(session);
     }
 
+    /// Reads the state as it is. After a failure it may have a part of a slot, and is not read.
+    pub(crate) fn read_applied(&mut self, read: &[u8]) {
+        if !self.has_failed() {
+            self.machine.read(read, &mut vec![]);
+        }
+    }
+
     /// Takes a command if it is a read that needs no slot, or follows such a read in its session.
     #[inline]
     pub(super) fn takes_read(&mut self, session: u32, command: &[u8]) -> bool {

@@ -77,6 +77,9 @@ pub trait ReplicaHandle {
     fn room(&self) -> usize {
         usize::MAX
     }
+    /// Gives the state machine a read at once, without asking other replicas, and drops its answer.
+    #[doc(hidden)]
+    fn read_applied(&mut self, _read: &[u8]) {}
     /// Sends something to the client at once, not in the order of commands.
     fn say(&mut self, bytes: &[u8]);
     /// Whether this replica leads.

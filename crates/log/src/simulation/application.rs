@@ -13,7 +13,7 @@ use crate::handle::Launcher;
 use crate::operation::{Action, Outcome};
 use crate::run::{Admission, replicate};
 use crate::{
-    Applied, Error, Log, Operation, Pending, Replicated, Request, RequestId, StateMachine,
+    Applied, Error, Log, Operation, Pending, Replicated, Request, RequestId, Stale, StateMachine,
     SubscriptionError,
 };
 use std::pin::Pin;
@@ -38,6 +38,11 @@ pub(super) enum Access {
 
 pub(super) trait HasLedger: Replicated<Command = Command, Answer = Answer> {
     fn ledger(&self) -> &Ledger;
+
+    /// The snapshot that a read returns, if the state has them, or else a copy.
+    fn read_snapshot(log: &Log<Self>) -> Pending<Ledger> {
+        log.read(|state| state.ledger().clone())
+    }
 }
 
 /// A [`Log`] of any such state.
@@ -48,9 +53,10 @@ pub(super) trait Handle {
     /// Sets `alarm` if it runs after the result was dropped.
     fn read_unless_dropped(&self, key: u8, alarm: Arc<AtomicBool>) -> Later<Answer>;
     fn read_ledger(&self) -> Pending<Ledger>;
+    fn read_snapshot(&self, key: u8) -> Later<Answer>;
+    fn read_stale(&self) -> Pending<Stale<Answer>>;
     fn operate(&self, action: Action) -> Operation<Outcome>;
     fn subscribe(&self, after: u64) -> Feed;
-    #[cfg(any(test, feature = "canaries"))]
     fn is_ready(&self) -> bool;
     #[cfg(test)]
     fn close(&self) -> Pending<()>;
@@ -109,6 +115,10 @@ impl HasLedger for Ledger {
     fn ledger(&self) -> &Ledger {
         self
     }
+
+    fn read_snapshot(log: &Log<Ledger>) -> Pending<Ledger> {
+        Log::<Ledger>::read_snapshot(log)
+    }
 }
 
 impl HasLedger for LaterLedger {
@@ -148,13 +158,21 @@ impl<S: HasLedger> Handle for Log<S> {
         })
     }
 
-    #[cfg(any(test, feature = "canaries"))]
     fn is_ready(&self) -> bool {
         self.status().health.is_ready
     }
 
     fn read_ledger(&self) -> Pending<Ledger> {
         Log::read(self, |state| state.ledger().clone())
+    }
+
+    fn read_snapshot(&self, key: u8) -> Later<Answer> {
+        let snapshot = S::read_snapshot(self);
+        Box::pin(async move { snapshot.await.map(|ledger| ledger.answer(key)) })
+    }
+
+    fn read_stale(&self) -> Pending<Stale<Answer>> {
+        Log::read_stale(self, |state| state.ledger().answer(0))
     }
 
     fn operate(&self, action: Action) -> Operation<Outcome> {

@@ -11,6 +11,12 @@ use heardof_sim::platform::Random;
 /// How many clients count their requests.
 const COUNTING_CLIENTS: usize = 3;
 
+/// The limit on request keys at a host. The fourth has a low one, and its refusals must be those of
+/// all replicas. Scripts submit their keys to the first three.
+pub(super) fn max_keys(host: usize) -> usize {
+    if host == 3 { 4 * COUNTING_CLIENTS } else { RequestId::MAX_KEPT }
+}
+
 /// A request without an outcome.
 pub(super) struct Attempt {
     pub(super) request: Request<Answer>,
@@ -94,12 +100,16 @@ impl Purpose {
         now: u64,
         oracle: &mut Oracle,
     ) {
-        use RequestError::{Busy, Cancelled, IdReused, NotExecuted, TooOld, Unknown};
+        use RequestError::{Busy, Cancelled, IdReused, NotExecuted, TooManyIds, TooOld, Unknown};
         match (&outcome, &self) {
             (Err(Cancelled), _) => oracle.count("cancelled requests"),
             (Err(Unknown), _) => oracle.count("unknown outcomes"),
             (Err(IdReused), Purpose::ReusedId) => oracle.count("reused ids"),
             (Err(TooOld), Purpose::ReusedId) => {}
+            (Err(TooManyIds), Purpose::Once(Retry { id, answer, .. })) => {
+                assert!(answer.is_none() || oracle.is_suspended, "the limit stops the kept {id}");
+                oracle.count("refused request keys");
+            }
             (Err(TooOld), Purpose::Once(_)) => {
                 assert!(
                     oracle.operations() as u64 > operation as u64 + RequestId::WINDOW

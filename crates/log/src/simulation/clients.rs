@@ -6,6 +6,7 @@ use super::application::{Access, Later, poll};
 use super::attempts::Attempt;
 use super::ledger::{Answer, Command, REPLY, parse_reply, request};
 use super::oracle::Oracle;
+use super::stale_reads::StaleReader;
 use super::subscribers::Subscriber;
 use crate::{Error, Pending, RequestError};
 use heardof_sim::platform::{End, Network};
@@ -18,6 +19,9 @@ const KEYS: u64 = 4;
 const OPERATIONS_PER_DEADLINE: usize = 3;
 const PATIENCE: u64 = 300 * MS;
 
+/// One in so many plain reads takes a snapshot.
+const READS_PER_SNAPSHOT: usize = 4;
+
 /// An operation without an answer.
 struct Open {
     operation: usize,
@@ -29,6 +33,7 @@ enum Call {
     /// In the bare protocol. The client closes its connection at this time.
     Sent(u64),
     Pending(Pending<Answer>),
+    Snapshot(Later<Answer>),
     Cancellable(Attempt),
     /// A read that the client gives up at this time.
     Impatient(Later<Answer>, u64),
@@ -48,6 +53,7 @@ pub(super) struct Clients {
     pub(super) access: Access,
     clients: [Client; CLIENTS],
     pub(super) subscriber: Subscriber,
+    stale_reader: StaleReader,
     /// How many operations were answered.
     pub(super) answers: u64,
 }
@@ -59,6 +65,7 @@ impl Clients {
             access,
             clients: Default::default(),
             subscriber: Subscriber::Absent,
+            stale_reader: StaleReader::default(),
             answers: 0,
         }
     }
@@ -103,6 +110,7 @@ impl Clients {
         }
         if let Access::Handle(log) = &self.access {
             self.subscriber.act(&**log, &mut network.random, oracle);
+            self.stale_reader.act(&**log, now);
         }
     }
 
@@ -130,6 +138,7 @@ impl Clients {
         {
             self.access = opened.map_or(Access::Stopped, Access::Handle);
         }
+        self.stale_reader.collect(oracle);
         for client in &mut self.clients {
             while let Some(outcome) = client.next_outcome(network) {
                 let Open { operation, is_read, call } =
@@ -165,7 +174,7 @@ impl Open {
             Call::Cancellable(Attempt { deadline, .. })
             | Call::Impatient(_, deadline)
             | Call::Sent(deadline) => *deadline,
-            Call::Pending(_) => u64::MAX,
+            Call::Pending(_) | Call::Snapshot(_) => u64::MAX,
         }
     }
 
@@ -175,7 +184,7 @@ impl Open {
                 purpose.conclude(self.operation, request.cancel(), now, oracle);
             }
             Call::Impatient(..) => oracle.count("expired reads"),
-            Call::Sent(_) | Call::Pending(_) => {}
+            Call::Sent(_) | Call::Pending(_) | Call::Snapshot(_) => {}
         }
     }
 }
@@ -206,6 +215,10 @@ impl Client {
                     now + random.below(patience),
                 )
             }
+            Access::Handle(log) if is_read && operation.is_multiple_of(READS_PER_SNAPSHOT) => {
+                oracle.count("reads on a snapshot");
+                Call::Snapshot(log.read_snapshot(key))
+            }
             Access::Handle(log) if is_read => Call::Pending(log.read(key)),
             Access::Handle(log) if random.one_in(2) => Call::Pending(log.propose(command)),
             Access::Handle(log) => {
@@ -225,7 +238,7 @@ impl Client {
     fn next_outcome(&mut self, network: &mut Network) -> Option<Result<Answer, RequestError>> {
         let polled = match &mut self.open.front_mut()?.call {
             Call::Pending(pending) => poll(pending).map_err(Error::into),
-            Call::Impatient(read, _) => poll(read).map_err(Error::into),
+            Call::Impatient(read, _) | Call::Snapshot(read) => poll(read).map_err(Error::into),
             Call::Cancellable(attempt) => poll(&mut attempt.request),
             Call::Sent(_) => return self.next_reply(network),
         };

@@ -288,12 +288,12 @@ impl Oracle {
         self.members = next;
     }
 
+    /// Whether a request id has tag 2, or a later one.
     pub(super) fn has_tag_2(&self) -> bool {
-        self.slots.values().any(|batch| {
-let batch = Batch::from_bytes(batch).expect("it was applied");
-// A record of kind 4 has its tag after a head of 19 bytes.
-batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [4, ..], .. } if bytes[19] == 2))
-})
+        // A record of kind 4 has its tag after a head of 19 bytes.
+        let is_later = |record: Record<'_>| matches!(record, Record::Command { bytes: bytes @ [4, ..], .. } if bytes[19] >= 2);
+        let mut batches = self.slots.values().flat_map(|batch| Batch::from_bytes(batch));
+        batches.any(|batch| batch.records().any(is_later))
     }
 
     pub(super) fn has_groups(&self) -> bool {
@@ -367,6 +367,16 @@ batch.records().any(|record| matches!(record, Record::Command { bytes: bytes @ [
             *self.delivered.entry(cursor.count).or_insert(label) == label || self.is_suspended,
             "a command has one index and one time"
         );
+    }
+
+    /// A stale read has seen this at this index. That is as final as an answer.
+    pub(super) fn show(&mut self, index: u64, answer: Answer) {
+        self.acknowledge(None, answer.count, answer.hash);
+
+        let index_of = |position| self.delivered.get(&position).map(|(index, _)| *index);
+        let is_exact = index_of(answer.count).is_none_or(|last| last <= index)
+            && index_of(answer.count + 1).is_none_or(|next| index < next);
+        assert!(is_exact || self.is_suspended, "a stale read has the commands up to its index");
     }
 
     /// A request that was not executed is sent again.

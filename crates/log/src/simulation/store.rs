@@ -10,13 +10,17 @@ use super::ledger::{Answer, Command, Ledger};
 use super::volume::Mount;
 use crate::handle::StorageStep;
 use crate::{
-    Answers, Commit, Damaged, DiskSnapshot, DiskState, Entry, OnDisk, State, StorageError,
+    Answers, Commit, Damaged, DiskSnapshot, DiskState, Entry, Log, OnDisk, Pending, State,
+    StorageError, ViewOnDisk,
 };
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::sync::Arc;
+
+/// A view fails after one in so many numbers of commands.
+const COMMANDS_PER_FAILING_VIEW: usize = 13;
 
 /// The content of a store after a commit.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -105,6 +109,20 @@ impl Store {
 impl HasLedger for OnDisk<Store> {
     fn ledger(&self) -> &Ledger {
         &self.ledger
+    }
+
+    fn read_snapshot(log: &Log<Self>) -> Pending<Ledger> {
+        log.read_snapshot()
+    }
+}
+
+impl ViewOnDisk for Store {
+    type View = Ledger;
+
+    fn open_view(&self) -> Result<Ledger, StorageError> {
+        let ledger = &self.committed.ledger;
+        let fails = (ledger.executed.len() + 1).is_multiple_of(COMMANDS_PER_FAILING_VIEW);
+        if fails { Err("a planned lack of descriptors".into()) } else { Ok(ledger.clone()) }
     }
 }
 

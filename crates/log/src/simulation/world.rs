@@ -285,13 +285,20 @@ impl World {
             Driver { host, machine: machine.clone(), volume: volume.clone(), network, oracle };
         let orderings = machine.orderings.borrow().clone();
         let hold = machine.hold.get();
+        let max_request_keys = super::attempts::max_keys(host);
         let kept_entries = if self.shape.is_typed { self.random.pick(&KEPT_ENTRIES) } else { 0 };
         (
             process,
             Launch {
                 driver,
                 admission,
-                settings: Settings { kept_entries, orderings, hold, ..config.into() },
+                settings: Settings {
+                    kept_entries,
+                    max_request_keys,
+                    orderings,
+                    hold,
+                    ..config.into()
+                },
             },
         )
     }

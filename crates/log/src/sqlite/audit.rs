@@ -28,6 +28,8 @@ const QUERIES: [&str; 8] =
 pub(super) trait Subject {
     /// Uses it under the rules and the limit of the command. Also returns what that has compiled.
     fn as_command(&self, sql: &str) -> (SqlResult, Cascades);
+    /// Lets the next statement get the random numbers that follow so many.
+    fn seek_draw(&self, draws: u64);
     /// Uses it without any rules.
     fn as_adapter(&self) -> &dyn Handle;
     /// A name that no command knows.
@@ -61,6 +63,8 @@ impl<'a> Audit<'a> {
                 return Ok(self.unrecognised("statements after a rollback"));
             }
 
+            // The audit leaves out queries, which may have drawn random numbers.
+            self.subject.seek_draw(statement.draws);
             let is_drop = text::begins_with(&statement.sql, &["drop"]);
             let finding = if is_drop && !self.rules.is_observed() {
                 self.observe_drop(&statement.sql)?
@@ -121,7 +125,10 @@ impl<'a> Audit<'a> {
         Ok(self.execute(sql)?.is_none().then(|| loss(parent, child)))
     }
 
-    fn observe_cursors(&self, Statement { sql, bound }: &Statement) -> SqlResult<Option<SqlError>> {
+    fn observe_cursors(
+        &self,
+        Statement { sql, bound, .. }: &Statement,
+    ) -> SqlResult<Option<SqlError>> {
         if text::begins_with(sql, &QUERIES) {
             let program = tolerate(Program::of(self.subject.as_adapter(), sql))?;
             let finding = match &program {

@@ -8,6 +8,7 @@ pub use super::drops::Changes;
 pub use super::error::SqlError;
 pub use super::guard::Guard;
 pub use super::rules::STEPS_PER_TICK;
+pub(super) use super::text::quote;
 
 use std::any::Any;
 use std::borrow::Cow;
@@ -125,11 +126,6 @@ scoped_tls::scoped_thread_local! {
 /// `rusqlite` compiles a statement, when only queries run.
 pub fn watched() -> Option<fn() -> Changes> {
     WATCHED.is_set().then_some(|| WATCHED.with(|db| db.changes()))
-}
-
-/// A name as an identifier of SQL.
-pub(super) fn quote(name: &str) -> String {
-    format!("\"{}\"", name.replace('"', "\"\""))
 }
 
 /// Defines a [`Driver`](crate::sqlite::Driver) for the program's own `rusqlite`:
@@ -297,7 +293,7 @@ macro_rules! __sqlite_driver {
                         guard.on_change(table);
                     }
                     if action != hooks::Action::SQLITE_DELETE {
-                        guard.on_write(rowid);
+                        guard.on_write(table, rowid);
                     }
                 }))?;
 

@@ -19,11 +19,15 @@ use super::error::tolerate;
 use super::evidence::Cascades;
 use super::functions::{Clock, Functions};
 use super::guard::{Guard, Mode};
+use super::inputs::Inputs;
+use super::stored_dates::StoredDates;
 use std::cell::{Cell, RefCell};
 use std::sync::Arc;
-use std::time::Duration;
 
 const VIRTUAL_TABLES: &str = "SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage = 0";
+const DEFINITIONS: &str = "
+    SELECT tbl_name, sql FROM sqlite_schema
+    WHERE type IN ('table', 'index') AND rootpage AND sql NOT NULL";
 const VOCABULARIES: &str = "
     SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage = 0 AND sql LIKE '%fts5vocab%'";
 /// The virtual tables that have a shadow table with this suffix.
@@ -167,6 +171,12 @@ impl Connection {
             vocabularies: self.names(VOCABULARIES)?,
         };
         self.guard.status().virtual_tables = virtual_tables;
+
+        let definitions = self.run(DEFINITIONS, &[])?;
+        let definitions =
+            definitions.iter().map(|row| (row[0].text().into(), row[1].text().into()));
+        self.guard.status().stored_dates = StoredDates::of(definitions);
+
         self.merging_tables.replace(self.names(MERGING_TABLES)?);
         self.db.forget_statements();
         Ok(())
@@ -181,18 +191,22 @@ impl Connection {
     }
 }
 
-/// Lets the adapter execute statements in the place of a command with this time, which has begun.
-pub(super) struct Proxy<'a>(pub(super) &'a Connection, pub(super) Duration);
+/// Lets the adapter execute statements in the place of a command with these inputs, which has begun.
+pub(super) struct Proxy<'a>(pub(super) &'a Connection, pub(super) Inputs);
 
 impl Subject for Proxy<'_> {
     fn as_command(&self, sql: &str) -> (SqlResult, Cascades) {
-        let Proxy(connection, time) = self;
-        connection.guard.status().mode = Mode::Command(*time);
+        let Proxy(connection, inputs) = self;
+        connection.guard.status().mode = Mode::Command(*inputs);
         let result = connection.db.query_once(sql, &mut |_| Ok(()));
 
         let mut status = connection.guard.status();
         status.mode = Mode::Adapter;
         (result, std::mem::take(&mut status.effects.cascades))
+    }
+
+    fn seek_draw(&self, draws: u64) {
+        self.0.guard.status().effects.draws = draws;
     }
 
     fn as_adapter(&self) -> &dyn Handle {

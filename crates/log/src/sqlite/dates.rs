@@ -3,6 +3,7 @@
 //! function.
 
 use super::binding::Value;
+use std::time::Duration;
 
 const SECONDS_PER_DAY: i64 = 86_400;
 /// The Julian day of 1970-01-01 00:00:00, in seconds.
@@ -39,6 +40,14 @@ pub(super) fn evaluate(function: &str, arguments: &[Value]) -> Option<Value> {
         _ => return None,
     };
     Time::of(arguments)?.format(format).map(Value::Text)
+}
+
+/// A time since 1970 as a time value with milliseconds.
+pub(super) fn timestamp(time: Duration) -> Value {
+    let seconds = Time::from_unix(time.as_secs().cast_signed());
+    let mut text = seconds.format(b"%Y-%m-%d %H:%M:%S").expect("it knows these substitutions");
+    text.extend_from_slice(format!(".{:03}", time.subsec_millis()).as_bytes());
+    Value::Text(text)
 }
 
 impl Time {

@@ -1,13 +1,14 @@
-//! Finds the defaults of columns that no command can compute, such as `DEFAULT (unixepoch('now'))`.
-//! SQLite accepts them, and then fails at every `INSERT` that needs one.
+//! Finds the defaults of columns that no command can compute, such as
+//! `DEFAULT (date('now', 'localtime'))`, and the same calls in triggers. SQLite accepts them, and
+//! then fails at every write that needs one.
 
 use super::binding::{Handle, SqlError, SqlResult, quote};
-use super::text;
+use super::{functions, text};
 
 const TABLES: &str = "SELECT name FROM sqlite_schema WHERE type = 'table' AND rootpage ORDER BY 1";
+const TRIGGERS: &str = "SELECT name, sql FROM sqlite_schema WHERE type = 'trigger' ORDER BY 1";
 
-/// The defaults that call a function, each after the name of its column.
-#[derive(Default)]
+/// Expressions that call a function, each after a description of its place.
 pub(super) struct Defaults(Vec<(String, String)>);
 
 impl Defaults {
@@ -18,11 +19,25 @@ impl Defaults {
             for column in db.rows(&format!("PRAGMA table_info({})", quote(&table)), &[])? {
                 let expression = column[4].text();
                 if text::has_parenthesis(&expression) {
-                    defaults.push((format!("{table}.{}", column[1].text()), expression.into()));
+                    let place = format!("the default of {table}.{}", column[1].text());
+                    defaults.push((place, expression.into()));
                 }
             }
         }
         Ok(Defaults(defaults))
+    }
+
+    /// The calls of replaced functions, with only their constant texts as arguments.
+    pub(super) fn in_triggers(db: &dyn Handle) -> SqlResult<Defaults> {
+        let mut calls = vec![];
+        for trigger in db.rows(TRIGGERS, &[])? {
+            let place = format!("a call in the trigger {}", trigger[0].text());
+            for call in text::calls(&trigger[1].text(), functions::is_replaced) {
+                let arguments = Vec::from_iter(call.texts.iter().map(|it| it.unwrap_or("NULL")));
+                calls.push((place.clone(), format!("{}({})", call.function, arguments.join(", "))));
+            }
+        }
+        Ok(Defaults(calls))
     }
 
     /// Leaves out those of an earlier schema, also if their tables or columns were renamed.
@@ -39,9 +54,9 @@ impl Defaults {
 
     /// `execute` runs a query as a command would.
     pub(super) fn check(&self, execute: impl Fn(&str) -> SqlResult) -> SqlResult {
-        self.0.iter().try_for_each(|(column, expression)| {
+        self.0.iter().try_for_each(|(place, expression)| {
             execute(&format!("SELECT ({expression}\n)")).map_err(|SqlError { code, message }| {
-                SqlError::new(code, format!("the default of {column} always fails: {message}"))
+                SqlError::new(code, format!("{place} always fails: {message}"))
             })
         })
     }

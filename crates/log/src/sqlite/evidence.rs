@@ -72,12 +72,14 @@ pub(super) struct Statement {
     pub(super) sql: String,
     /// With the values in the place of the parameters. Reals are rounded, and texts end at a NUL.
     pub(super) bound: String,
+    /// The random numbers that the command has drawn before it.
+    pub(super) draws: u64,
 }
 
 impl Statement {
     /// `expanded` comes from `sqlite3_expanded_sql`.
-    pub(super) fn new(sql: &str, expanded: &str) -> Statement {
-        Statement { sql: sql.into(), bound: text::separate_values(sql, expanded) }
+    pub(super) fn new(sql: &str, expanded: &str, draws: u64) -> Statement {
+        Statement { sql: sql.into(), bound: text::separate_values(sql, expanded), draws }
     }
 }
 

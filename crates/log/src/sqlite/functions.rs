@@ -1,5 +1,5 @@
-//! Replaces the SQL functions that are not deterministic. In a command, `random()` fails and
-//! `CURRENT_TIMESTAMP` is the time of the log.
+//! Replaces the SQL functions that are not deterministic. In a command, `sqlite_version()` fails,
+//! and the time and `random()` come from the [log](super::inputs).
 //!
 //! The replacements also apply in defaults, triggers and views, and see arguments that come from
 //! rows. A second connection evaluates the original functions.
@@ -8,9 +8,11 @@ use super::binding::{Access, Handle, Open, SqlError, SqlResult, Value};
 use super::dates;
 use super::error::ERROR;
 use super::guard::{Guard, Mode};
+use super::inputs::MAX_RANDOM_BYTES;
 use super::text::is_among;
 use crate::platform::environment::lock;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 /// What SQLite assumes of `CURRENT_TIMESTAMP`. Its own function is constant in a statement and yet
 /// not allowed in an index. A replacement can have only one of these properties.
@@ -32,21 +34,23 @@ pub(super) struct Functions {
 enum Kind {
     /// Only reads may call it.
     Local,
+    /// A command may call it if it has a seed.
+    Random,
     /// It describes or changes the connection.
     Unavailable,
     /// It is this function of the current time.
     Clock(&'static str),
     /// Its arguments at these positions are time values, and the later ones are modifiers.
     ///
-    /// It is allowed in an index, and cannot know whether an index calls it. So `'now'` cannot be
-    /// the time of the log: that would corrupt the index.
+    /// It is allowed in an index, and cannot know whether an index calls it. So a command that
+    /// uses `'now'` is [checked](super::stored_dates) afterwards.
     Date(&'static [usize]),
 }
 
 /// With the number of arguments; -1 is any.
 const REPLACED: [(&str, i32, Kind); 22] = [
-    ("random", 0, Kind::Local),
-    ("randomblob", 1, Kind::Local),
+    ("random", 0, Kind::Random),
+    ("randomblob", 1, Kind::Random),
     ("sqlite_version", 0, Kind::Local),
     ("sqlite_source_id", 0, Kind::Local),
     ("sqlite_compileoption_get", 1, Kind::Local),
@@ -68,6 +72,13 @@ const REPLACED: [(&str, i32, Kind); 22] = [
     ("strftime", -1, Kind::Date(&[1])),
     ("timediff", 2, Kind::Date(&[0, 1])),
 ];
+
+const NOW: [&str; 3] = ["now", "subsec", "subsecond"];
+const TIME_ZONES: [&str; 2] = ["localtime", "utc"];
+
+pub(super) fn is_replaced(function: &str) -> bool {
+    REPLACED.iter().any(|(name, ..)| *name == function)
+}
 
 impl Functions {
     /// The clock is [volatile](Clock::Volatile) at first.
@@ -101,7 +112,7 @@ impl Functions {
 
 fn evaluate(
     originals: &dyn Handle,
-    name: &str,
+    name: &'static str,
     kind: Kind,
     guard: &Guard,
     arguments: &[Value],
@@ -121,37 +132,82 @@ fn evaluate(
         }
     };
 
+    let next_draw = || {
+        let draws = &mut guard.status().effects.draws;
+        std::mem::replace(draws, *draws + 1)
+    };
+
     match (kind, mode) {
         (Kind::Unavailable, _) => refuse("is not deterministic"),
-        (Kind::Local, Mode::Command(_)) => {
+        (Kind::Random, Mode::Command(inputs)) if inputs.seed.is_some() => {
+            let value = if arguments.is_empty() {
+                inputs.random(next_draw()).map(Value::Integer)
+            } else {
+                let wanted = originals.value("SELECT max(1, CAST(? AS INTEGER))", arguments)?;
+                let length = wanted.unsigned().max(1);
+                if length > MAX_RANDOM_BYTES {
+                    return refuse(&format!("returns at most {MAX_RANDOM_BYTES} bytes"));
+                }
+                inputs.random_blob(next_draw(), length as usize).map(Value::Blob)
+            };
+            Ok(value.expect("the command has a seed"))
+        }
+        (Kind::Local | Kind::Random, Mode::Command(_)) => {
             refuse("is not deterministic; put the value into the command")
         }
-        (Kind::Date(times), Mode::Command(_)) if depends_on_machine(times, arguments) => refuse(
-            "is not deterministic with 'now', 'localtime' or 'utc'; pass it CURRENT_TIMESTAMP, \
-             which is the time of the log",
-        ),
-        (Kind::Clock(function), Mode::Command(time)) => {
-            let seconds = Value::Integer(time.as_secs().cast_signed());
+        (Kind::Date(times), Mode::Command(inputs)) => {
+            let has_time_zone = has_time_zone(times, arguments);
+            match (at_time(inputs.time, times, arguments), inputs.seed) {
+                (None, _) if !has_time_zone => call(name, arguments),
+                (Some(arguments), Some(_)) if !has_time_zone => {
+                    guard.status().effects.dates.on_now(name);
+                    dates::evaluate(name, &arguments).map_or_else(|| call(name, &arguments), Ok)
+                }
+                (_, Some(_)) => {
+                    refuse("is not deterministic with 'localtime' or 'utc'; 'now' is in UTC")
+                }
+                (_, None) => refuse(
+                    "is not deterministic with 'now', 'localtime' or 'utc'; pass it \
+                     CURRENT_TIMESTAMP, which is the time of the log",
+                ),
+            }
+        }
+        (Kind::Clock(function), Mode::Command(inputs)) => {
+            let seconds = Value::Integer(inputs.time.as_secs().cast_signed());
             let arguments = [seconds, Value::Text(b"unixepoch".into())];
             dates::evaluate(function, &arguments).map_or_else(|| call(function, &arguments), Ok)
         }
         (Kind::Clock(function), _) => call(function, &[]),
-        (Kind::Local | Kind::Date(_), _) => call(name, arguments),
+        (Kind::Local | Kind::Random | Kind::Date(_), _) => call(name, arguments),
     }
 }
 
-/// Source: <https://sqlite.org/deterministic.html>, section 3.
-fn depends_on_machine(times: &[usize], arguments: &[Value]) -> bool {
-    let is_local = |(position, argument): (usize, &Value)| {
-        let text = argument.text();
-        // SQLite reads a text or a blob as a C string.
-        let word = text.split('\0').next().unwrap_or_default();
-        if times.contains(&position) {
-            is_among(word, &["now", "subsec", "subsecond"])
-        } else {
-            is_among(word, &["localtime", "utc"])
-        }
-    };
+/// SQLite reads a text or a blob as a C string.
+fn is_word(argument: &Value, words: &[&str]) -> bool {
+    is_among(argument.text().split('\0').next().unwrap_or_default(), words)
+}
 
-    arguments.len() == times[0] || arguments.iter().enumerate().skip(times[0]).any(is_local)
+/// Source: <https://sqlite.org/deterministic.html>, section 3.
+fn has_time_zone(times: &[usize], arguments: &[Value]) -> bool {
+    let mut modifiers = arguments.iter().skip(times[0] + times.len());
+    modifiers.any(|modifier| is_word(modifier, &TIME_ZONES))
+}
+
+/// The arguments with `now` in the place of the current time, if they refer to that.
+fn at_time(now: Duration, times: &[usize], arguments: &[Value]) -> Option<Vec<Value>> {
+    let is_now = |at: &&usize| arguments.get(**at).is_some_and(|time| is_word(time, &NOW));
+    if arguments.len() == times[0] {
+        return Some([arguments, &[dates::timestamp(now)]].concat());
+    }
+    times.iter().find(is_now)?;
+
+    let mut replaced = arguments.to_vec();
+    for &at in times.iter().filter(is_now) {
+        replaced[at] = dates::timestamp(now);
+        // As a time value, `'subsec'` is also that modifier. `timediff` takes none.
+        if times.len() == 1 && !is_word(&arguments[at], &["now"]) {
+            replaced.push(arguments[at].clone());
+        }
+    }
+    Some(replaced)
 }

@@ -6,11 +6,12 @@ use super::cursors::{CursorUses, VirtualTables};
 use super::drops::{Changes, DropWatch};
 use super::error::{AUTH, SqlError};
 use super::evidence::{Cascades, Stage, Statement};
+use super::inputs::Inputs;
 use super::rules::{Rules, Setting};
+use super::stored_dates::{DateUses, StoredDates};
 use super::text::{self, ImplicitJoin, is_among};
 use crate::platform::environment::lock;
 use std::sync::{Mutex, MutexGuard};
-use std::time::Duration;
 
 /// What the hooks share with the session.
 #[derive(Debug, Default)]
@@ -22,8 +23,7 @@ pub(super) enum Mode {
     #[default]
     Adapter,
     Commit,
-    /// With the time of its entry.
-    Command(Duration),
+    Command(Inputs),
     Read,
     /// The storage has failed, so the connection may lack applied commands.
     Closed,
@@ -35,6 +35,7 @@ pub(super) struct Status {
     /// SQLite itself reads `rootpage` to move pages.
     pub(super) has_auto_vacuum: bool,
     pub(super) virtual_tables: VirtualTables,
+    pub(super) stored_dates: StoredDates,
     pub(super) is_rolled_back: bool,
     /// Of the current command.
     rules: Rules,
@@ -67,6 +68,9 @@ pub(super) struct Effects {
     pub(super) dropped: Vec<String>,
     pub(super) wants_vacuum: bool,
     pub(super) ticks: u64,
+    /// How often it has called `random` or `randomblob`.
+    pub(super) draws: u64,
+    pub(super) dates: DateUses,
     /// The setting in which it has to be executed anew. What it does afterwards is void.
     pub(super) needs: Option<Setting>,
     /// The reason for its first refused action or function call.
@@ -176,8 +180,8 @@ impl Guard {
 
     /// The command itself begins a statement. `expanded` has the values of its parameters.
     pub fn record_statement(&self, sql: &str, expanded: Option<String>) {
-        let statement = Statement::new(sql, expanded.as_deref().unwrap_or(sql));
-        self.status().effects.statements.push(statement);
+        let Effects { statements, draws, .. } = &mut self.status().effects;
+        statements.push(Statement::new(sql, expanded.as_deref().unwrap_or(sql), *draws));
     }
 
     /// A statement has ended without a step of the virtual machine.
@@ -212,15 +216,15 @@ impl Guard {
     }
 
     /// A row is inserted or updated.
-    pub fn on_write(&self, rowid: i64) {
-        if rowid == i64::MAX {
-            self.status().effects.has_max_rowid = true;
-        }
+    pub fn on_write(&self, table: &str, rowid: i64) {
+        let Status { stored_dates, effects, .. } = &mut *self.status();
+        effects.has_max_rowid |= rowid == i64::MAX;
+        stored_dates.on_write(table, rowid, &mut effects.dates);
     }
 
-    pub(super) fn begin_command(&self, time: Duration, rules: Rules, setting: Setting, ticks: u64) {
+    pub(super) fn begin_command(&self, inputs: Inputs, rules: Rules, setting: Setting, ticks: u64) {
         let mut status = self.status();
-        status.mode = Mode::Command(time);
+        status.mode = Mode::Command(inputs);
         status.rules = rules;
         status.setting = setting;
         status.max_ticks = ticks;

@@ -21,6 +21,7 @@ pub(super) struct Survey {
     keys: Vec<ForeignKey>,
     indexes: Vec<Index>,
     pub(super) defaults: Defaults,
+    pub(super) triggers: Defaults,
 }
 
 struct ForeignKey {
@@ -66,7 +67,13 @@ impl Survey {
             let sql = row[2].text().to_ascii_lowercase();
             indexes.push(Index { name: row[0].text().into(), columns, sql });
         }
-        Ok(Survey { tables, keys, indexes, defaults: Defaults::of(db)? })
+        Ok(Survey {
+            tables,
+            keys,
+            indexes,
+            defaults: Defaults::of(db)?,
+            triggers: Defaults::in_triggers(db)?,
+        })
     }
 
     /// Ends a migration with foreign keys. This survey is from before it.

@@ -43,7 +43,7 @@ pub(super) enum Rules {
 }
 
 /// The number of the rules in a stamp. A stored command keeps its outcome, so none of them changes.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Edition {
     /// Release 0.1.4.
     Unaudited = 1,
@@ -51,10 +51,13 @@ pub(super) enum Edition {
     Replayed = 2,
     /// The audit [observes](super::drops) the command itself, and rejects what it cannot recognise.
     Observed = 3,
+    /// `'now'` and random numbers come from the [log](super::inputs).
+    Seeded = 4,
 }
 
 impl Edition {
-    const ALL: [Edition; 3] = [Edition::Unaudited, Edition::Replayed, Edition::Observed];
+    const ALL: [Edition; 4] =
+        [Edition::Unaudited, Edition::Replayed, Edition::Observed, Edition::Seeded];
 
     /// The same stamp with these rules.
     pub(super) fn put_into(self, stamp: u64) -> u64 {
@@ -81,7 +84,7 @@ pub(super) enum Setting {
 /// `build` is a digest of SQLite's release and options.
 pub(super) fn stamp(build: u64, max_steps: u64) -> u64 {
     let units = max_steps.max(MIN_STEPS).div_ceil(STEPS_PER_UNIT).min(u32::MAX.into());
-    Edition::Observed.put_into((build & BUILD_MASK) << 32 | units)
+    Edition::Seeded.put_into((build & BUILD_MASK) << 32 | units)
 }
 
 impl Rules {
@@ -98,11 +101,19 @@ impl Rules {
     }
 
     pub(super) fn is_audited(self) -> bool {
-        matches!(self, Rules::Stamped { edition: Edition::Replayed | Edition::Observed, .. })
+        self.includes(Edition::Replayed)
     }
 
     pub(super) fn is_observed(self) -> bool {
-        matches!(self, Rules::Stamped { edition: Edition::Observed, .. })
+        self.includes(Edition::Observed)
+    }
+
+    pub(super) fn is_seeded(self) -> bool {
+        self.includes(Edition::Seeded)
+    }
+
+    fn includes(self, first: Edition) -> bool {
+        matches!(self, Rules::Stamped { edition, .. } if edition >= first)
     }
 
     pub(super) fn is_stamped(self) -> bool {
@@ -178,6 +189,6 @@ mod tests {
                 assert_eq!(Rules::of(Some(edition.put_into(own)), own), Ok(expected));
             }
         }
-        Rules::of(Some(4 << 56), 0).unwrap_err();
+        Rules::of(Some(5 << 56), 0).unwrap_err();
     }
 }

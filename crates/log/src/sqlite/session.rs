@@ -21,6 +21,7 @@ use super::error::{Cause, Rejection};
 use super::evidence::{NO_CURSOR, Recording, Reply, Stage, Statement};
 use super::functions::Clock;
 use super::guard::{Effects, Mode};
+use super::inputs::Inputs;
 use super::integrity;
 use super::migration::Survey;
 use super::rules::{Rules, Setting};
@@ -94,7 +95,7 @@ pub(super) struct Session {
 }
 
 struct Command {
-    time: Duration,
+    inputs: Inputs,
     rules: Rules,
     setting: Setting,
     audit: Stage,
@@ -156,7 +157,7 @@ impl Session {
 
         if self.run(IS_NEW, &[])? == [[Value::Integer(1)]] {
             let command = Command {
-                time: Duration::ZERO,
+                inputs: Inputs { time: Duration::ZERO, seed: None },
                 rules: Rules::Unstamped,
                 setting: Setting::Migration,
                 audit: Stage::Done,
@@ -166,11 +167,15 @@ impl Session {
             self.require_acceptance(&command, "cannot create the schema")?;
 
             if !allows_failing_defaults {
-                self.check_defaults(&command, &Defaults::default()).map_err(|error| {
-                    let hint = "If a cluster has this schema, set Tables::ALLOWS_FAILING_DEFAULTS";
-                    let message = format!("cannot create the schema: {}. {hint}", error.message);
-                    SqlError::new(error.code, message)
-                })?;
+                let inputs = Inputs { seed: Some([0, 0]), ..command.inputs };
+                self.check_defaults(&Command { inputs, ..command }, &Defaults::of(self.db())?)
+                    .map_err(|error| {
+                        let hint =
+                            "If a cluster has this schema, set Tables::ALLOWS_FAILING_DEFAULTS";
+                        let message =
+                            format!("cannot create the schema: {}. {hint}", error.message);
+                        SqlError::new(error.code, message)
+                    })?;
             }
         }
         self.end()
@@ -178,13 +183,13 @@ impl Session {
 
     pub(super) fn apply(
         &mut self,
-        time: Duration,
+        inputs: Inputs,
         rules: Rules,
         execute: Execute,
     ) -> SqlResult<Result<Answer, Rejection>> {
         let audit = if rules.is_audited() { Stage::Unsuspected } else { Stage::Done };
         let mut command =
-            Command { time, rules, setting: Setting::Usual, audit, is_accepted: false, execute };
+            Command { inputs, rules, setting: Setting::Usual, audit, is_accepted: false, execute };
         let result = self.operate(|| {
             let mut shown = vec![];
             loop {
@@ -419,9 +424,19 @@ impl Session {
         finding.or_else(|error| if error.is_deterministic() { Ok(Some(error)) } else { Err(error) })
     }
 
-    fn check_defaults(&self, command: &Command, earlier: &Defaults) -> SqlResult {
-        let added = Defaults::of(self.db())?.added_since(earlier);
+    fn check_defaults(&self, command: &Command, added: &Defaults) -> SqlResult {
         self.by_proxy(command, u64::MAX, |proxy| added.check(|sql| proxy.as_command(sql).0)).0
+    }
+
+    fn check_stored_dates(&self, command: &Command, effects: &Effects) -> SqlResult {
+        let is_migration = command.setting >= Setting::Migration;
+        let probes =
+            self.connection.guard.status().stored_dates.probes(&effects.dates, is_migration);
+
+        probes.iter().try_for_each(|probe| {
+            let strict = Proxy(&self.connection, Inputs { seed: None, ..command.inputs });
+            self.by_proxy(command, u64::MAX, |_| probe.run(|sql| strict.as_command(sql).0)).0
+        })
     }
 
     fn by_proxy<T>(
@@ -431,9 +446,9 @@ impl Session {
         work: impl FnOnce(&Proxy<'_>) -> T,
     ) -> (T, Effects) {
         let guard = &self.connection.guard;
-        guard.begin_command(command.time, command.rules, command.setting, max_ticks);
+        guard.begin_command(command.inputs, command.rules, command.setting, max_ticks);
         self.set_mode(Mode::Adapter);
-        (work(&Proxy(&self.connection, command.time)), guard.end_command())
+        (work(&Proxy(&self.connection, command.inputs)), guard.end_command())
     }
 
     /// Puts the connection into the setting of a command.
@@ -465,7 +480,7 @@ impl Session {
     fn execute(&self, command: &Command) -> SqlResult<(Outcome, Effects)> {
         let Command { rules, setting, .. } = *command;
         let max_ticks = if command.is_accepted { u64::MAX } else { rules.max_ticks(setting) };
-        self.connection.guard.begin_command(command.time, rules, setting, max_ticks);
+        self.connection.guard.begin_command(command.inputs, rules, setting, max_ticks);
         self.connection.guard.status().audit = command.audit;
         let call = || catch_unwind(AssertUnwindSafe(|| (command.execute)(self.db())));
         // A `DROP` is void in the earlier settings, and has no actions in a rebuild.
@@ -521,8 +536,14 @@ impl Session {
             self.refresh()?;
         }
         if let Some(survey) = survey.filter(|_| command.rules.is_audited()) {
-            self.check_defaults(command, &survey.defaults)?;
+            self.check_defaults(command, &Defaults::of(self.db())?.added_since(&survey.defaults))?;
         }
+        if let Some(survey) = survey.filter(|_| command.inputs.seed.is_some()) {
+            let calls = Defaults::in_triggers(self.db())?.added_since(&survey.triggers);
+            self.check_defaults(command, &calls)?;
+        }
+        self.check_stored_dates(command, effects)?;
+
         match survey {
             Some(survey) if command.setting == Setting::Rebuild => survey.finish_rebuild(self.db()),
             Some(survey) => survey.finish_migration(self.db(), command.rules, effects),

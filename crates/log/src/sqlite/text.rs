@@ -26,7 +26,16 @@ enum Token<'a> {
     Sign(u8),
 }
 
-impl Token<'_> {
+impl<'a> Token<'a> {
+    fn of(text: &'a str) -> Token<'a> {
+        match text.as_bytes() {
+            [b'\'', ..] => Token::Text(text),
+            [b'[' | b'"' | b'`', ..] => Token::Quoted(text),
+            [sign] if !text.starts_with(is_letter) => Token::Sign(*sign),
+            _ => Token::Word(text),
+        }
+    }
+
     fn is_keyword(self, keywords: &[&str]) -> bool {
         matches!(self, Token::Word(word) if is_among(word, keywords))
     }
@@ -53,8 +62,12 @@ fn is_letter(it: char) -> bool {
     it.is_ascii_alphanumeric() || "_$".contains(it) || !it.is_ascii()
 }
 
-/// Skips spaces and comments.
-fn tokens(mut sql: &str) -> impl Iterator<Item = Token<'_>> {
+fn tokens(sql: &str) -> impl Iterator<Item = Token<'_>> {
+    lexemes(sql).map(Token::of)
+}
+
+/// The texts of the tokens, without spaces and comments.
+fn lexemes(mut sql: &str) -> impl Iterator<Item = &str> {
     std::iter::from_fn(move || {
         loop {
             sql = sql.trim_start_matches([' ', '\t', '\n', '\x0c', '\r', '\u{feff}']);
@@ -78,15 +91,16 @@ fn tokens(mut sql: &str) -> impl Iterator<Item = Token<'_>> {
 
             let (text, rest) = sql.split_at(length);
             sql = rest;
-            return Some(match text.as_bytes() {
-                [b'-' | b'/', _, ..] => continue,
-                [b'\'', ..] => Token::Text(text),
-                [b'[' | b'"' | b'`', ..] => Token::Quoted(text),
-                [sign] if !text.starts_with(is_letter) => Token::Sign(*sign),
-                _ => Token::Word(text),
-            });
+            if !matches!(text.as_bytes(), [b'-' | b'/', _, ..]) {
+                return Some(text);
+            }
         }
     })
+}
+
+/// A name as an identifier of SQL.
+pub(super) fn quote(name: &str) -> String {
+    format!("\"{}\"", name.replace('"', "\"\""))
 }
 
 /// Compares names as SQLite does.
@@ -115,6 +129,65 @@ pub(super) fn last_name(sql: &str) -> Option<String> {
 
 pub(super) fn has_parenthesis(sql: &str) -> bool {
     tokens(sql).any(|token| token == Token::Sign(b'('))
+}
+
+pub(super) fn has_name(sql: &str, names: &[&str]) -> bool {
+    tokens(sql).filter_map(Token::name).any(|name| is_among(&name, names))
+}
+
+/// A call of a function in a definition.
+#[derive(PartialEq, Eq, Debug)]
+pub(super) struct Call<'a> {
+    /// In lower case.
+    pub(super) function: String,
+    pub(super) text: &'a str,
+    /// For each argument, its text if it is one string.
+    pub(super) texts: Vec<Option<&'a str>>,
+    /// It is within `CHECK (..)` or `AS (..)`.
+    pub(super) is_in_constraint: bool,
+}
+
+/// The calls of the wanted functions, each after those in its arguments.
+pub(super) fn calls(sql: &str, is_wanted: impl Fn(&str) -> bool) -> Vec<Call<'_>> {
+    struct Parenthesis {
+        /// The positions of its first token and of its commas.
+        separators: Vec<usize>,
+        is_in_constraint: bool,
+    }
+
+    let lexemes = Vec::from_iter(lexemes(sql));
+    let offset = |at: usize| lexemes[at].as_ptr().addr() - sql.as_ptr().addr();
+    let follows = |at: usize, keywords| at > 0 && Token::of(lexemes[at - 1]).is_keyword(keywords);
+    let mut open: Vec<Parenthesis> = vec![];
+    let mut calls = vec![];
+
+    for (at, lexeme) in lexemes.iter().enumerate() {
+        if *lexeme == "(" {
+            let is_inner = open.last().is_some_and(|outer| outer.is_in_constraint);
+            let is_in_constraint = is_inner || follows(at, &["check", "as"][..]);
+            open.push(Parenthesis { separators: vec![at], is_in_constraint });
+        } else if let ("," | ")", Some(innermost)) = (*lexeme, open.last_mut()) {
+            innermost.separators.push(at);
+        }
+
+        // After `ON` and `INTO`, a name with parentheses is a table.
+        if *lexeme == ")"
+            && let Some(Parenthesis { separators, is_in_constraint }) = open.pop()
+            && let Some(start) = separators[0].checked_sub(1)
+            && let Some(function) = Token::of(lexemes[start]).name().filter(|it| is_wanted(it))
+            && !follows(start, &["on", "into"][..])
+        {
+            let texts =
+                separators.windows(2).filter_map(|ends| match lexemes[ends[0] + 1..ends[1]] {
+                    [] => None,
+                    [text] if text.starts_with('\'') => Some(Some(text)),
+                    _ => Some(None),
+                });
+            let text = &sql[offset(start)..=offset(at)];
+            calls.push(Call { function, text, texts: texts.collect(), is_in_constraint });
+        }
+    }
+    calls
 }
 
 /// Puts spaces around the values that SQLite has written in the place of parameters. Without them,
@@ -252,6 +325,27 @@ fn begins_join(text: &[u8]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn calls_are_found_with_their_constant_texts() {
+        let sql =
+            "ON date (a DEFAULT (date()), b AS (1 + \"Date\"(date(a), /* ) */ ',)', '' || 1)))";
+        let call = |text, texts: &[_], is_in_constraint| Call {
+            function: "date".into(),
+            text,
+            texts: texts.into(),
+            is_in_constraint,
+        };
+        let outer = "\"Date\"(date(a), /* ) */ ',)', '' || 1)";
+        assert_eq!(
+            calls(sql, |name| name == "date"),
+            [
+                call("date()", &[], false),
+                call("date(a)", &[None], true),
+                call(outer, &[None, Some("',)'"), None], true)
+            ]
+        );
+    }
 
     #[test]
     fn values_stay_apart_from_their_neighbours() {

@@ -99,6 +99,9 @@ impl<S: StateMachine> ReplicaHandle for Handle<'_, S> {
             self.flow.most().saturating_sub(self.flow.open)
         }
     }
+    fn read_applied(&mut self, read: &[u8]) {
+        self.replica.read_applied(read);
+    }
     fn say(&mut self, bytes: &[u8]) {
         self.calls.said.extend_from_slice(bytes);
     }

@@ -88,8 +88,8 @@ impl<D: DiskState<Answer: Value>> DiskState for Hosted<D> {
     fn apply(&mut self, command: Command, entry: &Entry) -> Result<Answer, StorageError> {
         let position = self.position() + 1;
         recorder::execute(&mut self.store, (position, self.origin), entry, |store, bytes| {
-            let answer =
-                store.apply_stamped(recorder::decode(bytes, position)?, entry, store.stamp());
+            let command = recorder::decode(bytes, position)?;
+            let answer = store.apply_seeded(command, entry, store.stamp(), [0, position as u64]);
             answer
                 .map_err(|error| {
                     recorder::report(

@@ -37,7 +37,7 @@ pub(super) type Read = Rc<dyn Fn(&dyn Any, &mut Random)>;
 
 /// Any [`DiskState`].
 pub(super) trait Store: Any {
-    fn execute(&mut self, command: &[u8], time: Duration) -> Fallible<Box<dyn Value>>;
+    fn execute(&mut self, command: &[u8], time: Duration, index: u64) -> Fallible<Box<dyn Value>>;
     fn end_batch(&mut self, index: u64) -> Fallible<()>;
     fn make_durable(&mut self) -> Fallible<u64>;
     /// What replicas compare.
@@ -45,10 +45,10 @@ pub(super) trait Store: Any {
 }
 
 impl<D: DiskState<Answer: Value>> Store for D {
-    fn execute(&mut self, command: &[u8], time: Duration) -> Fallible<Box<dyn Value>> {
+    fn execute(&mut self, command: &[u8], time: Duration, index: u64) -> Fallible<Box<dyn Value>> {
         let command = decode_command(command, &[], &mut |_| ())?;
         let entry = Entry { time, version: D::VERSION };
-        Ok(Box::new(self.apply_stamped(command, &entry, self.stamp())?))
+        Ok(Box::new(self.apply_seeded(command, &entry, self.stamp(), [0, index])?))
     }
 
     fn end_batch(&mut self, index: u64) -> Fallible<()> {
@@ -194,10 +194,11 @@ impl Reopening {
         time: Duration,
         index: u64,
     ) -> Result<(), Finding> {
-        let expected = pair.running.execute(command, time).map_err(storage("`apply`"))?;
+        let expected = pair.running.execute(command, time, index).map_err(storage("`apply`"))?;
 
         let reopened = self.reopen(pair)?;
-        let found = reopened.execute(command, time).map_err(storage("`apply` after a restart"))?;
+        let found =
+            reopened.execute(command, time, index).map_err(storage("`apply` after a restart"))?;
         reopened.end_batch(index).map_err(storage("`commit`"))?;
         reopened.make_durable().map_err(storage("`sync`"))?;
         compare("answers", [&*expected, &*found])

@@ -1,0 +1,123 @@
+//! The kinds of reads. For example, a report takes `log.read_snapshot()`, and scans the result on
+//! its own thread.
+//!
+//! | kind | waits for | runs on |
+//! |---|---|---|
+//! | `read` | a majority | the replica's thread |
+//! | `read_snapshot` | a majority; on disk also the end of the open batch | the caller's thread |
+//! | `read_stale` | nothing | the replica's thread |
+
+use super::disk_state::{OnDisk, ViewOnDisk};
+use super::questions::{Freshness, Question};
+use super::request::Reply;
+use super::{Error, Log, Pending, Replicated, State, Subscription, message, running_read};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// The result of [`Log::read_stale`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Stale<T> {
+    /// What the read has returned.
+    pub value: T,
+    /// The state had exactly the commands up to this [index](crate::Applied::index).
+    pub index: u64,
+}
+
+impl<S: Replicated> Log<S> {
+    /// Reads the state as of now: with the effect of every command that was answered anywhere
+    /// before this call. Takes no place in the log. `read` runs on the replica's thread, so it
+    /// should copy what it needs and return; for a long one, use `read_snapshot`. It does not run
+    /// once the result is dropped, or its [deadline](Pending::timeout) has passed, and it can poll
+    /// [`is_read_abandoned`](crate::is_read_abandoned).
+    ///
+    /// # Errors
+    /// If the replica has ended, or `read` panics.
+    pub fn read<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&S) -> T + Send + 'static,
+    ) -> Pending<T> {
+        self.ask(Freshness::Current, |state, _| Ok(read(state)))
+    }
+
+    /// Like [`read`](Log::read), but it asks no other replica, and so works without a majority.
+    ///
+    /// **The state may lack any number of answered commands.** It has only committed ones, and all
+    /// that this handle has answered. Another replica, or this one after a restart, may be further
+    /// behind; compare the [indices](Stale::index).
+    ///
+    /// # Errors
+    /// Those of a read.
+    pub fn read_stale<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&S) -> T + Send + 'static,
+    ) -> Pending<Stale<T>> {
+        self.ask(Freshness::Applied, |state, index| Ok(Stale { value: read(state), index }))
+    }
+
+    /// [Reads](Log::read) the state, and subscribes to exactly the commands that follow it.
+    ///
+    /// # Errors
+    /// Those of a read.
+    pub fn read_and_subscribe<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&S) -> T + Send + 'static,
+    ) -> Pending<(T, Subscription<S>)> {
+        let entries = self.0.0.entries.clone();
+        self.ask(Freshness::Current, |state, index| {
+            Ok((read(state), Subscription::new(entries, index)))
+        })
+    }
+
+    /// `read` also gets the index after which a subscription to the following commands begins.
+    fn ask<T: Send + 'static>(
+        &self,
+        freshness: Freshness,
+        read: impl FnOnce(&S, u64) -> Result<T, Error> + Send + 'static,
+    ) -> Pending<T> {
+        let (sender, claim, pending) = Pending::claimed();
+        self.0.0.ask(Question {
+            freshness,
+            claim: Some(claim.clone()),
+            read: Box::new(move |view, answering| {
+                let answer = view.and_then(|view| {
+                    let state =
+                        view.state.downcast_ref().expect("a queue serves one type of state");
+                    running_read::run(claim, view.activity, || {
+                        catch_unwind(AssertUnwindSafe(|| read(state, view.last_index)))
+                            .map_err(|panic| Error::Panicked(message(&*panic)))?
+                    })
+                });
+                answering.send(Reply::Plain(sender), answer.map_err(Into::into))
+            }),
+        });
+        pending
+    }
+}
+
+impl<S: State> Log<S> {
+    /// A linearizable [read](Log::read) that returns a clone of the state. Examine it on any thread
+    /// and for any time, while commands go on. The replica's thread makes the clone, so a large
+    /// state should have maps with cheap clones.
+    ///
+    /// # Errors
+    /// Those of a read.
+    pub fn read_snapshot(&self) -> Pending<S> {
+        self.read(S::clone)
+    }
+}
+
+impl<D: ViewOnDisk> Log<OnDisk<D>> {
+    /// A linearizable [read](Log::read) that returns a frozen [view](ViewOnDisk::View) of the
+    /// store. Query it on any thread and for any time, while commands go on. It waits for the
+    /// commit of the open batch, which is due after 100 ms.
+    ///
+    /// # Errors
+    /// Those of a read. If the store cannot open a view, a transient [`Error::Refused`].
+    pub fn read_snapshot(&self) -> Pending<D::View> {
+        self.ask(Freshness::Committed, |state, _| {
+            state.open_view().map_err(|error| {
+                Error::refused_for_now(format!("cannot open a view of the state: {error}"))
+            })
+        })
+    }
+}
