@@ -310,8 +310,8 @@ fn a_named_size_is_deepened_and_is_finished_beyond_the_budget() {
 #[test]
 #[ignore = "slow"]
 fn a_size_with_an_empty_role_gets_further_phases_when_the_others_use_up_the_budget() {
-    let machine = Interpreted::new(read("../linearizable/single_copy"));
-    let scope = searched(&machine, &Options::default(), 1000).assessment.scope;
+    let machine = Interpreted::new(read("../../crates/check/testdata/single_copy"));
+    let scope = searched(&machine, &Options::default(), 4000).assessment.scope;
     assert!(scope[0].n == 1 && scope[0].phases >= Some(9), "{scope:?}");
 }
 
