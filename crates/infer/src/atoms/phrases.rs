@@ -68,11 +68,12 @@ impl Program<'_> {
         let sort = self.typed.sort(&e.ty).filter(|_| is_calculated)?;
         let is_global = |it: &Term| it.parts().first() == Some(&S) && !it.is(&term::Node::Index);
         let term = self.write(e).filter(|it| it.mentions(&OWN) || it.count(&is_global) > 0)?;
-        let is_index = |it: &Term| it.is(&term::Node::Call("Pid::new".into()));
+        let is_id =
+            |it: &Term| it.is(&term::Node::Call("Pid::new".into())) || *it == S.get("coordinator");
 
         match sort {
-            // The comparison of ids says the same, with the name of the constant.
-            Sort::Bool if term.parts().iter().any(is_index) && term.parts().contains(&OWN) => None,
+            // The comparison of ids says the same, however the program names that process.
+            Sort::Bool if term.parts().iter().any(is_id) && term.parts().contains(&OWN) => None,
             Sort::Bool => Some(test(term)),
             Sort::Nat | Sort::Word(_) | Sort::Pid => Some(computed(term, sort)),
             _ => None,
@@ -205,6 +206,9 @@ impl Writer<'_> {
     fn call(&mut self, e: &Expr, op: Builtin, arguments: &[Expr]) -> Option<Term> {
         match op {
             Builtin::Context(ContextOp::Id) => return self.process(Process::Own),
+            Builtin::Context(ContextOp::IsCoordinator) => {
+                return Some(self.process(Process::Own)?.equals(&S.get("coordinator")));
+            }
             Builtin::New(NewOp::Pid) if let Node::Nat(index) = arguments[0].node => {
                 return Some(call("Pid::new", &[&number(index)]));
             }

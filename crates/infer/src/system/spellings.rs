@@ -77,30 +77,30 @@ fn atoms(text: &str) -> BTreeSet<String> {
     shown.map(|atom| methods(&atom.replace(SUFFIX, ""))).collect()
 }
 
-fn compare(name: &str) {
+/// Some of the atoms that only one spelling of a design has.
+fn differences(name: &str) -> Vec<String> {
     let text = std::fs::read_to_string(format!("{SUITE}/{name}")).unwrap();
     let original = atoms(&text);
-    for respelled in
-        [long_names, helpers, methods].map(|it| it(&text)).iter().filter(|it| **it != text)
-    {
-        let own = atoms(respelled);
-        let differences = Vec::from_iter(own.symmetric_difference(&original).take(5));
-        assert!(differences.is_empty(), "{name}: {differences:#?}");
+    let others = [long_names, helpers, methods].map(|respell| respell(&text));
+
+    let mut found = vec![];
+    for own in others.iter().filter(|it| **it != text).map(|it| atoms(it)) {
+        found.extend(own.symmetric_difference(&original).take(6).map(|it| format!("{name}: {it}")));
     }
+    found
 }
 
 #[test]
 #[ignore = "slow"]
-fn redlock_has_the_same_atoms_in_every_spelling() {
-    compare("redlock.rs");
+fn a_role_and_the_coordinator_have_the_same_atoms_in_every_spelling() {
+    assert_eq!(["redlock.rs", "cassandra_lwt.rs"].map(differences).concat(), [""; 0]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn all_designs_have_the_same_atoms_in_every_spelling() {
     let names = std::fs::read_dir(SUITE).unwrap().map(|it| it.unwrap().file_name());
-    names
-        .filter_map(|it| it.into_string().ok())
-        .filter(|it| it.ends_with(".rs"))
-        .for_each(|it| compare(&it));
+    let names = names.filter_map(|it| it.into_string().ok()).filter(|it| it.ends_with(".rs"));
+    let found = Vec::from_iter(names.flat_map(|name| differences(&name)));
+    assert!(found.is_empty(), "{found:#?}");
 }
