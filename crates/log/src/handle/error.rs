@@ -81,8 +81,9 @@ pub enum RequestError {
     /// The log keeps its [most keys](crate::Builder::max_request_keys), and takes no new one until
     /// some expire. It was not executed.
     #[error(
-        "not executed: the log keeps as many request ids as it can; let clients count their \
-         requests, keep ids for a shorter time, or raise `Builder::max_request_keys`"
+        "not executed: the log keeps as many request ids as it can; number a client's \
+         requests with `RequestId::next`, keep ids for a shorter time, or raise \
+         `Builder::max_request_keys`"
     )]
     TooManyIds,
     /// A different command with this id was executed. This one was not.
