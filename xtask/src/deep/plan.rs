@@ -17,8 +17,8 @@ const ELECTION: &str = "examples/raft-election";
 const WORKSPACE: &str = ".";
 
 /// The package and the target of each program in [`CAMPAIGNS`], with the directory of its
-/// workspace.
-const TOOLS: (&str, &str) = (WORKSPACE, "-p heardof-campaign");
+/// workspace. Without a package, a program shares its libraries with `heardof`.
+const TOOLS: (&str, &str) = (WORKSPACE, "--bin heardof-campaign");
 const LOG: (&str, &str) = (CANARIES, "--bin log-canaries");
 const RUNTIME: (&str, &str) = (CANARIES, "--bin runtime-canaries");
 const FRAMES: (&str, &str) = (WORKSPACE, "-p heardof-node --example hostile");
@@ -182,7 +182,7 @@ fn fuzz(cargo: &Cargo) -> Result<Works, String> {
 
 fn algorithms(cargo: &Cargo) -> Works {
     let test = |rest| {
-        let line = format!("-p heardof-catalogue --features every-algorithm --test native {rest}");
+        let line = format!("--features heardof-catalogue/every-algorithm --test native {rest}");
         cargo.with_profile("test", WORKSPACE, &line)
     };
     vec![
