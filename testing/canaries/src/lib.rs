@@ -9,6 +9,7 @@
 //!     Canary ──► injected in the node, or a wrong text ──► campaign, seed by seed ──► Found: in how many seeds, and how
 //! ```
 
+pub mod known;
 pub mod texts;
 pub mod wrong_axioms;
 
@@ -22,6 +23,7 @@ use heardof_core::trace::algorithm_name;
 use heardof_node::faulty::Lie;
 use heardof_node::injected_bug::{Bug, inject};
 use heardof_sim::{Choices, Condition, FaultKind, Swarm, Tally, What, campaign};
+use known::{KnownSeed, Subject};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use texts::{EarlyCommit, PrimaryCopy, Successors, Tosses, UniformVotingKeepsVote};
@@ -83,6 +85,8 @@ pub struct Found {
     pub runs: u64,
     /// In so many in this way.
     pub by: BTreeMap<What, u64>,
+    /// The first seed whose run has failed.
+    pub first: Option<u64>,
 }
 
 impl Canary {
@@ -128,9 +132,16 @@ impl Canary {
         Canary { name, says, slots: 50, ..Canary::nothing::<P>() }
     }
 
-    /// Runs the first seeds until it was found often enough. One hunt at a time: what is injected
-    /// is in every node of the program.
-    pub fn hunt(&self, swarm: &Swarm, seeds: u64, enough: u64, threads: usize) -> Found {
+    /// Whether one of so many seeds finds it, from its [known] one on.
+    pub fn is_found(&self, seeds: u64, threads: usize) -> bool {
+        let known = KnownSeed::of(Subject::Node, self.name);
+        let found = self.hunt(&Swarm::default(), known.first()..known.first() + seeds, 1, threads);
+        found.first.inspect(|seed| known.confirm(*seed)).is_some()
+    }
+
+    /// Runs these seeds until it was found often enough. One hunt at a time: what is injected is in
+    /// every node of the program.
+    pub fn hunt(&self, swarm: &Swarm, mut seeds: Range<u64>, enough: u64, threads: usize) -> Found {
         let mut found = Found::default();
         let sizes = self.size.map_or_else(|| swarm.sizes.clone(), |n| vec![n]);
         let swarm = Swarm {
@@ -140,9 +151,12 @@ impl Canary {
             ..swarm.clone()
         };
         inject(self.bug);
-        while found.seeds < seeds && found.runs < enough {
-            let some = found.seeds..seeds.min(found.seeds + AT_ONCE);
+        while !seeds.is_empty() && found.runs < enough {
+            let some = seeds.start..seeds.end.min(seeds.start + AT_ONCE);
+            seeds.start = some.end;
+
             let tally = (self.algorithm.simulate)(swarm.clone(), some, threads);
+            found.first = found.first.or(tally.first.keys().next().copied());
             found.seeds += tally.runs;
             found.runs += if self.is_belief { tally.outside } else { tally.failed_runs };
             tally
@@ -269,10 +283,14 @@ impl OfKind {
     pub fn hunt(&self, seeds: u64, enough: u64, threads: usize) -> [Found; 2] {
         let swarm =
             |allowed: Vec<FaultKind>| Swarm { allowed, synchronous: true, ..Swarm::default() };
-        let with =
-            self.canary.hunt(&swarm([self.besides, &[self.kind]].concat()), seeds, enough, threads);
+        let with = self.canary.hunt(
+            &swarm([self.besides, &[self.kind]].concat()),
+            0..seeds,
+            enough,
+            threads,
+        );
         let without =
-            self.canary.hunt(&swarm(self.besides.to_vec()), with.seeds, u64::MAX, threads);
+            self.canary.hunt(&swarm(self.besides.to_vec()), 0..with.seeds, u64::MAX, threads);
         [with, without]
     }
 }

@@ -1,7 +1,7 @@
 //! Runs the simulation of the replicated log: as it is, or with one injected bug after the other.
 //!
 //! ```text
-//! log-canaries 2000            each bug has to be found within so many seeds, and none where nothing is injected
+//! log-canaries 2000            each bug has to be found within so many seeds, by one that passes without it
 //! log-canaries campaign 0 20000   these seeds without a bug, on all cores; prints what the runs have covered
 //! log-canaries trace 17        one seed, with its events
 //! log-canaries digests 0 1000  the digest of each of these seeds, to compare before and after a refactoring
@@ -15,6 +15,7 @@
 
 mod seeds;
 
+use heardof_canaries::known::Subject;
 use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
 use heardof_log::injected_bug::{Bug, inject};
 use heardof_log::simulation::{Kind, ORDERINGS, digest_of, run_deployment, run_ordered};
@@ -89,33 +90,29 @@ impl fmt::Display for Canary {
     }
 }
 
-fn is_found(bug: Option<Canary>, ordering: &str, seeds: u64) -> bool {
-    inject(if let Some(Canary::Log(bug)) = bug { Some(bug) } else { None });
-    node::inject(if let Some(Canary::Node(bug)) = bug { Some(bug) } else { None });
-    let name = bug.map_or(format!("nothing ({ordering})"), |bug| bug.to_string());
-    let kind = match bug {
-        Some(Canary::Node(bug)) => seeds::kind_for(bug),
-        Some(Canary::Log(bug)) if OF_TOPOLOGY.contains(&bug) => Kind::Availability,
-        _ => Kind::Faults,
-    };
-    let run = |seed| match ordering {
-        DEPLOYMENTS => run_deployment(seed, false),
-        _ => run_ordered(ordering, kind, seed, false),
-    };
-    seeds::is_found(&name, &run, seeds)
-}
-
 fn find_bug(bug: Canary, seeds: u64) -> bool {
-    is_found(Some(bug), bug.ordering(), seeds)
+    let kind = match bug {
+        Canary::Node(bug) => seeds::kind_for(bug),
+        Canary::Log(bug) if OF_TOPOLOGY.contains(&bug) => Kind::Availability,
+        Canary::Log(_) => Kind::Faults,
+    };
+    let run = |seed| match bug.ordering() {
+        DEPLOYMENTS => run_deployment(seed, false),
+        ordering => run_ordered(ordering, kind, seed, false),
+    };
+
+    match bug {
+        Canary::Log(bug) => inject(Some(bug)),
+        Canary::Node(bug) => node::inject(Some(bug)),
+    }
+    seeds::is_found(Subject::Log, &bug.to_string(), &run, seeds, || {
+        inject(None);
+        node::inject(None);
+    })
 }
 
 fn find_bugs(seeds: u64) -> bool {
-    let missed = Canary::all().filter(|bug| !find_bug(*bug, seeds)).count();
-    let false_alarms = ["slots", "stable_log", "mixed", "failing", DEPLOYMENTS]
-        .iter()
-        .filter(|ordering| is_found(None, ordering, seeds))
-        .count();
-    missed + false_alarms == 0
+    Canary::all().filter(|bug| !find_bug(*bug, seeds)).count() == 0
 }
 
 /// Returns whether all runs pass.

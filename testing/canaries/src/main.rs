@@ -82,7 +82,7 @@ impl Hunt {
             let nothing = canary.name == "nothing";
             let found = canary.hunt(
                 &Swarm::default(),
-                self.seeds,
+                0..self.seeds,
                 if nothing { 1 } else { self.enough },
                 self.threads,
             );

@@ -2,7 +2,7 @@
 //! runtime.
 //!
 //! ```text
-//! runtime-canaries 500                        each bug has to be found within so many seeds, and none where nothing is injected
+//! runtime-canaries 500                        each bug has to be found within so many seeds, by one that passes without it
 //! runtime-canaries campaign 0 5000            these seeds without a bug, on all cores; prints what the runs have covered
 //! runtime-canaries trace 17                   one seed, with its events
 //! runtime-canaries bug rename-unsynced 500    only this bug
@@ -14,9 +14,10 @@
 mod seeds;
 
 use heardof_canaries::OF_RUNTIME;
+use heardof_canaries::known::Subject;
 use heardof_node::injected_bug as node;
 use heardof_runtime::injected_bug as runtime;
-use heardof_runtime::simulation::{Coverage, Kind, run, run_byzantine, run_calls};
+use heardof_runtime::simulation::{Coverage, run, run_byzantine, run_calls};
 use std::panic::set_hook;
 use std::process::ExitCode;
 
@@ -59,23 +60,19 @@ impl Canary {
             }
         };
 
-        let is_found = fails(name, kind, seeds);
-        node::inject(None);
-        runtime::inject(None);
-        is_found
+        // Without a kind, the runs have a faulty member.
+        let run =
+            |seed| kind.map_or_else(|| run_byzantine(seed, false), |kind| run(kind, seed, false));
+        seeds::is_found(Subject::Runtime, name, &run, seeds, || {
+            node::inject(None);
+            runtime::inject(None);
+        })
     }
-}
-
-/// Whether one of the first runs fails. Without a kind they have a faulty member.
-fn fails(name: &str, kind: Option<Kind>, seeds: u64) -> bool {
-    let run = |seed| kind.map_or_else(|| run_byzantine(seed, false), |kind| run(kind, seed, false));
-    seeds::is_found(name, &run, seeds)
 }
 
 fn find_bugs(seeds: u64) -> bool {
     let canaries = Canary::all(OF_NODE.into_iter().chain(OF_RUNTIME));
-    let missed = canaries.filter(|canary| !canary.is_found(seeds)).count();
-    !fails("nothing", Some(Kind::Faults), seeds) && !fails("only lies", None, seeds) && missed == 0
+    canaries.filter(|canary| !canary.is_found(seeds)).count() == 0
 }
 
 /// The kinds of runs that the log does not have.

@@ -1,6 +1,7 @@
 //! Runs the seeds of a simulation on all cores, for `log-canaries` and `runtime-canaries`. For
 //! example, `campaign(kinds, run, 0, 5000)` lists the seeds for which `run` panics.
 
+use heardof_canaries::known::{KnownSeed, Subject};
 use heardof_canaries::{OF_AVAILABILITY, OF_RESOURCES};
 use heardof_log::simulation::Kind;
 use heardof_node::injected_bug::Bug;
@@ -110,14 +111,25 @@ pub fn kind_for(bug: Bug) -> Kind {
     }
 }
 
-/// Whether one of the first seeds fails. Prints the first that does, under this name.
-pub fn is_found(name: &str, run: Run<'_>, seeds: u64) -> bool {
-    let failures = simulate(run, 0..seeds, true).0;
-    match failures.first() {
-        Some((seed, why)) => println!("{name:<20} found by seed {seed}: {why}"),
-        None => println!("{name:<20} not found in {seeds} seeds"),
+/// Whether one of so many seeds, from the known one on, fails with the injected bug and passes after
+/// `repair` has removed it. Prints the result.
+pub fn is_found(subject: Subject, name: &str, run: Run<'_>, seeds: u64, repair: fn()) -> bool {
+    let known = KnownSeed::of(subject, name);
+    let (failures, _) = simulate(run, known.first()..known.first() + seeds, true);
+    repair();
+
+    let Some((seed, why)) = failures.into_iter().next() else {
+        println!("{name:<24} not found in {seeds} seeds");
+        return false;
+    };
+    if let [(_, why)] = &simulate(run, seed..seed + 1, true).0[..] {
+        println!("{name:<24} seed {seed} also fails without the bug: {why}");
+        return false;
     }
-    !failures.is_empty()
+
+    println!("{name:<24} found by seed {seed}: {why}");
+    known.confirm(seed);
+    true
 }
 
 /// Passes the arguments to `execute`, which returns whether the result is as expected, or `None`

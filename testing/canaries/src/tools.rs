@@ -11,6 +11,7 @@ use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Fault, Judge};
 use heardof_campaign::reading::read;
 use heardof_campaign::{diagrams, renamed};
+use heardof_canaries::known::{KnownSeed, Subject};
 use heardof_canaries::wrong_axioms::WRONG_AXIOMS;
 use heardof_certify::injected_bug::SORTS_APART;
 use heardof_check::injected_bug as check;
@@ -25,7 +26,7 @@ use std::time::Duration;
 
 /// The most that the prover may take for one condition.
 const TIMEOUT: Duration = Duration::from_millis(300);
-/// The first word of the line with which a hunt tells how far it is.
+/// The first word of the line with which a hunt tells its conditions so far, and its next seed.
 const SO_FAR: &str = "...";
 
 /// What is injected.
@@ -89,11 +90,12 @@ struct Hunt {
     found: Option<(u64, Fault)>,
 }
 
-fn hunt(judge: &Judge, sources: &Sources, most: usize) -> Hunt {
-    let (mut seeds, mut conditions) = (0..u64::MAX, 0);
+fn hunt(judge: &Judge, sources: &Sources, first: u64, most: usize) -> Hunt {
+    let mut seeds = first..u64::MAX;
+    let mut conditions = 0;
     while conditions < most {
+        println!("{SO_FAR} {conditions} conditions before seed {}", seeds.start);
         let batch = sources.batch(&mut seeds);
-        println!("{SO_FAR} {conditions} conditions");
         let algorithms: Vec<&Algorithm> = batch.iter().map(|drawn| &drawn.algorithm).collect();
         for (Drawn { seed, .. }, findings) in batch.iter().zip(judge.judge_all(&algorithms)) {
             conditions += findings.figures.conditions;
@@ -107,8 +109,13 @@ fn hunt(judge: &Judge, sources: &Sources, most: usize) -> Hunt {
 
 /// The same with a comparison that may find a difference for each seed. A seed counts as one
 /// condition.
-fn hunt_difference(most: usize, kind: &str, compare: fn(u64) -> Option<String>) -> Hunt {
-    for (seed, conditions) in (0..).zip(1..=most) {
+fn hunt_difference(
+    first: u64,
+    most: usize,
+    kind: &str,
+    compare: fn(u64) -> Option<String>,
+) -> Hunt {
+    for (seed, conditions) in (first..).zip(1..=most) {
         if let Some(difference) = compare(seed) {
             let fault = Fault { kind: kind.into(), what: difference };
             return Hunt { conditions, found: Some((seed, fault)) };
@@ -180,21 +187,25 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
     use check::Bug::{ImageLosesMessage, OrderIgnored, ProjectionTooCoarse, UnionDropsNode};
 
     injected.inject();
+    let known = KnownSeed::of(Subject::Tools, injected.name());
     let judge = Judge::new(TIMEOUT).map_err(|error| error.to_string())?;
     let Hunt { conditions, found } = match (files, injected) {
         ([], Injected::Check(OrderIgnored)) => {
             let compare = |seed| renamed::compare(&renamed::source(seed)).err();
-            hunt_difference(most, "renaming changes a result", compare)
+            hunt_difference(known.first(), most, "renaming changes a result", compare)
         }
         ([], Injected::Check(ImageLosesMessage | UnionDropsNode | ProjectionTooCoarse)) => {
             let compare = |seed| diagrams::compare_source(&diagrams::source(seed)).err();
-            hunt_difference(most, "diagrams change a result", compare)
+            hunt_difference(known.first(), most, "diagrams change a result", compare)
         }
-        ([], _) => hunt(&judge, &Sources::of_the_catalogue(), most),
+        ([], _) => hunt(&judge, &Sources::of_the_catalogue(), known.first(), most),
         (files, _) => look(&judge, files)?,
     };
     let how = found.as_ref().map(|(seed, fault)| format!("seed {seed}: {}", fault.kind));
     tell(injected, conditions, how);
+    if let Some((seed, _)) = found {
+        confirm(injected, files, seed);
+    }
     Ok(found.is_some() != matches!(injected, Injected::Nothing))
 }
 
@@ -209,25 +220,17 @@ fn apart(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
         .stdout(Stdio::piped())
         .stderr(Stdio::null());
     let mut child = command.spawn().map_err(|error| error.to_string())?;
+    let output = BufReader::new(child.stdout.take().expect("it is piped"));
+
     let mut conditions = 0;
-    for line in child
-        .stdout
-        .take()
-        .into_iter()
-        .flat_map(|out| BufReader::new(out).lines())
-        .map_while(Result::ok)
-    {
-        match line.strip_prefix(SO_FAR) {
-            Some(count) => {
-                conditions = count
-                    .split_whitespace()
-                    .next()
-                    .and_then(|count| count.parse().ok())
-                    .unwrap_or(conditions)
-            }
+    let mut seed = 0;
+    for line in output.lines().map_while(Result::ok) {
+        match progress(&line) {
+            Some(so_far) => (conditions, seed) = so_far,
             None => println!("{line}"),
         }
     }
+
     match child.wait().map_err(|error| error.to_string())?.code() {
         Some(0) => Ok(true),
         Some(1) => Ok(false),
@@ -236,8 +239,22 @@ fn apart(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
         }
         None => {
             tell(injected, conditions, Some("the program was killed by a signal".into()));
+            confirm(injected, files, seed);
             Ok(!matches!(injected, Injected::Nothing))
         }
+    }
+}
+
+/// The numbers of a line that begins with [`SO_FAR`].
+fn progress(line: &str) -> Option<(usize, u64)> {
+    let mut words = line.strip_prefix(SO_FAR)?.split_whitespace();
+    Some((words.next()?.parse().ok()?, words.last()?.parse().ok()?))
+}
+
+/// Takes a seed from which on a bug is found at once.
+fn confirm(injected: Injected, files: &[String], seed: u64) {
+    if files.is_empty() && !matches!(injected, Injected::Nothing) {
+        KnownSeed::of(Subject::Tools, injected.name()).confirm(seed);
     }
 }
 

@@ -4,21 +4,20 @@
 use heardof_canaries::{canaries, of_kind, right};
 use heardof_sim::{FaultKind, Swarm};
 
-/// Most are found in the first few. Those that are found in one of a hundred are missed here once
-/// in 20 000 times.
+/// If its known seed is outdated, a bug that one seed in a hundred finds is missed here once in
+/// 20 000 times.
 const SEEDS: u64 = 1000;
 
 /// One test, for what is injected is in every node of the program.
 #[test]
 fn canaries_are_found() {
     for right in right() {
-        let found = right.hunt(&Swarm::default(), 300, 1, 2);
+        let found = right.hunt(&Swarm::default(), 0..300, 1, 2);
         assert_eq!(found.runs, 0, "{}: {found:?}", right.algorithm.name);
     }
     let mut alive = vec![];
     for canary in canaries() {
-        alive
-            .extend((canary.hunt(&Swarm::default(), SEEDS, 1, 2).runs == 0).then_some(canary.name));
+        alive.extend((!canary.is_found(SEEDS, 2)).then_some(canary.name));
     }
     for kind in FaultKind::ALL {
         let [with, without] = of_kind(kind).hunt(SEEDS, 1, 2);
