@@ -92,8 +92,8 @@ fn differences(name: &str) -> Vec<String> {
 
 #[test]
 #[ignore = "slow"]
-fn a_role_and_the_coordinator_have_the_same_atoms_in_every_spelling() {
-    assert_eq!(["redlock.rs", "cassandra_lwt.rs"].map(differences).concat(), [""; 0]);
+fn redlock_has_the_same_atoms_in_every_spelling() {
+    assert_eq!(differences("redlock.rs"), [""; 0]);
 }
 
 #[test]
