@@ -1,16 +1,20 @@
 //! Native code and text of one algorithm, and the arguments its functions are called with.
 
 use crate::reads::Reads;
-use crate::space::{Cases, Digits, Space};
+use crate::space::{Cases, Digits, Random, Space};
 use heardof_core::datum::Bounds;
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::{ExprNode, Function, Speaks, SpecText};
-use heardof_core::machine::{Machine, Moment, Subject};
+use heardof_core::machine::{Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::Mailbox;
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Phase, Pid, Set, Sort};
 use std::cell::Cell;
 use std::fmt::Debug;
+
+/// A sort with more values is represented by [`DRAWN_VALUES`] random ones.
+const MAX_VALUES: u128 = 20_000;
+const DRAWN_VALUES: usize = 1_000;
 
 /// The limits of [`Cases::limit`] by kind of arguments.
 #[derive(Clone, Copy, Debug)]
@@ -58,7 +62,7 @@ impl<'a> Pair<'a> {
         let a = native.algorithm();
         let bounds = Bounds { n, values: 3, phases: 2, nat: n };
         let all = |sort: &Sort| {
-            let values = sort.enumerate(&bounds);
+            let values = values(sort, &bounds);
             assert!(!values.is_empty(), "{}: {sort} is not enumerated", a.name);
             values
         };
@@ -123,17 +127,17 @@ impl<'a> Pair<'a> {
             move |d| {
                 let (input, parameters) = (d.of_these(&self.inputs), d.of_these(&self.parameters));
                 let at = self.moment(0, Pid::new(d.next()), Pid::new(0), parameters, false, None);
-                same(&(input, &at), native.init(input, &at), text.init(input, &at))
+                same_result(&(input, &at), native.init(input, &at), text.init(input, &at))
             },
         );
         let halted = self.entry("halted", vec![self.states.len()], u64::MAX, move |d| {
             let state = d.of_these(&self.states);
-            same(state, native.halted(state), text.halted(state))
+            same_result(state, native.halted(state), text.halted(state))
         });
         let coordinator =
             self.entry("coordinator", vec![self.parameters.len(), 8], u64::MAX, move |d| {
                 let (parameters, phase) = (d.of_these(&self.parameters), Phase::new(d.next()));
-                same(
+                same_result(
                     &(phase, parameters),
                     native.coordinator(phase, n, parameters),
                     text.coordinator(phase, n, parameters),
@@ -141,7 +145,7 @@ impl<'a> Pair<'a> {
             });
         let faults = self.entry("faults", vec![self.parameters.len()], u64::MAX, move |d| {
             let parameters = d.of_these(&self.parameters);
-            same(parameters, native.faults(parameters), text.faults(parameters))
+            same_result(parameters, native.faults(parameters), text.faults(parameters))
         });
         vec![init, halted, coordinator, faults]
     }
@@ -171,7 +175,7 @@ impl<'a> Pair<'a> {
         let send = self.entry(&format!("{name}::send"), space.clone(), limit, move |d| {
             let (state, at) = self.at_work(k, d);
             let twin = at.clone();
-            same(&(state, &at), native.send(k, state, &at), text.send(k, state, &twin))?;
+            same_result(&(state, &at), native.send(k, state, &at), text.send(k, state, &twin))?;
             same(&(state, &at), at.drew.get(), twin.drew.get())
         });
         space.extend(vec![self.messages[k].len() + 1; self.n]);
@@ -181,13 +185,13 @@ impl<'a> Pair<'a> {
             let heard = Pid::all(self.n)
                 .filter_map(|q| Some((q, self.messages[k][d.next().checked_sub(1)?].clone())));
             let mailbox: Mailbox<Datum> = heard.collect();
-            same(
+            same_result(
                 &(state, &mailbox, &at),
                 native.update(k, state, &mailbox, &at),
                 text.update(k, state, &mailbox, &twin),
             )?;
             same(&(state, &mailbox, &at), at.drew.get(), twin.drew.get())?;
-            same(
+            same_result(
                 &(state, &mailbox, &at),
                 native.ready(k, state, &mailbox, &at),
                 text.ready(k, state, &mailbox, &at),
@@ -410,7 +414,29 @@ impl<'a> Pair<'a> {
     }
 
     fn holds(&self, spec: usize, subject: Subject<'_>) -> Result<u64, String> {
-        same(&subject, self.native.holds(spec, subject), self.text.holds(spec, subject))
+        same_result(&subject, self.native.holds(spec, subject), self.text.holds(spec, subject))
+    }
+}
+
+fn values(sort: &Sort, bounds: &Bounds) -> Vec<Datum> {
+    if sort.count(bounds) <= MAX_VALUES {
+        return sort.enumerate(bounds);
+    }
+
+    let mut random = Random(0);
+    let mut below = |bound: u64| random.below(bound as usize) as u64;
+    (0..DRAWN_VALUES).filter_map(|_| sort.draw(bounds.n, &mut below)).collect()
+}
+
+/// Rust and the evaluator have different words for a panic.
+fn same_result<T: PartialEq + Debug>(
+    arguments: &dyn Debug,
+    native: Result<T, Stuck>,
+    text: Result<T, Stuck>,
+) -> Result<u64, String> {
+    match (&native, &text) {
+        (Err(Stuck::Panic(_)), Err(Stuck::Panic(_))) => Ok(1),
+        _ => same(arguments, native, text),
     }
 }
 

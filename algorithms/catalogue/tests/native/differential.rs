@@ -11,7 +11,9 @@
 //!   wrong variants) is given all of them.
 //! * For n = 4, 5 and 7, a million random cases.
 //!
-//! All of it, 55 million comparisons:
+//! States and messages with too many values, such as the logs of Raft, are random in all of these.
+//!
+//! All of it:
 //! `HEARDOF_EXHAUSTIVE=1 cargo test --release -p heardof-catalogue --features every-algorithm
 //! --test native -- --include-ignored --nocapture`
 
@@ -53,36 +55,41 @@ fn compare(machines: &[&dyn Machine], sizes: &[usize], limits: Limits) -> Report
 fn is_enumerated(machine: &dyn Machine) -> bool {
     let (a, bounds) = (machine.algorithm(), Bounds { n: 1, values: 1, phases: 1, nat: 1 });
     let messages = a.rounds.iter().map(|round| &round.message);
-    !a.has_signatures()
-        && messages.chain([&a.state, &a.input]).all(|sort| !sort.enumerate(&bounds).is_empty())
+    !a.has_signatures() && messages.chain([&a.state, &a.input]).all(|sort| sort.count(&bounds) > 0)
 }
 
 fn enumerated(machines: &[Box<dyn Compiled>]) -> Vec<&dyn Machine> {
     machines.iter().map(|m| &**m as &dyn Machine).filter(|m| is_enumerated(*m)).collect()
 }
 
-/// On every state that they reach, with two processes: the same states, after as many rounds.
+/// On every state that they reach, with two processes: the same states, after as many rounds,
+/// and the same violations.
 #[test]
 fn with_maps() {
     let mut compared = vec![];
     // The wrong variants with signatures have violations, or no first state, with so few processes.
     let wrong: Vec<_> =
         wrong_machines().into_iter().filter(|m| !m.algorithm().has_signatures()).collect();
-    for native in right_machines().iter().chain(&wrong).filter(|m| !is_enumerated(&***m)) {
+    let right = right_machines();
+    let all = right.iter().map(|m| (m, true)).chain(wrong.iter().map(|m| (m, false)));
+    for (native, is_right) in all.filter(|(m, _)| !is_enumerated(&***m)) {
         let name = &native.algorithm().name;
         let phases = native.algorithm().has_signatures().then_some(2);
         let options = Options { n: Some(1..=2), phases, threads: 1, ..Options::default() };
         let figures = |machine: &dyn Machine| {
             let report =
                 check(machine, &options, &|_| ()).unwrap_or_else(|error| panic!("{name}: {error}"));
-            assert!(report.violations.is_empty(), "{name}");
-            report
+            let violated = Vec::from_iter(report.violations.iter().map(|v| v.property.clone()));
+            assert!(!is_right || violated.is_empty(), "{name}");
+
+            let figures = report
                 .figures
                 .iter()
                 .map(|f| {
                     (f.n, f.parameters.clone(), f.states, f.successors, f.depth, f.good_phases)
                 })
-                .collect::<Vec<_>>()
+                .collect::<Vec<_>>();
+            (violated, figures)
         };
         assert_eq!(figures(&**native), figures(&*evaluator(native.algorithm())), "{name}");
         compared.push(name.clone());

@@ -10,6 +10,9 @@ use heardof_core::ir::{Algorithm, Expr, ExprNode, Function};
 use heardof_core::{Datum, Sort};
 use std::collections::BTreeSet;
 
+/// The number of lists of first states can grow with the n-th power of that of the states.
+const MAX_FIRST_STATES: usize = 20_000;
+
 /// What a function reads, through the methods and helpers it calls.
 #[derive(Debug, Default)]
 pub struct Reads {
@@ -80,7 +83,7 @@ impl Reads {
     }
 
     /// One list of first states for each way to differ in what is read of them: the fields read,
-    /// and the set of values that occur.
+    /// and the set of values that occur. There are at most [`MAX_FIRST_STATES`].
     pub fn first_states(
         &self,
         algorithm: &Algorithm,
@@ -98,7 +101,8 @@ impl Reads {
             let longer = lists.iter().flat_map(|list| {
                 states.iter().map(move |s| list.iter().cloned().chain([s.clone()]).collect())
             });
-            lists = longer.filter(|list: &Vec<Datum>| seen.insert(key(list))).collect();
+            let distinct = longer.filter(|list: &Vec<Datum>| seen.insert(key(list)));
+            lists = distinct.take(MAX_FIRST_STATES).collect();
         }
         lists
     }
