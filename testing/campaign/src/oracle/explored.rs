@@ -103,6 +103,7 @@ pub fn explored(algorithm: &Algorithm, findings: &mut Findings) -> Explored {
         let (left, right) = (verdict(&reduced), verdict(&whole));
         if let (Some(left), Some(right)) = (&left, &right)
             && left != right
+            && !is_one_failure(&reduced, &whole)
         {
             findings.faults.push(Fault::new(
                 "reduction changes the verdict",
@@ -192,6 +193,17 @@ fn verdict(result: &Result<Report, CheckError>) -> Option<BTreeSet<String>> {
         // Which function is asked first depends on what is to be told apart.
         Err(CheckError::Stuck { .. }) => Some(["stuck".to_string()].into()),
         Err(error) => Some([error.to_string()].into()),
+    }
+}
+
+/// Whether one check ends because a function has no result, and the other has a run to such a call.
+fn is_one_failure(a: &Result<Report, CheckError>, b: &Result<Report, CheckError>) -> bool {
+    match (a, b) {
+        (Err(CheckError::Stuck { .. }), Ok(report))
+        | (Ok(report), Err(CheckError::Stuck { .. })) => {
+            report.violations.iter().any(|violation| violation.kind == "stuck")
+        }
+        _ => false,
     }
 }
 
