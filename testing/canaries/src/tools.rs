@@ -189,24 +189,34 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
     injected.inject();
     let known = KnownSeed::of(Subject::Tools, injected.name());
     let judge = Judge::new(TIMEOUT).map_err(|error| error.to_string())?;
-    let Hunt { conditions, found } = match (files, injected) {
-        ([], Injected::Check(OrderIgnored)) => {
+    let search = |first, most| match injected {
+        Injected::Check(OrderIgnored) => {
             let compare = |seed| renamed::compare(&renamed::source(seed)).err();
-            hunt_difference(known.first(), most, "renaming changes a result", compare)
+            hunt_difference(first, most, "renaming changes a result", compare)
         }
-        ([], Injected::Check(ImageLosesMessage | UnionDropsNode | ProjectionTooCoarse)) => {
+        Injected::Check(ImageLosesMessage | UnionDropsNode | ProjectionTooCoarse) => {
             let compare = |seed| diagrams::compare_source(&diagrams::source(seed)).err();
-            hunt_difference(known.first(), most, "diagrams change a result", compare)
+            hunt_difference(first, most, "diagrams change a result", compare)
         }
-        ([], _) => hunt(&judge, &Sources::of_the_catalogue(), known.first(), most),
-        (files, _) => look(&judge, files)?,
+        _ => hunt(&judge, &Sources::of_the_catalogue(), first, most),
     };
+
+    let Hunt { conditions, found } =
+        if files.is_empty() { search(known.first(), most) } else { look(&judge, files)? };
     let how = found.as_ref().map(|(seed, fault)| format!("seed {seed}: {}", fault.kind));
     tell(injected, conditions, how);
-    if let Some((seed, _)) = found {
-        confirm(injected, files, seed);
+    let Some((seed, _)) = found else { return Ok(matches!(injected, Injected::Nothing)) };
+    if matches!(injected, Injected::Nothing) {
+        return Ok(false);
     }
-    Ok(found.is_some() != matches!(injected, Injected::Nothing))
+
+    Injected::Nothing.inject();
+    if files.is_empty() && search(seed, 1).found.is_some_and(|(first, _)| first == seed) {
+        println!("    That seed also fails without the bug.");
+        return Ok(false);
+    }
+    confirm(injected, files, seed);
+    Ok(true)
 }
 
 /// The same in a process of its own. One that a signal ends has shown its bug.
