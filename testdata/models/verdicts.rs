@@ -23,7 +23,7 @@ pub enum Kind {
     Executed,
 }
 
-/// A `Vouch` names the run that has aborted, and all others their proposer.
+/// A `Vouch` names the run that it clears, and all others their proposer.
 #[derive(Data, Copy)]
 pub struct Entry {
     pub slot: u64,
@@ -39,6 +39,9 @@ pub enum Event {
     Abort,
     /// The run can still undo the command, if it meets the first `Doubt` in this round.
     Undo,
+    /// A run that has not reached the command gives up its answers before the first `Doubt`. Its
+    /// `Vouch` stands for that of another run, which has seen that `Doubt`.
+    Waive,
     /// All time-outs pass.
     Wait,
 }
@@ -63,6 +66,7 @@ pub struct Verdicts {
     pub doubts: u64,
     /// The log has the own `Doubt`.
     pub is_heard: bool,
+    pub has_waived: bool,
     /// The last statement of this run; the last slot of the log.
     pub said: Option<Entry>,
     /// The file `aborted`.
@@ -115,6 +119,7 @@ impl Process for Verdicts {
             suspects: Set::new(),
             doubts: 0,
             is_heard: false,
+            has_waived: false,
             said: None,
             aborted: None,
             records: Set::new(),
@@ -134,6 +139,7 @@ impl Process for Verdicts {
             p.suspects = Set::new();
             p.doubts = 0;
             p.is_heard = false;
+            p.has_waived = false;
             p.said = None;
         }
     }
@@ -160,7 +166,9 @@ impl Round<Verdicts> for Exchange {
         let own = Run { replica: ctx.id(), life: p.life };
         if ctx.id() == log() {
             if let Some((_, entry)) = mailbox.iter().find(|(sender, _)| *sender != log()) {
-                if p.verdict.is_none() && !p.records.contains(&(entry.kind, entry.run)) {
+                let is_new = !p.records.contains(&(entry.kind, entry.run));
+                let is_due = entry.kind != Kind::Vouch || p.fence.is_some();
+                if p.verdict.is_none() && is_new && is_due {
                     match entry.kind {
                         Kind::Command if p.fence.is_none() => {
                             p.early_commands.insert((p.applied, entry.run));
@@ -176,6 +184,12 @@ impl Round<Verdicts> for Exchange {
             }
         } else if p.outcome != Outcome::Over {
             let has_waited = event == Some(Event::Wait) && p.is_heard;
+            if event == Some(Event::Waive) && p.applied == 0 {
+                p.has_waived = true;
+                p.innocent.insert(p.life);
+                p.said = statement(Kind::Vouch, own);
+            }
+
             if let Some(entry) = mailbox.from(log()).filter(|entry| entry.slot == p.applied) {
                 p.applied += 1;
                 if entry.slot == 0 && event == Some(Event::Abort) {
@@ -194,7 +208,7 @@ impl Round<Verdicts> for Exchange {
                     Kind::Command if p.doubts > 0 => {}
                     Kind::Command => {
                         p.suspects.insert(entry.run);
-                        if has_executed && entry.run == own {
+                        if has_executed && entry.run == own && !p.has_waived {
                             p.answered.insert(p.life);
                         }
                     }
@@ -325,7 +339,7 @@ impl Verdicts {
             let may_answer = s[i].outcome == Outcome::Executed && s[i].doubts == 0;
             s[i].innocent.all(|life| *life <= s[i].life)
                 && s[i].aborted.is_none_or(|life| s[i].innocent.contains(&life))
-                && !(is_innocent && may_answer)
+                && !(is_innocent && may_answer && !s[i].has_waived)
         })
     }
     #[invariant]

@@ -11,6 +11,7 @@
 use crate::activity::Activity;
 use crate::machine::digests::{DigestJob, StorageDigests};
 use crate::machine::founding::FoundingReport;
+use crate::machine::waivers::WaiverReport;
 use crate::machine::{Committed, FaultCell, Milestone, Standstill};
 use crate::{Embedded, Protocol, ReplicaHandle, StateMachine, Wait, Wake};
 use crate::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter};
@@ -175,6 +176,14 @@ impl StateMachine for BoxedMachine<'_> {
     #[inline]
     fn standstill(&self) -> Option<Standstill> {
         self.0.standstill()
+    }
+
+    fn waivers(&self) -> WaiverReport {
+        self.0.waivers()
+    }
+
+    fn hear_waivers(&self, report: &WaiverReport) {
+        self.0.hear_waivers(report);
     }
 
     fn founding(&self) -> Option<FoundingReport> {

@@ -2,6 +2,7 @@
 
 pub(crate) mod digests;
 pub(crate) mod founding;
+pub(crate) mod waivers;
 
 use crate::activity::Activity;
 use digests::{Digest, DigestJob, StorageDigests};
@@ -9,6 +10,7 @@ use founding::FoundingReport;
 use std::any::Any;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, OnceLock};
+use waivers::WaiverReport;
 
 /// A frozen copy of the state, which appends itself as [`StateMachine::snapshot`] does, possibly in
 /// another thread.
@@ -251,6 +253,13 @@ pub trait StateMachine {
     fn standstill(&self) -> Option<Standstill> {
         None
     }
+    /// What the other replicas have to hear to end a standstill.
+    #[doc(hidden)]
+    fn waivers(&self) -> WaiverReport {
+        WaiverReport::default()
+    }
+    #[doc(hidden)]
+    fn hear_waivers(&self, _report: &WaiverReport) {}
     /// `Some` for a typed state, which a program passes to the log.
     #[doc(hidden)]
     fn founding(&self) -> Option<FoundingReport> {

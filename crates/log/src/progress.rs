@@ -27,6 +27,7 @@
 //!   unready                                         the sender is not ready, so it counts as no copy of the data
 //!   directory ..  and  witness ..                   what it confirms of its directory, and what the others have
 //!   holders ..  and  claim ..                       the directories that have replaced others; a request for that
+//!   suspect ..  and  waiver ..                      the runs that a verdict waits for; the answers that the sender gives up
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
 //!
@@ -41,6 +42,7 @@ use crate::cluster::witness::{Confirmation, Witness};
 use crate::cluster::{ClusterId, Credentials, Founders};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
 use crate::machine::founding::FoundingReport;
+use crate::machine::waivers::WaiverReport;
 use crate::obstacle::Obstacle;
 use crate::ordering::ending::Report;
 use crate::ordering::segment::{Cause, OrderingId, OrderingReport, Segment, Support};
@@ -306,6 +308,7 @@ pub(crate) struct Heartbeat {
     pub(crate) witness: Witness,
     pub(crate) holders: Holders,
     pub(crate) claim: Option<Claim>,
+    pub(crate) waivers: WaiverReport,
     pub(crate) time: Option<u64>,
 }
 
@@ -461,6 +464,7 @@ impl Heartbeat {
                 ["witness", ref words @ ..] => beat.witness.read(words)?,
                 ["holders", ..] => beat.holders = Holders::parse(line)?,
                 ref words @ ["claim", ..] => beat.claim = Claim::parse(words),
+                ref words @ ["suspect" | "waiver", ..] => beat.waivers.read(words)?,
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
             }
@@ -553,6 +557,7 @@ impl fmt::Display for Heartbeat {
             writeln!(f, "{}", self.holders)?;
         }
         self.claim.iter().try_for_each(|claim| writeln!(f, "{claim}"))?;
+        write!(f, "{}", self.waivers)?;
         self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
     }
 }
@@ -567,7 +572,8 @@ mod tests {
                     leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
                     state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\nversions 1 2\n\
                     founding confirmed 0:7\n\
-                    waiting\nunheard 0,2\noutlook 5 1,2 3 stalled\npace 9\nfollows\n";
+                    waiting\nunheard 0,2\noutlook 5 1,2 3 stalled\npace 9\nfollows\n\
+                    suspect 7 24\nwaiver 8 3 900\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         for read in [text, &later] {
             assert_eq!(Heartbeat::parse(read).map(|beat| beat.to_string()).as_deref(), Some(text));

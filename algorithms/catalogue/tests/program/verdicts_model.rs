@@ -2,7 +2,7 @@
 //! implements it.
 
 #[path = "../../../../crates/log/src/handle/panics/inquiry.rs"]
-#[expect(dead_code, reason = "the model has one command, and no recovery")]
+#[expect(dead_code, reason = "the model has one command, and no recovery or heartbeats")]
 mod inquiry;
 
 use crate::files::{folder, run};
@@ -132,6 +132,9 @@ impl Replica {
         if event == Some("Wait") {
             self.run.now += WAIT;
         }
+        if event == Some("Waive") && self.run.applied == 0 {
+            self.run.said = Some(self::entry("Vouch", self.own()));
+        }
         if let Some(entry) = entry.filter(|entry| entry["slot"] == self.run.applied) {
             self.apply(entry, event);
         }
@@ -151,13 +154,13 @@ impl Replica {
             self.aborted = Some(own);
             run.is_over = true;
         } else if run.applied == 1 && event == Some("Panic") {
-            let aborted = self.aborted.into_iter().collect();
-            run.inquiries.open((), Finding::Panicked { aborted });
+            let innocent = self.aborted.into_iter().collect();
+            run.inquiries.open((), Finding::Panicked { innocent });
         }
 
         match entry["kind"].as_str() {
             Some("Command") if run.inquiries.is_empty() => run.has_answered |= speaker == own,
-            Some("Command") => run.inquiries.note_command(speaker),
+            Some("Command") => run.inquiries.note_command(speaker, run.applied),
             Some("Doubt") => {
                 if !run.inquiries.contains(()) {
                     let is_revocable = event == Some("Undo") && !run.has_answered;

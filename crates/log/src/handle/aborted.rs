@@ -113,7 +113,7 @@ impl Aborted {
         // A run that has aborted at an earlier command has not reached this one.
         let ended = self.commands.range(..=index).filter_map(|(_, abort)| abort.run);
         let later = own.iter().flat_map(|abort| abort.later_runs.iter().copied());
-        Finding::Panicked { aborted: ended.chain(later).collect() }
+        Finding::Panicked { innocent: ended.chain(later).collect() }
     }
 
     /// This run stops, because the command may count. So the next one has to try it.

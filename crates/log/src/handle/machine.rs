@@ -28,6 +28,7 @@ use crate::encoding::{Format, command_format, decode_command, encode_cbor_comman
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::{DigestJob, StorageDigests};
 use crate::machine::founding::FoundingReport;
+use crate::machine::waivers::WaiverReport;
 use crate::machine::{Committed, FaultCell, Milestone, Standstill};
 use crate::note::Notes;
 use crate::platform::environment::Environment;
@@ -238,7 +239,7 @@ impl<S: Replicated> Machine<S> {
     fn note_executed(&self, record: &Record<'_>, answer: Option<Outcome<S>>) {
         let mut requests = self.requests.borrow_mut();
         if !requests.doubts.is_empty() && answer.is_some() {
-            requests.doubts.inquiries.note_command(record.incarnation);
+            requests.doubts.inquiries.note_command(record.incarnation, record.number);
         }
         if record.incarnation == requests.incarnation {
             requests.executed(record.number, answer);
@@ -550,6 +551,18 @@ impl<S: Replicated> StateMachine for Machine<S> {
     #[inline]
     fn standstill(&self) -> Option<Standstill> {
         self.requests.borrow().doubts.standstill()
+    }
+
+    fn waivers(&self) -> WaiverReport {
+        let requests = self.requests.borrow();
+        requests.doubts.waivers(|| requests.clock.monotonic_time())
+    }
+
+    fn hear_waivers(&self, report: &WaiverReport) {
+        report.own.inspect(|waiver| self.requests.borrow_mut().doubts.note_waiver(*waiver));
+
+        let run = self.requests.borrow().incarnation;
+        report.suspects.get(&run).inspect(|number| self.waive(**number));
     }
 
     fn founding(&self) -> Option<FoundingReport> {

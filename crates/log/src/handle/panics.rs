@@ -17,6 +17,7 @@ pub(crate) use inquiry::{Facts, Finding, Undecidable, Verdict};
 
 use super::command::{Record, RecordKind};
 use crate::machine::Standstill;
+use crate::machine::waivers::{Waiver, WaiverReport};
 use inquiry::Inquiries;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -141,6 +142,8 @@ pub(crate) struct Doubts {
     /// The position of the oldest inquiry, and since when it is that.
     oldest: Option<(u64, u64)>,
     is_overdue: bool,
+    /// The last one of this run, until the next verdict.
+    waiver: Option<Waiver>,
 }
 
 impl Doubts {
@@ -173,10 +176,32 @@ impl Doubts {
         self.held.clear();
     }
 
+    /// This run is at `index`, and will not answer its later commands up to `number`.
+    pub(crate) fn waive(&mut self, run: u64, number: u64, index: u64) {
+        self.drop_answers();
+
+        // All answers since the first of these commands were waiting.
+        let first_panic = self.indices.values().min();
+        let index = first_panic.map_or(index, |first| first.saturating_sub(1));
+        self.waiver = Some(Waiver { run, number, index });
+    }
+
+    pub(crate) fn note_waiver(&mut self, waiver: Waiver) {
+        for (command, _) in self.indices.iter().filter(|(_, index)| **index > waiver.index) {
+            self.inquiries.note_waiver(*command, waiver.run, waiver.number);
+        }
+    }
+
+    pub(crate) fn waivers(&self, now: impl FnOnce() -> u64) -> WaiverReport {
+        let suspects = (!self.is_empty()).then(|| self.inquiries.late_suspects(now()));
+        WaiverReport { suspects: suspects.unwrap_or_default(), own: self.waiver }
+    }
+
     /// The verdict agrees with this state. Returns how many answers that releases.
     pub(crate) fn settle(&mut self, command: CommandId) -> u64 {
         self.inquiries.close(command);
         self.indices.remove(&command);
+        self.waiver = None;
         self.is_overdue &= !self.is_empty();
 
         let closed = self.inquiries.closed();

@@ -459,7 +459,8 @@ impl<A: 'static> Requests<A> {
         }
     }
 
-    fn forget_before(&mut self, number: u64) {
+    /// The log has the parts before this number, and their answers are lost.
+    pub(crate) fn forget_before(&mut self, number: u64) {
         while let Some(part) = self.parts.pop_front_if(|part| part.number < number) {
             self.submitted = self.submitted.saturating_sub(1);
             if let Some(sender) = part.answer {

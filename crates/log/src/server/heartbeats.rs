@@ -154,6 +154,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             holders: replica.membership.current_holders().cloned().unwrap_or_default(),
             // The leader may not hear the claimant.
             claim: self.own_claim().or_else(|| self.table.direct_claims(self.now).next()),
+            waivers: replica.machine().waivers(),
             time: None,
         }
     }
@@ -191,6 +192,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     fn note_caller(&mut self, from: ClientId, beat: &Heartbeat) {
         self.hear_formats(beat, None);
+        self.replica.machine().hear_waivers(&beat.waivers);
         let member = beat.from.and_then(|sender| self.members.place(sender.identity));
         self.command_versions.hear(member, beat, self.now);
         self.health.versions = self.survey_versions();
@@ -243,6 +245,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.compare_answer(who, &beat);
         self.hear_founding(who, &beat);
         self.hear_formats(&beat, Some(who));
+        self.replica.machine().hear_waivers(&beat.waivers);
         self.command_versions.hear(Some(who), &beat, self.now);
         self.timing.peers.hear(who, &beat, self.keepalive_epoch(&beat));
         self.hear_outlook(who, &beat);

@@ -10,9 +10,11 @@ use super::operator::{RECOVERY_TIME, state_fault};
 use super::oracle::Coverage;
 use super::orderings::orderings_named;
 use super::world::{Crash, Shape, World};
+use crate::Error;
 use crate::handle::StateFault;
 use crate::operation::Action;
-use heardof_sim::platform::{MS, Random};
+use crate::replica::RETAINED;
+use heardof_sim::platform::{Limits, MS, Random};
 
 /// How long a rollout waits for a member, and the longest time until the rollback.
 const PATIENCE: u64 = 7000 * MS;
@@ -38,10 +40,19 @@ enum Spread {
     AtOnce,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Proposer {
+    Level,
+    /// It needs a state before it reaches its command.
+    Behind,
+}
+
 struct Deployment {
     world: World,
     change: Change,
     spread: Spread,
+    /// Where the proposer is, if a command panics before the deployment.
+    proposer: Proposer,
 }
 
 /// Runs the deployment of this seed, and panics if a client sees something wrong.
@@ -65,7 +76,8 @@ pub fn run_deployment(seed: u64, is_traced: bool) -> Coverage {
     world.trace(format_args!("{shape:?}, {change:?}, {spread:?}"));
     world.use_orderings(orderings_named(random.pick(&["slots", "slots", "slots", "stable_log"])));
 
-    let mut deployment = Deployment { world, change, spread };
+    let proposer = random.pick(&[Proposer::Level, Proposer::Behind]);
+    let mut deployment = Deployment { world, change, spread, proposer };
     deployment.run();
     deployment.world.oracle.borrow().coverage.clone()
 }
@@ -74,6 +86,40 @@ impl Change {
     /// Whether both programs may run, in any mixture.
     fn is_harmless(self) -> bool {
         matches!(self, Change::Version | Change::InitialState | Change::Repair)
+    }
+}
+
+/// A host proposes a poisoned command, and then hears nothing until the others have dropped that
+/// part of the log. They can copy no state for it before their verdict.
+fn poison_from_behind(world: &mut World, host: usize) {
+    world.await_handles();
+    let others = Vec::from_iter(world.members().into_iter().filter(|other| *other != host));
+    let ways = Vec::from_iter(others.iter().map(|other| (*other, host)));
+    world.network.borrow_mut().break_links(&ways);
+    // Links with limits keep the order of their frames, which long messages need.
+    world.network.borrow_mut().limits = vec![Limits::default(); world.hosts.len()];
+
+    world.enter(host);
+    let poisoned = world.hosts[host].clients.poison(world.now(), &mut world.oracle.borrow_mut());
+    let (_, answer) = poisoned.expect("the replica is open");
+    world.wake(host);
+
+    let retained = RETAINED as u64 / world.shape.size_divisor;
+    let mut answers = vec![];
+    for _ in 0..40 {
+        world.run_for(TIMEOUT);
+        answers.push(world.propose_padded(others[0], retained / 8));
+    }
+
+    let mut network = world.network.borrow_mut();
+    others.iter().for_each(|other| network.reset_connections(host, *other));
+    network.break_links(&[]);
+    drop(network);
+
+    match world.wait_for(host, answer, RECOVERY_TIME) {
+        Some(Err(Error::Unknown)) => world.count("panics whose proposer is behind"),
+        Some(Err(Error::Panicked(_))) => {}
+        other => panic!("a poisoned command has the outcome {other:?}:\n{}", world.describe()),
     }
 }
 
@@ -103,7 +149,11 @@ impl Deployment {
         world.write_more(5);
         if self.change == Change::Repair {
             let host = world.random.pick(&world.members());
-            assert!(world.poison(host), "a command that panics everywhere needs an operator");
+            if self.proposer == Proposer::Behind && world.members().len() >= 3 {
+                poison_from_behind(world, host);
+            } else {
+                assert!(world.poison(host), "a command that panics everywhere needs an operator");
+            }
             world.write_more(5);
         }
 
@@ -245,6 +295,31 @@ impl Deployment {
 mod tests {
     use super::super::sample::assert_covered;
     use super::*;
+
+    #[test]
+    fn a_verdict_does_not_wait_for_a_proposer_that_waits_for_a_state() {
+        for ordering in ["slots", "stable_log"] {
+            let shape = Shape {
+                replicas: 3,
+                has_disks: true,
+                is_typed: true,
+                has_store: false,
+                size_divisor: 1 << 12,
+            };
+            let mut world = World::new(0, shape);
+            world.use_orderings(orderings_named(ordering));
+            world.make_whole();
+            world.write_more(5);
+
+            let follower = (world.hosts[0].view().leader + 1) % 3;
+            poison_from_behind(&mut world, follower);
+            world.write_more(5);
+            world.check();
+
+            let coverage = &world.oracle.borrow().coverage;
+            assert!(coverage.contains_key("panics whose proposer is behind"), "{ordering}");
+        }
+    }
 
     #[test]
     #[ignore = "slow"]

@@ -72,7 +72,7 @@ impl<S: Replicated> Machine<S> {
         let finding = match &self.aborted {
             _ if is_unanswered => Finding::Unanswered,
             Some(aborted) => aborted.finding(self.index),
-            None => Finding::Panicked { aborted: BTreeSet::new() },
+            None => Finding::Panicked { innocent: BTreeSet::new() },
         };
         self.head.panics.add(id);
         self.requests.borrow_mut().doubts.add_panic(id, self.index, finding);
@@ -132,6 +132,18 @@ impl<S: Replicated> Machine<S> {
         if is_new {
             self.release_entries();
         }
+    }
+
+    /// Gives up the answers of the own commands up to this number, which the log has.
+    #[cold]
+    pub(super) fn waive(&self, number: u64) {
+        let mut requests = self.requests.borrow_mut();
+        let run = requests.incarnation;
+        requests.forget_before(number.saturating_add(1));
+        requests.doubts.waive(run, number, self.index);
+        drop(requests);
+
+        self.release_entries();
     }
 
     fn undo(&mut self, id: CommandId) -> Result<(), StateFault> {

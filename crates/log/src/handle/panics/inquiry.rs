@@ -12,6 +12,9 @@
 //! all suspects are cleared. Reads leave no trace in the log, so the verdict also waits for a
 //! majority, and gives the other replicas time to object.
 //!
+//! A suspect may be too far behind to reach X. It is then asked for a *waiver*: it gives up the
+//! answers of its commands before the first `Doubt`, and another run vouches for it.
+//!
 //! `testdata/models/verdicts.rs` is the proved model of these rules; change it with them. A test
 //! compiles this file alone, and compares it with that model.
 
@@ -20,6 +23,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// These count in milliseconds from when the log has the own `Doubt`. So long may a replica that is
 /// no suspect take to object.
 const OBJECTION_TIMEOUT: u64 = 2000;
+/// The suspects are asked for waivers.
+const WAIVER_TIMEOUT: u64 = 2000;
 /// A run that has offered to undo a command lets it count instead.
 const UNDO_TIMEOUT: u64 = 3000;
 /// A suspect is taken for gone if all members have spoken, and later in any case.
@@ -32,15 +37,15 @@ pub(crate) enum Verdict {
     Doubt,
     Void,
     Executed,
-    /// Clears this earlier run of the same replica, which a panic has aborted.
+    /// Clears this run: a panic has aborted it at the same replica, or it has given a waiver.
     Vouch(u64),
 }
 
 /// What has become of a command in this run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Finding {
-    /// It was not executed, and neither by these earlier runs.
-    Panicked { aborted: BTreeSet<u64> },
+    /// It was not executed, and no answer of these other runs depends on it.
+    Panicked { innocent: BTreeSet<u64> },
     /// It was not executed, and an operator or an earlier release vouches for all suspects.
     Unanswered,
     /// It was executed, and can be undone.
@@ -72,15 +77,24 @@ pub(crate) struct Inquiries<C> {
     open: BTreeMap<u64, Inquiry<C>>,
     positions: BTreeMap<C, u64>,
     opened: u64,
-    /// For each run, how many inquiries were opened before its last command.
-    last_commands: BTreeMap<u64, u64>,
+    /// By run.
+    last_commands: BTreeMap<u64, LastCommand>,
 }
+
+struct LastCommand {
+    number: u64,
+    /// How many inquiries were opened before it.
+    opened: u64,
+}
+
+/// Runs, each with the number of its last command before the first `Doubt`.
+type Suspects = BTreeMap<u64, u64>;
 
 struct Inquiry<C> {
     command: C,
     finding: Finding,
     /// `None` before the first `Doubt`.
-    suspects: Option<BTreeSet<u64>>,
+    suspects: Option<Suspects>,
     doubters: BTreeSet<u64>,
     stage: Stage,
 }
@@ -153,11 +167,11 @@ impl<C: Copy + Ord> Inquiries<C> {
     /// Those that a run may have answered, for all that this one knows.
     pub(crate) fn with_suspects(&self) -> impl Iterator<Item = C> {
         let has_suspects = |(position, inquiry): &(&u64, &Inquiry<C>)| match &inquiry.finding {
-            Finding::Panicked { aborted } => {
+            Finding::Panicked { innocent } => {
                 let suspects = inquiry.suspects.clone();
                 let suspects =
                     suspects.unwrap_or_else(|| runs_since(&self.last_commands, **position));
-                !suspects.is_subset(aborted)
+                suspects.keys().any(|run| !innocent.contains(run))
             }
             Finding::Unanswered => false,
             Finding::Revocable | Finding::Final => true,
@@ -166,8 +180,8 @@ impl<C: Copy + Ord> Inquiries<C> {
     }
 
     /// The log has a command of this run. That includes one that has just panicked.
-    pub(crate) fn note_command(&mut self, run: u64) {
-        self.last_commands.insert(run, self.opened);
+    pub(crate) fn note_command(&mut self, run: u64, number: u64) {
+        self.last_commands.insert(run, LastCommand { number, opened: self.opened });
     }
 
     /// The log has a `Doubt` of this run.
@@ -188,6 +202,33 @@ impl<C: Copy + Ord> Inquiries<C> {
         }
     }
 
+    /// No answer of this run to its commands up to `number` depends on the command.
+    pub(crate) fn note_waiver(&mut self, command: C, run: u64, number: u64) {
+        let inquiry = self.positions.get(&command).and_then(|at| self.open.get_mut(at));
+        if let Some(Inquiry { finding: Finding::Panicked { innocent }, suspects, .. }) = inquiry
+            && let Some(last) = suspects.as_ref().and_then(|suspects| suspects.get(&run))
+            && *last <= number
+        {
+            innocent.insert(run);
+        }
+    }
+
+    /// The runs to ask for a waiver, each with the number that it has to reach.
+    pub(crate) fn late_suspects(&self, now: u64) -> Suspects {
+        let is_late = |inquiry: &&Inquiry<C>| {
+            matches!(inquiry.finding, Finding::Panicked { .. })
+                && matches!(inquiry.stage, Stage::Heard(since) if now >= since + WAIVER_TIMEOUT)
+        };
+        let suspects = self.open.values().filter(is_late).flat_map(|inquiry| &inquiry.suspects);
+
+        let mut late = Suspects::new();
+        for (run, number) in suspects.flatten() {
+            let highest = late.entry(*run).or_default();
+            *highest = *number.max(highest);
+        }
+        late
+    }
+
     /// What this run has to add to the log now. It says each thing once.
     pub(crate) fn review(&mut self, facts: Facts) -> Result<Vec<(Verdict, C)>, Undecidable<C>> {
         let mut verdicts = vec![];
@@ -204,8 +245,9 @@ impl<C: Copy + Ord> Inquiries<C> {
 }
 
 /// The runs with a command since the inquiry at this position was opened.
-fn runs_since(last_commands: &BTreeMap<u64, u64>, position: u64) -> BTreeSet<u64> {
-    last_commands.iter().filter(|(_, opened)| **opened > position).map(|(run, _)| *run).collect()
+fn runs_since(last_commands: &BTreeMap<u64, LastCommand>, position: u64) -> Suspects {
+    let later = last_commands.iter().filter(|(_, last)| last.opened > position);
+    later.map(|(run, last)| (*run, last.number)).collect()
 }
 
 impl<C: Copy> Inquiry<C> {
@@ -231,9 +273,9 @@ impl<C: Copy> Inquiry<C> {
         let waited = facts.now.saturating_sub(since);
 
         match &self.finding {
-            Finding::Panicked { aborted } => {
-                let cleared = suspects.extract_if(.., |run| aborted.contains(run));
-                cleared.filter(|_| facts.may_vouch).for_each(|run| say(Verdict::Vouch(run)));
+            Finding::Panicked { innocent } => {
+                let cleared = suspects.extract_if(.., |run, _| innocent.contains(run));
+                cleared.filter(|_| facts.may_vouch).for_each(|(run, _)| say(Verdict::Vouch(run)));
             }
             Finding::Unanswered => suspects.clear(),
             // This run has not seen who the suspects are, so it cannot leave the command out.
