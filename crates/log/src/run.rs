@@ -198,9 +198,13 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     config
         .access_warning(config.listen.clients.as_ref().unwrap_or(&own.clients))
         .inspect(|warning| config.events.emit(warning));
+    let mut has_served = false;
     loop {
         let mut cluster = cluster(config, &mut members, me, own)?;
         let mut server = Server::new(env, me, members, config, directory, parts);
+        if std::mem::replace(&mut has_served, true) {
+            server.note_earlier_epoch();
+        }
         cluster.endpoints = server.peer_endpoints();
         let served = driver.serve(&mut server, &cluster).await?;
         let (ending, (mut replica, disk, protocol), learned) =

@@ -283,11 +283,16 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             is_suspended: false,
             commit_timer: CommitTimer::default(),
             health: Health::default(),
-            warm_up: WarmUp::default(),
+            warm_up: WarmUp::after_start(),
             shutdown: Shutdown::new(config.stops.clone()),
             env: env.clone(),
             now: 0,
         }
+    }
+
+    /// This process has served in an earlier epoch.
+    pub(crate) fn note_earlier_epoch(&mut self) {
+        self.warm_up = WarmUp::after_change_of_members();
     }
 
     pub(crate) fn me(&self) -> Pid {

@@ -99,9 +99,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             disk.durable_slots(&self.replica)
         });
         let furthest = self.table.furthest(self.now).unwrap_or(0);
+        let age = self.now.saturating_sub(self.timing.answer_delay());
+        let report_wait = self.table.awaits_first_report().then_some(age);
         let durable = durable.filter(|_| !self.replica.lacks_founding());
         let standstill = self.replica.machine().standstill();
-        let facts = warm_up::Facts { applied, furthest, durable, standstill };
+        let facts = warm_up::Facts { applied, furthest, report_wait, durable, standstill };
 
         if obstacle.is_some() {
             self.warm_up.interrupt();

@@ -245,6 +245,11 @@ impl PeerTable {
         self.answering(now).map(|contact| contact.report.map_or(0, |report| report.applied)).max()
     }
 
+    /// Whether a member that has never reported is being asked.
+    pub(super) fn awaits_first_report(&self) -> bool {
+        self.contacts.iter().any(|contact| contact.asked.is_some() && contact.report.is_none())
+    }
+
     /// Whether every replica that answers has reported that it has applied so many slots.
     pub(super) fn have_all_applied(&self, slots: u64, now: u64) -> bool {
         self.answering(now)
@@ -339,6 +344,19 @@ mod tests {
             assert_eq!(table.endings(71, age).flatten().count(), 0, "{case:?}");
             assert_eq!(table.protocol_of(1), 6, "{case:?}");
         }
+    }
+
+    #[test]
+    fn a_first_report_is_awaited_only_over_an_open_link() {
+        let mut table = PeerTable::new(Pid::new(0), 3);
+        table.note_question(1, 0, 0);
+        table.note_question(2, 0, 0);
+        table.note_answer(1, &beat("follower", 55, 0), 0, 0);
+        table.note_question(1, 0, 1);
+        assert!(table.awaits_first_report());
+
+        table.note_disconnect(2);
+        assert!(!table.awaits_first_report());
     }
 
     #[test]

@@ -176,7 +176,11 @@ impl Runbook<'_> {
 
             // Otherwise its clients would wait, and all others once the next member is down.
             let applied = self.world.hosts[host].view().applied;
-            assert!(Some(applied) >= decided, "host {host} is ready before it has caught up");
+            assert!(
+                Some(applied) >= decided,
+                "host {host} is ready before it has caught up with {decided:?}:\n{}",
+                self.world.describe()
+            );
             self.risk_power();
             self.await_all();
         }
