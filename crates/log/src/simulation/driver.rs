@@ -248,7 +248,7 @@ impl<S: StateMachine, F: Protocol> Process<'_, '_, S, F> {
         if let Some(out) = machine.snapshot.borrow_mut().as_mut().filter(|out| out.is_empty()) {
             replica.machine().snapshot(out);
         }
-        machine.view.replace(View { is_ready, ..View::of(replica, self.serving.node.live()) });
+        machine.view.replace(View::of(replica, self.serving.node.live(), is_ready));
     }
 }
 

@@ -267,6 +267,7 @@ impl World {
         } else {
             "restarts without a disk"
         });
+        self.oracle.borrow_mut().note_loss(host, self.hosts[host].view());
         self.crash(host, Crash::Process);
         self.hosts[host].volume = Volume::default();
         self.start(host);

@@ -7,6 +7,7 @@ use super::ledger::{Answer, Command, ID_LIFETIME, extend_hash};
 use super::lockstep::Recordings;
 use crate::batch::Record;
 use crate::ordering::segment::{Cause, Marker, OrderingId, Segment};
+use crate::replica::WINDOW;
 use crate::{Applied, Batch, Entry, Member, Members, Replica, RequestId, StateMachine};
 use heardof_linear::{Object, Operation, broken};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -26,6 +27,8 @@ pub(super) struct View {
     pub(super) history: Option<NonZeroU64>,
     pub(super) epoch: u64,
     pub(super) votes: bool,
+    /// The first slot in which it may vote, if it knows that.
+    votes_from: Option<u64>,
     pub(super) is_ready: bool,
     pub(super) leader: usize,
     #[cfg(test)]
@@ -40,14 +43,19 @@ pub(super) struct View {
 }
 
 impl View {
-    pub(super) fn of<S: StateMachine>(replica: &Replica<S>, live_instances: usize) -> View {
+    pub(super) fn of<S: StateMachine>(
+        replica: &Replica<S>,
+        live_instances: usize,
+        is_ready: bool,
+    ) -> View {
         View {
             incarnation: replica.incarnation(),
             applied: replica.applied(),
             history: replica.history_before(replica.applied()),
             epoch: replica.epoch(),
             votes: replica.is_member() && !replica.has_left_epoch(),
-            is_ready: false,
+            votes_from: replica.votes_from(),
+            is_ready,
             leader: replica
                 .members()
                 .list
@@ -148,6 +156,8 @@ pub(super) struct Oracle {
     pub(super) removed: BTreeSet<usize>,
     /// For each joiner, the slots that it has to apply before it is added; `None` once it has.
     pub(super) joiners: BTreeMap<usize, Option<u64>>,
+    /// For each host that has lost its votes, its last view with them.
+    forgotten: BTreeMap<usize, View>,
     /// The operations of the clients. The command of operation k has the id `first_id + k`.
     history: Vec<Operation<Counter>>,
     pub(super) first_id: u32,
@@ -179,6 +189,26 @@ impl Oracle {
         *self.coverage.entry(event).or_default() += 1;
     }
 
+    /// A host with this view loses its votes.
+    pub(super) fn note_loss(&mut self, host: usize, view: View) {
+        if view.votes_from.is_some() && !view.segment.ordering.is_algorithm() {
+            self.forgotten.insert(host, view);
+        }
+    }
+
+    /// The lost directory may vote within a window of what it has applied. Two votes of a member in
+    /// one slot rarely lead to two decisions, so the overlap itself is checked.
+    fn check_new_place<S: StateMachine>(&mut self, host: usize, replica: &Replica<S>, first: u64) {
+        let Some(lost) = self.forgotten.remove(&host) else { return };
+
+        // From slot 0, it founds another log or joins in a later epoch.
+        let is_same_run = lost.epoch == replica.epoch() && lost.segment == *replica.segment();
+        if is_same_run && first > 0 && !self.is_suspended {
+            self.count("places beyond forgotten votes");
+            assert!(first >= lost.applied + WINDOW, "host {host} has two votes in slot {first}");
+        }
+    }
+
     /// Checks what a replica has applied since the view `before`.
     pub(super) fn observe<S: StateMachine>(
         &mut self,
@@ -194,7 +224,15 @@ impl Oracle {
                 *needed = needed.map(|needed| needed.min(replica.applied()));
             }
         }
-        let from = if before.incarnation == replica.incarnation() { before.applied } else { 0 };
+
+        let is_same_process = before.incarnation == replica.incarnation();
+        if let (true, None, Some(first)) =
+            (is_same_process, before.votes_from, replica.votes_from())
+        {
+            self.check_new_place(host, replica, first);
+        }
+
+        let from = if is_same_process { before.applied } else { 0 };
         if let Some(fork) = self.fork.filter(|_| from > 0) {
             for slot in from.max(if host == fork.keeper { 0 } else { fork.from })..replica.applied()
             {

@@ -24,6 +24,7 @@ fn random_runs_lose_no_acknowledged_write() {
         "crashes within a disk operation",
         "restarts of removed replicas",
         "lost data directories",
+        "places beyond forgotten votes",
         "foreign data directories",
         "data directories rolled back",
         "missing files",
