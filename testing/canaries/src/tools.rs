@@ -3,9 +3,8 @@
 //!
 //! `cargo run --release --manifest-path testing/canaries/Cargo.toml --bin tool-canaries -- 2000`:
 //! in so many conditions at most; names of bugs after it: only these; files (`.rs`): these instead
-//! of random texts. Texts that were written for one of these bugs are not used. Each bug has a
-//! process of its own, for some end the prover with a full stack. Ends with 1 if one is not found,
-//! or something is found where nothing is injected.
+//! of its known input. Each bug has a process of its own, for some end the prover with a full
+//! stack. Ends with 1 if one is not found, or if its input also fails without it.
 
 use heardof_campaign::cases::{Drawn, Sources};
 use heardof_campaign::oracle::{Fault, Judge};
@@ -28,6 +27,21 @@ use std::time::Duration;
 const TIMEOUT: Duration = Duration::from_millis(300);
 /// The first word of the line with which a hunt tells its conditions so far, and its next seed.
 const SO_FAR: &str = "...";
+
+/// The bugs that random texts rarely expose, each with a file that does. All others have a known seed.
+const KNOWN_FILES: [(&str, &str); 11] = [
+    ("always-passed-on", "testdata/soundness/ticket.rs"),
+    ("choice-drawn-out", "testdata/soundness/filter.rs"),
+    ("crashed-compared", "testing/canaries/testdata/same_count.rs"),
+    ("first-apart", "testdata/soundness/h2_first_states.rs"),
+    ("halted-heard", "testdata/soundness/l1_halted_leaves_too_few.rs"),
+    ("one-occurrence", "testdata/soundness/min_len.rs"),
+    ("option-is-natural", "testdata/soundness/option_order.rs"),
+    ("phase-is-count", "testdata/soundness/phase_as_count.rs"),
+    ("renamed", "testdata/soundness/ticket.rs"),
+    ("requests-forgotten", "testdata/soundness/requests.rs"),
+    ("resilience-assumed", "testdata/soundness/resilience.rs"),
+];
 
 /// What is injected.
 #[derive(Clone, Copy)]
@@ -71,6 +85,14 @@ impl Injected {
             Injected::Certify => {
                 "The certificate checker rejects formulas that mix counts, values and phases."
             }
+        }
+    }
+    /// These files, or else the known one, if it has any.
+    fn files(self, given: &[String]) -> Vec<String> {
+        let known = KNOWN_FILES.iter().find(|(name, _)| *name == self.name());
+        match known.filter(|_| given.is_empty()) {
+            Some((_, path)) => vec![format!("{}/../../{path}", env!("CARGO_MANIFEST_DIR"))],
+            None => given.to_vec(),
         }
     }
     /// In the place of what was injected before.
@@ -142,7 +164,7 @@ Injects a bug in the tools, and searches for an algorithm that exposes it.
 Usage: tool-canaries [CONDITIONS] [BUG]... [FILE.rs]...
 
 CONDITIONS limits the conditions tested per bug (default: 2000). Without BUG, all bugs are \
-                    injected in turn, which takes minutes.
+                    injected in turn. The BUG `nothing` injects none.
 
 Example: cargo run --release --manifest-path testing/canaries/Cargo.toml --bin tool-canaries -- \
                     2000 option-is-natural
@@ -163,13 +185,17 @@ fn main() -> ExitCode {
         eprintln!("unknown bug `{name}`; expected one of {}", known.join(", "));
         return ExitCode::from(2);
     }
-    let injected: Vec<Injected> = Injected::all()
-        .into_iter()
-        .filter(|injected| names.is_empty() || names.iter().any(|name| name == injected.name()))
-        .collect();
+    // Without a bug, the search is that of `heardof-campaign`.
+    let is_wanted = |injected: &Injected| {
+        names.iter().any(|name| name == injected.name())
+            || names.is_empty() && !matches!(injected, Injected::Nothing)
+    };
+    let injected = Vec::from_iter(Injected::all().into_iter().filter(is_wanted));
     let ended = match injected.as_slice() {
-        [one] => alone(*one, most, &files),
-        many => many.iter().try_fold(true, |well, one| Ok(apart(*one, most, &files)? && well)),
+        [one] => alone(*one, most, &one.files(&files)),
+        many => many
+            .iter()
+            .try_fold(true, |well, one| Ok(apart(*one, most, &one.files(&files))? && well)),
     };
     match ended {
         Ok(true) => ExitCode::SUCCESS,
@@ -203,7 +229,8 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
 
     let Hunt { conditions, found } =
         if files.is_empty() { search(known.first(), most) } else { look(&judge, files)? };
-    let how = found.as_ref().map(|(seed, fault)| format!("seed {seed}: {}", fault.kind));
+    let input = |seed| if files.is_empty() { format!("seed {seed}") } else { "a file".into() };
+    let how = found.as_ref().map(|(seed, fault)| format!("{}: {}", input(*seed), fault.kind));
     tell(injected, conditions, how);
     let Some((seed, _)) = found else { return Ok(matches!(injected, Injected::Nothing)) };
     if matches!(injected, Injected::Nothing) {
@@ -211,8 +238,9 @@ fn alone(injected: Injected, most: usize, files: &[String]) -> Result<bool, Stri
     }
 
     Injected::Nothing.inject();
-    if files.is_empty() && search(seed, 1).found.is_some_and(|(first, _)| first == seed) {
-        println!("    That seed also fails without the bug.");
+    let without = if files.is_empty() { search(seed, 1) } else { look(&judge, files)? };
+    if without.found.is_some_and(|(first, _)| first == seed) {
+        println!("    That input also fails without the bug.");
         return Ok(false);
     }
     confirm(injected, files, seed);
