@@ -192,12 +192,17 @@ fn algorithms(cargo: &Cargo) -> Works {
 }
 
 fn repetitions(cargo: &Cargo) -> Works {
-    // The slow tests are written for the profile of `cargo test`. CI runs those that need a tool or
-    // a privilege, so here they may print NOT TESTED.
-    let mut tests = cargo.command("test --locked --no-fail-fast --tests -- --ignored");
-    tests.env("HEARDOF_DEEP", "1").env("CI", "false");
+    // The slow tests are written for the profile of `cargo test`, and the wrapper optimises the
+    // simulations. CI runs those that need a tool or a privilege, so here they may print NOT TESTED.
+    let test = |rest| {
+        let mut command = cargo.command(&format!("test --locked --tests {rest}"));
+        command.env("RUSTC_WRAPPER", cargo.root.join(".ci/rustc"));
+        command.env("HEARDOF_DEEP", "1").env("CI", "false");
+        command
+    };
 
-    let build = cargo.command("test --locked --tests --no-run");
+    let build = test("--no-run");
+    let tests = test("--no-fail-fast -- --ignored");
     vec![solver(cargo), ("build".into(), Work::Setup(build)), ("test".into(), Work::Test(tests))]
 }
 
