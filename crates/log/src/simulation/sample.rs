@@ -21,7 +21,7 @@ pub(super) fn assert_covered(
     let tolerated = by_tier(events.len() / 4, 0);
 
     let mut missing = events.to_vec();
-    for seed in 0..MAX_SEEDS {
+    for seed in 0..MAX_SEEDS.max(least) {
         let covered = run(seed);
         missing.retain(|event| covered.get(event).is_none_or(|count| *count == 0));
 
