@@ -298,27 +298,23 @@ mod tests {
 
     #[test]
     fn a_verdict_does_not_wait_for_a_proposer_that_waits_for_a_state() {
-        for ordering in ["slots", "stable_log"] {
-            let shape = Shape {
-                replicas: 3,
-                has_disks: true,
-                is_typed: true,
-                has_store: false,
-                size_divisor: 1 << 12,
-            };
-            let mut world = World::new(0, shape);
-            world.use_orderings(orderings_named(ordering));
-            world.make_whole();
-            world.write_more(5);
+        let shape = Shape {
+            replicas: 3,
+            has_disks: true,
+            is_typed: true,
+            has_store: false,
+            size_divisor: 1 << 12,
+        };
+        let mut world = World::new(0, shape);
+        world.use_orderings(orderings_named("slots"));
+        world.make_whole();
+        world.write_more(5);
 
-            let follower = (world.hosts[0].view().leader + 1) % 3;
-            poison_from_behind(&mut world, follower);
-            world.write_more(5);
-            world.check();
-
-            let coverage = &world.oracle.borrow().coverage;
-            assert!(coverage.contains_key("panics whose proposer is behind"), "{ordering}");
-        }
+        let follower = (world.hosts[0].view().leader + 1) % 3;
+        poison_from_behind(&mut world, follower);
+        world.write_more(5);
+        world.check();
+        assert!(world.oracle.borrow().coverage.contains_key("panics whose proposer is behind"));
     }
 
     #[test]

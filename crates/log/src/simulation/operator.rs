@@ -470,7 +470,8 @@ impl World {
             world.load = Some(5 * MS);
             assert!(
                 world.run_until(RECOVERY_TIME, |world| world.hosts[host].view().applied > slots),
-                "host {host} does not write"
+                "host {host} does not write {slots} slots:\n{}",
+                world.describe()
             );
             world.load = None;
             world.run_for(2 * TIMEOUT);

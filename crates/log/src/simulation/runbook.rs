@@ -410,6 +410,13 @@ mod tests {
                 world.oracle.borrow_mut().joiners.insert(host, Some(0));
                 world.start(host);
                 Runbook { world: &mut world }.await_ready(host);
+
+                // The contact closes its connections when it begins the epoch.
+                let epoch = world.hosts[host].view().epoch;
+                assert!(world.run_until(RECOVERY_TIME, |world| {
+                    let contact = world.hosts[0].view();
+                    contact.epoch == epoch && contact.is_ready
+                }));
             }
 
             (0..2).for_each(|host| world.crash(host, Crash::Process));
