@@ -491,6 +491,8 @@ impl World {
             self.crash(0, Crash::Process);
         }
         self.crash(1, Crash::Process);
+        // A heartbeat that is still under way would make host 2 a witness against the copy.
+        self.run_for(TIMEOUT);
         self.oracle.borrow_mut().is_suspended = true;
         self.oracle.borrow_mut().recordings = None;
         self.hosts[1].volume = Volume::new(copy.into());
