@@ -65,6 +65,7 @@ pub fn compare(source: &str) -> Result<Compared, String> {
         let [reduced, plain] =
             [true, false].map(|reduce| guarded(|| check(&program, &options(reduce), &|_| {})));
         let (reduced, plain) = match (reduced?, plain?) {
+            (reduced, plain) if is_one_failure(&reduced, &plain) => break,
             (Err(CheckError::TooLarge { .. }), _) | (_, Err(CheckError::TooLarge { .. })) => break,
             (Ok(report), _) | (_, Ok(report)) if report.figures.is_empty() => break,
             (Ok(reduced), Ok(plain))
@@ -115,6 +116,20 @@ pub fn compare(source: &str) -> Result<Compared, String> {
         compared.runs += found.values().filter(|rounds| **rounds > Some(0)).count();
     }
     Ok(compared)
+}
+
+/// Whether one check ends because a function has no result, and the other has a run to such a call.
+pub(crate) fn is_one_failure(
+    a: &Result<Report, CheckError>,
+    b: &Result<Report, CheckError>,
+) -> bool {
+    match (a, b) {
+        (Err(CheckError::Stuck { .. }), Ok(report))
+        | (Ok(report), Err(CheckError::Stuck { .. })) => {
+            report.violations.iter().any(|violation| violation.kind == "stuck")
+        }
+        _ => false,
+    }
 }
 
 /// The violated claims, with the rounds of the counterexample where breadth-first search makes it a

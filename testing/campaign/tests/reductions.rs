@@ -6,7 +6,8 @@ use heardof_campaign::reduced::{compare, source};
 #[ignore = "slow"]
 fn reductions_change_no_result() {
     let (mut counted, mut runs) = (0, 0);
-    for seed in 0..24 {
+    // The coordinator of seed 49 has no result, which the two checks report differently.
+    for seed in (0..24).chain([49]) {
         let again =
             format!("cargo run --release -p heardof-campaign -- reduction --seed {seed} --cases 1");
         let compared = compare(&source(seed))

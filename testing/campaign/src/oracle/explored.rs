@@ -2,6 +2,7 @@
 
 use super::{Fault, Findings};
 use crate::panics::guarded;
+use crate::reduced::is_one_failure;
 use heardof_check::{CheckError, Options, Report, check, induction};
 use heardof_core::datum::Bounds;
 use heardof_core::ir::{Algorithm, Expr, ExprNode, Speaks, SpecKind};
@@ -193,17 +194,6 @@ fn verdict(result: &Result<Report, CheckError>) -> Option<BTreeSet<String>> {
         // Which function is asked first depends on what is to be told apart.
         Err(CheckError::Stuck { .. }) => Some(["stuck".to_string()].into()),
         Err(error) => Some([error.to_string()].into()),
-    }
-}
-
-/// Whether one check ends because a function has no result, and the other has a run to such a call.
-fn is_one_failure(a: &Result<Report, CheckError>, b: &Result<Report, CheckError>) -> bool {
-    match (a, b) {
-        (Err(CheckError::Stuck { .. }), Ok(report))
-        | (Ok(report), Err(CheckError::Stuck { .. })) => {
-            report.violations.iter().any(|violation| violation.kind == "stuck")
-        }
-        _ => false,
     }
 }
 
