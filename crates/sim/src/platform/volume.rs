@@ -71,6 +71,9 @@ pub enum SyncFault {
 #[derive(Clone, Default)]
 pub struct Content {
     inodes: Vec<Inode>,
+    /// How many there were at the last loss of power, and which of those had a name then.
+    older_inodes: usize,
+    survivors: Vec<usize>,
     names: Names,
     /// The directory at the last sync and after each change since, without its present state.
     earlier_names: Vec<Names>,
@@ -148,11 +151,27 @@ impl Content {
     /// Loses any part of what is not synced.
     pub fn lose_power(&mut self, random: &mut Random) {
         self.lose_names(random);
-        for inode in &mut self.inodes {
+
+        // Each file that has ever existed takes a random number, but a lost one takes no time.
+        let mut next = 0;
+        let survivors = std::mem::take(&mut self.survivors);
+        for number in survivors.into_iter().chain(self.older_inodes..self.inodes.len()) {
+            random.skip(number - next);
+            next = number + 1;
+
+            let inode = &mut self.inodes[number];
             let length = random.pick(&[inode.data.len(), inode.durable.len()]);
             inode.write_back(length, || random.one_in(2));
-            inode.data.clone_from(&inode.durable);
+            if self.names.values().any(|named| *named == number) {
+                inode.data.clone_from(&inode.durable);
+                self.survivors.push(number);
+            } else {
+                *inode = Inode::default();
+            }
         }
+
+        random.skip(self.inodes.len() - next);
+        self.older_inodes = self.inodes.len();
     }
 
     /// Keeps only the first few changes of the directory since its last sync.
