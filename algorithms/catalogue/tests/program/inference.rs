@@ -154,14 +154,15 @@ fn designs_are_proved_and_certified_without_invariants() {
 
 #[test]
 #[ignore = "slow"]
-fn write_adds_the_sent_fields_and_their_invariants_fail_with_a_bug() {
+fn stored_invariants_about_old_messages_fail_with_a_bug() {
     let Some(directory) = Directory::copy("testdata/suite", "sent", "redlock", |text| text) else {
         return;
     };
-    directory.expect("prove a.rs --write --budget 10m", 0, &["written to a.rs", "all proved"]);
-
     let source = directory.source();
-    assert!(source.contains("#[sent(Grant)]\n    pub sent_grant: Set<(Pid, u64)>,"), "{source}");
+    let expected = ["written to a.invariants", "#[sent(Grant)]", "all proved"];
+    directory.expect("prove a.rs --write --budget 10m", 0, &expected);
+    assert_eq!(directory.source(), source);
+
     let forgetful = replace("key: None, busy_for: TTL", "key: None, busy_for: 0")(source);
     fs::write(directory.0.join("a.rs"), forgetful).expect("it is writable");
     directory.expect("prove a.rs --no-hints --only inductive/Acquire", 1, &[]);
