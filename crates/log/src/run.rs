@@ -29,7 +29,7 @@ use crate::error::ReplicaError;
 use crate::machine::Milestone;
 use crate::operation::CloseOnDrop;
 use crate::platform::environment::Environment;
-use crate::server::{Ending, Parts, Segmented};
+use crate::server::{Ending, Parts, Segmented, WarmUp};
 use crate::{Config, Event, Location, Members, Protocol, Server, Setup, StateMachine};
 use heardof_core::Pid;
 use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind, serve_on};
@@ -198,13 +198,11 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     config
         .access_warning(config.listen.clients.as_ref().unwrap_or(&own.clients))
         .inspect(|warning| config.events.emit(warning));
-    let mut has_served = false;
+    let mut warm_up = WarmUp::after_start();
     loop {
         let mut cluster = cluster(config, &mut members, me, own)?;
-        let mut server = Server::new(env, me, members, config, directory, parts);
-        if std::mem::replace(&mut has_served, true) {
-            server.note_earlier_epoch();
-        }
+        let mut server = Server::new(env, me, members, config, directory, warm_up, parts);
+        warm_up = WarmUp::after_change_of_members();
         cluster.endpoints = server.peer_endpoints();
         let served = driver.serve(&mut server, &cluster).await?;
         let (ending, (mut replica, disk, protocol), learned) =

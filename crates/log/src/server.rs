@@ -91,7 +91,7 @@ use shutdown::Shutdown;
 use startup::{ASK_PEERS_AGAIN, Startup};
 use timing::Timing;
 use versions::Versions;
-use warm_up::WarmUp;
+pub(crate) use warm_up::WarmUp;
 
 use crate::batch::{Batch, MAX_COMMAND};
 use crate::cluster::directory::Directory;
@@ -215,6 +215,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             members.clone(),
             &config,
             Directory::default(),
+            WarmUp::after_start(),
             parts,
         );
         // Its caller goes on with the members of the log, so it cannot be redirected.
@@ -236,6 +237,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         members: Members,
         config: &Settings,
         directory: Directory,
+        warm_up: WarmUp,
         (mut replica, disk, protocol): Parts<S, F>,
     ) -> Self {
         let n = members.list.len();
@@ -283,16 +285,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             is_suspended: false,
             commit_timer: CommitTimer::default(),
             health: Health::default(),
-            warm_up: WarmUp::after_start(),
+            warm_up,
             shutdown: Shutdown::new(config.stops.clone()),
             env: env.clone(),
             now: 0,
         }
-    }
-
-    /// This process has served in an earlier epoch.
-    pub(crate) fn note_earlier_epoch(&mut self) {
-        self.warm_up = WarmUp::after_change_of_members();
     }
 
     pub(crate) fn me(&self) -> Pid {

@@ -11,7 +11,7 @@ use crate::obstacle::Obstacle;
 /// Those that answer first may lag themselves.
 const REPORT_TIMEOUT: u64 = 300_000_000;
 
-pub(super) struct WarmUp {
+pub(crate) struct WarmUp {
     stage: Stage,
     report_timeout: u64,
 }
@@ -37,12 +37,12 @@ pub(super) struct Facts {
 }
 
 impl WarmUp {
-    pub(super) fn after_start() -> WarmUp {
+    pub(crate) fn after_start() -> WarmUp {
         WarmUp { stage: Stage::Behind, report_timeout: REPORT_TIMEOUT }
     }
 
     /// All members begin an epoch at once, so one without power must not keep them waiting.
-    pub(super) fn after_change_of_members() -> WarmUp {
+    pub(crate) fn after_change_of_members() -> WarmUp {
         WarmUp { stage: Stage::Behind, report_timeout: 0 }
     }
 
