@@ -15,8 +15,9 @@ use std::time::Duration;
 
 /// The searches together get the time limit divided by this. Builds and tests get the rest.
 const SEARCH_DIVISOR: u32 = 4;
-/// The limit of a build or a test of fixed size.
-const STEP_LIMIT: Duration = Duration::from_mins(60);
+/// The limit of a build or a test of fixed size. The repetitions need more than an hour on two
+/// slow cores.
+const STEP_LIMIT: Duration = Duration::from_hours(2);
 /// How long a search may exceed its share, to finish a batch or to shrink a failing input.
 const SEARCH_GRACE: Duration = Duration::from_mins(15);
 

@@ -14,8 +14,7 @@ Parts [default: all]:
   fuzz         Runs every target in fuzz/ (needs a C++ compiler)
   algorithms   Compares every algorithm of the catalogue with its compiled code
   repetitions  Runs the slow tests with all the repetitions of which CI takes a sample
-  releases     Compares the API with that of every earlier release, and upgrades from those
-               that CI leaves out
+  releases     Compares the API with that of every earlier release, and upgrades from them
   users        Installs the packages, and compares the proof records of all test data with
                their compiled crates
   conformance  Tests the leader election of the `raft` crate against its model
@@ -23,7 +22,7 @@ Parts [default: all]:
 
 Options:
   --minutes N  The limit of the whole command, including builds [default: 240]
-               Campaigns and fuzz targets share a quarter of it. Any other step may take an hour
+               Campaigns and fuzz targets share a quarter of it. Other steps may take two hours
   --profile P  The Cargo profile [default: release]
   --seed S     The first seed of campaigns and fuzz targets [default: 0]
   --check      Only checks the types and the formatting of what the workspace does not build

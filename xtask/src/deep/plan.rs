@@ -208,9 +208,11 @@ fn repetitions(cargo: &Cargo) -> Works {
 
 fn releases(cargo: &Cargo) -> Works {
     let mut upgrades = cargo.command(
-        "test --locked --no-fail-fast --test service --test releases -- --ignored older_releases::",
+        "test --locked --no-fail-fast --test service --test releases -- --ignored older_releases:: \
+         rolling::",
     );
     upgrades.env("HEARDOF_EARLIER", cargo.root.join(earlier::DIRECTORY));
+    upgrades.env("HEARDOF_DEEP", "1");
 
     vec![
         ("semver".into(), Work::Test(cargo.command("run --quiet -p xtask -- semver"))),
