@@ -99,13 +99,9 @@ impl AtomicRegister for P {
 impl P {}
 ";
 
-fn source(chance: &mut Chance, toggles: bool) -> String {
-    let choose = |part: &'static str| {
-        let options = Vec::from_iter(part.split('¦'));
-        if chance.permille(500) { options[0] } else { *chance.of_these(&options) }
-    };
-    String::from_iter(TEMPLATE.split(['«', '»']).map(choose))
-        .replace("TOGGLES", &toggles.to_string())
+fn source(toggles: bool, mut choose: impl FnMut(&[&'static str]) -> &'static str) -> String {
+    let parts = TEMPLATE.split(['«', '»']).map(|part| choose(&Vec::from_iter(part.split('¦'))));
+    String::from_iter(parts).replace("TOGGLES", &toggles.to_string())
 }
 
 /// An operation of an explicit history.
@@ -187,19 +183,25 @@ fn outcomes(
 ) -> BTreeSet<Local> {
     let mut all = BTreeSet::new();
     for mailbox in [Mailbox::default(), Mailbox::from_iter([(Pid::new(1 - p), message.clone())])] {
-        for request in [None, Some(None), Some(Some(false)), Some(Some(true))] {
+        let update = |request: Option<Request>| {
             let request = request.as_ref().map(Request::to_datum);
-            let new = machine
+            machine
                 .update(0, old, &mailbox, &moment(p, round, request.as_ref()))
-                .expect("it does not panic");
+                .expect("it does not panic")
+        };
+        let unasked = update(None);
+
+        for request in [None, Some(None), Some(Some(false)), Some(Some(true))] {
+            let new = update(request);
 
             let mut calls = calls.clone();
             let result: Option<bool> = field(&new, "result");
             if let Some(answer) = result {
                 calls.last_mut().expect("a call is open").answered = Some((round as u64, answer));
             }
-            if let Some(request) = field(&new, "op")
-                && (result.is_some() || old.field("op") != new.field("op"))
+            // A request may equal the call that this round abandons, so `old` does not show it.
+            if let Some(request) = request
+                && new.field("op") != unasked.field("op")
             {
                 calls.push(Call { request, started: round as u64, answered: None });
             }
@@ -239,38 +241,62 @@ fn shortest_violation(machine: &Interpreted, toggles: bool) -> Option<usize> {
     None
 }
 
+/// Compares `check` with the explicit histories. Returns whether the object is linearizable, and
+/// whether it is ordered.
+fn compare(source: &str, toggles: bool) -> (bool, bool) {
+    let load = |_: &Path| Ok(source.as_bytes().to_vec());
+    let mut reading =
+        heardof_reader::read(Path::new("p.rs"), &load, PROBLEMS).expect("it is in memory");
+    assert!(reading.errors.is_empty(), "{:?} in {source}", reading.errors);
+    let machine = Interpreted::new(reading.algorithms.remove(0).algorithm);
+
+    let options =
+        Options { n: Some(2..=2), phases: Some(ROUNDS), threads: 1, ..Options::default() };
+    let report = check(&machine, &options, &|_| {}).expect("the checker covers it");
+    let shortest = |is_history: bool| {
+        let found =
+            report.violations.iter().filter(|it| (it.property == "linearizable") == is_history);
+        found.map(|it| it.run.rounds.len()).min()
+    };
+
+    let [history, order] = [true, false].map(shortest);
+    assert_eq!(history, shortest_violation(&machine, toggles), "{source}");
+    assert!(history.is_none() || order.is_some() && order <= history, "{source}");
+    (history.is_none(), order.is_none())
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_write_that_replaces_an_equal_one_is_a_second_call() {
+    let wanted = [
+        "peer >= Some(seen)",
+        "if p.op == Some(None) { p.stored } else { seen }",
+        "p.op.is_none()",
+        "(op != Some(first))",
+    ];
+    let source = source(false, |options| {
+        options.iter().find(|option| wanted.contains(option)).unwrap_or(&options[0])
+    });
+
+    let (is_linearizable, _) = compare(&source, false);
+    assert!(is_linearizable);
+}
+
 #[test]
 #[ignore = "slow"]
 fn check_agrees_with_explicit_histories_and_an_order_implies_it() {
-    let options =
-        Options { n: Some(2..=2), phases: Some(ROUNDS), threads: 1, ..Options::default() };
     let mut chance = Chance::of(1, 0);
     let mut seen = BTreeSet::new();
     let mut verdicts = BTreeMap::new();
 
     while seen.len() < by_tier(30, 2000) {
         let toggles = chance.permille(100);
-        let source = source(&mut chance, toggles);
-        if !seen.insert(source.clone()) {
-            continue;
+        let source = source(toggles, |options| {
+            if chance.permille(500) { options[0] } else { *chance.of_these(options) }
+        });
+        if seen.insert(source.clone()) {
+            *verdicts.entry(compare(&source, toggles)).or_insert(0) += 1;
         }
-
-        let load = |_: &Path| Ok(source.clone().into_bytes());
-        let mut reading =
-            heardof_reader::read(Path::new("p.rs"), &load, PROBLEMS).expect("it is in memory");
-        assert!(reading.errors.is_empty(), "{:?} in {source}", reading.errors);
-        let machine = Interpreted::new(reading.algorithms.remove(0).algorithm);
-
-        let report = check(&machine, &options, &|_| {}).expect("the checker covers it");
-        let shortest = |is_history: bool| {
-            let found =
-                report.violations.iter().filter(|it| (it.property == "linearizable") == is_history);
-            found.map(|it| it.run.rounds.len()).min()
-        };
-        let [history, order] = [true, false].map(shortest);
-        assert_eq!(history, shortest_violation(&machine, toggles), "{source}");
-        assert!(history.is_none() || order.is_some() && order <= history, "{source}");
-        *verdicts.entry((history.is_none(), order.is_none())).or_insert(0) += 1;
     }
 
     println!("(linearizable, ordered): {verdicts:?}");
