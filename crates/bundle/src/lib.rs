@@ -30,7 +30,7 @@ pub fn sources(_: TokenStream) -> TokenStream {
     code.parse().expect("`Debug` writes strings as Rust literals")
 }
 
-/// Expands to the version of the calling package as a `&str`, such as `0.1.6 (a1b2c3d4)`. It has no
+/// Expands to the version of the calling package as a `&str`, such as `0.1.7 (a1b2c3d4)`. It has no
 /// commit if that is unknown, as in an archive of the sources or a copy in another repository.
 ///
 /// The argument is the directory of the package in Heardof's repository:
