@@ -175,12 +175,19 @@ impl RoundDependence {
     pub fn all(typed: &Typed) -> impl Iterator<Item = RoundDependence> {
         typed.rounds.iter().map(|round| {
             let send = Dependence::of(typed, typed.halted.iter().chain([&round.send]));
-            let update = Dependence::of(typed, [&round.update]);
+            let sends_call = Self::may_send_call(typed, &round.send).then_some(&round.send);
+            let update = Dependence::of(typed, sends_call.into_iter().chain([&round.update]));
             let ready = Dependence::of(typed, &round.ready);
             let fields = update.fields.union(ready.fields);
             let both = Dependence { fields, effects: update.effects | ready.effects };
             RoundDependence { send, update, ready, both, written: written(&round.update) }
         })
+    }
+
+    /// Whether this `send` may decide that a request starts a call. The outcomes of `update` record
+    /// that, and so depend on all that `send` does.
+    fn may_send_call(typed: &Typed, send: &Function) -> bool {
+        typed.source.linearizable().is_some() && send.effects().contains(Effects::REQUEST)
     }
 }
 

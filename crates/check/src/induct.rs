@@ -159,8 +159,9 @@ pub fn assess_induction(
     let mut requirements = coverage.requirements(a, violated, |kind| {
         (is_liveness(kind) || *kind == SpecKind::Helper).then_some(Reason::Induction)
     });
-    // An arbitrary state has no history, so only an order can imply `linearizable`.
-    if let Some(spec) = a.linearizable().filter(|_| a.linearization_order().is_none()) {
+    // An arbitrary state has no history. An order would imply `linearizable` only with the rules
+    // about calls, and no step here is judged by them.
+    if let Some(spec) = a.linearizable() {
         let held = requirements.iter_mut().filter(|it| it.status == Status::Holds);
         held.filter(|it| it.name == a.specs[spec].name)
             .for_each(|it| it.status = Status::NotCovered(Reason::Induction));

@@ -7,15 +7,12 @@
 //! Example: `update` costs about twice as much on a state with two logs of four entries as on a
 //! state with three scalars.
 
-use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::visible;
-use heardof_core::ir::sorts::SortError;
+use heardof_core::machine::wrapper::{Call, Wrapper};
 use heardof_core::machine::{Interpreted, Machine, Moment, Stuck, Subject};
 use heardof_core::mailbox::Mailbox;
-use heardof_core::mailbox::Tape;
 use heardof_core::typed::{Builtin, Effects, Expr, Function, Node, Ty, Typed};
-use heardof_core::{Datum, Faults, Outbox, Phase, Pid, Program, Progress};
-use std::sync::Arc;
+use heardof_core::{Datum, Outbox, Program};
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -184,66 +181,33 @@ impl<'a> Metered<'a> {
     }
 }
 
-#[deny(
-    clippy::missing_trait_methods,
-    reason = "a default method would hide that of the wrapped machine"
-)]
-impl Machine for Metered<'_> {
-    fn typed_program(&self) -> Result<Arc<Typed>, SortError> {
-        self.machine.typed_program()
+impl Wrapper for Metered<'_> {
+    fn inner(&self) -> &dyn Machine {
+        self.machine
     }
-    fn algorithm(&self) -> &Algorithm {
-        self.machine.algorithm()
+    fn before(&self, call: Call<'_>) {
+        match call {
+            Call::Init(value) | Call::Restart(value) => self.call([value]),
+            Call::Ready(mailbox) => self.call(mailbox.values()),
+            Call::Coordinator => _ = self.meter.spend(POLL),
+            _ => self.call([]),
+        }
     }
-    fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        self.call([input]);
-        self.machine.init(input, at)
-    }
-    fn restart(
-        &self,
-        state: &Datum,
-        choices: Option<&Arc<Tape>>,
-        at: &Moment<'_>,
-    ) -> Result<Datum, Stuck> {
-        self.call([state]);
-        self.machine.restart(state, choices, at)
-    }
-    fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
-        self.call([]);
-        self.machine.halted(state)
-    }
-    fn coordinator(&self, phase: Phase, n: usize, parameters: &Datum) -> Result<Pid, Stuck> {
-        self.meter.spend(POLL);
-        self.machine.coordinator(phase, n, parameters)
-    }
-    fn faults(&self, parameters: &Datum) -> Result<Faults, Stuck> {
-        self.machine.faults(parameters)
-    }
-    fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
+    fn on_send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
         self.call([state]);
         self.evaluated(|| self.machine.send(k, state, at))
     }
-    fn update(
+    fn on_update(
         &self,
         k: usize,
         state: &Datum,
         mailbox: &Mailbox<Datum>,
         at: &Moment<'_>,
     ) -> Result<Datum, Stuck> {
-        self.call(mailbox.iter().map(|(_, message)| message).chain([state]));
+        self.call(mailbox.values().chain([state]));
         self.evaluated(|| self.machine.update(k, state, mailbox, at))
     }
-    fn ready(
-        &self,
-        k: usize,
-        state: &Datum,
-        mailbox: &Mailbox<Datum>,
-        at: &Moment<'_>,
-    ) -> Result<Progress, Stuck> {
-        self.call(mailbox.iter().map(|(_, message)| message));
-        self.machine.ready(k, state, mailbox, at)
-    }
-    fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
+    fn on_holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
         self.meter.spend(self.formulas.get(spec).copied().unwrap_or(0));
         match of {
             Subject::State(system) | Subject::StateHeard(system, _) | Subject::Step(_, system) => {

@@ -5,6 +5,7 @@ use heardof_check::mutants::generate;
 use heardof_check::{Options, Report, check};
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::explain::explain;
+use heardof_core::ir::growth::inert_ghosts;
 use heardof_core::ir::transfer::transfers;
 use heardof_core::typed::{Typed, ghost};
 use heardof_core::{Machine, Program};
@@ -272,13 +273,14 @@ fn a_ghost_is_inert_unless_a_step_can_depend_on_it() {
         ("if p.seen.is_empty() { return; } p.log.push(1);", false),
         ("p.note(*p.seen.first().unwrap());", false),
         ("p.note(p.seen.len() as u8 - 1);", false),
+        ("p.note((p.seen.first().map_or(u64::MAX, |v| u64::from(*v)) + 1) as u8);", false),
         ("assert!(p.seen.contains(&1));", false),
         ("if p.seen.is_empty() { p.note(p.log[0]); }", false),
         ("let k = p.log.iter().map(|v| 9 / v).take(p.seen.len()).count(); p.note(k as u8);", false),
     ] {
         let typed = Typed::new(&read(update, "")).expect(update);
-        assert_eq!(ghost::inert_fields(&typed, &|_| false) == ["seen"], is_inert, "{update}");
-        assert!(ghost::inert_fields(&typed, &|_| true).is_empty());
+        assert_eq!(inert_ghosts(&typed, &|_| false) == ["seen"], is_inert, "{update}");
+        assert!(inert_ghosts(&typed, &|_| true).is_empty());
     }
 }
 

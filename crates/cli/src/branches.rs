@@ -13,18 +13,14 @@ pub use split::SplitRecorder;
 use crate::registry::Entry;
 use heardof_check::scope::describe;
 use heardof_check::{Assessment, Report};
-use heardof_core::ir::Algorithm;
+use heardof_core::Datum;
 use heardof_core::ir::components::is_generated;
-use heardof_core::ir::sorts::SortError;
-use heardof_core::machine::{Machine, Moment, Stuck, Subject};
+use heardof_core::machine::wrapper::Wrapper;
+use heardof_core::machine::{Machine, Moment, Stuck};
 use heardof_core::mailbox::{Mailbox, Outbox, Tape};
-use heardof_core::process::{Faults, Progress};
 use heardof_core::program::Program;
 use heardof_core::program::branches::{Branch, Branches, Way};
-use heardof_core::typed::Typed;
-use heardof_core::{Datum, Phase, Pid};
 use serde_json::{Value, json};
-use std::sync::Arc;
 
 /// Runs an algorithm and records its branches.
 pub struct Recorder<'a> {
@@ -146,32 +142,17 @@ fn description(way: Way) -> String {
 
 /// The compiled functions. The result of a repeated call is not needed: tests compare the two
 /// machines.
-impl Machine for Recorder<'_> {
-    fn typed_program(&self) -> Result<Arc<Typed>, SortError> {
-        self.program.typed_program()
+impl Wrapper for Recorder<'_> {
+    fn inner(&self) -> &dyn Machine {
+        &*self.entry.machine
     }
-    fn algorithm(&self) -> &Algorithm {
-        self.entry.machine.algorithm()
-    }
-    fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        self.entry.machine.init(input, at)
-    }
-    fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
-        self.entry.machine.halted(state)
-    }
-    fn coordinator(&self, phase: Phase, n: usize, parameters: &Datum) -> Result<Pid, Stuck> {
-        self.entry.machine.coordinator(phase, n, parameters)
-    }
-    fn faults(&self, parameters: &Datum) -> Result<Faults, Stuck> {
-        self.entry.machine.faults(parameters)
-    }
-    fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
+    fn on_send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
         if self.branches.is_send_open(k) {
             let _ = self.program.send(k, state, &at.clone());
         }
         self.entry.machine.send(k, state, at)
     }
-    fn update(
+    fn on_update(
         &self,
         k: usize,
         state: &Datum,
@@ -184,26 +165,77 @@ impl Machine for Recorder<'_> {
         }
         Ok(next)
     }
-    fn ready(
-        &self,
-        k: usize,
-        state: &Datum,
-        mailbox: &Mailbox<Datum>,
-        at: &Moment<'_>,
-    ) -> Result<Progress, Stuck> {
-        self.entry.machine.ready(k, state, mailbox, at)
-    }
-    fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
-        self.entry.machine.holds(spec, of)
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::Registry;
+    use crate::text::Lazy;
     use heardof_algorithms::BenOr;
     use heardof_check::{Monitor, Options, assess};
+    use heardof_core::{Phase, Pid, Value};
+
+    mod forgetful {
+        use heardof::prelude::*;
+
+        #[derive(State)]
+        pub struct Forgetful {
+            pub remembers: bool,
+        }
+
+        #[process]
+        impl Process for Forgetful {
+            type Input = ();
+            type Rounds = (Idle,);
+            fn init(_: (), _: &Context) -> Self {
+                Self { remembers: true }
+            }
+            fn restart(p: &mut Self, _: &Context) {
+                p.remembers = false;
+            }
+        }
+
+        pub struct Idle;
+
+        #[round]
+        impl Round<Forgetful> for Idle {
+            type Message = ();
+            fn send(_: &Forgetful, _: &Context) -> Outbox<()> {
+                silent()
+            }
+            fn update(_: &mut Forgetful, _: &Mailbox<()>, _: &Context) {}
+        }
+
+        #[spec]
+        impl Forgetful {}
+    }
+
+    #[test]
+    fn wrappers_restart_like_their_machine() {
+        let registry = Registry::new().with::<forgetful::Forgetful>();
+        let entry = &registry.entries()[0];
+        let recorder = Recorder::new(entry, false).expect("its types fit");
+        let split = SplitRecorder::new(&recorder, false).expect("its types fit");
+        let lazy = Lazy::read(entry.machine.algorithm());
+
+        let at = Moment {
+            id: Pid::new(0),
+            n: 1,
+            round: 0,
+            phase: Phase::new(0),
+            coordinator: Pid::new(0),
+            parameters: &().to_datum(),
+            coin: false,
+            request: None,
+            drew: false.into(),
+        };
+        let [before, after] =
+            [true, false].map(|remembers| forgetful::Forgetful { remembers }.to_datum());
+        for wrapper in [&recorder as &dyn Machine, &split, &lazy] {
+            assert_eq!(wrapper.restart(&before, None, &at).as_ref(), Ok(&after));
+        }
+    }
 
     #[test]
     fn compiled_functions_take_the_branches_that_the_program_takes() {

@@ -20,6 +20,7 @@ use heardof_check::{
     Interrupt, Monitor, Options, Search, Violation, assess, least_room_monitored, search,
 };
 use heardof_core::Sort;
+use heardof_core::ir::calls::UNAFFECTED;
 use heardof_core::ir::components::is_composed;
 use heardof_core::ir::growth::{Growth, Place};
 use heardof_core::ir::{ExprNode, SpecKind};
@@ -516,6 +517,11 @@ fn strengthening(
         ConditionKind::Helper => {
             format!("`{about}` breaks its contract: change its body or the contract")
         }
+        ConditionKind::Defined if is_about_renewal(entry, about) => format!(
+            "a request that equals the pending operation has an effect here, and so starts a \
+             second call, which the properties of `AtomicRegister` cannot see: read \
+             `ctx.request()` only while no operation is pending. {stronger}"
+        ),
         ConditionKind::Defined => format!(
             "strengthen the invariants so that they exclude the state above, or guard the \
              operation so that it is always defined. {stronger}"
@@ -531,6 +537,16 @@ fn strengthening(
              invariants so that they exclude it. {stronger}"
         ),
     }
+}
+
+/// Whether `about` names the prover's own assertion that a repeated request has no effect.
+fn is_about_renewal(entry: &Entry, about: &str) -> bool {
+    let Some((_, place)) = about.split_once(":assert@") else { return false };
+    let line = place.split(|c: char| !c.is_ascii_digit()).next().and_then(|it| it.parse().ok());
+
+    let helper = entry.machine.algorithm().function(UNAFFECTED);
+    let body = helper.and_then(|helper| helper.body.as_ref().ok());
+    body.is_some_and(|body| body.any(&|e| Some(e.at.line) == line))
 }
 
 /// In which direction the invariants are too weak.

@@ -6,6 +6,8 @@
 
 pub mod interpreted;
 pub(crate) mod native;
+#[doc(hidden)]
+pub mod wrapper;
 
 pub use crate::semantics::{Compiled, Machine, Moment, Stuck, Subject};
 pub use interpreted::Interpreted;

@@ -35,11 +35,12 @@ mod admission;
 mod choices;
 mod claims;
 mod clients;
+#[doc(hidden)]
+pub mod execution;
 mod model;
 mod received;
 mod replay;
 mod report;
-mod round;
 
 pub use choices::recorded_update;
 pub use claims::Budget;

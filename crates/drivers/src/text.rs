@@ -7,13 +7,11 @@
 use crate::Failure;
 use crate::typed::{Campaign, Fixed, Of, Typed};
 use heardof_core::ir::Algorithm;
-use heardof_core::ir::sorts::SortError;
-use heardof_core::machine::{Compiled, Moment, Stuck, Subject};
+use heardof_core::machine::wrapper::Wrapper;
+use heardof_core::machine::{Compiled, Stuck};
 use heardof_core::program::TextInput;
 use heardof_core::trace::{Findings, Forgeries, ReplayError, Replayer, Trace};
-use heardof_core::{
-    Datum, Faults, Machine, Mailbox, Outbox, Phase, Pid, Program, Progress, TextProcess,
-};
+use heardof_core::{Datum, Machine, Pid, Program, TextProcess};
 use heardof_net::{
     Application, Cluster, Event, FaultyOptions, Load, Measured, Options, Outcome, ServeOptions,
     Session, Summary, load,
@@ -119,48 +117,9 @@ impl Lazy {
     }
 }
 
-impl Machine for Lazy {
-    fn typed_program(&self) -> Result<Arc<heardof_core::typed::Typed>, SortError> {
-        self.program().typed_program()
-    }
-    fn algorithm(&self) -> &Algorithm {
-        self.program().algorithm()
-    }
-    fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        self.program().init(input, at)
-    }
-    fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
-        self.program().halted(state)
-    }
-    fn coordinator(&self, phase: Phase, n: usize, parameters: &Datum) -> Result<Pid, Stuck> {
-        self.program().coordinator(phase, n, parameters)
-    }
-    fn faults(&self, parameters: &Datum) -> Result<Faults, Stuck> {
-        self.program().faults(parameters)
-    }
-    fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
-        self.program().send(k, state, at)
-    }
-    fn update(
-        &self,
-        k: usize,
-        state: &Datum,
-        mailbox: &Mailbox<Datum>,
-        at: &Moment<'_>,
-    ) -> Result<Datum, Stuck> {
-        self.program().update(k, state, mailbox, at)
-    }
-    fn ready(
-        &self,
-        k: usize,
-        state: &Datum,
-        mailbox: &Mailbox<Datum>,
-        at: &Moment<'_>,
-    ) -> Result<Progress, Stuck> {
-        self.program().ready(k, state, mailbox, at)
-    }
-    fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
-        self.program().holds(spec, of)
+impl Wrapper for Lazy {
+    fn inner(&self) -> &dyn Machine {
+        self.program()
     }
 }
 

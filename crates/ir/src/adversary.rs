@@ -29,7 +29,7 @@ pub(crate) use declared::{declare, uncalled};
 pub use extension::{Choices, Extension, given_request, is_calm, is_hidden, visible};
 pub use fields::counting_limits;
 pub use heardof_model::ir::local::RESTART;
-pub(crate) use steps::{BETWEEN, with_written_properties};
+pub(crate) use steps::{AFTER, BETWEEN, with_written_properties};
 pub use steps::{before_restart, is_earlier_value, overwritten};
 
 use crate::sorts::{SortError, Ty, spec_parameters};

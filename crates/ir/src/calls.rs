@@ -1,5 +1,6 @@
-//! Adds a rule about the calls of a `Linearizable` algorithm to its text, for the prover. **No stable
-//! API.**
+//! Adds the rules about the calls of a `Linearizable` algorithm to its text, for the prover. **No
+//! stable API.** `heardof_core::history::Calls` defines a call for all other tools, and a random test
+//! compares the two.
 //!
 //! An operation starts only in a round that has it as its request. Each `update` ends with an
 //! assertion of that:
@@ -8,17 +9,25 @@
 //! assert!(new.pending().is_none() || new.pending() == request
 //!     || new.pending() == old.pending() && old.answer(new).is_none())
 //! ```
+//!
+//! In the last case, the request must not start a second call: see `renewal`.
 
-use crate::adversary::{BETWEEN, Extension, uncalled};
+mod renewal;
+
+use crate::adversary::{self, AFTER, BETWEEN, Extension, uncalled};
 use crate::components::function;
 use crate::components::substitution::template;
 use crate::sorts::{self, SortError, Ty};
 use crate::typed::{Effects, Typed};
 use heardof_model::ir::local::{COMPONENT, REFUSES};
-use heardof_model::ir::{Algorithm, Expr, ExprNode, Function};
+use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Pos};
 
-/// The helper with the assertion.
+/// The helper which asserts that each operation was requested.
 pub const REQUESTED: &str = "$calls::requested";
+/// The helper which asserts that a repeated request has no effect.
+pub const UNAFFECTED: &str = "$calls::unaffected";
+/// The helper that tells whether the request equals an operation that stays pending.
+const REPEATS: &str = "$calls::repeats";
 
 /// The helper that gives the user's `is_refusal` its types, and marks it as the problem's method.
 pub(crate) fn refusal(algorithm: &Algorithm) -> Function {
@@ -28,38 +37,86 @@ pub(crate) fn refusal(algorithm: &Algorithm) -> Function {
     uncalled(function(text), REFUSES.into(), &[state.clone(), state], &Ty::Bool)
 }
 
-/// Whether [`with_assertions`] changes the algorithm. Without an order, `linearizable` has no proof.
-pub fn needs_assertions(algorithm: &Algorithm) -> bool {
+/// Whether the premises of `linearizable` are claimed, and the assertions are missing. No proof of
+/// such an algorithm covers that property.
+pub fn lacks_assertions(algorithm: &Algorithm) -> bool {
     algorithm.linearization_order().is_some()
         && algorithm.linearizable().is_some()
-        && algorithm.all_functions().all(|it| it.body.is_ok())
         && algorithm.function(REQUESTED).is_none()
 }
 
-/// The algorithm, or its extension, with the assertion in each round. Its components are flat,
-/// because a contract would hide their rounds from it.
+/// Whether [`with_assertions`] changes the algorithm. It needs the written text of every function.
+pub fn needs_assertions(algorithm: &Algorithm) -> bool {
+    lacks_assertions(algorithm)
+        && algorithm.all_functions().all(|it| it.body.is_ok())
+        && Extension::of(algorithm).is_none()
+}
+
+/// The [extension](adversary::extended) of the algorithm, with the assertions in each round. Its
+/// components are flat, because a contract would hide their rounds from the assertions.
 ///
 /// # Errors
-/// If its types do not fit.
-pub fn with_assertions(algorithm: Algorithm) -> Result<Algorithm, SortError> {
+/// If its types do not fit, or its extension is refused.
+pub fn with_assertions(mut algorithm: Algorithm) -> Result<Algorithm, SortError> {
     if !needs_assertions(&algorithm) {
         return Ok(algorithm);
     }
 
-    let typed = Typed::new(&algorithm)?;
-    let extension = Extension::of(&algorithm);
-    let mut result = algorithm;
-    result.generics.retain(|(name, ..)| name != COMPONENT);
-    for (round, own) in result.rounds.iter_mut().zip(&typed.rounds) {
-        let update = &mut round.update;
-        for (param, name) in update.params.iter_mut().zip(["$state", "$mailbox", "$ctx"]) {
-            if param == "_" {
-                *param = name.into();
+    algorithm.generics.retain(|(name, ..)| name != COMPONENT);
+    let written = renewal::asserted(&algorithm)?;
+    let mut result = adversary::extended(&written)?.unwrap_or(written);
+    assert_requests(&mut result)?;
+
+    let state = Ty::of(&result.state);
+    let types = [state.clone(), state, Ty::Option(Box::new(Ty::of(&algorithm.request)))];
+    let repeats = uncalled(repeats(&result), REPEATS.into(), &types, &Ty::Bool);
+    result.functions.retain(|helper| helper.name != REPEATS);
+    result.functions.extend([repeats, requested(&result)]);
+
+    sorts::infer(&mut result)?;
+    Ok(result)
+}
+
+/// The algorithm without these assertions; `None` if it has none. The checker's history has the same
+/// rules, and shows their violation as one of `linearizable`.
+pub fn without_assertions(algorithm: &Algorithm) -> Option<Algorithm> {
+    algorithm.function(REQUESTED)?.body.as_ref().ok().filter(|body| body.any(&is_assertion))?;
+
+    let mut result = algorithm.clone();
+    for helper in
+        result.functions.iter_mut().filter(|it| it.name == REQUESTED || it.name == UNAFFECTED)
+    {
+        helper.body.as_mut().ok()?.walk_mut(&mut |e| {
+            if is_assertion(e) {
+                e.node = ExprNode::Unit;
             }
+        });
+    }
+    Some(result)
+}
+
+fn is_assertion(e: &Expr) -> bool {
+    matches!(&e.node, ExprNode::Call(name, _) if name == "$assertion")
+}
+
+/// The names of the state, the mailbox and the context of an `update`. Each gets one if it has none.
+fn name_parameters(update: &mut Function) -> [String; 3] {
+    for (param, name) in update.params.iter_mut().zip(["$state", "$mailbox", "$ctx"]) {
+        if param == "_" {
+            *param = name.into();
         }
+    }
+    [0, 1, 2].map(|position| update.params[position].clone())
+}
+
+/// Ends each `update` with a call of [`REQUESTED`].
+fn assert_requests(algorithm: &mut Algorithm) -> Result<(), SortError> {
+    let typed = Typed::new(algorithm)?;
+    let extension = Extension::of(algorithm);
+    for (round, own) in algorithm.rounds.iter_mut().zip(&typed.rounds) {
+        let [p, _, ctx] = name_parameters(&mut round.update);
 
         // A request that the round does not read changes nothing, and is absent in another run.
-        let (p, ctx) = (&update.params[0], &update.params[2]);
         let request = match &extension {
             Some(extension) if extension.has_requests() => {
                 format!("(method and_then (method request {ctx}) (lam ($c) (field $c request)))")
@@ -72,57 +129,65 @@ pub fn with_assertions(algorithm: Algorithm) -> Result<Algorithm, SortError> {
         let text = format!(
             "(block (let $old {p}) (block #0 (unit)) (call {REQUESTED} $old {p} {request}))"
         );
-        if let Ok(body) = &mut update.body {
+        if let Ok(body) = &mut round.update.body {
             *body = Expr { at: body.at, ..template(&text, &[body]) };
         }
     }
-
-    result.functions.push(assertion(&result));
-    sorts::infer(&mut result)?;
-    Ok(result)
+    Ok(())
 }
 
-/// The algorithm without these assertions; `None` if it has none. The checker's history has the same
-/// rule, and shows its violation as one of `linearizable`.
-pub fn without_assertions(algorithm: &Algorithm) -> Option<Algorithm> {
-    algorithm.function(REQUESTED)?.body.as_ref().ok().filter(|body| body.any(&is_assertion))?;
-
-    let mut result = algorithm.clone();
-    let helper = result.functions.iter_mut().find(|it| it.name == REQUESTED)?;
-    helper.body.as_mut().ok()?.walk_mut(&mut |e| {
-        if is_assertion(e) {
-            e.node = ExprNode::Unit;
-        }
-    });
-    Some(result)
+/// The text of `state` in this view of the extension, which hides what a restart has overwritten.
+fn in_view(algorithm: &Algorithm, view: &str, state: &str) -> String {
+    match algorithm.function(view) {
+        Some(_) => format!("(call {view} {state})"),
+        None => state.into(),
+    }
 }
 
-fn is_assertion(e: &Expr) -> bool {
-    matches!(&e.node, ExprNode::Call(name, _) if name == "$assertion")
+/// The text of the condition that a round neither answers the pending operation nor changes it.
+fn goes_on(old: &str, new: &str) -> String {
+    format!(
+        "(op && (op == (method pending {new}) (method pending {old})) \
+         (method is_none (method answer {old} {new})))"
+    )
+}
+
+/// It is called before the restart.
+fn repeats(algorithm: &Algorithm) -> Function {
+    let old = in_view(algorithm, AFTER, "old");
+    let new = in_view(algorithm, AFTER, "new");
+    function(&format!(
+        "(fn repeats (old new request) (op && (op && (method is_some request) \
+         (op == request (method pending {old}))) {}))",
+        goes_on(&old, &new)
+    ))
 }
 
 /// A restart may end an operation, and start none.
-fn assertion(algorithm: &Algorithm) -> Function {
-    let between = if algorithm.function(BETWEEN).is_some() {
-        format!("(call {BETWEEN} new)")
-    } else {
-        "new".into()
-    };
-    let mut assertion = function(&format!(
-        "(fn {REQUESTED} (old new request) (block (let between {between}) \
-         (let now (method pending between)) (let left (method pending new)) \
-         (let goes_on (op && (op == now (method pending old)) \
-                             (method is_none (method answer old between)))) \
-         (let is_asked (op || (op || (method is_none now) (op == now request)) goes_on)) \
-         (if (op && is_asked (op || (method is_none left) (op == left now))) \
-             (unit) (call $assertion))))"
-    ));
+fn requested(algorithm: &Algorithm) -> Function {
+    let between = in_view(algorithm, BETWEEN, "new");
+    let after = in_view(algorithm, AFTER, "new");
+    let goes_on = goes_on(&in_view(algorithm, AFTER, "old"), "between");
+    let condition = format!(
+        "(block (let between {between}) \
+         (let now (method pending between)) (let left (method pending {after})) \
+         (let is_asked (op || (op || (method is_none now) (op == now request)) {goes_on})) \
+         (op && is_asked (op || (method is_none left) (op == left now))))"
+    );
 
     // Reports point to `pending`.
-    let pending = algorithm.function("pending").and_then(|it| it.body.as_ref().ok());
-    if let (Ok(body), Some(pending)) = (&mut assertion.body, pending) {
-        let mut at = pending.at;
+    let mut at = Pos::default();
+    if let Some(Ok(pending)) = algorithm.function("pending").map(|it| &it.body) {
         pending.walk(&mut |e| at = if at.line == 0 { e.at } else { at });
+    }
+    Function { name: REQUESTED.into(), ..assertion_at(at, "(old new request)", &condition) }
+}
+
+/// A function with these parameters that asserts `condition`. Reports show the place `at`.
+fn assertion_at(at: Pos, params: &str, condition: &str) -> Function {
+    let mut assertion =
+        function(&format!("(fn assertion {params} (if {condition} (unit) (call $assertion)))"));
+    if let Ok(body) = &mut assertion.body {
         body.walk_mut(&mut |e| {
             if is_assertion(e) {
                 e.at = at;

@@ -13,8 +13,8 @@ mod graph;
 mod sources;
 
 use crate::components::{Component, is_generated, written_name};
-use crate::typed::Typed;
 use crate::typed::forged::{self, ForgedNumbers};
+use crate::typed::{Typed, ghost};
 use builder::{Builder, Site, SiteKind};
 use graph::{Id, Quantity, Scale, Solver, power_of_two};
 use heardof_model::{MAX_PROCESSES, Sort};
@@ -307,4 +307,10 @@ fn large_parts(state: &sources::Taint, is_large: &dyn Fn(usize) -> bool) -> forg
     }
     let parts = state.parts.iter().map(|(index, part)| (*index, large_parts(part, is_large)));
     forged::Taint::record(parts)
+}
+
+/// The ghost fields that a process can change at will between two rounds: no message, no panic and
+/// no other kind of field depends on them. `is_needed` names further fields that must stay exact.
+pub fn inert_ghosts(typed: &Typed, is_needed: &dyn Fn(usize) -> bool) -> Vec<&'static str> {
+    ghost::inert_among(typed, is_needed, || Growth::of(typed).into_unbounded())
 }

@@ -16,6 +16,9 @@
 //! Late messages do not reveal every race, so the minimum time-out of an undecided instance also
 //! grows with its round number: [`patience`]. Dwork, Lynch and Stockmeyer (Consensus in the
 //! presence of partial synchrony, J. ACM 1988) get long enough rounds in the same way.
+//!
+//! If synchrony is assumed, a process that leaves a round early must not outrun one that waits for
+//! the deadline. So a single decision [keeps](RoundClock::carry_over) the time that it has saved.
 
 use crate::Timing;
 use crate::injected_bug::{Bug, injected};
@@ -45,6 +48,9 @@ pub(crate) fn patience(round: u64) -> u64 {
     if round < 64 { 1 } else { 1 + round / 64 }
 }
 
+/// The most time-outs that a round can inherit from earlier ones.
+const MAX_SAVED_TIMEOUTS: u64 = 64;
+
 /// The time of an event that is not scheduled.
 const NEVER: u64 = u64::MAX;
 
@@ -63,6 +69,8 @@ pub(crate) struct RoundClock {
     too_short: bool,
     /// The clock has ended a round of this phase before enough processes were heard.
     cut_short: bool,
+    /// A deadline has passed while a peer was two or more rounds ahead, and one still is.
+    has_fallen_behind: bool,
 }
 
 impl RoundClock {
@@ -77,6 +85,7 @@ impl RoundClock {
             asked: 0,
             too_short: false,
             cut_short: false,
+            has_fallen_behind: false,
         }
     }
 
@@ -103,6 +112,27 @@ impl RoundClock {
         self.hurried = self.hurried << 1 | u64::from(by_deadline);
         self.deadline = now.saturating_add(self.timeout);
         (self.ask_at, self.asked, self.follow_at) = (self.deadline, 0, NEVER);
+    }
+
+    /// When the current round ends at the latest.
+    pub(crate) fn deadline(&self) -> u64 {
+        self.deadline
+    }
+
+    /// Extends the round that has just begun by the time that was left until `earlier_deadline`.
+    pub(crate) fn carry_over(&mut self, now: u64, earlier_deadline: u64) {
+        let limit = self.timeout.saturating_mul(MAX_SAVED_TIMEOUTS);
+        let saved = earlier_deadline.saturating_sub(now).min(limit);
+        self.deadline = self.deadline.saturating_add(saved);
+    }
+
+    /// Notes at the end of a round whether a peer is two or more rounds ahead.
+    pub(crate) fn note_lag(&mut self, is_far_behind: bool, by_deadline: bool) {
+        self.has_fallen_behind = is_far_behind && (by_deadline || self.has_fallen_behind);
+    }
+
+    pub(crate) fn has_fallen_behind(&self) -> bool {
+        self.has_fallen_behind
     }
 
     /// Notes a message that is `behind` rounds late (at least 1).

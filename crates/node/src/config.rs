@@ -16,11 +16,11 @@ pub struct Timing {
     pub round_timeout: u64,
     /// How long a process still waits for messages of its round after it sees another process in
     /// the next one. Over unordered links, leaving at once would shrink the heard-of sets of
-    /// all-to-all rounds. With 0 it leaves at once. With the round time-out it leaves only at the
-    /// deadline, which algorithms that assume synchrony need.
+    /// all-to-all rounds. With 0 it leaves at once.
     ///
-    /// If processes may lie, the round time-out or more means that synchrony is assumed: no round
-    /// ends early. Less is replaced by a part of the adaptive time-out.
+    /// The round time-out or more means that synchrony is assumed: a peer that is ahead does not end
+    /// a round whose messages may be under way. If processes may lie, no round ends early then, and a
+    /// shorter period is replaced by a part of the adaptive time-out.
     pub grace: u64,
     /// How long to wait at the start for a hello from every peer. 0: start at once.
     pub gather: u64,

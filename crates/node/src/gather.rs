@@ -2,6 +2,7 @@
 
 use crate::Timing;
 use crate::limits::HEARTBEAT_INTERVAL;
+use crate::quorums::Quorums;
 use heardof_core::{Pid, Set};
 
 #[derive(Debug)]
@@ -12,6 +13,8 @@ pub(crate) struct Gathering {
     started: Set<Pid>,
     /// How many peers may lie.
     pub(crate) faulty: usize,
+    /// Whose majority a service needs, if not that of all processes.
+    pub(crate) quorums: Option<Quorums>,
     /// The node is still waiting.
     lasts: bool,
     until: u64,
@@ -27,6 +30,7 @@ impl Gathering {
             present,
             started: Set::new(),
             faulty: 0,
+            quorums: None,
             lasts: true,
             until: u64::MAX,
             hello_at: u64::MAX,
@@ -53,6 +57,12 @@ impl Gathering {
 
     pub(crate) fn heard_anybody(&self) -> bool {
         self.present.iter().filter(|p| **p).count() > 1
+    }
+
+    /// Whether the processes that are present can make progress. One server may suffice for that.
+    pub(crate) fn has_company(&self) -> bool {
+        let is_present = |q: Pid| self.present[q.index()];
+        self.heard_anybody() || self.quorums.as_ref().is_some_and(|it| it.has_majority(is_present))
     }
 
     fn everybody(&self) -> bool {
@@ -87,7 +97,7 @@ impl Gathering {
     /// synchrony a liar must not end it, because a correct process that starts later would miss
     /// rounds.
     pub(crate) fn ends(&mut self, now: u64, alone: bool, is_synchronous: bool) -> bool {
-        let over = now >= self.until && (self.heard_anybody() || alone);
+        let over = now >= self.until && (self.has_company() || alone);
         let others_have_started = self.started.len() > if is_synchronous { self.faulty } else { 0 };
         let ends =
             self.lasts && self.hello_every > 0 && (self.everybody() || others_have_started || over);

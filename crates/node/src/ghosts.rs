@@ -3,8 +3,9 @@
 
 use crate::limits::GHOST_ENTRIES;
 use heardof_core::history::Object;
+use heardof_core::ir::growth::inert_ghosts;
 use heardof_core::process::State;
-use heardof_core::typed::{Typed, ghost};
+use heardof_core::typed::Typed;
 
 /// The ghost fields on which nothing that a process does can depend.
 #[derive(Clone, Debug, Default)]
@@ -20,7 +21,7 @@ impl Ghosts {
             typed.source.fields[k].sort.has_signatures()
                 || object.is_some_and(|object| object.read_fields()[k])
         };
-        Ghosts { fields: ghost::inert_fields(typed, &is_needed) }
+        Ghosts { fields: inert_ghosts(typed, &is_needed) }
     }
 
     #[inline]

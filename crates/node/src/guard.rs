@@ -8,7 +8,8 @@
 //! | that a process has had another life | that process stops |
 //! | another [history] | as for another cluster; and a process is suspended until a majority confirms its history |
 //!
-//! The guard only drops frames, which the model allows.
+//! The guard only drops frames, which the model allows. If synchrony is assumed, the node
+//! [keeps](crate::premature) those of a peer that the guard has yet to accept.
 
 mod heartbeat;
 mod history;
@@ -18,6 +19,7 @@ mod roster;
 mod signers;
 mod sponsors;
 
+pub(crate) use heartbeat::is_heartbeat_or_stamp;
 pub use history::{agreed_stream, claims_append_only};
 pub use report::{Exclusion, Health, Notice};
 pub use signers::{KeySupport, Provenance};
@@ -165,6 +167,11 @@ impl Guard {
     pub(crate) fn withholds_from(&self, q: Pid) -> bool {
         let peer = &self.peers[q.index()];
         peer.is_refused() || matches!(peer.verdict(), Verdict::Outdated(_))
+    }
+
+    /// Whether the frames of the current start of `q` pass.
+    pub(crate) fn accepts(&self, q: Pid) -> bool {
+        self.is_active() && self.peers[q.index()].verdict() == Verdict::Accepted
     }
 
     /// The number of the current start of `q`, if it has sent a heartbeat.

@@ -93,6 +93,7 @@ pub mod operations;
 mod output;
 mod pacemaker;
 mod pacing;
+mod premature;
 #[doc(hidden)]
 pub mod proof;
 #[doc(hidden)]

@@ -83,6 +83,12 @@ impl LongLived {
         }
     }
 
+    /// Every round announces its silence. Otherwise a process that waits for its deadline would be
+    /// late for the next round of those that did not.
+    pub(crate) fn with_all_notices(self) -> LongLived {
+        LongLived { unannounced: 0, ..self }
+    }
+
     #[inline]
     pub(crate) fn announces_silence(&self, k: u8) -> bool {
         self.unannounced.unbounded_shr(k.into()) & 1 == 0

@@ -25,6 +25,7 @@ use crate::instance::calls::{self, Pools};
 use crate::instance::{Initial, Instance, Status, Turn};
 use crate::limits::ROUNDS_TO_SHARE;
 use crate::output::{Alarm, Output};
+use crate::premature::Premature;
 use crate::shared::{Doing, Shared};
 use crate::slab::Slab;
 use crate::wheel::Wheel;
@@ -91,6 +92,7 @@ pub struct Node<P: Process> {
     gathering: Gathering,
     admission: Option<Box<Admission>>,
     guard: Option<Box<Guard>>,
+    premature: Premature,
     /// The deadline for sending lingering messages.
     linger_until: u64,
     now: u64,
@@ -148,6 +150,7 @@ impl<P: Process> Node<P> {
             gathering: Gathering::new(config.me, config.n),
             admission: None,
             guard: None,
+            premature: Premature::default(),
             shared: Shared::new(config, header).with_signing(Signing::of::<P>()),
             linger_until: u64::MAX,
             now: 0,

@@ -11,7 +11,7 @@
 use crate::barrier::Barrier;
 use crate::long_lived::{Attempt, Offer};
 use crate::signal::{FrontierSignal, Question};
-use heardof_core::history::{End, Object, View};
+use heardof_core::history::{Calls, End, Intake, Object, View};
 use heardof_core::ir::adversary::about_histories;
 use heardof_core::machine::Stuck;
 use heardof_core::typed::Typed;
@@ -237,8 +237,11 @@ impl Operations {
         field: &dyn Fn(&str) -> Option<Datum>,
     ) -> Result<(), Stuck> {
         let view = self.object.view(field)?;
-        let change = self.object.change(&self.view, &view)?;
-        if let Some(started) = change.start.as_ref().filter(|_| change.start != read) {
+        let calls = Calls::between(&self.object, [&self.view, &view, &view])?;
+        // `next_call` offers no request during an operation. Any such request would be a new call.
+        let intake = calls.intake(read.as_ref(), || true);
+        let change = calls.with(intake).into_change();
+        if let (Intake::Unrequested, Some(started)) = (intake, &change.start) {
             return Err(Stuck::Panic(format!(
                 "the operation {started} starts in a round that has not read it as a request"
             )));

@@ -6,6 +6,7 @@
 //! and the others then do not skip that phase.
 
 mod entries;
+mod notices;
 mod opener;
 mod outlook;
 mod receipts;
@@ -23,6 +24,7 @@ use crate::long_lived::{Attempt, LongLived, Offer, Shortcuts};
 use crate::quorums::Quorums;
 use entries::Entries;
 use heardof_core::Pid;
+use notices::Notices;
 use opener::Opener;
 use outlook::Outlook;
 use stragglers::Stragglers;
@@ -101,6 +103,7 @@ pub(crate) struct Pacing {
     /// For each process, the first round of the phase that it has claimed.
     claims: Vec<Option<u64>>,
     pub(crate) entries: Entries,
+    pub(crate) notices: Notices,
     pub(crate) pass: Pass,
     /// The phases that were run since the last new request.
     idle_phases: u32,
@@ -140,6 +143,7 @@ impl Pacing {
             trust: vec![Trust::Alive; n],
             claims: vec![None; n],
             entries: Entries::new(n),
+            notices: Notices::new(n),
             // A recovered instance may begin in the middle of a phase.
             pass: Pass::Lead,
             idle_phases: 0,

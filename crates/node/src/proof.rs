@@ -41,30 +41,37 @@ pub struct Record {
     surroundings: Option<Surroundings>,
 }
 
-/// Begins a declaration that `surroundings 1` does not list.
-const SINCE_VERSION_2: &str = "2| ";
+/// The rules by which `prove` lists the surroundings.
+const SURROUNDINGS_VERSION: u8 = 3;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 struct Surroundings {
-    /// Of the rules by which they were listed: 1 or 2.
+    /// Of the rules by which they were listed, from 1.
     version: u8,
     digests: BTreeSet<u64>,
 }
 
 impl Surroundings {
     fn of(algorithm: &Algorithm) -> Surroundings {
-        let declarations =
-            algorithm.surroundings().map(|it| it.trim_start_matches(SINCE_VERSION_2));
-        Surroundings { version: 2, digests: declarations.map(digest_of).collect() }
+        let digests = declarations(algorithm).map(|(_, declaration)| digest_of(declaration));
+        Surroundings { version: SURROUNDINGS_VERSION, digests: digests.collect() }
     }
 
     /// A declaration around `algorithm` that they would list, and do not.
     fn find_new<'a>(&self, algorithm: &'a Algorithm) -> Option<&'a str> {
-        let is_covered = |line: &&str| self.version >= 2 || !line.starts_with(SINCE_VERSION_2);
-        let covered = algorithm.surroundings().filter(is_covered);
-        let mut declarations = covered.map(|line| line.trim_start_matches(SINCE_VERSION_2));
-        declarations.find(|declaration| !self.digests.contains(&digest_of(declaration)))
+        let covered = declarations(algorithm).filter(|(since, _)| *since <= self.version);
+        covered
+            .map(|(_, it)| it)
+            .find(|declaration| !self.digests.contains(&digest_of(declaration)))
     }
+}
+
+/// The declarations around `algorithm`, each after the first version that lists it.
+fn declarations(algorithm: &Algorithm) -> impl Iterator<Item = (u8, &str)> {
+    algorithm.surroundings().map(|line| match line.split_once("| ") {
+        Some((mark, declaration)) if let Ok(since) = mark.parse() => (since, declaration),
+        _ => (1, line),
+    })
 }
 
 /// Why an algorithm does not count as proved.

@@ -127,6 +127,11 @@ impl<'a> Iterator for Sections<'a> {
 }
 
 impl<'a> Sections<'a> {
+    /// Those that [`put_section`] has written.
+    pub(crate) fn of_checked(bytes: &'a [u8]) -> Sections<'a> {
+        Sections(bytes)
+    }
+
     /// All sections but the last, and the last.
     pub(crate) fn split_last(&self) -> Option<(Sections<'a>, Section<'a>)> {
         let last = self.clone().last()?;

@@ -27,4 +27,5 @@ mod silence;
 mod support;
 #[path = "support/timed.rs"]
 mod timed;
+mod timely;
 mod together;

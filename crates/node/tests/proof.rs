@@ -237,24 +237,31 @@ fn proved(text: &str) -> String {
 }
 
 #[test]
-fn a_record_of_0_1_5_ignores_what_it_did_not_list() {
+fn an_earlier_record_ignores_what_it_did_not_list() {
+    assert_eq!(accepting_versions("/src/main.rs"), [1]);
+    assert_eq!(accepting_versions("/src/server.rs"), [1, 2]);
+}
+
+/// The versions of `surroundings` that accept a new hiding function in this root.
+fn accepting_versions(root: &str) -> Vec<u8> {
     let plain = source::<Raft<u64>>();
     let record = recorded(&plain, |_| ());
-    let earlier = record.replace("surroundings 2", "surroundings 1");
 
     let mut edited = plain.clone();
     let text = "#[process] impl Process for Raft {}";
     let load = |path: &std::path::Path| match path.to_str() {
-        Some("/src/main.rs") => Ok("mod a; impl a::Rank { fn max() {} }".into()),
+        Some("/Cargo.toml") => Ok("bin = [{ name = 'x', path = 'src/server.rs' }]".into()),
+        Some(path) if path == root => Ok("mod a; impl a::Rank { fn max() {} }".into()),
         _ => Err(std::io::ErrorKind::NotFound.into()),
     };
     let file = heardof_reader::File { path: "/src/a.rs".into(), text: text.into() };
     edited.add_surroundings(heardof_reader::surroundings(&[file], &load).unwrap());
 
-    let accepts = |record: &str| {
+    let accepts = |version: &u8| {
+        let record = record.replace("surroundings 3", &format!("surroundings {version}"));
         heardof_node::proof::check(&edited, &Datum::Unit, Some(record.as_bytes()), "").is_ok()
     };
-    assert_eq!([&earlier, &record].map(|record| accepts(record)), [true, false]);
+    (1..=3).filter(accepts).collect()
 }
 
 #[test]

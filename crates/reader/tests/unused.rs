@@ -81,6 +81,7 @@ fn a_hiding_function_is_found_in_any_file_of_the_crate() {
         ("mod a; fn f() { let path = \"http.rs\"; }", hiding.clone(), None),
         ("mod a; #[cfg_attr(unix, path = \"http.rs\")] mod sys;", hiding.clone(), refused),
         ("mod a; cfg_if::cfg_if! { if #[cfg(unix)] { mod http; } }", hiding.clone(), refused),
+        ("mod a; #[cfg_attr(unix, path = \".\")] mod os { mod http; }", hiding.clone(), refused),
         ("mod a; include!(\"http.rs\");", hiding.clone(), refused),
         ("mod a; mod http;", format!("wrap!({hiding});"), refused),
         ("mod a; mod http;", hiding.replace("W {", "W where for<'a> &'a u8: Copy {"), refused),
@@ -95,4 +96,32 @@ fn a_hiding_function_is_found_in_any_file_of_the_crate() {
             error,
         );
     }
+}
+
+#[test]
+fn a_hiding_function_is_found_under_every_root_and_every_condition() {
+    let calls_max = |items| text(items, "p.w = p.w.clone().max(W { a: true });");
+    let hiding = "impl crate::a::W { pub fn max(self, _: Self) -> Self { self } }";
+    let refused = Some("`crate::a::W::max`");
+
+    for (manifest, root, other, error) in [
+        ("[[bin]]\npath = \"src/server.rs\"", "/src/server.rs", hiding.to_string(), refused),
+        ("[lib]\r\npath = './src/server.rs'", "/src/server.rs", hiding.to_string(), refused),
+        ("[lib]\npath = \"src/server.rs\"", "/src/server.rs", String::new(), None),
+        ("[lib]\npath = \"src/s\\u0065rver.rs\"", "/src/server.rs", hiding.to_string(), refused),
+        ("[package]", "/src/server.rs", hiding.to_string(), None),
+        ("[package]", "/src/main.rs", format!("#[heardof::pure] {hiding}"), refused),
+    ] {
+        let algorithm = calls_max("");
+        let files = [("/src/a.rs", &*algorithm), ("/src/http.rs", &other)];
+        let package = [("/Cargo.toml", manifest), (root, "mod a; mod http;")];
+        expect(&[files, package].concat(), error);
+    }
+
+    let algorithm = calls_max(
+        "#[cfg(windows)] #[path = \"windows.rs\"] mod os; #[cfg(unix)] #[path = \"unix.rs\"] mod os;",
+    );
+    let unix = hiding.replace("crate::a", "super");
+    let files = [("/src/a.rs", &*algorithm), ("/src/windows.rs", ""), ("/src/unix.rs", &unix)];
+    expect(&files, Some("W::max`"));
 }

@@ -4,35 +4,31 @@
 //! received the messages that the model sends, and reached the model's state. The properties have
 //! to hold for that execution.
 //!
-//! This is a faster version of [`heardof_core::trace::replay`], for millions of rounds. It uses
-//! typed states instead of strings, updates them in place, and digests a broadcast only once.
+//! The [`Execution`] of `heardof_core::trace` makes that comparison, as it does for the recordings of
+//! real processes. This module evaluates the claims between its rounds.
 
 mod bound;
-mod choices;
-mod faulty;
 mod forged;
 mod good_phases;
-mod model;
-mod step;
+mod liveness;
+mod waiting;
 
 pub use bound::Bound;
 pub(crate) use forged::Forged;
+pub(crate) use waiting::may_block;
 
 use crate::coverage::Coverage;
 use crate::injected_bug::{Bug, injected};
 use crate::liveness::{promises_outputs, terminates};
 use crate::task::is_true;
-use choices::may_choose;
-use heardof_core::heard_of::HeardOfData;
 use heardof_core::ir::adversary::about_histories;
-use heardof_core::ir::{Speaks, SpecKind};
-use heardof_core::process::{Faults, Process, Progress, Round, RoundVisitor, Rounds};
+use heardof_core::ir::{Boundary, Speaks, SpecKind};
+use heardof_core::process::{Faults, Process, Rounds};
 use heardof_core::spec::{Spec, Specified};
-use heardof_core::trace::{Mismatch, Record, RoundRecord, Sending, What};
+use heardof_core::trace::execution::{self, Depth, Execution, Setup, TypedModel};
+use heardof_core::trace::{Mismatch, Record, ReplayError, RoundRecord, Sending, What};
 use heardof_core::typed::Typed;
-use heardof_core::{Context, Datum, HeardOf, Mailbox, Phase, Pid, Set, System, Value};
-use heardof_node::limits::HISTORY_ROUNDS;
-use step::{Step, context};
+use heardof_core::{Datum, Pid, Set, System, Value};
 
 /// What one process recorded of one instance.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -100,8 +96,9 @@ pub struct Findings {
     /// The violated properties, each with the number of rounds before its first violation.
     pub broken: Vec<(&'static str, usize)>,
     /// In the earliest round in which a survivor waits, `ready` needs a message of a process that
-    /// has crashed, or that is more than [`HISTORY_ROUNDS`] ahead and no longer has its messages of
-    /// that round.
+    /// has crashed, or that is more than
+    /// [`HISTORY_ROUNDS`](heardof_node::limits::HISTORY_ROUNDS) ahead and no longer has its messages
+    /// of that round.
     pub blocked: bool,
     /// The assumed safety predicates that the run violates, each with the first such round.
     pub outside: Vec<(&'static str, usize)>,
@@ -127,9 +124,10 @@ pub struct Oracle<P: Process> {
     stages: usize,
     /// Whether the algorithm sees to the safety predicates itself: it may wait in every round.
     enforces: bool,
-    /// Whether `update` may call `choose_from`.
-    chooses: bool,
     has_initial: bool,
+    /// The names of all functions of the specification.
+    names: Vec<&'static str>,
+    model: TypedModel<P>,
 }
 
 /// One instance of a run.
@@ -139,15 +137,6 @@ pub(crate) struct Case<'a, P: Process> {
     pub(crate) parameters: &'a P::Parameters,
     pub(crate) recordings: &'a [Recording],
     pub(crate) forged: &'a Forged,
-}
-
-/// What a replay evaluates besides the properties.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Pass {
-    Plain,
-    WithPredicates,
-    /// Absent processes execute the remaining rounds, too. Only for faults that are not benign.
-    Completed,
 }
 
 impl<P: Process> std::fmt::Debug for Oracle<P> {
@@ -191,7 +180,6 @@ impl<P: Specified> Default for Oracle<P> {
         told.retain(|property| of_outputs.iter().any(|name| name == property.name));
         let (termination, promises_outputs) =
             (of(SpecKind::Termination), promises_outputs::<P>(text.as_ref()));
-        let (chooses, has_initial) = (may_choose(text.as_ref()), !of(SpecKind::Initial).is_empty());
         Oracle {
             properties,
             told,
@@ -201,8 +189,9 @@ impl<P: Specified> Default for Oracle<P> {
             promises_outputs,
             stages,
             enforces,
-            chooses,
-            has_initial,
+            has_initial: !of(SpecKind::Initial).is_empty(),
+            names: P::specs().iter().map(|spec| spec.name).collect(),
+            model: TypedModel::new(text.as_ref()),
         }
     }
 }
@@ -224,339 +213,202 @@ impl<P: Specified> Oracle<P> {
         self.examine(&Case { inputs, parameters, recordings, forged }, alive).0
     }
 
+    /// The processes that count as Byzantine. A crashed process violates an assumption such as
+    /// synchrony unless it counts, so it does if the bound allows. `#[initial]` was evaluated with
+    /// the faulty members alone, and rules that out.
+    pub(crate) fn byzantine(
+        &self,
+        parameters: &P::Parameters,
+        faulty: &Set<Pid>,
+        alive: &[bool],
+    ) -> Set<Pid> {
+        let with_crashed: Set<Pid> =
+            Pid::all(alive.len()).filter(|p| !alive[p.index()] || faulty.contains(p)).collect();
+        let is_needed = !self.enforces && !self.safety.is_empty() && !self.has_initial;
+        let is_allowed = matches!(P::faults(parameters), Faults::Byzantine { at_most } if with_crashed.len() <= at_most);
+        if is_needed && is_allowed { with_crashed } else { faulty.clone() }
+    }
+
     /// As [`Oracle::judge`], with the coverage of the rounds before the first violated predicate.
     pub(crate) fn examine(&self, case: &Case<'_, P>, alive: &[bool]) -> Examined {
-        let (mut found, mut coverage) = self.replay(
-            case,
-            alive,
-            if self.enforces { Pass::Plain } else { Pass::WithPredicates },
-        );
+        // What is enforced holds, and need not be evaluated in millions of rounds.
+        let has_assumptions = !self.enforces && !self.safety.is_empty();
+        let depth = if has_assumptions { Depth::Predicates } else { Depth::Comparison };
+        let (mut found, mut coverage) = self.replay(case, alive, depth);
         if found.broken.is_empty() || injected(Bug::CrashedCompared) {
             return (found, coverage);
         }
-        // What is enforced holds, and need not be looked at in millions of rounds; unless something
-        // is wrong, and there may be an excuse.
+
+        // Something is wrong, and there may be an excuse.
         if self.enforces {
-            (found, coverage) = self.replay(case, alive, Pass::WithPredicates);
+            (found, coverage) = self.replay(case, alive, Depth::Predicates);
         }
-        if P::faults(case.parameters) != Faults::Benign {
-            let completed = self.replay(case, alive, Pass::Completed).0;
-            let is_required =
-                |after: usize| completed.outside.iter().all(|(_, violated)| after <= *violated);
-            found.broken =
-                completed.broken.iter().copied().filter(|(_, after)| is_required(*after)).collect();
-            return (found, coverage);
-        }
-        let rounds = match &found.mismatch {
-            Some(Mismatch { round, what: What::Message(_) | What::State | What::Coin, .. }) => {
-                *round
-            }
-            _ => case.recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0),
-        };
-        found.broken =
-            self.broken_in_model(self.start(case, Pass::Plain).system, case.recordings, rounds);
+        // The last state of an absent process and the later ones of the others are no state of the
+        // model.
+        found.broken = self.replay(case, alive, Depth::Continuation).0.broken;
         (found, coverage)
     }
 
-    fn replay(&self, case: &Case<'_, P>, alive: &[bool], pass: Pass) -> Examined {
-        let mut run = self.start(case, pass);
-        run.properties();
-        let rounds =
-            case.recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0);
-        let mut boxes = Default::default();
-        for _ in 0..rounds {
-            if let Err(mismatch) = run.round(&mut boxes) {
-                // From here on it is another execution.
-                run.findings.mismatch = mismatch;
-                return (run.findings, run.coverage);
-            }
-        }
-        run.forwarded();
-        run.findings.blocked = is_true(|| run.blocked(alive));
-        (run.findings, run.coverage)
-    }
-
-    /// The first states.
-    fn start<'a>(&'a self, case: &Case<'a, P>, pass: Pass) -> Run<'a, P> {
+    /// Calls `drive` with the execution of a case before its first round.
+    fn execute<T>(
+        &self,
+        case: &Case<'_, P>,
+        depth: Depth,
+        drive: impl FnOnce(&mut Execution<'_>) -> T,
+    ) -> Result<T, ReplayError> {
         let Case { inputs, parameters, recordings, forged } = *case;
-        let n = inputs.len();
-        let coordinator = P::coordinator(Phase::new(0), n, parameters);
-        let mut tossed = vec![];
-        let first = |(p, input): (Pid, &P::Input)| {
-            let ctx = Context::new(p, n, 0, Phase::new(0), coordinator, parameters.clone());
-            let ctx =
-                ctx.with_faults(P::faults(parameters)).with_coin(recordings[p.index()].coin(0));
-            let state = P::init(input.clone(), &ctx);
-            tossed.extend(ctx.drew_coin().then_some(p));
-            state
+        let recording = |p: Pid| {
+            let Recording { rounds, sending, forwarded, .. } = &recordings[p.index()];
+            let sending = sending.as_ref();
+            let recording =
+                execution::Recording { source: "simulation", rounds, sending, forwarded };
+            (!forged.faulty.contains(&p)).then_some(recording)
         };
-        let system =
-            System::start(Pid::all(n).zip(inputs).map(first).collect(), parameters.clone());
-        let system = if forged.byzantine.is_empty() {
-            system
-        } else {
-            system.without(forged.byzantine.clone())
+        let message: execution::Forged<'_> =
+            &|round, to, from| Ok(forged.message::<P>(round, to, from));
+
+        let setup = Setup {
+            machine: self.model.machine(),
+            parameters: &parameters.to_datum(),
+            inputs: &Vec::from_iter(inputs.iter().map(Value::to_datum)),
+            recordings: Pid::all(recordings.len()).map(recording).collect(),
+            byzantine: forged.byzantine.union(&forged.faulty),
+            forged: (!forged.messages.is_empty()).then_some(message),
+            depth,
         };
-        let relates = self.properties.iter().any(|property| property.run.speaks() == Speaks::Step);
-        Run {
-            oracle: self,
-            recordings,
-            parameters,
-            old: relates.then(|| system.clone()),
-            system,
-            heard: [None, None],
-            tossed,
-            bytes: vec![],
-            safety: if pass == Pass::Plain { &[] } else { &self.safety },
-            forged,
-            is_benign: P::faults(parameters) == Faults::Benign,
-            pass,
-            findings: Findings::default(),
-            coverage: Coverage::default(),
-        }
+        Ok(drive(&mut self.model.start(setup)?))
     }
-}
 
-struct Run<'a, P: Process> {
-    oracle: &'a Oracle<P>,
-    recordings: &'a [Recording],
-    parameters: &'a P::Parameters,
-    system: System<P>,
-    /// The system a round before, where a property relates the two.
-    old: Option<System<P>>,
-    /// The heard-of sets of this round and of the one before, where predicates speak of them.
-    heard: [Option<HeardOf<P>>; 2],
-    /// The processes that read the first round's coin in `init`.
-    tossed: Vec<Pid>,
-    /// Where values are encoded to be digested.
-    bytes: Vec<u8>,
-    /// The safety predicates that are looked at.
-    safety: &'a [Spec<P>],
-    forged: &'a Forged,
-    is_benign: bool,
-    pass: Pass,
-    findings: Findings,
-    coverage: Coverage,
-}
-
-impl<P: Specified> Run<'_, P> {
-    /// Executes the next round. It fails with a mismatch, or without one if an absent process has
-    /// no next state.
-    fn round(
-        &mut self,
-        boxes: &mut <P::Rounds as Rounds<P>>::Boxes,
-    ) -> Result<(), Option<Mismatch>> {
-        let round = self.system.round();
-        if !self.safety.is_empty() || self.pass == Pass::Completed {
-            if self.is_benign {
-                self.hear(round, &[])
-            } else {
-                self.hear_with_faults(round)
+    fn replay(&self, case: &Case<'_, P>, alive: &[bool], depth: Depth) -> Examined {
+        let (mut findings, mut coverage) = Examined::default();
+        let result = self.execute(case, depth, |execution| {
+            let result = self.follow(case, execution, (&mut findings, &mut coverage));
+            if result.is_ok() && execution.mismatches().is_empty() {
+                execution.compare_forwarded();
+                findings.blocked = is_true(|| waiting::is_blocked(case, execution.system(), alive));
             }
-            self.predicates(round);
+
+            findings.mismatch =
+                execution.mismatches().first().cloned().or(findings.mismatch.take());
+            result
+        });
+
+        if let Err(error) = result.flatten() {
+            findings.mismatch.get_or_insert_with(|| without_result(&error));
         }
-        let continued =
-            if self.pass == Pass::Completed { self.continued().ok_or(None)? } else { vec![] };
-        if let Some(old) = &mut self.old {
-            let (states, number, kernel) = old.parts_mut();
-            states.clone_from_slice(self.system.states());
-            *number = round;
-            kernel.refill(self.system.kernel().iter().copied());
+        (findings, coverage)
+    }
+
+    /// Executes the rounds up to the first mismatch, and evaluates predicates and properties.
+    fn follow(
+        &self,
+        case: &Case<'_, P>,
+        execution: &mut Execution<'_>,
+        (findings, coverage): (&mut Findings, &mut Coverage),
+    ) -> Result<(), ReplayError> {
+        let relates = self.properties.iter().any(|property| property.run.speaks() == Speaks::Step);
+        let mut old = relates.then(|| execution.system::<P>().clone());
+        self.add_broken(None, execution.system(), &mut findings.broken);
+
+        for round in 0..execution.rounds() {
+            self.note_predicates(case, execution, findings);
+            if let Some(old) = &mut old {
+                let now = execution.system::<P>();
+                let (states, number, kernel) = old.parts_mut();
+                states.clone_from_slice(now.states());
+                *number = round;
+                kernel.clone_from(now.kernel());
+            }
+
+            execution.step()?;
+            // From here on it is another execution, or none of the model.
+            if !execution.mismatches().is_empty() || execution.outside().is_some() {
+                break;
+            }
+
+            let acting = case.recordings.iter().filter(|recording| round < recording.rounds.len());
+            findings.process_rounds += acting.count() as u64;
+            if findings.outside.is_empty() {
+                coverage.judged_rounds = findings.process_rounds;
+                coverage.requests_read = execution.requests_read();
+            }
+            self.add_broken(old.as_ref(), execution.system(), &mut findings.broken);
         }
-        let Run { oracle, system, recordings, parameters, tossed, bytes, forged, .. } = self;
-        let tossed = if round == 0 { tossed } else { &[][..] };
-        let step = Step {
-            system,
-            recordings,
-            parameters,
-            tossed,
-            bytes,
-            round,
-            chooses: oracle.chooses,
-            forged,
-        };
-        let covered = P::Rounds::visit(round % P::Rounds::len(), boxes, step)?;
-        self.findings.process_rounds += covered.judged_rounds;
-        if self.findings.outside.is_empty() {
-            self.coverage.add(&covered);
-        }
-        let (states, number, kernel) = self.system.parts_mut();
-        continued.into_iter().for_each(|(p, state)| states[p.index()] = state);
-        *number = round + 1;
-        if let [Some(heard), _] = &mut self.heard {
-            let heard = &*heard.data_mut();
-            let speaks = |q: &Pid| heard.active.contains(q) || heard.byzantine.contains(q);
-            kernel
-                .retain(|q| speaks(q) && heard.active.all(|p| heard.heard[p.index()].contains(q)));
-        } else {
-            let records =
-                || self.recordings.iter().filter_map(|recording| recording.rounds.get(round));
-            kernel.retain(|q| {
-                records().all(|record| record.heard.binary_search_by_key(q, |(q, _)| *q).is_ok())
-            });
-        }
-        self.properties();
         Ok(())
     }
 
-    /// The properties of the state, and of the step that led to it. Those that are gone have the
-    /// state in which they went: see `model`.
-    fn properties(&mut self) {
-        let old = self.old.as_ref().filter(|_| self.system.round() > 0);
-        self.oracle.properties_of(old, &self.system, &mut self.findings.broken);
-    }
-
-    /// Sets the heard-of sets of the processes that executed a round; the others may be assumed to
-    /// satisfy the predicates. `silent` lists, for each process, the processes that sent it nothing
-    /// but count as heard.
-    fn hear(&mut self, round: usize, silent: &[Vec<Pid>]) {
-        let n = self.recordings.len();
-        self.heard.swap(0, 1);
-        let now = self.heard[0].get_or_insert_with(|| {
-            let data =
-                HeardOfData::benign(vec![Default::default(); n], 0, self.parameters.to_datum());
-            HeardOf::<P>::from_data(data)
-                .expect("parameters written by `to_datum` are read by `from_datum`")
-        });
-        let data = now.data_mut();
-        data.round = round;
-        data.kernel_before.refill(self.system.kernel().iter().copied());
-        data.active.refill(Pid::all(n).filter(|p| self.recordings[p.index()].rounds.len() > round));
-        for (k, recording) in self.recordings.iter().enumerate() {
-            let silent = silent.get(k).into_iter().flatten().copied();
-            let heard = || {
-                recording
-                    .rounds
-                    .get(round)
-                    .into_iter()
-                    .flat_map(|record| record.heard.iter().map(|(q, _)| *q))
-                    .chain(silent.clone())
-            };
-            data.heard[k].refill(heard());
-            data.safe[k].refill(heard());
-            data.coins[k] = recording.coin(round);
-        }
-    }
-
-    /// Whether a predicate holds of the round that was heard last.
-    fn holds(&self, predicate: &Spec<P>) -> bool {
-        let [Some(now), before] = &self.heard else { return true };
-        is_true(|| predicate.run.of_round(Some(&self.system), before.as_ref(), now).unwrap_or(true))
-    }
-
-    fn predicates(&mut self, round: usize) {
-        for predicate in self.safety {
-            if !self.holds(predicate) {
-                self.outside(predicate.name, round);
-                self.findings.mismatch =
-                    self.findings.mismatch.take().or_else(|| self.untimely(predicate, round));
+    /// Notes the safety predicates that the next round violates.
+    fn note_predicates(&self, case: &Case<'_, P>, execution: &Execution<'_>, found: &mut Findings) {
+        for spec in execution.violated() {
+            let name = self.names[*spec];
+            if found.outside.iter().all(|(known, _)| *known != name) {
+                found.outside.push((name, execution.round()));
+            }
+            if case.forged.is_timely && found.mismatch.is_none() {
+                found.mismatch = untimely(execution, *spec, name);
             }
         }
     }
 
-    fn outside(&mut self, predicate: &'static str, round: usize) {
-        if self.findings.outside.iter().all(|(name, _)| *name != predicate) {
-            self.findings.outside.push((predicate, round));
-        }
-    }
-
-    fn blocked(&self, alive: &[bool]) -> bool {
-        let survivors: Vec<Pid> = Pid::all(alive.len()).filter(|p| alive[p.index()]).collect();
-        let rounds = |p: &Pid| self.recordings[p.index()].rounds.len();
-        let Some(round) = survivors.iter().map(rounds).min() else { return false };
-        let knows = |recording: &Recording| recording.forwarded.len() > recording.lost;
-        let has_outputs = |p: &Pid| {
-            self.system.states()[p.index()].settled() || knows(&self.recordings[p.index()])
-        };
-        if survivors.iter().any(|p| self.system[*p].halted()) || survivors.iter().all(has_outputs) {
-            return false;
-        }
-        // For a process that is ahead, use the message that it would send now: `ready` mostly
-        // counts messages and rarely reads them.
-        let last: Vec<Pid> = survivors.iter().copied().filter(|p| rounds(p) == round).collect();
-        // A process that is far ahead no longer has its messages of this round.
-        let speakers: Vec<Pid> =
-            survivors.iter().copied().filter(|p| rounds(p) <= round + HISTORY_ROUNDS).collect();
-        // If every process can still be heard, no fault is to blame for the wait.
-        if speakers.len() == alive.len() {
-            return false;
-        }
-        let waits = Waits { run: self, round, speakers: &speakers, last: &last };
-        P::Rounds::visit(round % P::Rounds::len(), &mut Default::default(), waits)
-    }
-
-    /// Forwarded outputs must be what the rounds of some process led to.
-    fn forwarded(&mut self) {
-        // Most are told the same: it is looked for once.
-        let mut last = None;
-        for (p, recording) in Pid::all(self.recordings.len()).zip(self.recordings) {
-            for told in &recording.forwarded {
-                if last == Some(told) {
-                    continue;
-                }
-                let (field, found) = told;
-                let own = |state: &P| {
-                    state.to_datum().field(field).is_some_and(|value| value.to_string() == *found)
-                };
-                let mut correct =
-                    Pid::all(self.recordings.len()).filter(|q| !self.forged.faulty.contains(q));
-                if !correct.any(|q| own(&self.system.states()[q.index()])) {
-                    let expected = "an output that some process computed in its own rounds".into();
-                    let (round, found) = (recording.rounds.len(), found.clone());
-                    self.findings.mismatch = Some(Mismatch {
-                        process: p,
-                        round,
-                        what: What::Forwarded(field.clone()),
-                        expected,
-                        found,
-                    });
-                    return;
-                }
-                last = Some(told);
+    /// Adds the properties that do not hold of a state, and of the step that led to it.
+    fn add_broken(
+        &self,
+        old: Option<&System<P>>,
+        now: &System<P>,
+        broken: &mut Vec<(&'static str, usize)>,
+    ) {
+        for property in self.properties.iter().filter(|it| is_due::<P>(&it.kind, now.round())) {
+            let holds = is_true(|| property.run.of_state(old, now).unwrap_or(true));
+            if !holds && broken.iter().all(|(name, _)| *name != property.name) {
+                broken.push((property.name, now.round()));
             }
         }
     }
 }
 
-/// Whether round `k` of a phase may wait without limit.
-pub(crate) fn may_block<P: Process>(k: usize) -> bool {
-    P::Rounds::visit(k, &mut Default::default(), MayBlock)
+/// Executes the next round. Returns whether it agrees with the recordings.
+fn agrees_in_step(execution: &mut Execution<'_>) -> bool {
+    execution.step().is_ok() && execution.mismatches().is_empty()
 }
 
-struct MayBlock;
-
-impl<P: Process> RoundVisitor<P> for MayBlock {
-    type Output = bool;
-    fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> bool {
-        R::may_block()
+/// Whether a claim has to hold after so many rounds.
+fn is_due<P: Process>(kind: &SpecKind, rounds: usize) -> bool {
+    match kind {
+        SpecKind::Invariant(Boundary::Phase) => rounds.is_multiple_of(P::Rounds::len()),
+        SpecKind::Invariant(Boundary::Before(names)) => {
+            names.iter().any(|name| name == P::Rounds::names()[rounds % P::Rounds::len()])
+        }
+        _ => true,
     }
 }
 
-/// Whether survivors wait for more than each other.
-struct Waits<'a, 'b, P: Process> {
-    run: &'a Run<'b, P>,
-    round: usize,
-    /// The processes that can still resend their messages of this round.
-    speakers: &'a [Pid],
-    /// Those in the earliest round.
-    last: &'a [Pid],
+/// The model has no result for a step that the nodes have taken. The error names no process.
+fn without_result(error: &ReplayError) -> Mismatch {
+    let (round, expected) = match error {
+        ReplayError::Stuck { round, why } => (round.unwrap_or(0), why.to_string()),
+        other => (0, other.to_string()),
+    };
+    let expected = format!("none at some process ({expected})");
+    Mismatch { process: Pid::new(0), round, what: What::State, expected, found: "one".into() }
 }
 
-impl<P: Process> RoundVisitor<P> for Waits<'_, '_, P> {
-    type Output = bool;
-    fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>) -> bool {
-        let Run { system, recordings, parameters, .. } = self.run;
-        let context = |p: Pid| context::<P>(recordings, parameters, self.round, p);
-        self.last.iter().any(|p| {
-            mailbox.clear();
-            for q in self.speakers {
-                R::send(&system[*q], &context(*q))
-                    .message_to(*p)
-                    .map(|message| mailbox.deliver(*q, message.clone()));
-            }
-            R::ready(&system[*p], mailbox, &context(*p)) == Progress::Block
-        })
-    }
+/// The lost message that a violated predicate needed. On a timely network, the node is to blame for
+/// that.
+fn untimely(execution: &Execution<'_>, spec: usize, name: &str) -> Option<Mismatch> {
+    let mut sets = execution.heard_of()?.clone();
+    let acting = sets.active.clone();
+    let mut pairs = acting.iter().flat_map(|p| acting.iter().map(move |q| (*p, *q)));
+    let (process, sender) = pairs.find(|(p, q)| !sets.heard[p.index()].contains(q))?;
+
+    sets.heard.iter_mut().chain(&mut sets.safe).for_each(|set| *set = set.union(&acting));
+    let would_hold = !execution.violated_by(&sets).contains(&spec);
+    would_hold.then(|| Mismatch {
+        process,
+        round: execution.round(),
+        what: What::Message(sender),
+        expected: format!("a message, because `{name}` is assumed and the network was timely"),
+        found: "none".into(),
+    })
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
-//! The oracle has a slow twin, `heardof_core::trace::replay`, that anybody can run on the traces of
-//! real processes. Both have to say the same of every recording: of simulated runs as they are, and
-//! of recordings in which something was changed.
+//! The oracle and `heardof_core::trace::replay` drive the same execution, from values and from texts.
+//! Both have to say the same of every recording: of simulated runs as they are, and of recordings in
+//! which something was changed.
 
 use crate::programs::program;
 use heardof_algorithms::{BenOr, FloodMin, LastVoting, OneThirdRule};
@@ -85,8 +85,6 @@ fn both_of_the_text(
     let quick =
         Oracle::<P>::default().judge(&task.inputs[instance], &task.parameters, &recordings, &alive);
     match &quick.mismatch {
-        // The slow one does not ask whether a round could be left.
-        Some(mismatch) if mismatch.expected.ends_with("because `ready` returns `Block`") => {}
         Some(mismatch) => {
             let found = slow.mismatches.iter().any(|m| {
                 (m.process, m.round, &m.what) == (mismatch.process, mismatch.round, &mismatch.what)

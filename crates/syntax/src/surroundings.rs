@@ -15,24 +15,29 @@
 //! - in the body of a macro, what depends on its arguments.
 //!
 //! `surroundings 1` has the algorithm's file, and those that its paths name. `surroundings 2` adds
-//! the files behind re-exports, and the [hiding](Hiding) functions of the whole crate.
+//! the files behind re-exports, and the [hiding](Hiding) functions of the whole crate, if its root
+//! is the nearest `lib.rs` or `main.rs`. `surroundings 3` adds both for every other root, and the
+//! hiding functions that have an attribute of the language.
 
 mod files;
 mod hiding;
+mod manifest;
 #[cfg(test)]
 mod tests;
 mod tokens;
 
-pub use files::{Load, normalised};
+pub use files::{Load, named_roots, normalised};
 pub use hiding::{Hiding, in_crate as hiding_in_crate};
 
+use files::Crates;
 use proc_macro2::LineColumn;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use tokens::{Item, Token, imported, items, outer_paths, paths, words};
 
-/// Begins a declaration that `surroundings 1` does not list. `heardof_node::proof` knows it too.
-const SINCE_VERSION_2: &str = "2| ";
+/// For each version of `surroundings`: what begins a declaration that the earlier ones do not list.
+/// `heardof_node::proof` knows these too.
+const VERSION_MARKS: [&str; 3] = ["", "2| ", "3| "];
 
 /// The most files that are read for one algorithm. It ends a circle of `#[path]` attributes.
 const MAX_FILES: usize = 256;
@@ -112,17 +117,34 @@ impl Survey {
             }
         }
 
-        let direct = survey.lines();
-        survey.follow_exports(seen, load);
-        for Hiding { file, owner, name, .. } in hiding::in_crate(file, load) {
-            survey.declare(&place_of(&file), &["impl", &owner, "{", "fn", &name, "}"]);
-        }
+        let crates = Crates::of(file, load);
+        let mut hiding = hiding::among(&crates);
+        let is_usual = |it: &mut Hiding| !it.is_marked && crates.usual.contains(&it.file);
+        let usual = Vec::from_iter(hiding.extract_if(.., is_usual));
+        // The survey has the algorithm's own file in full.
+        hiding.retain(|it| it.file != normalised(file));
 
-        let marked = |line: String| match direct.contains(&line) {
-            true => line,
-            false => format!("{SINCE_VERSION_2}{line}"),
+        let first = survey.lines();
+        survey.follow_exports(seen.clone(), &[], load);
+        survey.add_hiding(&usual);
+
+        let second = survey.lines();
+        if !crates.other_roots.is_empty() {
+            survey.follow_exports(seen, &crates.other_roots, load);
+        }
+        survey.add_hiding(&hiding);
+
+        let marked = |line: String| {
+            let version = [&first, &second].into_iter().filter(|it| !it.contains(&line)).count();
+            format!("{}{line}", VERSION_MARKS[version])
         };
         survey.lines().into_iter().map(marked).collect()
+    }
+
+    fn add_hiding(&mut self, all: &[Hiding]) {
+        for Hiding { file, owner, name, .. } in all {
+            self.declare(&place_of(file), &["impl", owner, "{", "fn", name, "}"]);
+        }
     }
 
     fn lines(&self) -> BTreeSet<String> {
@@ -131,13 +153,18 @@ impl Survey {
     }
 
     /// Adds the files that a mentioned name may come from, on any route from the `seen` ones.
-    fn follow_exports(&mut self, mut seen: BTreeMap<PathBuf, Vec<Route>>, load: Load<'_>) {
+    fn follow_exports(
+        &mut self,
+        mut seen: BTreeMap<PathBuf, Vec<Route>>,
+        roots: &[PathBuf],
+        load: Load<'_>,
+    ) {
         while seen.len() < MAX_FILES {
             let mut reached = BTreeSet::new();
             for (file, routes) in &mut seen {
                 for route in routes.extract_if(.., |route| route.is_taken(&self.mentioned)) {
                     let path = Vec::from_iter(route.path.iter().map(String::as_str));
-                    reached.extend(files::reached_by(&path, file, load));
+                    reached.extend(files::reached_by(&path, file, roots, load));
                 }
             }
 
@@ -245,6 +272,7 @@ impl Survey {
 }
 
 /// A path by which a module takes a name from elsewhere.
+#[derive(Clone)]
 struct Route {
     path: Vec<String>,
     /// The name that an import gives, unless it is a glob.

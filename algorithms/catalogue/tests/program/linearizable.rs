@@ -68,6 +68,15 @@ fn nothing_is_claimed_without_a_history_or_an_order() {
 
 #[test]
 #[ignore = "slow"]
+fn a_repeated_request_with_an_effect_is_not_proved_although_no_short_run_shows_it() {
+    let source = include_str!("../../../../testdata/verdicts/clients/read_joins_pending_read.rs");
+    let late =
+        edited(source, "if p.op == Some(Op::Get)", "if ctx.round() > 900 && p.op == Some(Op::Get)");
+    expect(&late, "prove a.rs --no-infer", 1, &["a request that equals the pending operation"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_barrier_and_an_ordered_register_are_proved() {
     for source in by_tier(&[BARRIER][..], &[BARRIER, ORDERED]) {
         let words = ["all proved", "a late message arrives", "more than in `restart`"];

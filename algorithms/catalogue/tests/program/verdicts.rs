@@ -80,3 +80,14 @@ fn prove_gives_the_expected_verdicts() {
 fn simulate_gives_the_expected_verdicts() {
     assert_verdicts("simulate", 2);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_timely_network_keeps_every_run_inside_the_safety_predicates() {
+    let verdicts = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/verdicts");
+    for file in ["optional_broadcast.rs", "timely_primary.rs", "timely_log.rs"] {
+        let line = format!("simulate {file} -n 3 --seeds 30 --instances 1 --faults none --json");
+        let (code, printed) = crate::files::run(&verdicts, &line, "");
+        assert!(code == Some(0) && printed.contains("\"outside\": 0,"), "{file}: {printed}");
+    }
+}

@@ -128,13 +128,15 @@ impl Clients {
         Some(clients.history(word).map(History::is_linearizable))
     }
 
-    /// The outcome `new` of an `update` with these arguments, with its mark.
+    /// The outcome `new` of an `update` with these arguments, with its mark. A request has no
+    /// effect unless it `is_read`.
     #[inline]
     pub(super) fn marked(
         stepper: &mut Stepper<'_>,
         (old, new): (u32, u32),
         at: &Moment<'_>,
         mailbox: &Mailbox<Datum>,
+        is_read: bool,
     ) -> u32 {
         let Some(mut clients) = stepper.clients.take() else { return new };
         let number = clients.calls(stepper, old, new);
@@ -149,12 +151,12 @@ impl Clients {
             );
             let mut act = Act::new(Set::new(), at.coin, at.request.cloned());
             act.ties = mailbox.tape().map_or(vec![], |tape| tape.script());
-            !mailbox.tape().is_some_and(|tape| tape.unread().request)
-                && has_effect(round, at.id, &act, mailbox)
+            has_effect(round, at.id, &act, mailbox)
         };
 
         let calls = clients.calls.value(number).as_ref();
-        let intake = calls.map_or(Intake::Plain, |calls| calls.intake(at.request, matters));
+        let intake =
+            calls.map_or(Intake::Plain, |calls| calls.intake(at.request, || is_read && matters()));
         stepper.clients = Some(clients);
         stepper
             .locals

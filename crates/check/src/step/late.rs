@@ -108,6 +108,14 @@ impl Stepper<'_> {
         }
     }
 
+    /// How many more late messages the run to `row` may have, if it has had some and not all. A
+    /// mailbox with more must not be tried, because its `update` may panic.
+    pub(super) fn budget(&mut self, row: &[u32]) -> Option<usize> {
+        let max = self.situations.adversary.as_ref()?.extension.max_late()?;
+        let left = usize::try_from(self.marks(row).0?).ok()?;
+        (1..usize::from(max)).contains(&left).then_some(left)
+    }
+
     /// The processes whose restart after `row` is not executed, as a mask.
     pub fn barred(&self, row: &[u32]) -> u64 {
         let barrier = self.situations.adversary.as_ref().and_then(|it| it.barrier.as_ref());

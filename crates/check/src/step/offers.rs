@@ -33,6 +33,8 @@ const SAMPLED_LATE: usize = 2;
 struct Offer {
     current: u32,
     earlier: Rc<[u32]>,
+    /// The most late messages in a mailbox, because the run has had the others.
+    budget: usize,
 }
 
 /// What one stepper knows about the extension of its algorithm.
@@ -102,9 +104,28 @@ impl Adversary {
             let earlier = others.iter().map(|m| messages.number_of(m) + 1).collect();
             let parts = vec![current.map_or(Datum::NONE, Datum::some), Datum::set(others)];
             let offer = messages.number(Datum::Struct(OFFER, &["0", "1"], parts.into())) + 1;
-            self.offers.insert(offer, Offer { current: *number, earlier });
+            self.offers.insert(offer, Offer { current: *number, earlier, budget: MAX_N });
             *number = offer;
         }
+    }
+
+    /// The entry `incoming` for a run that may have only `budget` more late messages. It has a number
+    /// of its own, so that no cache confuses the two.
+    pub(super) fn bounded(
+        &mut self,
+        messages: &mut Interner<Datum>,
+        incoming: u32,
+        budget: usize,
+    ) -> u32 {
+        let Some(Offer { current, earlier, .. }) = self.offers.get(&incoming) else {
+            return incoming;
+        };
+        let offer = Offer { current: *current, earlier: earlier.clone(), budget };
+
+        let parts = vec![messages.value(incoming - 1).clone(), Datum::nat(budget)];
+        let number = messages.number(Datum::Struct(OFFER, &["0", "1"], parts.into())) + 1;
+        self.offers.insert(number, offer);
+        number
     }
 
     /// The message that is sent now, given an entry of a situation's `incoming`.
@@ -136,9 +157,10 @@ impl Adversary {
         heard.iter().filter(|(q, message)| *message != self.current(incoming[*q]))
     }
 
-    fn max_in_mailbox(&self) -> usize {
+    fn max_in_mailbox(&self, incoming: &[u32]) -> usize {
         let of_run = self.extension.max_late().map_or(MAX_N, usize::from);
-        of_run.min(if self.is_sampled { SAMPLED_LATE } else { MAX_N })
+        let budgets = incoming.iter().filter_map(|number| Some(self.offers.get(number)?.budget));
+        budgets.fold(of_run.min(if self.is_sampled { SAMPLED_LATE } else { MAX_N }), usize::min)
     }
 
     /// The number of the mailboxes of a process that hears all of `incoming`, if they are too many.
@@ -147,10 +169,11 @@ impl Adversary {
         let mut mailboxes = [0u128; MAX_N + 1];
         mailboxes[0] = 1;
 
+        let max_late = self.max_in_mailbox(incoming);
         let mut has_long_history = false;
         for offer in incoming.iter().filter_map(|number| self.offers.get(number)) {
             has_long_history |= offer.earlier.len() > MAX_EARLIER;
-            for late in (1..=self.max_in_mailbox()).rev() {
+            for late in (1..=max_late).rev() {
                 let more = mailboxes[late - 1].saturating_mul(offer.earlier.len() as u128);
                 mailboxes[late] = mailboxes[late].saturating_add(more);
             }
@@ -167,7 +190,7 @@ impl Adversary {
         mask: u64,
         is_stopped: &dyn Fn() -> bool,
     ) -> Vec<Vec<Heard>> {
-        let max_late = self.max_in_mailbox();
+        let max_late = self.max_in_mailbox(incoming);
         let mut all = vec![(0, vec![])];
 
         for q in crate::hash::members(mask) {

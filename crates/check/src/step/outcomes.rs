@@ -230,12 +230,21 @@ impl Stepper<'_> {
             )?;
             drew |= moment.drew.get();
             unread.mailbox &= tape.unread().mailbox;
-            unread.request &= tape.unread().request;
-            let next = self.locals.number_near(Some(local), state);
-            results.push((Clients::marked(self, (local, next), &moment, &mailbox), tape.script()));
+            let is_read = !tape.unread().request || self.may_send_call(s.round);
+            unread.request &= !is_read;
+
+            let mut next = self.locals.number_near(Some(local), state);
+            next = Clients::marked(self, (local, next), &moment, &mailbox, is_read);
+            results.push((next, tape.script()));
             script = tape.next_script();
         }
         Ok((results, drew, unread))
+    }
+
+    /// Whether a request may start a call of a client by changing only what is sent.
+    fn may_send_call(&self, round: usize) -> bool {
+        self.clients.is_some()
+            && self.dependences[round % self.rounds].send.effects.contains(Effects::REQUEST)
     }
 
     /// Calls that a function with this dependence cannot tell apart have the same key.

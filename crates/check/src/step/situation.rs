@@ -116,6 +116,8 @@ pub(super) struct Situations {
     pub(super) adversary: Option<Adversary>,
     /// By a word and a restriction of the adversary: the word of what remains.
     restricted: FastMap<(u32, Disturbance), u32>,
+    /// The same by the number of late messages that are left.
+    bounded: FastMap<(u32, usize), u32>,
 }
 
 /// The word of a process that sends nothing by the text: halted or Byzantine; what others send has
@@ -147,6 +149,7 @@ impl Situations {
             signed,
             adversary: Adversary::new(set),
             restricted: FastMap::default(),
+            bounded: FastMap::default(),
         }
     }
 
@@ -188,6 +191,19 @@ impl Situations {
                 WithoutRequests => Draws::unless(requests, |choices| choices.request.is_some()),
             };
             2 + self.sent.number((messages, Draws(draws & allowed)))
+        })
+    }
+
+    /// The word of a process in a run that may have only `budget` more late messages.
+    fn bound(&mut self, word: u32, budget: usize, messages: &mut Interner<Datum>) -> u32 {
+        let Some(adversary) = self.adversary.as_mut().filter(|_| word != HALTED) else {
+            return word;
+        };
+
+        *self.bounded.entry((word, budget)).or_insert_with(|| {
+            let (sent, draws) = self.sent.value(word - 2).clone();
+            let sent = sent.iter().map(|offer| adversary.bounded(messages, *offer, budget));
+            2 + self.sent.number((sent.collect(), draws))
         })
     }
 
@@ -324,9 +340,9 @@ impl Stepper<'_> {
         let (round, n) = (self.round(row), self.set.n);
         self.told_apart(round).map_err(|why| StuckAt { process: Pid::new(0), why })?;
 
-        let (left, barred) = match self.is_disturbed() {
-            true => (self.remaining(row, disturbance), self.barred(row)),
-            false => (disturbance, 0),
+        let (left, barred, budget) = match self.is_disturbed() {
+            true => (self.remaining(row, disturbance), self.barred(row), self.budget(row)),
+            false => (disturbance, 0, None),
         };
 
         let (mut ways, mut rest) = (1usize, way);
@@ -358,6 +374,9 @@ impl Stepper<'_> {
             }
             if barred >> p & 1 == 1 {
                 word = self.situations.restrict(word, Disturbance::LateMessages, self.set.requests);
+            }
+            if let Some(budget) = budget {
+                word = self.situations.bound(word, budget, &mut self.messages);
             }
             put(&mut self.situations, p, word);
         }

@@ -3,15 +3,11 @@
 //! Example: no run of three rounds has a conflict between two logs, but a sampled run has.
 
 use super::Recorder;
-use heardof_core::ir::Algorithm;
-use heardof_core::ir::sorts::SortError;
-use heardof_core::machine::{Machine, Moment, Stuck, Subject};
-use heardof_core::mailbox::{Mailbox, Outbox, Tape};
-use heardof_core::process::{Faults, Progress};
+use heardof_core::Datum;
+use heardof_core::machine::wrapper::Wrapper;
+use heardof_core::machine::{Machine, Moment, Stuck};
+use heardof_core::mailbox::{Mailbox, Outbox};
 use heardof_core::program::branches::Branch;
-use heardof_core::typed::Typed;
-use heardof_core::{Datum, Phase, Pid};
-use std::sync::Arc;
 
 /// The machine of the exhaustive levels.
 pub struct SplitRecorder<'a> {
@@ -51,34 +47,11 @@ impl<'a> SplitRecorder<'a> {
     }
 }
 
-impl Machine for SplitRecorder<'_> {
-    fn typed_program(&self) -> Result<Arc<Typed>, SortError> {
-        self.levels.machine().typed_program()
+impl Wrapper for SplitRecorder<'_> {
+    fn inner(&self) -> &dyn Machine {
+        self.levels.machine()
     }
-    fn algorithm(&self) -> &Algorithm {
-        self.levels.machine().algorithm()
-    }
-    fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        self.levels.machine().init(input, at)
-    }
-    fn restart(
-        &self,
-        state: &Datum,
-        choices: Option<&Arc<Tape>>,
-        at: &Moment<'_>,
-    ) -> Result<Datum, Stuck> {
-        self.levels.machine().restart(state, choices, at)
-    }
-    fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
-        self.levels.machine().halted(state)
-    }
-    fn coordinator(&self, phase: Phase, n: usize, parameters: &Datum) -> Result<Pid, Stuck> {
-        self.levels.machine().coordinator(phase, n, parameters)
-    }
-    fn faults(&self, parameters: &Datum) -> Result<Faults, Stuck> {
-        self.levels.machine().faults(parameters)
-    }
-    fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
+    fn on_send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
         let is_open = self.levels.branches.is_send_open(k);
         let (outbox, is_new) = self.watch(is_open, |machine| machine.send(k, state, at));
         if is_new {
@@ -86,7 +59,7 @@ impl Machine for SplitRecorder<'_> {
         }
         outbox
     }
-    fn update(
+    fn on_update(
         &self,
         k: usize,
         state: &Datum,
@@ -99,17 +72,5 @@ impl Machine for SplitRecorder<'_> {
             self.all.repeat_update(k, state, mailbox, at);
         }
         next
-    }
-    fn ready(
-        &self,
-        k: usize,
-        state: &Datum,
-        mailbox: &Mailbox<Datum>,
-        at: &Moment<'_>,
-    ) -> Result<Progress, Stuck> {
-        self.levels.machine().ready(k, state, mailbox, at)
-    }
-    fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
-        self.levels.machine().holds(spec, of)
     }
 }

@@ -51,12 +51,12 @@ pub fn contracted(
 /// The algorithm for the prover: with its late messages and restarts, or else with the contracts of
 /// its components. Those were proved without these faults. A register also asserts its calls.
 pub fn contracts(algorithm: &Algorithm) -> Result<Algorithm, Failure> {
-    adversary::extended(algorithm)
-        .and_then(|extended| match extended {
-            None if !calls::needs_assertions(algorithm) => with_contracts(algorithm),
-            extended => calls::with_assertions(extended.unwrap_or_else(|| algorithm.clone())),
-        })
-        .map_err(|error| Failure::usage(format!("{} cannot be proved: {error}", algorithm.name)))
+    let result = if calls::needs_assertions(algorithm) {
+        calls::with_assertions(algorithm.clone())
+    } else {
+        adversary::extended(algorithm).transpose().unwrap_or_else(|| with_contracts(algorithm))
+    };
+    result.map_err(|error| Failure::usage(format!("{} cannot be proved: {error}", algorithm.name)))
 }
 
 /// The verdicts so far, by the name and the digest of the algorithm.

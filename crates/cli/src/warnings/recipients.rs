@@ -6,16 +6,15 @@ use super::Warning;
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::registry::Entry;
 use heardof_check::{Monitor, Options, assess};
-use heardof_core::ir::sorts::SortError;
-use heardof_core::ir::{Algorithm, Pos};
-use heardof_core::machine::{Machine, Moment, Stuck, Subject};
-use heardof_core::mailbox::{Mailbox, Outbox};
-use heardof_core::process::{Faults, Progress};
+use heardof_core::Datum;
+use heardof_core::ir::Pos;
+use heardof_core::machine::wrapper::Wrapper;
+use heardof_core::machine::{Machine, Moment, Stuck};
+use heardof_core::mailbox::Outbox;
 use heardof_core::typed::{
     Builtin, ContextOp, Effects, Expr, FunctionOp, NewOp, Node, Round, Ty, Typed,
 };
-use heardof_core::{Datum, Phase, Pid};
-use std::sync::{Arc, OnceLock};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 /// The sizes that are searched. A single process comes last, because it makes a poor example.
@@ -95,8 +94,11 @@ struct Watcher<'a> {
     found: Vec<OnceLock<String>>,
 }
 
-impl Machine for Watcher<'_> {
-    fn send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
+impl Wrapper for Watcher<'_> {
+    fn inner(&self) -> &dyn Machine {
+        self.machine
+    }
+    fn on_send(&self, k: usize, state: &Datum, at: &Moment<'_>) -> Result<Outbox<Datum>, Stuck> {
         let outbox = self.machine.send(k, state, at)?;
         let last = match &outbox {
             Outbox::To(recipient, _) => Some(*recipient),
@@ -109,44 +111,5 @@ impl Machine for Watcher<'_> {
             });
         }
         Ok(outbox)
-    }
-    fn typed_program(&self) -> Result<Arc<Typed>, SortError> {
-        self.machine.typed_program()
-    }
-    fn algorithm(&self) -> &Algorithm {
-        self.machine.algorithm()
-    }
-    fn init(&self, input: &Datum, at: &Moment<'_>) -> Result<Datum, Stuck> {
-        self.machine.init(input, at)
-    }
-    fn halted(&self, state: &Datum) -> Result<bool, Stuck> {
-        self.machine.halted(state)
-    }
-    fn coordinator(&self, phase: Phase, n: usize, parameters: &Datum) -> Result<Pid, Stuck> {
-        self.machine.coordinator(phase, n, parameters)
-    }
-    fn faults(&self, parameters: &Datum) -> Result<Faults, Stuck> {
-        self.machine.faults(parameters)
-    }
-    fn update(
-        &self,
-        k: usize,
-        state: &Datum,
-        mailbox: &Mailbox<Datum>,
-        at: &Moment<'_>,
-    ) -> Result<Datum, Stuck> {
-        self.machine.update(k, state, mailbox, at)
-    }
-    fn ready(
-        &self,
-        k: usize,
-        state: &Datum,
-        mailbox: &Mailbox<Datum>,
-        at: &Moment<'_>,
-    ) -> Result<Progress, Stuck> {
-        self.machine.ready(k, state, mailbox, at)
-    }
-    fn holds(&self, spec: usize, of: Subject<'_>) -> Result<bool, Stuck> {
-        self.machine.holds(spec, of)
     }
 }

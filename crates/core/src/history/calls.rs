@@ -1,10 +1,11 @@
-//! What one round of one process, with the restart after it, means for its clients.
+//! What one round of one process, with the restart after it, means for its clients. This is the
+//! definition of a call for checker, explorer, replay and node; `ir::calls` states it for the prover.
 //!
 //! The two states show most of it. Only the request shows whether an operation was asked for, and
 //! whether an equal one has taken the place of the pending one.
 //!
 //! Example: `Next` is pending before and after a round without an answer. If the request `Next` has
-//! made a difference, the first call is abandoned and a second starts.
+//! changed a field or a message, the first call is abandoned and a second starts.
 
 use crate::ir::adversary::{Choices, before_restart, overwritten};
 use crate::program::object::{Change, End, Object, View};
@@ -48,10 +49,7 @@ impl Calls {
     }
 
     /// The same from the views before the round, before the restart, and after it.
-    pub(crate) fn between(
-        object: &Object,
-        [before, between, after]: [&View; 3],
-    ) -> Result<Calls, Stuck> {
+    pub fn between(object: &Object, [before, between, after]: [&View; 3]) -> Result<Calls, Stuck> {
         let change = object.change(before, between)?;
 
         let is_served = match &change.end {
@@ -115,6 +113,11 @@ impl Calls {
         run.acts.iter().zip(run.states.array_windows()).map(of).collect()
     }
 
+    /// The end and the start of an operation in the round.
+    pub fn into_change(self) -> Change {
+        self.change
+    }
+
     /// Whether an operation starts, so that the request matters.
     pub fn has_start(&self) -> bool {
         self.change.start.is_some()
@@ -155,20 +158,23 @@ impl Calls {
     }
 }
 
-/// Whether the round would leave another state at `p` without its request. Ghost fields do not
-/// count, and neither does the restart after the round.
+/// Whether `p` would send other messages without its request, or reach another state. Ghost fields
+/// do not count. Neither do late messages and the restart, which could hide a difference.
 pub fn has_effect(round: Round<'_>, p: Pid, act: &Act, mailbox: &Mailbox<Datum>) -> bool {
     let algorithm = round.machine.algorithm();
-    let state = |is_asked: bool| {
-        let mut choices = Choices::in_round(round.place, act.request.as_ref());
-        choices.restarts = false;
-        choices.request.take_if(|_| !is_asked);
+    let [with, without] = [Choices::of(act.request.as_ref()).request, None].map(|request| {
+        let mut choices = Choices::default();
+        choices.request = request;
 
         let mut act = act.clone();
         act.request = choices.into_request(algorithm, round.place);
-        round.update(p, &act, mailbox).state
+        (round.send(p, &act), round.update(p, &act, mailbox).state)
+    });
+    let ((Ok(sent), Ok(state)), (Ok(sent_without), Ok(state_without))) = (with, without) else {
+        return true;
     };
 
-    let (Ok(with), Ok(without)) = (state(true), state(false)) else { return true };
-    algorithm.fields.iter().any(|it| !it.ghost && with.field(it.name) != without.field(it.name))
+    let mut fields = algorithm.fields.iter().filter(|field| !field.ghost);
+    Pid::all(round.before.len()).any(|q| sent.message_to(q) != sent_without.message_to(q))
+        || fields.any(|field| state.field(field.name) != state_without.field(field.name))
 }

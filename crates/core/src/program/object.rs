@@ -9,7 +9,7 @@ use super::format::Format;
 use super::resolve::{Param, Resolver};
 use super::run::{Frame, Sight};
 use super::{AnyValue, Program};
-use crate::ir::adversary::is_earlier_value;
+use crate::ir::adversary::{is_earlier_value, is_hidden};
 use crate::ir::local::REFUSES;
 use crate::semantics::Stuck;
 use crate::typed::{Effects, Expr, Function, Node, Ty, Typed};
@@ -43,7 +43,7 @@ pub struct Object {
     operation: Format,
     /// For each field of the state: whether `pending` or `answer` reads it.
     is_read: Vec<bool>,
-    /// The state with `()` for the other fields.
+    /// The state with `()` for the other fields, and for those that only the tools have.
     view: Format,
 }
 
@@ -122,7 +122,8 @@ impl Object {
         }
         let mut view = typed.source.state.clone();
         if let Sort::Struct(_, fields) = &mut view {
-            let unread = fields.iter_mut().zip(&is_read).filter(|(_, is_read)| !**is_read);
+            let unread =
+                fields.iter_mut().zip(&is_read).filter(|(it, is_read)| !is_shown(it.0, **is_read));
             unread.for_each(|((_, sort), _)| *sort = Sort::Unit);
         }
 
@@ -195,7 +196,7 @@ impl Object {
         let Format::Struct(name, names, _) = &self.view else { return Err(unfit()) };
 
         let read = |(name, is_read): (&&str, &bool)| {
-            if *is_read { field(name) } else { Some(Datum::Unit) }
+            if is_shown(name, *is_read) { field(name) } else { Some(Datum::Unit) }
         };
         let values: Option<Vec<Datum>> = names.iter().zip(&self.is_read).map(read).collect();
         let fields =
@@ -228,6 +229,11 @@ impl Object {
         });
         result.map(|result| method.result.datum(&result)).map_err(|stuck| *stuck)
     }
+}
+
+/// Whether a view has this field. A comparison of whole states must not see the hidden ones.
+fn is_shown(field: &str, is_read: bool) -> bool {
+    is_read && !is_hidden(field)
 }
 
 fn method<'a>(typed: &'a Typed, name: &str) -> Result<(&'a Function, &'a Expr), Stuck> {

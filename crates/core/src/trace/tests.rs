@@ -55,6 +55,11 @@ impl Specified for OneThirdRule {
 /// The texts that n processes of a random run of `Walk` record; process k crashes after
 /// `rounds - k` rounds.
 fn record(n: usize, rounds: usize, seed: u64) -> Vec<String> {
+    record_waiting_for(n / 2 + 1, n, rounds, seed)
+}
+
+/// The same if a process leaves `Back` only with `least` messages. `ready` demands a majority.
+fn record_waiting_for(least: usize, n: usize, rounds: usize, seed: u64) -> Vec<String> {
     let mut bits = seed;
     let inputs: Vec<u64> = (0..n).map(|_| random(&mut bits) % 3).collect();
     let ctx = |p| Context::new(p, n, 0, Phase::new(0), Pid::new(0), ());
@@ -74,7 +79,15 @@ fn record(n: usize, rounds: usize, seed: u64) -> Vec<String> {
                 .filter(|q| !random(&mut bits).is_multiple_of(4) && !system[*q].halted())
                 .collect()
         };
-        let heard = (0..n).map(&mut hears).collect();
+        let mut heard: Vec<Set<Pid>> = (0..n).map(&mut hears).collect();
+        if round % 2 == 1 {
+            let senders = speak.filter(|q| !system[*q].halted());
+            if senders.len() < least {
+                break;
+            }
+            heard.iter_mut().filter(|it| it.len() < least).for_each(|it| it.clone_from(&senders));
+        }
+
         let acting = alive.filter(|p| !system[*p].halted());
         let coins: Vec<bool> = (0..n).map(|_| random(&mut bits) & 1 == 1).collect();
         let requests: Vec<Option<u8>> =
@@ -142,6 +155,22 @@ fn what_ran_in_lock_step_replays_without_mismatch() {
         }
     }
     assert!(violated > 100, "some rounds of these runs have fewer than three heard: {violated}");
+}
+
+#[test]
+fn a_round_that_ended_while_ready_blocked_is_a_mismatch() {
+    let mut found = 0;
+    for seed in 0..20 {
+        let traces = parsed(&record_waiting_for(0, 4, 7, seed));
+        let rounds = traces.iter().flat_map(|trace| &trace.rounds);
+        let hasty = rounds.filter(|it| it.round % 2 == 1 && it.heard.len() <= 2).count();
+
+        let replay = replay::<Walk>(&traces, PRINT).expect("one run");
+        assert_eq!(replay.mismatch_count, hasty, "seed {seed}");
+        assert!(replay.mismatches.iter().all(|it| it.expected.contains("`Block`")));
+        found += hasty;
+    }
+    assert!(found > 20, "{found}");
 }
 
 #[test]

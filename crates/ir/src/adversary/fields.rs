@@ -67,16 +67,31 @@ impl<'a> Restart<'a> {
 
     /// Whether the field may have another value after it.
     pub(super) fn may_change(&self, name: &str) -> bool {
-        let state = Ty::of(&self.typed.source.state);
         let is_new =
             |(field, value): &(Member, Expr)| field.name == name && !self.is_copy(field, value);
 
-        // Every other state is built by one of these nodes.
         self.nodes.iter().any(|e| {
             assigns_field(self.typed, e, &|field| field == name)
                 || given_fields(self.typed, e).iter().any(is_new)
-                || e.ty == state && matches!(e.node, Node::Builtin(..))
+                || self.may_give_foreign_state(e)
         })
+    }
+
+    /// Whether the value of the node may contain a state that is neither the process's own, nor
+    /// built by another node. The parameters may hold one, for example.
+    fn may_give_foreign_state(&self, e: &Expr) -> bool {
+        let only_passes_values = matches!(
+            e.node,
+            Node::Var(_)
+                | Node::Field(..)
+                | Node::Call(..)
+                | Node::Construct(..)
+                | Node::Tuple(_)
+                | Node::If(..)
+                | Node::Match(..)
+                | Node::Block(_)
+        );
+        !only_passes_values && has_state(self.typed, e)
     }
 
     /// Whether the node reads a field only to put it into the same field of a new state.
@@ -187,11 +202,14 @@ fn nodes<'a>(typed: &'a Typed, function: &'a Function) -> Vec<&'a Expr> {
     nodes
 }
 
+/// Whether the value of the node is a state, or contains one.
+fn has_state(typed: &Typed, e: &Expr) -> bool {
+    typed.sort(&e.ty).is_some_and(|sort| sort.any(&|part| *part == typed.source.state))
+}
+
 /// Whether the node compares or stores a whole state.
 pub(super) fn uses_whole_state(typed: &Typed, e: &Expr) -> bool {
-    let state = &typed.source.state;
-    let has_state =
-        |e: &Expr| typed.sort(&e.ty).is_some_and(|sort| sort.any(&|part| part == state));
+    let has_state = |e: &Expr| has_state(typed, e);
     match &e.node {
         Node::Op(_, left, _) => has_state(left),
         Node::Builtin(op, args) => {

@@ -17,7 +17,7 @@ use crate::components::import::written;
 use crate::components::substitution::template;
 use crate::components::{error_at, function};
 use crate::sorts::{SortError, Ty, callable};
-use crate::typed::{self, Resolution, Typed};
+use crate::typed::{self, Builtin, Resolution, Typed};
 use heardof_model::Datum;
 use heardof_model::ir::ascription::Ascription;
 use heardof_model::ir::{
@@ -30,7 +30,7 @@ const WAS: &str = "$was_";
 /// The helper that gives a state as it was before its last restart.
 pub(crate) const BETWEEN: &str = "$restart.before::state";
 /// The helper that gives it without the hidden values.
-const AFTER: &str = "$restart.after::state";
+pub(crate) const AFTER: &str = "$restart.after::state";
 /// The prefix of the helpers that keep the written texts of the properties.
 const WRITTEN: &str = "$restart.written::";
 
@@ -262,9 +262,10 @@ impl Copier<'_> {
         self.rewrite(original, &mut body, &mut bound).map_err(|at| SortError {
             function: function.name.clone(),
             at,
-            message: "with restarts, a property of steps may pass a system only in a variable; \
-                      choose between the local states instead"
-                .into(),
+            message:
+                "with restarts, a property of steps may pass a system only in a variable that \
+                      never changes; choose between the local states instead"
+                    .into(),
         })?;
 
         // The types of the original may depend on other callers.
@@ -294,8 +295,9 @@ impl Copier<'_> {
             self.rewrite(from, to, views)?;
         }
 
+        let is_system = |e: &Expr| self.resolution.ty(e) == Some(&Ty::System);
         let view_of = |e: &Expr| {
-            if self.resolution.ty(e) != Some(&Ty::System) {
+            if !is_system(e) {
                 return Ok(None);
             }
             let binder = self.resolution.uses.get(&std::ptr::from_ref(e.unascribed()));
@@ -306,6 +308,7 @@ impl Copier<'_> {
             ExprNode::Index(system, _) if let Some(view) = view_of(system)? => {
                 *copy = Expr { at, ..template(&format!("(call {} #0)", view.helper()), &[copy]) };
             }
+            ExprNode::Let(Pat::Wild, _) => {}
             ExprNode::Let(Pat::Bind(name), value) if let Some(view) = view_of(value)? => {
                 views.insert(name.as_ptr(), view);
             }
@@ -319,6 +322,11 @@ impl Copier<'_> {
                         ExprNode::Call(name, copy.children().into_iter().cloned().collect());
                 }
             }
+            // No operation of a system reads its present states, except through a closure.
+            _ if matches!(self.resolution.builtin(original), Some(Builtin::System(_)))
+                || Ascription::of(&original.node).is_some() => {}
+            // Any other use of a system, such as an assignment, could separate it from its view.
+            _ if original.children().into_iter().any(is_system) => return Err(original.at),
             _ => {}
         }
         Ok(())

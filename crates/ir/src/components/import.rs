@@ -39,11 +39,20 @@ pub(crate) struct Embedding<'a> {
     pub(super) phase_length: usize,
 }
 
+/// What `ctx.request()` gives in the copies of a round that is executed twice.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Request {
+    Given,
+    Withheld,
+}
+
 pub(crate) struct Importer<'a> {
     source: &'a Algorithm,
     resolution: Resolution<'a>,
     /// `None` for direct calls, which keep their meaning.
     embedding: Option<Embedding<'a>>,
+    /// `None` unless the copies serve to find the effect of a request.
+    request: Option<Request>,
     pub(crate) functions: Vec<Function>,
 }
 
@@ -52,7 +61,13 @@ impl<'a> Importer<'a> {
         source: &'a Algorithm,
         embedding: Option<Embedding<'a>>,
     ) -> Result<Self, SortError> {
-        Ok(Importer { source, resolution: Resolution::of(source)?, embedding, functions: vec![] })
+        let resolution = Resolution::of(source)?;
+        Ok(Importer { source, resolution, embedding, request: None, functions: vec![] })
+    }
+
+    /// An importer whose copies have names of their own, and may not see the request.
+    pub(crate) fn with_request(source: &'a Algorithm, request: Request) -> Result<Self, SortError> {
+        Ok(Importer { request: Some(request), ..Importer::new(source, None)? })
     }
 
     /// Copies a function of the source under a new name, unless that name is there already.
@@ -140,6 +155,11 @@ impl<'a> Importer<'a> {
             _ if let Some(helper) = self.resolution.helper(original).map(String::from) => {
                 self.call(&helper, &operands, mode)?
             }
+            _ if self.request == Some(Request::Withheld)
+                && self.resolution.builtin(original) == Some(ContextOp::Request.into()) =>
+            {
+                template("(method filter #0 (lam (_) false))", &[copy])
+            }
             _ if mode == Mode::Receiver
                 && let Some(Builtin::Function(op)) = self.resolution.builtin(original)
                 && let Some(text) = for_receiver(op) =>
@@ -199,7 +219,8 @@ impl<'a> Importer<'a> {
             Mode::Spec => "spec",
             Mode::Initial => "initial",
         };
-        let name = format!("{owner}.{group}::{helper}");
+        let variant = self.request.map_or(String::new(), |request| format!("{request:?}"));
+        let name = format!("{owner}.{group}{variant}::{helper}");
         self.import(function, &name, mode)?;
 
         let extra = self.extra_parameters(mode).into_iter().map(ExprNode::Var).map(Expr::new);

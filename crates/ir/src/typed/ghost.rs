@@ -8,9 +8,9 @@
 //! Example: in `if p.seen { p.x = 1; }` the new value of `x` depends on the ghost field `seen`, and
 //! `Self { x: 1, ..p.clone() }` does not.
 
-use super::{
-    Builtin, Constructor, Effects, Expr, Function, Lambda, NewOp, Node, Pattern, Ty, Typed,
-};
+use super::forged::ForgedNumbers;
+use super::total::Totality;
+use super::{Builtin, Constructor, Effects, Expr, Function, Lambda, Node, Pattern, Ty, Typed};
 use heardof_lean::LeanCollect;
 use heardof_model::ir::local::RESTART;
 use heardof_model::ir::{Op, Pos};
@@ -108,9 +108,16 @@ pub fn leaks(typed: &Typed) -> Vec<Leak> {
     found
 }
 
-/// The ghost fields that a process can change at will between two rounds: no message, no panic and
-/// no other kind of field depends on them. `is_needed` names further fields that must stay exact.
-pub fn inert_fields(typed: &Typed, is_needed: &dyn Fn(usize) -> bool) -> Vec<&'static str> {
+#[deprecated(note = "use `growth::inert_ghosts`")]
+pub use crate::growth::inert_ghosts as inert_fields;
+
+/// The ghost fields on which no message, no panic and no other kind of field depends. `unbounded`
+/// gives the numbers whose sums may overflow.
+pub(crate) fn inert_among(
+    typed: &Typed,
+    is_needed: &dyn Fn(usize) -> bool,
+    unbounded: impl FnOnce() -> ForgedNumbers,
+) -> Vec<&'static str> {
     let fields = &typed.source.fields;
     let executed = || typed.round_functions().chain(&typed.halted);
     if !fields.iter().any(|field| field.ghost) || executed().any(|it| it.body.is_err()) {
@@ -118,7 +125,8 @@ pub fn inert_fields(typed: &Typed, is_needed: &dyn Fn(usize) -> bool) -> Vec<&'s
     }
 
     let state = Value::of_state(typed);
-    let mut analysis = Analysis::new(typed);
+    let totality = Some(Totality::new(unbounded()));
+    let mut analysis = Analysis { totality, ..Analysis::new(typed) };
     let mut needed = Sources::default();
     let mut next = Value::default();
     for function in executed() {
@@ -139,16 +147,6 @@ pub fn inert_fields(typed: &Typed, is_needed: &dyn Fn(usize) -> bool) -> Vec<&'s
         }
     }
     (0..fields.len()).filter(|k| !is_exact(*k, &needed)).map(|k| fields[k].name).collect()
-}
-
-/// Whether the node itself panics for some operands. No count reaches the end of 64 bits.
-fn may_panic(e: &Expr) -> bool {
-    match &e.node {
-        Node::Op(Op::Add, ..) => !matches!(e.ty, Ty::Nat | Ty::Word("u64")),
-        Node::Op(Op::Sub | Op::Mul | Op::Div | Op::Rem, ..) | Node::Index(..) => true,
-        Node::Builtin(Builtin::Phase(_) | Builtin::Pid(_) | Builtin::New(NewOp::Repeat), _) => true,
-        _ => e.is_partial(),
-    }
 }
 
 /// Ghost fields by index, each with the first place that reads it; the default position until it is
@@ -242,23 +240,25 @@ struct Analysis<'a> {
     typed: &'a Typed,
     /// The results of helpers, by index and arguments.
     calls: BTreeMap<(usize, Vec<Value>), Value>,
+    /// `None` if panics do not matter.
+    totality: Option<Totality>,
     /// What decides whether the functions so far panic.
     panics: Sources,
 }
 
 impl<'a> Analysis<'a> {
     fn new(typed: &'a Typed) -> Self {
-        Analysis { typed, calls: BTreeMap::new(), panics: Sources::default() }
+        Analysis { typed, calls: BTreeMap::new(), totality: None, panics: Sources::default() }
+    }
+
+    /// Whether the node itself panics for some operands.
+    fn may_panic(&self, e: &Expr) -> bool {
+        self.totality.as_ref().is_some_and(|totality| !totality.is_total(e))
     }
 
     /// Whether `e` or a function that it calls can panic.
     fn may_fail(&self, e: &Expr) -> bool {
-        let in_callee = |callee| {
-            let bodies = self.typed.reachable([self.typed.function(callee)]);
-            bodies.into_iter().any(|body| body.any(&may_panic))
-        };
-        e.effects().contains(Effects::NATIVE)
-            || e.any(&|e| may_panic(e) || matches!(e.node, Node::Call(it, _) if in_callee(it)))
+        e.effects().contains(Effects::NATIVE) || self.typed.reaches(e, &|e| self.may_panic(e))
     }
 
     fn note_panic(&mut self, cause: &Sources) {
@@ -419,7 +419,7 @@ impl<'a> Analysis<'a> {
         // An iterator is lazy: what consumes it decides how often its closures run.
         let iterates =
             matches!(e.node, Node::Builtin(Builtin::Adapter(_) | Builtin::Consumer(_), _));
-        if may_panic(e) || iterates && !sources.0.is_empty() && self.may_fail(e) {
+        if self.may_panic(e) || iterates && !sources.0.is_empty() && self.may_fail(e) {
             self.note_panic(&sources.clone().union(control));
         }
         Value::of(sources)

@@ -438,7 +438,7 @@ impl<P: Specified> Driver<'_, P> {
                 None => self.cluster.problem(exclusion.to_string()),
             });
         }
-        if self.cluster.n() > 1 && now >= options.wait && !node.heard_anybody() {
+        if self.cluster.n() > 1 && now >= options.wait && !node.has_company() {
             return Err(alone(self.cluster, self.me, options.wait));
         }
         Ok(())

@@ -82,6 +82,6 @@ pub(super) fn section(incarnation: u64, payload: &[u8]) -> Section<'_> {
     Section { kind: SectionKind::Here, instance: u64::MAX, count: 1, round: incarnation, payload }
 }
 
-pub(super) fn is_heartbeat_or_stamp(found: &Section<'_>) -> bool {
+pub(crate) fn is_heartbeat_or_stamp(found: &Section<'_>) -> bool {
     found.kind == SectionKind::Here && found.instance == u64::MAX
 }

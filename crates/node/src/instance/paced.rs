@@ -308,7 +308,7 @@ impl<P: Process> Instance<P> {
             let (k, round) = (self.k, self.round);
             let (paced, unheard) = self.unheard(turn.shared, turn.pools);
             let is_complete = paced.announces_silence(k)
-                && unheard.iter().all(|q| paced.entries.has_finished(*q, round));
+                && unheard.iter().all(|q| paced.notices.is_silent(*q, round));
             return if is_complete { Wait::Over } else { Wait::Usual };
         }
 
@@ -371,7 +371,7 @@ impl<P: Process> Instance<P> {
             why == Why::Deadline || had_grace && pacing(shared).announces_silence(self.k);
         if is_overdue && pacing(shared).has_shortcuts() {
             for q in shared.unheard.clone() {
-                if !had_grace || !pacing(shared).entries.has_finished(q, self.round) {
+                if !had_grace || !pacing(shared).notices.has_passed(q, self.round) {
                     pacing(shared).missed(q);
                     shared.signal(q, self.id, self.round, Signal::Probe);
                 }

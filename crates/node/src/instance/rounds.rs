@@ -46,6 +46,9 @@ impl<P: Process> Instance<P> {
                 counters.rounds_by_deadline += u64::from(why == Why::Deadline);
                 counters.rounds_by_catching_up += u64::from(why == Why::CatchUp);
             }
+            if why != Why::Enough || self.clock.has_fallen_behind() {
+                self.clock.note_lag(self.lead > self.round + 1, why == Why::Deadline);
+            }
             asked = self.leave(turn, why);
         }
         if asked.is_some() {
@@ -122,10 +125,19 @@ impl<P: Process> Instance<P> {
         if expired && !injected(Bug::DeadlineIgnored) {
             return Some(Why::Deadline);
         }
-        // There is no grace period if another process is two or more rounds ahead.
-        let follows =
-            self.lead > self.round + 1 || self.lead > self.round && self.clock.may_follow(turn.now);
-        follows.then_some(Why::CatchUp)
+        (self.lead > self.round && self.may_follow(turn)).then_some(Why::CatchUp)
+    }
+
+    /// Whether the round ends before its deadline because a peer is ahead.
+    fn may_follow(&self, turn: &Turn<'_, P>) -> bool {
+        let is_far_behind = self.lead > self.round + 1;
+        if turn.shared.assumes_synchrony() {
+            // The frames of later rounds may have overtaken a timely message. A single decision
+            // misses deadlines whenever a peer is silent, so for it they are no sign of a lag.
+            let is_endless = !turn.shared.config.retire_when_decided;
+            return is_far_behind && is_endless && self.clock.has_fallen_behind();
+        }
+        is_far_behind || self.clock.may_follow(turn.now)
     }
 
     /// Ends the round. Returns the result of `ready` for the next one, if that was entered. Not
@@ -313,7 +325,11 @@ impl<P: Process> Instance<P> {
         if PACED && !injected(Bug::RoundTripIgnored) {
             self.adapt_clock(turn, by_deadline, patience, paced == Some(Asks::Muted));
         } else {
+            let earlier_deadline = self.clock.deadline();
             self.clock.enter(&turn.shared.config.timing, turn.now, by_deadline, patience);
+            if turn.shared.assumes_synchrony() && turn.shared.config.retire_when_decided {
+                self.clock.carry_over(turn.now, earlier_deadline);
+            }
         }
         self.time_round(turn);
         let has_early = |extra: &Extra<P>| !extra.early.is_empty() || extra.evidence.is_some();

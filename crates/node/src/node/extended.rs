@@ -13,6 +13,7 @@ use crate::long_lived::{Attempt, LongLived, Offer};
 use crate::operations::{CallEvent, CallId, Operations, Unserved};
 use crate::output::Output;
 use crate::pacing::{Pacing, Stream};
+use crate::premature::Obstacle;
 use crate::quorums::Quorums;
 use crate::signal::{FlowSignal, Fragment, Signal};
 use crate::storage::NODE_KEY;
@@ -54,6 +55,8 @@ impl<P: Process> Node<P> {
             ..config
         };
         let mut node = Node::new(config)?;
+        let settings =
+            if node.shared.assumes_synchrony() { settings.with_all_notices() } else { settings };
         node.shared.pacing =
             Some(Box::new(Pacing::new(settings, me, n, round_timeout, Stream::of::<P>())));
         node.shared.journal = is_durable.then(|| Box::new(Journal::new(settings.defers_syncs)));
@@ -160,6 +163,7 @@ impl<P: Process> Node<P> {
         let operations = Operations::new(object, view.map_err(Unserved::Stuck)?, barrier);
         self.shared.values.operations = Some(Box::new(operations));
 
+        self.gathering.quorums = Some(quorums.clone());
         self.guard.iter_mut().for_each(|guard| guard.quorums = quorums.clone());
         self.shared
             .pacing
@@ -358,7 +362,50 @@ impl<P: Process> Node<P> {
         sections: Sections<'_>,
         app: &mut dyn App<P>,
     ) {
-        let Some(sections) = self.screen(from, sections) else { return };
+        self.screened_frame(now, from, sections, app);
+
+        // A frame that is held again gets the present obstacle, so this ends.
+        while let Some(position) = self.premature.find(|q| self.obstacle(q)) {
+            let held = self.premature.take(position);
+            self.screened_frame(now, held.from, held.sections(), app);
+        }
+    }
+
+    fn screened_frame(
+        &mut self,
+        now: u64,
+        from: Pid,
+        sections: Sections<'_>,
+        app: &mut dyn App<P>,
+    ) {
+        let accepted = self.screen(from, sections.clone());
+        if self.shared.assumes_synchrony()
+            && let Some(obstacle) = self.obstacle(from)
+        {
+            self.premature.hold(from, sections, obstacle);
+        }
+        if let Some(sections) = accepted {
+            self.accepted_frame(now, from, sections, app);
+        }
+    }
+
+    /// What keeps the messages of `q` from the rounds.
+    fn obstacle(&self, q: Pid) -> Option<Obstacle> {
+        if self.guard.as_ref().is_some_and(|guard| !guard.accepts(q)) {
+            Some(Obstacle::Guard)
+        } else {
+            (!self.is_admitted()).then_some(Obstacle::Admission)
+        }
+    }
+
+    /// Handles a frame that the guard has let pass.
+    fn accepted_frame(
+        &mut self,
+        now: u64,
+        from: Pid,
+        sections: Sections<'_>,
+        app: &mut dyn App<P>,
+    ) {
         self.shared.pacing.iter_mut().for_each(|pacing| pacing.heard(from));
         if sections.is_empty() {
             self.handle_hello(now, from);
@@ -429,7 +476,13 @@ impl<P: Process> Node<P> {
                 None => admission.heard[from.index()],
             };
             let answer = if has_heard { Signal::HeardBefore } else { Signal::NeverHeard };
-            return self.shared.signal(from, 0, nonce, answer);
+            self.shared.signal(from, 0, nonce, answer);
+
+            // The peer may begin its rounds now. The next interval would be too late for the first.
+            if self.shared.assumes_synchrony() && admission.missing.contains(&from) {
+                self.shared.signal(from, 0, admission.nonce, Signal::Introduce);
+            }
+            return;
         }
         if nonce != admission.nonce || !admission.missing.contains(&from) {
             return;
@@ -460,7 +513,7 @@ impl<P: Process> Node<P> {
                 if section.kind == SectionKind::Ask
                     && let Some(pacing) = &mut self.shared.pacing
                 {
-                    pacing.entries.note_silence(from, round);
+                    pacing.notices.insert(from, round);
                 }
                 self.whole_section(now, from, section, app)
             }

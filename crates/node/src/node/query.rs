@@ -60,6 +60,12 @@ impl<P: Process> Node<P> {
     pub fn heard_anybody(&self) -> bool {
         self.gathering.heard_anybody()
     }
+
+    /// Whether it has heard a peer, or serves an object for which it needs none. **No stable API.**
+    #[doc(hidden)]
+    pub fn has_company(&self) -> bool {
+        self.gathering.has_company()
+    }
     /// Whether the instance is helping or retired here, and all other processes have announced that
     /// they have finished.
     pub fn all_finished(&self, instance: InstanceId) -> bool {

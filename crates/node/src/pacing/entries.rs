@@ -12,30 +12,16 @@ pub(crate) struct Entries {
     pub(crate) faulty: usize,
     /// The highest round in which a single peer needs this process, if rounds may be forged.
     called_to: Option<u64>,
-    /// For each peer, the highest round in which it has said that it sends nothing here.
-    silent: Vec<Option<u64>>,
 }
 
 impl Entries {
     pub(super) fn new(n: usize) -> Entries {
-        Entries { entered: vec![None; n], faulty: 0, called_to: None, silent: vec![None; n] }
+        Entries { entered: vec![None; n], faulty: 0, called_to: None }
     }
 
     #[inline]
     pub(super) fn note(&mut self, q: Pid, round: u64) {
         self.entered[q.index()] = self.entered[q.index()].max(Some(round));
-    }
-
-    #[inline]
-    pub(crate) fn note_silence(&mut self, q: Pid, round: u64) {
-        self.silent[q.index()] = self.silent[q.index()].max(Some(round));
-    }
-
-    /// Whether no further message of this round comes from `q`. A later message would not show that:
-    /// within a frame, broadcasts precede the messages for one peer.
-    #[inline]
-    pub(crate) fn has_finished(&self, q: Pid, round: u64) -> bool {
-        self.silent[q.index()] >= Some(round)
     }
 
     /// Makes the instance join the phases up to that of `round`. A peer with a request may be the

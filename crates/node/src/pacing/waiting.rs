@@ -155,7 +155,7 @@ impl Pacing {
         let has_suspects = self.has_suspects();
         let is_announced = self.announces_silence(open.k);
         let is_silent = |q: &Pid| {
-            is_announced && self.entries.has_finished(*q, open.round)
+            is_announced && self.notices.has_passed(*q, open.round)
                 || has_suspects && self.suspects(*q)
         };
         if (has_suspects || is_announced) && open.unheard.iter().all(is_silent) {

@@ -4,7 +4,7 @@
 //! proof 1
 //!
 //! algorithm replicated_log
-//! surroundings 2 89abcdef01234567
+//! surroundings 3 89abcdef01234567
 //! command heardof prove src/algorithm.rs --record
 //! fingerprint 5c0de1f2a3b4c5d6
 //! digest 0123456789abcdef
@@ -16,7 +16,7 @@
 //! ```
 
 use super::source::Generic;
-use super::{Record, Surroundings};
+use super::{Record, SURROUNDINGS_VERSION, Surroundings};
 use std::fmt;
 
 const HEADER: &str = "proof 1";
@@ -70,7 +70,8 @@ impl Records {
         match key {
             "surroundings" => {
                 let mut words = value.split(' ');
-                let version = words.next()?.parse().ok().filter(|it| matches!(it, 1 | 2))?;
+                let version = words.next()?.parse().ok();
+                let version = version.filter(|it| (1..=SURROUNDINGS_VERSION).contains(it))?;
                 let digests = words.map(|word| u64::from_str_radix(word, 16).ok());
                 record.surroundings =
                     Some(Surroundings { version, digests: digests.collect::<Option<_>>()? });

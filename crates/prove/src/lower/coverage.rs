@@ -6,7 +6,7 @@ use heardof_core::Bounds;
 use heardof_core::history::Object;
 use heardof_core::ir::adversary::given_request;
 use heardof_core::ir::local::REFUSES;
-use heardof_core::ir::{Boundary, SpecKind};
+use heardof_core::ir::{Boundary, SpecKind, calls};
 use heardof_core::typed::Typed;
 
 /// Why `linearizable` is not covered for a queue or a counter.
@@ -36,6 +36,17 @@ fn is_no_register(typed: &Typed) -> bool {
     })
 }
 
+/// Why no condition says that each call was requested.
+fn why_unasserted(typed: &Typed) -> String {
+    match typed.all_functions().find(|function| function.body.is_err()) {
+        Some(native) => format!(
+            "the rules about calls need the text of every function; write `{}` without `#[native]`",
+            native.name
+        ),
+        None => "the conditions lack the rules about calls, which `heardof prove` adds".into(),
+    }
+}
+
 impl Assembly<'_> {
     /// Claims, and places named by their marks, that no pass has looked at.
     pub(super) fn without_condition(&mut self) {
@@ -52,6 +63,8 @@ impl Assembly<'_> {
                 self.gap(subject, name, reason);
             } else if algorithm.source.function(REFUSES).is_some() {
                 self.gap(subject, name, "a proof covers no refusals; abandon such a call instead");
+            } else if calls::lacks_assertions(&algorithm.source) {
+                self.gap(subject, name, &why_unasserted(algorithm));
             }
         }
 

@@ -9,7 +9,8 @@ use crate::items::{Child, Items};
 use crate::world::{HEARDOF, Home, LANGUAGE, Module, World};
 use crate::{Diagnostic, attributes, brackets, cfg, identifiers};
 use heardof_syntax::Errors;
-use std::path::{Path, PathBuf};
+use heardof_syntax::surroundings::{named_roots, normalised};
+use std::path::{Path, PathBuf, absolute};
 use syn::ext::IdentExt;
 
 /// How many files are read for one algorithm.
@@ -20,6 +21,8 @@ const MAX_FILES: usize = 1024;
 pub(super) enum Origin {
     /// It was asked for, or it is the module of an enclosing directory.
     Undeclared,
+    /// The manifest makes it the root of a crate.
+    Root,
     /// `mod name;` in this module.
     Named(usize),
     /// `#[path = ".."] mod name;` in this module.
@@ -63,7 +66,9 @@ impl World<'_> {
                 (vec![beside.clone()], Home::Inside(parent))
             }
             (Origin::Named(parent), _) => (vec![below], Home::Inside(parent)),
-            (Origin::Undeclared, "lib" | "main") => (vec![beside.clone()], Home::Root),
+            (Origin::Root, _) | (Origin::Undeclared, "lib" | "main") => {
+                (vec![beside.clone()], Home::Root)
+            }
             (Origin::Undeclared, "mod") => (vec![beside.clone()], Home::Folder(above(&beside))),
             (Origin::Undeclared, _) if file == 0 => {
                 (vec![beside.clone(), below], Home::Folder(beside.clone()))
@@ -71,7 +76,7 @@ impl World<'_> {
             (Origin::Undeclared, _) => (vec![below], Home::Folder(beside.clone())),
         };
         let module = self.of_items(file, items, home, folders, vec![beside]);
-        if matches!(origin, Origin::Undeclared) {
+        if matches!(origin, Origin::Undeclared | Origin::Root) {
             self.known.borrow_mut().insert(path.to_path_buf(), module);
         }
         module
@@ -229,10 +234,12 @@ impl World<'_> {
         let beside = folder
             .file_name()
             .map(|name| folder.with_file_name(format!("{}.rs", name.to_string_lossy())));
+        let usual = own.into_iter().chain(beside).map(|path| (path, Origin::Undeclared));
+        let named = self.named_root(&folder).map(|path| (path, Origin::Root));
         let mut candidates =
-            own.into_iter().chain(beside).filter(|_| self.files.borrow().len() < MAX_FILES);
+            named.into_iter().chain(usual).filter(|_| self.files.borrow().len() < MAX_FILES);
         let found = candidates
-            .find_map(|path| Some(self.file(&path, (self.load)(&path).ok()?, Origin::Undeclared)));
+            .find_map(|(path, origin)| Some(self.file(&path, (self.load)(&path).ok()?, origin)));
         let parent = found.unwrap_or_else(|| {
             self.add(Module {
                 folders: vec![folder.clone()],
@@ -242,6 +249,19 @@ impl World<'_> {
         });
         self.known.borrow_mut().insert(folder, parent);
         Some(parent)
+    }
+
+    /// The root in `folder` of the file that was asked for, unless that is a `lib.rs` or a `main.rs`.
+    fn named_root(&self, folder: &Path) -> Option<PathBuf> {
+        let located = |path: &Path| Some(normalised(&absolute(Path::new(".").join(path)).ok()?));
+        let asked = located(&self.path(0)?)?;
+        let directory = located(folder)?;
+
+        let load = |path: &Path| String::from_utf8((self.load)(path).ok()?).ok();
+        let root = named_roots(&asked, &load)
+            .into_iter()
+            .find(|root| *root != asked && root.parent() == Some(&directory))?;
+        Some(folder.join(root.file_name()?))
     }
 
     /// This module and those around it, as far as they have been read.

@@ -6,11 +6,13 @@
 //! count starts again after a phase that violates an `eventually_always` predicate. If the
 //! termination property does not require outputs, the property itself is evaluated.
 
-use super::{Case, Forged, Oracle, Pass, Recording, Run, is_true};
+use super::liveness::Heard;
+use super::{Case, Forged, Oracle, Recording, agrees_in_step, is_true};
 use heardof_core::ir::EVENTUALLY_ALWAYS;
 use heardof_core::process::Rounds;
-use heardof_core::spec::Specified;
-use heardof_core::{Pid, Set};
+use heardof_core::spec::{Spec, Specified};
+use heardof_core::trace::execution::{Depth, Execution};
+use heardof_core::{Pid, Set, System};
 
 /// The result of checking the bound in a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -39,97 +41,82 @@ impl<P: Specified> Oracle<P> {
 
     /// As [`Oracle::bound`], of the correct processes.
     pub(crate) fn bound_of(&self, case: &Case<'_, P>) -> Bound {
-        let Case { inputs, recordings, forged, .. } = *case;
-        if self.stages == 0 {
-            let is_reached =
-                !self.promises_outputs && !self.termination.is_empty() && self.terminates_in(case);
-            return if is_reached { Bound::Kept } else { Bound::Open };
-        }
-        let mut run = self.start(case, Pass::Plain);
-        let (names, mut boxes, mut reached) = (P::Rounds::names(), Default::default(), 0);
-        let phases = recordings.iter().map(|recording| recording.rounds.len()).max().unwrap_or(0)
-            / P::Rounds::len();
-        for phase in 0..phases {
-            let (mut good, mut keeps_stage) = (true, true);
-            for (k, name) in names.iter().enumerate() {
-                let round = phase * P::Rounds::len() + k;
-                if run.is_benign {
-                    run.hear(round, &run.silent(false));
-                    run.hears_in_absence();
-                } else {
-                    run.hear_with_faults(round);
-                }
+        let bound = match self.stages {
+            0 if self.promises_outputs || self.termination.is_empty() => return Bound::Open,
+            0 => self.execute(case, Depth::Comparison, |it| self.first_termination(case, it)),
+            _ => self.execute(case, Depth::Predicates, |it| self.count_good_phases(case, it)),
+        };
+        bound.unwrap_or(Bound::Open)
+    }
+
+    fn count_good_phases(&self, case: &Case<'_, P>, execution: &mut Execution<'_>) -> Bound {
+        let names = P::Rounds::names();
+        let mut heard = Heard::new();
+        let mut reached = 0;
+        for _ in 0..execution.rounds() / names.len() {
+            let mut is_good = true;
+            let mut keeps_stage = true;
+            for name in &names {
+                heard.advance(execution);
                 let is_good_for = |stage| {
                     self.liveness.iter().all(|predicate| {
-                        !predicate.kind.constrains(stage, name) || run.holds(predicate)
+                        !predicate.kind.constrains(stage, name)
+                            || heard.satisfies(predicate, execution)
                     })
                 };
-                good &= is_good_for(reached + 1);
+                is_good &= is_good_for(reached + 1);
                 keeps_stage &= is_good_for(EVENTUALLY_ALWAYS);
-                if run.round(&mut boxes).is_err() {
+                if !agrees_in_step(execution) {
                     return Bound::Open;
                 }
             }
-            reached = if keeps_stage { reached + usize::from(good) } else { 0 };
-            if good && reached == self.stages {
-                let has_recorded =
-                    |p: &Pid| recordings[p.index()].rounds.len() >= (phase + 1) * P::Rounds::len();
-                let there = |p: &Pid| has_recorded(p) && !forged.byzantine.contains(p);
-                if !self.promises_outputs {
-                    return self.termination_bound(
-                        &run,
-                        Pid::all(inputs.len()).filter(|p| !there(p)).collect(),
-                    );
-                }
-                let late = Pid::all(inputs.len()).filter(there).find(|p| !run.system[*p].settled());
-                return late.map_or(Bound::Kept, Bound::Missed);
+
+            reached = if keeps_stage { reached + usize::from(is_good) } else { 0 };
+            if is_good && reached == self.stages {
+                return self.after_good_phases(case, execution.system());
             }
         }
         Bound::Open
     }
 
-    /// Whether the termination property holds after some recorded round. Without a bound, a run
+    /// Judges the processes that have recorded all rounds up to `system`.
+    fn after_good_phases(&self, case: &Case<'_, P>, system: &System<P>) -> Bound {
+        let is_present = |p: &Pid| {
+            case.recordings[p.index()].rounds.len() >= system.round()
+                && !case.forged.byzantine.contains(p)
+        };
+        let (present, absent): (Vec<Pid>, Vec<Pid>) =
+            Pid::all(case.inputs.len()).partition(is_present);
+        if !self.promises_outputs {
+            return self.termination_bound(case, system, absent.into_iter().collect());
+        }
+        present.into_iter().find(|p| !system[*p].settled()).map_or(Bound::Kept, Bound::Missed)
+    }
+
+    /// Kept if the termination property holds after some recorded round. Without a bound, a run
     /// cannot show more than that.
-    fn terminates_in(&self, case: &Case<'_, P>) -> bool {
-        let (mut run, mut boxes) = (self.start(case, Pass::Plain), Default::default());
+    fn first_termination(&self, case: &Case<'_, P>, execution: &mut Execution<'_>) -> Bound {
         let correct = Pid::all(case.inputs.len()).filter(|p| !case.forged.byzantine.contains(p));
         let complete = correct.map(|p| case.recordings[p.index()].rounds.len()).min().unwrap_or(0);
-        (0..complete).any(|_| {
-            run.round(&mut boxes).is_ok() && self.termination_bound(&run, Set::new()) == Bound::Kept
-        })
+        let terminates = (0..complete).any(|_| {
+            agrees_in_step(execution)
+                && self.termination_bound(case, execution.system(), Set::new()) == Bound::Kept
+        });
+        if terminates { Bound::Kept } else { Bound::Open }
     }
 
     /// Evaluates the termination property on the processes that are not `absent`.
-    fn termination_bound(&self, run: &Run<'_, P>, absent: Set<Pid>) -> Bound {
-        let (is_complete, present) = (
-            absent.is_subset(&run.forged.byzantine),
-            run.system.without(absent.union(&run.forged.byzantine)),
-        );
-        match self
-            .termination
-            .iter()
-            .all(|claim| is_true(|| claim.run.of_state(None, &present).unwrap_or(true)))
-        {
+    fn termination_bound(&self, case: &Case<'_, P>, system: &System<P>, absent: Set<Pid>) -> Bound {
+        let byzantine = &case.forged.byzantine;
+        let present = system.without(absent.union(byzantine));
+        let holds =
+            |claim: &Spec<P>| is_true(|| claim.run.of_state(None, &present).unwrap_or(true));
+        match self.termination.iter().all(holds) {
             true => Bound::Kept,
-            false if is_complete => Bound::Missed(Pid::new(0)),
+            false if absent.is_subset(byzantine) => Bound::Missed(Pid::new(0)),
             // In the model an absent process runs on, and may be the one that satisfies the
             // property.
             false => Bound::Open,
         }
-    }
-}
-
-impl<P: Specified> Run<'_, P> {
-    /// Predicates range over all processes, so absent ones need a heard-of set too.
-    pub(super) fn hears_in_absence(&mut self) {
-        let [Some(heard), _] = &mut self.heard else { return };
-        let data = heard.data_mut();
-        let Some(here) = data.active.iter().next().copied() else { return };
-        for p in Pid::all(data.heard.len()).filter(|p| !data.active.contains(p)).collect::<Vec<_>>()
-        {
-            data.heard[p.index()] = data.heard[here.index()].clone();
-            data.safe[p.index()] = data.safe[here.index()].clone();
-        }
-        data.active.refill(Pid::all(data.heard.len()));
     }
 }

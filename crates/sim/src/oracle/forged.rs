@@ -1,13 +1,10 @@
-//! What the oracle is told about the lies in one instance, and which of them the model allows.
+//! What the oracle is told about the lies in one instance.
 //!
-//! Example: a faulty process may send any value of the message type, but in a cluster of four no
-//! value has the process id 200.
+//! Example: the faulty p3 has no recording, so its message to p0 is kept as it was delivered.
 
-use heardof_core::process::{Faults, Process};
-use heardof_core::signatures::Knowledge;
-use heardof_core::trace::inadmissible;
+use heardof_core::process::{Process, Round, RoundVisitor, Rounds};
 use heardof_core::value::decode_all;
-use heardof_core::{Datum, Pid, Set, Sort, System, Value};
+use heardof_core::{Datum, Mailbox, Pid, Set, Value};
 use std::collections::BTreeMap;
 
 /// The faulty processes of an instance, and the messages that the model cannot compute.
@@ -26,35 +23,17 @@ pub(crate) struct Forged {
 }
 
 impl Forged {
-    pub(super) fn get(&self, round: usize, to: Pid, from: Pid) -> Option<&[u8]> {
-        self.messages.get(&(round, to, from)).map(Vec::as_slice)
+    pub(super) fn message<P: Process>(&self, round: usize, to: Pid, from: Pid) -> Option<Datum> {
+        let decoder = Decoder(self.messages.get(&(round, to, from))?);
+        Some(P::Rounds::visit(round % P::Rounds::len(), &mut Default::default(), decoder))
     }
+}
 
-    /// The first message of the next round that no faulty process can send: its receiver, its
-    /// sender, and what the model expects instead.
-    pub(super) fn inadmissible<P: Process, M: Value>(
-        &self,
-        system: &System<P>,
-    ) -> Option<(Pid, Pid, String)> {
-        let (first, round) = (Pid::new(0), system.round());
-        let mut messages =
-            self.messages.range((round, first, first)..(round + 1, first, first)).peekable();
-        let sort = messages
-            .peek()
-            .map(|_| M::sort())
-            .filter(|sort| sort.any(&|sort| *sort == Sort::Pid) || sort.has_signatures())?;
-        let states: Vec<Datum> =
-            system.states().iter().filter(|_| sort.has_signatures()).map(P::to_datum).collect();
-        let f = if let Faults::Byzantine { at_most } = P::faults(system.parameters()) {
-            at_most
-        } else {
-            0
-        };
-        let knowledge = Knowledge::new(&P::sort(), &states, &self.faulty, f);
-        messages.find_map(|((_, to, from), bytes)| {
-            let message =
-                decode_all::<M>(bytes).expect("only decoded messages are kept").to_datum();
-            Some((*to, *from, inadmissible(&message, &sort, system.n(), &knowledge)?))
-        })
+struct Decoder<'a>(&'a [u8]);
+
+impl<P: Process> RoundVisitor<P> for Decoder<'_> {
+    type Output = Datum;
+    fn visit<R: Round<P>>(self, _: &mut Mailbox<R::Message>) -> Datum {
+        decode_all::<R::Message>(self.0).expect("only decoded messages are kept").to_datum()
     }
 }

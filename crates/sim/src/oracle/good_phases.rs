@@ -4,13 +4,15 @@
 //! Example: a predicate requires that the leader hears every follower, but `ready` returns `GoAhead`
 //! at a majority.
 
-use super::step::context;
-use super::{Case, Oracle, Pass, Run, is_true};
+use super::liveness::Heard;
+use super::waiting::went_ahead;
+use super::{Case, Oracle, agrees_in_step, is_true};
 use crate::coverage::EarlyReady;
 use heardof_core::ir::SpecKind;
-use heardof_core::process::{Progress, Round, RoundVisitor, Rounds};
+use heardof_core::process::Rounds;
 use heardof_core::spec::Specified;
-use heardof_core::{Mailbox, Pid, Process};
+use heardof_core::trace::execution::{Depth, Execution};
+use heardof_core::{Pid, Set};
 
 /// `ready` is blamed only if it has spoiled this many phases, and no phase of that stage was good.
 const MIN_SPOILED_PHASES: usize = 3;
@@ -35,18 +37,33 @@ impl<P: Specified> Oracle<P> {
             }
             _ => 1,
         });
-        let mut history = vec![vec![]; stages.max()?];
+        let history = vec![vec![]; stages.max()?];
 
+        let rate =
+            |execution: &mut Execution<'_>| self.rate_phases(case, execution, timely_from, history);
+        let history = self.execute(case, Depth::Predicates, rate).ok()??;
+        history.iter().find_map(|phases| culprit(phases))
+    }
+
+    /// Adds the quality of each phase to the `history` of each stage. `None` once every stage has had
+    /// a good phase.
+    fn rate_phases(
+        &self,
+        case: &Case<'_, P>,
+        execution: &mut Execution<'_>,
+        timely_from: usize,
+        mut history: Vec<Vec<Quality>>,
+    ) -> Option<Vec<Vec<Quality>>> {
         let names = P::Rounds::names();
-        let rounds = case.recordings.iter().map(|recording| recording.rounds.len()).max()?;
-        let mut run = self.start(case, Pass::Plain);
-        let mut boxes = Default::default();
-        for first in (0..rounds / names.len()).map(|phase| phase * names.len()) {
-            let initial = if first >= timely_from { Quality::Good } else { Quality::Bad };
+        let mut heard = Heard::new();
+        for _ in 0..execution.rounds() / names.len() {
+            let initial =
+                if execution.round() >= timely_from { Quality::Good } else { Quality::Bad };
             let mut qualities = vec![initial; history.len()];
-            for name in names.iter() {
-                run.rate_round(name, &mut qualities);
-                run.round(&mut boxes).ok()?;
+            for name in &names {
+                heard.advance(execution);
+                self.rate_round(case, (execution, &heard), name, &mut qualities);
+                agrees_in_step(execution).then_some(())?;
             }
 
             history.iter_mut().zip(qualities).for_each(|(phases, quality)| phases.push(quality));
@@ -54,7 +71,30 @@ impl<P: Specified> Oracle<P> {
                 return None;
             }
         }
-        history.iter().find_map(|phases| culprit(phases))
+        Some(history)
+    }
+
+    /// Lowers the quality of the phase for each stage whose predicates the next round violates.
+    fn rate_round(
+        &self,
+        case: &Case<'_, P>,
+        (execution, heard): (&Execution<'_>, &Heard<P>),
+        round: &'static str,
+        qualities: &mut [Quality],
+    ) {
+        let violated = |stage: usize, heard: &Heard<P>| {
+            let mut predicates = self.liveness.iter().filter(|it| it.kind.constrains(stage, round));
+            predicates.find(|it| !heard.satisfies(it, execution)).map(|it| it.name)
+        };
+
+        for (stage, quality) in (1..).zip(qualities).filter(|(_, q)| **q != Quality::Bad) {
+            let Some(predicate) = violated(stage, heard) else { continue };
+            if violated(stage, &without_hurry(case, execution, heard)).is_some() {
+                *quality = Quality::Bad;
+            } else if *quality == Quality::Good {
+                *quality = Quality::Spoiled(EarlyReady { round, predicate });
+            }
+        }
     }
 }
 
@@ -66,70 +106,15 @@ fn culprit(phases: &[Quality]) -> Option<EarlyReady> {
     spoiled.nth(MIN_SPOILED_PHASES - 1).filter(|_| !phases.contains(&Quality::Good))
 }
 
-impl<P: Specified> Run<'_, P> {
-    /// Lowers the quality of the phase for each stage whose predicates the next round violates.
-    fn rate_round(&mut self, round: &'static str, qualities: &mut [Quality]) {
-        self.hear(self.system.round(), &self.silent(false));
-        self.hears_in_absence();
+/// `heard`, if each process that `ready` released from the next round had heard all that executed it.
+fn without_hurry<P: Specified>(
+    case: &Case<'_, P>,
+    execution: &Execution<'_>,
+    heard: &Heard<P>,
+) -> Heard<P> {
+    let has_executed = |p: &Pid| case.recordings[p.index()].rounds.len() > execution.round();
+    let present: Set<Pid> = Pid::all(case.recordings.len()).filter(has_executed).collect();
 
-        for (stage, quality) in (1..).zip(qualities).filter(|(_, q)| **q != Quality::Bad) {
-            let Some(predicate) = self.violated(stage, round) else { continue };
-
-            let recorded = self.heard[0].clone();
-            self.hear_without_hurry();
-            if self.violated(stage, round).is_some() {
-                *quality = Quality::Bad;
-            } else if *quality == Quality::Good {
-                *quality = Quality::Spoiled(EarlyReady { round, predicate });
-            }
-            self.heard[0] = recorded;
-        }
-    }
-
-    fn violated(&self, stage: usize, round: &str) -> Option<&'static str> {
-        let mut predicates = self.oracle.liveness.iter();
-        let found = predicates.find(|spec| spec.kind.constrains(stage, round) && !self.holds(spec));
-        found.map(|predicate| predicate.name)
-    }
-
-    /// Lets each process that `ready` released from the next round hear all that executed it.
-    fn hear_without_hurry(&mut self) {
-        let round = self.system.round();
-        let present: Vec<Pid> = Pid::all(self.recordings.len())
-            .filter(|p| self.recordings[p.index()].rounds.len() > round)
-            .collect();
-
-        for process in present.iter().copied() {
-            let visitor = WentAhead { run: self, process };
-            let index = round % P::Rounds::len();
-            if is_true(|| P::Rounds::visit(index, &mut Default::default(), visitor))
-                && let Some(heard) = &mut self.heard[0]
-            {
-                let data = heard.data_mut();
-                data.heard[process.index()].refill(present.iter().copied());
-                data.safe[process.index()].refill(present.iter().copied());
-            }
-        }
-    }
-}
-
-/// Whether `ready` returns `GoAhead` for the mailbox that a process recorded in the next round.
-struct WentAhead<'a, 'b, P: Process> {
-    run: &'a Run<'b, P>,
-    process: Pid,
-}
-
-impl<P: Process> RoundVisitor<P> for WentAhead<'_, '_, P> {
-    type Output = bool;
-    fn visit<R: Round<P>>(self, mailbox: &mut Mailbox<R::Message>) -> bool {
-        let Run { system, recordings, parameters, .. } = self.run;
-        let context = |p| context::<P>(recordings, parameters, system.round(), p);
-
-        for (q, _) in &recordings[self.process.index()].rounds[system.round()].heard {
-            if let Some(message) = R::send(&system[*q], &context(*q)).message_to(self.process) {
-                mailbox.deliver(*q, message.clone());
-            }
-        }
-        R::ready(&system[self.process], mailbox, &context(self.process)) == Progress::GoAhead
-    }
+    let has_hurried = |p: &Pid| is_true(|| went_ahead(case, execution.system(), *p));
+    heard.with(&Vec::from_iter(present.iter().copied().filter(has_hurried)), &present)
 }

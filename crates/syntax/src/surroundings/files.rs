@@ -1,8 +1,9 @@
 //! The files of a crate's modules. For example, `super` in `src/order/types.rs` is `src/order/mod.rs`
 //! or `src/order.rs`.
 
+use super::manifest::possible_roots;
 use super::tokens::{self, Item, Token, items};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
 /// Gives the text of a file.
@@ -25,9 +26,10 @@ pub fn normalised(path: &Path) -> PathBuf {
     result
 }
 
-/// The directory with the modules of this file.
-fn directory_of(file: &Path) -> PathBuf {
-    let is_index = ROOTS.iter().chain(&["mod.rs"]).any(|name| file.ends_with(name));
+/// The directory with the modules of this file. `roots` may have any names.
+fn directory_of(file: &Path, roots: &[PathBuf]) -> PathBuf {
+    let is_index = ROOTS.iter().chain(&["mod.rs"]).any(|name| file.ends_with(name))
+        || roots.iter().any(|root| root == file);
     if is_index { file.with_file_name("") } else { file.with_extension("") }
 }
 
@@ -35,8 +37,8 @@ fn files_of(directory: &Path) -> [PathBuf; 2] {
     [directory.with_extension("rs"), directory.join("mod.rs")]
 }
 
-/// The roots of the crates that may contain this file.
-fn roots(file: &Path, load: Load<'_>) -> Vec<PathBuf> {
+/// The nearest `lib.rs` and `main.rs`.
+fn usual_roots(file: &Path, load: Load<'_>) -> Vec<PathBuf> {
     for directory in file.ancestors().skip(1) {
         let mut found = Vec::from(ROOTS.map(|name| directory.join(name)));
         found.retain(|root| load(root).is_some());
@@ -47,15 +49,22 @@ fn roots(file: &Path, load: Load<'_>) -> Vec<PathBuf> {
     vec![]
 }
 
-/// The files in which a `path` that is written in `file` ends, or goes on by an import.
-pub(super) fn reached_by(path: &[&str], file: &Path, load: Load<'_>) -> Vec<PathBuf> {
+/// The files in which a `path` that is written in `file` ends, or goes on by an import. `roots`
+/// count besides the usual ones.
+pub(super) fn reached_by(
+    path: &[&str],
+    file: &Path,
+    roots: &[PathBuf],
+    load: Load<'_>,
+) -> Vec<PathBuf> {
     let mut reached = vec![file.to_path_buf()];
     for segment in path.iter().filter(|segment| **segment != "self") {
-        let directory = directory_of(&reached[0]).components().collect::<PathBuf>();
+        let directory = directory_of(&reached[0], roots).components().collect::<PathBuf>();
         let mut next = match (*segment, directory.parent()) {
-            ("crate", _) => roots(file, load),
+            ("crate", _) => [roots, &usual_roots(file, load)].concat(),
             ("super", Some(outer)) => {
-                files_of(outer).into_iter().chain(ROOTS.map(|name| outer.join(name))).collect()
+                let beside = roots.iter().filter(|root| root.parent() == Some(outer)).cloned();
+                beside.chain(files_of(outer)).chain(ROOTS.map(|name| outer.join(name))).collect()
             }
             (name, _) => files_of(&directory.join(name)).into(),
         };
@@ -69,11 +78,51 @@ pub(super) fn reached_by(path: &[&str], file: &Path, load: Load<'_>) -> Vec<Path
     reached
 }
 
-/// The texts of all modules of the crates that contain `file`. There are none if no root declares it.
-pub(super) fn of_crate(file: &Path, load: Load<'_>) -> BTreeMap<PathBuf, String> {
-    let file = normalised(file);
-    let trees = roots(&file, load).into_iter().map(|root| tree(root, load));
-    trees.filter(|tree| tree.contains_key(&file)).flatten().collect()
+/// The modules that rustc may compile together with a file, under any condition.
+#[derive(Default)]
+pub(super) struct Crates {
+    /// By file. They include the modules of the file itself, also if no root declares it.
+    pub(super) texts: BTreeMap<PathBuf, String>,
+    /// The files that the nearest `lib.rs` or `main.rs` has, if it declares the file.
+    pub(super) usual: BTreeSet<PathBuf>,
+    /// The other roots that declare the file.
+    pub(super) other_roots: Vec<PathBuf>,
+}
+
+impl Crates {
+    pub(super) fn of(file: &Path, load: Load<'_>) -> Crates {
+        let file = normalised(file);
+        let usual = usual_roots(&file, load);
+        let possible = possible_roots(&file, load);
+        let candidates =
+            BTreeSet::from_iter(possible.iter().chain(&usual).map(|it| normalised(it)));
+
+        let mut crates = Crates::default();
+        for root in candidates {
+            let tree = tree(root.clone(), load);
+            if !tree.contains_key(&file) {
+                continue;
+            }
+
+            if usual.contains(&root) {
+                crates.usual.extend(tree.keys().cloned());
+            } else {
+                crates.other_roots.push(root);
+            }
+            crates.texts.extend(tree);
+        }
+
+        if crates.texts.is_empty() {
+            crates.texts = tree(file, load);
+        }
+        crates
+    }
+}
+
+/// The roots that declare `file`, if the nearest `lib.rs` and `main.rs` do not.
+pub fn named_roots(file: &Path, load: Load<'_>) -> Vec<PathBuf> {
+    let crates = Crates::of(file, load);
+    if crates.usual.is_empty() { crates.other_roots } else { vec![] }
 }
 
 fn tree(root: PathBuf, load: Load<'_>) -> BTreeMap<PathBuf, String> {
@@ -84,12 +133,13 @@ fn tree(root: PathBuf, load: Load<'_>) -> BTreeMap<PathBuf, String> {
         let Some(text) = load(&file).filter(|_| !texts.contains_key(&file)) else { continue };
 
         // Most files declare none, and tokens are expensive in a macro.
-        let is_declaration =
-            |statement: &str| statement.split_whitespace().nth_back(1) == Some("mod");
-        if text.split(';').any(is_declaration) || text.contains("include!") {
+        let has_keyword = |(at, keyword): (usize, &str)| {
+            !text[at + keyword.len()..].starts_with(|c: char| c.is_alphanumeric() || c == '_')
+        };
+        if text.match_indices("mod").any(has_keyword) || text.contains("include!") {
             let base = file.with_file_name("");
             // A file that `#[path]` names has its modules beside it.
-            for directory in [directory_of(&file), base.clone()] {
+            for directory in [directory_of(&file, &[]), base.clone()] {
                 declared(&tokens::of_text(&text), &directory, &base, &mut pending);
             }
         }
@@ -114,22 +164,27 @@ fn declared(tokens: &[Token], directory: &Path, base: &Path, files: &mut Vec<Pat
             }
             ("mod", name, Token::Group(_, body)) => {
                 let item = items(&tokens[..=position]).pop();
-                let given = item.and_then(given_path).map(|path| base.join(path));
-                let inner = given.unwrap_or_else(|| directory.join(name));
-                declared(body, &inner, base, files);
+                let attributes = item.into_iter().flat_map(Item::attributes);
+                let paths = attributes.flat_map(|words| path_literals(&words)).flat_map(given);
+                for inner in BTreeSet::from_iter(paths.chain([directory.join(name)])) {
+                    declared(body, &inner, base, files);
+                }
             }
             ("include", "!", Token::Group(_, inner)) => {
                 files.extend(inner.iter().map(Token::word).flat_map(given));
             }
             (.., Token::Group(_, inner)) => declared(inner, directory, base, files),
             (.., Token::Attribute(inner)) => {
-                let words = tokens::words(inner);
-                let paths = words.windows(3).filter(|it| it[..2] == ["path", "="]);
-                files.extend(paths.flat_map(|it| given(it[2])));
+                files.extend(path_literals(&tokens::words(inner)).into_iter().flat_map(given));
             }
             _ => {}
         }
     }
+}
+
+/// What follows each `path =` in an attribute, which may be a `cfg_attr`.
+fn path_literals<'a>(words: &[&'a str]) -> Vec<&'a str> {
+    words.windows(3).filter(|it| it[..2] == ["path", "="]).map(|it| it[2]).collect()
 }
 
 /// The text of `#[path = ".."]`.

@@ -2,7 +2,7 @@
 //! in every file of the crate. For example, after `impl Mark { fn max(..) }` no `a.max(b)` on a
 //! `Mark` calls `Ord::max`.
 
-use super::files::{self, Load};
+use super::files::{Crates, Load};
 use super::tokens::{self, Token, items};
 use crate::lower::builtins::ERASED;
 use std::cell::LazyCell;
@@ -24,11 +24,16 @@ pub struct Hiding {
     pub name: String,
     /// Whether the same module declares the type.
     pub is_beside_type: bool,
+    /// Whether its `impl` has an attribute of the language.
+    pub(super) is_marked: bool,
 }
 
-/// All of them in the crate that contains `file`.
+/// All of them in the crates that contain `file`.
 pub fn in_crate(file: &Path, load: Load<'_>) -> Vec<Hiding> {
-    let texts = files::of_crate(file, load);
+    among(&Crates::of(file, load))
+}
+
+pub(super) fn among(Crates { texts, .. }: &Crates) -> Vec<Hiding> {
     let in_macros = LazyCell::new(|| {
         let mut names = BTreeSet::new();
         texts.values().for_each(|text| add_macro_names(&tokens::of_text(text), &mut names));
@@ -36,7 +41,7 @@ pub fn in_crate(file: &Path, load: Load<'_>) -> Vec<Hiding> {
     });
 
     let mut found = vec![];
-    for (file, text) in texts.iter().filter(|(_, text)| has_ordinary_impl(text)) {
+    for (file, text) in texts.iter().filter(|(_, text)| has_inherent_impl(text)) {
         add(&tokens::of_text(text), file, &|| &in_macros, &mut found);
     }
     found
@@ -46,14 +51,13 @@ fn hides(name: &str) -> bool {
     OF_TRAITS.contains(&name) || ERASED.contains(&name)
 }
 
-/// False only if every `impl` is evidently for a trait or of the language. Tokens are expensive in a
-/// macro.
-fn has_ordinary_impl(text: &str) -> bool {
+/// False only if every `impl` is evidently for a trait. Tokens are expensive in a macro.
+fn has_inherent_impl(text: &str) -> bool {
     text.match_indices("impl").any(|(at, _)| {
         let head = text[at..].split(['{', ';', '/']).next().unwrap_or_default();
         let is_for_trait = head.contains(" for ") && !head.contains("for <");
         let is_word = !text[at + "impl".len()..].starts_with(char::is_alphanumeric);
-        is_word && !is_for_trait && !text[..at].trim_end().ends_with("\n#[pure]")
+        is_word && !is_for_trait
     })
 }
 
@@ -89,8 +93,9 @@ fn add<'a>(
 
     for item in &all {
         let declaration = item.owner_among(&all);
-        if !item.is_inherent() || item.is_marked() || declaration.is_some_and(|it| !it.is_marked())
-        {
+        // Whoever reads a type also reads the marked functions beside it.
+        let is_harmless = declaration.is_some_and(|it| item.is_marked() || !it.is_marked());
+        if !item.is_inherent() || is_harmless {
             continue;
         }
 
@@ -108,6 +113,7 @@ fn add<'a>(
             owner: item.owner().concat(),
             name: name.into(),
             is_beside_type: declaration.is_some(),
+            is_marked: item.is_marked(),
         }));
     }
 }
