@@ -1,13 +1,18 @@
-//! Logs, runtimes and proof records that releases 0.1.4 and 0.1.5 stored. These types wrote the
+//! Logs, runtimes and proof records that releases 0.1.4 to 0.1.6 stored. These types wrote the
 //! data: if they no longer compile, repair the library and not the test.
 //!
 //! Each test first reads every member alone, so that no peer can make up for what it misreads.
 
+mod books;
+mod clerks;
 mod cluster;
+mod deeds;
+mod desk;
 mod diary;
 mod logs;
 mod minutes;
 mod notebook;
+mod notice;
 mod objects;
 mod runtimes;
 mod till;
@@ -15,7 +20,35 @@ mod vault;
 mod versions;
 
 use crate::http::PATIENCE;
-use heardof_log::Pending;
+use heardof_log::{Builder, Pending};
+use std::path::Path;
+use std::sync::{Arc, Mutex};
+use std::{fs, mem, process};
+
+/// The names of the events of some replicas.
+#[derive(Clone, Default)]
+struct Events(Arc<Mutex<Vec<&'static str>>>);
+
+impl Events {
+    fn watch(&self, builder: Builder) -> Builder {
+        let events = self.clone();
+        builder.on_event(move |it| events.0.lock().unwrap().push(it.event))
+    }
+
+    /// Whether one of them has had this event since the last call.
+    fn took(&self, event: &str) -> bool {
+        mem::take(&mut *self.0.lock().unwrap()).contains(&event)
+    }
+}
+
+/// Replaces the directory `to`.
+fn copy(from: &Path, to: &Path) {
+    if to.exists() {
+        fs::remove_dir_all(to).unwrap();
+    }
+    fs::create_dir_all(to.parent().unwrap()).unwrap();
+    assert!(process::Command::new("cp").arg("-R").args([from, to]).status().unwrap().success());
+}
 
 #[track_caller]
 fn wait<T>(pending: Pending<T>) -> T {

@@ -32,6 +32,7 @@ const PLANS: [Plan; RELEASES.len()] = [
     Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[SLOTS, ORDERINGS] },
     Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[SLOTS, ORDERINGS, PROOFS] },
     Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[LOG_CRATE] },
+    Plan { store: "store", replicas: &[TYPED, ON_DISK], algorithms: &[LOG_CRATE] },
 ];
 
 /// How many releases `--recent` builds. The tests of the others are in modules named

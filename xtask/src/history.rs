@@ -9,13 +9,14 @@ use std::process::{Command, Stdio};
 
 /// Every earlier release, oldest first. A rolling upgrade of the store must work from each. The
 /// manifests of the first four all state version 0.1.0.
-pub const RELEASES: [Release; 6] = [
+pub const RELEASES: [Release; 7] = [
     Release { name: "0.1.0", commit: "4b19c3d" },
     Release { name: "0.1.1", commit: "3ca6a6a" },
     Release { name: "0.1.2", commit: "af242cfa" },
     Release { name: "0.1.3", commit: "34c9075a" },
     Release { name: "0.1.4", commit: "1e65c751" },
     Release { name: "0.1.5", commit: "750653b9" },
+    Release { name: "0.1.6", commit: "127b3652" },
 ];
 /// The releases whose public API must stay compatible. `examples/tests/names.rs` covers 0.1.0.
 pub const BASELINE_RELEASES: &[Release] = RELEASES.as_slice().split_at(1).1;

@@ -1,6 +1,6 @@
 //! Opens the SQLite replicas `a`, `b` and `c` of a sample: together, alone, or from their backup.
 
-use super::{wait, wait_all};
+use super::{copy, wait, wait_all};
 use crate::http::PATIENCE;
 use heardof_log::sqlite::{Rejection, Sqlite, Tables};
 use heardof_log::{Builder, Config, Formats, OnDisk};
@@ -10,7 +10,6 @@ use std::marker::PhantomData;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use std::{fs, process};
 
 pub type Log<T> = heardof_log::Log<OnDisk<Sqlite<T>>>;
 
@@ -59,11 +58,7 @@ impl<T: Statements> Cluster<T> {
     /// A copy of one member, as a cluster of its own.
     pub fn recovered(&self, id: usize) -> Log<T> {
         let alone = Self::new(&self.directory.join("alone"), self.peers.len(), self.settings);
-        fs::create_dir_all(&alone.directory).unwrap();
-
-        let mut copy = process::Command::new("cp");
-        copy.arg("-R").arg(self.directory.join(NAMES[id])).arg(&alone.directory);
-        assert!(copy.status().unwrap().success());
+        copy(&self.directory.join(NAMES[id]), &alone.directory.join(NAMES[id]));
 
         alone.builder(id).recover(alone.state(id)).unwrap();
         wait(alone.builder(id).open(alone.state(id)))

@@ -3,7 +3,7 @@
 
 use crate::files::run;
 use heardof_net::reserve_addresses;
-use heardof_test_support::{Sample, Tool, require};
+use heardof_test_support::{Sample, Tool, not_tested, require};
 use serde_json::Value;
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
@@ -55,6 +55,30 @@ fn a_program_and_scenarios_for_conform_of_0_1_5_keep_their_verdicts() {
         let (code, printed) = run(&sample, &line, "");
         assert_eq!(code, Some(expected), "{line}: {printed}");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn inferred_invariants_of_0_1_6_still_prove_their_algorithm() {
+    if let Err(error) = heardof_prove::solver::locate(&heardof_prove::solver::Choice::Z3) {
+        return not_tested(error);
+    }
+    let sample = Sample::unpack("0.1.6", "notice");
+
+    let (code, printed) = run(&sample, "prove notice.rs --no-infer", "");
+    assert_eq!(code, Some(0), "{printed}");
+}
+
+#[test]
+fn a_loop_of_0_1_6_fails_until_its_algorithm_is_repaired() {
+    let sample = Sample::unpack("0.1.6", "loop");
+    let (code, printed) = run(&sample, "replay loop.scenario corridor.rs", "");
+    assert_eq!(code, Some(1), "{printed}");
+
+    let source = fs::read_to_string(sample.join("corridor.rs")).expect("it is in the archive");
+    let repaired = source.replace("bool = true", "bool = false");
+    fs::write(sample.join("corridor.rs"), repaired).expect("it is writable");
+    assert_replays(&sample, "loop.scenario corridor.rs", "passes");
 }
 
 fn assert_replays(sample: &Sample, files: &str, expected: &str) {

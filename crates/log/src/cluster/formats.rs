@@ -32,11 +32,17 @@ pub enum Release {
     V0_1_4,
     /// Release 0.1.5.
     V0_1_5,
+    /// Release 0.1.6. It has the formats of this release, so a replica can return to it at any time.
+    V0_1_6,
 }
 
 /// Each release with its version and its protocol, the oldest first.
-const RELEASES: [(Release, &str, u32); 3] =
-    [(Release::V0_1_3, "0.1.3", 4), (Release::V0_1_4, "0.1.4", 5), (Release::V0_1_5, "0.1.5", 6)];
+const RELEASES: [(Release, &str, u32); 4] = [
+    (Release::V0_1_3, "0.1.3", 4),
+    (Release::V0_1_4, "0.1.4", 5),
+    (Release::V0_1_5, "0.1.5", 6),
+    (Release::V0_1_6, "0.1.6", 7),
+];
 
 const _: () = assert!(
     RELEASES[RELEASES.len() - 1].2 + 1 >= PROTOCOL,
@@ -251,8 +257,9 @@ mod tests {
         assert_eq!(Release::V0_1_3.to_string(), "0.1.3");
         assert_eq!("0.1.4".parse(), Ok(Release::V0_1_4));
         assert_eq!("0.1.5".parse(), Ok(Release::V0_1_5));
+        assert_eq!("0.1.6".parse(), Ok(Release::V0_1_6));
 
         let unknown = "0.1.2".parse::<Release>().unwrap_err();
-        assert!(unknown.to_string().ends_with(": 0.1.3, 0.1.4, 0.1.5"));
+        assert!(unknown.to_string().ends_with(": 0.1.3, 0.1.4, 0.1.5, 0.1.6"));
     }
 }

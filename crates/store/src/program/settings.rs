@@ -46,7 +46,7 @@ pub struct Settings {
     /// [default: 20]
     #[arg(long, value_name = "PERCENT")]
     pub transfer_share: Option<String>,
-    /// Write only what this earlier release (0.1.3 to 0.1.5) can read, so that all replicas can
+    /// Write only what this earlier release (0.1.3 to 0.1.6) can read, so that all replicas can
     /// return to it. The cluster keeps the hold until --finalize-formats
     #[arg(long, value_name = "RELEASE")]
     pub hold_formats: Option<String>,

@@ -15,14 +15,21 @@ const LATER_FORMATS: &str = "the cluster has finalised the formats of a later re
 
 #[test]
 #[ignore = "slow"]
-fn replicas_of_0_1_5_are_replaced_one_by_one() {
-    upgrade_from("0.1.5", true);
+fn replicas_of_0_1_6_are_replaced_one_by_one() {
+    upgrade_from("0.1.6", true);
 }
 
+/// Both releases have the same formats, so there is nothing to hold.
 #[test]
 #[ignore = "slow"]
-fn release_0_1_5_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
-    hold_and_finalize("0.1.5", LATER_FORMATS);
+fn release_0_1_6_restores_a_finalised_cluster() {
+    let Some(earlier) = earlier_program("heardof-store-0.1.6") else { return };
+    let storage = folder("held-0.1.6");
+    let cluster = holding("0.1.6", &storage);
+    let address = cluster.client_addresses[0];
+    wait_until("the formats are final", || metric(address, "formats_final") == Some(1));
+
+    assert_restores(earlier.to_str().expect("the path is UTF-8"), &address.to_string(), &storage);
 }
 
 /// CI leaves these to `cargo run -p xtask -- deep releases`.
@@ -70,6 +77,29 @@ mod older_releases {
     fn release_0_1_4_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
         hold_and_finalize("0.1.4", LATER_FORMATS);
     }
+
+    #[test]
+    #[ignore = "slow"]
+    fn replicas_of_0_1_5_are_replaced_one_by_one() {
+        upgrade_from("0.1.5", true);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn release_0_1_5_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
+        hold_and_finalize("0.1.5", LATER_FORMATS);
+    }
+}
+
+/// One replica that was started with `--hold-formats`, and has the set `before`.
+fn holding(release: &str, storage: &Path) -> Cluster {
+    let mut cluster = Cluster::new(1);
+    cluster.storage = Some(storage.into());
+    cluster.options = ["--hold-formats", release].map(String::from).into();
+
+    let cluster = cluster.started();
+    assert_eq!(answer(cluster.client_addresses[0], "SADD before a b c"), ":3");
+    cluster
 }
 
 /// `testing/upgrade` rolls a cluster back under load.
@@ -77,13 +107,9 @@ fn hold_and_finalize(release: &str, refusal: &str) {
     let Some(earlier) = earlier_program(&format!("heardof-store-{release}")) else { return };
     let earlier = earlier.to_str().expect("the path is UTF-8");
     let storage = folder(&format!("held-{release}"));
-    let mut cluster = Cluster::new(1);
-    cluster.storage = Some(storage.clone());
-    cluster.options = ["--hold-formats", release].map(String::from).into();
-    let cluster = cluster.started();
+    let cluster = holding(release, &storage);
     let address = cluster.client_addresses[0];
     let contact = address.to_string();
-    assert_eq!(answer(address, "SADD before a b c"), ":3");
     wait_until("the formats are held", || metric(address, "formats_held") == Some(1));
 
     assert_restores(earlier, &contact, &storage);

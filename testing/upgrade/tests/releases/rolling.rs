@@ -23,38 +23,40 @@ const MIN_STEP_TIME: Duration = Duration::from_millis(500);
 fn commands_per_step() -> usize {
     by_tier(20, 200)
 }
+/// The releases that have the formats of this one. A finalisation does not exclude them.
+const WITH_SAME_FORMATS: [&str; 1] = ["0.1.6"];
 const MAX_STEPS_BEFORE_SNAPSHOT: usize = 120;
 /// How long a replica may be silent, also on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_5_keeps_every_acknowledged_command() {
-    upgrade_from("0.1.5");
+fn a_rolling_upgrade_from_0_1_6_keeps_every_acknowledged_command() {
+    upgrade_from("0.1.6");
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_5_keeps_request_ids_and_a_state_on_disk() {
-    upgrade_on_disk_from("0.1.5", None);
+fn a_rolling_upgrade_from_0_1_6_keeps_request_ids_and_a_state_on_disk() {
+    upgrade_on_disk_from("0.1.6", None);
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_rolling_upgrade_from_0_1_5_stays_ordered_by_stable_log() {
-    upgrade_on_disk_from("0.1.5", Some("stable_log"));
+fn a_rolling_upgrade_from_0_1_6_stays_ordered_by_stable_log() {
+    upgrade_on_disk_from("0.1.6", Some("stable_log"));
 }
 
 #[test]
 #[ignore = "slow"]
-fn held_formats_let_all_members_return_to_0_1_5() {
-    return_to("0.1.5", None);
+fn all_members_can_return_to_0_1_6() {
+    return_to("0.1.6", None);
 }
 
 #[test]
 #[ignore = "slow"]
-fn held_formats_let_all_members_return_to_0_1_5_under_stable_log() {
-    return_to("0.1.5", Some("stable_log"));
+fn all_members_can_return_to_0_1_6_under_stable_log() {
+    return_to("0.1.6", Some("stable_log"));
 }
 
 /// CI leaves these to `cargo run -p xtask -- deep releases`.
@@ -138,6 +140,36 @@ mod older_releases {
     fn held_formats_let_all_members_return_to_0_1_4_under_stable_log() {
         return_to("0.1.4", Some("stable_log"));
     }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_5_keeps_every_acknowledged_command() {
+        upgrade_from("0.1.5");
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_5_keeps_request_ids_and_a_state_on_disk() {
+        upgrade_on_disk_from("0.1.5", None);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_rolling_upgrade_from_0_1_5_stays_ordered_by_stable_log() {
+        upgrade_on_disk_from("0.1.5", Some("stable_log"));
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn held_formats_let_all_members_return_to_0_1_5() {
+        return_to("0.1.5", None);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn held_formats_let_all_members_return_to_0_1_5_under_stable_log() {
+        return_to("0.1.5", Some("stable_log"));
+    }
 }
 
 fn return_to(release: &'static str, ordering: Option<&'static str>) {
@@ -154,8 +186,11 @@ fn return_to(release: &'static str, ordering: Option<&'static str>) {
     cluster.hold = Some(release);
     cluster.replace(0, current);
     cluster.hold = None;
-    let refused = cluster.admin(0).finalize_formats();
-    assert!(matches!(refused, Err(OperationError::NotUpgraded(_))), "{refused:?}");
+    let has_same_formats = WITH_SAME_FORMATS.contains(&release);
+    if !has_same_formats {
+        let refused = cluster.admin(0).finalize_formats();
+        assert!(matches!(refused, Err(OperationError::NotUpgraded(_))), "{refused:?}");
+    }
     for id in 1..REPLICAS {
         // Without the beginning of the log, they have to send their state.
         cluster.ask(id, "snapshot", "written");
@@ -179,7 +214,11 @@ fn return_to(release: &'static str, ordering: Option<&'static str>) {
 
     crash_and_check(&mut cluster, current);
     cluster.admin(1).finalize_formats().expect("all members are upgraded");
-    cluster.expect_refusal(2, &earlier);
+    if has_same_formats {
+        crash_and_check(&mut cluster, &earlier);
+    } else {
+        cluster.expect_refusal(2, &earlier);
+    }
     crash_and_check(&mut cluster, current);
     cluster.retry_everywhere();
 }

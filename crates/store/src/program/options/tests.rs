@@ -159,6 +159,7 @@ fn an_operation_is_never_ignored() {
         ("--config FILE --hold-formats 0.1.3", "hold 0.1.3"),
         ("--config FILE --hold-formats 0.1.4", "hold 0.1.4"),
         ("--config FILE --hold-formats 0.1.5", "hold 0.1.5"),
+        ("--config FILE --hold-formats 0.1.6", "hold 0.1.6"),
         ("--config FILE --hold-formats 0.1.2", "error: --hold-formats 0.1.2: expected a release"),
         ("--verify-backup copy", "verify copy"),
         (
