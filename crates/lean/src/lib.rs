@@ -1,8 +1,17 @@
-//! Sorting and collecting that compile to little code, for the tools of Heardof.
+//! Maps, sets and sorting that compile to little code. **No stable API.**
 //!
-//! The standard library instantiates its whole sort for each closure. `collect` into a B-tree sorts
-//! too, with one instance for each type of iterator. The methods here give the same results from
-//! shared code. They are slower on long inputs, so inner loops use the standard ones.
+//! The standard library instantiates some hundred functions for each type of B-tree, and its whole
+//! sort for each closure. Code that no public signature shows uses [`SortedMap`] and [`SortedSet`]
+//! instead. The methods of the traits give the standard results from shared code. They are slower
+//! on long inputs, so inner loops use the standard ones.
+
+#[doc(hidden)]
+pub mod map;
+#[doc(hidden)]
+pub mod set;
+
+#[doc(hidden)]
+pub use {map::SortedMap, set::SortedSet};
 
 use std::cmp::Ordering;
 
