@@ -11,7 +11,7 @@ use heardof_core::ir::adversary::given_request;
 use heardof_core::ir::{Algorithm, schedule};
 use heardof_core::{Bounds, Datum, Sort};
 use heardof_lean::LeanCollect;
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::{SortedMap, SortedSet};
 use std::fmt;
 
 /// What a check left out within the sizes and phases of its [`Scope`].
@@ -171,7 +171,7 @@ fn within(sort: &Sort, bounds: &Bounds) -> Vec<String> {
 fn within_or_among(sort: &Sort, bounds: &Bounds, values: &[&Datum]) -> Vec<String> {
     const LENGTHS: &str = "lengths";
 
-    let mut found: BTreeMap<String, BTreeSet<i128>> = BTreeMap::new();
+    let mut found: SortedMap<String, SortedSet<i128>> = SortedMap::new();
     for sort in number_sorts(sort) {
         found.insert(
             sort.to_string(),
@@ -192,7 +192,7 @@ fn within_or_among(sort: &Sort, bounds: &Bounds, values: &[&Datum]) -> Vec<Strin
         });
     }
 
-    let line = |(name, numbers): (String, BTreeSet<i128>)| {
+    let line = |(name, numbers): (String, SortedSet<i128>)| {
         // Such a range is shorter at the smaller sizes.
         let follows_n = (name == "usize" || bounds.values > bounds.n.max(2))
             && numbers.iter().copied().eq(0..=bounds.n as i128);

@@ -10,7 +10,7 @@ use heardof_core::ir::SpecKind;
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
 use heardof_lean::LeanCollect;
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// What was reached from one first configuration.
@@ -43,7 +43,7 @@ pub struct Explored {
     /// The first violation of each kind.
     pub found: Vec<Found>,
     /// The specification functions that were evaluated on some state or step.
-    pub examined: BTreeSet<usize>,
+    pub examined: SortedSet<usize>,
     /// The number of states of each layer that is complete.
     pub layer_sizes: Vec<usize>,
     /// If decision diagrams have explored it, `states` has only shortest runs to the violations and
@@ -441,7 +441,7 @@ impl Explored {
             due: 0,
             admitted: 0,
             found: vec![],
-            examined: BTreeSet::new(),
+            examined: SortedSet::new(),
             layer_sizes: vec![],
             summary: None,
         }
@@ -524,7 +524,7 @@ impl Explored {
                 cut_off = CutOff::AfterHalt;
             }
 
-            let mut next = BTreeSet::new();
+            let mut next = SortedSet::new();
             let result = stepper.successors(
                 row,
                 &self.firsts,

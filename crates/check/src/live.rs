@@ -29,7 +29,7 @@ use cycle::recurring;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_core::typed::Constructor;
 use heardof_lean::LeanSort;
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 
 /// The rules of a good phase, one for each stage, round by round; and of any phase.
 pub struct Phases {
@@ -63,7 +63,7 @@ pub struct Liveness {
     /// one.
     pub bound: usize,
     /// The stages whose good phase some state admits.
-    pub admitted: BTreeSet<usize>,
+    pub admitted: SortedSet<usize>,
     /// What was evaluated, and what was left undecided.
     pub(crate) coverage: Coverage,
     /// States at a phase boundary, not terminated, from which the predicates admit no phase at all:

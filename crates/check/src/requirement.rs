@@ -14,7 +14,7 @@ use crate::options::CheckError;
 use crate::scope::Scope;
 use heardof_core::coverage::{Element, Gap};
 use heardof_core::ir::{Algorithm, SpecKind};
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::{SortedMap, SortedSet};
 use std::fmt;
 
 /// The complete result of a check: a [`Report`](crate::Report) or an
@@ -265,9 +265,9 @@ pub(crate) fn is_liveness(kind: &SpecKind) -> bool {
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Coverage {
     /// Functions that were evaluated on some state or step.
-    pub(crate) examined: BTreeSet<usize>,
+    pub(crate) examined: SortedSet<usize>,
     /// Functions that a pass left undecided.
-    doubts: BTreeMap<usize, Reason>,
+    doubts: SortedMap<usize, Reason>,
 }
 
 impl Coverage {

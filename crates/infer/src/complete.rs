@@ -7,20 +7,20 @@
 use crate::{Found, InferError, Property};
 use heardof_core::Interpreted;
 use heardof_core::ir::SpecKind;
+use heardof_lean::SortedMap;
 use heardof_prove::condition::Problem;
 use heardof_prove::lower::{Lowering, lower_within};
 use heardof_prove::prove::{Proof, Settings, Verdict, prove};
 use heardof_prove::requirement::{self, Status};
 use heardof_prove::vacuity::{Consistency, consistency};
 use heardof_prove::witness::{self, Witnesses};
-use std::collections::BTreeMap;
 
 /// The written specification with inferred invariants, and its verdicts.
 pub(crate) struct Completed {
     pub(crate) lowering: Lowering,
     /// In the order of the conditions. A vacuous proof is unknown here.
     pub(crate) proofs: Vec<Proof>,
-    outcomes: BTreeMap<String, requirement::Outcome>,
+    outcomes: SortedMap<String, requirement::Outcome>,
     witnesses: Witnesses,
 }
 
@@ -29,7 +29,7 @@ impl Completed {
         let lowering = lower_within(&found.algorithm, settings.timeout);
         let problem = Problem { ways: found.ways.clone(), ..lowering.problem.clone() };
         let mut proofs = prove(&problem, settings, &|_| {})?;
-        let mut outcomes = BTreeMap::new();
+        let mut outcomes = SortedMap::new();
         for (proof, hypotheses) in proofs.iter_mut().zip(consistency(&lowering.problem, settings)?)
         {
             let outcome = match proof.verdict {

@@ -22,11 +22,11 @@ use crate::system::System;
 use crate::term::{self, Node, OLD};
 use heardof_core::ir::Algorithm;
 use heardof_lean::LeanSort;
+use heardof_lean::{SortedMap, SortedSet};
 use heardof_prove::lower::open::OpenGoal;
 use heardof_prove::origin::Origin;
 use heardof_prove::slice::counts_values;
 use heardof_prove::term::Term;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The work for the lemmas of one condition, in propagations.
 const WORK: u64 = 60_000_000;
@@ -48,7 +48,7 @@ pub(crate) enum Wanted<'a> {
 pub(crate) fn lemmas(
     algorithm: &Algorithm,
     wanted: Wanted<'_>,
-    rejected: &BTreeSet<String>,
+    rejected: &SortedSet<String>,
     budget: &Budget<'_>,
 ) -> Vec<Function> {
     let scope = Scope { span: Span::Step, pass: &pass::TYPES, properties: &[] };
@@ -82,7 +82,7 @@ pub(crate) fn lemmas(
         account: budget.account(),
         work: 0,
     };
-    let mut found: BTreeMap<Vec<Literal>, BTreeSet<usize>> = BTreeMap::new();
+    let mut found: SortedMap<Vec<Literal>, SortedSet<usize>> = SortedMap::new();
     for goal in system.open.goals.iter().filter(|goal| has_round(&goal.condition)) {
         let stage = match wanted {
             Wanted::Counting if counts_values(&system.open.terms, goal.condition.goal) => {

@@ -29,9 +29,9 @@ use crate::{End, Found, Settings};
 use heardof_core::ir::Algorithm;
 use heardof_core::typed::Typed;
 use heardof_lean::LeanCollect;
+use heardof_lean::SortedSet;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::solver::SolverError;
-use std::collections::BTreeSet;
 
 /// How often the prover tries what remains of the kept clauses.
 const MAX_ATTEMPTS: usize = 4;
@@ -242,7 +242,7 @@ fn keep(
         }
 
         let functions: Vec<&Function> = spare.iter().collect();
-        let open = prover.attempt(&functions, &BTreeSet::new(), settings.condition / SHARE)?;
+        let open = prover.attempt(&functions, &SortedSet::new(), settings.condition / SHARE)?;
         if open.is_empty()
             && let Ok(algorithm) = extended(&found.algorithm, &joined(&spare))
         {

@@ -20,10 +20,10 @@ use crate::system::System;
 use crate::{End, Found, Left, Settings};
 use heardof_core::ir::Algorithm;
 use heardof_lean::LeanCollect;
+use heardof_lean::SortedSet;
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::solver::SolverError;
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Stands among the names of requirements for the conditions that all operations are defined.
@@ -77,7 +77,7 @@ struct Refiner<'a> {
     /// The work for one condition.
     timeout: Duration,
     /// The bodies of lemmas that did not help.
-    rejected: BTreeSet<String>,
+    rejected: SortedSet<String>,
 }
 
 /// What one pass finds. If it fails, also its [spare](crate::pass::Pass::has_spare) invariants.
@@ -193,7 +193,7 @@ impl<'a> Refiner<'a> {
                     settings.condition.saturating_mul(factor).min(settings.budget / PATIENCE)
                 }
             },
-            rejected: BTreeSet::new(),
+            rejected: SortedSet::new(),
         }
     }
 
@@ -225,7 +225,7 @@ impl<'a> Refiner<'a> {
                 .timeout
                 .saturating_mul(PATIENCE)
                 .min(self.budget.left() / best.open.len() as u32);
-            best.open = self.prover.attempt(&best.functions(), &BTreeSet::new(), timeout)?;
+            best.open = self.prover.attempt(&best.functions(), &SortedSet::new(), timeout)?;
         }
         Ok(best)
     }
@@ -233,7 +233,7 @@ impl<'a> Refiner<'a> {
     /// Tells the search what the prover could not prove. Returns whether that changes anything.
     fn feed_back(&mut self, candidate: &Candidate) -> bool {
         let suspected = self.system.pass.suspected_size;
-        let sizes: BTreeSet<u32> =
+        let sizes: SortedSet<u32> =
             candidate.open.iter().filter_map(|open| open.refuted.or(suspected)).lean_collect();
         if sizes.into_iter().any(|n| self.conjecturer.enlarge(n)) {
             return true;

@@ -6,8 +6,8 @@ use heardof_core::ir::ascription::Ascription;
 use heardof_core::ir::{Boundary, Function, Pos, Speaks, SpecKind, SpecText, text};
 use heardof_syntax::Errors;
 use heardof_syntax::lower::{self, Item, Rules, Sibling};
+use heardof_syntax::visit::Visit;
 use syn::punctuated::Punctuated;
-use syn::visit::Visit;
 use syn::{Attribute, Ident, ItemFn, Meta, Token};
 
 /// The most stages of progress that inference writes.

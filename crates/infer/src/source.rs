@@ -9,9 +9,9 @@ pub use fields::{SentField, sent_fields, with_fields};
 use crate::histories::History;
 use crate::{Function, rust};
 use heardof_core::ir::{Algorithm, Pos, SpecKind, components, sorts};
+use heardof_syntax::visit::Visit;
 use proc_macro2::LineColumn;
 use syn::spanned::Spanned;
-use syn::visit::Visit;
 
 /// Why functions cannot be added.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]

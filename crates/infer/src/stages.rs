@@ -19,10 +19,10 @@ use crate::source::{extended, joined};
 use crate::system::System;
 use crate::term::{J, K, Q};
 use heardof_core::ir::{Algorithm, SpecKind};
+use heardof_lean::SortedSet;
 use heardof_lean::{LeanCollect, LeanSort};
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::origin::Origin;
-use std::collections::BTreeSet;
 
 /// The most candidates. The dearest are the first to go.
 const MAX_CANDIDATES: usize = 64;
@@ -30,7 +30,7 @@ const MAX_CANDIDATES: usize = 64;
 const WORK: [u64; 2] = [15_000_000, 150_000_000];
 
 /// Positions among the candidates.
-type Stage = BTreeSet<usize>;
+type Stage = SortedSet<usize>;
 
 /// Whether the algorithm claims termination, and has no stages that could imply it.
 pub(crate) fn are_lacking(algorithm: &Algorithm, system: &System) -> bool {
@@ -155,7 +155,7 @@ impl Ladder<'_> {
     /// The stages without the predicates that nothing needs.
     fn minimal(&mut self, mut stages: Vec<Stage>) -> Vec<Stage> {
         for position in (0..stages.len()).rev() {
-            for candidate in stages[position].clone().into_iter().rev() {
+            for &candidate in stages[position].clone().iter().rev() {
                 let mut rest = stages[position].clone();
                 rest.remove(&candidate);
 

@@ -21,6 +21,7 @@ use heardof_check::run::role_sizes;
 use heardof_core::ir::{Algorithm, Boundary, SpecKind, SpecText};
 use heardof_core::typed::Typed;
 use heardof_lean::LeanSort;
+use heardof_lean::{SortedMap, SortedSet};
 use heardof_prove::condition::ConditionKind;
 use heardof_prove::lower::open::{Open, OpenAtom, open};
 use heardof_prove::origin::Origin;
@@ -28,7 +29,6 @@ use heardof_prove::slice::counts_values;
 use heardof_prove::solver::Choice;
 use heardof_prove::term::{Sort, Term, TermNode};
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The most atoms that are lowered. The dearest are the first to go, but no property.
@@ -108,7 +108,7 @@ impl System {
         let dimensions = Dimensions::of(&open);
         let dimensions =
             if pass.sizes == Sizes::Surveyed { dimensions.widened() } else { dimensions };
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let is_useful = |atom: &Atom, formula: Term| {
             !matches!(open.terms.node(formula), TermNode::Bool(_))
                 && dimensions.admit(&open.terms, formula, atom.is_generic)
@@ -353,7 +353,7 @@ fn keys(open: &Open, dimensions: &Dimensions, atoms: &[Atom]) -> Vec<Key> {
     atoms.iter().zip(open.atoms.iter().flatten()).map(&mut key).collect()
 }
 
-fn message_variables(open: &Open, atoms: &[Atom]) -> BTreeMap<usize, MessageVariable> {
+fn message_variables(open: &Open, atoms: &[Atom]) -> SortedMap<usize, MessageVariable> {
     let variable = |(guard, atom): (usize, &Atom)| {
         let round = atom.message.filter(|_| atom.binder.is_some())?;
         let (&history, _) = open.symbols.histories.iter().find(|(_, (own, _))| *own == round)?;

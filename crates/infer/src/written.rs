@@ -6,9 +6,9 @@
 
 use crate::rust;
 use heardof_core::ir::{Algorithm, Expr, Speaks, SpecKind, SpecText};
+use heardof_syntax::visit::Visit;
 use proc_macro2::{Span, TokenStream, TokenTree};
 use syn::spanned::Spanned;
-use syn::visit::Visit;
 
 /// The variables of clauses.
 const RESERVED: [&str; 5] = ["s", "i", "j", "m", "k"];

@@ -32,7 +32,7 @@ pub(crate) mod ty;
 pub mod typing;
 mod written;
 
-use heardof_lean::LeanCollect;
+use heardof_lean::{LeanCollect, SortedMap, SortedSet};
 use heardof_model::datum::Sort;
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::ascription::{self, Ascription, Erased};
@@ -40,7 +40,7 @@ use heardof_model::ir::reserved::{self, LoopSyntax};
 use heardof_model::ir::{Algorithm, Arm, Expr, ExprNode, Function, Lambda, Op, Pos, Speaks};
 use pending::{Pending, Use};
 use resolution::{Callee, Resolution};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use ty::Solver;
 use typing::Signature;
@@ -278,13 +278,13 @@ struct Inference<'a> {
     /// The types of the parameters of the closure that was entered last.
     closure: Vec<Ty>,
     solver: Solver,
-    structs: BTreeMap<String, Sort>,
-    generics: BTreeMap<String, Sort>,
+    structs: SortedMap<String, Sort>,
+    generics: SortedMap<String, Sort>,
     own: OwnTypes,
     /// The functions that texts may call, by name.
     signatures: BTreeMap<String, Signature>,
     /// Those of them that take `self`.
-    methods: BTreeSet<String>,
+    methods: SortedSet<String>,
     vars: Vec<(&'a str, Ty)>,
     function: String,
     at: Pos,
@@ -307,7 +307,7 @@ struct Inference<'a> {
 
 type Inferred<T> = Result<T, SortError>;
 
-fn collect(sort: &Sort, structs: &mut BTreeMap<String, Sort>) {
+fn collect(sort: &Sort, structs: &mut SortedMap<String, Sort>) {
     match sort {
         _ if let Some(contents) = sort.as_btree() => collect(contents, structs),
         _ if let Some(parts) = sort.as_result() => parts.iter().for_each(|s| collect(s, structs)),
@@ -335,7 +335,7 @@ fn parameter(
     function: &Function,
     name: &str,
     state: &Sort,
-    structs: &BTreeMap<String, Sort>,
+    structs: &SortedMap<String, Sort>,
 ) -> Option<Ty> {
     let owner = function.name.split_once("::").map_or(Some(state), |(owner, _)| structs.get(owner));
     owner.filter(|_| name == "self").map(Ty::of)
@@ -343,7 +343,7 @@ fn parameter(
 
 impl<'a> Inference<'a> {
     fn new(algorithm: &'a Algorithm) -> Self {
-        let mut structs = BTreeMap::new();
+        let mut structs = SortedMap::new();
         let sorts = algorithm.declared_sorts();
         sorts.iter().for_each(|s| collect(s, &mut structs));
         let mut solver = Solver::default();
@@ -391,14 +391,14 @@ impl<'a> Inference<'a> {
     fn around(
         [state, parameters, request]: [&Sort; 3],
         solver: Solver,
-        structs: BTreeMap<String, Sort>,
+        structs: SortedMap<String, Sort>,
         signatures: BTreeMap<String, Signature>,
     ) -> Self {
         Inference {
             array_elements: structs.values().flat_map(collections::array_elements).collect(),
             solver,
             structs,
-            generics: BTreeMap::new(),
+            generics: SortedMap::new(),
             own: OwnTypes {
                 has_durations: false,
                 state: Ty::of(state),
@@ -434,7 +434,7 @@ impl<'a> Inference<'a> {
             .iter()
             .filter(|d| d.is == Demand::Order)
             .filter_map(|d| solver.sort(&d.of, &structs));
-        resolution.ordered = ordered.lean_collect::<BTreeSet<Sort>>().into_iter().collect();
+        resolution.ordered = ordered.lean_collect::<SortedSet<Sort>>().into_iter().collect();
         resolution.literals = literals.iter().map(|(_, ty, ..)| solver.settled(ty)).collect();
         Resolution { structs, ..resolution }
     }

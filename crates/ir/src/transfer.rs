@@ -59,9 +59,9 @@ use crate::typed::{
     Variable,
 };
 use handed::{Alternative, alternatives};
-use heardof_lean::LeanCollect;
+use heardof_lean::{LeanCollect, SortedSet};
 use heardof_model::ir::{Algorithm, Boundary, Op, Speaks, SpecKind, SpecText};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 
 /// The key of [`Transfer::Outputs`] for the answers of a `Linearizable` algorithm, which are in no
@@ -202,15 +202,15 @@ impl Typed {
 struct Reading<'a> {
     typed: &'a Typed,
     /// The fields that no `update` assigns.
-    constant: BTreeSet<&'static str>,
+    constant: SortedSet<&'static str>,
     /// The fields that never change once set, each with the property that says so.
     once: BTreeMap<String, String>,
     /// The sequences, sets and maps that only grow, each with the property that says so.
     growing: BTreeMap<String, String>,
     /// The outputs that are handed on.
-    forwarded: BTreeSet<&'static str>,
+    forwarded: SortedSet<&'static str>,
     /// The outputs that are handed on although nothing says that they are equal.
-    unequal: BTreeSet<&'static str>,
+    unequal: SortedSet<&'static str>,
 }
 
 impl<'a> Reading<'a> {
@@ -243,7 +243,7 @@ impl<'a> Reading<'a> {
     }
 
     fn without_forwarding(self) -> Self {
-        Reading { forwarded: BTreeSet::new(), unequal: BTreeSet::new(), ..self }
+        Reading { forwarded: SortedSet::new(), unequal: SortedSet::new(), ..self }
     }
 
     fn transfer(&self, spec: &Spec) -> Transfer {
@@ -312,7 +312,7 @@ impl<'a> Reading<'a> {
     }
 }
 
-fn quoted(names: BTreeSet<&str>) -> String {
+fn quoted(names: SortedSet<&str>) -> String {
     names.into_iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
 }
 
@@ -485,7 +485,7 @@ impl Reading<'_> {
     /// Why a formula that is not local may tell a cut from a lock-step state.
     fn reason(&self, e: &Expr) -> String {
         let (mut moments, mut changing, mut growing, mut whole) =
-            (BTreeSet::new(), BTreeSet::new(), BTreeSet::new(), false);
+            (SortedSet::new(), SortedSet::new(), SortedSet::new(), false);
         self.looks(e, &mut |look| match look {
             Look::Moment(op) => drop(moments.insert(op.name())),
             Look::Field(Read { field, .. }) if self.growing.contains_key(field) => {

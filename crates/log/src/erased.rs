@@ -15,7 +15,7 @@ use crate::machine::waivers::WaiverReport;
 use crate::machine::{Committed, FaultCell, Milestone, Standstill};
 use crate::{Embedded, Protocol, ReplicaHandle, StateMachine, Wait, Wake};
 use crate::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter};
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 use std::sync::Arc;
 
 /// Any state machine.
@@ -198,7 +198,7 @@ impl StateMachine for BoxedMachine<'_> {
         self.0.activity()
     }
 
-    fn skip_commands(&mut self, indices: &BTreeSet<u64>) -> bool {
+    fn skip_commands(&mut self, indices: &SortedSet<u64>) -> bool {
         self.0.skip_commands(indices)
     }
 

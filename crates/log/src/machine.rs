@@ -7,8 +7,8 @@ pub(crate) mod waivers;
 use crate::activity::Activity;
 use digests::{Digest, DigestJob, StorageDigests};
 use founding::FoundingReport;
+use heardof_lean::SortedSet;
 use std::any::Any;
-use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, OnceLock};
 use waivers::WaiverReport;
 
@@ -279,7 +279,7 @@ pub trait StateMachine {
     }
     /// Makes it leave out the commands with these indices. False if its commands have none.
     #[doc(hidden)]
-    fn skip_commands(&mut self, _indices: &BTreeSet<u64>) -> bool {
+    fn skip_commands(&mut self, _indices: &SortedSet<u64>) -> bool {
         false
     }
     /// The first of those indices at which it has met no command.

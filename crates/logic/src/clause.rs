@@ -23,6 +23,7 @@ mod skolem;
 mod tests;
 
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
+use heardof_lean::{SortedMap, SortedSet};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
@@ -78,15 +79,15 @@ pub struct Clauses {
     pub later: Vec<(Fun, Range<usize>)>,
     /// Sort of the elements and template to functor: comprehensions equal up to parameters share
     /// one.
-    templates: BTreeMap<(Sort, Term), Fun>,
+    templates: SortedMap<(Sort, Term), Fun>,
     /// The variables that stand for parameters in templates, by sort and position.
-    formals: BTreeMap<(Sort, usize), Var>,
+    formals: SortedMap<(Sort, usize), Var>,
     /// The variables that stand for the element and for inner binders.
-    inner: BTreeMap<(Sort, usize), Var>,
+    inner: SortedMap<(Sort, usize), Var>,
     /// Whether only the sizes of sets of values matter: see [`Clauses::hide_values`].
     pub(crate) hides_values: bool,
     /// The clauses of the negated goal, if they keep witnesses: see [`Clauses::keep_witnesses`].
-    pub(crate) keeping: BTreeSet<usize>,
+    pub(crate) keeping: SortedSet<usize>,
 }
 
 impl Clauses {
@@ -213,13 +214,13 @@ impl Clauses {
 
     /// Puts the bodies of quantifier-free definitions in the place of memberships.
     pub fn expand(&self, terms: &mut Terms, formula: Term) -> Term {
-        self.expand_within(terms, formula, &mut BTreeMap::new())
+        self.expand_within(terms, formula, &mut SortedMap::new())
     }
     fn expand_within(
         &self,
         terms: &mut Terms,
         formula: Term,
-        memo: &mut BTreeMap<Term, Term>,
+        memo: &mut SortedMap<Term, Term>,
     ) -> Term {
         if let Some(&done) = memo.get(&formula) {
             return done;

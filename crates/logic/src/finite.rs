@@ -45,7 +45,7 @@ use crate::keys::{self, Classes};
 use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use expand::{Expander, Scope, Short};
-use heardof_lean::{LeanCollect, LeanSort};
+use heardof_lean::{LeanCollect, LeanSort, SortedMap, SortedSet};
 use sparse::Sparse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -362,17 +362,17 @@ fn scopes(terms: &Terms, formulas: &[Term], n: u32) -> Vec<Scope> {
 /// What formulas speak of.
 #[derive(Default)]
 struct Mentioned {
-    numerals: BTreeSet<i64>,
+    numerals: SortedSet<i64>,
     /// The sorts of symbols and variables.
-    sorts: BTreeSet<Sort>,
+    sorts: SortedSet<Sort>,
     /// How many constants of a sort there are.
-    constants: BTreeMap<Sort, u32>,
-    functions: BTreeSet<Fun>,
+    constants: SortedMap<Sort, u32>,
+    functions: SortedSet<Fun>,
 }
 
 fn mentioned(terms: &Terms, formulas: &[Term]) -> Mentioned {
     let mut mentioned = Mentioned::default();
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     let mut pending = formulas.to_vec();
     while let Some(term) = pending.pop() {
         if !seen.insert(term) {

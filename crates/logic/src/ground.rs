@@ -49,13 +49,13 @@ use crate::solver::{Answer, Solver, SolverError};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use count::LastResort;
 use emit::Emitter;
-use heardof_lean::{LeanCollect, LeanSort};
+use heardof_lean::{LeanCollect, LeanSort, SortedMap, SortedSet};
 use instances::{Bounds, Found, Instance, Instances, Rank};
 use model::{Model, Value};
 pub use needed::{needed, needed_parts};
 use price::Pricer;
 use relevant::{Generations, Relevant, Walk};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use triggers::{Scene, Triggers};
 
@@ -217,7 +217,7 @@ pub struct Engine<'a> {
     triggers: Option<Triggers>,
     generations: Generations,
     /// Witness lemmas that were given.
-    given: BTreeSet<LemmaKey>,
+    given: SortedSet<LemmaKey>,
     sums: sums::Sums,
     /// Symbols of the state after the round to those before it.
     unprimed: BTreeMap<Fun, Fun>,
@@ -256,7 +256,7 @@ impl<'a> Engine<'a> {
             .list
             .iter()
             .flat_map(|c| ground_terms(terms, c.matrix, generations.keyed))
-            .collect::<BTreeSet<Term>>();
+            .collect::<SortedSet<Term>>();
         Ok(Engine {
             sums: sums::Sums::new(terms, clauses),
             terms,
@@ -270,7 +270,7 @@ impl<'a> Engine<'a> {
             instances: Instances::new(classes),
             triggers: None,
             generations,
-            given: BTreeSet::new(),
+            given: SortedSet::new(),
             unprimed,
             constants: constants.into_iter().collect(),
             someone,
@@ -421,7 +421,7 @@ impl<'a> Engine<'a> {
     fn assert_instances(&mut self, mut falsified: Vec<(Rank, Instance)>) {
         falsified.lean_sort();
         let lowest = falsified[0].0;
-        let mut of_clause: BTreeMap<usize, usize> = BTreeMap::new();
+        let mut of_clause: SortedMap<usize, usize> = SortedMap::new();
         for (_, instance) in falsified.into_iter().take_while(|&(cost, _)| cost == lowest) {
             let count = of_clause.entry(instance.0).or_insert(0);
             *count += 1;
@@ -488,7 +488,7 @@ impl<'a> Engine<'a> {
         let names: Vec<String> =
             applications.iter().map(|&t| self.emitter.name(self.terms, t, &mut ignored)).collect();
         let values = self.solver.values(&names.iter().map(String::as_str).collect::<Vec<_>>())?;
-        let mut numbers = BTreeMap::new();
+        let mut numbers = SortedMap::new();
         let mut read = Vec::new();
         for (&term, value) in applications.iter().zip(&values) {
             read.push((term, number(self.terms.sort(term), &value.to_string(), &mut numbers)));
@@ -506,7 +506,7 @@ const MAX_REALISED: usize = 4;
 
 /// A value as the model has it: integers and truth values as they are, others numbered by their
 /// text.
-fn number(sort: Sort, text: &str, numbers: &mut BTreeMap<(Sort, String), Value>) -> Value {
+fn number(sort: Sort, text: &str, numbers: &mut SortedMap<(Sort, String), Value>) -> Value {
     let plain: String = text.chars().filter(|c| !matches!(c, '(' | ')' | ' ')).collect();
     match (sort, plain.as_str()) {
         (Sort::Bool, value) => Value::from(value == "true"),
@@ -560,7 +560,7 @@ fn classes(terms: &mut Terms, clauses: &Clauses) -> Option<Classes> {
 /// collections, only where a function is applied to them.
 fn ground_terms(terms: &Terms, matrix: Term, keyed: bool) -> Vec<Term> {
     let mut found = Vec::new();
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     let mut pending = vec![matrix];
     let n = terms.find("n");
     while let Some(term) = pending.pop() {

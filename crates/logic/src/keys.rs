@@ -11,7 +11,7 @@
 
 use crate::term::{Fun, Role, Sort, Symbol, Term, TermNode, Terms, Var};
 use heardof_lean::LeanCollect;
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::{SortedMap, SortedSet};
 
 /// Whether a collection or a sum occurs in the formulas.
 pub fn occur(terms: &Terms, formulas: &[Term]) -> bool {
@@ -48,8 +48,8 @@ pub enum Place {
 #[derive(Clone, Debug, Default)]
 pub struct Classes {
     /// Leads from every place to the one that represents its class.
-    parents: BTreeMap<Place, Place>,
-    keys: BTreeSet<Place>,
+    parents: SortedMap<Place, Place>,
+    keys: SortedSet<Place>,
     /// How many groups of formulas there are.
     pub(crate) groups: usize,
 }
@@ -64,7 +64,7 @@ impl Classes {
         }
         for (group, formulas) in groups.into_iter().enumerate() {
             classes.groups += 1;
-            let mut walk = Walk { terms, classes: &mut classes, group, seen: BTreeMap::new() };
+            let mut walk = Walk { terms, classes: &mut classes, group, seen: SortedMap::new() };
             formulas.iter().for_each(|&formula| _ = walk.place(formula));
         }
         for sum in terms.sums() {
@@ -109,7 +109,7 @@ impl Classes {
     }
 
     fn join(&mut self, places: impl IntoIterator<Item = Place>) -> Option<Place> {
-        let roots: BTreeSet<Place> = places.into_iter().map(|place| self.of(place)).lean_collect();
+        let roots: SortedSet<Place> = places.into_iter().map(|place| self.of(place)).lean_collect();
         let first = *roots.first()?;
         self.parents.extend(roots.into_iter().skip(1).map(|root| (root, first)));
         Some(first)
@@ -120,7 +120,7 @@ struct Walk<'a> {
     terms: &'a Terms,
     classes: &'a mut Classes,
     group: usize,
-    seen: BTreeMap<Term, Option<Place>>,
+    seen: SortedMap<Term, Option<Place>>,
 }
 
 impl Walk<'_> {

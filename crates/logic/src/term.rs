@@ -28,11 +28,12 @@ mod tests;
 
 pub use checkpoint::Checkpoint;
 use hashbrown::HashTable;
+use heardof_lean::{SortedMap, SortedSet};
 use lists::Lists;
 #[doc(hidden)]
 pub use notation::Notation;
 pub use show::Wording;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 pub use sums::Sum;
@@ -255,7 +256,7 @@ pub struct Terms {
     /// All terms, by the hashes of their nodes.
     index: HashTable<Term>,
     symbols: Vec<Symbol>,
-    names: BTreeMap<String, Fun>,
+    names: SortedMap<String, Fun>,
     variables: Vec<Sort>,
     variable_names: Lists<u8>,
     sorts: Vec<String>,
@@ -385,7 +386,7 @@ impl Terms {
     }
     /// The symbols that occur in the formulas, and in the definitions of their sums.
     pub fn occurring(&self, formulas: &[Term]) -> BTreeSet<Fun> {
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let mut found = BTreeSet::new();
         let mut pending = formulas.to_vec();
         while let Some(term) = pending.pop() {

@@ -32,7 +32,7 @@ use crate::condition::Condition;
 use crate::ground::{Fact, Lemma, Why, probe};
 use crate::term::{Fun, Role, Symbol, Term, TermNode, Terms, Var};
 use heardof_lean::LeanCollect;
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 use std::fmt::Write;
 
 /// What a certificate is made from.
@@ -108,14 +108,14 @@ pub fn write(proof: &Proof<'_>) -> String {
 }
 
 /// Symbols made on the way are called by their kind and order, those that clauses brought first.
-fn names(terms: &Terms, clauses: Option<&Clauses>) -> BTreeMap<Fun, String> {
+fn names(terms: &Terms, clauses: Option<&Clauses>) -> SortedMap<Fun, String> {
     let derived = |k: usize| {
         clauses.is_none_or(|c| k < c.symbols || c.later.iter().any(|(_, made)| made.contains(&k)))
     };
     let (first, second): (Vec<_>, Vec<_>) =
         terms.symbols().enumerate().partition(|(k, _)| derived(*k));
     let probe = probe(terms);
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut counts: SortedMap<&str, usize> = SortedMap::new();
     let mut name = |(_, (fun, symbol)): (usize, (Fun, &Symbol))| {
         let stem = match symbol.role {
             Role::Skolem => "sk",
@@ -158,7 +158,7 @@ fn escaped(terms: &Terms, name: &str) -> String {
 
 struct Writer<'a> {
     terms: &'a Terms,
-    names: BTreeMap<Fun, String>,
+    names: SortedMap<Fun, String>,
 }
 
 impl Writer<'_> {

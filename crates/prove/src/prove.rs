@@ -23,9 +23,9 @@ use crate::solver::{self, Choice, Solver, SolverError};
 use crate::term::{Term, Terms};
 use crate::ways::Way;
 use heardof_lean::LeanSort;
+use heardof_lean::SortedMap;
 use queue::{Queue, Turn};
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use steps::Steps;
@@ -236,7 +236,7 @@ fn search(
         )
     };
     let early =
-        |problem| if stop_at_refutation { survey(problem, settings) } else { Ok(BTreeMap::new()) };
+        |problem| if stop_at_refutation { survey(problem, settings) } else { Ok(SortedMap::new()) };
     let early = problems.iter().map(early).collect::<Result<Vec<_>, _>>()?;
     // A job takes turns until any one condition has its answer.
     let work = |solvers: &mut _, _| {
@@ -275,7 +275,8 @@ fn search(
     let jobs = 0..problems.iter().map(|problem| problem.conditions.len()).sum();
     let start = || start(settings);
     heardof_parallel::stream(settings.threads, jobs, start, work, |mut answers| {
-        let mut found: Vec<BTreeMap<usize, (Turn, Proof)>> = vec![BTreeMap::new(); problems.len()];
+        let mut found: Vec<SortedMap<usize, (Turn, Proof)>> =
+            vec![SortedMap::new(); problems.len()];
         let in_time = |(turn, proof)| {
             if queue.is_late(turn) {
                 Proof { verdict: abandoned(), way: None, ..proof }

@@ -36,9 +36,9 @@ use choices::Chosen;
 use given::Given;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::{Extension, is_hidden};
+use heardof_lean::SortedSet;
 use read::Reader;
 use scale::Scale;
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// What a refutation shows.
@@ -126,7 +126,7 @@ fn is_reserved(name: &str) -> bool {
 
 /// What is no function of a process, and no part of a field.
 fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)> {
-    let of_fields: BTreeSet<String> = algorithm
+    let of_fields: SortedSet<String> = algorithm
         .fields
         .iter()
         .flat_map(|field| Reader::symbols(field.name, &field.sort))
@@ -134,7 +134,7 @@ fn constants(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<(String, String)>
     let wording = Wording { primes: true, ..Wording::default() };
     let mut out = vec![("n".to_string(), reader.model.n.to_string())];
     let given = Given::all(reader, algorithm);
-    let mut of_given: BTreeSet<String> = given.iter().flat_map(Given::symbols).collect();
+    let mut of_given: SortedSet<String> = given.iter().flat_map(Given::symbols).collect();
     let extension = Extension::of(algorithm);
     of_given.extend(chosen(reader, algorithm, extension.as_ref()).flat_map(|step| step.symbols()));
     out.extend(given.iter().flat_map(|given| given.constants(reader)));
@@ -188,7 +188,7 @@ fn chosen<'a>(
 fn table(reader: Reader<'_>, algorithm: &Algorithm) -> Vec<Vec<String>> {
     let mut rows = vec![vec!["process".to_string()]];
     rows.extend((0..reader.model.n).map(|p| vec![format!("p{p}")]));
-    let mut shown: BTreeSet<String> = BTreeSet::new();
+    let mut shown: SortedSet<String> = SortedSet::new();
     for field in &algorithm.fields {
         let symbols = Reader::symbols(field.name, &field.sort);
         let primes: Vec<String> = (0..MOST_COPIES).map(|copy| "_".repeat(copy)).collect();
@@ -282,7 +282,7 @@ impl Uses {
             invariants.iter().flat_map(|&invariant| goals(&mut terms, invariant)).collect();
         let fields = |formulas: &[Term]| -> Vec<String> {
             let symbols = terms.occurring(formulas).into_iter().map(|fun| terms.symbol(fun));
-            let names: BTreeSet<String> =
+            let names: SortedSet<String> =
                 symbols.map(|symbol| symbol.name.trim_end_matches('_').to_string()).collect();
             let found = algorithm.fields.iter().filter(|f| {
                 Reader::symbols(f.name, &f.sort).iter().any(|name| names.contains(name))

@@ -16,7 +16,7 @@ use crate::solver::{self, Solver, SolverError};
 use crate::term::Term;
 use crate::ways::Ways;
 use heardof_lean::LeanSort;
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 use std::time::Duration;
 
 /// Up to how many processes a model is looked for.
@@ -81,7 +81,7 @@ pub fn consistency_with(
     settings: &Settings,
     progress: &dyn Fn(usize, usize),
 ) -> Result<Vec<Consistency>, SolverError> {
-    let parts = |condition: &Condition| -> Vec<BTreeSet<Term>> {
+    let parts = |condition: &Condition| -> Vec<SortedSet<Term>> {
         let own = if condition.steps.is_empty() {
             std::slice::from_ref(condition)
         } else {
@@ -89,16 +89,16 @@ pub fn consistency_with(
         };
         own.iter().map(|c| c.hypotheses.iter().map(|h| h.formula).collect()).collect()
     };
-    let mut sets: Vec<BTreeSet<Term>> = problem.conditions.iter().flat_map(parts).collect();
+    let mut sets: Vec<SortedSet<Term>> = problem.conditions.iter().flat_map(parts).collect();
     sets.lean_sort_by(|a, b| b.len().cmp(&a.len()).then_with(|| a.cmp(b)));
     sets.dedup();
-    let mut known: Vec<(BTreeSet<Term>, Consistency)> = vec![];
+    let mut known: Vec<(SortedSet<Term>, Consistency)> = vec![];
     let mut model_limit = LIMIT.min(settings.timeout);
     let mut solver = Solver::start(&settings.solver, &options(settings, model_limit))?;
     let total = sets.len();
     for set in sets {
         progress(known.len() + 1, total);
-        let part_of = |(larger, answer): &&(BTreeSet<Term>, Consistency)| {
+        let part_of = |(larger, answer): &&(SortedSet<Term>, Consistency)| {
             matches!(answer, Consistency::Satisfied(_)) && set.is_subset(larger)
         };
         let answer = match known.iter().find(part_of) {
@@ -110,7 +110,7 @@ pub fn consistency_with(
         }
         known.push((set, answer));
     }
-    let of = |set: BTreeSet<Term>| {
+    let of = |set: SortedSet<Term>| {
         known.iter().find(|(other, _)| *other == set).map(|(_, answer)| answer.clone())
     };
     let worst = |condition: &Condition| {
@@ -125,7 +125,7 @@ fn options(settings: &Settings, limit: Duration) -> solver::Options {
 
 fn ask(
     problem: &Problem,
-    set: &BTreeSet<Term>,
+    set: &SortedSet<Term>,
     settings: &Settings,
     model_limit: Duration,
     solver: &mut Solver,

@@ -13,8 +13,8 @@ use crate::paths::{last_name, owner};
 use crate::types::Scope;
 use crate::world::{Found, Id, Space, World};
 use heardof_core::Sort;
+use heardof_lean::SortedSet;
 use heardof_syntax::lower::{builtins, visible_path};
-use std::collections::BTreeSet;
 use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Path};
 
@@ -65,7 +65,7 @@ pub fn callees(world: &World<'_>, id: Id) -> Vec<Id> {
             _ => None,
         }
     });
-    let methods: BTreeSet<String> =
+    let methods: SortedSet<String> =
         entry.mentions.methods.iter().map(|(name, _)| name.unraw().to_string()).collect();
     let by_name =
         members_called(world, &|name| methods.contains(name) || name == "default").into_iter();
@@ -255,7 +255,7 @@ pub fn check_block(world: &World<'_>, id: Id, item: &ItemImpl) {
     if let Some((path, _)) = &item.trait_ {
         crate::imported::is_standard(world, module, path, "default::Default", Space::Type);
     }
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     let is_here = |name: &str| item.items.iter().any(|member| is_called(member, name));
     let namesakes = members_called(world, &is_here).into_iter();
     for (member, _, name) in

@@ -2,9 +2,9 @@
 //! The two agree on letters that normalisation never changes, so only those are accepted.
 
 use heardof_syntax::Errors;
+use heardof_syntax::visit::Visit;
 use proc_macro2::Ident;
 use std::ops::RangeInclusive;
-use syn::visit::Visit;
 
 /// Latin, Greek, Cyrillic, Hebrew, Arabic, subscripts, kana, Han and Hangul, without combining
 /// marks and compatibility forms.

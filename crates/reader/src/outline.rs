@@ -5,11 +5,11 @@
 
 use crate::diagnostic::position;
 use heardof_core::ir::Pos;
+use heardof_syntax::visit::{self, Visit};
 use proc_macro2::Span;
 use std::ops::Range;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
-use syn::visit::{self, Visit};
 
 /// A function with a body.
 #[derive(Debug)]

@@ -5,9 +5,9 @@ use crate::attributes::is_reader;
 use crate::paths::last_name;
 use heardof_syntax::Errors;
 use heardof_syntax::parse::attrs::{is_conditional, is_mark, misplaced_mark};
+use heardof_syntax::visit::{self, Visit};
 use proc_macro2::{Ident, Spacing, TokenStream, TokenTree};
 use syn::ext::IdentExt;
-use syn::visit::{self, Visit};
 use syn::{
     Attribute, Block, Item, ItemEnum, ItemImpl, ItemMacro, ItemMod, ItemStruct, ItemTrait,
     ItemType, Macro, Path, Stmt, Type, TypeParen, TypeReference, UseTree,

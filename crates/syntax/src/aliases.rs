@@ -7,10 +7,10 @@
 
 use crate::lower::names::path_of;
 use crate::lower::types::has_name;
+use crate::visit::{self, Visit};
 use proc_macro2::{Delimiter, Group, Ident, Spacing, Span, TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::ext::IdentExt;
-use syn::visit::{self, Visit};
 use syn::{Item, ItemType, PathArguments, Type, UseTree};
 
 /// How many aliases may refer to each other in a chain.

@@ -47,5 +47,7 @@ pub mod sexp;
 #[doc(hidden)]
 pub mod surroundings;
 pub mod valid;
+#[doc(hidden)]
+pub mod visit;
 
 pub use errors::Errors;

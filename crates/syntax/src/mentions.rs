@@ -10,10 +10,10 @@ use crate::lower::imports::{self, Glob};
 use crate::lower::names::{self, Name, Standard, classify, constructor};
 use crate::lower::types::{CONTAINERS, DECIDED_BY_RESULT, INTEGERS, collection, has_name, single};
 use crate::lower::{Lowered, bounds};
+use crate::visit::{self, Visit};
 use quote::ToTokens;
 use syn::ext::IdentExt;
 use syn::parse::ParseStream;
-use syn::visit::{self, Visit};
 use syn::{Block, Expr, FnArg, Ident, Pat, Path, Signature, Token};
 
 pub use crate::lower::names::Constructor;

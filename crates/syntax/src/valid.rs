@@ -5,11 +5,11 @@ use crate::errors::{Errors, with_loops_recipe};
 use crate::lower::{Item, builtins};
 use crate::parse::attrs::KnownAttributes;
 use crate::parse::marks::{Mark, MarkKind};
+use crate::visit::Visit;
 use proc_macro2::TokenStream;
 use quote::ToTokens;
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
-use syn::visit::Visit;
 use syn::{FnArg, Ident, ImplItem, ItemImpl, Path, Signature, Type};
 
 /// The trait of `impl Trait for ..` if its last segment is `name`; otherwise an error that says

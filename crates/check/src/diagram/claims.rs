@@ -12,7 +12,7 @@ use crate::formula::Reads;
 use crate::judge::evaluated;
 use heardof_core::ir::adversary::{Extension, is_hidden};
 use heardof_core::machine::Stuck;
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 
 /// The states before one round.
 pub struct Layer {
@@ -25,7 +25,7 @@ pub struct Layer {
 /// The lenses of one exploration.
 #[derive(Default)]
 pub struct Claims {
-    by_spec: BTreeMap<usize, Lens>,
+    by_spec: SortedMap<usize, Lens>,
     of_limits: Option<Lens>,
 }
 

@@ -6,7 +6,7 @@
 use super::End;
 use super::calls::Calls;
 use crate::{Datum, Sort};
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 
 /// The kind of an operation whose type is no enum.
 pub const ANY_KIND: &str = "";
@@ -45,7 +45,7 @@ pub struct Service {
     callers: u64,
     refusers: u64,
     servers: u64,
-    kinds: BTreeSet<&'static str>,
+    kinds: SortedSet<&'static str>,
     has_succession: bool,
 }
 

@@ -21,14 +21,14 @@ use heardof_core::typed::{
     Builtin, Constructor, ContextOp, Effects, Expr, Function, NewOp, Node, Parameter, Pattern,
     SystemOp, Ty, Type, Typed, VecOp,
 };
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 
 /// The most nodes of a phrase, after its variables are replaced by their definitions.
 const MAX_NODES: usize = 40;
 
 /// The phrases of the rounds, of the specification and of their helpers.
 pub(super) fn phrases(Vocabulary { typed, sorts, bodies, .. }: &Vocabulary<'_>) -> Vec<Operand> {
-    let mut definitions = BTreeMap::new();
+    let mut definitions = SortedMap::new();
     for e in nodes(bodies) {
         if let Node::Let(Pattern::Bind(variable), value) = &e.node {
             definitions.insert(variable.id, &**value);
@@ -50,7 +50,7 @@ struct Program<'a> {
     typed: &'a Typed,
     sorts: &'a Sorts,
     /// By the id of a variable, the value that its `let` gives it.
-    definitions: BTreeMap<u32, &'a Expr>,
+    definitions: SortedMap<u32, &'a Expr>,
 }
 
 impl Program<'_> {

@@ -7,11 +7,11 @@
 
 use super::circuit::{Circuit, Linear, Meaning, Wire};
 use super::number::Number;
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 
 impl Linear {
     pub fn constant(constant: i64) -> Linear {
-        Linear { factors: BTreeMap::new(), constant }
+        Linear { factors: SortedMap::new(), constant }
     }
 
     pub fn unknown(circuit: &mut Circuit) -> Linear {

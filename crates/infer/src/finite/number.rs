@@ -6,7 +6,7 @@
 
 use super::circuit::{Circuit, Wire};
 use heardof_lean::LeanCollect;
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::{SortedMap, SortedSet};
 use std::ops::RangeInclusive;
 use std::rc::Rc;
 
@@ -75,7 +75,7 @@ impl Number {
     }
 
     pub fn plus(&self, circuit: &mut Circuit, other: &Number) -> Number {
-        let mut ways: BTreeMap<i64, Vec<Wire>> = BTreeMap::new();
+        let mut ways: SortedMap<i64, Vec<Wire>> = SortedMap::new();
         for &(a, at_least_a) in self.0.iter() {
             for &(b, at_least_b) in other.0.iter() {
                 let both = circuit.and([at_least_a, at_least_b]);
@@ -86,7 +86,7 @@ impl Number {
         let mut larger = Wire::FALSE;
         let mut steps = vec![];
         let is_shift = self.0.len() == 1 || other.0.len() == 1;
-        for (value, wires) in ways.into_iter().rev() {
+        while let Some((value, wires)) = ways.pop_last() {
             larger = circuit.or(wires.into_iter().chain((!is_shift).then_some(larger)));
             steps.push((value, larger));
         }
@@ -104,7 +104,7 @@ impl Number {
     }
     /// The number of the case whose condition holds. Exactly one does.
     pub fn select(circuit: &mut Circuit, cases: &[(Wire, Number)]) -> Number {
-        let values: BTreeSet<i64> =
+        let values: SortedSet<i64> =
             cases.iter().flat_map(|(_, number)| number.values()).lean_collect();
         let step = |value: i64| {
             let wires = cases.iter().map(|(case, number)| (*case, number.at_least(value)));
@@ -140,7 +140,7 @@ mod tests {
             a.times(3).plus(&mut circuit, &b.times(-2)).plus(&mut circuit, &Number::constant(5));
         let (below, same) = (a.at_most(&mut circuit, &b), a.times(2).equals(&mut circuit, &b));
         let larger = Number::select(&mut circuit, &[(below, b.clone()), (!below, a.clone())]);
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         for bits in 0..1u32 << inputs.len() {
             let mut nodes = vec![];
             circuit.evaluate(&mut nodes, circuit.len(), |node, _| {

@@ -8,11 +8,11 @@ use crate::histories::History;
 use crate::rust;
 use heardof_core::ir::Algorithm;
 use heardof_core::typed::Ty;
+use heardof_lean::SortedMap;
+use heardof_syntax::visit::{self, Visit};
 use proc_macro2::{LineColumn, Span};
-use std::collections::BTreeMap;
 use std::fmt;
 use syn::spanned::Spanned;
-use syn::visit::{self, Visit};
 
 /// A `#[sent]` field that the state lacks. It is displayed as its declaration.
 #[derive(Clone, Debug)]
@@ -56,7 +56,7 @@ fn with_field(text: &str, field: &SentField) -> Result<String, SourceError> {
     let content = text.strip_prefix('\u{feff}').unwrap_or(text);
     let file =
         syn::parse_file(content).map_err(|error| SourceError::Unreadable(error.to_string()))?;
-    let mut finder = Finder { field, is_in_state: false, message: None, lists: BTreeMap::new() };
+    let mut finder = Finder { field, is_in_state: false, message: None, lists: SortedMap::new() };
     finder.visit_file(&file);
 
     let declarations = finder.lists.values().filter(|(list, _)| *list == List::Declaration).count();
@@ -72,7 +72,7 @@ fn with_field(text: &str, field: &SentField) -> Result<String, SourceError> {
     // From the end, so that the earlier positions stay valid.
     let mut text = text.to_string();
     let mark = text.len() - content.len();
-    for (end, (list, start)) in finder.lists.into_iter().rev() {
+    while let Some((end, (list, start))) = finder.lists.pop_last() {
         let indent = before(start);
         let gap = if indent.trim().is_empty() { format!("{line_end}{indent}") } else { " ".into() };
         let entry = match list {
@@ -110,7 +110,7 @@ struct Finder<'a> {
     /// The type of the round's messages, as it is written.
     message: Option<String>,
     /// By the end of its last entry, each list with the start of that entry.
-    lists: BTreeMap<LineColumn, (List, LineColumn)>,
+    lists: SortedMap<LineColumn, (List, LineColumn)>,
 }
 
 fn ends_with(path: &syn::Path, name: &str) -> bool {

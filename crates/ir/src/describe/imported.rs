@@ -8,10 +8,10 @@
 use super::{DescribeError, names};
 use heardof_builtins::current::duration_function;
 use heardof_lean::LeanCollect;
+use heardof_lean::SortedMap;
 use heardof_model::datum::Sort;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Pat};
 use heardof_model::standard::{RESULT, RESULT_VARIANTS};
-use std::collections::BTreeMap;
 
 /// The enums of std and of the language. The translation has replaced the names of their variants.
 const KNOWN_ENUMS: [&str; 6] = ["Bound", "Faults", "Option", "Ordering", "Progress", "Result"];
@@ -96,7 +96,7 @@ fn is_like_result<T>(name: &str, fields: &[(String, T)]) -> bool {
 
 /// The structs and enums of the algorithm.
 struct Types {
-    by_name: BTreeMap<String, Sort>,
+    by_name: SortedMap<String, Sort>,
     has_results: bool,
 }
 

@@ -9,10 +9,10 @@
 use super::{Inference, Inferred, instances};
 use crate::injected_bug::{Bug, injected};
 use heardof_lean::LeanCollect;
+use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::declarations::Declarations;
 use heardof_model::ir::ascription::{Ascription, Erased};
 use heardof_model::ir::{Algorithm, Expr};
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The type of a literal for which the complete body gives no answer. Inference refuses arithmetic
 /// in it.
@@ -29,7 +29,7 @@ pub(crate) fn ascribe_literals(
 ) -> Inferred<()> {
     let running = unify_all(algorithm)?;
     let is_open = |e| running.resolution.ty(e).is_some_and(|ty| running.solver.is_integer(ty));
-    let open: BTreeSet<Literal> = literals(algorithm)
+    let open: SortedSet<Literal> = literals(algorithm)
         .into_iter()
         .filter(|(_, e)| is_open(e))
         .map(|(id, _)| id)
@@ -65,7 +65,7 @@ fn unify_all(algorithm: &Algorithm) -> Inferred<Inference<'_>> {
 fn literal_types(
     complete: &Algorithm,
     declarations: &Declarations,
-) -> Inferred<BTreeMap<Literal, String>> {
+) -> Inferred<SortedMap<Literal, String>> {
     let inference = unify_all(complete)?;
     inference.resolution.types.values().try_for_each(|ty| inference.check_size(ty))?;
     let written = |(id, e)| {

@@ -14,7 +14,7 @@ use super::ty::{DURATION, Solver};
 use super::{
     Callee, Demand, Inference, Inferred, MissingMember, SortError, Ty, collect, exhaustive,
 };
-use heardof_lean::LeanCollect;
+use heardof_lean::{LeanCollect, SortedMap};
 use heardof_model::datum::Sort;
 use heardof_model::ir::{Arm, Expr, ExprNode, Function, Pat, Pos};
 use std::collections::BTreeMap;
@@ -117,7 +117,7 @@ fn infer<'a>(
     result: Ty,
     written: &Written,
 ) -> (Inference<'a>, Inferred<()>) {
-    let mut structs = BTreeMap::new();
+    let mut structs = SortedMap::new();
     let around = [&written.state, &written.parameters, &written.request];
     around.into_iter().chain(&written.types).for_each(|sort| collect(sort, &mut structs));
     let mut inference =

@@ -8,16 +8,16 @@ use super::{
     Bound, Builtin, Constructor, Effects, Expr, Function, Node, Parameter, Pattern, Ty, Type, Typed,
 };
 use heardof_lean::LeanCollect;
+use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::Sort;
 use heardof_model::ir::Op;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The origins of a value: of all of it, and in addition of each field. An option or a collection
 /// has the taint of its contents, and a map that of a pair.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Taint<O> {
-    pub(crate) whole: BTreeSet<O>,
-    pub(crate) parts: BTreeMap<usize, Taint<O>>,
+    pub(crate) whole: SortedSet<O>,
+    pub(crate) parts: SortedMap<usize, Taint<O>>,
 }
 
 /// What one analysis knows about numbers.
@@ -64,20 +64,20 @@ pub(crate) struct Flow<'a, R: Rules> {
 }
 
 /// The result of each call that was analysed.
-type Results<O, C> = BTreeMap<Call<O, C>, Taint<O>>;
+type Results<O, C> = SortedMap<Call<O, C>, Taint<O>>;
 
 /// The index of a helper, its arguments and their context.
 type Call<O, C> = (usize, Vec<Taint<O>>, C);
 
 /// The variables of a function, by id.
-type Variables<O> = BTreeMap<u32, Taint<O>>;
+type Variables<O> = SortedMap<u32, Taint<O>>;
 
 /// The taints of the type variables of a signature.
 struct Instance<O>([Taint<O>; 3]);
 
 impl<O> Default for Taint<O> {
     fn default() -> Self {
-        Taint { whole: BTreeSet::new(), parts: BTreeMap::new() }
+        Taint { whole: SortedSet::new(), parts: SortedMap::new() }
     }
 }
 
@@ -96,16 +96,16 @@ impl<O: Clone + Ord> Taint<O> {
     }
 
     pub(crate) fn of(origin: O) -> Self {
-        Taint::flat(BTreeSet::from([origin]))
+        Taint::flat(SortedSet::from([origin]))
     }
 
-    pub(crate) fn flat(whole: BTreeSet<O>) -> Self {
-        Taint { whole, parts: BTreeMap::new() }
+    pub(crate) fn flat(whole: SortedSet<O>) -> Self {
+        Taint { whole, parts: SortedMap::new() }
     }
 
     pub(crate) fn record(parts: impl IntoIterator<Item = (usize, Self)>) -> Self {
         let parts = parts.into_iter().filter(|(_, part)| !part.is_empty());
-        Taint { whole: BTreeSet::new(), parts: parts.lean_collect() }
+        Taint { whole: SortedSet::new(), parts: parts.lean_collect() }
     }
 
     /// A value of `sort`. `origin` is called for each place of a number in it.
@@ -137,7 +137,7 @@ impl<O: Clone + Ord> Taint<O> {
     }
 
     /// The origins of all parts.
-    pub(crate) fn all(&self) -> BTreeSet<O> {
+    pub(crate) fn all(&self) -> SortedSet<O> {
         self.whole.iter().cloned().chain(self.parts.values().flat_map(Taint::all)).lean_collect()
     }
 
@@ -156,7 +156,7 @@ impl<O: Clone + Ord> Taint<O> {
 
 impl<'a, R: Rules> Flow<'a, R> {
     pub(crate) fn new(typed: &'a Typed, rules: R) -> Self {
-        Flow { typed, rules, calls: BTreeMap::new(), is_repeated: false }
+        Flow { typed, rules, calls: SortedMap::new(), is_repeated: false }
     }
 
     /// Analyses helpers anew, because the [state](Rules::state) has changed.
@@ -165,7 +165,7 @@ impl<'a, R: Rules> Flow<'a, R> {
     }
 
     /// The origins of all results of the helper with this index.
-    pub(crate) fn results_of(&self, helper: usize) -> BTreeSet<R::Origin> {
+    pub(crate) fn results_of(&self, helper: usize) -> SortedSet<R::Origin> {
         let calls = self.calls.iter().filter(|((index, ..), _)| *index == helper);
         calls.flat_map(|(_, result)| result.all()).lean_collect()
     }

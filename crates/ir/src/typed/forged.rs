@@ -15,15 +15,15 @@ use super::{
     Pattern, PhaseOp, SourceOp, Type, Typed, WordOp,
 };
 use heardof_lean::LeanCollect;
+use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::Sort;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// The temporary variable that takes the argument of `Vec::with_capacity`.
 pub(crate) const CAPACITY: &str = "capacity";
 
 /// The numbers of one sort in the messages of one round, by its index.
 type Origin = (usize, Sort);
-type Origins = BTreeSet<Origin>;
+type Origins = SortedSet<Origin>;
 
 /// Which parts of a value may be forged.
 pub type Taint = flow::Taint<Origin>;
@@ -34,15 +34,15 @@ pub type Taint = flow::Taint<Origin>;
 pub struct ForgedNumbers {
     pub(crate) state: Taint,
     /// By the address of an expression: whether its first and its last operand may be forged.
-    pub(crate) calculations: BTreeMap<usize, [bool; 2]>,
+    pub(crate) calculations: SortedMap<usize, [bool; 2]>,
     /// The origins that a process calculates with.
     calculated: Origins,
     /// The origins that may decide the length of a range or of a new `Vec`.
     lengths: Origins,
     /// The addresses of the ranges, repetitions and capacities whose size may be forged.
-    pub(crate) sizes: BTreeSet<usize>,
+    pub(crate) sizes: SortedSet<usize>,
     /// The indices of the helpers that may return a forged number.
-    pub(crate) results: BTreeSet<usize>,
+    pub(crate) results: SortedSet<usize>,
 }
 
 impl ForgedNumbers {

@@ -12,9 +12,9 @@ use super::forged::ForgedNumbers;
 use super::total::Totality;
 use super::{Builtin, Constructor, Effects, Expr, Function, Lambda, Node, Pattern, Ty, Typed};
 use heardof_lean::LeanCollect;
+use heardof_lean::SortedMap;
 use heardof_model::ir::local::RESTART;
 use heardof_model::ir::{Op, Pos};
-use std::collections::BTreeMap;
 use std::fmt;
 use std::rc::Rc;
 
@@ -152,7 +152,7 @@ pub(crate) fn inert_among(
 /// Ghost fields by index, each with the first place that reads it; the default position until it is
 /// read.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
-struct Sources(BTreeMap<usize, Pos>);
+struct Sources(SortedMap<usize, Pos>);
 
 impl Sources {
     fn union(mut self, other: &Sources) -> Sources {
@@ -174,7 +174,7 @@ impl Sources {
 struct Value {
     whole: Sources,
     /// By the index of the field. A part that is missing depends on nothing more.
-    parts: Rc<BTreeMap<usize, Value>>,
+    parts: Rc<SortedMap<usize, Value>>,
 }
 
 impl Value {
@@ -212,7 +212,7 @@ impl Value {
 
     /// A value that may be either of the two.
     fn join(&self, other: &Value) -> Value {
-        let mut parts = BTreeMap::clone(&self.parts);
+        let mut parts = SortedMap::clone(&self.parts);
         for (index, part) in other.parts.iter() {
             parts
                 .entry(*index)
@@ -234,12 +234,12 @@ impl Value {
 }
 
 /// The variables of a function, by id.
-type Variables = BTreeMap<u32, Value>;
+type Variables = SortedMap<u32, Value>;
 
 struct Analysis<'a> {
     typed: &'a Typed,
     /// The results of helpers, by index and arguments.
-    calls: BTreeMap<(usize, Vec<Value>), Value>,
+    calls: SortedMap<(usize, Vec<Value>), Value>,
     /// `None` if panics do not matter.
     totality: Option<Totality>,
     /// What decides whether the functions so far panic.
@@ -248,7 +248,7 @@ struct Analysis<'a> {
 
 impl<'a> Analysis<'a> {
     fn new(typed: &'a Typed) -> Self {
-        Analysis { typed, calls: BTreeMap::new(), totality: None, panics: Sources::default() }
+        Analysis { typed, calls: SortedMap::new(), totality: None, panics: Sources::default() }
     }
 
     /// Whether the node itself panics for some operands.

@@ -11,10 +11,10 @@ use crate::sorts::resolution::{self, Binder};
 use crate::sorts::standard::result_variant;
 use crate::sorts::{SortError, callable};
 use heardof_lean::{LeanCollect, LeanSort};
+use heardof_lean::{SortedMap, SortedSet};
 use heardof_model::Sort;
 use heardof_model::ir::reserved::{self, LoopSyntax};
 use heardof_model::ir::{self, ExprNode, Pat, Pos};
-use std::collections::{BTreeMap, BTreeSet};
 
 type Lowered<T> = Result<T, SortError>;
 
@@ -36,13 +36,13 @@ struct Lowering<'a> {
     source: &'a ir::Algorithm,
     resolution: &'a Resolution<'a>,
     callable: Vec<&'a ir::Function>,
-    by_name: BTreeMap<&'a str, usize>,
+    by_name: SortedMap<&'a str, usize>,
     helpers: Vec<Helper>,
-    variables: BTreeMap<Binder, Variable>,
+    variables: SortedMap<Binder, Variable>,
     /// The variables that are assigned as a whole.
-    assigned: BTreeSet<Binder>,
+    assigned: SortedSet<Binder>,
     /// Those, and the variables of which a part changes.
-    changed: BTreeSet<Binder>,
+    changed: SortedSet<Binder>,
     builder: Builder,
     function: &'a str,
     at: Pos,
@@ -54,7 +54,7 @@ pub(super) fn algorithm<'a>(
     source: &'a ir::Algorithm,
     resolution: &'a Resolution<'a>,
 ) -> Lowered<Typed> {
-    let (mut assigned, mut changed) = (BTreeSet::new(), BTreeSet::new());
+    let (mut assigned, mut changed) = (SortedSet::new(), SortedSet::new());
     let mut numbers = resolution.literals.clone();
     for body in source.all_functions().filter_map(|f| f.body.as_ref().ok()) {
         body.walk(&mut |e| {
@@ -78,7 +78,7 @@ pub(super) fn algorithm<'a>(
         by_name: callable.iter().enumerate().map(|(k, f)| (f.name.as_str(), k)).lean_collect(),
         helpers: callable.iter().map(|_| Helper::Waiting).collect(),
         callable,
-        variables: BTreeMap::new(),
+        variables: SortedMap::new(),
         assigned,
         changed,
         builder: Builder::default(),
@@ -125,7 +125,7 @@ pub(super) fn algorithm<'a>(
         rounds,
         helpers,
         specs,
-        ordered: ordered.lean_collect::<BTreeSet<Sort>>().into_iter().collect(),
+        ordered: ordered.lean_collect::<SortedSet<Sort>>().into_iter().collect(),
         numbers: numbers.iter().filter_map(|ty| resolution.sort(ty)).lean_collect(),
         structs: resolution.structs.clone(),
         forwarding_terminates: Default::default(),

@@ -14,9 +14,9 @@ use crate::Member;
 use crate::platform::fs::FileSystem;
 use heardof_core::Pid;
 use heardof_core::value::digest_bytes;
+use heardof_lean::SortedMap;
 use heardof_net::{Address, Endpoint, NetError};
 use heardof_node::storage::Owner;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
@@ -151,7 +151,7 @@ pub(crate) fn holder(identity: SocketAddr) -> String {
 /// The locations that do not follow from the members.
 #[derive(Default)]
 pub(crate) struct Directory {
-    known: BTreeMap<SocketAddr, Location>,
+    known: SortedMap<SocketAddr, Location>,
     given: Vec<Location>,
     file: Option<(Arc<dyn FileSystem>, PathBuf)>,
 }

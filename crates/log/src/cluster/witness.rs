@@ -4,7 +4,7 @@
 //! Nothing in a copy shows its age. So each member remembers what the others have confirmed, and
 //! repeats that in its own heartbeats.
 
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 use std::fmt;
 use std::net::SocketAddr;
 
@@ -29,7 +29,7 @@ pub(crate) struct Confirmation {
 
 /// The last confirmation of each other member, as lines of `witness IDENTITY CONFIRMATION`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Witness(BTreeMap<SocketAddr, Confirmation>);
+pub(crate) struct Witness(SortedMap<SocketAddr, Confirmation>);
 
 /// How a confirmation relates to the one before.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

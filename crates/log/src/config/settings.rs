@@ -6,7 +6,7 @@ use crate::operation::Control;
 use crate::ordering::Orderings;
 use crate::replica::RETAINED;
 use crate::{Address, Config, Location, Release};
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -35,7 +35,7 @@ pub(crate) struct Settings {
     /// The program has chosen to run without a data directory.
     pub(crate) is_in_memory: bool,
     /// The indices of commands that may be left out although a run may have answered them.
-    pub(crate) unanswered: BTreeSet<u64>,
+    pub(crate) unanswered: SortedSet<u64>,
     /// A replay with other results is only a warning.
     pub(crate) accepts_changed_results: bool,
     pub(crate) listen: Listen,
@@ -94,7 +94,7 @@ impl From<Config> for Settings {
             transfer_share: DEFAULT_TRANSFER_SHARE,
             has_large_journals: false,
             is_in_memory: false,
-            unanswered: BTreeSet::new(),
+            unanswered: SortedSet::new(),
             accepts_changed_results: false,
             listen: Listen::default(),
             orderings: Orderings::default(),

@@ -17,7 +17,8 @@ use super::panics::{CommandId, Finding};
 use crate::activity::{Cause, PanicHook, Unfinished};
 use crate::note::Note;
 use crate::platform::fs::FileSystem;
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::SortedMap;
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::rc::Rc;
@@ -34,7 +35,7 @@ const MAX_LATER_RUNS: usize = 64;
 pub(super) struct Aborted {
     note: Note,
     /// By index.
-    commands: BTreeMap<u64, Abort>,
+    commands: SortedMap<u64, Abort>,
     /// The incarnation of this run.
     run: u64,
     _hook: Rc<PanicHook>,
@@ -145,7 +146,7 @@ impl Aborted {
     }
 }
 
-fn parse(body: &[u8]) -> Option<BTreeMap<u64, Abort>> {
+fn parse(body: &[u8]) -> Option<SortedMap<u64, Abort>> {
     let entry = |line: &str| {
         let plan = if line.starts_with(RETRY) { Plan::Retry } else { Plan::LeaveOut };
         let mut words = line.trim_start_matches(RETRY).split(' ');

@@ -33,9 +33,9 @@ use crate::machine::{Committed, FaultCell, Milestone, Standstill};
 use crate::note::Notes;
 use crate::platform::environment::Environment;
 use crate::{Fault, SnapshotReader, SnapshotWriter, StateMachine};
+use heardof_lean::{SortedMap, SortedSet};
 use std::borrow::Cow;
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 use std::sync::Arc;
@@ -59,14 +59,14 @@ pub(crate) struct Machine<S: Replicated> {
     previous_time: u64,
     previewed: Previewed,
     /// The indices that a recovery leaves out, and whether a command had each.
-    skips: BTreeMap<u64, bool>,
+    skips: SortedMap<u64, bool>,
     /// `None` without a data directory.
     aborted: Option<Aborted>,
     replay: ReplayCheck,
     /// False while there is nothing in those four.
     has_exceptions: bool,
     /// The indices of the commands that no run has answered, by the word of the operator.
-    unanswered: BTreeSet<u64>,
+    unanswered: SortedSet<u64>,
     founding: Founding,
     activity: Arc<Activity>,
     has_voided: bool,
@@ -114,7 +114,7 @@ impl<S: Replicated> Machine<S> {
             has_clock_moved: false,
             previous_time: 0,
             previewed: Previewed::default(),
-            skips: BTreeMap::new(),
+            skips: SortedMap::new(),
             has_exceptions: has_aborted || replay.is_pending(),
             aborted,
             replay,
@@ -491,7 +491,7 @@ impl<S: Replicated> StateMachine for Machine<S> {
         self.activity.clone()
     }
 
-    fn skip_commands(&mut self, indices: &BTreeSet<u64>) -> bool {
+    fn skip_commands(&mut self, indices: &SortedSet<u64>) -> bool {
         self.skips = indices.iter().map(|index| (*index, false)).collect();
         self.has_exceptions = true;
         true

@@ -7,8 +7,9 @@ use super::panics::Delivery;
 use crate::Error;
 use crate::activity::Activity;
 use crate::injected_bug::{Bug, injected};
+use heardof_lean::SortedMap;
 use std::any::Any;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 /// Which state a read needs.
@@ -67,7 +68,7 @@ impl Question {
 
 pub(crate) struct Questions {
     pub(crate) incarnation: u64,
-    open: BTreeMap<u64, Question>,
+    open: SortedMap<u64, Question>,
     /// Those that the replica does not have.
     unasked: VecDeque<u64>,
     /// The same for those that need no other replica.
@@ -81,7 +82,7 @@ impl Questions {
     pub(crate) fn new(incarnation: u64) -> Questions {
         Questions {
             incarnation,
-            open: BTreeMap::new(),
+            open: SortedMap::new(),
             unasked: VecDeque::new(),
             stale: VecDeque::new(),
             awaiting_commit: vec![],

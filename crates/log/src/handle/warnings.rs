@@ -3,7 +3,7 @@
 use super::fault::StateFault;
 use super::panics::CommandId;
 use crate::events::{COMMAND_FAILED, Event, EventSink};
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 
 /// How many names of dropped fields are reported.
 const MAX_DROPPED: usize = 256;
@@ -11,12 +11,12 @@ const MAX_DROPPED: usize = 256;
 pub(super) struct Warnings {
     events: EventSink,
     /// The unknown empty fields that were reported.
-    dropped: BTreeSet<String>,
+    dropped: SortedSet<String>,
 }
 
 impl Warnings {
     pub(super) fn new(events: EventSink) -> Warnings {
-        Warnings { events, dropped: BTreeSet::new() }
+        Warnings { events, dropped: SortedSet::new() }
     }
 
     pub(super) fn unknown_field(&mut self, field: &str) {

@@ -30,7 +30,7 @@ use crate::injected_bug::{Bug, injected};
 use crate::machine::{FaultCell, Frozen, SnapshotReader, SnapshotWriter, StateMachine};
 use crate::ordering::segment::{Abandoned, Segment};
 use heardof_core::Pid;
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
@@ -333,7 +333,7 @@ impl<S: StateMachine> Replica<S> {
         self.membership.restore_holders(holders);
         self.follow_holder();
         self.proposals.skip_to(applied);
-        let mut unanswered: BTreeMap<u32, usize> = BTreeMap::new();
+        let mut unanswered: SortedMap<u32, usize> = SortedMap::new();
         self.commands
             .sessions()
             .into_iter()

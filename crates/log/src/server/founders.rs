@@ -3,12 +3,12 @@
 
 use crate::injected_bug::{Bug, injected};
 use crate::machine::founding::FoundingReport;
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 
 /// What the members have answered.
 #[derive(Default)]
 pub(super) struct Founders {
-    reports: BTreeMap<usize, FoundingReport>,
+    reports: SortedMap<usize, FoundingReport>,
     has_log_begun: bool,
     has_found_other: bool,
 }

@@ -12,9 +12,9 @@ use crate::ordering::handover::Voter;
 use crate::ordering::segment::OrderingReport;
 use crate::progress::{Epoch, Heartbeat, Progress, Role, Sender};
 use heardof_core::Pid;
+use heardof_lean::SortedMap;
 use heardof_net::ClientId;
 use heardof_node::lineage::SILENT;
-use std::collections::BTreeMap;
 
 /// How many learners are listed.
 const MAX_LEARNERS: usize = 64;
@@ -23,7 +23,7 @@ pub(super) struct PeerTable {
     me: usize,
     /// By process id.
     contacts: Vec<Contact>,
-    learners: BTreeMap<ClientId, Learner>,
+    learners: SortedMap<ClientId, Learner>,
 }
 
 /// A learner that has called.
@@ -82,7 +82,7 @@ impl PeerTable {
         PeerTable {
             me: me.index(),
             contacts: vec![Contact::default(); n],
-            learners: BTreeMap::new(),
+            learners: SortedMap::new(),
         }
     }
 

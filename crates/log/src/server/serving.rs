@@ -26,9 +26,9 @@ use crate::replica::WINDOW;
 use backlog::Backlog;
 use brake::Brake;
 use frozen::Shared;
+use heardof_lean::SortedMap;
 use heardof_net::ClientId;
 use spool::Spool;
-use std::collections::BTreeMap;
 use std::ops::Range;
 use streams::{KEPT, Streams};
 
@@ -51,7 +51,7 @@ pub(super) struct Outgoing {
     /// When a replica last asked for the snapshot.
     used_at: u64,
     /// Learners that have the whole log, and the slot that each waits for.
-    pub(super) learners: BTreeMap<ClientId, u64>,
+    pub(super) learners: SortedMap<ClientId, u64>,
     /// How many bytes of the log are kept at least.
     retained: u64,
 }

@@ -9,7 +9,7 @@ use crate::machine::StateMachine;
 use crate::message::Message;
 use crate::platform::network::Network;
 use crate::replica::Replica;
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 
 /// How often the replicas are asked, in nanoseconds.
 const ASK_AGAIN: u64 = 500_000_000;
@@ -17,7 +17,7 @@ const ASK_AGAIN: u64 = 500_000_000;
 #[derive(Default)]
 pub(crate) struct Versions {
     /// The replicas that are of this version.
-    newer: BTreeSet<usize>,
+    newer: SortedSet<usize>,
     /// All others are.
     all: bool,
     /// When the rest is asked again.

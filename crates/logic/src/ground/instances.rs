@@ -17,7 +17,7 @@ use crate::effort::Meter;
 use crate::keys::{Classes, Place};
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
 use heardof_lean::LeanCollect;
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::{SortedMap, SortedSet};
 use std::time::Duration;
 
 /// An instance: the clause's number and the terms for its variables.
@@ -30,7 +30,7 @@ pub type Rank = (u32, bool);
 /// What the search remembers between rounds.
 #[derive(Clone, Debug, Default)]
 pub struct Instances {
-    done: BTreeSet<Instance>,
+    done: SortedSet<Instance>,
     /// The steps of each clause that was looked at.
     plans: Vec<Vec<Step>>,
     /// The classes of numbers, where there are collections.
@@ -97,7 +97,7 @@ impl Instances {
         }
     }
     /// The asserted instances.
-    pub fn done(&self) -> &BTreeSet<Instance> {
+    pub fn done(&self) -> &SortedSet<Instance> {
         &self.done
     }
 
@@ -124,7 +124,7 @@ impl Instances {
             }
             self.plans.push(steps);
         }
-        let domains: BTreeSet<Domain> =
+        let domains: SortedSet<Domain> =
             self.plans.iter().flatten().map(|step| step.domain).lean_collect();
         let pools = domains
             .into_iter()
@@ -295,8 +295,8 @@ struct Search<'a> {
     terms: &'a mut Terms,
     model: &'a mut Model,
     bounds: &'a Bounds<'a>,
-    done: &'a BTreeSet<Instance>,
-    pools: BTreeMap<Domain, Vec<Candidate>>,
+    done: &'a SortedSet<Instance>,
+    pools: SortedMap<Domain, Vec<Candidate>>,
     /// The highest cost that is still of interest.
     level: u32,
     /// The terms of the steps so far.
@@ -460,7 +460,7 @@ fn horn_pattern(terms: &Terms, clause: &Clause) -> Option<Vec<Term>> {
             }));
         }
     }
-    let named: BTreeSet<Var> =
+    let named: SortedSet<Var> =
         pattern.iter().flat_map(|&p| terms.free(p).iter().copied()).collect();
     (!pattern.is_empty() && named.len() == clause.variables.len()).then_some(pattern)
 }
@@ -479,12 +479,12 @@ pub fn summand_of(terms: &Terms, clause: &Clause) -> Option<(Fun, Term)> {
 
 /// Keeps the first term of each value.
 fn one_each(pool: &mut Vec<Candidate>) {
-    let keys: BTreeSet<Value> = pool
+    let keys: SortedSet<Value> = pool
         .iter()
         .filter(|candidate| candidate.is_key)
         .map(|candidate| candidate.value)
         .lean_collect();
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     pool.retain(|candidate| seen.insert(candidate.value));
     pool.iter_mut().for_each(|candidate| candidate.is_key = keys.contains(&candidate.value));
 }

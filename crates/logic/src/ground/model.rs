@@ -6,7 +6,7 @@
 //! uninterpreted sorts numbered as they appear.
 
 use crate::term::{Fun, Term, TermNode, Terms, Var};
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 
 /// What a table is of: a function, or the cardinality of or membership in the sets of a set-valued
 /// function.
@@ -45,7 +45,7 @@ pub type Value = i128;
 
 #[derive(Clone, Debug, Default)]
 struct Table {
-    entries: BTreeMap<Vec<Value>, Value>,
+    entries: SortedMap<Vec<Value>, Value>,
     default: Value,
 }
 
@@ -61,7 +61,7 @@ pub struct Inverse {
 /// Values of ground terms.
 #[derive(Clone, Debug, Default)]
 pub struct Model {
-    tables: BTreeMap<Key, Table>,
+    tables: SortedMap<Key, Table>,
     /// New applications of these functions obey their equations where that is possible.
     pub inverses: Vec<Inverse>,
     /// The index and the value of each process that such an application may be.
@@ -91,7 +91,7 @@ impl Model {
             }
         }
         for table in model.tables.values_mut() {
-            let mut counts = BTreeMap::new();
+            let mut counts = SortedMap::new();
             for &value in table.entries.values() {
                 *counts.entry(value).or_insert(0usize) += 1;
             }

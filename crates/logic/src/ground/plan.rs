@@ -10,7 +10,7 @@ use crate::keys::{Classes, Place};
 use crate::term::linear::linear;
 use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use heardof_lean::LeanSort;
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::{SortedMap, SortedSet};
 
 /// The sort of a variable and, where there are collections, its class.
 pub type Domain = (Sort, Option<Place>);
@@ -46,7 +46,7 @@ pub fn steps(
     order.lean_sort_by_key(|&variable| {
         classes.is_some() && terms.variable_sort(variable).is_number()
     });
-    let mut made = BTreeMap::new();
+    let mut made = SortedMap::new();
     made_from(terms, clause.matrix, counted, &mut made);
     let mut parts = vec![];
     // The sets of true instances matter too, so these instances are all enumerated.
@@ -64,9 +64,9 @@ pub fn steps(
         let decisive = parts.extract_if(.., |(part, _)| is_last(terms, *part)).collect();
         let own: Vec<(Term, Term)> =
             keys.iter().copied().filter(|&(_, key)| terms.free(key).contains(&variable)).collect();
-        let solvable: BTreeSet<Term> =
+        let solvable: SortedSet<Term> =
             own.iter().map(|&(_, key)| key).filter(|&key| is_last(terms, key)).collect();
-        let offsets: BTreeSet<Term> =
+        let offsets: SortedSet<Term> =
             solvable.into_iter().filter_map(|key| offset(terms, key, variable)).collect();
         let triggers = own.into_iter().map(|(application, _)| application).collect();
         let making = made.get(&variable).copied().unwrap_or(0);
@@ -105,7 +105,7 @@ fn offset(terms: &mut Terms, key: Term, variable: Var) -> Option<Term> {
 
 /// The applications of a collection to a number with variables, each with that number.
 fn keys(terms: &Terms, matrix: Term) -> Vec<(Term, Term)> {
-    let (mut found, mut seen, mut pending) = (vec![], BTreeSet::new(), vec![matrix]);
+    let (mut found, mut seen, mut pending) = (vec![], SortedSet::new(), vec![matrix]);
     while let Some(term) = pending.pop() {
         if !terms.facts(term).open || !seen.insert(term) {
             continue;
@@ -137,7 +137,7 @@ fn disjuncts(terms: &Terms, formula: Term, wanted: bool, found: &mut Vec<(Term, 
     }
 }
 
-fn made_from(terms: &Terms, term: Term, counted: u32, found: &mut BTreeMap<Var, u32>) {
+fn made_from(terms: &Terms, term: Term, counted: u32, found: &mut SortedMap<Var, u32>) {
     let mut enter = |weight: u32| {
         terms.free(term).iter().for_each(|v| {
             let known = found.entry(*v).or_insert(0);

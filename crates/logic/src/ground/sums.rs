@@ -26,7 +26,7 @@ use crate::term::{Role, Sort, Term, TermNode, Terms, Var};
 use combinations::{Combination, Key, Measure, Table};
 use constraints::Constraints;
 use heardof_lean::LeanSort;
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 use std::time::Duration;
 
 /// The largest numeral that is tried as a bound on summands.
@@ -60,7 +60,7 @@ impl Sums {
         }
 
         let mut factors = vec![1];
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let mut pending: Vec<Term> = clauses.list.iter().map(|clause| clause.matrix).collect();
         while let Some(term) = pending.pop() {
             if let TermNode::Int(k) | TermNode::Mul(k, _) = *terms.node(term)

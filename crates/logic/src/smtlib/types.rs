@@ -11,7 +11,7 @@ use super::{Result, wrong};
 use crate::sexp::{Place, Sexp};
 use crate::term::{Fun, Role, Sort, Term, Terms};
 use heardof_lean::LeanCollect;
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 
 /// The type of a term.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -53,12 +53,12 @@ pub(super) type Selector = (usize, usize, usize);
 #[derive(Default)]
 pub(super) struct Types {
     processes: String,
-    sorts: BTreeMap<String, Sort>,
+    sorts: SortedMap<String, Sort>,
     pub(super) data: Vec<Datatype>,
     /// What a field is where the value was built by another constructor: an unspecified function of
     /// that constructor's fields.
-    elsewhere: BTreeMap<(Type, Selector, usize, usize), Fun>,
-    junk: BTreeMap<Sort, Fun>,
+    elsewhere: SortedMap<(Type, Selector, usize, usize), Fun>,
+    junk: SortedMap<Sort, Fun>,
 }
 
 impl Types {
@@ -107,9 +107,9 @@ impl Types {
 
     /// The type that an expression names.
     pub(super) fn read(&self, sexp: &Sexp) -> Result<Type> {
-        self.read_with(sexp, &BTreeMap::new())
+        self.read_with(sexp, &SortedMap::new())
     }
-    fn read_with(&self, sexp: &Sexp, parameters: &BTreeMap<&str, Type>) -> Result<Type> {
+    fn read_with(&self, sexp: &Sexp, parameters: &SortedMap<&str, Type>) -> Result<Type> {
         if let Some(name) = sexp.atom() {
             return match (name, parameters.get(name), self.sorts.get(name)) {
                 (_, Some(ty), _) => Ok(ty.clone()),

@@ -3,7 +3,7 @@
 
 use super::{Term, TermNode, Terms, Var};
 use heardof_lean::LeanCollect;
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::{SortedMap, SortedSet};
 
 impl Terms {
     /// The parts of a conjunction; of a negated disjunction as well.
@@ -27,7 +27,7 @@ impl Terms {
     }
     /// The same formula, in which no binder has one of `variables`.
     pub(super) fn without_binders_of(&mut self, variables: &[Var], t: Term) -> Term {
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let mut pending = vec![t];
         while let Some(part) = pending.pop() {
             let Some((least, largest)) = self.bound[part.0 as usize] else { continue };
@@ -40,7 +40,7 @@ impl Terms {
         }
         t
     }
-    fn rename(&mut self, t: Term, map: &mut BTreeMap<Term, Term>) -> Term {
+    fn rename(&mut self, t: Term, map: &mut SortedMap<Term, Term>) -> Term {
         if let Some(done) = map.get(&t) {
             return *done;
         }
@@ -74,8 +74,7 @@ impl Terms {
         result
     }
     /// Removes the entries of the terms in which one of the variables is free, and returns them.
-    fn forget(&self, variables: &[Var], map: &mut BTreeMap<Term, Term>) -> Vec<(Term, Term)> {
-        map.extract_if(.., |term, _| self.free(*term).iter().any(|v| variables.contains(v)))
-            .collect()
+    fn forget(&self, variables: &[Var], map: &mut SortedMap<Term, Term>) -> Vec<(Term, Term)> {
+        map.extract(|term, _| self.free(*term).iter().any(|v| variables.contains(v)))
     }
 }

@@ -9,10 +9,10 @@
 //! ```
 
 use heardof_syntax::items::{Field, Shape, Variant};
+use heardof_syntax::visit::{self, Visit};
 use proc_macro2::{Ident, TokenStream};
 use quote::{format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
-use syn::visit::{self, Visit};
 use syn::{Type, WherePredicate};
 
 /// `impl`s for a type, and the arms of a `match` over it.

@@ -4,7 +4,7 @@
 
 use super::{Digest, MAX_BODY};
 use heardof_core::Pid;
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::{SortedMap, SortedSet};
 use std::sync::Arc;
 
 /// How many bodies are charged to one process. Together they have at most [`MAX_BODY`] bytes.
@@ -22,13 +22,13 @@ struct Cached {
     is_foreign: bool,
     used_at: u64,
     /// The peers that have sent it, named it, or were sent it.
-    holders: BTreeSet<Pid>,
+    holders: SortedSet<Pid>,
     /// How often each peer has named it.
-    uses: BTreeMap<Pid, u8>,
+    uses: SortedMap<Pid, u8>,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Cache(BTreeMap<Digest, Cached>);
+pub(super) struct Cache(SortedMap<Digest, Cached>);
 
 impl Cache {
     /// Adds a body. One that is known keeps its payer.

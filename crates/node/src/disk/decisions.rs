@@ -31,7 +31,7 @@ use crate::InstanceId;
 use crate::injected_bug::{Bug, injected};
 use crate::storage::Owner;
 use files::Files;
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 use std::ops::RangeInclusive;
 use tree::{Change, FANOUT};
 use window::Window;
@@ -88,7 +88,7 @@ enum Backing {
 /// The finished instances of a process. After an error, the process has to stop.
 pub struct Decisions {
     backing: Backing,
-    uncommitted: BTreeMap<InstanceId, Uncommitted>,
+    uncommitted: SortedMap<InstanceId, Uncommitted>,
     uncommitted_bytes: usize,
     floor: Floor,
 }
@@ -108,7 +108,7 @@ impl Decisions {
     }
 
     fn new(backing: Backing, floor: Floor) -> Decisions {
-        Decisions { backing, uncommitted: BTreeMap::new(), uncommitted_bytes: 0, floor }
+        Decisions { backing, uncommitted: SortedMap::new(), uncommitted_bytes: 0, floor }
     }
 
     /// Checks that the store belongs to the log of the node. `has_entries` tells whether that log

@@ -6,7 +6,7 @@ use crate::bodies::{self, Digest, Hash, packed};
 use crate::storage::{Entry, Log};
 use heardof_core::process::{Process, Rounds};
 use heardof_core::{Sort, Value};
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 
 /// So many digests are remembered. A body that was forgotten is written again.
 const MAX_WRITTEN: usize = 4096;
@@ -21,7 +21,7 @@ pub struct Packer {
     /// Those of the messages that follow a state, by round of the phase.
     messages: Vec<Sort>,
     /// Bodies that the file has, or gets before any later record.
-    written: BTreeSet<Digest>,
+    written: SortedSet<Digest>,
     body_bytes: u64,
 }
 
@@ -32,14 +32,14 @@ impl Packer {
             state: <(P::Parameters, bool, Option<P::Request>, P)>::sort(),
             over: <(P::Parameters, P)>::sort(),
             messages: P::Rounds::messages(),
-            written: BTreeSet::new(),
+            written: SortedSet::new(),
             body_bytes: 0,
         }
     }
 
     /// The same for an empty file.
     pub(super) fn renewed(&self) -> Packer {
-        Packer { written: BTreeSet::new(), body_bytes: 0, ..self.clone() }
+        Packer { written: SortedSet::new(), body_bytes: 0, ..self.clone() }
     }
 
     /// The length of the bodies that it has written to the file.

@@ -7,7 +7,8 @@
 use crate::limits::{MAX_FRAME, MAX_MESSAGES_PER_FRAME};
 use crate::wire::{self, CHECKSUM, HEADER, Header, Section};
 use heardof_core::Pid;
-use std::collections::{BTreeMap, VecDeque};
+use heardof_lean::SortedMap;
+use std::collections::VecDeque;
 
 // A frame of sections without payloads is within the limit of messages.
 const _: () = assert!(MAX_FRAME / wire::SECTION_HEADER <= MAX_MESSAGES_PER_FRAME);
@@ -16,13 +17,13 @@ pub(super) struct Outgoing {
     header: Header,
     now: u64,
     /// Encoded sections, by the time at which they are due and by receiver.
-    sections: BTreeMap<(u64, Pid), VecDeque<Vec<u8>>>,
+    sections: SortedMap<(u64, Pid), VecDeque<Vec<u8>>>,
     hellos: Vec<(Pid, Vec<u8>)>,
 }
 
 impl Outgoing {
     pub(super) fn new(header: Header) -> Outgoing {
-        Outgoing { header, now: 0, sections: BTreeMap::new(), hellos: vec![] }
+        Outgoing { header, now: 0, sections: SortedMap::new(), hellos: vec![] }
     }
 
     pub(super) fn advance(&mut self, now: u64) {
@@ -50,10 +51,14 @@ impl Outgoing {
             *frame = hello;
             return Some(to);
         }
-        let mut first = self.sections.first_entry().filter(|first| first.key().0 <= self.now)?;
-        let (to, body) = (first.key().1, first.get_mut().pop_front()?);
-        if first.get().is_empty() {
-            first.remove();
+        let (&(due, to), bodies) = self.sections.iter_mut().next()?;
+        if due > self.now {
+            return None;
+        }
+
+        let body = bodies.pop_front()?;
+        if bodies.is_empty() {
+            self.sections.pop_first();
         }
         *frame = wire::frame(&self.header, &body);
         Some(to)

@@ -6,7 +6,7 @@
 use crate::evidence::{Evidence, Keys};
 use crate::{Config, InstanceId};
 use heardof_core::{Datum, Sort};
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 use std::sync::Arc;
 
 /// For how many instances signatures are kept. The lowest ones are forgotten first.
@@ -18,7 +18,7 @@ pub(super) struct Signatures {
     faulty: usize,
     statement: Sort,
     pub(super) keys: Option<Arc<dyn Keys>>,
-    stores: BTreeMap<InstanceId, Evidence>,
+    stores: SortedMap<InstanceId, Evidence>,
 }
 
 impl Signatures {
@@ -28,7 +28,7 @@ impl Signatures {
             faulty,
             statement,
             keys: None,
-            stores: BTreeMap::new(),
+            stores: SortedMap::new(),
         }
     }
 

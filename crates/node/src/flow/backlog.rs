@@ -8,7 +8,8 @@ use crate::limits::{MAX_LANE_BYTES, MAX_MESSAGES_PER_FRAME};
 use crate::send_queues::ROOM;
 use crate::signal::Signal;
 use crate::wire::{self, SECTION_HEADER, Section, SectionKind};
-use std::collections::{BTreeMap, VecDeque};
+use heardof_lean::SortedMap;
+use std::collections::VecDeque;
 
 /// Beyond so many bytes, the oldest sections are lost.
 const MAX_BYTES: usize = 2 * MAX_LANE_BYTES;
@@ -36,7 +37,7 @@ struct Message {
 pub(super) struct Backlog {
     held: VecDeque<Held>,
     bytes: usize,
-    messages: BTreeMap<Key, Message>,
+    messages: SortedMap<Key, Message>,
     /// The last round that the receiver is known to have finished, of a long-lived instance.
     finished: Option<Key>,
 }
@@ -121,8 +122,17 @@ impl Backlog {
         is_obsolete: impl Fn(u64, &Message) -> bool,
     ) {
         let range = (instance, 0)..=(instance, last_round);
-        let obsolete = self.messages.extract_if(range, |key, message| is_obsolete(key.1, message));
-        if obsolete.count() > 0 {
+        let mut obsolete = vec![];
+        for (key, message) in self.messages.range(range) {
+            if is_obsolete(key.1, message) {
+                obsolete.push(*key);
+            }
+        }
+
+        for key in &obsolete {
+            self.messages.remove(key);
+        }
+        if !obsolete.is_empty() {
             self.held.retain(|held| held.key.is_none_or(|key| self.messages.contains_key(&key)));
             self.bytes = self.held.iter().map(|held| held.bytes.len()).sum();
         }

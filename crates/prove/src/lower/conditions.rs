@@ -21,27 +21,26 @@ use crate::ways::Ways;
 use heardof_core::ir::adversary::is_calm;
 use heardof_core::ir::{Boundary, Pos, Speaks, SpecKind};
 use heardof_core::typed::Typed;
-use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::{SortedMap, SortedSet};
 
 /// The conditions of an algorithm while they are put together.
 pub(super) struct Assembly<'a> {
     pub(super) world: World<'a>,
     pub(super) algorithm: &'a Typed,
-    specs: BTreeMap<(usize, When), (Lowered<Term>, Vec<Obligation>)>,
-    relations: BTreeMap<(usize, usize), Lowered<Relation>>,
+    specs: SortedMap<(usize, When), (Lowered<Term>, Vec<Obligation>)>,
+    relations: SortedMap<(usize, usize), Lowered<Relation>>,
     pub(super) conditions: Vec<Condition>,
     pub(super) assumed: Vec<String>,
     pub(super) coverage: Coverage,
     /// The specification functions that were the goal of a condition, apart from those about
     /// definedness.
-    pub(super) claimed: BTreeSet<usize>,
+    pub(super) claimed: SortedSet<usize>,
     /// The conditions that assume invariants of their first state, each with the round that follows
     /// this state.
-    pub(super) boundaries: BTreeMap<String, usize>,
+    pub(super) boundaries: SortedMap<String, usize>,
     pub(super) dependencies: Dependencies,
     /// The first rounds of the components whose input is shown to be defined before that round.
-    pub(super) defined_inputs: BTreeSet<usize>,
+    pub(super) defined_inputs: SortedSet<usize>,
 }
 
 /// A condition's parts as far as they are known.
@@ -49,7 +48,7 @@ pub(super) struct Assembly<'a> {
 pub(super) struct Draft {
     pub(super) hypotheses: Vec<Hypothesis>,
     /// Why each of them is true, by its formula.
-    bases: BTreeMap<Term, Basis>,
+    bases: SortedMap<Term, Basis>,
     /// What its conditions establish, if they are about the algorithm and not about one claim.
     conclusion: Option<Conclusion>,
     /// What is assumed in the text and has no formula.
@@ -63,8 +62,8 @@ pub(super) struct Draft {
 impl Draft {
     /// Adds a hypothesis, unless another label has the same formula.
     pub(super) fn assume(&mut self, origin: Origin<'_>, basis: Basis, formula: Term) {
-        if let Entry::Vacant(unknown) = self.bases.entry(formula) {
-            unknown.insert(basis);
+        if !self.bases.contains_key(&formula) {
+            self.bases.insert(formula, basis);
             self.hypotheses.push(Hypothesis { label: origin.to_string(), formula });
         }
     }
@@ -118,12 +117,12 @@ impl<'a> Assembly<'a> {
             claimed,
             boundaries,
             dependencies: Dependencies::default(),
-            defined_inputs: BTreeSet::new(),
+            defined_inputs: SortedSet::new(),
         }
     }
 
     pub(super) fn finish(self) -> (Problem, Coverage) {
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let uncovered = self
             .coverage
             .gaps
@@ -460,8 +459,8 @@ impl<'a> Assembly<'a> {
     pub(super) fn add_facts(&mut self, condition: &mut Condition, boundary: usize) -> Lowered<()> {
         let formulas: Vec<Term> =
             condition.hypotheses.iter().map(|h| h.formula).chain([condition.goal]).collect();
-        let mut symbols = BTreeSet::new();
-        let mut seen = BTreeSet::new();
+        let mut symbols = SortedSet::new();
+        let mut seen = SortedSet::new();
         formulas.into_iter().for_each(|t| mentioned(&self.world.terms, t, &mut seen, &mut symbols));
         for step in 0..self.world.steps() {
             self.halting(step)?;
@@ -697,7 +696,7 @@ fn checked_without_quantifiers(terms: &mut Terms, formula: Term) -> Lowered<Term
 }
 
 /// The symbols in a term.
-fn mentioned(terms: &Terms, t: Term, seen: &mut BTreeSet<Term>, out: &mut BTreeSet<Fun>) {
+fn mentioned(terms: &Terms, t: Term, seen: &mut SortedSet<Term>, out: &mut SortedSet<Fun>) {
     if !seen.insert(t) {
         return;
     }

@@ -23,7 +23,7 @@ use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::transfer::forwarding_terminates;
 use heardof_core::typed::{Effects, Function};
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 
 /// When a predicate has its best chance.
 enum Best {
@@ -137,7 +137,7 @@ impl Assembly<'_> {
     /// Whether the axioms of the aggregates in a formula, or of those in these axioms, speak of
     /// heard-of sets.
     fn has_axiom_about(&self, formula: Term, heard: &Heard) -> bool {
-        let (terms, mut found, mut pending) = (&self.world.terms, BTreeSet::new(), vec![formula]);
+        let (terms, mut found, mut pending) = (&self.world.terms, SortedSet::new(), vec![formula]);
         while !pending.is_empty() {
             let symbols = terms.occurring(&pending);
             let facts = self.world.facts.iter().filter(|fact| {

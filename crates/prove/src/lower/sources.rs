@@ -3,7 +3,7 @@
 use super::nested::{Row, Shape};
 use crate::term::{Fun, Term, Var};
 use heardof_core::ir::Pos;
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::{SortedMap, SortedSet};
 use std::ops::Range;
 
 /// A round boundary.
@@ -152,14 +152,14 @@ pub(crate) struct Sources {
     pub(crate) revision: Revision,
     /// The laws of `indices`. Unlike other facts, they are not assumed with their symbol.
     pub(crate) index_laws: Vec<Fact>,
-    pub(crate) translated: BTreeMap<Source, Translated>,
+    pub(crate) translated: SortedMap<Source, Translated>,
     pub(crate) codings: Vec<Coding>,
     /// Each goal, with the conjuncts that are the goals of its conditions.
     pub(crate) splits: Vec<(Term, Vec<Term>)>,
     /// Premises about the phase, and translations under them.
-    pub(crate) guarded: BTreeSet<Term>,
+    pub(crate) guarded: SortedSet<Term>,
     /// The rounds of components, whose formulas leave out what the component computes.
-    pub(crate) abstracted: BTreeSet<Source>,
+    pub(crate) abstracted: SortedSet<Source>,
     /// Inner loops come before outer ones.
     pub(crate) inductions: Vec<Induction>,
     /// The symbols that their axioms do not determine, each with the operation that it stands for.

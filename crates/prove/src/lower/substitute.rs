@@ -12,17 +12,17 @@
 use super::reserved::Reserved;
 use crate::term::linear::linear;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms, Var};
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 
 /// Terms for variables. What several terms share, their results share as well.
 pub(super) struct Substitution {
     binding: Vec<(Var, Term)>,
-    done: BTreeMap<Term, Term>,
+    done: SortedMap<Term, Term>,
 }
 
 impl Substitution {
     pub(super) fn new(binding: &[(Var, Term)]) -> Substitution {
-        Substitution { binding: binding.to_vec(), done: BTreeMap::new() }
+        Substitution { binding: binding.to_vec(), done: SortedMap::new() }
     }
 
     pub(super) fn apply(&mut self, terms: &mut Terms, t: Term) -> Term {

@@ -5,7 +5,7 @@
 //! beyond the stage of a refutation is discarded, so that no verdict depends on the threads.
 
 use heardof_lean::LeanCollect;
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// One stage of one condition. Turns are taken in ascending order.
@@ -22,16 +22,16 @@ pub(super) struct Turn {
 pub(super) struct Queue<T>(Mutex<State<T>>);
 
 struct State<T> {
-    waiting: BTreeMap<Turn, Option<T>>,
+    waiting: SortedMap<Turn, Option<T>>,
     /// The earliest stage at which a condition was refuted, by problem.
-    refuted: BTreeMap<usize, usize>,
+    refuted: SortedMap<usize, usize>,
 }
 
 impl<T> Queue<T> {
     pub fn new(turns: impl IntoIterator<Item = Turn>) -> Queue<T> {
         Queue(Mutex::new(State {
             waiting: turns.into_iter().map(|turn| (turn, None)).lean_collect(),
-            refuted: BTreeMap::new(),
+            refuted: SortedMap::new(),
         }))
     }
     /// Takes the next turn, after giving one back. Without one to give back, call it once for each

@@ -4,12 +4,12 @@ use crate::condition::{Condition, Problem};
 use crate::prove::{Context, Method, Proof, Settings, Verdict, one};
 use crate::solver::{Solver, SolverError};
 use heardof_lean::LeanCollect;
-use std::collections::BTreeMap;
+use heardof_lean::SortedMap;
 use std::sync::{Mutex, TryLockError};
 use std::time::Duration;
 
 /// What became of each step so far, by its name.
-pub(crate) struct Steps<'a>(BTreeMap<&'a str, Mutex<Option<Tried>>>);
+pub(crate) struct Steps<'a>(SortedMap<&'a str, Mutex<Option<Tried>>>);
 
 /// The last attempt at a step.
 struct Tried {
@@ -20,7 +20,7 @@ struct Tried {
 
 impl<'a> Steps<'a> {
     pub fn new(problem: &'a Problem) -> Steps<'a> {
-        let mut known: BTreeMap<&str, &Condition> = BTreeMap::new();
+        let mut known: SortedMap<&str, &Condition> = SortedMap::new();
         for step in problem.conditions.iter().flat_map(|condition| &condition.steps) {
             let same = known.entry(&step.name).or_insert(step);
             assert!(*same == step, "there are two steps {}", step.name);

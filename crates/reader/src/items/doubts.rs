@@ -5,11 +5,11 @@
 
 use crate::attributes;
 use crate::paths::last_name;
+use heardof_lean::SortedSet;
 use heardof_syntax::Errors;
+use heardof_syntax::visit::{self, Visit};
 use proc_macro2::{Ident, TokenStream, TokenTree};
-use std::collections::BTreeSet;
 use syn::ext::IdentExt;
-use syn::visit::{self, Visit};
 use syn::{Item, Type, UseTree};
 
 /// What an algorithm has to use for an error to count.
@@ -123,7 +123,7 @@ fn text(name: &Ident) -> String {
 
 /// Every identifier in what it has visited, also in macros and attributes.
 #[derive(Clone, Default)]
-pub struct Names(pub BTreeSet<String>);
+pub struct Names(pub SortedSet<String>);
 
 impl Names {
     fn add_tokens(&mut self, tokens: TokenStream) {

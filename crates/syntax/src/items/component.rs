@@ -5,8 +5,8 @@ use crate::errors::Errors;
 use crate::lower::builtins::CALLABLE;
 use crate::lower::names::{Name, classify};
 use crate::parse::attrs::is_inert;
+use crate::visit::{self, Visit};
 use syn::ext::IdentExt;
-use syn::visit::{self, Visit};
 use syn::{Expr, FnArg, ImplItem, ImplItemFn, ItemImpl, Member, Pat, Path, Stmt};
 
 /// The functions of a component that have a text.

@@ -11,12 +11,12 @@ use crate::lower::{self, Item as Place, Outer, Rules, names};
 use crate::parse::attrs::{NoCfg, take_native};
 use crate::sexp::{list, named};
 use crate::valid;
+use crate::visit::Visit;
 use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
 use quote::{ToTokens, quote, quote_spanned};
 use std::collections::BTreeSet;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
-use syn::visit::Visit;
 use syn::{
     Data, DeriveInput, Expr, GenericParam, Ident, ImplItem, Item, ItemConst, ItemFn, ItemImpl,
     ItemUse, Path, PathArguments, Type, UseTree,

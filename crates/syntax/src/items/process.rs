@@ -6,10 +6,10 @@ use crate::lower::{Item as Place, Lowered, Rules};
 use crate::parse::attrs::{NoCfg, take_native};
 use crate::sexp::tidy;
 use crate::valid;
+use crate::visit::Visit;
 use proc_macro2::{Ident, TokenStream};
 use quote::ToTokens;
 use syn::ext::IdentExt;
-use syn::visit::Visit;
 use syn::{
     Expr, ExprLit, Generics, ImplItem, Item, ItemImpl, Lit, Type, TypeParam, TypeParamBound,
     WherePredicate,

@@ -6,10 +6,10 @@ use crate::errors::Errors;
 use crate::lower::{self, Item as Place, Lowered, Rules, Sibling};
 use crate::parse::attrs::{KnownAttributes, NoCfg, take_native};
 use crate::valid;
+use crate::visit::Visit;
 use proc_macro2::TokenStream;
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
-use syn::visit::Visit;
 use syn::{FnArg, Ident, ImplItem, Item, ItemFn, ItemImpl, Path};
 
 const HELP: &str =

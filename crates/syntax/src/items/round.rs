@@ -7,10 +7,10 @@ use crate::errors::Errors;
 use crate::lower::{Item as Place, Lowered, Rules};
 use crate::parse::attrs::{NoCfg, doc, take_native};
 use crate::valid;
+use crate::visit::Visit;
 use proc_macro2::{TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::ext::IdentExt;
-use syn::visit::Visit;
 use syn::{ImplItem, Item, ItemImpl, Path};
 
 const HELP: &str = "write it above `impl Round<State> for Name { .. }`";

@@ -9,12 +9,12 @@ use crate::lower::{self, Item as Place, Lowered, Outer, Rules, Sibling};
 use crate::parse::attrs::{KnownAttributes, NoCfg, doc, take_native};
 use crate::parse::marks::{Mark, Taken, take_mark};
 use crate::valid;
+use crate::visit::Visit;
 use proc_macro2::TokenStream;
 use std::collections::BTreeMap;
 use syn::ext::IdentExt;
 use syn::parse::Parser;
 use syn::punctuated::Punctuated;
-use syn::visit::Visit;
 use syn::{
     Attribute, Block, Ident, ImplItem, Item, ItemImpl, ItemTrait, Path, Signature, Token,
     TraitItem, Type, TypeParamBound, WherePredicate,

@@ -10,8 +10,8 @@ use super::text::{Step, method};
 use super::types::has_name;
 use super::{HOLE, Item, Lower, Variable};
 use crate::sexp::list;
+use crate::visit::{self, Visit};
 use quote::ToTokens;
-use syn::visit::{self, Visit};
 use syn::{Expr, Pat, PatIdent};
 
 impl Lower<'_> {

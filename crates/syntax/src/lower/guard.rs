@@ -8,9 +8,9 @@ use super::names::{Name, classify, constant, constructor, is_result_variant, seg
 use super::scope::Variable;
 use super::tree::Tree;
 use super::types::has_name;
+use crate::visit::{self, Visit};
 use quote::ToTokens;
 use syn::ext::IdentExt;
-use syn::visit::{self, Visit};
 use syn::{Expr, ExprPath, Lit, Pat, PatIdent, PatOr};
 
 impl Lower<'_> {

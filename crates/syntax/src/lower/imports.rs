@@ -10,11 +10,11 @@
 use super::types::has_name;
 use super::{builtins, names};
 use crate::errors::Errors;
+use crate::visit::{self, Visit};
 use proc_macro2::{Delimiter, Group, Ident, Spacing, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote, quote_spanned};
 use std::borrow::Cow;
 use syn::ext::IdentExt;
-use syn::visit::{self, Visit};
 use syn::{Block, Item, ItemEnum, Path, Stmt, UseTree};
 
 /// A glob import of an enum, with the names in its scope that must not be variants of the enum.

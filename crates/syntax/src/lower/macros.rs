@@ -9,11 +9,11 @@ use super::text::{call, choice, op, unit};
 use super::{Lower, reject};
 use crate::inert::is_inert;
 use crate::injected_bug::{Bug, injected};
+use crate::visit::{self, Visit};
 use proc_macro2::{Delimiter, Group, Span, TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::parse::{ParseStream, Parser};
 use syn::spanned::Spanned;
-use syn::visit::{self, Visit};
 use syn::{Attribute, Expr, ExprMatch, Macro, Pat, Token};
 
 impl Lower<'_> {

@@ -11,9 +11,9 @@ use super::names::{is_result_variant, path_of, segments};
 use super::place::called;
 use super::types::{ascribed, erased};
 use crate::sexp::{list, plain};
+use crate::visit::{self, Visit};
 use heardof_builtins::current::{Derived, DerivedOwner};
 use proc_macro2::Span;
-use syn::visit::{self, Visit};
 use syn::{Block, Expr, ExprClosure, Path, ReturnType, Signature, Stmt};
 
 /// What a `?` returns from a function or a closure.

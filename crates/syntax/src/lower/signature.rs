@@ -48,14 +48,14 @@ fn is_changed(input: &FnArg) -> bool {
 /// Whether `&mut` occurs anywhere in a type.
 fn contains_mutable_reference(ty: &Type) -> bool {
     struct Finder(bool);
-    impl<'ast> syn::visit::Visit<'ast> for Finder {
+    impl<'ast> crate::visit::Visit<'ast> for Finder {
         fn visit_type_reference(&mut self, reference: &'ast syn::TypeReference) {
             self.0 |= reference.mutability.is_some();
-            syn::visit::visit_type_reference(self, reference);
+            crate::visit::visit_type_reference(self, reference);
         }
     }
     let mut finder = Finder(false);
-    syn::visit::Visit::visit_type(&mut finder, ty);
+    crate::visit::Visit::visit_type(&mut finder, ty);
     finder.0
 }
 

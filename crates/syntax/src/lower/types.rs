@@ -15,10 +15,10 @@
 
 use super::Lower;
 use crate::sexp::{list, quoted, tidy};
+use crate::visit::{self, Visit};
 use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::ext::IdentExt;
-use syn::visit::{self, Visit};
 use syn::{GenericArgument, LitInt, Pat, Path, PathArguments, Type};
 
 /// The integer types of the language.

@@ -7,9 +7,9 @@ pub use crate::inert::is_inert;
 
 use crate::errors::Errors;
 use crate::lower::builtins::nearest;
+use crate::visit::Visit;
 use proc_macro2::{Ident, TokenStream};
 use syn::ext::IdentExt;
-use syn::visit::Visit;
 use syn::{Attribute, Expr, ExprLit, Lit, LitStr, Meta};
 
 /// The names of the marks.
@@ -137,11 +137,11 @@ impl<'a> KnownAttributes<'a> {
 
 impl<'ast> Visit<'ast> for KnownAttributes<'_> {
     fn visit_impl_item_fn(&mut self, f: &'ast syn::ImplItemFn) {
-        self.in_function(&f.sig.ident, |this| syn::visit::visit_impl_item_fn(this, f));
+        self.in_function(&f.sig.ident, |this| crate::visit::visit_impl_item_fn(this, f));
     }
 
     fn visit_trait_item_fn(&mut self, f: &'ast syn::TraitItemFn) {
-        self.in_function(&f.sig.ident, |this| syn::visit::visit_trait_item_fn(this, f));
+        self.in_function(&f.sig.ident, |this| crate::visit::visit_trait_item_fn(this, f));
     }
 
     fn visit_attribute(&mut self, attr: &'ast Attribute) {
@@ -175,5 +175,11 @@ impl<'ast> Visit<'ast> for NoCfg<'_> {
             let help = "put it on the whole item, above the attributes of the language";
             self.0.add(attr, "conditional compilation inside an item is outside the subset", help);
         }
+    }
+}
+
+impl<'ast> syn::visit::Visit<'ast> for NoCfg<'_> {
+    fn visit_attribute(&mut self, attr: &'ast Attribute) {
+        Visit::visit_attribute(self, attr);
     }
 }

@@ -5,8 +5,8 @@
 
 use crate::term::{Sort, Term, TermNode, Terms, Var};
 use heardof_lean::LeanSort;
+use heardof_lean::SortedMap;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 /// Terms for some variables. They mention none of the variables in question.
 pub(super) type Point = Vec<(Var, Term)>;
@@ -15,7 +15,7 @@ pub(super) type Point = Vec<(Var, Term)>;
 const MOST_POINTS: usize = 256;
 
 /// An equivalent term with fewer quantifiers over numbers.
-pub(super) fn narrow(terms: &mut Terms, term: Term, done: &mut BTreeMap<Term, Term>) -> Term {
+pub(super) fn narrow(terms: &mut Terms, term: Term, done: &mut SortedMap<Term, Term>) -> Term {
     if let Some(known) = done.get(&term) {
         return *known;
     }
@@ -67,13 +67,13 @@ impl Quantifier {
 
 /// Points, none of them empty, such that `vars` agree with one whenever the formula has this value.
 pub(super) fn of(terms: &Terms, vars: &[Var], formula: Term, value: bool) -> Option<Vec<Point>> {
-    Search { terms, vars, known: BTreeMap::new() }.points(formula, value)
+    Search { terms, vars, known: SortedMap::new() }.points(formula, value)
 }
 
 struct Search<'a> {
     terms: &'a Terms,
     vars: &'a [Var],
-    known: BTreeMap<(Term, bool), Option<Vec<Point>>>,
+    known: SortedMap<(Term, bool), Option<Vec<Point>>>,
 }
 
 impl Search<'_> {

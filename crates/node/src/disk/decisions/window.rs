@@ -2,7 +2,8 @@
 //! and the numbers of the others. For example, the instances 0 to 999 take one range.
 
 use crate::InstanceId;
-use std::collections::{BTreeMap, VecDeque};
+use heardof_lean::SortedMap;
+use std::collections::VecDeque;
 
 /// How many records a process without storage keeps.
 pub const RECORDS_IN_MEMORY: usize = 1 << 16;
@@ -12,7 +13,7 @@ pub(super) struct Window {
     /// The instances with records, oldest first.
     order: VecDeque<InstanceId>,
     /// Inclusive ranges.
-    forgotten: BTreeMap<InstanceId, InstanceId>,
+    forgotten: SortedMap<InstanceId, InstanceId>,
 }
 
 impl Window {
@@ -26,10 +27,11 @@ impl Window {
         let oldest = self.order.pop_front()?;
         let next = oldest.checked_add(1).and_then(|next| self.forgotten.remove(&next));
         let last = next.unwrap_or(oldest);
-        match self.forgotten.range_mut(..oldest).next_back() {
-            Some((_, before)) if *before + 1 == oldest => *before = last,
-            _ => _ = self.forgotten.insert(oldest, last),
-        }
+        let first = match self.forgotten.range(..oldest).next_back() {
+            Some((first, before)) if *before + 1 == oldest => *first,
+            _ => oldest,
+        };
+        self.forgotten.insert(first, last);
         Some(oldest)
     }
 

@@ -23,7 +23,7 @@ use heardof_core::Sort as Data;
 use heardof_core::ir::Op;
 use heardof_core::typed::forged::ForgedNumbers;
 use heardof_core::typed::{Constructor, Expr, Function, NewOp, Node, Ty, Typed, WordOp};
-use std::collections::{BTreeMap, BTreeSet};
+use heardof_lean::{SortedMap, SortedSet};
 
 /// A literal bound has at most this many bits. Nested sizes multiply, so they share the bits.
 const MAX_SIZE_BITS: u32 = 24;
@@ -87,9 +87,9 @@ pub(super) fn least_bound(
     let mut nesting = Nesting {
         algorithm,
         forged,
-        variables: BTreeMap::new(),
+        variables: SortedMap::new(),
         places: vec![],
-        helpers: BTreeMap::new(),
+        helpers: SortedMap::new(),
     };
     let depth =
         algorithm.all_functions().map(|function| nesting.of_function(function)).fold(1, u32::max);
@@ -139,7 +139,7 @@ impl Eval<'_, '_> {
         let terms = self.terms();
         let large = terms.constant(large);
 
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         let mut trusted = vec![];
         while let Some(t) = pending.pop() {
             match terms.node(t) {
@@ -178,11 +178,11 @@ struct Nesting<'a> {
     algorithm: &'a Typed,
     forged: &'a ForgedNumbers,
     /// By the id of a variable: the count of the expression that it is bound to.
-    variables: BTreeMap<u32, u32>,
+    variables: SortedMap<u32, u32>,
     /// The same for the collections that are assigned.
     places: Vec<(&'a Expr, u32)>,
     /// By the index of a helper.
-    helpers: BTreeMap<usize, u32>,
+    helpers: SortedMap<usize, u32>,
 }
 
 impl<'a> Nesting<'a> {

@@ -17,7 +17,7 @@ use heardof_core::round::{self, Round};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Pid, Sort};
 use heardof_lean::LeanCollect;
-use std::collections::BTreeSet;
+use heardof_lean::SortedSet;
 
 /// The state of a counterexample, and its round. What no formula mentions has the least value of
 /// its type.
@@ -46,7 +46,7 @@ pub fn witness(
     model: &Model,
 ) -> Result<Witness, String> {
     let algorithm = machine.algorithm();
-    let assumed: BTreeSet<&str> =
+    let assumed: SortedSet<&str> =
         condition.hypotheses.iter().filter_map(|h| h.origin().round()).lean_collect();
     if assumed.len() > 1 {
         return Err("it shows several rounds".into());
