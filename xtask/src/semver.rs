@@ -1,12 +1,15 @@
-//! `semver`: checks with cargo-semver-checks that no published library breaks the public API of a
-//! baseline release.
+//! `semver`: checks that no published library breaks the public API of an earlier release.
 //!
-//! For example, a new variant of an exhaustive public enum fails. A new function, a deprecation and
-//! an item that moves to another crate and is re-exported pass. Left to itself, the tool builds
-//! each crate in a project of its own, with the newest dependencies. Here one `cargo doc --locked`
-//! describes all crates of a release, and the tool sees them as one crate.
+//! For example, a changed type of an argument fails, and so does a new variant of an exhaustive enum.
+//! A new function, a deprecation and an item that moves to another crate and is re-exported pass.
+//!
+//! One `cargo doc` describes all crates of a release as JSON. The check [merges](merge) these files,
+//! follows all [paths](exports), and compares the [facts](listing) of both releases.
 
+mod exports;
+mod listing;
 mod merge;
+mod signature;
 #[cfg(test)]
 mod tests;
 
@@ -14,23 +17,22 @@ use crate::cache::{Cache, lock};
 use crate::files::{at, copy, empty_directory, output, write};
 use crate::history::{Release, cargo, extract};
 use crate::production::finish;
+use exports::Exports;
+use listing::{Break, Listing};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
-const TOOL: &str = "cargo-semver-checks";
-/// This version must understand the rustdoc JSON of the toolchain in `rust-toolchain.toml`.
-const TOOL_VERSION: &str = "0.51.0";
 /// The optional features with a stable API. Others stay off, so an item cannot move behind one.
 const STABLE_FEATURES: [&str; 3] = ["cli", "sqlite", "testing"];
-/// Reveals what is stable but left out of the documentation. The tool does not check hidden items.
+/// Reveals what is stable but left out of the documentation. Hidden items are not checked.
 const INTERNALS_FEATURE: &str = "doc-internals";
-const RUSTDOC_FLAGS: &str = "-Z unstable-options --output-format=json --document-private-items \
-                             --document-hidden-items --cap-lints=allow";
+const RUSTDOC_FLAGS: &str =
+    "-Z unstable-options --output-format=json --document-hidden-items --cap-lints=allow";
 
-/// Returns the names of the `releases` whose API the working tree breaks. The tool prints why.
+/// Returns the names of the `releases` whose API the working tree breaks, and prints why.
 pub fn run(root: &Path, releases: &[Release]) -> Result<Vec<&'static str>, String> {
     let directory = root.join("target/semver");
     let _lock = lock(&directory, "semver")?;
@@ -60,22 +62,17 @@ pub fn run(root: &Path, releases: &[Release]) -> Result<Vec<&'static str>, Strin
     // A copy of the working tree is built like a release, and shares the dependencies with them.
     eprintln!("semver: documenting the working tree");
     let crates = directory.join("crates");
-    let current = directory.join("current.json");
     empty_directory(&sources)?;
     files.iter().try_for_each(|(name, content)| write(&sources.join(name), content))?;
     document(&sources, &target, &crates)?;
-    merge::files(&crates, &current)?;
+    let current = Exports::new(merge::files(&crates)?);
 
-    let tool = install(&cache)?;
     let mut broken = vec![];
     for (&Release { name, .. }, crates) in releases.iter().zip(baselines) {
-        let baseline = directory.join(format!("{name}.json"));
-        merge::files(&crates, &baseline)?;
-
-        eprintln!("semver: comparing with {name}");
-        if !comparison(&tool, &baseline, &current).status().map_err(at(&tool))?.success() {
-            broken.push(name);
-        }
+        let (facts, breaks) = compare(Exports::new(merge::files(&crates)?), &current);
+        breaks.iter().for_each(|found| println!("{found}"));
+        eprintln!("semver: {} breaks in the {facts} facts of {name}", breaks.len());
+        broken.extend((!breaks.is_empty()).then_some(name));
     }
 
     if broken.is_empty() {
@@ -89,45 +86,21 @@ fn working_tree(root: &Path) -> Result<BTreeMap<String, Vec<u8>>, String> {
     let list = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"];
     let mut files = BTreeMap::new();
     for name in output(Command::new("git").args(list).current_dir(root))?.split('\0') {
-        // Git lists a deleted file until the deletion is staged.
+        // Git lists a deleted file until the deletion is staged. A copy of Cargo's wrapper would
+        // not be executable.
         let path = root.join(name);
-        if path.is_file() {
+        if path.is_file() && !name.starts_with(".cargo/") {
             files.insert(name.to_string(), fs::read(&path).map_err(at(&path))?);
         }
     }
     Ok(files)
 }
 
-/// The command that compares two merged files.
-fn comparison(tool: &Path, baseline: &Path, current: &Path) -> Command {
-    let mut check = Command::new(tool);
-    // The release type overrides the version numbers, so a larger one permits no break. A minor
-    // release may add to the API and deprecate items.
-    check.args(["semver-checks", "--release-type", "minor"]);
-    check.arg("--baseline-rustdoc").arg(baseline).arg("--current-rustdoc").arg(current);
-    check
-}
-
-/// Returns the tool from the `PATH` if it has the pinned version, and otherwise from the cache.
-fn install(cache: &Cache) -> Result<PathBuf, String> {
-    let version = output(Command::new(TOOL).arg("--version")).unwrap_or_default();
-    if version.split_whitespace().any(|word| word == TOOL_VERSION) {
-        return Ok(TOOL.into());
-    }
-
-    let entry = cache.entry(TOOL, TOOL_VERSION, |entry| {
-        eprintln!("semver: building {TOOL} {TOOL_VERSION} (takes minutes)");
-        let mut cargo = Command::new(env!("CARGO"));
-        cargo.args(["install", "--quiet", "--locked", TOOL, "--version", TOOL_VERSION]);
-        // Optimising the tool takes longer than it saves in one run.
-        cargo.envs([
-            ("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0"),
-            ("CARGO_PROFILE_RELEASE_LTO", "off"),
-            ("CARGO_PROFILE_RELEASE_CODEGEN_UNITS", "16"),
-        ]);
-        finish(cargo.arg("--root").arg(entry))
-    })?;
-    Ok(entry.join("bin").join(TOOL))
+/// Returns how many facts hold of the `baseline`, and which of them `current` breaks.
+fn compare(mut baseline: Exports, current: &Exports) -> (usize, Vec<Break>) {
+    baseline.name_like(current);
+    let promised = Listing::new(&baseline);
+    (promised.size(), promised.breaks(&Listing::new(current)))
 }
 
 /// Replaces the directory `crates` by the rustdoc JSON of the published libraries in `sources`.
@@ -149,8 +122,7 @@ fn document(sources: &Path, target: &Path, crates: &Path) -> Result<(), String> 
         files.push(format!("{library}.json"));
     }
 
-    // rustdoc's JSON is unstable. `RUSTC_BOOTSTRAP` enables it on a stable toolchain, as
-    // cargo-semver-checks itself does.
+    // rustdoc's JSON is unstable. `RUSTC_BOOTSTRAP` enables it on a stable toolchain.
     let written = target.join("doc");
     empty_directory(&written)?;
     finish(doc.env("RUSTC_BOOTSTRAP", "1").env("RUSTDOCFLAGS", RUSTDOC_FLAGS))?;

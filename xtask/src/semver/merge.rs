@@ -1,12 +1,12 @@
-//! Merges the rustdoc JSON of several crates into that of one crate, `api`, with a module for each.
+//! Merges the rustdoc JSON of several crates into one file, whose `roots` are their modules.
 //!
-//! cargo-semver-checks does not follow a re-export into another crate. After the merge,
-//! `pub use b::Item` in crate `a` is an ordinary re-export, and the tool checks `api::a::Item`.
+//! The JSON of a crate does not describe what it re-exports from another. After the merge,
+//! `pub use b::Item` in crate `a` leads to the item of `b`.
 //!
 //! Each file numbers items on its own. Its table `index` has the items that it defines, and `paths`
 //! has the kind and the defining path of those that it mentions, which identify them across files.
 
-use crate::files::{at, write};
+use crate::files::at;
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -14,9 +14,14 @@ use std::path::Path;
 
 /// The `crate_id` of the crate that a file describes.
 const LOCAL: usize = 0;
+/// The `crate_id` of all dependencies after the merge.
+const FOREIGN: usize = 1;
+/// The version of rustdoc's JSON that the check understands. The listing could miss a break in
+/// another one.
+const FORMAT_VERSION: u64 = 57;
 
-/// Merges all files in the directory `crates` into the file `merged`.
-pub fn files(crates: &Path, merged: &Path) -> Result<(), String> {
+/// Merges all files in the directory `crates`.
+pub fn files(crates: &Path) -> Result<Value, String> {
     let mut files = BTreeMap::new();
     for entry in fs::read_dir(crates).map_err(at(crates))? {
         let path = entry.map_err(at(crates))?.path();
@@ -26,10 +31,14 @@ pub fn files(crates: &Path, merged: &Path) -> Result<(), String> {
     let mut api = Api { members: files.keys().cloned().collect(), ..Api::default() };
     for path in files.values() {
         let text = fs::read_to_string(path).map_err(at(path))?;
-        let file = text.parse().map_err(at(path))?;
+        let file: Value = text.parse().map_err(at(path))?;
+        if file["format_version"] != FORMAT_VERSION {
+            let found = &file["format_version"];
+            return Err(format!("expected rustdoc's format {FORMAT_VERSION}, found {found}"));
+        }
         api.add(file).ok_or("unknown format of rustdoc JSON").map_err(at(path))?;
     }
-    write(merged, api.finish().map_err(at(crates))?.to_string())
+    api.finish().map_err(at(crates))
 }
 
 /// The merged crate.
@@ -37,17 +46,12 @@ pub fn files(crates: &Path, merged: &Path) -> Result<(), String> {
 struct Api {
     /// The names of the crates that are merged.
     members: BTreeSet<String>,
-    /// The new `crate_id` of each other crate.
-    dependencies: BTreeMap<String, usize>,
     /// The new id for each kind and defining path.
     named: BTreeMap<String, u64>,
     last_id: u64,
     roots: Vec<u64>,
     index: Map<String, Value>,
     paths: Map<String, Value>,
-    external_crates: Map<String, Value>,
-    /// The remaining fields of a file, such as the version of the format.
-    header: Value,
 }
 
 impl Api {
@@ -59,15 +63,20 @@ impl Api {
     /// Adds one crate. Returns `None` if a field is missing.
     fn add(&mut self, mut file: Value) -> Option<()> {
         let mut table = |name: &str| file.get_mut(name)?.as_object_mut().map(std::mem::take);
-        let crate_ids = self.add_crates(table("external_crates")?)?;
+        let crate_ids = self.crate_ids(table("external_crates")?)?;
         let index = table("index")?;
         let mut ids = self.add_paths(table("paths")?, &index, &crate_ids)?;
 
         // rustdoc copies each blanket impl to every type that it applies to. The copies are most of
-        // a file, and the original stays with its trait.
+        // a file. Only those of our own traits can replace an ordinary impl.
+        let is_ours = |id: &Value| {
+            let summary = id.as_u64().and_then(|id| self.paths.get(&ids.get(&id)?.to_string()));
+            summary.is_some_and(|summary| summary["crate_id"] == LOCAL)
+        };
         let copies: BTreeSet<u64> = index
             .values()
             .filter(|item| !item["inner"]["impl"]["blanket_impl"].is_null())
+            .filter(|item| !is_ours(&item["inner"]["impl"]["trait"]["id"]))
             .filter_map(|item| item["id"].as_u64())
             .collect();
 
@@ -75,33 +84,21 @@ impl Api {
             if copies.contains(&item["id"].as_u64()?) {
                 continue;
             }
-            item["crate_id"] = json!(crate_ids.get(&item["crate_id"].as_u64()?)?);
-            item["docs"] = Value::Null;
-            item["links"] = json!({});
             self.renumber(&mut item["id"], &mut ids, &copies);
             self.renumber(&mut item["inner"], &mut ids, &copies);
             self.index.insert(item["id"].to_string(), item);
         }
 
-        let root = *ids.get(&file["root"].as_u64()?)?;
-        self.index.get_mut(&root.to_string())?["inner"]["module"]["is_crate"] = json!(false);
-        self.roots.push(root);
-        self.header = file;
+        self.roots.push(*ids.get(&file["root"].as_u64()?)?);
         Some(())
     }
 
     /// Returns the new `crate_id` for each one of a file.
-    fn add_crates(&mut self, crates: Map<String, Value>) -> Option<BTreeMap<u64, usize>> {
+    fn crate_ids(&self, crates: Map<String, Value>) -> Option<BTreeMap<u64, usize>> {
         let mut crate_ids = BTreeMap::from([(0, LOCAL)]);
         for (old, external) in crates {
-            let name = external["name"].as_str()?;
-            let mut new = LOCAL;
-            if !self.members.contains(name) {
-                let next = self.dependencies.len() + 1;
-                new = *self.dependencies.entry(name.into()).or_insert(next);
-                self.external_crates.insert(new.to_string(), external);
-            }
-            crate_ids.insert(old.parse().ok()?, new);
+            let is_member = self.members.contains(external["name"].as_str()?);
+            crate_ids.insert(old.parse().ok()?, if is_member { LOCAL } else { FOREIGN });
         }
         Some(crate_ids)
     }
@@ -156,9 +153,13 @@ impl Api {
         }
     }
 
-    /// Adds the root module, and returns the merged file.
-    fn finish(mut self) -> Result<Value, String> {
-        // The tool would ignore a re-export that leads nowhere.
+    /// Returns the merged file.
+    fn finish(self) -> Result<Value, String> {
+        if self.roots.is_empty() {
+            return Err("no published library".into());
+        }
+
+        // Nothing would be listed for a re-export that leads nowhere.
         for import in self.index.values().filter_map(|item| item["inner"].get("use")) {
             let id = import["id"].to_string();
             let is_ours = self.paths.get(&id).is_some_and(|summary| summary["crate_id"] == LOCAL);
@@ -167,32 +168,9 @@ impl Api {
             }
         }
 
-        // The tool identifies a derived trait by its defining path, which a move changes.
-        for summary in self.paths.values_mut() {
-            if summary["kind"] == "trait" && summary["crate_id"] == LOCAL {
-                let name = summary["path"].as_array().and_then(|path| path.last());
-                summary["path"] = json!(["api", name]);
-            }
-        }
-
-        let id = self.fresh_id();
-        let first = self.roots.first().ok_or("no published library")?;
-        let mut root = self.index[&first.to_string()].clone();
-        root["id"] = json!(id);
-        root["name"] = json!("api");
-        root["attrs"] = json!([]);
-        root["deprecation"] = Value::Null;
-        root["inner"]["module"]["is_crate"] = json!(true);
-        root["inner"]["module"]["items"] = json!(self.roots);
-        self.index.insert(id.to_string(), root);
-        let summary = json!({ "crate_id": LOCAL, "path": ["api"], "kind": "module" });
-        self.paths.insert(id.to_string(), summary);
-
-        let mut merged = self.header;
-        merged["root"] = json!(id);
+        let mut merged = json!({ "roots": self.roots });
         merged["index"] = self.index.into();
         merged["paths"] = self.paths.into();
-        merged["external_crates"] = self.external_crates.into();
         Ok(merged)
     }
 }
