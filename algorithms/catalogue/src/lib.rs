@@ -170,8 +170,8 @@ pub fn registry() -> Registry {
         .with_texts(ALGORITHMS)
         .with_listing(include_str!("../testdata/list.txt"))
         .with_ways(include_str!("../testdata/ways.txt"))
-        .with_demo(&["check", "one_third_rule", "-n", "1..7"])
-        .with_demo(&["check", "last_voting", "-n", "1..4"])
+        .with_demo(&["check", "one_third_rule", "-n", "1..7", "--shallow"])
+        .with_demo(&["check", "last_voting", "-n", "1..4", "--shallow"])
         .with_demo(&["prove", "one_third_rule"])
         .with_demo(&[
             "cluster",

@@ -10,6 +10,7 @@ mod roles;
 mod runs;
 mod rustc;
 
+pub(crate) use aids::shows_progress;
 pub use aids::{Aids, Report};
 pub use conform::Conform;
 pub use engine::Engine;

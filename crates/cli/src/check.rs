@@ -220,19 +220,7 @@ fn command(name: &str, args: &args::Check, n: usize, origin: Origin) -> String {
     words.join(" ")
 }
 
-/// What a check does if its arguments give no bounds.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Unbounded {
-    Search,
-    /// It takes the default sizes and phases, which is quick.
-    Defaults,
-}
-
-pub fn check(
-    registry: &Registry,
-    args: &args::Check,
-    unbounded: Unbounded,
-) -> Result<Verdict, Failure> {
+pub fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, Failure> {
     let start = now();
     let entries: Vec<&Entry> =
         if args.all { registry.right().collect() } else { registry.named(&args.algorithms)? };
@@ -270,7 +258,7 @@ pub fn check(
         } else if args.induction {
             check_induction(entry, args, &mut page)?
         } else {
-            check_one(entry, args, unbounded, notes, &mut page)?
+            check_one(entry, args, notes, &mut page)?
         };
         verdict = verdict.and(one);
         figures["rustc"] = confirmation.json();
@@ -324,7 +312,6 @@ fn within_bounds(
 fn check_one(
     entry: &Entry,
     args: &args::Check,
-    unbounded: Unbounded,
     notes: Vec<String>,
     page: &mut Page,
 ) -> Result<(Verdict, Value), Failure> {
@@ -340,9 +327,7 @@ fn check_one(
     let recorder = Recorder::new(entry, args.engine.interpret)?;
     let machine = recorder.machine();
     let mut sampled_branches = 0;
-    let result = if search::is_requested(args, machine)
-        && (unbounded == Unbounded::Search || args.time_limit.is_some())
-    {
+    let result = if search::is_requested(args, machine) {
         let split = SplitRecorder::new(&recorder, args.engine.interpret)?;
         let searched =
             search::run(&entry.name, [&split, split.for_samples()], &options, args, &bar);

@@ -4,7 +4,6 @@
 
 use crate::args::{Args, Command, Demo};
 use crate::brief::Detail;
-use crate::check::{Unbounded, check};
 use crate::registry::Registry;
 use crate::show::{now, program};
 use crate::{Failure, Verdict};
@@ -32,7 +31,7 @@ pub fn demo(registry: &Registry, args: &Demo) -> Result<Verdict, Failure> {
     Ok(verdict)
 }
 
-/// Runs one command. Only `check`, `prove` and `cluster` have a short form.
+/// Runs one command as it is printed. Only the report is shorter, of `check`, `prove` and `cluster`.
 fn step(registry: &Registry, words: &[String], detail: Detail) -> Result<Verdict, Failure> {
     let parsed = Args::try_parse_from(["heardof".to_string()].iter().chain(words));
     let mut command = parsed.map_err(|error| Failure::usage(error.to_string()))?.command;
@@ -40,16 +39,9 @@ fn step(registry: &Registry, words: &[String], detail: Detail) -> Result<Verdict
         Command::Check(args) => args.report.of_demo = Some(detail),
         Command::Prove(args) => args.aids.report.of_demo = Some(detail),
         Command::Cluster(args) => args.detail = detail,
+        Command::Demo(_) => return Err(Failure::usage("a demo does not run itself")),
         _ => {}
     }
 
-    match &command {
-        Command::Demo(_) => Err(Failure::usage("a demo does not run itself")),
-        // A search would take longer than all other steps together.
-        Command::Check(args) => {
-            crate::warnings::print(registry, &command);
-            check(registry, args, Unbounded::Defaults)
-        }
-        _ => crate::dispatch(registry, command),
-    }
+    crate::dispatch(registry, command)
 }

@@ -19,6 +19,7 @@ mod completions;
 mod conform;
 mod counterexample;
 mod deadline;
+mod debug_build;
 mod demo;
 mod derived;
 mod explore;
@@ -51,6 +52,8 @@ mod ways;
 
 #[doc(hidden)]
 pub use args::set_version;
+#[doc(hidden)]
+pub use debug_build::set_package_directory;
 pub use heardof_drivers::Failure;
 pub use heardof_explorer::Verdict;
 #[doc(hidden)]
@@ -97,6 +100,8 @@ pub fn main(mut registry: Registry) -> ExitCode {
     if let Some(files) = watch::asked(&args.command) {
         return watch::watch(&files, &registry);
     }
+
+    let _note = debug_build::PendingNote::of(&args.command);
     if let source::Files::Bad = source::read(&mut registry, &args.command) {
         return ExitCode::from(2);
     }
@@ -146,7 +151,7 @@ fn dispatch(registry: &Registry, mut command: args::Command) -> Result<Verdict, 
         args::Command::New(a) => new::new(&a),
         args::Command::List(a) => list::list(registry, &a),
         args::Command::Explain(a) => list::explain(registry, &a),
-        args::Command::Check(a) => check::check(registry, &a, check::Unbounded::Search),
+        args::Command::Check(a) => check::check(registry, &a),
         args::Command::Explore(a) => explore::explore(registry, &a),
         args::Command::Prove(a) => stage::with_style(a.style(), || prove::prove(registry, &a)),
         args::Command::Certify(a) => {

@@ -18,6 +18,17 @@ fn five_results_take_about_forty_lines() {
     }
     assert!(output.lines().count() <= 46, "{output}");
     assert!(output.lines().all(|line| line.chars().count() <= 100), "{output}");
+
+    // A search would go on to more phases.
+    let words = |text: &str| Vec::from_iter(text.split_whitespace()).join(" ");
+    for step in output.split("$ heardof ").filter(|step| step.starts_with("check")) {
+        let (line, _) = step.split_once('\n').expect("a result follows the command");
+        let (_, typed) = run(&folder("typed-demo"), line, "");
+
+        let verdict = typed.lines().rfind(|line| line.contains("holds")).expect("it holds");
+        let (verdict, _seconds) = verdict.rsplit_once(" (").expect("it ends with the time");
+        assert!(words(step).contains(&words(verdict)), "{step}\n{typed}");
+    }
 }
 
 #[test]
@@ -26,8 +37,8 @@ fn only_a_failure_has_its_whole_report_unless_all_are_requested() {
         let registry = Registry::new()
             .with::<heardof_algorithms::OneThirdRule<u8>>()
             .with::<heardof_algorithms::newcomer::OtrHalf<u8>>()
-            .with_demo(&["check", "otr_half", "-n", "3"])
-            .with_demo(&["check", "one_third_rule", "-n", "3"]);
+            .with_demo(&["check", "otr_half", "-n", "3", "--shallow"])
+            .with_demo(&["check", "one_third_rule", "-n", "3", "--shallow"]);
         return println!("{:?}", execute(&registry, &Vec::from_iter(line.split(' '))));
     }
 

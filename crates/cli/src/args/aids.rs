@@ -84,9 +84,14 @@ impl Certify {
 fn default_style(json: bool) -> Style {
     match json {
         true => Style::Json,
-        false if is_set("HEARDOF_NO_PROGRESS") => Style::Spinner,
-        false => Style::Lines,
+        false if shows_progress() => Style::Lines,
+        false => Style::Spinner,
     }
+}
+
+/// Whether the environment permits lines that depend on the speed of the machine.
+pub(crate) fn shows_progress() -> bool {
+    !is_set("HEARDOF_NO_PROGRESS")
 }
 
 fn is_set(variable: &str) -> bool {

@@ -39,12 +39,11 @@ const SKIPPED: [(&str, &str); 12] = [
     ),
 ];
 
-/// `heardof ..` and `cargo run --release -- ..` as the program and its words, unless the command is
+/// `heardof ..` and `cargo run -- ..` as the program and its words, unless the command is
 /// skipped.
 fn program(line: &str) -> Option<(PathBuf, Vec<String>)> {
     let line = line.split(" #").next().unwrap_or_default().trim();
-    let words =
-        line.strip_prefix("heardof ").or_else(|| line.strip_prefix("cargo run --release -- "))?;
+    let words = line.strip_prefix("heardof ").or_else(|| line.strip_prefix("cargo run -- "))?;
     (!is_skipped(line)).then(|| {
         (env!("CARGO_BIN_EXE_heardof").into(), words.split_whitespace().map(String::from).collect())
     })
