@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        steps: ["", "tools docs outside package site page"]
+        steps: ["", "tools readme docs outside package site page"]
     # Some tests mount file systems and create network namespaces.
     container:
       image: rust:1.95-bookworm
@@ -32,7 +32,7 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      # `.ci/run` installs the solver with pip, and actionlint with micromamba.
+      # `.ci/run` installs the solver with pip, and actionlint and nextest with micromamba.
       - run: apt-get update && apt-get install -y --no-install-recommends python3-pip
       - uses: mamba-org/setup-micromamba@v2
       - uses: actions/setup-node@v6

@@ -5,6 +5,7 @@
 
 mod layers;
 mod profiles;
+mod sharing;
 mod structure;
 
 use std::fmt;
@@ -141,6 +142,7 @@ pub fn run(root: &Path) -> io::Result<Vec<Finding>> {
     }
     findings.extend(structure::check(&sources));
     findings.extend(documents(root));
+    findings.extend(sharing::check(root).map_err(io::Error::other)?);
     Ok(findings)
 }
 

@@ -192,11 +192,10 @@ fn algorithms(cargo: &Cargo) -> Works {
 }
 
 fn repetitions(cargo: &Cargo) -> Works {
-    // The slow tests are written for the profile of `cargo test`, and the wrapper optimises the
+    // The slow tests are written for their own profile, and `.cargo/rustc` optimises the
     // simulations. CI runs those that need a tool or a privilege, so here they may print NOT TESTED.
     let test = |rest| {
-        let mut command = cargo.command(&format!("test --locked --tests {rest}"));
-        command.env("RUSTC_WRAPPER", cargo.root.join(".ci/rustc"));
+        let mut command = cargo.command(&format!("test --locked --profile slow --tests {rest}"));
         command.env("HEARDOF_DEEP", "1").env("CI", "false");
         command
     };
@@ -208,8 +207,8 @@ fn repetitions(cargo: &Cargo) -> Works {
 
 fn releases(cargo: &Cargo) -> Works {
     let mut upgrades = cargo.command(
-        "test --locked --no-fail-fast --test service --test releases -- --ignored older_releases:: \
-         rolling::",
+        "test --locked --profile slow --no-fail-fast --test service --test releases -- --ignored \
+         older_releases:: rolling::",
     );
     upgrades.env("HEARDOF_EARLIER", cargo.root.join(earlier::DIRECTORY));
     upgrades.env("HEARDOF_DEEP", "1");
@@ -225,7 +224,10 @@ fn users(cargo: &Cargo) -> Works {
     vec![
         solver(cargo),
         ("installed".into(), Work::Test(cargo.command("run --quiet -p xtask -- installed"))),
-        ("identities".into(), Work::Test(cargo.command("run --quiet --example identities"))),
+        (
+            "identities".into(),
+            Work::Test(cargo.command("run --quiet --profile slow --example identities")),
+        ),
     ]
 }
 

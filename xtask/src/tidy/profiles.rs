@@ -8,8 +8,9 @@
 use super::Finding;
 use toml::{Table, Value};
 
-/// The crates that analyse and prove algorithms. They may have any level but 0.
-const ANALYSES: [&str; 4] = ["heardof-certify", "heardof-infer", "heardof-logic", "heardof-prove"];
+/// The crates that read, analyse and prove algorithms. They may have any level but 0.
+const ANALYSES: &str = "heardof-certify heardof-infer heardof-ir heardof-logic heardof-prove \
+    heardof-reader heardof-syntax syn@3";
 
 /// The crates that take no noticeable part of any command's time. They may be unoptimised.
 const COLD: &str = "annotate-snippets axum axum-core clap_builder clap_complete console deranged futures-util \
@@ -36,7 +37,7 @@ pub fn check(file: &str, manifest: &str) -> Vec<Finding> {
             let Some(level) = settings.get("opt-level") else { continue };
             let required = match package {
                 _ if COLD.split_whitespace().any(|cold| cold == package) => 0,
-                _ if ANALYSES.contains(&package) => 1,
+                _ if ANALYSES.split_whitespace().any(|analysis| analysis == package) => 1,
                 _ => 3,
             };
 
