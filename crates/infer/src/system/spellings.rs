@@ -8,7 +8,7 @@ use crate::scale::Scale;
 use crate::survey::Survey;
 use heardof_core::ir::adversary;
 use heardof_core::typed::Typed;
-use heardof_lean::SortedSet;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 const SUITE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../testdata/suite");
@@ -18,7 +18,7 @@ const SUFFIX: &str = "_with_a_much_longer_name";
 /// Every field, and every variable of the same name.
 fn long_names(text: &str) -> String {
     let fields = text.lines().filter_map(|line| line.trim().strip_prefix("pub ")?.split_once(": "));
-    let fields = SortedSet::from_iter(fields.map(|(name, _)| name));
+    let fields = BTreeSet::from_iter(fields.map(|(name, _)| name));
     let pieces = text.split_inclusive(|c: char| !c.is_alphanumeric() && c != '_');
     let mut result = String::new();
     for (word, end) in pieces.map(|it| it.split_at(it.floor_char_boundary(it.len() - 1))) {
@@ -58,7 +58,7 @@ fn methods(text: &str) -> String {
 }
 
 /// Those of the two passes that have all families, each with its costs.
-fn atoms(text: &str) -> SortedSet<String> {
+fn atoms(text: &str) -> BTreeSet<String> {
     let problems = std::fs::read_to_string(PROBLEMS).unwrap();
     let mut reading =
         heardof_reader::read("design.rs".as_ref(), &|_| Ok(text.into()), &problems).unwrap();
