@@ -2,6 +2,7 @@
 
 use crate::files::{folder, run};
 use heardof::cli::{Registry, execute};
+use heardof_test_support::REPEATABLE;
 use std::process::Command;
 
 /// If it is set, the test of a crate's demo is that crate's program, with these arguments.
@@ -23,7 +24,9 @@ fn five_results_take_about_forty_lines() {
     let words = |text: &str| Vec::from_iter(text.split_whitespace()).join(" ");
     for step in output.split("$ heardof ").filter(|step| step.starts_with("check")) {
         let (line, _) = step.split_once('\n').expect("a result follows the command");
-        let (_, typed) = run(&folder("typed-demo"), line, "");
+        let mut program = Command::new(env!("CARGO_BIN_EXE_heardof"));
+        let typed = program.args(line.split(' ')).envs(REPEATABLE).output().expect("it starts");
+        let typed = String::from_utf8_lossy(&typed.stdout);
 
         let verdict = typed.lines().rfind(|line| line.contains("holds")).expect("it holds");
         let (verdict, _seconds) = verdict.rsplit_once(" (").expect("it ends with the time");
