@@ -16,14 +16,16 @@ const EXEMPT: &str = "heardof_algorithms ";
 
 /// The findings in the workspace.
 pub fn check(root: &Path) -> Result<Vec<Finding>, String> {
-    Ok(findings(&libraries(root, "run")?, &libraries(root, "test")?))
+    // This is what `cargo run` builds.
+    let of_program = libraries(root, &["build", "--package=heardof-catalogue"])?;
+    Ok(findings(&of_program, &libraries(root, &["test"])?))
 }
 
 /// The libraries that a command of Cargo compiles, each with its features.
-fn libraries(root: &Path, command: &str) -> Result<BTreeSet<String>, String> {
+fn libraries(root: &Path, command: &[&str]) -> Result<BTreeSet<String>, String> {
     // The graph is unstable. `cargo tree` confuses the features of a build script's libraries.
     let mut cargo = cargo(root);
-    cargo.args([command, "--locked", "--unit-graph", "-Zunstable-options"]);
+    cargo.args(command).args(["--locked", "--unit-graph", "-Zunstable-options"]);
     let graph = output(cargo.env("RUSTC_BOOTSTRAP", "1"))?;
 
     let graph: Value = graph.parse().map_err(|error| format!("the graph of units: {error}"))?;
