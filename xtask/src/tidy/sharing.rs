@@ -17,7 +17,7 @@ const EXEMPT: &str = "heardof_algorithms ";
 /// The findings in the workspace.
 pub fn check(root: &Path) -> Result<Vec<Finding>, String> {
     // This is what `cargo run` builds.
-    let of_program = libraries(root, &["build", "--package=heardof-catalogue"])?;
+    let of_program = libraries(root, &["build", "--bin=heardof"])?;
     Ok(findings(&of_program, &libraries(root, &["test"])?))
 }
 
