@@ -2,6 +2,7 @@
 //! what has none is named.
 
 use heardof_check::mutants::generate;
+use heardof_core::ir::calls::with_assertions;
 use heardof_core::ir::components::with_contracts;
 use heardof_core::ir::{Algorithm, Boundary, SpecKind};
 use heardof_prove::condition::Problem;
@@ -21,7 +22,8 @@ fn published_variants_are_covered() {
         .collect();
     assert!(wrong.len() >= 43, "{}", wrong.len());
     for algorithm in wrong {
-        let problem = lower(algorithm);
+        let asserted = with_assertions(algorithm.clone()).expect("its types fit");
+        let problem = lower(&asserted);
         assert_eq!(problem.uncovered, Vec::<String>::new(), "{}", algorithm.name);
         let names: BTreeSet<&str> = problem.conditions.iter().map(|c| c.name.as_str()).collect();
         assert_eq!(names.len(), problem.conditions.len(), "{}: names are unique", algorithm.name);
@@ -46,10 +48,15 @@ fn mutants_are_covered() {
         for mutant in generate(entry.machine.algorithm()).into_iter().step_by(stride) {
             count += 1;
             gaps.extend(
-                lower(&with_contracts(&mutant.algorithm).expect("its components are supported"))
-                    .uncovered
-                    .into_iter()
-                    .map(|gap| format!("{}: {gap}", mutant.id)),
+                lower(
+                    &with_assertions(
+                        with_contracts(&mutant.algorithm).expect("its components are supported"),
+                    )
+                    .expect("its types fit"),
+                )
+                .uncovered
+                .into_iter()
+                .map(|gap| format!("{}: {gap}", mutant.id)),
             );
         }
     }
