@@ -69,7 +69,7 @@ impl<K, V> SortedMap<K, V> {
     }
 
     pub fn iter_mut(&mut self) -> IterMut<'_, K, V> {
-        IterMut::new(&mut self.chunks, 0)
+        IterMut::new(&mut self.chunks)
     }
 
     pub fn keys(&self) -> Keys<'_, K, V> {
@@ -266,12 +266,6 @@ impl<K: Ord, V> SortedMap<K, V> {
         K: Borrow<Q>,
     {
         self.between(range.start_bound(), range.end_bound())
-    }
-
-    /// Like `range_mut(first..)`.
-    pub fn iter_mut_from(&mut self, first: &K) -> IterMut<'_, K, V> {
-        let (Ok(place) | Err(place)) = self.search(first);
-        IterMut::new(&mut self.chunks[place.chunk..], place.offset)
     }
 
     /// Takes time in the number of chunks.

@@ -38,14 +38,8 @@ impl<'a, K, V> Iter<'a, K, V> {
 }
 
 impl<'a, K, V> IterMut<'a, K, V> {
-    /// Begins at `offset` in the first chunk.
-    pub(super) fn new(chunks: &'a mut [Vec<(K, V)>], offset: usize) -> Self {
-        let mut later = chunks.iter_mut();
-        let entries = match later.next() {
-            Some(first) => first.split_at_mut(offset).1,
-            None => &mut [],
-        };
-        IterMut { entries, later }
+    pub(super) fn new(chunks: &'a mut [Vec<(K, V)>]) -> Self {
+        IterMut { entries: &mut [], later: chunks.iter_mut() }
     }
 }
 

@@ -51,7 +51,7 @@ fn change(maps: &mut Maps, random: &mut Random, keys: u64) {
     let value = random.below(100);
     let count = random.below(keys / 2 + 1);
 
-    match random.below(14) {
+    match random.below(13) {
         0 => same!(maps, |map| map.insert(key, value)),
         1 => same!(maps, |map| map.remove(&key)),
         2 => same!(maps, |map| map.extend((key..key + count).map(|key| (key, value)))),
@@ -72,12 +72,11 @@ fn change(maps: &mut Maps, random: &mut Random, keys: u64) {
             let entry = |key| *map.entry(key).and_modify(|old| *old += 1).or_insert(key);
             Vec::from_iter((key..key + count).rev().map(entry))
         }),
-        12 => {
+        _ => {
             let is_removed = |key: &u64, _: &mut u64| key % 50 < value;
             let expected = Vec::from_iter(maps.1.extract_if(.., is_removed));
             assert_eq!(maps.0.extract(is_removed), expected);
         }
-        _ => assert!(maps.0.iter_mut_from(&key).eq(maps.1.range_mut(key..))),
     }
 }
 
