@@ -143,13 +143,13 @@ fn refuse_in(
 /// whole, or on the values that occur in it. The `exempt` functions see states without these fields.
 fn whole_states(typed: &Typed, cause: &str, exempt: &Watchers) -> Result<(), SortError> {
     let algorithm = &typed.source;
-    let message = &format!(
-        "with {cause}, a whole state must not be sent, stored or compared; use its fields"
-    );
+    let rule = format!("with {cause}, a whole state must not be sent, stored or compared");
 
     let mut others = algorithm.declared_sorts().into_iter().skip(1);
-    if others.any(|sort| sort.any(&|part| *part == algorithm.state)) {
-        return Err(error_at(&algorithm.init, message.into()));
+    if let Some(holder) = others.find(|sort| sort.any(&|part| *part == algorithm.state)) {
+        // A type has no position, so the message names it.
+        let message = format!("{rule}, but `{}` holds one; use its fields", Ty::of(holder));
+        return Err(error_at(&algorithm.init, message));
     }
 
     let is_exempt = |function: &Function| {
@@ -161,7 +161,8 @@ fn whole_states(typed: &Typed, cause: &str, exempt: &Watchers) -> Result<(), Sor
             || !typed.helpers.iter().any(|helper| std::ptr::eq(helper, *function))
     };
     let roots = typed.all_functions().filter(|function| is_root(function) && !is_exempt(function));
-    refuse(typed, roots, &|e| uses_whole_state(typed, e), message)?;
+    let message = format!("{rule}; use its fields");
+    refuse(typed, roots, &|e| uses_whole_state(typed, e), &message)?;
 
     let ranges = |e: &Expr| matches!(e.node, Node::Builtin(op, _) if op.effects().contains(Effects::OCCURRING_VALUES));
     let message = "the values that occur would include those of earlier messages or states; \
