@@ -102,10 +102,9 @@ pub(super) fn visit_plain(
 }
 
 fn is_all(bytes: &[u8], byte: u8) -> bool {
-    // Without an early exit, the loop over a chunk is vectorised.
-    bytes
-        .chunks(4096)
-        .all(|chunk| chunk.iter().fold(0, |differs, found| differs | (found ^ byte)) == 0)
+    // A comparison of slices is fast in a debug build too, and a journal has megabytes of filler.
+    let expected = [byte; 4096];
+    bytes.chunks(expected.len()).all(|chunk| expected.starts_with(chunk))
 }
 
 fn has_valid_batch(bytes: &[u8]) -> bool {
