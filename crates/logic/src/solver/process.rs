@@ -22,6 +22,8 @@ const KEEPS_MEMORY: [(&str, &str); 3] = [
     ("MALLOC_MMAP_THRESHOLD_", "4000000000"),
     ("MALLOC_TOP_PAD_", "67108864"),
 ];
+/// Asks that allocator for huge pages. Page faults are half of the time that z3 takes to start.
+const HUGE_PAGES: [(&str, &str); 1] = [("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1")];
 
 /// A running process; it is killed when this is dropped.
 pub(super) struct Process {
@@ -44,6 +46,7 @@ impl Process {
         let mut child = super::fetch::tool(program)
             .args(arguments)
             .envs(KEEPS_MEMORY)
+            .envs(HUGE_PAGES)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
