@@ -22,17 +22,23 @@ const RUNS: [u64; 2] = [8_000, 18_000];
 
 /// Dependencies that are slow to optimise, and that run only at the start of a measured program, or
 /// not at all. A mistake in this list can only raise a count.
-const UNMEASURED: [&str; 10] = [
+const UNMEASURED: [&str; 16] = [
     "heardof-ir",
+    "heardof-linear",
     "heardof-reader",
+    "heardof-sim",
     "heardof-syntax",
+    "proc-macro2",
     "proptest",
     "regex-syntax",
     "ring",
     "rustls",
     "rustls-webpki",
     "serde_json",
+    "syn@3",
     "tokio",
+    "tracing-subscriber",
+    "zerocopy",
 ];
 
 /// A count and its budget.
@@ -65,7 +71,7 @@ pub fn has_valgrind() -> bool {
 /// Builds and measures.
 pub fn run(root: &Path) -> Result<Vec<Measured>, String> {
     let unoptimised =
-        UNMEASURED.map(|name| format!("--config=profile.release.package.{name}.opt-level=0"));
+        UNMEASURED.map(|name| format!("--config=profile.release.package.'{name}'.opt-level=0"));
     let built = crate::manifest::cargo(root)
         .args(["build", "--release", "-p", "heardof-node", "--example", "engine"])
         .args(["-p", "heardof-log", "--example", "counted"])
