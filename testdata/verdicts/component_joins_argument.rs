@@ -1,4 +1,4 @@
-// expect: prove => exit 1 3
+// expect: prove --timeout 5s => exit 1 3
 // The union of two sets is neither of them.
 use heardof::components::*;
 use heardof::prelude::*;

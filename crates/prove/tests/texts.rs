@@ -47,17 +47,11 @@ fn mutants_are_covered() {
         };
         for mutant in generate(entry.machine.algorithm()).into_iter().step_by(stride) {
             count += 1;
-            gaps.extend(
-                lower(
-                    &with_assertions(
-                        with_contracts(&mutant.algorithm).expect("its components are supported"),
-                    )
-                    .expect("its types fit"),
-                )
-                .uncovered
-                .into_iter()
-                .map(|gap| format!("{}: {gap}", mutant.id)),
-            );
+
+            let composed = with_contracts(&mutant.algorithm).expect("its components are supported");
+            let asserted = with_assertions(composed).expect("its types fit");
+            let uncovered = lower(&asserted).uncovered;
+            gaps.extend(uncovered.into_iter().map(|gap| format!("{}: {gap}", mutant.id)));
         }
     }
     assert_eq!(gaps, BTreeSet::new());
