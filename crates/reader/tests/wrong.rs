@@ -178,3 +178,28 @@ fn a_file_may_be_anything() {
         assert!(found.iter().any(|m| m.contains(message)), "{message}: {found:?}");
     }
 }
+
+#[test]
+fn the_refusal_of_a_whole_state_names_its_type_and_the_cause() {
+    let stored = include_str!("../../../testdata/verdicts/real_systems/restart_blank_state.rs");
+    let sent = stored
+        .replace("Message = ();", "Message = Node;")
+        .replace("(_: &Node, _: &Ctx) -> Outbox<()>", "(p: &Node, _: &Ctx) -> Outbox<Node>")
+        .replace("broadcast(())", "broadcast(p.clone())")
+        .replace("Mailbox<()>", "Mailbox<Node>")
+        .replace("pub blank: Node", "pub blank: bool")
+        .replace("*p = ctx.parameters().blank.clone()", "p.decision = None")
+        .replace("setup.blank.decision.is_none() && setup.blank.synced.is_none()", "setup.blank");
+
+    for (text, holder, place) in [
+        (stored, "the parameter type `Setup`", "Self"),
+        (&sent, "the message type of `Step`", "broadcast"),
+    ] {
+        let errors = reading(text).errors;
+        let [error] = &errors[..] else { panic!("{errors:?}") };
+
+        assert!(error.message.contains("`decision`, which `stays_decided` reads"), "{error:?}");
+        assert!(error.message.contains(holder), "{error:?}");
+        assert_eq!(marked(text, error), place);
+    }
+}

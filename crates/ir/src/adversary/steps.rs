@@ -114,6 +114,12 @@ impl Watchers {
         self.fields.is_empty()
     }
 
+    /// The index in `specs` of the first one, and the first such field that it reads.
+    pub(super) fn first(&self) -> Option<(usize, &'static str)> {
+        let (spec, fields) = self.fields.first_key_value()?;
+        Some((*spec, *fields.first()?))
+    }
+
     /// Whether the function with this index of `specs` is one of them.
     pub(super) fn contains(&self, spec: usize) -> bool {
         self.fields.contains_key(&spec)

@@ -9,7 +9,7 @@ use crate::components::error_at;
 use crate::sorts::{SortError, Ty};
 use crate::typed::{Constructor, Effects, Expr, Function, Node, Typed};
 use heardof_model::ir::local::RESTART;
-use heardof_model::ir::{Algorithm, Sort, SpecKind};
+use heardof_model::ir::{self, Algorithm, Sort, SpecKind};
 
 /// Fails at the first unsupported combination.
 pub(super) fn check(
@@ -28,8 +28,10 @@ pub(super) fn check(
     }
     if declared.is_late || algorithm.restart_limits().next().is_some() {
         whole_states(typed, "late messages or a limit on restarts", &Watchers::default())?;
-    } else if !watchers.is_empty() {
-        whole_states(typed, "a restart that changes what a property of steps reads", watchers)?;
+    } else if let Some((spec, field)) = watchers.first() {
+        let property = &algorithm.specs[spec].name;
+        let cause = format!("a restart that may change `{field}`, which `{property}` reads");
+        whole_states(typed, &cause, watchers)?;
     }
     unread_histories(typed, declared)?;
     kept_ghosts(typed)
@@ -147,9 +149,9 @@ fn whole_states(typed: &Typed, cause: &str, exempt: &Watchers) -> Result<(), Sor
 
     let mut others = algorithm.declared_sorts().into_iter().skip(1);
     if let Some(holder) = others.find(|sort| sort.any(&|part| *part == algorithm.state)) {
-        // A type has no position, so the message names it.
-        let message = format!("{rule}, but `{}` holds one; use its fields", Ty::of(holder));
-        return Err(error_at(&algorithm.init, message));
+        let (place, function) = declaration(algorithm, holder);
+        let message = format!("{rule}, but {place} has one; give that type the fields instead");
+        return Err(error_at(function, message));
     }
 
     let is_exempt = |function: &Function| {
@@ -168,6 +170,22 @@ fn whole_states(typed: &Typed, cause: &str, exempt: &Watchers) -> Result<(), Sor
     let message = "the values that occur would include those of earlier messages or states; \
                    quantify over processes and their fields";
     refuse(typed, claims_and_assumptions(typed), &ranges, message)
+}
+
+/// Describes one of the declared sorts. A type has no position, so a function stands in for it.
+fn declaration<'a>(algorithm: &'a Algorithm, sort: &Sort) -> (String, &'a ir::Function) {
+    if let Some(round) = algorithm.rounds.iter().find(|round| round.message == *sort) {
+        return (format!("the message type of `{}`", round.name), &round.send);
+    }
+
+    let roles = [
+        (&algorithm.parameters, "the parameter type"),
+        (&algorithm.input, "the input type"),
+        (&algorithm.request, "the request type"),
+    ];
+    let role = roles.iter().find(|(declared, _)| *declared == sort);
+    let role = role.map_or("the type", |(_, role)| role);
+    (format!("{role} `{}`", Ty::of(sort)), &algorithm.init)
 }
 
 /// The marked functions that also speak of the runs of a node. The others only argue for them.
