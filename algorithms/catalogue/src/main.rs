@@ -9,7 +9,6 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 fn main() -> ExitCode {
     heardof::cli::embed_sources(heardof_bundle::sources!());
     heardof::cli::set_version(heardof_bundle::version!("algorithms/catalogue"));
-    #[cfg(debug_assertions)]
     heardof::cli::set_package_directory(env!("CARGO_MANIFEST_DIR"));
 
     heardof::cli::main(heardof_catalogue::registry())
