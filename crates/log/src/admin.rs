@@ -43,8 +43,8 @@ impl fmt::Debug for Access {
 }
 
 impl Access {
-    /// Takes the replicas' secret (empty if they have none) and, for TLS, a folder with any
-    /// certificate from their authority.
+    /// Takes the replicas' secret (empty if they have none) and, for TLS, a folder with the
+    /// certificate of a replica or of an [operator](crate::Builder::operators).
     ///
     /// # Errors
     /// If there is no certificate.
@@ -75,8 +75,8 @@ fn is_reconnecting(error: &io::Error) -> bool {
 
 /// A replica that expects TLS or another secret closes the connection without an answer.
 fn closed() -> io::Error {
-    let why = "the connection was closed; is this the client address of a running replica, and are \
-               secret and certificate right?";
+    let why = "the connection was closed; is this the client address of a running replica, is the \
+               secret right, and is the certificate that of a replica or of a listed operator?";
     io::Error::new(io::ErrorKind::UnexpectedEof, why)
 }
 

@@ -13,9 +13,12 @@
 //! - A running replica proposes the last log time that it knows, plus the time elapsed on its
 //!   monotonic clock. So a new leader continues where the last one stopped.
 //! - A replica that has just started asks a running one. If none knows the time, because the log is
-//!   new or all were down, the leader uses its wall clock, but never less than the log's time: so
-//!   the downtime counts. The log's clock stands still for the third of a second in which they ask.
-//! - The clock slews toward the leader's wall clock by a thousandth of the elapsed time.
+//!   new or all were down, the leader uses the wall clocks of a majority, but never less than the
+//!   log's time: so the downtime counts. Commands wait for the third of a second in which
+//!   they ask.
+//! - The clock slews toward those wall clocks by a thousandth of the elapsed time. If it differs from
+//!   them by more than two seconds, the log records an
+//!   [offset](crate::StateMachine::clock_offset) instead.
 //!
 //! Logs of earlier versions have the same format, with the leader's wall-clock time, and continue
 //! from their last time.

@@ -211,6 +211,14 @@ impl Builder {
         self
     }
 
+    /// Lets the certificates with these DNS names act as an [operator](crate::admin), for example
+    /// `operators(["backup.example.com"])`. Of the other certificates that the authority has signed,
+    /// only those of replicas may. Give all replicas the same names.
+    pub fn operators(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Builder {
+        self.settings.operators = names.into_iter().map(Into::into).collect();
+        self
+    }
+
     /// [Reloads the certificates](Log::reload_certificates) whenever the closure returns true, for
     /// example after a signal. The replica calls it in every turn of its loop, and reports the
     /// result as the event `certificates` or `certificates_refused`.

@@ -9,6 +9,8 @@
 //! | `members`, `directory` | who the members of an epoch are, and where they are |
 //! | `standing` | what a data directory records about its place in the cluster |
 //! | `holders`, `witness` | which directory votes for each member; whether that is an older copy |
+//! | `occupant` | which of several processes with one name is the member |
+//! | `wall_time` | which time the clocks of a majority show |
 //! | `formats` | which formats the cluster writes after an upgrade |
 
 pub(crate) mod directory;
@@ -16,7 +18,9 @@ mod fork;
 pub(crate) mod formats;
 pub(crate) mod holders;
 pub(crate) mod members;
+pub(crate) mod occupant;
 pub(crate) mod standing;
+pub(crate) mod wall_time;
 pub(crate) mod witness;
 
 pub(crate) use fork::{Fork, SKIPPED_SLOTS};
@@ -30,9 +34,9 @@ use std::str::FromStr;
 
 /// The version of the protocol between replicas that this release speaks. Charters exist since 2,
 /// commands with tag 2 since 3, groups and stamped journals since 4, forced seals since 5,
-/// rules 2 in stamps since 6, and tag 3 since 7. Earlier releases report nothing. An operator can
-/// [hold](crate::cluster::formats) what is new from 5 on.
-pub(crate) const PROTOCOL: u32 = 7;
+/// rules 2 in stamps since 6, tag 3 since 7, and the offset of the clock since 8. Earlier releases
+/// report nothing. An operator can [hold](crate::cluster::formats) what is new from 5 on.
+pub(crate) const PROTOCOL: u32 = 8;
 
 /// The identity of a cluster: a random number that is drawn once, and that all its replicas store.
 /// It is shown as 32 hexadecimal digits.

@@ -18,6 +18,7 @@ mod load;
 mod offline;
 mod sizes;
 mod snapshots;
+mod start;
 
 pub(crate) use contents::{Contents, ReadLock, StoredSnapshot};
 pub(crate) use offline::{Purpose, Unfinished};
@@ -32,7 +33,7 @@ use crate::ordering::Orderings;
 use crate::ordering::ending::StoredVote;
 use crate::ordering::life::Stored;
 use crate::platform::environment::{Environment, Job};
-use crate::platform::fs::{Lock, Mode};
+use crate::platform::fs::Lock;
 use crate::replica::{CommitTimer, Past, Replica, Vote};
 use files::{Files, RESERVE, is_full};
 use heardof_net::NetError;
@@ -41,7 +42,7 @@ use heardof_node::storage::Owner;
 use journal_file::{GROWTH_BYTES, JournalFile, Layout, NextJournal};
 use load::{Loaded, Loader, Restoring, load};
 use sizes::JOURNAL_BYTES;
-use snapshots::{Snapshots, journal_limit};
+use snapshots::Snapshots;
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::ops::Range;
@@ -65,6 +66,8 @@ pub struct Disk {
     current: Option<(Journal, JournalFile)>,
     /// The last journals that end in filler. The next one gets the number at the end of this range.
     filled: Range<u64>,
+    /// What that range was before this start, while the start may still be withdrawn.
+    before_start: Option<Range<u64>>,
     next: Option<NextJournal>,
     /// That of the journals that are prepared from now on.
     layout: Layout,
@@ -187,6 +190,7 @@ impl Disk {
             owner,
             current: None,
             filled: loaded.filled.clone(),
+            before_start: None,
             next: None,
             layout: Layout::Plain,
             temporaries: 0,
@@ -329,54 +333,6 @@ impl Disk {
         if protocol >= STAMPS_PROTOCOL {
             self.layout = Layout::Stamped;
         }
-    }
-
-    /// Starts writing, for a replica restored from the result of [`open`](Disk::open). The last
-    /// write of the previous incarnation may be torn, so a new journal begins. On a full disk the
-    /// replica waits for space, and meanwhile sends nothing that must be durable.
-    ///
-    /// # Errors
-    /// If the disk does not work.
-    pub fn begin<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> Result<(), NetError> {
-        self.begin_journal(replica).map_err(|error| self.storage_error(error))
-    }
-
-    fn begin_journal<S: StateMachine>(&mut self, replica: &mut Replica<S>) -> io::Result<()> {
-        let is_new = self.is_new();
-        self.run = replica.incarnation();
-        self.found = Extent { journals: self.filled.end, slots: replica.applied() };
-        self.stored_slots = replica.applied();
-
-        let mut last_bytes = 0;
-        if !is_new {
-            // A killed process may have left its last write in the cache. This journal builds on it.
-            let last = self.files.path("journal", self.filled.end - 1);
-            let mut last = self.files.open(&last, Mode::Write)?;
-            last.sync_data()?;
-            last_bytes = last.length()?;
-        }
-        self.files.create_reserve()?;
-        let path = self.temporary_path();
-        let size = if is_new && self.starts_large {
-            self.files.env.scaled(JOURNAL_BYTES)
-        } else {
-            sizes::first(&self.files.env, last_bytes)
-        };
-        let file = JournalFile::create(&self.files, path, Some(size))?;
-        let has_no_space = file.capacity == 0;
-        let votes = std::mem::take(&mut self.votes);
-        let (journal, first) = Journal::with_rounds(&self.owner, replica, votes, &self.rounds);
-        self.carried_bytes = self.rounds.size();
-        self.current = Some((journal, file));
-        if has_no_space {
-            self.save_space(0);
-        }
-        self.write(first, replica, 0)?;
-        let (me, n) = replica.place();
-        self.older_bytes = journal_limit(&self.files.env, self.snapshots.bytes) / n as u64
-            * (me.index() % n) as u64;
-        self.snapshots.is_due = !is_new;
-        Ok(())
     }
 
     /// The name of a file that keeps a directory from being new. With `is_shared`, only the files
@@ -696,6 +652,7 @@ impl Disk {
 impl Drop for Disk {
     fn drop(&mut self) {
         self.files.close();
+        self.withdraw_journal();
         if let Some(Ok(unused)) = self.next.take().map(NextJournal::finish) {
             unused.discard(&self.files);
         }

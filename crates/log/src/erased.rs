@@ -73,6 +73,10 @@ impl StateMachine for BoxedMachine<'_> {
         self.0.time(now);
     }
 
+    fn clock_offset(&mut self, offset: i64) {
+        self.0.clock_offset(offset);
+    }
+
     #[inline]
     fn reads_need_time(&self) -> bool {
         self.0.reads_need_time()

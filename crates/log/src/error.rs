@@ -64,6 +64,13 @@ pub(crate) enum ReplicaError {
          again; start the member with that directory. If that is lost, {REBUILD}"
     )]
     Superseded,
+    #[error(
+        "this data directory is a copy of that of a running member, and would replace it at its \
+         next restart, so it does not start again. For a separate cluster, delete its file \
+         `diverged` and recover it. If this is the member, stop the other process, and delete that \
+         file"
+    )]
+    Copied,
     /// The replica has begun to join, and was started without a contact.
     #[error(
         "this replica has not finished joining; start it again with the address of a member to \
@@ -157,7 +164,7 @@ impl ReplicaError {
         }
     }
 
-    /// Whether the data directory holds a history that the cluster does not have, so that no
+    /// Whether the data directory may hold a history that the cluster does not have, so that no
     /// replica may start from it again.
     pub(crate) fn condemns_directory(&self) -> bool {
         matches!(
@@ -165,6 +172,7 @@ impl ReplicaError {
             ReplicaError::Diverged { .. }
                 | ReplicaError::Conflict { .. }
                 | ReplicaError::SplitFrom(_)
+                | ReplicaError::Copied
         )
     }
 

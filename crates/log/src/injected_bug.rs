@@ -28,6 +28,12 @@ heardof_core::bugs! {
     HolderUnrecorded "holder-unrecorded",
     /// A member goes on from a directory with less than it had confirmed.
     OlderCopyVotes "older-copy-votes",
+    /// A witness remembers only the last directory that has run under a name.
+    WitnessForgets "witness-forgets",
+    /// A caller is taken for the member whose name it uses, although that member answers.
+    RivalAccepted "rival-accepted",
+    /// A link that has reached another process, or carries nothing, is never dialled again.
+    WrongCalleeKept "wrong-callee-kept",
     /// A member stands for election as soon as it has lost the leader itself.
     StandsAlone "stands-alone",
     /// A member that lacks the leader or a majority uses no relay.

@@ -144,6 +144,11 @@ pub trait StateMachine {
     /// Receives the log's clock at the time the leader proposed the following commands, in
     /// milliseconds since 1970. It never decreases, and is the same on all replicas.
     fn time(&mut self, _now: u64) {}
+    /// Receives by how many milliseconds that clock is ahead of the wall clocks of a majority, from
+    /// the next command on. It is 0 unless those were wrong and have been corrected. Subtract it from
+    /// a time that clients see, and keep deadlines by the log's clock. The call is the same on all
+    /// replicas, and is repeated after each restore.
+    fn clock_offset(&mut self, _offset: i64) {}
     /// Whether a [`read`](StateMachine::read) depends on that clock, as one of an expiring key does.
     /// If so, a read goes through an idle log to advance the clock, which costs a write.
     fn reads_need_time(&self) -> bool {

@@ -110,6 +110,16 @@ impl Metrics {
                 health.abandoned.is_some().into(),
                 "1 if the log has left the algorithm that this replica prefers, because it failed.",
             ),
+            (
+                "clock_offset_milliseconds",
+                load.clocks.log.unsigned_abs(),
+                "How far the clock of the log is from the wall clocks of a majority.",
+            ),
+            (
+                "clock_error_milliseconds",
+                load.clocks.own.unsigned_abs(),
+                "How far the wall clock of this machine is from those of a majority.",
+            ),
         ])
         .with(load.certificate_expiry.map(|end| {
             ("certificate_expiry_seconds", end, "When its certificate expires, in seconds since 1970.")

@@ -26,6 +26,12 @@ pub(crate) enum Obstacle {
     Majority(Names),
     /// These members answer heartbeats, but frames do not pass.
     PeerPorts(Names),
+    /// These members reach another process under the name of this one.
+    DuplicateName(Names),
+    /// It has no data, and this member belongs to a cluster without a majority.
+    Remnant(String),
+    /// The directories of these members have no vote, and the others are too few to admit them.
+    Directories(Names),
     State,
     Lag,
     /// A command has panicked.
@@ -45,6 +51,8 @@ impl Obstacle {
             Obstacle::Start(_) => "start",
             Obstacle::Majority(_) => "majority",
             Obstacle::PeerPorts(_) => "peer_ports",
+            Obstacle::DuplicateName(_) => "duplicate_name",
+            Obstacle::Remnant(_) | Obstacle::Directories(_) => "directories",
             Obstacle::State => "state",
             Obstacle::Lag => "catch_up",
             Obstacle::Verdict => "verdict",
@@ -87,6 +95,24 @@ impl fmt::Display for Obstacle {
                 f,
                 "heartbeats pass, but votes from or to {} do not; check the peer addresses and \
                  the firewall",
+                names.join(", ")
+            ),
+            Obstacle::DuplicateName(names) => write!(
+                f,
+                "another process with the name of this replica answers {}; stop one of the two",
+                names.join(", ")
+            ),
+            Obstacle::Remnant(name) => write!(
+                f,
+                "this replica has no data, and {name} belongs to a cluster without a majority; \
+                 start its other members with their data directories. If those are lost, recover \
+                 {name}. If it is left over from an earlier cluster, stop it"
+            ),
+            Obstacle::Directories(names) => write!(
+                f,
+                "the data directories of {} are empty or older copies, and too few members can \
+                 vote to admit them; start these members with their latest directories, or stop \
+                 all and recover one from all directories",
                 names.join(", ")
             ),
             Obstacle::State => f.write_str("the replica is fetching or storing the state"),

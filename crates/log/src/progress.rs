@@ -3,12 +3,13 @@
 //! ```text
 //!   heartbeat 1
 //!   from IDENTITY APPLIED VERSION
+//!   run NUMBER                                      tells the sender from other processes with its name
 //!   to EPOCH PROCESS IDENTITY                       the intended receiver
 //!   replica IDENTITY ROLE BEHIND [PEERS CLIENTS]    for each replica
 //!   digest SLOT DIGEST                              of the last states of a bare state machine
 //!   state SLOT LAYOUT FIELDS DIGEST                 the same for a typed state
 //!   answers LAYOUT FIELDS SERIES SLOT:SUM,..        the running digest of a state on disk
-//!   protocol 7 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
+//!   protocol 8 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
 //!   formats FINALIZED HOLD LEARNERS                 protocols: the final one, the held one, the least one of its learners
 //!   versions USED UNDERSTOOD                        of commands: the newest in its log, and the newest that it and its learners know
 //!   founding confirmed|proposed LAYOUT:DIGEST       the initial state of a typed log; `-` if it has no digest
@@ -25,9 +26,12 @@
 //!   pace BYTES                                      the log is to grow by at most so much each second, for a transfer
 //!   follows                                         the sender is a learner that will not join
 //!   unready                                         the sender is not ready, so it counts as no copy of the data
+//!   voteless                                        the sender is a member whose directory has no vote
+//!   rival RUN unverified|twin|copy                  a caller that the sender does not take for the member of its name
 //!   directory ..  and  witness ..                   what it confirms of its directory, and what the others have
 //!   holders ..  and  claim ..                       the directories that have replaced others; a request for that
 //!   suspect ..  and  waiver ..                      the runs that a verdict waits for; the answers that the sender gives up
+//!   wall MILLISECONDS                               its wall clock, since 1970
 //!   time NANOSECONDS                                when the question was sent; the answer repeats it
 //! ```
 //!
@@ -38,6 +42,7 @@ use crate::Location;
 use crate::activity::Hang;
 use crate::cluster::formats::{FormatReport, Formats};
 use crate::cluster::holders::{Claim, Holders};
+use crate::cluster::occupant::{Doubt, Presence};
 use crate::cluster::witness::{Confirmation, Witness};
 use crate::cluster::{ClusterId, Credentials, Founders};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
@@ -176,6 +181,15 @@ pub(crate) struct Load {
     pub(crate) lost_members: u64,
     /// In seconds since 1970; `None` without TLS.
     pub(crate) certificate_expiry: Option<u64>,
+    pub(crate) clocks: ClockErrors,
+}
+
+/// How far two clocks are ahead of the [wall time](crate::cluster::wall_time), in milliseconds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct ClockErrors {
+    pub(crate) log: i64,
+    /// The wall clock of this machine.
+    pub(crate) own: i64,
 }
 
 impl Health {
@@ -284,6 +298,8 @@ pub(crate) struct Heartbeat {
     pub(crate) replicas: Vec<Progress>,
     pub(crate) digests: Digests,
     /// Earlier releases send none of the following.
+    pub(crate) run: Option<u64>,
+    pub(crate) wall: Option<u64>,
     pub(crate) epoch: Option<Epoch>,
     pub(crate) formats: Option<FormatReport>,
     pub(crate) versions: Option<VersionReport>,
@@ -304,6 +320,9 @@ pub(crate) struct Heartbeat {
     pub(crate) pace: Option<u64>,
     pub(crate) only_follows: bool,
     pub(crate) is_unready: bool,
+    pub(crate) is_voteless: bool,
+    /// By run.
+    pub(crate) rivals: Vec<(u64, Doubt)>,
     pub(crate) directory: Option<Confirmation>,
     pub(crate) witness: Witness,
     pub(crate) holders: Holders,
@@ -364,6 +383,7 @@ impl Heartbeat {
                         version: version.parse().ok()?,
                     });
                 }
+                ["run", run, ..] => beat.run = Some(run.parse().ok()?),
                 ["to", epoch, process, identity, ..] => {
                     beat.to = Some(Callee {
                         epoch: epoch.parse().ok()?,
@@ -460,16 +480,25 @@ impl Heartbeat {
                 ["pace", pace, ..] => beat.pace = Some(pace.parse().ok()?),
                 ["follows", ..] => beat.only_follows = true,
                 ["unready", ..] => beat.is_unready = true,
+                ["voteless", ..] => beat.is_voteless = true,
+                ["rival", run, doubt, ..] => {
+                    beat.rivals.push((run.parse().ok()?, Doubt::parse(doubt)))
+                }
                 ["directory", ref words @ ..] => beat.directory = Some(Confirmation::parse(words)?),
                 ["witness", ref words @ ..] => beat.witness.read(words)?,
                 ["holders", ..] => beat.holders = Holders::parse(line)?,
                 ref words @ ["claim", ..] => beat.claim = Claim::parse(words),
                 ref words @ ["suspect" | "waiver", ..] => beat.waivers.read(words)?,
+                ["wall", wall, ..] => beat.wall = Some(wall.parse().ok()?),
                 ["time", time, ..] => beat.time = Some(time.parse().ok()?),
                 _ => {}
             }
         }
         Some(beat)
+    }
+
+    pub(crate) fn presence(&self) -> Presence {
+        Presence { run: self.run, life: self.directory.map(|directory| directory.life) }
     }
 
     /// The sender, and what it reports of itself.
@@ -485,6 +514,7 @@ impl fmt::Display for Heartbeat {
         self.from.iter().try_for_each(|from| {
             writeln!(f, "from {} {} {}", from.identity, from.applied, from.version)
         })?;
+        self.run.iter().try_for_each(|run| writeln!(f, "run {run}"))?;
         self.to
             .iter()
             .try_for_each(|to| writeln!(f, "to {} {} {}", to.epoch, to.process, to.identity))?;
@@ -551,6 +581,12 @@ impl fmt::Display for Heartbeat {
         if self.is_unready {
             writeln!(f, "unready")?;
         }
+        if self.is_voteless {
+            writeln!(f, "voteless")?;
+        }
+        for (run, doubt) in &self.rivals {
+            writeln!(f, "rival {run} {}", doubt.name())?;
+        }
         self.directory.iter().try_for_each(|own| writeln!(f, "directory {own}"))?;
         write!(f, "{}", self.witness)?;
         if !self.holders.is_empty() {
@@ -558,6 +594,7 @@ impl fmt::Display for Heartbeat {
         }
         self.claim.iter().try_for_each(|claim| writeln!(f, "{claim}"))?;
         write!(f, "{}", self.waivers)?;
+        self.wall.iter().try_for_each(|wall| writeln!(f, "wall {wall}"))?;
         self.time.iter().try_for_each(|time| writeln!(f, "time {time}"))
     }
 }
@@ -568,12 +605,12 @@ mod tests {
 
     #[test]
     fn a_heartbeat_of_a_later_version_is_understood() {
-        let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
+        let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nrun 4\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
                     leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
                     state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\nversions 1 2\n\
                     founding confirmed 0:7\n\
                     waiting\nunheard 0,2\noutlook 5 1,2 3 stalled\npace 9\nfollows\n\
-                    suspect 7 24\nwaiver 8 3 900\n";
+                    voteless\nrival 5 copy\nsuspect 7 24\nwaiver 8 3 900\nwall 17\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");
         for read in [text, &later] {
             assert_eq!(Heartbeat::parse(read).map(|beat| beat.to_string()).as_deref(), Some(text));

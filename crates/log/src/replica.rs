@@ -336,8 +336,7 @@ impl<S: StateMachine> Replica<S> {
         }
         let with_transfers = patience.saturating_add(self.leadership.timer.allowance);
         self.catch_up.turn(now, with_transfers, has_applied);
-        self.clock.pass(now, self.membership.n() == 1);
-        self.catch_up.is_behind |= self.clock.asks(now);
+        self.run_clock(now);
         if self.recovery.is_needed() {
             self.resume(node, now);
         }

@@ -29,7 +29,7 @@ use crate::error::ReplicaError;
 use crate::machine::Milestone;
 use crate::operation::CloseOnDrop;
 use crate::platform::environment::Environment;
-use crate::server::{Ending, Parts, Segmented, WarmUp};
+use crate::server::{Beginning, Ending, Parts, Segmented};
 use crate::{Config, Event, Location, Members, Protocol, Server, Setup, StateMachine};
 use heardof_core::Pid;
 use heardof_net::{Address, Cluster, NetError, Scheduler, Served, TransportKind, serve_on};
@@ -198,22 +198,21 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
     config
         .access_warning(config.listen.clients.as_ref().unwrap_or(&own.clients))
         .inspect(|warning| config.events.emit(warning));
-    let mut warm_up = WarmUp::after_start();
+    let mut beginning = Beginning::Start;
     loop {
         let mut cluster = cluster(config, &mut members, me, own)?;
-        let mut server = Server::new(env, me, members, config, directory, warm_up, parts);
-        warm_up = WarmUp::after_change_of_members();
+        let mut server = Server::new(env, me, members, config, directory, beginning, parts);
         cluster.endpoints = server.peer_endpoints();
         let served = driver.serve(&mut server, &cluster).await?;
         let (ending, (mut replica, disk, protocol), learned) =
             server.finish().inspect_err(report_removal)?;
-        members = match &ending {
+        (members, beginning) = match &ending {
             Ending::Requested => {
                 replica.note_milestone(Milestone::Closed);
                 return Ok(served);
             }
-            Ending::NextEpoch => replica.members().clone(),
-            Ending::Redirected(later) => later.clone(),
+            Ending::NextEpoch => (replica.members().clone(), Beginning::ChangeOfMembers),
+            Ending::Redirected(later, beginning) => (later.clone(), *beginning),
         };
         let event = Event::info("members").with("slot", replica.applied());
         config
@@ -221,7 +220,9 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
             .emit(&event.with("epoch", members.epoch).with("replicas", members.list.len()));
         admission.join_if_restored(config, &mut replica, &members);
         let Some(next) = admission.place(&replica, &members) else {
-            if !replica.knows_place() {
+            if replica.knows_place() {
+                report_removal(&ReplicaError::Removed);
+            } else {
                 let why = "the cluster does not list this replica; to add it, move its data \
                            directory aside, and join with an empty one";
                 config.events.emit(&Event::warn("not_a_member").with("why", why));
@@ -229,7 +230,7 @@ pub(crate) async fn replicate<S: StateMachine, F: Protocol>(
             return Ok(served);
         };
         let replica = match ending {
-            Ending::Redirected(_) => replica.skip_to_epoch(next, &members, env.system.random()),
+            Ending::Redirected(..) => replica.skip_to_epoch(next, &members, env.system.random()),
             _ => replica.next_epoch(next, env.system.random()),
         };
         (me, directory, parts) = (next, learned, (replica, disk, protocol));

@@ -12,10 +12,13 @@
 //!
 //! | module | what it does |
 //! |---|---|
+//! | `service` | the steps of a turn, as the node calls them |
 //! | `clients`, `protocol` | connections and their limits; what a protocol may ask of the replica |
-//! | `peers`, `dispatch` | the links to the other replicas; the handler of each message |
+//! | `peers`, `redial`, `dispatch` | the links to the other replicas; when one is given up; the handler of each message |
+//! | `scout` | asks at configured addresses that are not those of members |
 //! | `heartbeats`, `peer_table` | asks the others how far they are; keeps their reports |
 //! | `timing`, `topology`, `comparison` | how long they take; which of them reach each other; whether they have the same state |
+//! | `clocks` | which time their wall clocks show |
 //! | `health`, `readiness`, `warm_up` | whether commands can reach a majority, and what is in their way; whether the next member may go |
 //! | `catch_up`, `fetching` | decides how to get the log or a state when this replica is behind; does so |
 //! | `serving`, `transfer` | serves replicas that are behind; streams a state |
@@ -31,6 +34,7 @@
 
 mod catch_up;
 mod clients;
+mod clocks;
 mod command_versions;
 mod comparison;
 mod dispatch;
@@ -50,8 +54,11 @@ mod peers;
 mod protocol;
 mod readiness;
 mod reads;
+mod redial;
 mod renewal;
+mod scout;
 mod segments;
+mod service;
 mod serving;
 mod shutdown;
 mod startup;
@@ -65,7 +72,9 @@ use catch_up::CatchUp;
 use clients::connections::{Connection, Connections, Flow, WAITING};
 use clients::embedded::Sessions;
 use clients::handle::{Calls, Handle, ServerState};
+use clients::operators::Operators;
 use clients::waiting::Waiting;
+use clocks::Clocks;
 use command_versions::CommandVersions;
 use comparison::Comparison;
 pub use dispatch::is_equal;
@@ -73,7 +82,7 @@ use events::Events;
 use formats::Negotiation;
 use founders::Founders;
 use heartbeats::Schedule;
-use identity::{Histories, Identity};
+use identity::{Acceptance, Histories, Identity, Rivals};
 use joining::Joining;
 use membership::Changes;
 use operations::Operations;
@@ -82,6 +91,7 @@ use peers::Peers;
 pub use protocol::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
 use reads::UnansweredPolls;
 use renewal::Renewal;
+use scout::Scout;
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use segments::Recorded;
 pub(crate) use segments::Segmented;
@@ -91,9 +101,9 @@ use shutdown::Shutdown;
 use startup::{ASK_PEERS_AGAIN, Startup};
 use timing::Timing;
 use versions::Versions;
-pub(crate) use warm_up::WarmUp;
+use warm_up::WarmUp;
 
-use crate::batch::{Batch, MAX_COMMAND};
+use crate::batch::MAX_COMMAND;
 use crate::cluster::directory::Directory;
 use crate::cluster::members::Members;
 use crate::config::settings::Settings;
@@ -110,30 +120,33 @@ use crate::platform::network::Network;
 use crate::progress::Health;
 use crate::replica::{CommitTimer, Replica, VOTES, WINDOW};
 use crate::{Config, Setup};
-use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_net::clients::{MOST_UNUSED, TOO_MUCH_TO_READ};
 use heardof_net::{
-    Address, ClientId, Clients, Cluster, Extensions, FromClient, NetError, Refused, SHORTEST_SLEEP,
-    Scheduler, ServeOptions, Served, Service, serve_on,
+    Address, ClientId, Cluster, NetError, SHORTEST_SLEEP, Scheduler, ServeOptions, Served, serve_on,
 };
 use heardof_node::lineage::SILENT;
-use heardof_node::turn::TurnTimes;
-use heardof_node::{Alarm, App, InstanceId, Join, Node};
-use std::path::PathBuf;
 use std::time::Duration;
 
 /// What a server is made of, and what it returns when it ends.
 pub type Parts<S, F> = (Replica<S>, Option<Disk>, F);
+
+/// Why a server begins.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Beginning {
+    Start,
+    ChangeOfMembers,
+    /// A witness has shown that the directory is an older copy.
+    OlderCopy,
+}
 
 /// Why a server has ended without an error.
 pub(crate) enum Ending {
     Requested,
     /// The log has decided other members.
     NextEpoch,
-    /// This replica does not vote, and begins anew with these members: another one has reported them
-    /// for a later epoch, or has shown that this one runs from an older copy.
-    Redirected(Members),
+    /// This replica does not vote, and begins anew with these members.
+    Redirected(Members, Beginning),
 }
 
 /// A replica with its clients.
@@ -151,13 +164,17 @@ pub struct Server<S, F: Protocol> {
     /// Sessions of the embedding application.
     embedded: Option<Sessions>,
     operations: Operations,
+    operators: Operators,
     renewal: Renewal,
 
     // The other replicas.
     peers: Peers,
     table: PeerTable,
     heartbeats: Schedule,
+    scout: Scout,
+    clocks: Clocks,
     identity: Identity,
+    rivals: Rivals,
     histories: Histories,
     comparison: Comparison,
     versions: Versions,
@@ -170,6 +187,7 @@ pub struct Server<S, F: Protocol> {
     // Its place among them.
     /// What they have answered to a replica without stored votes.
     startup: Startup,
+    acceptance: Acceptance,
     founders: Founders,
     joining: Joining,
     changes: Changes,
@@ -215,7 +233,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             members.clone(),
             &config,
             Directory::default(),
-            WarmUp::after_start(),
+            Beginning::Start,
             parts,
         );
         // Its caller goes on with the members of the log, so it cannot be redirected.
@@ -237,7 +255,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         members: Members,
         config: &Settings,
         directory: Directory,
-        warm_up: WarmUp,
+        beginning: Beginning,
         (mut replica, disk, protocol): Parts<S, F>,
     ) -> Self {
         let n = members.list.len();
@@ -250,8 +268,18 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         // The receivers of the last epoch have lost their connections.
         replica.keep_surplus(false);
         let spool = Spool::new(env, disk.as_ref().map(Disk::directory));
+        let warm_up = match beginning {
+            Beginning::Start => WarmUp::after_start(),
+            Beginning::ChangeOfMembers | Beginning::OlderCopy => WarmUp::after_change_of_members(),
+        };
         Server {
             operations: Operations::new(config),
+            operators: Operators::new(config),
+            scout: Scout::new(config, &directory, &members),
+            rivals: Rivals::default(),
+            clocks: Clocks::default(),
+            acceptance: Acceptance::new(beginning),
+            table: PeerTable::new(me, n, replica.incarnation()),
             renewal: Renewal::default(),
             events: Events::new(config.events.clone(), disk.as_ref()),
             peers: Peers::new(me, &members, directory, config),
@@ -270,7 +298,6 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             connections: Connections::default(),
             waiting: Waiting::default(),
             members,
-            table: PeerTable::new(me, n),
             heartbeats: Schedule::default(),
             comparison: Comparison::default(),
             versions: Versions::default(),
@@ -357,7 +384,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             _ if self.shutdown.is_draining() => Ending::Requested,
             _ if self.changes.is_retired => return Err(ReplicaError::Removed),
             _ if self.replica.has_left_epoch() => Ending::NextEpoch,
-            Some(members) => Ending::Redirected(members),
+            Some(members) if self.acceptance.is_older_copy() => {
+                Ending::Redirected(members, Beginning::OlderCopy)
+            }
+            Some(members) => Ending::Redirected(members, Beginning::ChangeOfMembers),
             None => Ending::Requested,
         };
         Ok((ending, (self.replica, self.disk, self.protocol), self.peers.directory))
@@ -495,14 +525,20 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             versions,
             health,
             outgoing,
+            operators,
+            events,
             ..
         } = self;
         let state = ServerState::of(replica, versions, disk.as_ref(), connections, health);
         let Connections { all, sessions, held, is_full, out, overflow, .. } = connections;
         let connection = all.entry(client).or_insert(Connection::New);
         if let Connection::New | Connection::Certified = connection {
-            *connection =
-                connection.identified(bytes, peers, || Flow::new(client, sessions, replica))?;
+            let flow = || Flow::new(client, sessions, replica);
+            let Some(identified) = connection.identified(bytes, peers, flow) else {
+                operators.refuse(client).inspect(|event| events.emit(event));
+                return None;
+            };
+            *connection = identified;
             if let Connection::Caller { .. } = connection {
                 return self
                     .handle_messages(client, Side::Caller, &bytes[1..])
@@ -553,186 +589,6 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
         woken.into_iter().for_each(|(client, why)| self.wake(client, why));
         used
-    }
-}
-
-impl<S: StateMachine, F: Protocol> App<SlotVoting<Batch>> for Server<S, F> {
-    fn join(&mut self, instance: InstanceId) -> Join<SlotVoting<Batch>> {
-        self.replica.join(instance)
-    }
-    fn decided(&mut self, instance: InstanceId, outputs: &SlotVoting<Batch>, told_by: Option<Pid>) {
-        if self.disk.is_some() {
-            self.replica.vote_before_applying(instance);
-        }
-        self.replica.decided(instance, outputs, told_by);
-    }
-    fn keep(&mut self, instance: InstanceId, round: u64, state: &SlotVoting<Batch>) {
-        self.replica.keep(instance, round, state);
-    }
-}
-
-impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
-    fn extensions(&mut self) -> Extensions {
-        let mut extensions = Extensions::default();
-        extensions.certificates = self.operations.control.certificates.clone();
-        extensions
-    }
-
-    fn begin(&mut self, node: &mut Node<SlotVoting<Batch>>) {
-        self.update_cluster_name(node);
-    }
-
-    fn turn(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> bool {
-        self.replica.activity().count_turn();
-        self.update_timing(node, now);
-        self.update_cluster_name(node);
-        while let Some((from, frame)) = self.histories.next_released() {
-            node.handle_frame(now, from, &frame, self);
-        }
-        let patience = self.timing.election_timeout();
-        self.review_requests(now);
-        self.submit_embedded();
-        self.replica.turn(node, now, patience);
-        self.now = now;
-        if self.wake_waiting() {
-            self.replica.turn(node, now, patience);
-        }
-        self.look_whether_behind();
-        if self.replica.has_left_epoch() {
-            // The others are to learn of the change at once.
-            node.hurry();
-        }
-        if self.replica.has_failed() {
-            return self.is_reporting_conflict();
-        }
-        self.report_changes();
-        !self.may_go() && !self.has_ended()
-    }
-
-    fn sync(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> Result<bool, NetError> {
-        let is_postponed = self.postpones_snapshot();
-        let Some(disk) = &mut self.disk else {
-            if self.commit_timer.is_due(&self.replica, now, self.env.size_divisor) {
-                self.replica.commit_storage();
-            }
-            return Ok(self.digest_committed());
-        };
-        disk.postpone(is_postponed);
-        disk.note_protocol(self.health.protocol);
-        disk.is_closing = self.shutdown.is_draining();
-        disk.is_flushing = self.warm_up.needs_write();
-        let durable = disk.persist(&mut self.replica, now)?;
-        let has_paused = self.digest_committed();
-        for (slot, round) in &durable {
-            node.handle_durable(now, *slot, *round, &mut self.replica);
-        }
-        Ok(has_paused || !durable.is_empty())
-    }
-
-    #[inline]
-    fn take_frame(&mut self, now: u64, from: Pid, frame: &[u8]) -> bool {
-        let is_of_cluster = self.identity.is_named_in(frame);
-        if is_of_cluster || self.identity.is_upgrading() {
-            self.timing.peers.note_frame(from, frame.len(), now);
-        }
-        !self.trusts_frames_of(from, now) && is_of_cluster && self.hold_frame(from, frame)
-    }
-
-    fn note_turn(&mut self, node: &mut Node<SlotVoting<Batch>>, times: TurnTimes) -> bool {
-        self.timing.end_turn(node.meter(), times)
-    }
-
-    fn lock_file(&self) -> Option<PathBuf> {
-        self.disk.as_ref().map(Disk::lock_file)
-    }
-
-    fn alarm(&mut self, slot: InstanceId, alarm: &Alarm) {
-        self.events.emit(&Event::warn("alarm").with("slot", slot).with("why", alarm));
-    }
-
-    fn refused(&mut self, refused: &Refused) {
-        self.events.emit(&Event::warn("refused").with("why", refused));
-    }
-
-    fn client(&mut self, client: ClientId, what: FromClient<'_>) -> Option<usize> {
-        match what {
-            FromClient::Bytes(_) if self.replica.has_failed() => Some(0),
-            FromClient::Bytes(bytes) => self.handle_client_bytes(client, bytes),
-            FromClient::Vouched => {
-                self.connections.all.entry(client).or_insert(Connection::Certified);
-                None
-            }
-            FromClient::Gone => {
-                if let Some(Connection::Client(_, flow)) = self.connections.all.remove(&client) {
-                    let Server { replica, outgoing, connections, now, .. } = self;
-                    outgoing.brake.release_session(flow.session, |command| {
-                        replica.submit(flow.session, command)
-                    });
-                    connections.sessions.leave(flow.session, replica, *now);
-                }
-                self.outgoing.is_gone(client, self.now);
-                self.operations.is_gone(client);
-                self.waiting.remove(client);
-                if let Some(to) = self.peers.at(client) {
-                    let peer = Pid::new(to);
-                    let has_commands = peer == self.replica.forwards_to();
-                    // A dead replica refuses each new connection, which is no news.
-                    if self.table.is_reporting(to) {
-                        self.timing.peers.note_disconnect(to);
-                        if has_commands {
-                            self.replica.note_lost_route();
-                        }
-                    }
-
-                    self.replace_link(to, None);
-                    self.table.note_disconnect(to);
-                    self.command_versions.note_disconnect(to);
-                    self.health.versions = self.survey_versions();
-                    self.timing.note_disconnect(peer, has_commands);
-                    self.catch_up.note_disconnect(to, self.now);
-                }
-                None
-            }
-        }
-    }
-
-    fn answer(&mut self, clients: &mut Clients) {
-        self.write_to(clients);
-    }
-
-    fn patience(&self) -> Duration {
-        if self.replica.has_failed() {
-            return SHORTEST_SLEEP;
-        }
-        // While too many bytes wait, only a decision makes room for further requests.
-        let has_room = self.replica.waiting() <= WAITING && !self.connections.is_full;
-        let is_braking = self.outgoing.brake.is_holding();
-        let has_requests =
-            has_room && !is_braking && self.embedded.as_ref().is_some_and(Sessions::have_more);
-        if self.outgoing.streams.more || has_requests {
-            return Duration::ZERO;
-        }
-        if let Some(patience) = self.operations.patience() {
-            return patience;
-        }
-        // A new cluster takes several turns to begin, which no message triggers if it has one
-        // replica.
-        let is_beginning = self.identity.is_upgrading() && self.now < catch_up::SETTLED;
-        if self.outgoing.is_being_written()
-            || self.catch_up.waits()
-            || is_beginning
-            || is_braking
-            || self.warm_up.needs_write()
-        {
-            return SHORTEST_SLEEP;
-        }
-        let patience = if self.replica.open() > 0 || self.timing.is_watching(self.now) {
-            // The evidence for a longer time-out may end at any moment.
-            Duration::from_nanos(self.timing.configured() / 4)
-        } else {
-            Duration::MAX
-        };
-        patience.min(self.waiting.patience(self.now))
     }
 }
 

@@ -7,12 +7,12 @@
 //! | module | is |
 //! |---|---|
 //! | `system`, `volume` | clock and background jobs; a disk that tears writes. The network is that of `heardof-sim` |
-//! | `driver` | the event loop of one replica |
+//! | `driver`, `lines` | the event loop of one replica; which process gets its frames |
 //! | `ledger`, `store`, `application` | the replicated state, typed and bare; the same on disk; the program around it |
 //! | `clients`, `attempts`, `subscribers` | its clients; their cancellations and retries; their subscriptions |
 //! | `world` | the machines and the virtual time |
 //! | `operator`, `storage_faults`, `storm` | what operators do, right and wrong; the same with stores; the faults of a run |
-//! | `runbook` | an operator who has only the book, and takes each step as early as that allows |
+//! | `runbook` | an operator who has only the book, and takes each step as early as that allows; addresses that change owners, clones and twins |
 //! | `deployment` | new programs, good and defective, and the way back |
 //! | `operations`, `restore` | transfers, snapshots and backups during those faults; restores and recoveries, killed and repeated; commands that they skip |
 //! | `resources` | a run with slow disks, narrow links and long commands |
@@ -37,6 +37,8 @@ mod attempts;
 mod availability;
 mod clients;
 #[cfg(test)]
+mod clocks;
+#[cfg(test)]
 mod costs;
 mod defects;
 #[cfg(any(test, feature = "canaries"))]
@@ -46,6 +48,7 @@ mod driver;
 mod failing_node;
 mod fallback;
 mod ledger;
+mod lines;
 mod lockstep;
 mod neighbour;
 mod operations;

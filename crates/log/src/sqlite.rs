@@ -55,6 +55,7 @@ use std::any::Any;
 use std::marker::PhantomData;
 use std::ops::Deref;
 use std::path::Path;
+use std::time::Duration;
 use std::{fmt, io};
 use tempfile::NamedTempFile;
 
@@ -116,6 +117,8 @@ pub struct Sqlite<T: Tables> {
     /// What this replica's commands carry.
     stamp: u64,
     has_other_schema: bool,
+    /// How many milliseconds `'now'` is before the time of an entry.
+    clock_offset: i64,
     /// Its lock is released after the connection is closed.
     directory: Directory,
 }
@@ -157,7 +160,8 @@ impl<T: Tables> Sqlite<T> {
         directory.remove_old_generations()?;
 
         let connection = ReadOnly { session, driver: PhantomData };
-        let mut database = Sqlite { connection, layout, stamp, has_other_schema, directory };
+        let mut database =
+            Sqlite { connection, layout, stamp, has_other_schema, clock_offset: 0, directory };
         if database.directory.is_vacuum_due() {
             database.vacuum()?;
         }
@@ -172,7 +176,9 @@ impl<T: Tables> Sqlite<T> {
         seed: Option<[u64; 2]>,
     ) -> Result<T::Answer, StorageError> {
         let rules = Rules::of(stamp, self.stamp)?;
-        let inputs = Inputs { time: entry.time, seed: seed.filter(|_| rules.is_seeded()) };
+        let now = (entry.time.as_millis() as u64).saturating_sub_signed(self.clock_offset);
+        let inputs =
+            Inputs { time: Duration::from_millis(now), seed: seed.filter(|_| rules.is_seeded()) };
         let execute = move |handle: &dyn Handle| {
             let answer = T::execute(connection::<T::Driver>(handle), command.clone(), &entry);
             Ok(Box::new(answer.map_err(T::Driver::error)?) as _)
@@ -226,6 +232,10 @@ impl<T: Tables> DiskState for Sqlite<T> {
 
     fn required_version(command: &T::Command) -> u16 {
         T::required_version(command)
+    }
+
+    fn set_clock_offset(&mut self, offset: i64) {
+        self.clock_offset = offset;
     }
 
     fn apply(&mut self, command: T::Command, entry: &Entry) -> Result<T::Answer, StorageError> {

@@ -1,6 +1,7 @@
 //! Certificates for a cluster that has no authority of its own. For example,
 //! `Issuance::default().valid_for_days(90).renew(&cluster)` replaces those of its processes.
 
+use crate::files::{parent_directory, sync_directory};
 use crate::keys::{SIGNERS, private_file};
 use crate::tls::{AUTHORITY, AUTHORITY_KEY, certificate_name, files_of, verify_issued};
 use crate::{Cluster, NetError};
@@ -247,6 +248,7 @@ impl Replacement {
 
     fn apply(self) -> Result<(), NetError> {
         fs::rename(&self.new, &self.old)
+            .and_then(|()| sync_directory(parent_directory(&self.old)))
             .map_err(|error| NetError::File { path: self.old.clone(), error })
     }
 }
@@ -275,9 +277,13 @@ fn copy_access(old: &Path, new: &Path) -> io::Result<()> {
     fs::set_permissions(new, old.permissions())
 }
 
-/// Writes a new file. A key is for its owner alone.
+/// Writes a new file durably. A key is for its owner alone.
 fn write(path: &Path, text: &str, mode: u32) -> Result<(), NetError> {
-    let created = create(path, mode).and_then(|mut file| file.write_all(text.as_bytes()));
+    let created = create(path, mode).and_then(|mut file| {
+        file.write_all(text.as_bytes())?;
+        file.sync_all()?;
+        sync_directory(parent_directory(path))
+    });
     created.map_err(|error| match error.kind() {
         ErrorKind::AlreadyExists => exists(path),
         _ => NetError::File { path: path.into(), error },
@@ -339,6 +345,59 @@ mod tests {
         };
         assert_eq!([0, 29, 31].map(is_valid_after), [true, true, false]);
         fs::remove_dir_all(&folder).unwrap();
+    }
+
+    /// The files of p0, whose certificate lasts ten years, and whose intermediate ends in that year.
+    fn cluster_with_intermediate(year: i32) -> Cluster {
+        let addresses = vec![([127, 0, 0, 1], 1).into()];
+        let mut cluster = Cluster::local("chain", crate::TransportKind::Tls, addresses);
+        cluster.certificates = crate::disk::tests::folder(&format!("chain-{year}"));
+        fs::create_dir_all(&cluster.certificates).unwrap();
+
+        let key = || KeyPair::generate().unwrap();
+        let root = CertifiedIssuer::self_signed(authority().unwrap(), key()).unwrap();
+        let mut params = authority().unwrap();
+        params.distinguished_name.push(DnType::CommonName, "intermediate");
+        params.not_after = rcgen::date_time_ymd(year, 1, 1);
+        let intermediate = CertifiedIssuer::signed_by(params, key(), &root).unwrap();
+        let issuance = Issuance::default().valid_for_days(3650);
+        let own = issuance.sign(&["p0.chain".into()], &intermediate).unwrap();
+
+        let files = crate::certificate_files(&cluster, Pid::new(0));
+        fs::write(cluster.certificates.join(AUTHORITY), root.pem()).unwrap();
+        fs::write(files.0, own.certificate + &intermediate.pem()).unwrap();
+        fs::write(files.1, own.key).unwrap();
+        cluster
+    }
+
+    #[test]
+    fn a_chain_ends_with_its_first_certificate() {
+        let now = crate::unix_time() / 1000;
+        let this_year = 1970 + (now / (365 * DAY.as_secs())) as i32;
+
+        for (year, days) in [(this_year + 2, 300..800), (4000, 3649..3651)] {
+            let cluster = cluster_with_intermediate(year);
+            let certificates = crate::Certificates::default();
+            crate::tls::Tls::open(&cluster, Pid::new(0), &certificates).unwrap();
+
+            let left = (certificates.validity().unwrap().not_after - now) / DAY.as_secs();
+            assert!(days.contains(&left), "{left} days with an intermediate until {year}");
+            fs::remove_dir_all(&cluster.certificates).unwrap();
+        }
+    }
+
+    #[test]
+    fn a_key_that_cannot_be_used_is_named() {
+        let cluster = cluster_with_intermediate(3000);
+        let key = crate::certificate_files(&cluster, Pid::new(0)).1;
+        // It has the right label, and no key of a known type.
+        let label = "PRIVATE KEY-----";
+        fs::write(&key, format!("-----BEGIN {label}\nMAA=\n-----END {label}\n")).unwrap();
+
+        let opened = crate::tls::Tls::open(&cluster, Pid::new(0), &Default::default());
+        let error = opened.err().unwrap().to_string();
+        assert!(error.starts_with(&format!("{}: the key is", key.display())), "{error}");
+        fs::remove_dir_all(&cluster.certificates).unwrap();
     }
 
     #[test]

@@ -20,7 +20,7 @@ use crate::listener::Listener;
 use crate::queue::Queue;
 use crate::read_buffer::ReadBuffer;
 use crate::stream::{LossTimeout, Stream, ends_when_dead};
-use crate::tls::Tls;
+use crate::tls::{Callee, Tls};
 use crate::{Address, NetError};
 use heardof_core::Pid;
 use mio::net::TcpStream;
@@ -89,13 +89,21 @@ pub enum FromClient<'a> {
     Gone,
 }
 
+/// Takes what comes from the clients.
+pub(crate) trait Handler {
+    /// Returns how many bytes it has used, or `None` to hang up.
+    fn hear(&mut self, client: ClientId, what: FromClient<'_>) -> Option<usize>;
+    /// The client has a certificate of the authority, for these DNS names.
+    fn certified(&mut self, client: ClientId, names: &[String]);
+}
+
 struct Client {
     id: ClientId,
     stream: Stream,
     /// `None` unless this process has called.
     loss_timeout: Option<LossTimeout>,
     /// This process has called that one at a shared port, and has not written the tag yet.
-    untagged: Option<(Pid, Tag)>,
+    untagged: Option<Box<(Callee, Tag)>>,
     /// Its certificate, if it has one, has been reported to the service.
     introduced: bool,
     /// What was not used.
@@ -229,9 +237,24 @@ impl Clients {
     /// # Errors
     /// As for [`call`](Clients::call); also if its address is not known yet.
     pub fn call_at(&mut self, process: Pid, endpoint: &Endpoint) -> io::Result<ClientId> {
+        self.dial(Callee::Process(process), endpoint)
+    }
+
+    /// Like [`call_at`](Clients::call_at), for a process that may be no member. With TLS, its
+    /// certificate has to be for this name. **No stable API.**
+    ///
+    /// # Errors
+    /// As for [`call_at`](Clients::call_at); also if no certificate can have that name.
+    #[doc(hidden)]
+    pub fn call_named(&mut self, name: &str, endpoint: &Endpoint) -> io::Result<ClientId> {
+        let name = name.to_string().try_into().map_err(io::Error::other)?;
+        self.dial(Callee::Named(name), endpoint)
+    }
+
+    fn dial(&mut self, callee: Callee, endpoint: &Endpoint) -> io::Result<ClientId> {
         let (address, tag) = endpoint.next().ok_or(ErrorKind::AddrNotAvailable)?;
         let stream = TcpStream::connect(address).inspect_err(note_failure)?;
-        self.admit(stream, Some(process), tag)
+        self.admit(stream, Some(callee), tag)
     }
 
     /// Queues bytes for this turn's write. Does nothing if the client has disconnected.
@@ -298,7 +321,7 @@ impl Clients {
     fn admit(
         &mut self,
         mut stream: TcpStream,
-        called: Option<Pid>,
+        called: Option<Callee>,
         tag: Option<Tag>,
     ) -> io::Result<ClientId> {
         let place = self.free.pop().unwrap_or_else(|| {
@@ -310,13 +333,13 @@ impl Clients {
             return Err(error);
         }
         ends_when_dead(&stream);
-        let loss_timeout = called.map(|_| LossTimeout::new(&stream, LOST));
+        let loss_timeout = called.as_ref().map(|_| LossTimeout::new(&stream, LOST));
         // Without it answers wait for each other; it is still a connection.
         let _ = stream.set_nodelay(true);
-        let stream = match (self.tls.as_ref().filter(|_| tag.is_none()), called) {
+        let stream = match (self.tls.as_ref().filter(|_| tag.is_none()), &called) {
             (None, _) => Stream::Plain(stream),
             (Some(tls), None) => Stream::Secured(tls.let_in(stream).into()),
-            (Some(tls), Some(process)) => Stream::Secured(tls.connect(stream, process).into()),
+            (Some(tls), Some(callee)) => Stream::Secured(tls.call(stream, callee).into()),
         };
         self.next += 1;
         let id = self.next << 20 | place as u64;
@@ -324,7 +347,7 @@ impl Clients {
             id,
             stream,
             loss_timeout,
-            untagged: called.zip(tag),
+            untagged: called.zip(tag).map(Box::new),
             introduced: false,
             kept: Queue::default(),
             out: Queue::default(),
@@ -345,18 +368,13 @@ impl Clients {
         }
     }
 
-    /// Does what the events say. `hear` says how many of the bytes it has used, or `None` to hang
-    /// up.
-    pub(crate) fn turn(
-        &mut self,
-        events: &Events,
-        hear: &mut dyn FnMut(ClientId, FromClient<'_>) -> Option<usize>,
-    ) {
+    /// Does what the events say.
+    pub(crate) fn turn(&mut self, events: &Events, handler: &mut dyn Handler) {
         let unread = std::mem::take(&mut self.unread);
         for place in unread {
             if let Some(Some(client)) = self.places.get_mut(place) {
                 client.more = false;
-                self.read(place, true, hear);
+                self.read(place, true, handler);
             }
         }
         for event in events {
@@ -378,7 +396,7 @@ impl Clients {
                         if let Some(client) = &mut self.places[place] {
                             client.closed |= event.is_read_closed() || event.is_error();
                         }
-                        self.read(place, false, hear);
+                        self.read(place, false, handler);
                         self.put_again(place);
                     }
                 }
@@ -386,7 +404,7 @@ impl Clients {
         }
         self.accept();
         for client in std::mem::take(&mut self.gone) {
-            hear(client, FromClient::Gone);
+            handler.hear(client, FromClient::Gone);
         }
     }
 
@@ -409,12 +427,7 @@ impl Clients {
     }
 
     /// `again`: what was kept is worth another look, whether more has come or not.
-    fn read(
-        &mut self,
-        place: usize,
-        again: bool,
-        hear: &mut dyn FnMut(ClientId, FromClient<'_>) -> Option<usize>,
-    ) {
+    fn read(&mut self, place: usize, again: bool, handler: &mut dyn Handler) {
         let Some(Some(client)) = self.places.get_mut(place) else { return };
         if client.more || client.last {
             return;
@@ -427,7 +440,7 @@ impl Clients {
         let waits = client.kept.rest().len();
         let (has_backlog, is_full) = (waits > FEW, waits > MOST_UNUSED);
         if again && has_backlog {
-            match hear(id, FromClient::Bytes(client.kept.rest())) {
+            match handler.hear(id, FromClient::Bytes(client.kept.rest())) {
                 None => return self.hang_up(id),
                 // Without more it does not understand, or it wants nothing now.
                 Some(0) => {}
@@ -471,16 +484,16 @@ impl Clients {
         };
         if filled > 0
             && !std::mem::replace(&mut client.introduced, true)
-            && client.stream.is_vouched_for()
+            && let Some(names) = client.stream.certified_names()
         {
-            hear(id, FromClient::Vouched);
+            handler.certified(id, &names);
         }
         if has_backlog {
             client.kept.end().extend_from_slice(&self.buffer[..filled]);
         }
         let bytes = if has_backlog { client.kept.rest() } else { &self.buffer[..filled] };
         let used = if filled > had || again && had > 0 {
-            hear(id, FromClient::Bytes(bytes))
+            handler.hear(id, FromClient::Bytes(bytes))
         } else {
             Some(0)
         };
@@ -524,13 +537,13 @@ impl Clients {
 
     /// The tag is written: what follows is secured, if connections are.
     #[cold]
-    fn tagged(&mut self, place: usize, process: Pid) {
+    fn tagged(&mut self, place: usize) {
         self.places[place] = self.places[place].take().map(|client| {
-            let stream = match (&self.tls, client.stream) {
-                (Some(tls), Stream::Plain(stream)) => {
-                    Stream::Secured(tls.connect(stream, process).into())
+            let stream = match (&self.tls, client.stream, client.untagged.as_deref()) {
+                (Some(tls), Stream::Plain(stream), Some((callee, _))) => {
+                    Stream::Secured(tls.call(stream, callee).into())
                 }
-                (_, stream) => stream,
+                (_, stream, _) => stream,
             };
             Client { stream, untagged: None, ..client }
         });
@@ -539,9 +552,9 @@ impl Clients {
 
     fn put(&mut self, place: usize) {
         let Some(Some(client)) = self.places.get_mut(place) else { return };
-        if let Some((process, tag)) = client.untagged {
+        if let Some(&(_, tag)) = client.untagged.as_deref() {
             return match client.stream.write(&tag) {
-                Ok(count) if count == tag.len() => self.tagged(place, process),
+                Ok(count) if count == tag.len() => self.tagged(place),
                 Err(error) if would_block(&error) || error.kind() == ErrorKind::NotConnected => {
                     client.blocked = true
                 }

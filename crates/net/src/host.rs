@@ -8,7 +8,8 @@ use crate::cluster::AUTHENTIC_LINKS;
 use crate::disk::{self, Disk, Edition, FULL, Opened, Truncation};
 use crate::files::is_full;
 use crate::refused::Losses;
-use crate::refused::{Greeting, Origin, Refusals, Refused};
+use crate::refused::{Greeting, Origin, Receiver, Refusals, Refused, Remote};
+use crate::tcp::Opening;
 use crate::tls::{Certificates, Tls};
 use crate::transport::Transport;
 use crate::{Address, Cluster, NetError, Scheduler, TransportKind};
@@ -152,6 +153,8 @@ pub(crate) struct Identity {
     pub(crate) certificates: Certificates,
     /// The [digest](crate::behaviour) by which a log accepts other texts of the algorithm.
     pub(crate) behaviour: Option<u64>,
+    /// See [`Remote::run`]; `None`: a random number.
+    pub(crate) run: Option<u64>,
     parameters: String,
 }
 
@@ -207,6 +210,7 @@ impl Identity {
             liars,
             certificates: Certificates::default(),
             behaviour: None,
+            run: None,
             parameters,
         })
     }
@@ -329,8 +333,10 @@ impl Host {
             .unzip();
         let Identity { header, greeting, .. } = &identity;
         let loss = Loss::new(cluster.loss, !seed);
-        let hello = wire::hello(header, &greeting.bytes());
-        let transport = Transport::open(cluster, header.sender, &hello, &identity.certificates)?;
+        let run = identity.run.unwrap_or_else(crate::random_seed);
+        let opening = Opening::new(*header, &greeting.bytes(), run);
+        let hello = opening.hello().to_vec();
+        let transport = Transport::open(cluster, opening, &identity.certificates)?;
         let refusals = Refusals::new(*header, greeting.clone(), &cluster.addresses)
             .with_endpoints(&cluster.endpoints);
         Ok((
@@ -424,43 +430,30 @@ impl Host {
         turn::idle(node, now, self.sync_due_at(now))
     }
 
-    /// [Receives](Host::receive) frames, and fires the timers that are due.
+    /// [Receives](Host::receive) frames, tells `heard` of the valid ones, and fires the timers that
+    /// are due.
     pub(crate) fn wait(
         &mut self,
         at_most: Duration,
         node: &mut dyn Engine,
         heard: &mut dyn FnMut(&dyn Engine, Pid, u64),
     ) -> Result<(), NetError> {
-        let now = self.receive(at_most, node, heard)?;
+        let now = self.receive(at_most, &mut Trusting { node, heard })?;
         turn::fire_timer(node, now);
         Ok(())
     }
 
-    /// Waits at most so long for frames, passes them to the node, and tells `heard` of the valid
-    /// ones. Returns the time at which it woke.
+    /// Waits at most so long for frames, and passes them on. Returns the time at which it woke.
     pub(crate) fn receive(
         &mut self,
         at_most: Duration,
-        node: &mut dyn Engine,
-        heard: &mut dyn FnMut(&dyn Engine, Pid, u64),
+        recipient: &mut dyn Recipient,
     ) -> Result<u64, NetError> {
         let Host { transport, refusals, hello, loss, injected_loss, start, .. } = self;
         // One look at the clock for all that is there: it has come at the same time.
         let woken = transport.wait(at_most)?;
         let now = nanos(woken - *start);
-        transport.receive(woken, |from, frame| {
-            if loss.strikes() {
-                *injected_loss += 1;
-                return Origin::Unknown;
-            }
-            if node.accept_frame(now, from, frame) {
-                heard(node, from, now);
-                Origin::Peer
-            } else {
-                refusals.frame(from, frame);
-                refusals.origin(frame)
-            }
-        });
+        transport.receive(woken, &mut Delivery { recipient, now, refusals, loss, injected_loss });
         transport.losses.refused.drain(..).for_each(|refused| refusals.tell(refused));
         refusals.greet().into_iter().for_each(|peer| transport.send(peer, hello));
         Ok(now)
@@ -473,6 +466,12 @@ impl Host {
         tell: &mut dyn FnMut(InstanceId, &Output),
     ) -> Result<(), NetError> {
         turn::settle_blocking(&mut Settling { host: self, node, tell })
+    }
+
+    /// See [`Service::may_call`](crate::Service::may_call).
+    #[inline]
+    pub(crate) fn allow_calls(&mut self, may_call: bool) {
+        self.transport.allow_calls(may_call);
     }
 
     /// See [`Io::send`].
@@ -523,6 +522,62 @@ impl Host {
             }
             flushed => flushed,
         }
+    }
+}
+
+/// A node, with what its service knows of the peers.
+pub(crate) trait Recipient {
+    /// Returns whether the frame is valid; `None` if its sender is not admitted.
+    fn receive(&mut self, now: u64, from: Remote, frame: &[u8]) -> Option<bool>;
+    fn admits(&self, remote: Remote) -> bool;
+}
+
+/// A node without a service, which admits every run of a peer.
+struct Trusting<'a> {
+    node: &'a mut dyn Engine,
+    heard: &'a mut dyn FnMut(&dyn Engine, Pid, u64),
+}
+
+impl Recipient for Trusting<'_> {
+    fn receive(&mut self, now: u64, from: Remote, frame: &[u8]) -> Option<bool> {
+        let is_valid = self.node.accept_frame(now, from.process, frame);
+        if is_valid {
+            (self.heard)(self.node, from.process, now);
+        }
+        Some(is_valid)
+    }
+
+    fn admits(&self, _: Remote) -> bool {
+        true
+    }
+}
+
+/// The frames of one turn on their way to the node.
+struct Delivery<'a> {
+    recipient: &'a mut dyn Recipient,
+    now: u64,
+    refusals: &'a mut Refusals,
+    loss: &'a mut Loss,
+    injected_loss: &'a mut u64,
+}
+
+impl Receiver for Delivery<'_> {
+    #[inline]
+    fn frame(&mut self, from: Remote, bytes: &[u8]) -> Option<Origin> {
+        if self.loss.strikes() {
+            *self.injected_loss += 1;
+            return Some(Origin::Unknown);
+        }
+        if self.recipient.receive(self.now, from, bytes)? {
+            return Some(Origin::Peer);
+        }
+
+        self.refusals.frame(from.process, bytes);
+        Some(self.refusals.origin(bytes))
+    }
+
+    fn admits(&self, remote: Remote) -> bool {
+        self.recipient.admits(remote)
     }
 }
 

@@ -76,6 +76,8 @@ pub use local::free_addresses;
 pub use local::{ReservedAddresses, reserve_addresses};
 pub use lock::FileLock;
 pub use random::random_seed;
+#[doc(hidden)]
+pub use refused::Remote;
 pub use refused::{Refused, Why};
 pub use serve::{Extensions, SHORTEST_SLEEP, ServeOptions, Served, Service, serve, serve_on};
 #[doc(hidden)]

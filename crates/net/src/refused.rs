@@ -244,6 +244,30 @@ pub(crate) enum Origin {
     Unknown,
 }
 
+/// The process at the other end of a link. **No stable API.**
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Remote {
+    /// Its id.
+    pub process: Pid,
+    /// Tells it from other processes with that id; `None` over UDP and before release 0.1.7.
+    pub run: Option<u64>,
+}
+
+impl Remote {
+    /// That run of that process.
+    pub fn new(process: Pid, run: Option<u64>) -> Remote {
+        Remote { process, run }
+    }
+}
+
+/// Takes the frames of a transport, and decides with whom that stays connected.
+pub(crate) trait Receiver {
+    /// `None` if the sender is not admitted, which ends its connection.
+    fn frame(&mut self, from: Remote, bytes: &[u8]) -> Option<Origin>;
+    fn admits(&self, remote: Remote) -> bool;
+}
+
 /// All refused senders.
 pub(crate) struct Refusals {
     header: Header,

@@ -9,11 +9,13 @@
 //! new proposals share frames with those decisions, and all records share one sync. So the busier a
 //! node is, the less a decision costs. The loop itself is [`heardof_node::turn::serve`].
 
+use crate::clients::Handler;
 use crate::disk::{Disk, Truncation};
-use crate::host::{Host, Identity, TraceFile, nanos};
+use crate::host::{Host, Identity, Recipient, TraceFile, nanos};
 use crate::probe::Probe;
 use crate::{
-    Address, Certificates, ClientId, Clients, Cluster, FromClient, NetError, Refused, Scheduler,
+    Address, Certificates, ClientId, Clients, Cluster, FromClient, NetError, Refused, Remote,
+    Scheduler,
 };
 use heardof_core::Pid;
 use heardof_core::process::Process;
@@ -78,6 +80,30 @@ pub trait Service<P: Process>: App<P> {
     /// The node refuses a peer, which needs the operator's attention. Called once for each peer and
     /// reason.
     fn refused(&mut self, _refused: &Refused) {}
+
+    /// Whether frames may come from this run of a peer, and go to it. **No stable API.**
+    #[doc(hidden)]
+    fn admits(&self, _remote: Remote) -> bool {
+        true
+    }
+
+    /// The same for the sender of the next frame. **No stable API.**
+    #[doc(hidden)]
+    fn admit_sender(&mut self, _now: u64, remote: Remote) -> bool {
+        self.admits(remote)
+    }
+
+    /// Whether the node may open connections to its peers. **No stable API.**
+    #[doc(hidden)]
+    fn may_call(&self) -> bool {
+        true
+    }
+
+    /// A client has presented a certificate of the authority, for these DNS names. **No stable API.**
+    #[doc(hidden)]
+    fn certified(&mut self, client: ClientId, _names: &[String]) {
+        self.client(client, FromClient::Vouched);
+    }
 
     /// Offers a frame to a further node that the service runs on the same connections. Returns
     /// whether it is a valid frame for that node. **No stable API.**
@@ -230,6 +256,24 @@ impl<P: Process, S: Service<P>> Engine for Serving<'_, P, S> {
     }
 }
 
+impl<P: Process, S: Service<P>> Recipient for Serving<'_, P, S> {
+    fn receive(&mut self, now: u64, from: Remote, frame: &[u8]) -> Option<bool> {
+        self.app.admit_sender(now, from).then(|| self.accept_frame(now, from.process, frame))
+    }
+    fn admits(&self, remote: Remote) -> bool {
+        self.app.admits(remote)
+    }
+}
+
+impl<P: Process, S: Service<P>> Handler for Serving<'_, P, S> {
+    fn hear(&mut self, client: ClientId, what: FromClient<'_>) -> Option<usize> {
+        self.app.client(client, what)
+    }
+    fn certified(&mut self, client: ClientId, names: &[String]) {
+        self.app.certified(client, names);
+    }
+}
+
 /// What a [`Service`] may ask of its node beyond the [`ServeOptions`].
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
@@ -259,6 +303,9 @@ pub struct Extensions {
     /// The signing keys of a simulated process, in place of the files. **No stable API.**
     #[doc(hidden)]
     pub keys: Option<Arc<dyn Keys>>,
+    /// The [run](Remote::run) as which the node introduces itself. **No stable API.**
+    #[doc(hidden)]
+    pub run: Option<u64>,
 }
 
 /// How a node is set up, besides what the cluster file says.
@@ -388,6 +435,7 @@ impl<'a, P: Process, S: Service<P>> Io for Sockets<'a, P, S> {
         self.host.record(&mut self.serving, &mut |_, _| ())
     }
     fn send(&mut self) {
+        self.host.allow_calls(self.serving.app.may_call());
         self.host.send(&mut self.serving);
     }
     async fn sync(&mut self) -> Result<Option<Durable>, NetError> {
@@ -428,11 +476,10 @@ impl<P: Process, S: Service<P>> Platform for Sockets<'_, P, S> {
     }
     async fn wait(&mut self, sleep: Duration) -> Result<u64, NetError> {
         let sleep = self.host.yield_to(self.scheduler, sleep).await;
-        self.host.receive(sleep, &mut self.serving, &mut |_, _, _| ())
+        self.host.receive(sleep, &mut self.serving)
     }
     fn read_clients(&mut self) {
-        let app = &mut *self.serving.app;
-        self.clients.turn(self.host.events(), &mut |client, what| app.client(client, what));
+        self.clients.turn(self.host.events(), &mut self.serving);
     }
 }
 
@@ -491,6 +538,7 @@ impl<'a> Setup<'a> {
         };
         identity.certificates = extensions.certificates.clone();
         identity.behaviour = extensions.behaviour;
+        identity.run = extensions.run;
         Ok(Setup { cluster, options, identity, extensions })
     }
 

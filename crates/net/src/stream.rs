@@ -101,11 +101,11 @@ impl Stream {
         }
     }
 
-    /// Whether a client has shown a certificate of the authority, that of a process for example.
-    pub(crate) fn is_vouched_for(&self) -> bool {
+    /// The DNS names in the certificate of a client, if it has shown one of the authority.
+    pub(crate) fn certified_names(&self) -> Option<Vec<String>> {
         match self {
-            Stream::Plain(_) => false,
-            Stream::Secured(secured) => secured.is_vouched_for(),
+            Stream::Plain(_) => None,
+            Stream::Secured(secured) => secured.certified_names(),
         }
     }
 

@@ -6,11 +6,14 @@
 //!   p0 ◄── call ── p1     both at once: the call of the higher id is used, the other one ends
 //! ```
 //!
-//! A frame is preceded by its length: four bytes, little-endian. The caller first sends a hello,
-//! which identifies the sender of all its frames. Without TLS that identity is trusted; with TLS it
-//! has to match the certificate. A connection that fails or violates the protocol is closed. Frames
-//! sent before the next connection attempt are dropped, as the model allows: they would arrive too
-//! late anyway.
+//! A frame is preceded by its length: four bytes, little-endian. Both ends begin with an
+//! [introduction], which identifies the sender of all their frames. Without TLS that identity is
+//! trusted; with TLS it has to match the certificate. A connection that fails or violates the
+//! protocol is closed. Frames sent before the next connection attempt are dropped, as the model
+//! allows: they would arrive too late anyway.
+//!
+//! An address may have another owner by now. So a call that reaches another process, or on which
+//! nothing arrives, is closed, and the next one looks the name up again.
 //!
 //! A caller is answered on its own connection only while the node accepts its frames. A process of
 //! another cluster may call with the id of a peer, and must not get the frames for that peer.
@@ -19,6 +22,13 @@
 //! connection stores only its incomplete frame. Outgoing frames are collected for each peer and
 //! written together.
 
+mod connection;
+mod introduction;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use introduction::Opening;
+
 use crate::Cluster;
 use crate::address::{Endpoint, Tag};
 use crate::clock::now;
@@ -26,16 +36,16 @@ use crate::descriptors::note_failure;
 use crate::error::would_block;
 use crate::listener::Listener;
 use crate::read_buffer::ReadBuffer;
-use crate::refused::{Losses, Origin, Why};
+use crate::refused::{Losses, Origin, Receiver};
 use crate::stream::{LossTimeout, Stream};
-use crate::tls::Tls;
+use crate::tls::{Callee, Tls};
+use connection::{Connection, Reading};
 use heardof_core::Pid;
 use heardof_node::limits::{MAX_FRAME, MAX_ROOM};
 use mio::event::Event;
 use mio::net::TcpStream;
 use mio::{Events, Interest, Registry, Token};
-use std::io::{self, ErrorKind, Read, Write};
-use std::net::SocketAddr;
+use std::io::{self, ErrorKind, Write};
 use std::time::{Duration, Instant};
 
 /// How many bytes may wait for one peer. Further frames are dropped and counted.
@@ -57,6 +67,9 @@ pub const CONNECTIONS_PER_PEER: usize = 4;
 /// turn.
 pub const READ: (usize, usize) = (256 * 1024, 4);
 
+/// How long a process that was called may take for its first frame. The time doubles with each
+/// such call in a row, up to the second value, because the process may only be slow.
+const FIRST_FRAME_TIMEOUT: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(32));
 /// How often is looked for connections that stall.
 const LOOK: Duration = Duration::from_millis(50);
 /// What stands before a frame.
@@ -79,6 +92,7 @@ struct Peer {
     patience: Duration,
     /// How many calls in a row it has not answered.
     unanswered: u32,
+    first_frame_timeout: Duration,
 }
 
 /// How a peer is spoken to.
@@ -90,36 +104,14 @@ enum Line {
     Up(usize),
 }
 
-/// A connection with a peer, or with a caller that has not identified itself yet.
-struct Connection {
-    stream: Stream,
-    /// `None` unless this process has called.
-    loss_timeout: Option<LossTimeout>,
-    /// Where the peer is. The system does not tell any more once both sides have ended the
-    /// connection.
-    address: SocketAddr,
-    with: Option<Pid>,
-    /// What its last conclusive frame has shown.
-    origin: Origin,
-    /// This process has called.
-    called: bool,
-    /// The beginning of a frame, and since when it is there.
-    half: Vec<u8>,
-    since: Instant,
-    /// The system takes nothing since then, if so.
-    blocked: Option<Instant>,
-    /// It may have more to read.
-    more: bool,
-    /// The peer has closed it: there is an end to be read.
-    closed: bool,
-}
-
 pub(crate) struct Tcp {
     me: Pid,
     registry: Registry,
     tls: Option<Tls>,
     listener: Listener,
-    hello: Vec<u8>,
+    opening: Opening,
+    /// Otherwise it uses only the connections that peers open.
+    may_call: bool,
     /// By process; none to oneself.
     peers: Vec<Option<Peer>>,
     /// The peers with queued frames.
@@ -137,13 +129,13 @@ pub(crate) struct Tcp {
 impl Tcp {
     pub(crate) fn open(
         cluster: &Cluster,
-        me: Pid,
+        opening: Opening,
         mut listener: Listener,
-        hello: &[u8],
         registry: Registry,
         tls: Option<Tls>,
     ) -> io::Result<Tcp> {
         listener.register(&registry, LISTENER)?;
+        let me = opening.process();
         let now = now();
         let peer = |q: Pid| {
             (q != me).then_some(Peer {
@@ -156,6 +148,7 @@ impl Tcp {
                 call_at: now,
                 patience: STALL,
                 unanswered: 0,
+                first_frame_timeout: FIRST_FRAME_TIMEOUT.0,
             })
         };
         Ok(Tcp {
@@ -163,7 +156,8 @@ impl Tcp {
             registry,
             tls,
             listener,
-            hello: hello.to_vec(),
+            opening,
+            may_call: true,
             peers: Pid::all(cluster.n()).map(peer).collect(),
             waiting: vec![],
             connections: vec![],
@@ -185,20 +179,22 @@ impl Tcp {
         now: Instant,
         events: &Events,
         losses: &mut Losses,
-        frame: &mut impl FnMut(Pid, &[u8]) -> Origin,
+        receiver: &mut impl Receiver,
     ) {
         self.now = now;
         for place in std::mem::take(&mut self.unread) {
             if let Some(Some(connection)) = self.connections.get_mut(place) {
                 connection.more = false;
             }
-            self.read(place, losses, frame);
+            self.read(place, losses, receiver);
         }
         for event in events {
             match event.token() {
                 LISTENER => self.accept(losses),
                 Token(token) if token <= self.peers.len() => self.answered(token - 1),
-                Token(token) => self.happened(token - self.peers.len() - 1, event, losses, frame),
+                Token(token) => {
+                    self.happened(token - self.peers.len() - 1, event, losses, receiver)
+                }
             }
         }
         if self.accept_at.is_some_and(|at| now >= at) {
@@ -207,13 +203,19 @@ impl Tcp {
         if now >= self.look_at {
             self.look_at = now + LOOK;
             self.close_what_stalls();
+            self.close_strangers(receiver);
         }
+    }
+
+    #[inline]
+    pub(crate) fn allow_calls(&mut self, may_call: bool) {
+        self.may_call = may_call;
     }
 
     /// Queues a frame for a peer, and calls it if need be.
     pub(crate) fn send(&mut self, to: Pid, frame: &[u8], losses: &mut Losses) {
         let Some(peer) = &mut self.peers[to.index()] else { return };
-        if matches!(peer.line, Line::Down) && self.now >= peer.call_at {
+        if matches!(peer.line, Line::Down) && self.may_call && self.now >= peer.call_at {
             peer.call(&self.registry, Token(1 + to.index()), self.now);
         }
         match &peer.line {
@@ -389,14 +391,14 @@ impl Tcp {
         place: usize,
         event: &Event,
         losses: &mut Losses,
-        frame: &mut impl FnMut(Pid, &[u8]) -> Origin,
+        receiver: &mut impl Receiver,
     ) {
         let Some(Some(connection)) = self.connections.get_mut(place) else { return };
         connection.closed |= event.is_read_closed();
         // What is read may be what a secured connection waited for.
         connection.blocked = None;
         if event.is_readable() || event.is_read_closed() || event.is_error() {
-            self.read(place, losses, frame);
+            self.read(place, losses, receiver);
         }
         let with = self.connections[place].as_ref().and_then(|connection| connection.with);
         if let Some(p) =
@@ -407,18 +409,18 @@ impl Tcp {
     }
 
     /// Reads a connection and hands over its frames.
-    fn read(
-        &mut self,
-        place: usize,
-        losses: &mut Losses,
-        frame: &mut impl FnMut(Pid, &[u8]) -> Origin,
-    ) {
+    fn read(&mut self, place: usize, losses: &mut Losses, receiver: &mut impl Receiver) {
         let Some(Some(connection)) = self.connections.get_mut(place) else { return };
-        let mut reading =
-            Reading { buffer: &mut self.buffer, now: self.now, n: self.peers.len(), losses };
+        let mut reading = Reading {
+            buffer: &mut self.buffer,
+            now: self.now,
+            n: self.peers.len(),
+            opening: &self.opening,
+            losses,
+        };
         let was_silent = connection.with.is_none();
         let earlier_origin = connection.origin;
-        match connection.read(&mut reading, frame) {
+        match connection.read(&mut reading, receiver) {
             Ok(true) if !std::mem::replace(&mut connection.more, true) => self.unread.push(place),
             Ok(true) => {}
             Ok(false) => connection.more = false,
@@ -486,14 +488,15 @@ impl Tcp {
         }
         let stream = match &self.tls {
             None => Stream::Plain(stream),
-            Some(tls) => Stream::Secured(tls.connect(stream, with).into()),
+            Some(tls) => Stream::Secured(tls.call(stream, &Callee::Process(with)).into()),
         };
         let connection = Connection::new(stream, address, Some(with), self.now);
         self.connections[place] = Some(Connection { loss_timeout, ..connection });
         if let Some(peer) = &mut self.peers[p] {
             (peer.line, peer.written) = (Line::Up(place), 0);
             let first = std::mem::take(&mut peer.out);
-            peer.put(&self.hello);
+            peer.put(&self.opening.introduction(with));
+            peer.put(self.opening.hello());
             peer.out.extend(first);
         }
         self.write(p);
@@ -517,6 +520,27 @@ impl Tcp {
             if matches!(&peer.line, Line::Calling(_, since) if now >= *since + patience) {
                 peer.unanswered += 1;
                 peer.down(now);
+            }
+        }
+    }
+
+    /// Ends the calls on which nothing has arrived, and the connections with a run of a peer that
+    /// the receiver no longer admits.
+    fn close_strangers(&mut self, receiver: &impl Receiver) {
+        for place in 0..self.connections.len() {
+            let Some(connection) = &self.connections[place] else { continue };
+            let Some(with) = connection.with else { continue };
+            let Some(peer) = &mut self.peers[with.index()] else { continue };
+
+            let timeout = &mut peer.first_frame_timeout;
+            match connection.remote {
+                Some(remote) if receiver.admits(remote) => *timeout = FIRST_FRAME_TIMEOUT.0,
+                Some(_) => self.hang_up(place),
+                None if self.now >= connection.since + *timeout => {
+                    *timeout = (*timeout * 2).min(FIRST_FRAME_TIMEOUT.1);
+                    self.hang_up(place);
+                }
+                None => {}
             }
         }
     }
@@ -578,102 +602,3 @@ impl Peer {
         true
     }
 }
-
-/// What reading needs besides the connection.
-struct Reading<'a> {
-    buffer: &'a mut [u8],
-    now: Instant,
-    n: usize,
-    losses: &'a mut Losses,
-}
-
-impl Connection {
-    fn new(stream: Stream, address: SocketAddr, with: Option<Pid>, now: Instant) -> Connection {
-        Connection {
-            stream,
-            loss_timeout: None,
-            address,
-            with,
-            origin: Origin::Unknown,
-            called: with.is_some(),
-            half: vec![],
-            since: now,
-            blocked: None,
-            more: false,
-            closed: false,
-        }
-    }
-
-    /// Hands over the frames that are there; true if there may be more. An error ends the
-    /// connection.
-    fn read(
-        &mut self,
-        reading: &mut Reading<'_>,
-        frame: &mut impl FnMut(Pid, &[u8]) -> Origin,
-    ) -> io::Result<bool> {
-        for _ in 0..READ.1 {
-            let had = self.half.len();
-            reading.buffer[..had].copy_from_slice(&self.half);
-            let space = had + READ.0;
-            let got = match self.stream.read(&mut reading.buffer[had..space]) {
-                Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
-                Ok(got) => got,
-                Err(error) if would_block(&error) => return Ok(false),
-                Err(error) if error.kind() == ErrorKind::Interrupted => continue,
-                Err(error) => return Err(error),
-            };
-            let used = self.frames(had + got, reading, frame)?;
-            // On a narrow link, a frame of a peer may take longer than a stall.
-            if used > 0 || had == 0 || self.origin == Origin::Peer {
-                self.since = reading.now;
-            }
-            self.half.clear();
-            self.half.extend_from_slice(&reading.buffer[used..had + got]);
-            if got < READ.0 && !self.closed {
-                // Less than there was room for: that was all. The system tells when there is more.
-                return Ok(false);
-            }
-        }
-        Ok(true)
-    }
-
-    /// Hands over the frames in the first `filled` bytes of the buffer; how many bytes they took.
-    fn frames(
-        &mut self,
-        filled: usize,
-        reading: &mut Reading<'_>,
-        frame: &mut impl FnMut(Pid, &[u8]) -> Origin,
-    ) -> io::Result<usize> {
-        let mut rest = &reading.buffer[..filled];
-        while let Some((length, after)) = rest.split_first_chunk::<LENGTH>() {
-            let length = u32::from_le_bytes(*length) as usize;
-            if length > MAX_FRAME {
-                return Err(self.refuse(self.with, Why::NoFrames, reading.losses));
-            }
-            let Some((bytes, after)) = after.split_at_checked(length) else { break };
-            let from = match self.with {
-                Some(from) => from,
-                None => match self.stream.hello(bytes, reading.n) {
-                    Ok(from) => *self.with.insert(from),
-                    Err((holder, why)) => return Err(self.refuse(holder, why, reading.losses)),
-                },
-            };
-            match frame(from, bytes) {
-                Origin::Unknown => {}
-                origin => self.origin = origin,
-            }
-            rest = after;
-        }
-        Ok(filled - rest.len())
-    }
-
-    /// What came is refused, and the connection ends.
-    #[cold]
-    fn refuse(&self, peer: Option<Pid>, why: Why, losses: &mut Losses) -> io::Error {
-        losses.refuse(peer, self.address, why);
-        ErrorKind::InvalidData.into()
-    }
-}
-
-#[cfg(test)]
-mod tests;

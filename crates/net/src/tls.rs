@@ -9,13 +9,14 @@
 //! caller by its certificate, and the hello has to match. A certificate for several processes is
 //! refused, because it would let one impersonate another.
 //!
-//! Clients see the certificate of the process and need none themselves. A caller on the client port
-//! that presents a certificate of the authority is reported to the service as authenticated.
+//! Clients see the certificate of the process and need none themselves. If a caller on the client
+//! port presents a certificate of the authority, the service learns its names.
 
+mod secured;
 mod watch;
 
-use crate::error::would_block;
-use crate::refused::Why;
+pub(crate) use secured::Secured;
+
 use crate::{Cluster, NetError};
 use heardof_core::Pid;
 use mio::net::TcpStream;
@@ -26,13 +27,11 @@ use rustls::pki_types::pem::{self, PemObject};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{
-    AlertDescription, CertificateError, ClientConfig, ClientConnection, Connection, RootCertStore,
-    ServerConfig, ServerConnection,
+    CertificateError, ClientConfig, ClientConnection, RootCertStore, ServerConfig, ServerConnection,
 };
 use std::fmt::{self, Display};
 use std::fs;
-use std::io::{self, ErrorKind, Read, Write};
-use std::net::Shutdown;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -43,6 +42,8 @@ pub const AUTHORITY: &str = "ca.pem";
 
 /// The key of an authority that may have more to sign.
 pub(crate) const AUTHORITY_KEY: &str = "ca.key";
+
+const IS_CONFIGURED: &str = "a configuration with TLS 1.3 has what a connection needs";
 
 /// The name that the certificate of a process is for.
 pub fn certificate_name(cluster: &Cluster, process: Pid) -> String {
@@ -75,7 +76,7 @@ pub struct Certificates {
     watch: Arc<Mutex<Watch>>,
 }
 
-/// When a certificate is valid, in seconds since 1970.
+/// When a certificate and its intermediates are valid, in seconds since 1970.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Validity {
@@ -115,6 +116,13 @@ struct Names(Arc<[ServerName<'static>]>);
 pub(crate) struct Tls {
     certificates: Certificates,
     names: Names,
+}
+
+/// Whose certificate a call expects.
+pub(crate) enum Callee {
+    Process(Pid),
+    /// It may be no process of this cluster.
+    Named(ServerName<'static>),
 }
 
 /// The files that a process reads.
@@ -259,34 +267,26 @@ impl Tls {
         part(self.certificates.lock().as_ref().expect("`open` has loaded them")).clone()
     }
 
-    /// A connection to process `to`.
-    pub(crate) fn connect(&self, socket: TcpStream, to: Pid) -> Secured {
-        let session = ClientConnection::new(
-            self.current(|loaded| &loaded.client),
-            self.names.0[to.index()].clone(),
-        );
-        Secured::new(
-            self,
-            socket,
-            session.expect("a configuration with TLS 1.3 has what a connection needs").into(),
-        )
+    /// Secures a connection that this process has opened.
+    pub(crate) fn call(&self, socket: TcpStream, callee: &Callee) -> Secured {
+        let (name, processes) = match callee {
+            Callee::Process(to) => (&self.names.0[to.index()], Some(self.names.clone())),
+            Callee::Named(name) => (name, None),
+        };
+        let session = ClientConnection::new(self.current(|loaded| &loaded.client), name.clone());
+        Secured::new(socket, session.expect(IS_CONFIGURED).into(), processes)
     }
 
     /// Secures a connection accepted from a peer.
     pub(crate) fn accept(&self, socket: TcpStream) -> Secured {
         let session = ServerConnection::new(self.current(|loaded| &loaded.server));
-        Secured::new(
-            self,
-            socket,
-            session.expect("a configuration with TLS 1.3 has what a connection needs").into(),
-        )
+        Secured::new(socket, session.expect(IS_CONFIGURED).into(), Some(self.names.clone()))
     }
 
     /// The same, of a client.
     pub(crate) fn let_in(&self, socket: TcpStream) -> Secured {
         let session = ServerConnection::new(self.current(|loaded| &loaded.for_clients));
-        let session = session.expect("a configuration with TLS 1.3 has what a connection needs");
-        Secured { anybody: true, ..Secured::new(self, socket, session.into()) }
+        Secured::new(socket, session.expect(IS_CONFIGURED).into(), None)
     }
 }
 
@@ -361,7 +361,8 @@ impl Credentials {
         }
     }
 
-    /// The verifier names the bounds when it refuses a time outside them.
+    /// The verifier names the bounds of the first certificate of the chain for which it refuses a
+    /// time.
     fn validity(&self) -> Option<Validity> {
         let verifier = WebPkiClientVerifier::builder_with_provider(self.roots.clone(), provider());
         let verifier = verifier.build().ok()?;
@@ -375,16 +376,30 @@ impl Credentials {
                 _ => None,
             }
         };
-        Some(Validity { not_before: bound(0).unwrap_or(0), not_after: bound(u64::MAX)? })
+
+        // Each further bound is that of an intermediate which ends earlier.
+        let earlier = |end: &u64| bound(*end).filter(|earlier| earlier < end);
+        let not_after = std::iter::successors(bound(u64::MAX), earlier).last()?;
+        Some(Validity { not_before: bound(0).unwrap_or(0), not_after })
     }
 
     fn read(authority: &Path, certificate: &Path, key: &Path) -> Result<Credentials, NetError> {
         let roots = roots(authority)?;
         let chain = certificates(certificate)?;
-        let key = PrivateKeyDer::from_pem_slice(&read_pem(key)?)
-            .map_err(|error| unreadable(key, error, "a private key"))?;
-        Ok(Credentials { roots, chain, key })
+        Ok(Credentials { roots, chain, key: private_key(key)? })
     }
+}
+
+fn private_key(path: &Path) -> Result<PrivateKeyDer<'static>, NetError> {
+    let key = PrivateKeyDer::from_pem_slice(&read_pem(path)?)
+        .map_err(|error| unreadable(path, error, "a private key"))?;
+
+    if provider().key_provider.load_private_key(key.clone_key()).is_err() {
+        let why = "the key is damaged or of an unsupported type; expected RSA with 2048 to 4096 \
+                   bits, ECDSA with P-256 or P-384, or Ed25519";
+        return Err(NetError::Certificate { path: path.into(), why: why.into() });
+    }
+    Ok(key)
 }
 
 pub(crate) fn roots(authority: &Path) -> Result<Arc<RootCertStore>, NetError> {
@@ -474,193 +489,6 @@ pub(crate) fn unreadable(path: &Path, error: pem::Error, expected: &str) -> NetE
         other => {
             NetError::Certificate { path, why: format!("expected {expected} in PEM: {other}") }
         }
-    }
-}
-
-/// A connection with TLS.
-pub(crate) struct Secured {
-    pub(crate) socket: TcpStream,
-    session: Connection,
-    names: Names,
-    /// The caller needs no certificate.
-    anybody: bool,
-    holder: Option<Pid>,
-    /// Bytes that are encrypted and not yet handed to the system: they count as written when they
-    /// are.
-    taken: usize,
-    end: End,
-}
-
-/// Whether the connection is of use.
-enum End {
-    Open,
-    /// Refused; why has not been told.
-    Refused(Why),
-    /// The peer may still read why. What it sends is thrown away.
-    Closing,
-}
-
-impl Secured {
-    fn new(tls: &Tls, socket: TcpStream, session: Connection) -> Secured {
-        Secured {
-            socket,
-            session,
-            names: tls.names.clone(),
-            anybody: false,
-            holder: None,
-            taken: 0,
-            end: End::Open,
-        }
-    }
-
-    pub(crate) fn holder(&self) -> Option<Pid> {
-        self.holder
-    }
-
-    /// Whether it has shown a certificate of the authority.
-    pub(crate) fn is_vouched_for(&self) -> bool {
-        !self.session.is_handshaking()
-            && self.session.peer_certificates().is_some_and(|shown| !shown.is_empty())
-    }
-
-    /// Tells the peer that nothing more comes.
-    pub(crate) fn end(&mut self) {
-        self.session.send_close_notify();
-        // It may not listen any more.
-        let _ = self.push();
-    }
-
-    pub(crate) fn refusal(&mut self) -> Option<Why> {
-        match std::mem::replace(&mut self.end, End::Closing) {
-            End::Refused(why) => Some(why),
-            _ => None,
-        }
-    }
-
-    /// The connection is over, and the peer is told so.
-    fn refuse(&mut self, why: Why) -> io::Error {
-        // It may not listen any more.
-        let _ = self.push();
-        let _ = self.socket.shutdown(Shutdown::Write);
-        self.end = End::Refused(why);
-        ErrorKind::InvalidData.into()
-    }
-
-    /// Hands to the system what is encrypted.
-    fn push(&mut self) -> io::Result<()> {
-        while self.session.wants_write() {
-            self.session.write_tls(&mut self.socket)?;
-        }
-        Ok(())
-    }
-
-    /// Processes received TLS records, sends the replies, and identifies the peer.
-    fn advance(&mut self) -> io::Result<()> {
-        if let Err(error) = self.session.process_new_packets() {
-            return Err(self.refuse(why(error)));
-        }
-        match self.push() {
-            Err(error) if !would_block(&error) => return Err(error),
-            _ => {}
-        }
-        if !self.anybody
-            && self.holder.is_none()
-            && !self.session.is_handshaking()
-            && let Some(certificate) = self.session.peer_certificates().and_then(<[_]>::first)
-        {
-            match self.names.holder(certificate) {
-                Ok(holder) => self.holder = Some(holder),
-                Err(why) => {
-                    return Err(
-                        self.refuse(Why::Certificate { why: format!("its certificate is {why}") })
-                    );
-                }
-            }
-        }
-        Ok(())
-    }
-}
-
-/// What TLS says, for people.
-fn why(error: rustls::Error) -> Why {
-    use rustls::Error;
-    let certificate = |why: &str| Why::Certificate { why: why.into() };
-    match error {
-        // `BadSignature` means another authority with the same name.
-        Error::InvalidCertificate(
-            CertificateError::UnknownIssuer | CertificateError::BadSignature,
-        ) => certificate("its certificate is not signed by this cluster's authority"),
-        Error::InvalidCertificate(CertificateError::NotValidForNameContext {
-            expected,
-            presented,
-        }) => {
-            let found: Vec<&str> = presented
-                .iter()
-                .map(|name| name.trim_start_matches("DnsName(\"").trim_end_matches("\")"))
-                .collect();
-            let found = if found.is_empty() { "none".into() } else { found.join(", ") };
-            Why::Certificate {
-                why: format!(
-                    "expected a certificate for {}, found one for {found}",
-                    expected.to_str()
-                ),
-            }
-        }
-        Error::InvalidCertificate(error) => Why::Certificate { why: error.to_string() },
-        Error::NoCertificatesPresented => certificate("it presents no certificate"),
-        Error::InvalidMessage(_) => certificate("it does not speak TLS"),
-        Error::AlertReceived(AlertDescription::UnknownCA | AlertDescription::DecryptError) => {
-            Why::RefusesUs { why: "it is not signed by the authority that the peer trusts".into() }
-        }
-        Error::AlertReceived(alert) => Why::RefusesUs { why: format!("{alert:?}") },
-        other => Why::Certificate { why: other.to_string() },
-    }
-}
-
-impl Read for Secured {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if !matches!(self.end, End::Open) {
-            while self.socket.read(buffer)? > 0 {}
-            return Err(ErrorKind::UnexpectedEof.into());
-        }
-        let mut got = 0;
-        loop {
-            match self.session.reader().read(&mut buffer[got..]) {
-                Ok(0) => return Ok(got),
-                Ok(count) => got += count,
-                Err(error) if would_block(&error) => {}
-                Err(error) => return Err(error),
-            }
-            if got == buffer.len() {
-                return Ok(got);
-            }
-            match self.session.read_tls(&mut self.socket) {
-                Ok(0) => return Ok(got),
-                Ok(_) => self.advance()?,
-                Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(error) if would_block(&error) && got > 0 => return Ok(got),
-                Err(error) => return Err(error),
-            }
-        }
-    }
-}
-
-impl Write for Secured {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        loop {
-            self.push()?;
-            if self.taken > 0 {
-                return Ok(std::mem::take(&mut self.taken));
-            }
-            // Send no data before the handshake has identified the peer.
-            if if self.anybody { self.session.is_handshaking() } else { self.holder.is_none() } {
-                return Err(ErrorKind::WouldBlock.into());
-            }
-            self.taken = self.session.writer().write(bytes)?;
-        }
-    }
-    fn flush(&mut self) -> io::Result<()> {
-        self.push()
     }
 }
 

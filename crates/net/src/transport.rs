@@ -6,8 +6,8 @@
 
 use crate::clock::now;
 use crate::listener::Listener;
-use crate::refused::{Losses, Origin};
-use crate::tcp::Tcp;
+use crate::refused::{Losses, Receiver, Remote};
+use crate::tcp::{Opening, Tcp};
 use crate::tls::{Certificates, Tls};
 use crate::udp::Udp;
 use crate::{Cluster, NetError, TransportKind};
@@ -33,13 +33,13 @@ pub(crate) struct Transport {
 }
 
 impl Transport {
-    /// Listens at the own address. `hello` is the frame that a connection starts with.
+    /// Listens at the own address.
     pub(crate) fn open(
         cluster: &Cluster,
-        me: Pid,
-        hello: &[u8],
+        opening: Opening,
         certificates: &Certificates,
     ) -> Result<Transport, NetError> {
+        let me = opening.process();
         let listen = |error| NetError::Listen { me, address: cluster.addresses[me.index()], error };
         let poll = Poll::new().map_err(NetError::Network)?;
         let registry = poll.registry().try_clone().map_err(NetError::Network)?;
@@ -58,7 +58,7 @@ impl Transport {
                     .address()
                     .unwrap_or_else(|| cluster.addresses[me.index()].into());
                 Link::Tcp(
-                    Tcp::open(cluster, me, Listener::bind(me, &own)?, hello, registry, tls)
+                    Tcp::open(cluster, opening, Listener::bind(me, &own)?, registry, tls)
                         .map_err(listen)?
                         .into(),
                 )
@@ -90,13 +90,15 @@ impl Transport {
     }
 
     /// Hands over the frames that are there, up to a bound.
-    pub(crate) fn receive(&mut self, now: Instant, mut frame: impl FnMut(Pid, &[u8]) -> Origin) {
+    pub(crate) fn receive(&mut self, now: Instant, receiver: &mut impl Receiver) {
         match &mut self.link {
             Link::Udp(udp) => {
                 let is_ready = !self.events.is_empty();
-                udp.receive(is_ready, &mut self.losses, &mut |from, bytes| _ = frame(from, bytes));
+                udp.receive(is_ready, &mut self.losses, &mut |from, bytes| {
+                    receiver.frame(Remote::new(from, None), bytes);
+                });
             }
-            Link::Tcp(tcp) => tcp.turn(now, &self.events, &mut self.losses, &mut frame),
+            Link::Tcp(tcp) => tcp.turn(now, &self.events, &mut self.losses, receiver),
         }
     }
 
@@ -116,6 +118,14 @@ impl Transport {
         match &mut self.link {
             Link::Udp(udp) => udp.send(to, frame, &mut self.losses),
             Link::Tcp(tcp) => tcp.send(to, frame, &mut self.losses),
+        }
+    }
+
+    /// Whether [`send`](Transport::send) may open a connection.
+    #[inline]
+    pub(crate) fn allow_calls(&mut self, may_call: bool) {
+        if let Link::Tcp(tcp) = &mut self.link {
+            tcp.allow_calls(may_call);
         }
     }
 

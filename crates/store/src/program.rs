@@ -54,8 +54,8 @@ pub fn main_with_version(version: &'static str) -> ExitCode {
 
 fn run(task: Task) -> Result<(), Error> {
     match task {
-        Task::Serve { config, start, listen, hold, transfer_share, flags } => {
-            serve::serve(config, start, listen, hold, transfer_share, flags)
+        Task::Serve { config, start, listen, hold, transfer_share, operators, flags } => {
+            serve::serve(config, start, listen, hold, transfer_share, operators, flags)
         }
         Task::Request { address, access, request } => {
             requests::send(&Admin::new(&access, address.clone()), &request)

@@ -71,6 +71,8 @@ pub struct Store {
     version: Version,
     /// What the clock of the log shows.
     now: u64,
+    /// How far that is ahead of the wall clocks. Clients give and get absolute times by those.
+    clock_offset: i64,
     /// Keys that got a list or a sorted set since the last check for blocked clients, if any are
     /// blocked. Not part of the replicated state.
     appeared: Appeared,
@@ -420,6 +422,10 @@ impl StateMachine for Store {
         self.locks.time(now);
         self.watched.time(now);
         self.parts.time(now);
+    }
+
+    fn clock_offset(&mut self, offset: i64) {
+        self.clock_offset = offset;
     }
 
     fn version(&self) -> u32 {

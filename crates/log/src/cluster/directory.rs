@@ -153,6 +153,8 @@ pub(crate) fn holder(identity: SocketAddr) -> String {
 pub(crate) struct Directory {
     known: SortedMap<SocketAddr, Location>,
     given: Vec<Location>,
+    /// The client address that this replica was told to join.
+    contact: Option<Address>,
     file: Option<(Arc<dyn FileSystem>, PathBuf)>,
 }
 
@@ -227,6 +229,19 @@ impl Directory {
             path,
             format!("{FORMAT}\n{}", given.chain(known).collect::<String>()).as_bytes(),
         )
+    }
+
+    pub(crate) fn set_contact(&mut self, contact: Address) {
+        self.contact = Some(contact);
+    }
+
+    pub(crate) fn contact(&self) -> Option<&Address> {
+        self.contact.as_ref()
+    }
+
+    /// The locations in the configuration.
+    pub(crate) fn given(&self) -> &[Location] {
+        &self.given
     }
 
     pub(crate) fn locations(&self) -> impl Iterator<Item = &Location> {

@@ -32,7 +32,7 @@ pub enum Release {
     V0_1_4,
     /// Release 0.1.5.
     V0_1_5,
-    /// Release 0.1.6. It has the formats of this release, so a replica can return to it at any time.
+    /// Release 0.1.6.
     V0_1_6,
 }
 
@@ -219,21 +219,22 @@ mod tests {
     fn only_a_finalisation_allows_new_formats() {
         let held = Formats::Held(Release::V0_1_3);
         for (steps, formats, writable, next) in [
-            (&[][..], Formats::Pending, 4, Some(7)),
-            (&["final 4"], Formats::Pending, 4, Some(7)),
+            (&[][..], Formats::Pending, 4, Some(8)),
+            (&["final 4"], Formats::Pending, 4, Some(8)),
             (&["hold 4"], held, 4, None),
             (&["hold 4", "hold 5"], held, 4, None),
-            (&["hold 4", "final 7"], Formats::Final, 7, None),
-            (&["final 7", "hold 4"], Formats::Final, 7, None),
-            (&["final 5", "hold 4"], Formats::Pending, 5, Some(7)),
+            (&["hold 4", "final 8"], Formats::Final, 8, None),
+            (&["final 8", "hold 4"], Formats::Final, 8, None),
+            (&["final 5", "hold 4"], Formats::Pending, 5, Some(8)),
             (&["hold 5"], Formats::Held(Release::V0_1_4), 4, Some(5)),
             (&["hold 5", "final 5"], Formats::Held(Release::V0_1_4), 5, None),
-            (&["final 6", "hold 5"], Formats::Pending, 6, Some(7)),
+            (&["final 6", "hold 5"], Formats::Pending, 6, Some(8)),
             (&["final 5", "hold 6"], Formats::Held(Release::V0_1_5), 5, Some(6)),
             (&["final 6", "hold 6"], Formats::Held(Release::V0_1_5), 6, None),
+            (&["final 7", "hold 7"], Formats::Held(Release::V0_1_6), 7, None),
             // A member of the next release holds the formats of this one.
-            (&["hold 7"], Formats::Pending, 4, Some(7)),
-            (&["hold 7", "final 7"], Formats::Final, 7, None),
+            (&["hold 8"], Formats::Pending, 4, Some(8)),
+            (&["hold 8", "final 8"], Formats::Final, 8, None),
         ] {
             let state = state(steps);
             let found = (state.formats(), state.writable(PROTOCOL), state.next_automatic());
@@ -243,7 +244,7 @@ mod tests {
 
     #[test]
     fn the_order_in_which_a_replica_hears_the_others_does_not_matter() {
-        let steps = ["hold 4", "hold 5", "hold 6", "final 5", "final 6", "final 7"];
+        let steps = ["hold 4", "hold 5", "hold 6", "final 5", "final 6", "final 8"];
         for one in steps {
             for other in steps {
                 assert_eq!(state(&[one, other]), state(&[other, one]), "{one}, {other}");

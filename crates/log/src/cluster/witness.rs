@@ -2,11 +2,18 @@
 //! heartbeat, and after its next start reports that it has found 300.
 //!
 //! Nothing in a copy shows its age. So each member remembers what the others have confirmed, and
-//! repeats that in its own heartbeats.
+//! repeats that in its own heartbeats. It has a record for each directory, so one that runs under the
+//! same name in between erases nothing.
+//!
+//! `testdata/models/holders.rs` is the proved model of this rule.
 
-use heardof_lean::SortedMap;
+use crate::injected_bug::{Bug, injected};
 use std::fmt;
 use std::net::SocketAddr;
+
+/// So many directories of one member are remembered. Each later one has superseded the others
+/// through the log.
+const MAX_DIRECTORIES: usize = 4;
 
 /// How much of a directory is durable. Neither number ever decreases.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -27,9 +34,10 @@ pub(crate) struct Confirmation {
     pub(crate) stored: Extent,
 }
 
-/// The last confirmation of each other member, as lines of `witness IDENTITY CONFIRMATION`.
+/// The last confirmation of each directory that has voted for another member, as lines of
+/// `witness IDENTITY CONFIRMATION`. The latest directory comes last: 0.1.6 keeps only that line.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Witness(SortedMap<SocketAddr, Confirmation>);
+pub(crate) struct Witness(Vec<(SocketAddr, Confirmation)>);
 
 /// How a confirmation relates to the one before.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -60,25 +68,52 @@ impl Confirmation {
 }
 
 impl Witness {
-    pub(crate) fn hear(&mut self, member: SocketAddr, new: Confirmation) -> Finding {
-        let known = self.0.entry(member).or_insert(new);
-        let finding = match known {
-            _ if known.life != new.life => Finding::OtherDirectory,
-            _ if known.run != new.run && !new.found.covers(known.stored) => {
+    /// A directory that does not vote has nothing to forget, and so gets no record.
+    pub(crate) fn hear(&mut self, member: SocketAddr, new: Confirmation, votes: bool) -> Finding {
+        let latest = self.of(member).next_back().map(|(_, heard)| heard.life);
+        let is_other = latest.is_some_and(|life| life != new.life);
+        let finding = if is_other { Finding::OtherDirectory } else { Finding::Continued };
+        if is_other && injected(Bug::WitnessForgets) {
+            self.retain(|other| other != member);
+        }
+
+        let record = self.of(member).find(|(_, heard)| heard.life == new.life);
+        match record {
+            Some((_, known)) if known.run != new.run && !new.found.covers(known.stored) => {
                 return Finding::Outdated;
             }
             // Calls and answers may overtake each other.
-            _ if !new.stored.covers(known.stored) => return Finding::Continued,
-            _ => Finding::Continued,
-        };
-        *known = new;
+            Some((_, known)) if !new.stored.covers(known.stored) => {}
+            Some((at, _)) => self.0[at].1 = new,
+            None if votes => self.add(member, new),
+            None => {}
+        }
         finding
+    }
+
+    /// The records of a member, with their positions.
+    fn of(&self, member: SocketAddr) -> impl DoubleEndedIterator<Item = (usize, Confirmation)> {
+        let own = self.0.iter().enumerate().filter(move |(_, (other, _))| *other == member);
+        own.map(|(at, (_, heard))| (at, *heard))
+    }
+
+    fn add(&mut self, member: SocketAddr, new: Confirmation) {
+        self.0.push((member, new));
+
+        let surplus = self.of(member).nth_back(MAX_DIRECTORIES);
+        if let Some((at, _)) = surplus {
+            self.0.remove(at);
+        }
+    }
+
+    fn confirmations(&self) -> impl Iterator<Item = &Confirmation> {
+        self.0.iter().map(|(_, heard)| heard)
     }
 
     /// Whether it has heard more of the directory than its running process has. That process is the
     /// last one, so the age of the message does not matter.
     pub(crate) fn contradicts(&self, own: &Confirmation) -> bool {
-        self.0.values().filter(|heard| heard.life == own.life).any(|heard| {
+        self.confirmations().filter(|heard| heard.life == own.life).any(|heard| {
             let extent = if heard.run == own.run { own.stored } else { own.found };
             !extent.covers(heard.stored)
         })
@@ -87,17 +122,17 @@ impl Witness {
     /// Whether it is worth a write of its own: a member has begun another journal.
     pub(crate) fn outdates(&self, stored: &Witness) -> bool {
         let journal = |heard: &Confirmation| (heard.life, heard.stored.journals);
-        !self.0.values().map(journal).eq(stored.0.values().map(journal))
+        !self.confirmations().map(journal).eq(stored.confirmations().map(journal))
     }
 
     pub(crate) fn retain(&mut self, is_member: impl Fn(SocketAddr) -> bool) {
-        self.0.retain(|member, _| is_member(*member));
+        self.0.retain(|(member, _)| is_member(*member));
     }
 
     /// Takes the words after `witness`.
     pub(crate) fn read(&mut self, words: &[&str]) -> Option<()> {
         let (member, confirmation) = words.split_first()?;
-        self.0.insert(member.parse().ok()?, Confirmation::parse(confirmation)?);
+        self.0.push((member.parse().ok()?, Confirmation::parse(confirmation)?));
         Some(())
     }
 }
@@ -137,13 +172,31 @@ mod tests {
         ] {
             let member = crate::identity("b");
             let mut witness = Witness::default();
-            witness.hear(member, confirmation("7 1 2 300 3 900"));
+            witness.hear(member, confirmation("7 1 2 300 3 900"), true);
             let before = witness.clone();
 
             assert_eq!(witness.contradicts(&confirmation(next)), is_contradicted, "{next}");
-            assert_eq!(witness.hear(member, confirmation(next)), finding, "{next}");
+            assert_eq!(witness.hear(member, confirmation(next), true), finding, "{next}");
             assert_eq!(witness == before, is_contradicted, "{next}");
             assert_eq!(witness.outdates(&before), is_worth_storing, "{next}");
+        }
+    }
+
+    #[test]
+    fn another_directory_erases_no_record() {
+        for (others, votes, is_remembered) in
+            [(100, false, true), (3, true, true), (4, true, false)]
+        {
+            let member = crate::identity("b");
+            let mut witness = Witness::default();
+            witness.hear(member, confirmation("7 1 2 300 3 900"), true);
+            for life in 8..8 + others {
+                witness.hear(member, confirmation(&format!("{life} 2 0 0 1 0")), votes);
+            }
+
+            let copy = confirmation("7 3 2 300 3 300");
+            assert_eq!(witness.contradicts(&copy), is_remembered, "{others}");
+            assert_eq!(witness.hear(member, copy, true) == Outdated, is_remembered, "{others}");
         }
     }
 }

@@ -60,9 +60,14 @@ impl Config {
         self.process_name(location.identity())
     }
 
+    /// The name in the cluster file, if this configuration is from one.
+    pub(crate) fn cluster_name(&self) -> Option<&str> {
+        Some(self.names.get(self.me)?.as_ref()?.split_once('@')?.1)
+    }
+
     /// The member may have joined after this replica has read its file.
     fn process_name(&self, member: SocketAddr) -> Option<String> {
-        let (_, cluster) = self.names.get(self.me)?.as_ref()?.split_once('@')?;
+        let cluster = self.cluster_name()?;
         let id =
             Pid::all(MAX_PROCESSES).find(|id| identity(&format!("{id}@{cluster}")) == member)?;
         Some(format!("{id}.{cluster}"))

@@ -39,6 +39,8 @@ pub(crate) struct Settings {
     /// A replay with other results is only a warning.
     pub(crate) accepts_changed_results: bool,
     pub(crate) listen: Listen,
+    /// The DNS names of further certificates that may act as an operator.
+    pub(crate) operators: Vec<String>,
     pub(crate) orderings: Orderings,
     /// The release whose formats are to be held.
     pub(crate) hold: Option<Release>,
@@ -97,6 +99,7 @@ impl From<Config> for Settings {
             unanswered: SortedSet::new(),
             accepts_changed_results: false,
             listen: Listen::default(),
+            operators: vec![],
             orderings: Orderings::default(),
             hold: None,
             reloads: None,

@@ -9,7 +9,7 @@ use crate::platform::environment::Environment;
 pub(super) const JOURNAL_BYTES: u64 = 32 << 20;
 const MIN_JOURNAL_BYTES: u64 = 2 << 20;
 /// The journal after a restart is needed at once, and so has at most this size.
-const MAX_RESTART_BYTES: u64 = 8 << 20;
+pub(super) const MAX_RESTART_BYTES: u64 = 8 << 20;
 /// The next journal begins when a large one has this much space left.
 pub(super) const SWITCH_BYTES: u64 = 2 << 20;
 /// The successor of a journal has this multiple of what was written when its preparation begins,

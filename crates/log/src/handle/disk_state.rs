@@ -62,6 +62,11 @@ pub trait DiskState: Sized + Send + 'static {
         0
     }
 
+    /// Receives, before each command, by how many milliseconds [`Entry::time`] is ahead of the wall
+    /// clocks of a majority. It is 0 unless those were wrong and have been corrected, and is the same
+    /// on all replicas.
+    fn set_clock_offset(&mut self, _offset: i64) {}
+
     /// Executes a command in the open batch, and begins one if there is none. Later commands and
     /// reads must see its effect.
     ///

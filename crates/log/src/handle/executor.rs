@@ -57,6 +57,9 @@ pub(crate) trait Executor: Sized + 'static {
     /// Whether commands may have a [stamp](super::stamp).
     const HAS_STAMPS: bool = false;
 
+    /// As [`StateMachine::clock_offset`](crate::StateMachine::clock_offset).
+    fn set_clock_offset(&mut self, _offset: i64) {}
+
     /// The stamps for the commands of this program.
     fn stamps(_state: &Self::State) -> super::stamp::Stamps {
         [None; _]

@@ -517,6 +517,10 @@ impl<S: Replicated> StateMachine for Machine<S> {
         }
     }
 
+    fn clock_offset(&mut self, offset: i64) {
+        self.executor.set_clock_offset(offset);
+    }
+
     /// A state sees the time only in its commands. But a replica that has been away needs it to date
     /// its attempts, and takes any read as the sign that it has it.
     fn reads_need_time(&self) -> bool {

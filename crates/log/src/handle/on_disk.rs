@@ -75,6 +75,7 @@ pub(crate) struct Stored<D> {
     digests: StorageDigests,
     /// Whether the last load has found records.
     has_records: bool,
+    clock_offset: i64,
 }
 
 impl<D: DiskState> Stored<D> {
@@ -166,7 +167,12 @@ impl<D: DiskState> Executor for Stored<D> {
             version: 0,
             digests: StorageDigests { has_contents, answers, since: 0 },
             has_records: false,
+            clock_offset: 0,
         }
+    }
+
+    fn set_clock_offset(&mut self, offset: i64) {
+        self.clock_offset = offset;
     }
 
     fn load(&mut self) -> Result<Head, StateFault> {
@@ -211,6 +217,7 @@ impl<D: DiskState> Executor for Stored<D> {
         self.version = self.version.max(entry.version);
         let apply = || {
             let seed = [id.incarnation, id.number];
+            self.state.0.set_clock_offset(self.clock_offset);
             let answer = self.state.0.apply_seeded(command, &entry, stamp, seed)?;
             self.committed.is_batch_full = self.state.is_batch_full();
             Ok(answer)

@@ -50,7 +50,7 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Entry {
     /// The log's clock when the leader proposed the command, since 1970. It never decreases, and is
-    /// the same on all replicas.
+    /// the same on all replicas. It does not follow wall clocks that are set while the log runs.
     pub time: Duration,
     /// The [version](State::VERSION) as which the command was proposed.
     pub version: u16,

@@ -101,6 +101,23 @@ pub(super) fn visit_plain(
     Ok(Ok(tail(at, &rest, sector)))
 }
 
+/// The length to which a plain journal can be cut, if only filler follows its batches.
+pub(crate) fn needed_length(owner: &Owner, mut file: impl Read + Seek) -> io::Result<Option<u64>> {
+    let length = file.seek(SeekFrom::End(0))?;
+    file.rewind()?;
+    let end = visit_batches(owner, &mut file, length, &mut |_, _, _| ())?;
+    let needed = (end + TRAILER as u64).next_multiple_of(SECTOR as u64);
+    if end == 0 || needed >= length {
+        return Ok(None);
+    }
+
+    // A torn write is recognised by the filler after it, which may be far away.
+    let mut rest = vec![];
+    file.seek(SeekFrom::Start(end))?;
+    file.read_to_end(&mut rest)?;
+    Ok(is_all(&rest, FILLER).then_some(needed))
+}
+
 fn is_all(bytes: &[u8], byte: u8) -> bool {
     // A comparison of slices is fast in a debug build too, and a journal has megabytes of filler.
     let expected = [byte; 4096];
@@ -189,6 +206,19 @@ mod tests {
                     "padding {padding}, sectors {unwritten:b}"
                 );
             }
+        }
+    }
+
+    #[test]
+    fn a_journal_without_its_unused_part_has_all_entries() {
+        let needed = |bytes: &[u8]| needed_length(&owner(), Cursor::new(bytes)).expect("memory");
+        for padding in 0..SECTOR {
+            let (mut bytes, last) = journal(padding, 700);
+            let length = needed(&bytes).expect("more than a sector is unused");
+            assert_eq!(accepted(&bytes[..length as usize]), Some(3), "padding {padding}");
+
+            bytes[last.end - SECTOR..].fill(FILLER);
+            assert_eq!(needed(&bytes), None, "the last write is torn");
         }
     }
 

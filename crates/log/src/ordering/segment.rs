@@ -182,6 +182,9 @@ pub(crate) enum Marker {
     Abandon { cause: Cause },
     /// Ends the segment of an algorithm, even if the claim has no effect.
     Claim(Claim),
+    /// `clock 1 OFFSET`: the clock of the log is so many milliseconds ahead of the
+    /// [wall time](crate::cluster::wall_time).
+    Clock { offset: i64 },
 }
 
 impl Marker {
@@ -195,6 +198,7 @@ impl Marker {
                 Some(Marker::Barrier { question: question.parse().ok()? })
             }
             ["abandon", "1", cause] => Some(Marker::Abandon { cause: Cause::parse(cause)? }),
+            ["clock", "1", offset] => Some(Marker::Clock { offset: offset.parse().ok()? }),
             ref words => Claim::parse(words).map(Marker::Claim),
         }
     }
@@ -208,6 +212,7 @@ impl fmt::Display for Marker {
             Marker::Barrier { question } => write!(f, "barrier 1 {question}"),
             Marker::Abandon { cause } => write!(f, "abandon 1 {cause}"),
             Marker::Claim(claim) => claim.fmt(f),
+            Marker::Clock { offset } => write!(f, "clock 1 {offset}"),
         }
     }
 }

@@ -11,6 +11,7 @@ use std::io;
 pub(crate) trait Network {
     fn bind(&mut self, me: Pid, address: Option<&Address>) -> Result<(), NetError>;
     fn call(&mut self, process: Pid, endpoint: &Endpoint) -> io::Result<ClientId>;
+    fn call_named(&mut self, name: &str, endpoint: &Endpoint) -> io::Result<ClientId>;
     fn write(&mut self, client: ClientId, write: impl FnOnce(&mut Vec<u8>));
     fn listen(&mut self, client: ClientId);
     fn cut(&mut self, client: ClientId);
@@ -32,6 +33,10 @@ impl Network for Clients {
 
     fn call(&mut self, process: Pid, endpoint: &Endpoint) -> io::Result<ClientId> {
         self.call_at(process, endpoint)
+    }
+
+    fn call_named(&mut self, name: &str, endpoint: &Endpoint) -> io::Result<ClientId> {
+        Clients::call_named(self, name, endpoint)
     }
 
     #[inline]

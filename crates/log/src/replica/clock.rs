@@ -2,14 +2,21 @@
 //! advances.
 
 use super::Replica;
+use crate::cluster::wall_time::{LastingError, OFFSET_PROTOCOL, TOLERANCE, WallTime};
 use crate::machine::StateMachine;
+use crate::ordering::segment::Marker;
 
 /// So long after its start a replica waits for another one that knows the time, in milliseconds.
 const UNKNOWN: u64 = 300;
+/// So long it then waits for further members if the wall clocks disagree, and for the leader to
+/// start the clock.
+const PATIENCE: u64 = 1000;
 /// How often it asks, in nanoseconds.
 const ASKS: u64 = 100_000_000;
-/// In so many milliseconds the clock of the log comes nearer to that on the wall by one.
+/// In so many milliseconds the clock of the log comes nearer to the wall time by one.
 const LEANS: u64 = 1000;
+/// An offset that is not in the log after so many milliseconds is proposed again.
+const REPEAT_OFFSET: u64 = 1000;
 const MS: u64 = 1_000_000;
 
 /// How a replica knows the time.
@@ -19,18 +26,46 @@ enum Source {
     /// time.
     #[default]
     None,
-    /// From the clock on the wall, for no other replica knew.
+    /// From the wall time, because no other replica knew.
     Wall,
     /// From the log, or another replica that knew it; and since then by its monotonic clock.
     Log,
+}
+
+/// Whose wall clocks a replica goes by.
+#[derive(Clone, Copy, Debug)]
+enum Wall {
+    /// It runs without a server.
+    Own(u64),
+    /// `None` while no majority answers.
+    Majority(Option<WallTime>),
+}
+
+impl Default for Wall {
+    fn default() -> Wall {
+        Wall::Own(0)
+    }
 }
 
 /// What a replica takes for the time of the log; in milliseconds since 1970, if nothing else is
 /// said.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Clock {
-    /// What the clock on the wall shows.
-    pub wall: u64,
+    wall: Wall,
+    /// The age at that reading, and whether the next turn is to review it.
+    read_at: u64,
+    is_wall_new: bool,
+    /// By how much the clock of the log is ahead of the wall time, as the applied slots say.
+    pub offset: i64,
+    /// The age since which the clocks of a starting majority disagree.
+    disputed_since: Option<u64>,
+    guessed_at: u64,
+    error: LastingError,
+    /// The offset that the clocks show, if that is another one.
+    found_offset: Option<i64>,
+    /// This replica is to propose it if it leads, but not again before this age.
+    has_correction: bool,
+    corrects_at: u64,
     /// What that of the log shows now, as far as this replica knows.
     pub time: u64,
     /// The latest time of what is applied.
@@ -49,23 +84,112 @@ pub(super) struct Clock {
 impl Clock {
     /// Time has passed: it is `now` by the monotonic clock, in nanoseconds.
     pub(super) fn pass(&mut self, now: u64, is_alone: bool) {
-        let log = self.log;
         let at = *self.at.get_or_insert(now);
         let passed = now.saturating_sub(at) / MS;
         self.at = Some(at + passed * MS);
         self.age += passed;
-        if self.source == Source::None {
-            self.time = log;
-            if log == 0 || is_alone || self.age >= UNKNOWN {
-                (self.time, self.source) = (self.wall.max(log), Source::Wall);
-            }
-            return;
+        if self.is_wall_new {
+            self.read_at = self.age;
         }
+
+        if self.source == Source::None {
+            return self.guess(is_alone);
+        }
+
         self.leans += passed;
+        self.time = self.time.saturating_add(passed);
+        if self.leans >= LEANS {
+            self.slew();
+        }
+        self.time = self.time.max(self.log);
+    }
+
+    #[cold]
+    fn slew(&mut self) {
         let step = self.leans / LEANS;
         self.leans %= LEANS;
-        let time = self.time.saturating_add(passed);
-        self.time = self.wall.clamp(time.saturating_sub(step), time.saturating_add(step)).max(log);
+
+        if let Some(wall) = self.wall_time() {
+            let target = wall.shifted(self.offset).nearest(self.time);
+            self.time =
+                target.clamp(self.time.saturating_sub(step), self.time.saturating_add(step));
+        }
+    }
+
+    fn wall_time(&self) -> Option<WallTime> {
+        match self.wall {
+            Wall::Own(time) => Some(WallTime::exact(time)),
+            Wall::Majority(time) => Some(time?.shifted((self.age - self.read_at).cast_signed())),
+        }
+    }
+
+    /// Starts from the wall time, if no other replica has known better.
+    #[cold]
+    fn guess(&mut self, is_alone: bool) {
+        self.time = self.log;
+        let is_due = self.log == 0 || is_alone || self.age >= UNKNOWN;
+        let wall = self.wall_time().filter(|_| is_due);
+
+        let disputed = wall.filter(|wall| wall.is_disputed());
+        self.disputed_since = disputed.map(|_| self.disputed_since.unwrap_or(self.age));
+        let waits = self.disputed_since.is_some_and(|since| self.age < since + PATIENCE);
+        if let Some(wall) = wall.filter(|_| !waits) {
+            // The earliest possible time ends no lease early. A restart may have set the wall clocks,
+            // so the offset may be gone.
+            let earliest = wall.shifted(self.offset.min(0)).earliest();
+            self.time = earliest.max(self.log);
+            self.source = Source::Wall;
+            self.guessed_at = self.age;
+            self.is_wall_new = true;
+        }
+    }
+
+    /// Whether this replica must not propose yet. A lease that began at the log's last time would
+    /// end as soon as the downtime is added.
+    #[inline]
+    pub(super) fn is_unknown(&self) -> bool {
+        self.source == Source::None && matches!(self.wall, Wall::Majority(_))
+    }
+
+    /// Whether the applied slots have yet to bring the time after a start. The wait for that is
+    /// limited, because only one member proposes it.
+    #[inline]
+    pub(super) fn is_outdated(&self) -> bool {
+        let differs =
+            || self.time.saturating_sub(self.log) > UNKNOWN || self.found_offset.is_some();
+        self.is_unknown()
+            || self.is_guessing() && self.age < self.guessed_at + PATIENCE && differs()
+    }
+
+    /// Compares the clocks. `is_readable`: all replicas can read an offset.
+    #[cold]
+    fn review_offset(&mut self, is_readable: bool) {
+        let wall = self.wall_time().filter(|_| self.source != Source::None && self.log > 0);
+        let error = wall.map_or(0, |wall| wall.shifted(self.offset).error_of(self.time));
+        let confirmed = self.error.confirm(error, self.age);
+
+        // The first commands after a start need the offset.
+        let is_evident = self.is_guessing() && error.unsigned_abs() > TOLERANCE;
+        let error = confirmed.or(is_evident.then_some(error));
+        let found = error.map(|error| self.offset.saturating_add(error));
+
+        // A small rest would only make absolute times odd.
+        self.found_offset =
+            found.map(|found| if found.unsigned_abs() > TOLERANCE / 2 { found } else { 0 });
+        self.has_correction = found.is_some() && is_readable && self.age >= self.corrects_at;
+    }
+
+    #[inline]
+    pub(super) fn has_correction(&self) -> bool {
+        self.has_correction
+    }
+
+    /// The entry that corrects the offset.
+    #[inline]
+    pub(super) fn take_correction(&mut self) -> Option<Marker> {
+        let offset = self.found_offset.filter(|_| std::mem::take(&mut self.has_correction))?;
+        self.corrects_at = self.age + REPEAT_OFFSET;
+        Some(Marker::Clock { offset })
     }
 
     /// A batch of this time is applied. Whether the clock of the log goes on with it.
@@ -125,7 +249,44 @@ impl<S: StateMachine> Replica<S> {
     /// Sets the wall-clock time, in milliseconds since 1970. The log's clock starts from it, and
     /// resumes from it after all were down.
     pub fn set_clock(&mut self, now: u64) {
-        self.clock.wall = now;
+        self.clock.wall = Wall::Own(now);
+    }
+
+    /// The same by the clocks of a majority, if one answers.
+    pub(crate) fn set_wall_time(&mut self, wall: Option<WallTime>) {
+        self.clock.wall = Wall::Majority(wall);
+        self.clock.is_wall_new = true;
+    }
+
+    /// The monotonic clock shows `now`, in nanoseconds.
+    #[inline]
+    pub(super) fn run_clock(&mut self, now: u64) {
+        self.clock.pass(now, self.membership.n() == 1);
+        self.catch_up.is_behind |= self.clock.asks(now);
+
+        if self.clock.is_wall_new {
+            self.clock.is_wall_new = false;
+            let is_readable = self.membership.formats().finalized() >= Some(OFFSET_PROTOCOL);
+            self.clock.review_offset(is_readable);
+        }
+    }
+
+    #[cfg(test)]
+    pub(crate) fn applied_clock(&self) -> (u64, i64) {
+        (self.clock.log, self.clock.offset)
+    }
+
+    pub(super) fn apply_offset(&mut self, offset: i64) {
+        self.clock.offset = offset;
+        self.clock.found_offset = None;
+        self.clock.has_correction = false;
+        self.machine.clock_offset(offset);
+    }
+
+    /// By how many milliseconds the clock of the log is ahead of the wall time. That is the offset
+    /// in the log, unless a correction is due.
+    pub(crate) fn clock_offset(&self) -> i64 {
+        self.clock.found_offset.unwrap_or(self.clock.offset)
     }
 
     /// The time of the log, if this replica knows it: for others that have just started.
@@ -145,6 +306,10 @@ mod tests {
 
     const HOUR: u64 = 3_600_000;
     const THEN: u64 = 1_767_225_600_000;
+
+    fn showing(wall: u64) -> Clock {
+        Clock { wall: Wall::Own(wall), ..Clock::default() }
+    }
 
     /// What a replica takes for the time a second after its start, and a minute later. The log is
     /// at `THEN`.
@@ -196,14 +361,13 @@ mod tests {
                 [THEN + 1000, THEN + 61_000],
             ),
         ] {
-            let (mut clock, mut now) =
-                (Clock { wall: walls[0], log: THEN, ..Clock::default() }, 17);
+            let (mut clock, mut now) = (Clock { log: THEN, ..showing(walls[0]) }, 17);
             clock.pass(now, is_alone);
             heard.into_iter().for_each(|time| clock.hears(time));
             for (k, expected) in expected.into_iter().enumerate() {
                 for _ in 0..[100, 6000][k] {
                     now += 10 * MS;
-                    clock.wall += 10;
+                    clock.wall = Wall::Own(clock.wall_time().unwrap().earliest() + 10);
                     clock.pass(now, is_alone);
                 }
                 // It comes nearer to the clock on the wall by a thousandth, and a guess is made
@@ -214,14 +378,14 @@ mod tests {
                     clock.time - THEN,
                     expected - THEN
                 );
-                clock.wall = walls[1];
+                clock.wall = Wall::Own(walls[1]);
             }
         }
     }
 
     #[test]
     fn a_guess_gives_way_to_the_first_time_in_the_log() {
-        let mut clock = Clock { wall: THEN + HOUR, ..Clock::default() };
+        let mut clock = showing(THEN + HOUR);
         clock.pass(0, false);
         clock.applies(THEN);
         clock.pass(10 * MS, false);
@@ -230,7 +394,7 @@ mod tests {
 
     #[test]
     fn a_guess_gives_way_to_who_knows() {
-        let mut clock = Clock { wall: THEN + HOUR, ..Clock::default() };
+        let mut clock = showing(THEN + HOUR);
         clock.pass(0, false);
         assert_eq!(
             (clock.time, clock.known(), clock.asks(0), clock.asks(1)),
@@ -243,7 +407,7 @@ mod tests {
         clock.log = THEN + 5;
         clock.pass(0, false);
         assert_eq!(clock.known(), Some(THEN + 5));
-        let mut first = Clock { wall: THEN, ..Clock::default() };
+        let mut first = showing(THEN);
         first.pass(0, false);
         first.is_in_log();
         assert_eq!(first.known(), Some(THEN));

@@ -258,8 +258,13 @@ impl Membership {
         &self.witness
     }
 
-    pub(crate) fn hear_confirmation(&mut self, member: SocketAddr, new: Confirmation) -> Finding {
-        let finding = self.witness.hear(member, new);
+    pub(crate) fn hear_confirmation(
+        &mut self,
+        member: SocketAddr,
+        new: Confirmation,
+        votes: bool,
+    ) -> Finding {
+        let finding = self.witness.hear(member, new, votes);
         if self.records_holders() && self.witness.outdates(&self.standing.witness) {
             self.standing.witness = self.witness.clone().into();
         }

@@ -210,7 +210,16 @@ impl<S: StateMachine> Replica<S> {
                 });
             }
         }
-        self.offer_commands(time);
+        if leads
+            && self.clock.has_correction()
+            && self.request().count() < MAX_REQUEST_BATCHES
+            && let Some(offset) = self.clock.take_correction()
+        {
+            self.push_offer(|origin, number| Batch::with_marker(origin, number, time, &offset));
+        }
+        if starts_clock || !self.clock.is_outdated() {
+            self.offer_commands(time);
+        }
 
         let offers = &mut self.offers;
         let is_demanded = std::mem::take(&mut offers.needs_entry)

@@ -88,6 +88,7 @@ impl<S: StateMachine> Replica<S> {
             || self.membership.has_proposal()
             || self.leadership.successor.is_some()
             || self.choice.switch().is_some()
+            || self.clock.has_correction()
     }
 
     #[inline]
@@ -99,6 +100,7 @@ impl<S: StateMachine> Replica<S> {
             && self.leader_of(slot) == self.me
             && self.may_vote_in(slot)
             && self.voting.may_lead(slot)
+            && !self.clock.is_unknown()
             && (self.may_set_time(slot) || self.proposals.open.is_empty())
     }
 
@@ -109,8 +111,8 @@ impl<S: StateMachine> Replica<S> {
         self.clock.log > 0 || (self.applied..slot).all(|earlier| self.leader_of(earlier) == self.me)
     }
 
-    /// The batch for this slot: the charter, a change of the replicas, a claim, a seal, the next
-    /// leader, or commands.
+    /// The batch for this slot: the charter, a change of the replicas, a claim, an offset, a seal,
+    /// the next leader, or commands.
     fn next_batch(&mut self, slot: u64) -> Batch {
         let (incarnation, number) = (self.incarnation, self.proposals.number);
         if let Some(charter) = self.membership.take_charter() {
@@ -129,6 +131,9 @@ impl<S: StateMachine> Replica<S> {
             // Its directory votes a window later.
             self.proposals.empty_slots = WINDOW;
             return Batch::with_marker(incarnation, number, self.clock.time, &Marker::Claim(claim));
+        }
+        if let Some(offset) = self.clock.take_correction() {
+            return Batch::with_marker(incarnation, number, self.clock.time, &offset);
         }
         if let Some(next) = self.choice.take_switch() {
             let seal = Marker::Seal { next, admits: None };

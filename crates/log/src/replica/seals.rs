@@ -115,6 +115,7 @@ impl<S: StateMachine> Replica<S> {
                 self.offers.barriers.remove(&question);
                 return self.question.note_marker(question);
             }
+            Marker::Clock { offset } => return self.apply_offset(offset),
             Marker::Seal { next, admits } => (Boundary::Seal(next), admits),
             Marker::Abandon { cause } => (Boundary::ForcedSeal(cause), None),
             Marker::Claim(claim) => {

@@ -16,6 +16,7 @@
 //! After the first seal the format is `head 3`, and its second line is `segment FIRST ORDERING`. While
 //! an algorithm is abandoned it is `head 4`, which has `abandoned ORDERING=CAUSE ..` before that line.
 //! Once a directory has been replaced, `head 5` and the line `holders ..` precede all that.
+//! While the clock of the log has an offset, `head 6` and the line `offset MILLISECONDS` come first.
 
 use super::Replica;
 use super::integrity::History;
@@ -38,6 +39,7 @@ const FORMAT: &str = "head 2\n";
 const FORMAT_WITH_SEGMENT: &str = "head 3\n";
 const FORMAT_WITH_ABANDONED: &str = "head 4\n";
 const FORMAT_WITH_HOLDERS: &str = "head 5\n";
+const FORMAT_WITH_OFFSET: &str = "head 6\noffset ";
 /// No log has more slots, so that sums of slots do not overflow.
 const MAX_APPLIED: u64 = i64::MAX as u64;
 
@@ -46,6 +48,7 @@ struct Head {
     applied: u64,
     /// The time of the log.
     time: u64,
+    offset: i64,
     terms: Vec<Term>,
     sessions: Sessions,
     members: Members,
@@ -82,6 +85,12 @@ impl Head {
         let (text, state) = rest.split_at_checked(length as usize)?;
         let (mut text, mut charter, mut history, mut removed) =
             (std::str::from_utf8(text).ok()?, None, None, vec![]);
+        let mut offset = 0;
+        if let Some(rest) = text.strip_prefix(FORMAT_WITH_OFFSET) {
+            let (number, rest) = rest.split_once('\n')?;
+            offset = number.parse().ok()?;
+            text = rest;
+        }
         let mut holders = Holders::default();
         if let Some(rest) = text.strip_prefix(FORMAT_WITH_HOLDERS) {
             let (line, rest) = rest.split_once('\n')?;
@@ -122,6 +131,7 @@ impl Head {
             Head {
                 applied,
                 time,
+                offset,
                 terms,
                 sessions: Sessions(sessions),
                 members: Members::parse(text)?,
@@ -248,6 +258,9 @@ impl<S: StateMachine> Replica<S> {
         if !holders.is_empty() {
             members = format!("{FORMAT_WITH_HOLDERS}{holders}\n{members}");
         }
+        if self.clock.offset != 0 {
+            members = format!("{FORMAT_WITH_OFFSET}{}\n{members}", self.clock.offset);
+        }
         put(members.len() as u64);
         head.extend_from_slice(members.as_bytes());
         head
@@ -284,6 +297,7 @@ impl<S: StateMachine> Replica<S> {
             Head {
                 applied,
                 time,
+                offset,
                 terms,
                 sessions,
                 members,
@@ -345,6 +359,7 @@ impl<S: StateMachine> Replica<S> {
             .for_each(|session| *unanswered.entry(session).or_default() -= 1);
         unanswered.retain(|_, count| *count > 0);
         unanswered.keys().for_each(|session| self.forget_reads(*session));
+        self.apply_offset(offset);
         self.machine.time(time);
         self.advance();
         Some(unanswered.into_keys().collect())

@@ -235,7 +235,7 @@ impl Admission {
             if lacks_members {
                 disk.require_members();
             }
-            disk.begin(&mut replica)?;
+            disk.begin_provisionally(&mut replica)?;
         }
         Ok((replica, disk, members))
     }
@@ -384,6 +384,10 @@ impl Admission {
     ) -> Result<Directory, ReplicaError> {
         let mut directory =
             Directory::open(&self.env.files, config.storage.as_deref(), self.given.clone())?;
+        if let Start::Join(contact) = &self.start {
+            directory.set_contact(contact.clone());
+        }
+
         let reported = self
             .contact
             .iter()

@@ -13,6 +13,7 @@ pub(super) mod connections;
 pub(super) mod embedded;
 pub(super) mod freshness;
 pub(super) mod handle;
+pub(super) mod operators;
 pub(super) mod sessions;
 pub(super) mod waiting;
 mod wake;

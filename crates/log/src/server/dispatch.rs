@@ -106,6 +106,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             (Message::Heartbeat(beat), Some(who)) => self.heard_heartbeat(who, *beat),
             (Message::Heartbeat(beat), None) => self.answer_heartbeat(from, *beat)?,
 
+            (
+                Message::Forward { .. }
+                | Message::Carry { .. }
+                | Message::AskReach { .. }
+                | Message::Poll { .. }
+                | Message::AskPosition { .. }
+                | Message::ChangeMembers(_)
+                | Message::Operation(_),
+                None,
+            ) if self.rivals.contains(from) => {}
+
             // Commands.
             (Message::Forward { .. } | Message::Carry { .. }, _)
                 if self.connections.is_stale(from) =>

@@ -2,6 +2,7 @@
 //! ready while it fetches a state.
 
 use super::catch_up::SETTLED;
+use super::identity::Verdict;
 use super::readiness::{Reach, Stage};
 use super::{Protocol, Server, warm_up};
 use crate::cluster::formats::ENDING_PROTOCOL;
@@ -12,6 +13,7 @@ use crate::ordering::choice::{self, Decision};
 use crate::progress::{Health, Load, Progress, Role, VersionReport, VersionSurvey};
 use crate::replica::Access;
 use heardof_core::Pid;
+use heardof_node::lineage::is_majority;
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// The members in their order, and then the learners.
@@ -29,9 +31,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let all = 0..self.members.list.len();
         self.timing.note_heartbeats(all.filter(|who| self.table.is_answering(*who, self.now)));
 
+        self.review_acceptance();
+        self.clocks.take_events().for_each(|event| self.events.emit(&event));
+
         let replicas = self.progress();
         let place @ (_, n) = self.replica.place();
-        let reach = Reach::new(&replicas[..n], |who| self.timing.is_blocked(who, place, self.now));
+        let reach = Reach::new(&replicas[..n], |who| {
+            self.timing.is_blocked(who, place, self.now)
+                || self.table.doubt_of(who, self.now).is_some()
+        });
         let voters = Pid::all(n).filter(|q| replicas[q.index()].votes());
         self.replica.set_voters(if reach.has_majority() { voters.collect() } else { vec![] });
         let is_switching = self.choose_ordering() == Decision::Switch;
@@ -47,6 +55,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let obstacle = self.renewal.has_expired().then_some(Obstacle::Certificate).or(obstacle);
         self.events.report_wait(self.now, obstacle.as_ref());
         let is_ready = obstacle.is_none();
+        if is_ready {
+            self.acceptance.note_ready();
+        }
 
         let (verified, differing) = (self.comparison.verified, self.comparison.differing());
         let cluster = self.replica.charter().map(|charter| charter.id);
@@ -111,9 +122,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let obstacle = obstacle.or_else(|| self.warm_up.review(facts));
 
         // In an idle cluster no frame shows the lag.
-        if (obstacle == Some(Obstacle::Lag)
-            || self.replica.lacks_founding()
-            || !self.replica.knows_place() && !self.replica.is_learner())
+        if (obstacle == Some(Obstacle::Lag) || self.replica.lacks_founding() || self.is_voteless())
             && let Some(source) = self.table.ahead_of(applied, self.now)
         {
             self.catch_up.ask_soon(source, self.time());
@@ -173,11 +182,35 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
         let is_suspended = self.is_suspended && replica.has_algorithm();
         let is_stuck = replica.open() > 0 && self.timing.is_stuck();
+        let is_pending = self.acceptance.verdict() == Verdict::Pending;
         let obstacle = reach
             .obstacle(stage)
+            .map(|obstacle| self.reported_cause().unwrap_or(obstacle))
+            .or(is_pending.then_some(Obstacle::Admission))
             .or((has_stalled || is_suspended).then_some(Obstacle::Ordering))
             .or(is_stuck.then_some(Obstacle::Commit))?;
         Some(if self.env.system.lacks_descriptors() { Obstacle::Descriptors } else { obstacle })
+    }
+
+    /// Why commands reach no majority, if the answers of the members say so.
+    fn reported_cause(&self) -> Option<Obstacle> {
+        if self.acceptance.verdict() == Verdict::Duplicate {
+            return Some(self.duplicate_name());
+        }
+        if self.table.doubts(self.now).next().is_some() {
+            return Some(Obstacle::Admission);
+        }
+        if let Some(name) = self.identity.remnant(self.now) {
+            return Some(Obstacle::Remnant(name.into()));
+        }
+
+        let n = self.replica.place().1;
+        let is_voteless = |who: &usize| {
+            self.table.is_voteless(*who, self.now) || *who == self.me.index() && self.is_voteless()
+        };
+        let voteless: Vec<String> = (0..n).filter(is_voteless).map(|who| self.name(who)).collect();
+        let is_hopeless = self.replica.charter().is_some() && !is_majority(n - voteless.len(), n);
+        is_hopeless.then(|| Obstacle::Directories(voteless.into()))
     }
 
     fn load(&self, has_stalled: bool) -> Load {
@@ -191,6 +224,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             stalls: self.events.stalls(),
             has_stalled,
             certificate_expiry: self.renewal.expires_at(),
+            clocks: self.clocks.errors(),
             lost_members: self
                 .timing
                 .topology

@@ -71,8 +71,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
 
         self.timing.peers.ask_all(self.now, self.replica.elected());
+        self.send_scouts(clients);
         for to in self.peers.others() {
-            if let Some(link) = self.link(to, clients).filter(|_| !self.table.owes_answer(to)) {
+            let excused = self.timing.first_answer_delay(to);
+            let peer = &mut self.peers.list[to];
+            if let Some(link) = peer.link.filter(|_| peer.redial.take_due(self.now, excused)) {
+                clients.cut(link);
+            } else if let Some(link) =
+                self.link(to, clients).filter(|_| !self.table.owes_answer(to))
+            {
                 self.send_heartbeat(to, link, clients);
             }
         }
@@ -121,6 +128,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let failure = self.fallback.failure_of(&replica.segment().ordering);
         Heartbeat {
             from: Some(Sender { identity, applied, version: replica.machine().program_version() }),
+            run: Some(self.table.own_run()),
             to: None,
             replicas: self.progress(),
             digests: self.comparison.own(),
@@ -149,12 +157,15 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             pace: backlog.pace(&self.env, self.now),
             only_follows: replica.is_learner() && !self.is_joiner(),
             is_unready: !self.health.is_ready,
+            is_voteless: self.is_voteless(),
+            rivals: self.rivals.report(),
             directory: self.confirmation(),
             witness: replica.membership.witness().clone(),
             holders: replica.membership.current_holders().cloned().unwrap_or_default(),
             // The leader may not hear the claimant.
             claim: self.own_claim().or_else(|| self.table.direct_claims(self.now).next()),
             waivers: replica.machine().waivers(),
+            wall: Some(self.env.system.unix_time()),
             time: None,
         }
     }
@@ -163,8 +174,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// replica.
     pub(super) fn answer_heartbeat(&mut self, from: ClientId, beat: Heartbeat) -> Option<()> {
         if let Some(Connection::Called) = self.connections.all.get(&from) {
-            // It is a late answer on a link that this replica has given up.
-            return Some(());
+            return self.hear_scout(from, &beat);
         }
 
         let beat = &self.screen_release(beat);
@@ -179,10 +189,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 freshness.note_heartbeat(beat.time);
                 *credentials = Some(beat.credentials.clone().into());
             }
-            let is_addressed = beat.to.is_some_and(|to| to.identity == own.identity);
-            if self.check_heartbeat(beat, Route::Call { is_addressed }) {
-                self.note_caller(from, beat);
-            }
+            self.hear_call(from, beat);
         }
         let answer =
             Heartbeat { time: beat.time, ..self.heartbeat(beat.from.map(|sender| sender.applied)) };
@@ -190,7 +197,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         Some(())
     }
 
-    fn note_caller(&mut self, from: ClientId, beat: &Heartbeat) {
+    pub(super) fn note_caller(&mut self, from: ClientId, beat: &Heartbeat) {
         self.hear_formats(beat, None);
         self.replica.machine().hear_waivers(&beat.waivers);
         let member = beat.from.and_then(|sender| self.members.place(sender.identity));
@@ -217,8 +224,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if let Some(who) = member
             && who != self.me.index()
         {
+            if self.table.has_other_run(who, beat.run) {
+                self.peers.list[who].redial.note_move();
+            }
             self.compare_call(who, beat);
-            self.timing.peers.hear(who, beat, self.keepalive_epoch(beat));
+            self.timing.peers.hear(who, beat, self.keepalive_epoch());
             self.hear_outlook(who, beat);
             if self.table.is_newly_frozen(who, beat) {
                 // Only answers count, and that member waits.
@@ -239,17 +249,20 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let is_new = self.peers.list[who].credentials.replace(beat.credentials.clone()).is_none();
         if !self.check_heartbeat(&beat, Route::Answer) {
             // It counts as silent, and is asked again.
-            self.table.note_disconnect(who);
+            self.table.note_disconnect(who, self.now);
+            self.peers.list[who].redial.note_stranger();
             return self.check_own_cluster();
         }
+        self.peers.list[who].redial.note_member();
         self.compare_answer(who, &beat);
         self.hear_founding(who, &beat);
         self.hear_formats(&beat, Some(who));
         self.replica.machine().hear_waivers(&beat.waivers);
         self.command_versions.hear(Some(who), &beat, self.now);
-        self.timing.peers.hear(who, &beat, self.keepalive_epoch(&beat));
+        self.timing.peers.hear(who, &beat, self.keepalive_epoch());
         self.hear_outlook(who, &beat);
 
+        self.clocks.hurry();
         let before = self.table.report_of(who);
         let round_trip = self.table.note_answer(who, &beat, self.replica.applied(), self.now);
         if round_trip.is_some_and(|round_trip| self.timing.add_round_trip(who, round_trip)) {
@@ -279,6 +292,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.propose_charter();
         }
         self.update_health();
+        self.review_rivals(who);
     }
 
     /// If the log stands still for another member, this one tries the leader itself.
@@ -307,7 +321,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Takes the addresses of replicas that the sender reaches and this one does not, and those
     /// that `called` reports of itself.
-    fn learn_locations(&mut self, beat: &Heartbeat, called: Option<usize>) {
+    pub(super) fn learn_locations(&mut self, beat: &Heartbeat, called: Option<usize>) {
         // A sender without the identity may be founding another cluster with the same names.
         let is_vouched = beat.credentials.charter().is_some() || self.replica.charter().is_none();
         let sender = beat.from.map(|sender| sender.identity);
@@ -330,6 +344,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 && self.peers.directory.learn(location)
             {
                 self.peers.list[who].endpoints.set(location);
+                if called != Some(who) {
+                    self.peers.list[who].redial.note_move();
+                }
                 self.events.emit(
                     &Event::info("address")
                         .with("replica", location.name())
@@ -348,11 +365,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// `None` for a learner, and if the sender knows another replica that votes under this name:
-    /// the sender would answer a keepalive with the frames for that one.
-    fn keepalive_epoch(&self, beat: &Heartbeat) -> Option<u64> {
-        let is_twin = !self.replica.knows_place()
-            && beat.replicas.get(self.me.index()).is_some_and(Progress::votes);
-        (!self.replica.is_learner() && !is_twin).then_some(self.members.epoch)
+    /// `None` for a learner, which sends no keepalives.
+    fn keepalive_epoch(&self) -> Option<u64> {
+        (!self.replica.is_learner()).then_some(self.members.epoch)
     }
 }

@@ -6,14 +6,19 @@
 //! | a frame with votes | its cluster name, which contains the identity |
 //! | this replica's own data | the members: it stops if a majority of them has another identity |
 //! | the identity that a new replica adopts | its configuration: see [`recognition`] |
+//! | the process that uses the name of a member | the answers at its known address: see [`rivals`] and [`acceptance`] |
 //! | the directory of a member | the [holders](crate::cluster::holders) and the [witnesses](crate::cluster::witness) |
 //! | the slots of another replica | the hash of its log: see [`history`] |
 
+mod acceptance;
 mod history;
 mod recognition;
+mod rivals;
 
+pub(super) use acceptance::{Acceptance, Verdict};
 pub(super) use history::Histories;
 pub(super) use recognition::Route;
+pub(super) use rivals::Rivals;
 
 use super::clients::connections::Connection;
 use super::{Protocol, Server};
@@ -26,13 +31,14 @@ use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::message::Message;
+use crate::obstacle::Obstacle;
 use crate::platform::network::Network;
 use crate::progress::{Heartbeat, Role};
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::value::digest_bytes;
 use heardof_lean::SortedMap;
 use heardof_net::ClientId;
-use heardof_node::lineage::is_majority;
+use heardof_node::lineage::{SILENT, is_majority};
 use heardof_node::{Node, wire};
 use std::net::SocketAddr;
 
@@ -58,6 +64,8 @@ pub(super) struct Identity {
     /// The slot before which another replica has a different log, and until when this one reports
     /// that.
     conflict: Option<(u64, u64)>,
+    /// The last member whose cluster was not adopted for lack of a majority, and when that was.
+    remnant: Option<(String, u64)>,
 }
 
 /// Which cluster name the frames of the node have. A running cluster changes it in steps, so that
@@ -85,7 +93,14 @@ impl Identity {
             names: vec![],
             foreign: SortedMap::new(),
             conflict: None,
+            remnant: None,
         }
+    }
+
+    /// A member that belongs to a cluster without a majority, while this replica has no cluster.
+    pub(super) fn remnant(&self, now: u64) -> Option<&str> {
+        let (name, _) = self.remnant.as_ref().filter(|(_, at)| now < at + SILENT)?;
+        self.own.charter().is_none().then_some(name)
     }
 
     /// Whether a frame is meant for the slots of this cluster, once that has its identity.
@@ -187,6 +202,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 self.refuse(beat, Mismatch::Members(charter.id));
                 return false;
             }
+            if self.is_remnant(charter, beat) {
+                self.identity.remnant = beat.sender().map(|(_, sender)| (sender.name(), self.now));
+                return false;
+            }
             self.replica.adopt_charter(charter.clone());
         }
 
@@ -233,6 +252,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.events.emit(&Event::warn("older_copy").with("why", why));
             self.replica.membership.set_life(self.env.system.random());
             self.replica.forget_place();
+            self.acceptance.note_older_copy();
             // The instances that it has entered end with this server.
             self.changes.redirect = Some(self.members.clone());
         }
@@ -241,14 +261,44 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Returns false if the sender has less than it had confirmed. The next heartbeat tells it so.
     fn check_directory_of(&mut self, beat: &Heartbeat) -> bool {
-        let Some((sender, confirmation)) = beat.from.zip(beat.directory) else { return true };
-        let finding = self.replica.membership.hear_confirmation(sender.identity, confirmation);
+        let Some(((sender, progress), confirmation)) = beat.sender().zip(beat.directory) else {
+            return true;
+        };
+
+        let votes = progress.role != Role::Starting;
+        let finding =
+            self.replica.membership.hear_confirmation(sender.identity, confirmation, votes);
         if finding != Finding::Continued
             && let Some(who) = self.members.place(sender.identity)
         {
             self.histories.drop_frames_of(who);
         }
         finding != Finding::Outdated
+    }
+
+    /// Warns if a member reaches another process under the name of this one, and stops a copy.
+    pub(super) fn review_acceptance(&mut self) {
+        let doubts = self.table.doubts(self.now).map(|(_, doubt)| doubt);
+        if !self.acceptance.review(doubts, self.replica.place().1) {
+            return;
+        }
+
+        let name = self.name(self.me.index());
+        let event = Event::warn("duplicate_name").with("replica", name);
+        match self.acceptance.verdict() {
+            Verdict::Duplicate => self.events.emit(&event.with("why", self.duplicate_name())),
+            Verdict::Copy => {
+                self.events.emit(&event.with("why", ReplicaError::Copied));
+                self.replica.fail(ReplicaError::Copied);
+            }
+            Verdict::Accepted | Verdict::Pending => {}
+        }
+    }
+
+    pub(super) fn duplicate_name(&self) -> Obstacle {
+        Obstacle::DuplicateName(
+            self.table.doubts(self.now).map(|(who, _)| self.name(who)).collect(),
+        )
     }
 
     /// Two logs differ before this slot.
@@ -275,7 +325,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     #[cold]
-    fn refuse(&mut self, beat: &Heartbeat, mismatch: Mismatch) {
+    pub(super) fn refuse(&mut self, beat: &Heartbeat, mismatch: Mismatch) {
         let Some((sender, progress)) = beat.sender() else { return };
         let theirs = recognition::members_of(beat);
         let is_listed = |identity| theirs.iter().any(|replica| replica.identity == identity);
@@ -297,11 +347,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if (foreign.len() < MAX_FOREIGN || foreign.contains_key(&sender.identity))
             && foreign.insert(sender.identity, claim).is_none()
         {
-            self.events.emit(
-                &Event::warn("other_cluster")
-                    .with("replica", progress.name())
-                    .with("why", mismatch),
-            );
+            let mut event =
+                Event::warn("other_cluster").with("replica", progress.name()).with("why", mismatch);
+            if is_restored && beat.credentials.restored_at().is_some() {
+                let next = "each restore or recovery creates a cluster of its own; keep one, and \
+                            start the other members with empty data directories";
+                event = event.with("next", next);
+            }
+            self.events.emit(&event);
         }
         // This replica has lost its data while those were out of reach, and has taken its start for
         // the first one.

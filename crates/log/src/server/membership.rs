@@ -26,6 +26,8 @@ pub(super) struct Changes {
     /// The members with which this replica is to [begin anew](super::Ending::Redirected).
     pub(super) redirect: Option<Members>,
     pub(super) may_redirect: bool,
+    /// A member has reported the epoch after the next, so most members have begun the next.
+    is_outrun: bool,
     /// When the change that the leader wants to propose was last requested.
     requested_at: u64,
 }
@@ -38,6 +40,7 @@ impl Changes {
             is_retired: has_disk && !may_redirect,
             redirect: None,
             may_redirect,
+            is_outrun: false,
             requested_at: 0,
         }
     }
@@ -265,6 +268,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if theirs.epoch >= next_epoch {
             self.peers.list[who].has_moved = true;
         }
+        self.changes.is_outrun |= theirs.epoch > self.replica.members().epoch.max(next_epoch);
     }
 
     /// Whether this server has nothing left to do in its epoch. A removed replica stays until most
@@ -277,8 +281,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return redirect.is_some();
         }
         let next = self.replica.members();
-        let is_dispensable =
-            2 * self.peers.list.iter().filter(|peer| peer.has_moved).count() > next.list.len();
+        let moved = self.peers.list.iter().filter(|peer| peer.has_moved).count();
+        let is_dispensable = 2 * moved > next.list.len() || self.changes.is_outrun;
         if *is_retired {
             return is_dispensable
                 || self.replica.has_left_epoch()

@@ -6,6 +6,8 @@
 
 use crate::cluster::PROTOCOL;
 use crate::cluster::holders::Claim;
+use crate::cluster::occupant::{Caller, Doubt, Occupant};
+use crate::cluster::wall_time::WallTime;
 use crate::ordering::choice;
 use crate::ordering::ending::Report;
 use crate::ordering::handover::Voter;
@@ -18,9 +20,12 @@ use heardof_node::lineage::SILENT;
 
 /// How many learners are listed.
 const MAX_LEARNERS: usize = 64;
+const MS: u64 = 1_000_000;
 
 pub(super) struct PeerTable {
     me: usize,
+    /// The [run](crate::cluster::occupant::Presence::run) of this replica.
+    run: u64,
     /// By process id.
     contacts: Vec<Contact>,
     learners: SortedMap<ClientId, Learner>,
@@ -39,6 +44,11 @@ struct Contact {
     asked: Option<Question>,
     /// When it last answered on the connection that there is, and with which role.
     answered: Option<(u64, Role)>,
+    occupant: Occupant,
+    /// Why it does not take this replica for the member of its name.
+    doubt: Option<Doubt>,
+    is_voteless: bool,
+    clock: WallClock,
     report: Option<Sender>,
     /// How many slots it was behind this replica then, and how many ahead.
     behind: u64,
@@ -60,6 +70,17 @@ struct Contact {
     claim: Option<Claim>,
 }
 
+/// The wall clock of another replica.
+#[derive(Clone, Copy, Default)]
+enum WallClock {
+    #[default]
+    Unread,
+    /// An earlier release does not report it. It counts as equal to that of this replica.
+    Unreported,
+    /// What it has shown at that time.
+    Read(WallTime, u64),
+}
+
 /// A heartbeat that is not answered yet.
 #[derive(Clone, Copy)]
 struct Question {
@@ -77,10 +98,11 @@ impl Contact {
 
 /// What it is told.
 impl PeerTable {
-    pub(super) fn new(me: Pid, n: usize) -> PeerTable {
+    pub(super) fn new(me: Pid, n: usize, run: u64) -> PeerTable {
         assert!(me.index() < n, "a replica is in its own table");
         PeerTable {
             me: me.index(),
+            run,
             contacts: vec![Contact::default(); n],
             learners: SortedMap::new(),
         }
@@ -108,6 +130,9 @@ impl PeerTable {
 
         let role = beat.sender().map_or(Role::Earlier, |(_, progress)| progress.role);
         contact.answered = Some((now, role));
+        contact.occupant.note_answer(beat.presence(), beat.time, now);
+        contact.doubt = beat.rivals.iter().find(|(run, _)| *run == self.run).map(|(_, why)| *why);
+        contact.is_voteless = beat.is_voteless;
         contact.report = beat.from;
         contact.epoch = beat.epoch;
         contact.protocol = beat.protocol();
@@ -117,6 +142,15 @@ impl PeerTable {
         contact.is_unready = beat.is_unready;
         contact.claim = beat.claim;
         contact.counts_own_vote = beat.replicas.get(self.me).is_some_and(Progress::votes);
+
+        contact.clock = match (beat.wall, question) {
+            (None, _) => WallClock::Unreported,
+            (Some(wall), Some(question)) => {
+                WallClock::Read(WallTime::recent(wall, (now - question.sent_at) / MS), now)
+            }
+            // It may have been on its way for any time.
+            (Some(_), None) => contact.clock,
+        };
 
         if let Some(sender) = beat.from {
             // Slots that were applied during the round trip are no lag of either side.
@@ -128,10 +162,12 @@ impl PeerTable {
     }
 
     /// The replica is silent until it answers again.
-    pub(super) fn note_disconnect(&mut self, who: usize) {
+    pub(super) fn note_disconnect(&mut self, who: usize, now: u64) {
         let contact = &mut self.contacts[who];
+        contact.occupant.note_disconnect(now);
         contact.asked = None;
         contact.answered = None;
+        contact.clock = WallClock::Unread;
         contact.epoch = None;
     }
 
@@ -162,6 +198,40 @@ impl PeerTable {
 impl PeerTable {
     pub(super) fn is_answering(&self, who: usize, now: u64) -> bool {
         self.contacts[who].role(now) != Role::Silent
+    }
+
+    /// `None` if the caller is that member.
+    pub(super) fn judge(&self, who: usize, caller: &Caller, now: u64) -> Option<Doubt> {
+        self.contacts[who].occupant.judge(caller, self.is_answering(who, now), now)
+    }
+
+    /// Whether the link to a member has led to another run than this one.
+    #[inline]
+    pub(super) fn has_other_run(&self, who: usize, run: Option<u64>) -> bool {
+        self.contacts.get(who).is_some_and(|contact| contact.occupant.is_other_than(run))
+    }
+
+    /// Why a member that answers does not accept this replica.
+    pub(super) fn doubt_of(&self, who: usize, now: u64) -> Option<Doubt> {
+        self.contacts[who].doubt.filter(|_| self.is_answering(who, now))
+    }
+
+    /// What the wall clock of a member shows, if it answers. That of this replica shows `own`.
+    pub(super) fn wall_time_of(&self, who: usize, own: u64, now: u64) -> Option<WallTime> {
+        match self.contacts[who].clock {
+            _ if who == self.me => Some(WallTime::exact(own)),
+            _ if !self.is_answering(who, now) => None,
+            WallClock::Unread => None,
+            WallClock::Unreported => Some(WallTime::exact(own)),
+            WallClock::Read(time, at) => {
+                Some(time.shifted((now.saturating_sub(at) / MS).cast_signed()))
+            }
+        }
+    }
+
+    /// Whether a member answers from a directory without a vote.
+    pub(super) fn is_voteless(&self, who: usize, now: u64) -> bool {
+        self.contacts[who].is_voteless && self.is_answering(who, now)
     }
 
     /// Whether its last answer says that it is not ready. Earlier releases never do.
@@ -210,6 +280,15 @@ impl PeerTable {
 
 /// What follows for all.
 impl PeerTable {
+    pub(super) fn own_run(&self) -> u64 {
+        self.run
+    }
+
+    /// The members that do not accept this replica, each with its reason.
+    pub(super) fn doubts(&self, now: u64) -> impl Iterator<Item = (usize, Doubt)> + Clone {
+        (0..self.contacts.len()).filter_map(move |who| Some((who, self.doubt_of(who, now)?)))
+    }
+
     /// By process id: the role, and how many slots the furthest replica is ahead. This replica has
     /// the role `own`, and has applied so many slots.
     pub(super) fn lags(
@@ -330,11 +409,11 @@ mod tests {
             (SILENT, 1, false, true),
             (0, 0, true, false),
         ] {
-            let mut table = PeerTable::new(Pid::new(0), 2);
+            let mut table = PeerTable::new(Pid::new(0), 2, 7);
             table.note_answer(1, &beat("leader", 80, 0), 80, 0);
             table.update(age, |_| delay);
             if is_cut {
-                table.note_disconnect(1);
+                table.note_disconnect(1, age);
             }
 
             assert_eq!(table.is_answering(1, age), counts, "{case:?}");
@@ -348,14 +427,14 @@ mod tests {
 
     #[test]
     fn a_first_report_is_awaited_only_over_an_open_link() {
-        let mut table = PeerTable::new(Pid::new(0), 3);
+        let mut table = PeerTable::new(Pid::new(0), 3, 7);
         table.note_question(1, 0, 0);
         table.note_question(2, 0, 0);
         table.note_answer(1, &beat("follower", 55, 0), 0, 0);
         table.note_question(1, 0, 1);
         assert!(table.awaits_first_report());
 
-        table.note_disconnect(2);
+        table.note_disconnect(2, 1);
         assert!(!table.awaits_first_report());
     }
 
@@ -368,7 +447,7 @@ mod tests {
             (94, 5, Some(3), [4, 0]),
             (85, 4, None, [0, 5]),
         ] {
-            let mut table = PeerTable::new(Pid::new(0), 2);
+            let mut table = PeerTable::new(Pid::new(0), 2, 7);
             table.note_question(1, 80, 5);
             assert_eq!(table.note_answer(1, &beat("leader", theirs, time), 90, 8), round_trip);
 
@@ -383,7 +462,7 @@ mod tests {
     fn a_learner_is_listed_once_while_it_calls() {
         // Of 100 connections: how many learners they have, their age, and how many are listed.
         for (count, age, listed) in [(2, 0, 2), (100, 0, MAX_LEARNERS), (2, SILENT, 0)] {
-            let mut table = PeerTable::new(Pid::new(0), 1);
+            let mut table = PeerTable::new(Pid::new(0), 1, 7);
             for from in 0..100 {
                 let mut progress = beat("learner", 0, 0).replicas.remove(0);
                 progress.identity.set_port(from % count);

@@ -6,6 +6,7 @@
 use super::clients::connections::{Connection, Flow};
 use super::clients::freshness::Freshness;
 use super::log_request::LogRequest;
+use super::redial::Redial;
 use super::{Protocol, Server};
 use crate::cluster::Credentials;
 use crate::cluster::directory::{Directory, Endpoints};
@@ -42,6 +43,7 @@ pub(super) struct Peer {
     pub(super) endpoints: Endpoints,
     /// The connection that this server has opened to it.
     pub(super) link: Option<ClientId>,
+    pub(super) redial: Redial,
     /// What it has last shown on that connection.
     pub(super) credentials: Option<Credentials>,
     /// What this server has asked for on that connection.
@@ -67,6 +69,7 @@ impl Peers {
             Peer {
                 endpoints,
                 link: None,
+                redial: Redial::default(),
                 credentials: None,
                 log_request: LogRequest::default(),
                 owes_since: None,
@@ -219,6 +222,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if peer.link.is_none() {
             let link = clients.call(Pid::new(to), &peer.endpoints.clients).ok()?;
             self.replace_link(to, Some(link));
+            self.peers.list[to].redial.note_call(self.now);
             clients.send(link, &hello(&self.peers.secret));
             self.connections.all.insert(link, Connection::Called);
             self.send_heartbeat(to, link, clients);

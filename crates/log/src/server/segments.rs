@@ -28,7 +28,7 @@ use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_core::trace::Record;
 use heardof_core::value::digest_bytes;
-use heardof_net::{ClientId, Clients, Extensions, FromClient, NetError, Refused, Service};
+use heardof_net::{ClientId, Clients, Extensions, FromClient, NetError, Refused, Remote, Service};
 use heardof_node::meter::Measurements;
 use heardof_node::turn::TurnTimes;
 use heardof_node::{Alarm, App, Config, InstanceId, Join, Node, Timing, wire};
@@ -508,6 +508,24 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
 
     fn begin(&mut self, node: &mut Node<Slots>) {
         self.server.begin(node);
+    }
+
+    fn admits(&self, remote: Remote) -> bool {
+        self.server.admits_votes_of(remote)
+    }
+
+    #[inline]
+    fn admit_sender(&mut self, now: u64, remote: Remote) -> bool {
+        self.server.admit_sender(now, remote)
+    }
+
+    #[inline]
+    fn may_call(&self) -> bool {
+        self.server.may_call_voters()
+    }
+
+    fn certified(&mut self, client: ClientId, names: &[String]) {
+        self.server.certified(client, names);
     }
 
     fn client(&mut self, client: ClientId, what: FromClient<'_>) -> Option<usize> {

@@ -152,7 +152,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         }
     }
 
-    /// A directory supersedes the last one only when it has the state on disk itself.
+    /// Whether this is a member that needs a majority of the others to get its vote.
+    pub(super) fn is_voteless(&self) -> bool {
+        !self.replica.knows_place() && !self.replica.is_learner()
+    }
+
+    /// A directory supersedes the last one only when it has the state on disk itself, and no member
+    /// reaches another process under its name.
     pub(super) fn own_claim(&self) -> Option<Claim> {
         let Server { replica, members, me, .. } = self;
         // After a crash of all others, the log may be shorter for a while.
@@ -161,6 +167,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
         let is_due = !replica.knows_place()
             && !replica.has_failed()
+            && self.table.doubts(self.now).next().is_none()
             && replica.applied() >= needed
             && !self.catch_up.is_fetching()
             && self.has_durable_state();

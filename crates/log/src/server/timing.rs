@@ -1,5 +1,5 @@
 //! The time-outs of a server, which follow the round trips, the turns of the replicas and their
-//! transfers; and its wall clock. For example, syncs of 300 ms give a time-out of 2.4 s.
+//! transfers. For example, syncs of 300 ms give a time-out of 2.4 s.
 //!
 //! The [detector](heardof_node::detector) decides whose delays count, and the [topology](super::topology)
 //! what follows from the members that are lost.
@@ -41,7 +41,7 @@ const MAX_EXCUSED_TURN: u64 = 750_000_000;
 /// A read waits for a poll so much longer than a majority would need, in nanoseconds, unless the
 /// configured time-out is shorter.
 const MAX_POLL_DELAY: u64 = 50_000_000;
-/// The wall clock has milliseconds, so reading it more often is of no use.
+/// A busy replica has many turns in this time.
 const UPDATE_PERIOD: u64 = 1_000_000;
 
 /// All times are in nanoseconds.
@@ -166,6 +166,12 @@ impl Timing {
     /// How much later than on an idle local network the first bytes of an answer may come.
     pub(super) fn answer_delay(&self) -> u64 {
         self.delays.round_trip + TURNS_PER_ROUND * self.turn()
+    }
+
+    /// The same for the first answer of this replica on a new connection.
+    pub(super) fn first_answer_delay(&self, who: usize) -> u64 {
+        let turns = TURNS_PER_TIMEOUT * self.peers.turn_of(who);
+        (self.answer_delay() + turns).saturating_add(self.allowance())
     }
 
     /// How much longer than usual this replica may be silent at present. Its heartbeats may wait
@@ -428,7 +434,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             return;
         }
 
-        self.replica.set_clock(self.env.system.unix_time());
+        if self.clocks.is_due(now) {
+            self.read_clocks(now);
+        }
         let waits = self.replica.waits() || node.live() > 0 || self.shutdown.is_draining();
         let at =
             Position { applied: self.replica.applied(), waits, leader: self.replica.elected() };

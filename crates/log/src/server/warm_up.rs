@@ -11,9 +11,11 @@ use crate::obstacle::Obstacle;
 /// Those that answer first may lag themselves.
 const REPORT_TIMEOUT: u64 = 300_000_000;
 
-pub(crate) struct WarmUp {
+pub(super) struct WarmUp {
     stage: Stage,
     report_timeout: u64,
+    /// It has applied slots, and a recovery would find none.
+    lacks_first_slot: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -37,18 +39,19 @@ pub(super) struct Facts {
 }
 
 impl WarmUp {
-    pub(crate) fn after_start() -> WarmUp {
-        WarmUp { stage: Stage::Behind, report_timeout: REPORT_TIMEOUT }
+    pub(super) fn after_start() -> WarmUp {
+        WarmUp { stage: Stage::Behind, report_timeout: REPORT_TIMEOUT, lacks_first_slot: false }
     }
 
     /// All members begin an epoch at once, so one without power must not keep them waiting.
-    pub(crate) fn after_change_of_members() -> WarmUp {
-        WarmUp { stage: Stage::Behind, report_timeout: 0 }
+    pub(super) fn after_change_of_members() -> WarmUp {
+        WarmUp { report_timeout: 0, ..WarmUp::after_start() }
     }
 
     /// Something else keeps the replica from being ready, and the others may go on without it.
     pub(super) fn interrupt(&mut self) {
         self.stage = Stage::Behind;
+        self.lacks_first_slot = false;
     }
 
     /// The replica serves. Returns why it is not ready.
@@ -66,6 +69,7 @@ impl WarmUp {
             return Some(Obstacle::Verdict);
         }
 
+        self.lacks_first_slot = durable == 0 && facts.applied > 0;
         let has_reports = facts.report_wait.is_none_or(|wait| wait >= self.report_timeout);
         let is_level = has_reports && facts.applied >= facts.furthest || injected(Bug::ReadyBehind);
         if self.stage == Stage::Behind && is_level {
@@ -85,7 +89,7 @@ impl WarmUp {
     /// Whether it waits for a write. A journal records decisions only with the next vote.
     #[inline]
     pub(super) fn needs_write(&self) -> bool {
-        matches!(self.stage, Stage::Storing(_))
+        matches!(self.stage, Stage::Storing(_)) || self.lacks_first_slot
     }
 }
 
@@ -110,6 +114,15 @@ mod tests {
         ] {
             let facts = Facts { applied, furthest, durable, ..LEVEL };
             assert_eq!(warm_up.review(facts), obstacle, "{facts:?}");
+        }
+    }
+
+    #[test]
+    fn the_first_slots_of_a_new_cluster_are_written_without_a_vote() {
+        let mut warm_up = WarmUp::after_start();
+        for (applied, durable, needs_write) in [(0, 0, false), (2, 0, true), (5, 2, false)] {
+            let facts = Facts { applied, furthest: 0, durable: Some(durable), ..LEVEL };
+            assert_eq!((warm_up.review(facts), warm_up.needs_write()), (None, needs_write));
         }
     }
 

@@ -4,6 +4,7 @@
 use super::digest::{self, Effect};
 use super::failing_node::{FailingNode, SharedFlaw};
 use super::ledger::EXECUTED;
+use super::lines::{Call, Lines, remote_of};
 use super::oracle::{Oracle, View};
 use super::volume::Volume;
 use super::{CLIENT_PORT, MS, PEER_PORT};
@@ -21,7 +22,7 @@ use heardof_net::{
 };
 use heardof_node::turn::{self, Durable, Io, Platform};
 use heardof_node::{Engine, Output};
-use heardof_sim::platform::{Delays, End, Input, Limits, Network};
+use heardof_sim::platform::{Delays, End, Input, Limits, Network, Sender};
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -51,6 +52,8 @@ pub(super) struct Machine {
     /// How many hundredths its monotonic clock is fast.
     pub(super) drift: Cell<u64>,
     pub(super) is_port_taken: Cell<bool>,
+    /// The hosts whose names lead elsewhere here, each with the host that has its old address.
+    pub(super) stale_names: RefCell<BTreeMap<usize, usize>>,
     /// It runs as a [`LocalReplica`](crate::LocalReplica) does: turns come early and late, and when
     /// it is dropped, its clients live on and believe what their handles say.
     pub(super) is_local: Cell<bool>,
@@ -102,6 +105,12 @@ async fn yield_to_world() {
 impl Driver {
     fn now(&self) -> u64 {
         self.network.borrow().now
+    }
+
+    fn look_up(&self, endpoint: &Endpoint, first_port: u16) -> Option<Call> {
+        let host = host_at(endpoint, first_port)?;
+        let owner = self.machine.stale_names.borrow().get(&host).copied();
+        Some(owner.map_or(Call::Reaches(host), Call::Strays))
     }
 
     /// Keeps the thread of the replica busy for so long.
@@ -184,6 +193,7 @@ impl crate::run::Driver for Driver {
         service.recorded = record.then(Vec::new);
         let flaw = self.machine.flaw.clone();
         service.wrap_node = Some(Box::new(move |node| FailingNode::wrap(node, flaw.clone())));
+        let sender = Sender { host: self.host, process: me, run: service.extensions().run };
         let setup = Setup::new(cluster, me, &options, &mut service)?;
         let incarnation = || self.network.borrow_mut().random.below(u64::MAX);
         let node = setup.node(None, record, incarnation, &mut service)?;
@@ -192,7 +202,9 @@ impl crate::run::Driver for Driver {
             driver: self,
             serving: Serving::start(node, &mut service),
             connections,
+            sender,
             peers: cluster.endpoints.clone(),
+            lines: Lines::new(cluster.endpoints.len()),
             started_at: self.now(),
             speed: 100 + self.machine.drift.get(),
             syncs: 0,
@@ -213,8 +225,10 @@ struct Process<'a, 's, S, F: Protocol> {
     driver: &'a Driver,
     serving: Serving<'a, SlotVoting<Batch>, Segmented<'s, S, F>>,
     connections: Connections<'a>,
+    sender: Sender,
     /// The address of each member.
     peers: Vec<Endpoint>,
+    lines: Lines,
     started_at: u64,
     /// The rate of its monotonic clock, in percent.
     speed: u64,
@@ -286,12 +300,16 @@ impl<'a, 's, S: StateMachine, F: Protocol> Io for Process<'a, 's, S, F> {
     }
 
     fn send(&mut self) {
-        let from = (self.driver.host, self.serving.app.server.me());
         let mut frame = vec![];
         while let Some(to) = self.serving.poll_transmit(&mut frame) {
-            if let Some(to) = host_at(&self.peers[to.index()], PEER_PORT) {
-                digest::note(Effect::Frame, &[to as u64], &frame);
-                self.driver.network.borrow_mut().send_frame(from, to, &frame);
+            let service = &*self.serving.app;
+            let call = self.driver.look_up(&self.peers[to.index()], PEER_PORT);
+            let call = call.filter(|_| service.may_call());
+
+            let mut network = self.driver.network.borrow_mut();
+            if let Some(host) = self.lines.route(&network, to, call, |to| service.admits(to)) {
+                digest::note(Effect::Frame, &[host as u64], &frame);
+                network.send_frame(self.sender, host, &frame);
             }
         }
         self.observe();
@@ -361,7 +379,14 @@ impl<S: StateMachine, F: Protocol> Platform for Process<'_, '_, S, F> {
         yield_to_world().await;
 
         let now = self.clock();
-        self.connections.receive(&mut self.serving, now);
+        let Process { connections, serving, lines, .. } = self;
+        connections.receive(|from, frame| {
+            if serving.app.admit_sender(now, remote_of(from))
+                && serving.accept_frame(now, from.process, frame)
+            {
+                lines.note_frame(&network.borrow(), from);
+            }
+        });
         Ok(now)
     }
 
@@ -436,15 +461,15 @@ impl<'a> Connections<'a> {
             .for_each(|client| crate::platform::network::Network::cut(self, client));
     }
 
-    /// Passes frames to the node, and notes the connections that have input.
-    fn receive(&mut self, node: &mut impl Engine, now: u64) {
+    /// Passes the frames on, and notes the connections that have input.
+    fn receive(&mut self, mut take_frame: impl FnMut(Sender, &[u8])) {
         let network = &self.driver.network;
         let inbox = std::mem::take(
             &mut network.borrow_mut().ports.entry(self.driver.host).or_default().inbox,
         );
         for input in inbox {
             match input {
-                Input::Frame(from, bytes) => node.handle_frame(now, from, &bytes),
+                Input::Frame(from, bytes) => take_frame(from, &bytes),
                 Input::Accepted(end) if self.accepts => _ = self.add(end),
                 Input::Accepted(end) => network.borrow_mut().close(end),
                 Input::Readable(end) => _ = self.unread.insert(end),
@@ -498,7 +523,12 @@ impl crate::platform::network::Network for Connections<'_> {
     }
 
     fn call(&mut self, _: Pid, endpoint: &Endpoint) -> io::Result<ClientId> {
-        let to = host_at(endpoint, CLIENT_PORT).ok_or(io::ErrorKind::AddrNotAvailable)?;
+        self.call_named("", endpoint)
+    }
+
+    fn call_named(&mut self, _: &str, endpoint: &Endpoint) -> io::Result<ClientId> {
+        let (Call::Reaches(to) | Call::Strays(to)) =
+            self.driver.look_up(endpoint, CLIENT_PORT).ok_or(io::ErrorKind::AddrNotAvailable)?;
         let end = self.driver.network.borrow_mut().connect(Some(self.driver.host), to);
         Ok(self.add(end))
     }

@@ -33,6 +33,9 @@ pub(super) struct View {
     pub(super) leader: usize,
     #[cfg(test)]
     pub(super) log_time: Option<u64>,
+    /// The time and the offset in its applied slots.
+    #[cfg(test)]
+    pub(super) applied_clock: (u64, i64),
     pub(super) live_instances: usize,
     pub(super) has_identity: bool,
     pub(super) segment: Segment,
@@ -63,6 +66,8 @@ impl View {
                 .map_or(usize::MAX, host_of),
             #[cfg(test)]
             log_time: replica.log_time(),
+            #[cfg(test)]
+            applied_clock: replica.applied_clock(),
             live_instances,
             has_identity: replica.charter().is_some(),
             segment: replica.segment().clone(),
@@ -280,7 +285,7 @@ impl Oracle {
 
     fn note_marker(&mut self, slot: u64, marker: Marker) {
         match marker {
-            Marker::Barrier { .. } => {}
+            Marker::Barrier { .. } | Marker::Clock { .. } => {}
             Marker::Claim(_) => self.count("applied claims of new directories"),
             Marker::Seal { next, admits } => {
                 assert!(

@@ -4,14 +4,15 @@
 //! It acts on readiness and exits alone, and repairs only what the book explains. Saving a state
 //! takes time, and the power may fail after any step. Only the assertions look inside the replicas.
 
-use super::operations::name_of;
+mod identities;
+
 use super::operator::RECOVERY_TIME;
 use super::volume::Volume;
-use super::world::{Crash, Shape, World, address};
-use super::{CLIENT_PORT, MS, PEER_PORT, TIMEOUT};
+use super::world::{Crash, Shape, World};
+use super::{MS, TIMEOUT};
+use crate::Members;
 use crate::error::ReplicaError;
 use crate::platform::environment::lock;
-use crate::{Config, Members};
 use heardof_sim::platform::{Cut, Limits, Random};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -29,6 +30,12 @@ pub(super) enum Procedure {
     WrongContact,
     /// All members keep their command lines after a recovery.
     UsualLines,
+    /// Members get each other's addresses, and their names follow later.
+    ExchangedAddresses,
+    /// Copies of running members start at other addresses.
+    Clones,
+    /// A member's name is used a second time, with an empty directory.
+    SecondProcess,
 }
 
 pub(super) struct Runbook<'a> {
@@ -36,7 +43,7 @@ pub(super) struct Runbook<'a> {
 }
 
 impl Procedure {
-    pub(super) const ALL: [Procedure; 8] = [
+    pub(super) const ALL: [Procedure; 11] = [
         Procedure::ReplaceDisks,
         Procedure::Rollout,
         Procedure::Shrink,
@@ -45,6 +52,9 @@ impl Procedure {
         Procedure::OlderCopy,
         Procedure::WrongContact,
         Procedure::UsualLines,
+        Procedure::ExchangedAddresses,
+        Procedure::Clones,
+        Procedure::SecondProcess,
     ];
 
     pub(super) fn draw_shape(self, random: &mut Random) -> Shape {
@@ -77,6 +87,9 @@ impl Runbook<'_> {
             Procedure::OlderCopy => runbook.revert(),
             Procedure::WrongContact => runbook.lose_contact(),
             Procedure::UsualLines => runbook.recover(),
+            Procedure::ExchangedAddresses => runbook.exchange_addresses(),
+            Procedure::Clones => runbook.start_clones(),
+            Procedure::SecondProcess => runbook.start_second_process(),
         }
 
         runbook.await_all();
@@ -219,17 +232,20 @@ impl Runbook<'_> {
     }
 
     /// Only a bare majority with `order[0]` gets some writes. Then that member starts with an
-    /// outdated volume, beside those that have missed them.
-    fn return_among_laggards(&mut self, order: &[usize], outdated: Volume) -> Volume {
+    /// outdated volumes, one after the other, beside those that have missed the writes.
+    fn return_among_laggards(&mut self, order: &[usize], outdated: Vec<Volume>) -> Volume {
         let (writers, laggards) = order.split_at(order.len() / 2 + 1);
         laggards.iter().for_each(|host| self.world.crash(*host, Crash::Process));
         self.world.write_more(5);
         writers.iter().for_each(|host| self.world.crash(*host, Crash::Process));
 
-        let latest = self.mount(order[0], outdated);
-        laggards.iter().for_each(|host| self.world.start(*host));
+        let latest = self.world.hosts[order[0]].volume.clone();
         self.world.load = Some(TIMEOUT);
-        self.world.run_for(20 * TIMEOUT);
+        for volume in outdated {
+            self.mount(order[0], volume);
+            laggards.iter().for_each(|host| self.world.start(*host));
+            self.world.run_for(20 * TIMEOUT);
+        }
         writers[1..].iter().for_each(|host| self.world.start(*host));
         latest
     }
@@ -238,7 +254,7 @@ impl Runbook<'_> {
         self.world.count("replaced directories that return");
         let order = self.draw_order();
         let old = self.replace_disk(order[0]);
-        let new = self.return_among_laggards(&order, old);
+        let new = self.return_among_laggards(&order, vec![old]);
 
         self.await_refusal(order[0]);
         self.mount(order[0], new);
@@ -250,14 +266,9 @@ impl Runbook<'_> {
         let member = order[0];
         let old = self.replace_disk(member);
 
-        let world = &mut *self.world;
-        let twin = world.add_host(false);
-        let hosts = (0..order.len()).map(|host| if host == member { twin } else { host });
-        let addresses = |port| hosts.clone().map(|host| address(port, host)).collect();
-        let names = (0..order.len()).map(|host| (host == member).then(|| name_of(member)));
-        let config = Config::new(member, addresses(PEER_PORT), addresses(CLIENT_PORT));
-        world.hosts[twin].config = Some(Config { names: names.collect(), ..config });
+        let twin = self.add_namesakes(&[member])[0];
 
+        let world = &mut *self.world;
         let side = order[1..=order.len() / 2].iter().fold(1 << twin, |side, host| side | 1 << host);
         world.network.borrow_mut().weather.cut =
             Some((world.now() + 80 * TIMEOUT, Cut::Split(side)));
@@ -274,14 +285,26 @@ impl Runbook<'_> {
         // The copy repeats rounds that nobody hears, which no run in lock-step has.
         self.world.oracle.borrow_mut().recordings = None;
         let order = self.draw_order();
-        self.world.crash(order[0], Crash::Process);
-        let copy = lock(&self.world.hosts[order[0]].volume).clone();
-        self.world.start(order[0]);
-        self.await_ready(order[0]);
+        let mut copies = vec![];
+        for _ in 0..2 {
+            self.world.crash(order[0], Crash::Process);
+            copies.push(lock(&self.world.hosts[order[0]].volume).clone());
+            self.world.start(order[0]);
+            self.await_ready(order[0]);
+        }
 
-        // All others hear a heartbeat of the later run.
+        // All others hear a heartbeat of the last run, whose slots a restart cannot make up for.
+        self.world.write_more(5);
+        let call = self.world.call(order[0], crate::operation::Action::Snapshot);
+        self.world.finish(call, RECOVERY_TIME);
         self.world.run_for(10 * TIMEOUT);
-        self.return_among_laggards(&order, Volume::new(copy.into()));
+
+        // The member comes back from either copy or from none, in any order.
+        copies.push(Default::default());
+        let starts = 1 + self.world.random.below(3);
+        let draw = |_| Volume::new(copies[self.world.random.below(3) as usize].clone().into());
+        let outdated = (0..starts).map(draw).collect();
+        self.return_among_laggards(&order, outdated);
     }
 
     fn lose_contact(&mut self) {
@@ -372,7 +395,7 @@ mod tests {
         world.start(2);
 
         let volume = world.hosts[2].volume.clone();
-        let settings = Config::new(0, vec![], vec![]).into();
+        let settings = crate::Config::new(0, vec![], vec![]).into();
         let mut has_lacked_state = false;
         for _ in 0..RECOVERY_TIME / TIMEOUT {
             world.run_for(TIMEOUT / 2);

@@ -2,7 +2,6 @@
 
 use super::ledger::{Command, ID_LIFETIME, request};
 use super::sample::assert_covered;
-use super::system::START;
 use super::world::{Crash, Shape, World};
 use super::{MS, TIMEOUT, digest_of, run};
 use crate::RequestId;
@@ -357,41 +356,6 @@ fn the_successor_of_a_leader_waits_for_no_lingering_decision() {
         assert_eq!(world.leader_at(0), 1);
         assert!(slowest < Some(3 * MS), "{slowest:?} ns");
     }
-}
-
-/// Keys and leases expire by the clock of the log: it follows real time, whatever wall clocks and
-/// leaders do.
-#[test]
-fn the_clock_of_the_log_passes_as_monotonic_clocks_do() {
-    const HOUR: u64 = 3_600_000;
-    type Fault = fn(&mut World);
-    let faults: [(&str, Fault); 7] = [
-        ("the leader's clock jumps ahead", |world| world.hosts[0].skew += HOUR),
-        ("and back", |world| world.hosts[0].skew -= HOUR),
-        ("the other clocks jump ahead", |world| {
-            (1..3).for_each(|host| world.hosts[host].skew += HOUR)
-        }),
-        ("one of those leads", |world| world.crash(0, Crash::Power)),
-        ("the first one returns", |world| world.start(0)),
-        ("all clocks are right again", |world| {
-            (1..3).for_each(|host| world.hosts[host].skew -= HOUR)
-        }),
-        ("all restart", |world| {
-            (0..3).for_each(|host| world.crash(host, Crash::Power));
-            world.supervise();
-        }),
-    ];
-    let mut world = cluster(1, 3, true);
-    world.load = Some(20 * MS);
-    world.run_for(10 * TIMEOUT);
-    for (what, fault) in faults {
-        fault(&mut world);
-        world.run_for(20 * TIMEOUT);
-        let error =
-            world.hosts[1].view().log_time.map(|time| time.abs_diff(START + world.now() / MS));
-        assert!(error.is_some_and(|error| error < 1000), "{what}: the log is off by {error:?} ms");
-    }
-    world.check();
 }
 
 #[test]

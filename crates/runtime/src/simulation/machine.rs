@@ -11,7 +11,7 @@ use heardof_net::{NetError, Serving, Setup, Waker};
 use heardof_node::Engine;
 use heardof_node::disk::{Directory, Disk, Opened};
 use heardof_node::turn::{self, Durable, Io, Platform};
-use heardof_sim::platform::{Delays, Input, Limits, MS, Mount, Network, Volume};
+use heardof_sim::platform::{Delays, Input, Limits, MS, Mount, Network, Sender, Volume};
 use std::cell::{Cell, RefCell};
 use std::ops::Range;
 use std::rc::Rc;
@@ -161,7 +161,7 @@ impl Machine {
     }
 
     fn send(&self, to: Pid, frame: &[u8]) {
-        let sender = (self.host, Pid::new(self.host));
+        let sender = Sender { host: self.host, process: Pid::new(self.host), run: None };
         let send = |frame: &[u8]| self.network.borrow_mut().send_frame(sender, to.index(), frame);
         match &mut *self.liar.borrow_mut() {
             Some(liar) => liar.rewrite(to, frame).iter().for_each(|frame| send(frame)),
@@ -180,7 +180,7 @@ impl Machine {
         let frame = |input| {
             let Input::Frame(from, frame) = input else { unreachable!("no client connects") };
             self.liar.borrow_mut().iter_mut().for_each(|liar| liar.observe(&frame));
-            (from, frame)
+            (from.process, frame)
         };
         inbox.into_iter().map(frame).collect()
     }

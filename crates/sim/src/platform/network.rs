@@ -86,9 +86,17 @@ pub struct Socket {
     arrives_at: u64,
 }
 
+/// Who has sent a frame. A real process says that when it opens its connection.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Sender {
+    pub host: usize,
+    pub process: Pid,
+    pub run: Option<u64>,
+}
+
 /// What has arrived at a server.
 pub enum Input {
-    Frame(Pid, Vec<u8>),
+    Frame(Sender, Vec<u8>),
     Accepted(End),
     Readable(End),
 }
@@ -98,7 +106,7 @@ enum Packet {
     Frame {
         to: usize,
         server: u64,
-        from: Pid,
+        from: Sender,
         bytes: Vec<u8>,
     },
     Connect(End),
@@ -253,7 +261,8 @@ impl Network {
         }
     }
 
-    pub fn send_frame(&mut self, (host, from): (usize, Pid), to: usize, frame: &[u8]) {
+    pub fn send_frame(&mut self, from: Sender, to: usize, frame: &[u8]) {
+        let host = from.host;
         let is_blocked = self.blocked.contains(&host) || self.blocked.contains(&to);
         if is_blocked || self.broken.contains(&(host, to)) {
             return;

@@ -39,6 +39,7 @@ pub fn read(path: &Path) -> Result<Settings, Error> {
         timeout: file.timeout,
         compare: file.compare,
         transfer_share: file.transfer_share.map(|percent| percent.to_string()),
+        operators: file.operators.map(|names| names.join(",")),
         hold_formats: file.hold_formats,
     })
 }
@@ -59,6 +60,7 @@ struct File {
     password: Option<PathBuf>,
     certificates: Option<PathBuf>,
     transfer_share: Option<u64>,
+    operators: Option<Vec<String>>,
     hold_formats: Option<String>,
     replica: Vec<Replica>,
 }

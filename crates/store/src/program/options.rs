@@ -21,6 +21,7 @@ pub enum Task {
         listen: Listen,
         hold: Option<Release>,
         transfer_share: Option<u8>,
+        operators: Vec<String>,
         flags: Flags,
     },
     Request {
@@ -231,6 +232,7 @@ impl Options {
                 listen: settings.listen()?,
                 hold: settings.hold()?,
                 transfer_share: settings.transfer_share()?,
+                operators: settings.operators()?,
                 flags: self.flags,
             },
         })

@@ -17,6 +17,7 @@ pub fn serve(
     listen: Listen,
     hold: Option<Release>,
     transfer_share: Option<u8>,
+    operators: Vec<String>,
     flags: Flags,
 ) -> Result<(), Error> {
     let stop = flag_of(&[SIGTERM, SIGINT])?;
@@ -36,6 +37,7 @@ pub fn serve(
     let protocol = Resp(config.secret.clone());
     let mut builder = Builder::new(config)
         .start(start)
+        .operators(operators)
         .on_event(log.clone())
         .stop_when(move || stop.load(Ordering::Relaxed))
         .reload_certificates_when(move || reload.swap(false, Ordering::Relaxed));

@@ -46,6 +46,10 @@ pub struct Settings {
     /// [default: 20]
     #[arg(long, value_name = "PERCENT")]
     pub transfer_share: Option<String>,
+    /// With --certificates: the DNS names of further certificates that may operate the cluster.
+    /// Those of replicas always may
+    #[arg(long, value_name = "NAME,..")]
+    pub operators: Option<String>,
     /// Write only what this earlier release (0.1.3 to 0.1.6) can read, so that all replicas can
     /// return to it. The cluster keeps the hold until --finalize-formats
     #[arg(long, value_name = "RELEASE")]
@@ -87,6 +91,7 @@ impl Settings {
             timeout: self.timeout.or(defaults.timeout),
             compare: self.compare.or(defaults.compare),
             transfer_share: self.transfer_share.or(defaults.transfer_share),
+            operators: self.operators.or(defaults.operators),
             hold_formats: self.hold_formats.or(defaults.hold_formats),
         }
     }
@@ -137,6 +142,17 @@ impl Settings {
             })
         };
         self.transfer_share.as_ref().map(parse).transpose()
+    }
+
+    pub fn operators(&self) -> Result<Vec<String>, Error> {
+        let Some(list) = &self.operators else { return Ok(vec![]) };
+        let names = list.split(',').map(str::trim).filter(|name| !name.is_empty());
+        let names: Vec<String> = names.map(String::from).collect();
+
+        if !names.is_empty() && self.certificates.is_none() {
+            return Err(Error::Combination { option: "--operators", expected: "--certificates" });
+        }
+        Ok(names)
     }
 
     pub fn hold(&self) -> Result<Option<Release>, Error> {

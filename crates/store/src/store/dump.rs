@@ -47,13 +47,14 @@ impl Store {
         if time < 0 {
             return Err("-ERR Invalid TTL value, must be >= 0\r\n");
         }
-        let until = time.checked_add(if absolute { 0 } else { self.now as i64 }).ok_or(NO_TIME)?;
+        let from = if absolute { self.clock_offset } else { self.now as i64 };
+        let until = time.checked_add(from).ok_or(NO_TIME)?;
         let held = made(dump).ok_or(WRONG)?;
         self.remove(key);
         self.insert(key, held);
         self.changed(key);
         if time > 0 {
-            self.expire_at(key, until as u64);
+            self.expire_at(key, until.max(0) as u64);
         }
         out.ok();
         Ok(())

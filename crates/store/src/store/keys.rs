@@ -46,20 +46,24 @@ impl When {
 
 impl Store {
     pub(super) fn of_keys(&mut self, name: &str, words: &[&[u8]], out: &mut Reply<'_>) -> Answer {
+        let now = self.now as i64;
         match (name, words) {
             ("EXPIRE", [key, time, when @ ..]) => {
-                self.expires(key, (time, 1000), self.now, when, out)?
+                self.expires(key, (time, 1000), now, when, out)?
             }
-            ("PEXPIRE", [key, time, when @ ..]) => {
-                self.expires(key, (time, 1), self.now, when, out)?
-            }
+            ("PEXPIRE", [key, time, when @ ..]) => self.expires(key, (time, 1), now, when, out)?,
             ("EXPIREAT", [key, time, when @ ..]) => {
-                self.expires(key, (time, 1000), 0, when, out)?
+                self.expires(key, (time, 1000), self.clock_offset, when, out)?
             }
-            ("PEXPIREAT", [key, time, when @ ..]) => self.expires(key, (time, 1), 0, when, out)?,
+            ("PEXPIREAT", [key, time, when @ ..]) => {
+                self.expires(key, (time, 1), self.clock_offset, when, out)?
+            }
             ("TTL" | "PTTL" | "EXPIRETIME" | "PEXPIRETIME", [key]) => {
-                let from = if name.ends_with("TTL") { self.now } else { 0 };
-                let left = self.until.get(key).map(|until| until.saturating_sub(from));
+                let from = if name.ends_with("TTL") { now } else { self.clock_offset };
+                let left = self
+                    .until
+                    .get(key)
+                    .map(|until| until.saturating_sub_signed(from).min(i64::MAX as u64));
                 let left = left.map(|left| if name.starts_with('P') { left } else { left.saturating_add(500) / 1000 } as i64);
                 // -1: it lasts, -2: there is none.
                 out.number(left.unwrap_or(if self.keys.contains(key) { -1 } else { -2 }));
@@ -223,7 +227,7 @@ impl Store {
         &mut self,
         key: &[u8],
         (time, unit): (&[u8], i64),
-        from: u64,
+        from: i64,
         when: &[&[u8]],
         out: &mut Reply<'_>,
     ) -> Answer {
@@ -241,7 +245,7 @@ impl Store {
         let when = When::read(when)?;
         let until = integer(time)?
             .checked_mul(unit)
-            .and_then(|after| after.checked_add(from as i64))
+            .and_then(|after| after.checked_add(from))
             .ok_or(NO_TIME)?;
         let there = self.keys.contains(key) && when.holds(self.until.get(key).copied(), until);
         if there {

@@ -39,9 +39,10 @@ pub(super) fn request(store: &Store, name: &str, words: &[&[u8]], out: &mut Repl
         ("PING", []) => out.line("+PONG"),
         ("PING" | "ECHO", [text]) => out.bulk(text),
         ("TIME", []) => {
+            let time = store.now.saturating_sub_signed(store.clock_offset);
             out.list(2);
-            out.bulk((store.now / 1000).to_string().as_bytes());
-            out.bulk((store.now % 1000 * 1000).to_string().as_bytes());
+            out.bulk((time / 1000).to_string().as_bytes());
+            out.bulk((time % 1000 * 1000).to_string().as_bytes());
         }
         ("SELECT", [number]) => match integer(number)? {
             0 => out.ok(),

@@ -157,12 +157,12 @@ impl Store {
     /// When a key expires that is to last so long, or until then.
     fn until(&self, (word, time): (&[u8], &[u8])) -> Result<u64, &'static str> {
         let unit = if word[0].eq_ignore_ascii_case(&b'E') { 1000 } else { 1 };
-        let from = if word.len() > 2 { 0 } else { self.now as i64 };
+        let from = if word.len() > 2 { self.clock_offset } else { self.now as i64 };
         let until = integer(time)?
             .checked_mul(unit)
             .filter(|time| *time > 0)
             .and_then(|time| time.checked_add(from));
-        until.map(|until| until as u64).ok_or(NO_TIME)
+        until.map(|until| until.max(0) as u64).ok_or(NO_TIME)
     }
 
     /// `SET` with its options.

@@ -210,6 +210,33 @@ fn keys_expire_by_the_clock_of_the_log() {
 }
 
 #[test]
+fn absolute_times_follow_the_offset_and_durations_do_not() {
+    let mut store = Store::default();
+    says(&mut store, &[("@ 9000000", ""), ("SET lease 1 EX 60", "+OK")]);
+
+    store.clock_offset(7_000_000);
+    says(
+        &mut store,
+        &[
+            ("TIME", "*2 $4 2000 $1 0"),
+            ("TTL lease", ":60"),
+            ("EXPIRETIME lease", ":2060"),
+            ("SET session 1 EXAT 2100", "+OK"),
+            ("TTL session", ":100"),
+            ("PEXPIREAT session 2030000", ":1"),
+            ("@ 9029999", ""),
+            ("EXISTS lease session", ":2"),
+            ("@ 9030000", ""),
+            ("EXISTS lease session", ":1"),
+        ],
+    );
+
+    // This time precedes the clock of the log.
+    store.clock_offset(-7_000_000);
+    says(&mut store, &[("SET past 1 EXAT 1", "+OK"), ("EXISTS past", ":0")]);
+}
+
+#[test]
 fn a_dump_makes_another_key_the_same() {
     let mut store = Store::default();
     let mut says = |words: &[&[u8]]| {

@@ -152,6 +152,19 @@ fn journals_that_reach_the_last_byte_are_replaced_by_a_snapshot() {
     assert!(host.replica.machine() == before.machine(), "it has the state of before");
 }
 
+/// Removes the filler from the journals. A start would gain that space.
+fn cut_journals(folder: &std::path::Path) {
+    for entry in std::fs::read_dir(folder).expect("it is a folder").flatten() {
+        if entry.file_name().to_string_lossy().starts_with("journal.") {
+            let mut bytes = std::fs::read(entry.path()).expect("it is readable");
+            let used = bytes.iter().rposition(|byte| Some(byte) != bytes.last()).unwrap_or(0);
+
+            bytes.truncate((used + 1024).next_multiple_of(4096));
+            std::fs::write(entry.path(), bytes).expect("it is writable");
+        }
+    }
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_replica_starts_on_a_full_disk_and_waits_for_room() {
@@ -160,6 +173,7 @@ fn a_replica_starts_on_a_full_disk_and_waits_for_room() {
     host.goes_on(0..100);
     drop(host);
     std::fs::remove_file(small.0.join("reserve")).expect("it has a reserve");
+    cut_journals(&small.0);
     let other = small.fill("other");
     let mut host = Host::start(&small.0);
     assert!(host.replica.applied() >= 99);

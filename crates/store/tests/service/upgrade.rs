@@ -19,17 +19,10 @@ fn replicas_of_0_1_6_are_replaced_one_by_one() {
     upgrade_from("0.1.6", true);
 }
 
-/// Both releases have the same formats, so there is nothing to hold.
 #[test]
 #[ignore = "slow"]
-fn release_0_1_6_restores_a_finalised_cluster() {
-    let Some(earlier) = earlier_program("heardof-store-0.1.6") else { return };
-    let storage = folder("held-0.1.6");
-    let cluster = holding("0.1.6", &storage);
-    let address = cluster.client_addresses[0];
-    wait_until("the formats are final", || metric(address, "formats_final") == Some(1));
-
-    assert_restores(earlier.to_str().expect("the path is UTF-8"), &address.to_string(), &storage);
+fn release_0_1_6_restores_a_held_cluster_and_cannot_join_a_finalised_one() {
+    hold_and_finalize("0.1.6", LATER_FORMATS);
 }
 
 /// CI leaves these to `cargo run -p xtask -- deep releases`.

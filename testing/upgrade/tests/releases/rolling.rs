@@ -23,8 +23,6 @@ const MIN_STEP_TIME: Duration = Duration::from_millis(500);
 fn commands_per_step() -> usize {
     by_tier(20, 200)
 }
-/// The releases that have the formats of this one. A finalisation does not exclude them.
-const WITH_SAME_FORMATS: [&str; 1] = ["0.1.6"];
 const MAX_STEPS_BEFORE_SNAPSHOT: usize = 120;
 /// How long a replica may be silent, also on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -186,11 +184,8 @@ fn return_to(release: &'static str, ordering: Option<&'static str>) {
     cluster.hold = Some(release);
     cluster.replace(0, current);
     cluster.hold = None;
-    let has_same_formats = WITH_SAME_FORMATS.contains(&release);
-    if !has_same_formats {
-        let refused = cluster.admin(0).finalize_formats();
-        assert!(matches!(refused, Err(OperationError::NotUpgraded(_))), "{refused:?}");
-    }
+    let refused = cluster.admin(0).finalize_formats();
+    assert!(matches!(refused, Err(OperationError::NotUpgraded(_))), "{refused:?}");
     for id in 1..REPLICAS {
         // Without the beginning of the log, they have to send their state.
         cluster.ask(id, "snapshot", "written");
@@ -214,11 +209,7 @@ fn return_to(release: &'static str, ordering: Option<&'static str>) {
 
     crash_and_check(&mut cluster, current);
     cluster.admin(1).finalize_formats().expect("all members are upgraded");
-    if has_same_formats {
-        crash_and_check(&mut cluster, &earlier);
-    } else {
-        cluster.expect_refusal(2, &earlier);
-    }
+    cluster.expect_refusal(2, &earlier);
     crash_and_check(&mut cluster, current);
     cluster.retry_everywhere();
 }

@@ -9,8 +9,8 @@
 //! | has found no slot whose hash both retain | wait | count |
 //!
 //! In the last case the replica that is behind needs a snapshot, which has to contain all commands
-//! that it has executed. A comparison is outdated after the end of a connection or a long silence.
-//! A heartbeat also precedes each request for the log, so its answer arrives before the slots.
+//! that it has executed. A comparison is outdated after the end of a connection, a long silence or
+//! a restart. A heartbeat also precedes each request for the log, so its answer arrives before the slots.
 
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
@@ -51,6 +51,8 @@ pub(in crate::server) struct Histories {
 
 #[derive(Clone)]
 struct Peer {
+    /// The run that the verdict and the frames are of, if that is known.
+    run: Option<u64>,
     verdict: Verdict,
     /// When its last frame or heartbeat has arrived.
     heard_at: u64,
@@ -63,7 +65,7 @@ struct Peer {
 impl Peer {
     fn new(now: u64) -> Peer {
         let verdict = Verdict::Unknown { since: now };
-        Peer { verdict, heard_at: now, ask_at: 0, held: VecDeque::new(), held_bytes: 0 }
+        Peer { run: None, verdict, heard_at: now, ask_at: 0, held: VecDeque::new(), held_bytes: 0 }
     }
 
     fn is_unknown(&self) -> bool {
@@ -89,7 +91,17 @@ impl Histories {
     #[cold]
     pub(in crate::server) fn forget(&mut self, who: usize, now: u64) {
         if !self.peers[who].is_unknown() {
-            self.peers[who] = Peer::new(now);
+            self.peers[who] = Peer { run: self.peers[who].run, ..Peer::new(now) };
+        }
+    }
+
+    /// The next frame or heartbeat is of this run. What is known of another one does not count.
+    #[inline]
+    pub(in crate::server) fn meet(&mut self, who: usize, run: Option<u64>, now: u64) {
+        let Some(peer) = self.peers.get_mut(who).filter(|peer| peer.run != run) else { return };
+        if run.is_some() && std::mem::replace(&mut peer.run, run).is_some() {
+            self.forget(who, now);
+            self.drop_frames_of(who);
         }
     }
 
@@ -175,6 +187,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Compares the logs by a heartbeat that answers on the connection to this replica.
     pub(in crate::server) fn compare_answer(&mut self, who: usize, beat: &Heartbeat) {
         let histories = &mut self.histories;
+        histories.meet(who, beat.run, self.now);
         histories.hear(who, self.now);
         let is_current = match histories.peers[who].verdict {
             Verdict::Unknown { since } => beat.time.is_some_and(|asked_at| asked_at >= since),
@@ -192,6 +205,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     pub(in crate::server) fn compare_call(&mut self, who: usize, beat: &Heartbeat) {
         let can_be_asked = self.peers.list[who].credentials.is_some();
         let histories = &mut self.histories;
+        histories.meet(who, beat.run, self.now);
         histories.hear(who, self.now);
         if !histories.peers[who].is_unknown() || !can_be_asked {
             self.compare_history(who, beat, self.replica.applied());
@@ -272,6 +286,20 @@ mod tests {
             histories.agree(1);
             assert!(released(&mut histories).into_iter().eq((3..kept + 3).map(frame)));
         }
+    }
+
+    #[test]
+    fn a_comparison_and_its_frames_belong_to_one_run() {
+        let mut histories = Histories::new(2);
+        histories.meet(1, Some(7), 0);
+        histories.agree(1);
+        histories.meet(1, Some(8), 1);
+        assert!(!histories.hear(1, 1));
+
+        histories.hold(1, b"a vote of run 8");
+        histories.meet(1, Some(7), 2);
+        histories.agree(1);
+        assert!(released(&mut histories).is_empty());
     }
 
     #[test]

@@ -17,6 +17,7 @@ use crate::machine::StateMachine;
 use crate::progress::{Heartbeat, Progress};
 use crate::server::{Protocol, Server};
 use heardof_core::value::digest_bytes;
+use heardof_node::lineage::is_majority;
 
 /// How a heartbeat has reached this replica.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -69,6 +70,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let witnesses = shown.filter(|shown| shown.id == charter.id).count();
         let is_witnessed = 2 * witnesses >= n && (is_first_epoch || witnesses > 1);
         self.is_among(self.me.index(), theirs) || has_shrunk || is_witnessed
+    }
+
+    /// Whether the sender may be left over from a cluster that the operator has given up. That can
+    /// admit no replica, so waiting costs nothing. Nor can this replica found another cluster
+    /// meanwhile: that needs the consent of the sender, which is one of its members.
+    pub(super) fn is_remnant(&self, charter: &Charter, beat: &Heartbeat) -> bool {
+        let theirs = members_of(beat);
+        let voters = theirs.iter().filter(|member| member.votes()).count();
+
+        beat.from.is_some_and(|sender| self.members.place(sender.identity).is_some())
+            && !is_majority(voters, theirs.len())
+            && !self.has_founded(charter)
+            && self.is_unaffiliated()
     }
 
     /// Whether this replica has begun the log that has this charter.
