@@ -144,6 +144,19 @@ impl Clock {
         }
     }
 
+    /// Follows wall clocks that are set before the guess is in the log. Only in a new log can a step
+    /// forward end no lease.
+    #[cold]
+    fn review_guess(&mut self) {
+        let Some(wall) = self.wall_time().filter(|_| self.is_guessing()) else { return };
+        let wall = wall.shifted(self.offset.min(0));
+
+        let error = wall.error_of(self.time);
+        if error.unsigned_abs() > TOLERANCE && (error > 0 || self.log == 0) {
+            self.time = wall.earliest().max(self.log);
+        }
+    }
+
     /// Whether this replica must not propose yet. A lease that began at the log's last time would
     /// end as soon as the downtime is added.
     #[inline]
@@ -266,6 +279,8 @@ impl<S: StateMachine> Replica<S> {
 
         if self.clock.is_wall_new {
             self.clock.is_wall_new = false;
+            self.clock.review_guess();
+
             let is_readable = self.membership.formats().finalized() >= Some(OFFSET_PROTOCOL);
             self.clock.review_offset(is_readable);
         }
@@ -390,6 +405,24 @@ mod tests {
         clock.applies(THEN);
         clock.pass(10 * MS, false);
         assert_eq!((clock.time, clock.known()), (THEN + 10, None));
+    }
+
+    #[test]
+    fn a_guess_follows_a_correction_unless_that_ends_leases() {
+        for case @ (log, corrected, expected) in [
+            (0, THEN, THEN),
+            (0, THEN + 3 * HOUR, THEN + 3 * HOUR),
+            (THEN, THEN + HOUR, THEN + HOUR),
+            (THEN, THEN - HOUR, THEN),
+            (THEN, THEN + 3 * HOUR, THEN + 2 * HOUR),
+        ] {
+            let mut clock = Clock { log, ..showing(THEN + 2 * HOUR) };
+            clock.pass(0, true);
+
+            clock.wall = Wall::Own(corrected);
+            clock.review_guess();
+            assert_eq!(clock.time, expected, "{case:?}");
+        }
     }
 
     #[test]
