@@ -27,6 +27,7 @@ mod loops;
 mod modelling;
 mod mutants_proved;
 mod new;
+mod programs_model;
 mod prover_verdicts;
 mod records;
 mod releases;
