@@ -28,7 +28,7 @@ pub(crate) use input::Reader;
 pub(crate) use layout::Layout;
 
 use census::Census;
-use decoder::{Decoder, EmptyFields};
+use decoder::Decoder;
 use encoder::{Encoder, Output, Sink, encode};
 use erased::CborOnly;
 use input::Input;
@@ -106,7 +106,7 @@ pub(crate) fn encode_noting_buffers<T: Serialize + DeserializeOwned>(
         let start = out.len();
         encode(command, &mut Output(&mut *out))?;
 
-        let mut decoder = Decoder::new(Input::slice(&out[start..]), &[], EmptyFields::Drop, None);
+        let mut decoder = Decoder::new(Input::slice(&out[start..]), &[], None);
         match T::deserialize(&mut decoder) {
             // A move would stall: its wide loads wait for the narrow stores of the fields.
             Ok(ref decoded) => {
@@ -170,7 +170,7 @@ fn decode_cbor_body<T: Serialize + DeserializeOwned>(
     retired: &[&str],
     dropped: &mut dyn FnMut(&str),
 ) -> Result<T, Box<DecodeError>> {
-    let mut decoder = Decoder::new(Input::slice(body), retired, EmptyFields::Drop, None);
+    let mut decoder = Decoder::new(Input::slice(body), retired, None);
     let decoded = T::deserialize(&mut decoder);
     if let Ok(command) = &decoded {
         decoder.finish()?;
@@ -207,7 +207,7 @@ pub(crate) fn write_value(
 }
 
 /// Reads exactly one value. In format 2, a stored field that its type does not know is an error,
-/// unless its name is in `retired`.
+/// unless its name is in `retired` or its value is empty.
 pub(crate) fn read_into(
     format: Format,
     input: &mut Reader<'_>,
@@ -220,19 +220,14 @@ pub(crate) fn read_into(
 
     // A stream cannot be read twice, so the census runs before it is known to be needed.
     let mut census = Census::new(retired);
-    let mut decoder =
-        Decoder::new(Input::stream(input), retired, EmptyFields::Refuse, Some(&mut census));
+    let mut decoder = Decoder::new(Input::stream(input), retired, Some(&mut census));
     target.decode(&mut decoder).and_then(|()| decoder.finish()).map_err(|error| *error)?;
     if !decoder.has_buffered {
         return Ok(());
     }
     drop(decoder);
 
-    let lost = census.compare(&|encoder| target.encode_again(encoder))?;
-    match lost.into_iter().find(|field| !field.may_be_skipped) {
-        Some(field) => Err(DecodeError::UnknownField { name: field.name }),
-        None => Ok(()),
-    }
+    census.compare(&|encoder| target.encode_again(encoder)).map(drop)
 }
 
 /// [`read_into`] for a value in format 2 that fills `bytes`.
@@ -299,13 +294,11 @@ fn audit_command(
     command: &mut dyn Target,
 ) -> Result<Vec<String>, DecodeError> {
     let mut census = Census::new(retired);
-    let mut decoder =
-        Decoder::new(Input::slice(body), retired, EmptyFields::Drop, Some(&mut census));
+    let mut decoder = Decoder::new(Input::slice(body), retired, Some(&mut census));
     command.decode(&mut decoder).and_then(|()| decoder.finish()).map_err(|error| *error)?;
     drop(decoder);
 
-    let lost = census.compare(&|encoder| command.encode_again(encoder))?;
-    Ok(lost.into_iter().map(|field| field.name).collect())
+    census.compare(&|encoder| command.encode_again(encoder))
 }
 
 #[cold]

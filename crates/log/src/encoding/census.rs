@@ -26,14 +26,6 @@ pub(super) struct Census<'a> {
     parents: Vec<Container>,
 }
 
-/// A stored field with an empty value that the decoded value lacks.
-pub(super) struct EmptyField {
-    pub(super) name: String,
-    /// Serde does not report `skip_serializing_if` in a struct with flattened fields, so the type
-    /// may know the field.
-    pub(super) may_be_skipped: bool,
-}
-
 /// What is counted for each name. The last three belong to the innermost field around the item.
 #[derive(Clone, Copy)]
 enum Counter {
@@ -50,7 +42,6 @@ struct Tally {
     was_buffered: [bool; 5],
     is_retired: bool,
     is_skipped: bool,
-    is_flattened: bool,
 }
 
 impl Tally {
@@ -134,11 +125,11 @@ impl<'a> Census<'a> {
     }
 
     /// Compares the stored items with those that `decoded` encodes. The loss of anything but an
-    /// empty field is an error.
+    /// empty field is an error. Returns the names of those.
     pub(super) fn compare(
         mut self,
         decoded: &dyn Fn(Encoder<'_, dyn Sink + '_>) -> encoder::Result,
-    ) -> Result<Vec<EmptyField>, DecodeError> {
+    ) -> Result<Vec<String>, DecodeError> {
         self.sign = -1;
         decoded(Encoder::new(&mut self))
             .map_err(|error| DecodeError::Unverifiable { message: error.to_string() })?;
@@ -169,12 +160,7 @@ impl<'a> Census<'a> {
         }
         let empty =
             fields.filter(|(_, tally)| tally.has_lost(Counter::Fields) && !tally.is_skipped);
-        Ok(empty
-            .map(|(name, tally)| EmptyField {
-                name: text(name),
-                may_be_skipped: tally.is_flattened,
-            })
-            .collect())
+        Ok(empty.map(|(name, _)| text(name)).collect())
     }
 
     fn scope(&self) -> Scope {
@@ -199,8 +185,7 @@ impl<'a> Census<'a> {
             self.names.insert(name.into(), self.tallies.len() - 1);
             self.tallies.len() - 1
         });
-        let tally = &mut self.tallies[index];
-        tally.is_flattened |= !self.current.is_record;
+        let tally = &self.tallies[index];
         self.current.field = Some(Scope {
             tally: index,
             is_ignored: self.current.scope.is_ignored || tally.is_retired,

@@ -75,14 +75,7 @@ fn check<A: Value, B: Value>(
         dropped.iter().all(|name| names.iter().any(|found| found == name)),
         "{old:?} dropped {names:?}"
     );
-    if dropped.is_empty() || (is_flattened && snapshot.is_ok()) {
-        assert_eq!(snapshot, Ok(text), "{old:?}");
-    } else {
-        assert!(
-            matches!(snapshot, Err(DecodeError::UnknownField { .. })),
-            "{old:?} became {snapshot:?}"
-        );
-    }
+    assert_eq!(snapshot, Ok(text), "{old:?}");
 }
 
 /// Checks a change of a struct in every position.
@@ -199,6 +192,24 @@ fn changed_contents_keep_the_value_or_fail() {
     everywhere(old(BTreeMap::from([("other".to_owned(), 1)])), &[], None::<(Old<Optional>, _)>);
     check(old(7), &[], Some((Aliased { id: 1, remark: 7 }, &[])), false);
     check((1, 2), &[], None::<(Old<u8>, _)>, false);
+}
+
+#[test]
+fn an_option_can_be_rolled_back_while_it_has_a_value() {
+    #[track_caller]
+    fn unwrapped<T: Value>(note: T) {
+        check(old(Some(note.clone())), &[], Some((old(note), &[])), false);
+        check(old(None::<T>), &[], None::<(Old<T>, _)>, false);
+    }
+    unwrapped(0);
+    unwrapped(true);
+    unwrapped(0.5);
+    unwrapped(String::from("a"));
+    unwrapped(vec![1]);
+    unwrapped((1, 2));
+    unwrapped(Removed { id: 1 });
+    unwrapped(Before::Clear);
+    unwrapped(Before::Add(1));
 }
 
 #[test]

@@ -17,12 +17,8 @@ use serde::de::{self, DeserializeSeed, Error as _, Unexpected, Visitor};
 use std::borrow::Cow;
 use std::mem;
 
-/// What happens to an unknown field whose value is empty.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum EmptyFields {
-    Drop,
-    Refuse,
-}
+/// How many names of unknown empty fields are kept.
+const MAX_DROPPED: usize = 64;
 
 /// Reads one value.
 pub(crate) struct Decoder<'r, 'de> {
@@ -34,7 +30,6 @@ pub(crate) struct Decoder<'r, 'de> {
     input: Input<'de>,
     depth: usize,
     retired: &'r [&'r str],
-    empty_fields: EmptyFields,
     census: Option<&'de mut Census<'r>>,
     /// The last field name, if its struct does not list it.
     unknown_field: Option<Box<UnknownField>>,
@@ -52,7 +47,6 @@ impl<'r, 'de> Decoder<'r, 'de> {
     pub(super) fn new(
         input: Input<'de>,
         retired: &'r [&'r str],
-        empty_fields: EmptyFields,
         census: Option<&'de mut Census<'r>>,
     ) -> Self {
         Decoder {
@@ -61,7 +55,6 @@ impl<'r, 'de> Decoder<'r, 'de> {
             input,
             depth: 0,
             retired,
-            empty_fields,
             census,
             unknown_field: None,
         }
@@ -112,6 +105,7 @@ impl<'r, 'de> Decoder<'r, 'de> {
 
     /// Reads the head of the map in which a struct is stored.
     fn struct_head(&mut self, expected: &dyn de::Expected) -> Result<Length> {
+        self.skip_some()?;
         if !matches!(self.input.peek()?, wire::MAP..=wire::INDEFINITE_MAP | wire::UNKNOWN_LENGTH) {
             // Serde would assign the elements of an array to the fields by position.
             return self.mismatch(expected);
@@ -347,6 +341,23 @@ impl<'r, 'de> Decoder<'r, 'de> {
         result
     }
 
+    /// Consumes the tag of a `Some`, if that is next. It is optional, and may be superfluous, so that a
+    /// program can change `T` to `Option<T>`, and be rolled back.
+    #[inline]
+    fn skip_some(&mut self) -> Result {
+        if self.accept(wire::SOME)? {
+            self.count(Head::Some);
+        }
+        Ok(())
+    }
+
+    /// Like [`stored`](Decoder::stored), for a type that is no option.
+    #[inline]
+    fn unwrapped<V: Visitor<'de>>(&mut self, visitor: V) -> Result<V::Value> {
+        self.skip_some()?;
+        self.stored(visitor)
+    }
+
     /// Passes the next item to `visitor` as it is stored.
     #[inline(never)]
     fn stored<V: Visitor<'de>>(&mut self, visitor: V) -> Result<V::Value> {
@@ -410,8 +421,8 @@ impl<'r, 'de> Decoder<'r, 'de> {
         };
         if is_retired {
             Ok(())
-        } else if is_empty && self.empty_fields == EmptyFields::Drop {
-            if self.dropped.last() != Some(&name) {
+        } else if is_empty {
+            if self.dropped.len() < MAX_DROPPED && !self.dropped.contains(&name) {
                 self.dropped.push(name);
             }
             Ok(())
@@ -435,7 +446,7 @@ macro_rules! expect {
             let $decoder = self;
             match $decoder.argument_of($major)? {
                 Some($argument) => $visit,
-                None => $decoder.stored($visitor),
+                None => $decoder.unwrapped($visitor),
             }
         }
     )* };
@@ -444,7 +455,7 @@ macro_rules! expect {
 macro_rules! as_stored {
     ($($method:ident($($type:ty),*))*) => { $(
         fn $method<V: Visitor<'de>>(self, $(_: $type,)* visitor: V) -> Result<V::Value> {
-            self.stored(visitor)
+            self.unwrapped(visitor)
         }
     )* };
 }
@@ -452,6 +463,7 @@ macro_rules! as_stored {
 macro_rules! floats {
     ($($method:ident: $exact:ident, $visit:ident;)*) => { $(
         fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+            self.skip_some()?;
             let head = self.head()?;
             match head.$exact() {
                 Some(number) => visitor.$visit(number),
@@ -496,7 +508,7 @@ impl<'de> de::Deserializer<'de> for &mut Decoder<'_, 'de> {
         let value = match self.input.peek()? {
             wire::FALSE => false,
             wire::TRUE => true,
-            _ => return self.stored(visitor),
+            _ => return self.unwrapped(visitor),
         };
 
         self.input.skip_peeked();
@@ -510,10 +522,7 @@ impl<'de> de::Deserializer<'de> for &mut Decoder<'_, 'de> {
             self.count(Head::None);
             return visitor.visit_none();
         }
-        // The tag is optional, so that a program can change `T` to `Option<T>`.
-        if self.accept(wire::SOME)? {
-            self.count(Head::Some);
-        }
+        self.skip_some()?;
         self.nested(|decoder| visitor.visit_some(decoder))
     }
 
@@ -529,7 +538,7 @@ impl<'de> de::Deserializer<'de> for &mut Decoder<'_, 'de> {
     #[inline]
     fn deserialize_tuple<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value> {
         if !self.accept(wire::INDEFINITE_ARRAY)? {
-            return self.stored(visitor);
+            return self.unwrapped(visitor);
         }
         self.count(Head::Array(Length::Record));
         self.container(Length::Record, |items| visitor.visit_seq(items))
@@ -568,6 +577,7 @@ impl<'de> de::Deserializer<'de> for &mut Decoder<'_, 'de> {
         known: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value> {
+        self.skip_some()?;
         if !self.accept(wire::MAP | 1)? {
             return visitor.visit_enum(Variant { decoder: self, known, has_content: false });
         }

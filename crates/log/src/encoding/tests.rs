@@ -247,7 +247,7 @@ fn a_record_is_stored_like_a_struct() {
     for (index, fields) in cases.into_iter().enumerate() {
         let bytes = [&[wire::INDEFINITE_MAP][..], &fields.concat(), &[wire::BREAK]].concat();
         let expected = read_cbor::<Both>(&bytes, &["retired"]).map(|both| format!("{both:?}"));
-        assert_eq!(expected.is_ok(), index < 2, "{expected:?}");
+        assert_eq!(expected.is_ok(), index < 3, "{expected:?}");
         assert_eq!(read(Cbor, &bytes), expected);
     }
 }
