@@ -22,6 +22,12 @@ impl Server {
             .spawn();
         Server(child.expect("it starts"))
     }
+
+    fn terminate(&mut self) {
+        let sent = Command::new("kill").arg(self.0.id().to_string()).status();
+        assert!(sent.expect("it runs").success());
+        assert!(self.0.wait().expect("it ends").success());
+    }
 }
 
 impl Drop for Server {
@@ -56,9 +62,13 @@ fn it_survives_the_kill_of_all_processes() {
     assert_eq!(total(service[1], "add second 2"), 7);
     drop(servers);
 
-    let _servers = start();
+    let mut servers = start();
     assert_eq!(total(service[2], "add first 5"), 5);
     assert_eq!(total(service[2], "get"), 7);
+
+    assert_eq!(total(service[2], "add third 1"), 8);
+    servers[2].terminate();
+    assert_eq!(total(service[0], "get"), 8);
 }
 
 #[test]

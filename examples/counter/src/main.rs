@@ -1,8 +1,11 @@
 //! A durable, replicated counter. A client sends one line: `add KEY AMOUNT` or `get`.
 
-use heardof_log::{Answers, Builder, Config, Entry, Log, RequestId, State};
+use heardof_log::{Answers, Builder, Config, Entry, Error, Log, RequestId, State};
 use serde::{Deserialize, Serialize};
+use signal_hook::consts::{SIGINT, SIGTERM};
 use std::io::{BufRead, BufReader, Read, Write};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::{env, net::TcpListener, thread, time::Duration};
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
@@ -56,9 +59,16 @@ fn main() -> Result<()> {
         return Err("usage: counter ID PEERS CLIENTS ADDRESS".into());
     };
 
+    let stop = Arc::new(AtomicBool::new(false));
+    for signal in [SIGINT, SIGTERM] {
+        signal_hook::flag::register(signal, stop.clone())?;
+    }
+
     let mut config = Config::parse(id.parse()?, peers, clients)?;
     config.storage = Some(format!("data/{id}").into());
-    let builder = Builder::new(config).on_event(|event| eprintln!("{event}"));
+    let builder = Builder::new(config)
+        .on_event(|event| eprintln!("{event}"))
+        .stop_when(move || stop.load(Ordering::Relaxed));
     let log = builder.open(Counter::default()).wait()?;
     let mut status = log.watch();
 
@@ -74,8 +84,12 @@ fn main() -> Result<()> {
         }
     });
 
-    // The process exits if its replica stops, for example because the disk fails.
+    // The process exits when its replica has stopped: after a signal, or because the disk fails.
     loop {
-        status.wait()?;
+        match status.wait() {
+            Ok(_) => {}
+            Err(Error::Closed) => return Ok(()),
+            Err(error) => return Err(error.into()),
+        }
     }
 }

@@ -12,8 +12,11 @@ mod state;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use axum::routing::{get, post};
-use heardof_log::{Config, Error, Log};
+use heardof_log::{Builder, Config, Error, Log};
+use signal_hook::consts::{SIGINT, SIGTERM};
 use state::{Command, Inventory, TooFew};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 type Answer = Result<String, (StatusCode, String)>;
 
@@ -23,9 +26,18 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let [http, me, peers, clients] = &words[..] else {
         return Err("expected HTTP-ADDRESS ID PEERS CLIENTS".into());
     };
+
+    let stop = Arc::new(AtomicBool::new(false));
+    for signal in [SIGINT, SIGTERM] {
+        signal_hook::flag::register(signal, stop.clone())?;
+    }
+
     let mut config = Config::parse(me.parse()?, peers, clients)?;
     config.storage = Some(format!("data/{me}").into());
-    let log = Log::open(config).await?;
+    let builder = Builder::new(config).stop_when(move || stop.load(Ordering::Relaxed));
+    let log = builder.open(Inventory::default()).await?;
+    let mut status = log.watch();
+
     let routes = axum::Router::new()
         .route("/{item}", get(count))
         .route("/{item}/add/{count}", post(add))
@@ -33,7 +45,16 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         .with_state(log);
     let listener = tokio::net::TcpListener::bind(http).await?;
     println!("http://{http}");
-    Ok(axum::serve(listener, routes).await?)
+    tokio::spawn(axum::serve(listener, routes).into_future());
+
+    // The process exits when its replica has stopped: after a signal, or because the disk fails.
+    loop {
+        match status.changed().await {
+            Ok(_) => {}
+            Err(Error::Closed) => return Ok(()),
+            Err(error) => return Err(error.into()),
+        }
+    }
 }
 
 async fn count(State(log): State<Log<Inventory>>, Path(item): Path<String>) -> Answer {

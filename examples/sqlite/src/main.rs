@@ -20,8 +20,11 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::routing::{get, post};
 use database::Database;
 use heardof_log::{
-    Builder, Config, OnDisk, RequestError, RequestId, Start, StorageError, SubscriptionError,
+    Builder, Config, Error, OnDisk, RequestError, RequestId, Start, StorageError, SubscriptionError,
 };
+use signal_hook::consts::{SIGINT, SIGTERM};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tables::{Answer, Command};
 
@@ -37,6 +40,12 @@ async fn main() -> Result<(), StorageError> {
     else {
         return Err("expected HTTP-ADDRESS DIRECTORY ID PEERS CLIENTS [MEMBER]".into());
     };
+
+    let stop = Arc::new(AtomicBool::new(false));
+    for signal in [SIGINT, SIGTERM] {
+        signal_hook::flag::register(signal, stop.clone())?;
+    }
+
     let directory = std::path::Path::new(directory);
     let mut config = Config::parse(me.parse()?, peers, clients)?;
     // The leader is silent while it commits.
@@ -45,8 +54,11 @@ async fn main() -> Result<(), StorageError> {
     let builder = Builder::new(config)
         .start(start)
         .keep_entries(16 << 20)
-        .on_event(|event| eprintln!("{event}"));
+        .on_event(|event| eprintln!("{event}"))
+        .stop_when(move || stop.load(Ordering::Relaxed));
     let log = builder.open(OnDisk::new(Database::open(&directory.join("sqlite"))?)).await?;
+    let mut status = log.watch();
+
     let routes = axum::Router::new()
         .route("/documents/{name}", get(document).put(put))
         .route("/counters/{name}", get(counter))
@@ -56,7 +68,16 @@ async fn main() -> Result<(), StorageError> {
         .with_state(log);
     let listener = tokio::net::TcpListener::bind(http).await?;
     println!("http://{http}");
-    Ok(axum::serve(listener, routes).await?)
+    tokio::spawn(axum::serve(listener, routes).into_future());
+
+    // The process exits when its replica has stopped: after a signal, or because the disk fails.
+    loop {
+        match status.changed().await {
+            Ok(_) => {}
+            Err(Error::Closed) => return Ok(()),
+            Err(error) => return Err(error.into()),
+        }
+    }
 }
 
 async fn document(State(log): State<Log>, Path(name): Path<String>) -> Response {
