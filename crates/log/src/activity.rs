@@ -129,11 +129,6 @@ impl Activity {
         self.unfinished.finish(index)
     }
 
-    /// The index of the last command that has returned; 0 before the first.
-    pub(crate) fn last_returned(&self) -> u64 {
-        self.returned.load(Relaxed)
-    }
-
     /// The command of a typed state that is being executed. Only for the replica's thread.
     fn running_command(&self) -> Option<Position> {
         let Call::Apply(position) = self.sample()? else { return None };

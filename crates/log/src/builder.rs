@@ -5,6 +5,7 @@ mod import;
 use crate::config::settings::Settings;
 use crate::erased::BoxedMachine;
 use crate::handle::{Launcher, Machine};
+use crate::machine::programs::ProgramId;
 use crate::platform::environment::Environment;
 use crate::{
     Address, Batches, Config, Copies, Error, Event, Inspection, LocalReplica, Log, Ordering,
@@ -126,20 +127,36 @@ impl Builder {
         self
     }
 
-    /// Lets the replica start although its stored commands give another state than in its last run.
-    /// It then warns with the event `results_changed`. **Acknowledged results change**, so set this
-    /// only for the deployment that intends it, and stop all members before you start the first.
-    pub fn accept_changed_results(mut self) -> Builder {
-        self.settings.accepts_changed_results = true;
+    /// Names the program of this replica, for example by its commit. **Programs with the same name must
+    /// execute all commands alike.** By default a hash of the executable identifies it.
+    ///
+    /// Name it if `apply` depends on a setting or a shared library, or if the members run executables
+    /// for different platforms. A replica with another program than the cluster's answers only after a
+    /// further round trip.
+    pub fn program(mut self, name: impl AsRef<str>) -> Builder {
+        self.settings.program = Some(ProgramId::named(name.as_ref()));
         self
     }
 
-    /// Lets the log leave out the command with this index, which panics here, without the word of
-    /// the runs that may have answered it. The error that has stopped the replica names the index.
-    /// **If a program has executed the command, acknowledged writes are lost.** It still counts if
-    /// a running replica can execute it.
+    /// Lets this program give other results than the earlier one. Its answers are not compared, and a
+    /// replay with other results only warns with the event `results_changed`. **Acknowledged results
+    /// may change**, so set this only for the deployment that intends it.
+    ///
+    /// The environment variable `HEARDOF_ACCEPT_CHANGED_RESULTS` does the same for the program whose
+    /// id it has.
+    pub fn accept_changed_results(mut self) -> Builder {
+        self.settings.remedies.accepts_changed_results = true;
+        self
+    }
+
+    /// Lets the log leave out the command with this index, without the word of the runs that may have
+    /// answered it. That command panics here, or has hung or ended the last run; the error or the event
+    /// names the index. **If a program has executed the command, acknowledged writes are lost.** It
+    /// still counts if a running replica can execute it.
+    ///
+    /// The environment variable `HEARDOF_ASSUME_UNANSWERED` does the same for the indices in it.
     pub fn assume_unanswered(mut self, index: u64) -> Builder {
-        self.settings.unanswered.insert(index);
+        self.settings.remedies.unanswered.insert(index);
         self
     }
 

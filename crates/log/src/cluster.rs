@@ -34,8 +34,8 @@ use std::str::FromStr;
 
 /// The version of the protocol between replicas that this release speaks. Charters exist since 2,
 /// commands with tag 2 since 3, groups and stamped journals since 4, forced seals since 5,
-/// rules 2 in stamps since 6, tag 3 since 7, and the offset of the clock since 8. Earlier releases
-/// report nothing. An operator can [hold](crate::cluster::formats) what is new from 5 on.
+/// rules 2 in stamps since 6, tag 3 since 7, and takeovers and the offset of the clock since 8.
+/// Earlier releases report nothing. An operator can [hold](crate::cluster::formats) what is new from 5 on.
 pub(crate) const PROTOCOL: u32 = 8;
 
 /// The identity of a cluster: a random number that is drawn once, and that all its replicas store.

@@ -11,6 +11,7 @@
 use crate::activity::Activity;
 use crate::machine::digests::{DigestJob, StorageDigests};
 use crate::machine::founding::FoundingReport;
+use crate::machine::programs::{Deployment, ProgramReport};
 use crate::machine::waivers::WaiverReport;
 use crate::machine::{Committed, FaultCell, Milestone, Standstill};
 use crate::{Embedded, Protocol, ReplicaHandle, StateMachine, Wait, Wake};
@@ -192,6 +193,14 @@ impl StateMachine for BoxedMachine<'_> {
 
     fn founding(&self) -> Option<FoundingReport> {
         self.0.founding()
+    }
+
+    fn program(&self) -> Option<ProgramReport> {
+        self.0.program()
+    }
+
+    fn deployment(&mut self) -> Option<&mut dyn Deployment> {
+        self.0.deployment()
     }
 
     fn note_milestone(&mut self, milestone: Milestone) {

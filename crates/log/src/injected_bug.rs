@@ -64,10 +64,14 @@ heardof_core::bugs! {
     FoundingUnstored "founding-unstored",
     /// A replica without data replays the log from its own initial state.
     FoundingUnshared "founding-unshared",
-    /// A replay with other results goes unnoticed.
+    /// A replay with other answers goes unnoticed.
     ReplayUnchecked "replay-unchecked",
-    /// A replica without data is sent a log in which a command is void.
-    VoidReplayed "void-replayed",
+    /// A new program keeps the state that it has replayed.
+    ReplayTrusted "replay-trusted",
+    /// A replica answers before an authority has confirmed its state.
+    AnswersUnconfirmed "answers-unconfirmed",
+    /// After a takeover, all replicas with that program count as authorities, whatever their states.
+    OriginUnchecked "origin-unchecked",
     /// Replicas of different clusters work together.
     IdentityUnchecked "identity-unchecked",
     /// A replica with an empty data directory creates a cluster without waiting for calls of an
@@ -142,8 +146,6 @@ heardof_core::bugs! {
     ForgottenResubmitted "forgotten-resubmitted",
     /// Commands with the same id are compared by the positions of their fields.
     CommandsByPosition "commands-by-position",
-    /// States are compared by the positions of their fields.
-    StatesByPosition "states-by-position",
     /// A command gets a tag that a member of an earlier release cannot read.
     TagTooNew "tag-too-new",
     /// Commands are grouped although a member of an earlier release cannot read that.

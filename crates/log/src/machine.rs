@@ -2,12 +2,14 @@
 
 pub(crate) mod digests;
 pub(crate) mod founding;
+pub(crate) mod programs;
 pub(crate) mod waivers;
 
 use crate::activity::Activity;
 use digests::{Digest, DigestJob, StorageDigests};
 use founding::FoundingReport;
 use heardof_lean::SortedSet;
+use programs::{Deployment, ProgramReport};
 use std::any::Any;
 use std::sync::{Arc, Mutex, OnceLock};
 use waivers::WaiverReport;
@@ -98,8 +100,6 @@ pub enum Milestone {
     Opened,
     /// It begins the log from its initial state: it is about to vote in a new log or to apply slot 0.
     Founded,
-    /// The digest of a comparison is finished.
-    Compared,
     /// It stops in an orderly way, and still has its data directory.
     Closed,
     /// The same after an error.
@@ -268,6 +268,15 @@ pub trait StateMachine {
     /// `Some` for a typed state, which a program passes to the log.
     #[doc(hidden)]
     fn founding(&self) -> Option<FoundingReport> {
+        None
+    }
+    /// `Some` for a typed state.
+    #[doc(hidden)]
+    fn program(&self) -> Option<ProgramReport> {
+        None
+    }
+    #[doc(hidden)]
+    fn deployment(&mut self) -> Option<&mut dyn Deployment> {
         None
     }
     #[doc(hidden)]

@@ -13,6 +13,7 @@
 mod tests;
 
 use crate::cluster::members::Members;
+use crate::machine::programs::{Attestation, Query, Reply};
 use crate::operation::Action;
 use crate::progress::Heartbeat;
 use crate::replica::{ForwardReason, Incarnations, RunEnd};
@@ -34,47 +35,104 @@ pub(crate) enum Message<'a> {
     Heartbeat(Box<Heartbeat>),
 
     /// Commands of the sender's clients.
-    Forward { reason: ForwardReason, incarnation: u64, records: &'a [u8] },
+    Forward {
+        reason: ForwardReason,
+        incarnation: u64,
+        records: &'a [u8],
+    },
     /// Encoded batches, to be offered to the algorithm of this segment.
-    Carry { segment: u64, batches: &'a [u8] },
+    Carry {
+        segment: u64,
+        batches: &'a [u8],
+    },
 
     /// For reads: before which slot may you have voted? Under an algorithm it asks for a marker.
-    AskReach { question: u64 },
+    AskReach {
+        question: u64,
+    },
     /// The sender has voted in no slot from this one on.
-    Reach { question: u64, slot: u64 },
+    Reach {
+        question: u64,
+        slot: u64,
+    },
     /// For reads under an algorithm: where do your committed entries end? Release 0.1.3 takes it
     /// for `AskReach`, whose marker answers the read as well.
-    Poll { question: u64 },
+    Poll {
+        question: u64,
+    },
     /// Without a live run there is no end.
-    PollReport { question: u64, end: Option<RunEnd> },
+    PollReport {
+        question: u64,
+        end: Option<RunEnd>,
+    },
 
     /// From a replica without stored votes: how far are you?
-    AskPosition { incarnation: u64 },
+    AskPosition {
+        incarnation: u64,
+    },
     /// How far this process is.
-    Position { process: u16, state: PeerState },
+    Position {
+        process: u16,
+        state: PeerState,
+    },
 
     /// What was decided from this slot on?
-    AskLog { slot: u64, asker: Asker },
+    AskLog {
+        slot: u64,
+        asker: Asker,
+    },
     /// One slot of the answer.
-    Decided { slot: u64, batch: &'a [u8] },
+    Decided {
+        slot: u64,
+        batch: &'a [u8],
+    },
     /// That was all from this slot on. `time` is that of the log, if it is known.
-    LogEnd { slot: u64, time: Option<u64> },
+    LogEnd {
+        slot: u64,
+        time: Option<u64>,
+    },
     /// The log does not go back so far, and the state can be had while it is written. `head` bytes
     /// precede the state of the machine.
-    OfferStream { slot: u64, id: u64, head: u64 },
+    OfferStream {
+        slot: u64,
+        id: u64,
+        head: u64,
+    },
     /// The same for a release without streams. The snapshot has no id while it is being written.
-    OfferSnapshot { slot: u64, id: Option<SnapshotId> },
+    OfferSnapshot {
+        slot: u64,
+        id: Option<SnapshotId>,
+    },
     /// Why the state cannot be copied now. An earlier release closes the connection, and so turns
     /// to another replica, too.
     NoCopy(&'a [u8]),
     /// Send these bytes of the stream with this id, or of the snapshot with this digest.
-    AskParts { id: u64, range: Range<u64> },
+    AskParts {
+        id: u64,
+        range: Range<u64>,
+    },
     /// An empty part says that the next one is being written.
-    Part { id: u64, place: u64, bytes: &'a [u8] },
+    Part {
+        id: u64,
+        place: u64,
+        bytes: &'a [u8],
+    },
     /// These were all parts of a stream.
-    StreamEnd { id: u64, length: u64, digest: u64 },
+    StreamEnd {
+        id: u64,
+        length: u64,
+        digest: u64,
+    },
     /// A part of a snapshot of this length. The earliest release sends all of them unasked.
-    OldPart { length: u64, place: u64, bytes: &'a [u8] },
+    OldPart {
+        length: u64,
+        place: u64,
+        bytes: &'a [u8],
+    },
+
+    /// Only between replicas that report their programs.
+    Query(Query<'a>),
+    Reply(Reply<'a>),
 
     /// Which replicas are there? Any unknown word asks that, too.
     AskMembers,
@@ -102,6 +160,8 @@ pub(crate) enum Asker {
     /// The same, but it lacks the founding state, so slots are of no use. Release 0.1.5 takes it
     /// for `Behind`.
     Stateless { resumed: Option<u64> },
+    /// It needs the state of an authority, from this slot or a later one, in place of its own.
+    Replacing { resumed: Option<u64> },
     /// The answer waits until there is a new slot.
     Learner,
 }
@@ -155,12 +215,17 @@ mod kind {
     pub(super) const STREAM_END: u8 = 19;
     pub(super) const NO_COPY: u8 = 20;
     pub(super) const CARRY: u8 = 21;
+    pub(super) const ASK_ANSWERS: u8 = 22;
+    pub(super) const ANSWERS: u8 = 23;
+    pub(super) const ASK_TRIAL: u8 = 24;
+    pub(super) const TRIAL: u8 = 25;
 }
 
 /// The bodies that tell messages of one kind apart.
 const BEHIND: &[u8] = &[1];
 const LEARNER: &[u8] = &[2];
 const STATELESS: u8 = 3;
+const REPLACING: u8 = 4;
 const POLL: &[u8] = &[1];
 const VERSION: &str = "version-2";
 
@@ -227,17 +292,19 @@ impl Message<'_> {
             }
 
             Message::AskLog { slot, asker } => {
-                let body = match asker {
-                    Asker::EarlierRelease => &[][..],
-                    Asker::Behind { resumed: None } => BEHIND,
-                    Asker::Behind { resumed: Some(id) } => &[BEHIND, &id.to_le_bytes()].concat(),
-                    Asker::Stateless { resumed: None } => &[STATELESS],
-                    Asker::Stateless { resumed: Some(id) } => {
-                        &[&[STATELESS][..], &id.to_le_bytes()].concat()
-                    }
-                    Asker::Learner => LEARNER,
+                let (mark, resumed) = match asker {
+                    Asker::EarlierRelease => (&[][..], None),
+                    Asker::Behind { resumed } => (BEHIND, resumed),
+                    Asker::Stateless { resumed } => (&[STATELESS][..], resumed),
+                    Asker::Replacing { resumed } => (&[REPLACING][..], resumed),
+                    Asker::Learner => (LEARNER, None),
                 };
-                put(out, kind::ASK_LOG, &[slot], body);
+                match resumed {
+                    Some(id) => {
+                        put(out, kind::ASK_LOG, &[slot], &[mark, &id.to_le_bytes()].concat())
+                    }
+                    None => put(out, kind::ASK_LOG, &[slot], mark),
+                }
             }
             Message::Decided { slot, batch } => put(out, kind::DECIDED, &[slot], batch),
             Message::LogEnd { slot, time: None } => put(out, kind::LOG_END, &[slot], &[]),
@@ -260,6 +327,19 @@ impl Message<'_> {
             }
             Message::OldPart { length, place, bytes } => {
                 put(out, kind::OLD_PART, &[length, place], bytes)
+            }
+
+            Message::Query(Query::Answers { position }) => {
+                put(out, kind::ASK_ANSWERS, &[position], &[])
+            }
+            Message::Query(Query::Trial { number, command }) => {
+                put(out, kind::ASK_TRIAL, &[number], command)
+            }
+            Message::Reply(Reply::Answers(Attestation { term, position, answers })) => {
+                put(out, kind::ANSWERS, &[position, term, answers], &[])
+            }
+            Message::Reply(Reply::Trial { number, refusal }) => {
+                put(out, kind::TRIAL, &[number], refusal)
             }
 
             Message::AskMembers => put_text(out, ""),
@@ -334,6 +414,7 @@ impl<'a> Envelope<'a> {
                     [] => Asker::EarlierRelease,
                     LEARNER => Asker::Learner,
                     [STATELESS, ..] => Asker::Stateless { resumed },
+                    [REPLACING, ..] => Asker::Replacing { resumed },
                     _ => Asker::Behind { resumed },
                 };
                 Message::AskLog { slot: word, asker }
@@ -341,6 +422,8 @@ impl<'a> Envelope<'a> {
             kind::ASK_PARTS => {
                 Message::AskParts { id: word, range: take_word(&mut body)?..last_word(body)? }
             }
+            kind::ASK_ANSWERS => Message::Query(Query::Answers { position: word }),
+            kind::ASK_TRIAL => Message::Query(Query::Trial { number: word, command: body }),
 
             // The other kinds are answers.
             _ if sender == Side::Caller => return None,
@@ -374,6 +457,12 @@ impl<'a> Envelope<'a> {
             kind::OFFER_SNAPSHOT => {
                 Message::OfferSnapshot { slot: word, id: Some(SnapshotId::from_bytes(word, body)?) }
             }
+            kind::ANSWERS => {
+                let term = take_word(&mut body)?;
+                let answers = last_word(body)?;
+                Message::Reply(Reply::Answers(Attestation { term, position: word, answers }))
+            }
+            kind::TRIAL => Message::Reply(Reply::Trial { number: word, refusal: body }),
             kind::NO_COPY => Message::NoCopy(body),
             kind::PART => Message::Part { id: word, place: take_word(&mut body)?, bytes: body },
             kind::STREAM_END => Message::StreamEnd {

@@ -1,5 +1,5 @@
 //! A small file beside the journals, which is replaced as a whole. Its first line has its name, its
-//! format and a checksum of the rest, for example `digest 1 9f3a`.
+//! format and a checksum of the rest, for example `stopped 1 9f3a`.
 
 pub(crate) mod founding;
 
@@ -7,7 +7,7 @@ use crate::Disk;
 use crate::config::settings::Settings;
 use crate::events::{Event, EventSink};
 use crate::platform::environment::Environment;
-use crate::platform::fs::FileSystem;
+use crate::platform::fs::{FileSystem, Mode};
 use heardof_core::value::digest_bytes;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -57,6 +57,19 @@ impl Note {
         self.files.replace(&self.path, &[self.header(format, body).as_bytes(), body].concat())
     }
 
+    /// Writes over a file of the same length, without a sync.
+    fn overwrite(&self, format: u8, body: &[u8]) -> io::Result<()> {
+        let content = [self.header(format, body).as_bytes(), body].concat();
+        let mut file = self.files.open(&self.path, Mode::Write)?;
+        file.write_all(&content)?;
+
+        // The checksum has no leading zeros, so the length may vary.
+        if file.length()? > content.len() as u64 {
+            file.set_length(content.len() as u64)?;
+        }
+        Ok(())
+    }
+
     fn header(&self, format: u8, body: &[u8]) -> String {
         format!("{} {format} {:x}\n", self.name, digest_bytes(body))
     }
@@ -73,6 +86,11 @@ impl Notes {
             has_log,
             events: settings.events.clone(),
         })
+    }
+
+    /// For a file that is no note.
+    pub(crate) fn file(&self, name: &str) -> (Arc<dyn FileSystem>, PathBuf) {
+        (self.files.clone(), self.directory.join(name))
     }
 
     pub(crate) fn named(&self, name: &'static str) -> LogNote {
@@ -92,13 +110,22 @@ impl LogNote {
         self.report(self.note.write(format, body));
     }
 
+    /// A power failure may damage it, and the next read then fails.
+    pub(crate) fn overwrite(&self, format: u8, body: &[u8]) -> io::Result<()> {
+        self.note.overwrite(format, body)
+    }
+
     /// The replica is about to write its first journal, after which the file would count.
     pub(crate) fn remove_if_stale(&mut self) {
         if std::mem::take(&mut self.is_stale) {
-            let removed = self.note.files.remove(&self.note.path);
-            let is_gone = removed.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound);
-            self.report(if is_gone { Ok(()) } else { removed });
+            self.remove();
         }
+    }
+
+    pub(crate) fn remove(&self) {
+        let removed = self.note.files.remove(&self.note.path);
+        let is_gone = removed.as_ref().is_err_and(|error| error.kind() == ErrorKind::NotFound);
+        self.report(if is_gone { Ok(()) } else { removed });
     }
 
     pub(crate) fn report(&self, result: Result<(), impl std::fmt::Display>) {

@@ -1,7 +1,9 @@
 //! What a replica that is not ready waits for. For example, two of three new members log
 //! `waiting for=start`, with the name of the third.
 
+use crate::config::remedies::ACCEPT_CHANGED_RESULTS;
 use crate::events::Event;
+use crate::machine::programs::ProgramId;
 use std::fmt;
 use std::sync::Arc;
 
@@ -36,6 +38,13 @@ pub(crate) enum Obstacle {
     Lag,
     /// A command has panicked.
     Verdict,
+    /// Another program has executed commands in its state, and no authority has confirmed that.
+    Confirmation,
+    /// Some answer of this program, up to this index, was not that of the reference program.
+    OtherAnswers {
+        index: u64,
+        program: ProgramId,
+    },
     Admission,
     Ordering,
     Commit,
@@ -56,6 +65,8 @@ impl Obstacle {
             Obstacle::State => "state",
             Obstacle::Lag => "catch_up",
             Obstacle::Verdict => "verdict",
+            Obstacle::Confirmation => "confirmation",
+            Obstacle::OtherAnswers { .. } => "rollback",
             Obstacle::Admission => "admission",
             Obstacle::Ordering => "ordering",
             Obstacle::Commit => "commit",
@@ -120,6 +131,17 @@ impl fmt::Display for Obstacle {
             Obstacle::Verdict => f.write_str(
                 "a command has panicked, and the replicas that may have answered it have not all \
                  reported; start the members that are down",
+            ),
+            Obstacle::Confirmation => f.write_str(
+                "this replica has another program than the one that has answered the commands, and \
+                 waits until a member with that program confirms or sends the state; start the \
+                 members that are down",
+            ),
+            Obstacle::OtherAnswers { index, program } => write!(
+                f,
+                "this program gives other answers than that of the cluster, at index {index} or \
+                 shortly before, so it serves nothing; start the program of the other members. If \
+                 the change is intended, set {ACCEPT_CHANGED_RESULTS}={program}"
             ),
             Obstacle::Admission => f.write_str(
                 "the members have not admitted this replica yet; they must reach it, and no other \

@@ -12,6 +12,7 @@
 //!   protocol 8 EPOCH MEMBERS                        the epoch of the sender, and how many of the replicas are members
 //!   formats FINALIZED HOLD LEARNERS                 protocols: the final one, the held one, the least one of its learners
 //!   versions USED UNDERSTOOD                        of commands: the newest in its log, and the newest that it and its learners know
+//!   program ID TERM RANK ORIGIN                     of a typed state: its program, and what is known of its state
 //!   founding confirmed|proposed LAYOUT:DIGEST       the initial state of a typed log; `-` if it has no digest
 //!   cluster ID FOUNDER..  or  founders FOUNDER..    its credentials
 //!   history SLOT HASH                               of its log before that slot
@@ -47,6 +48,7 @@ use crate::cluster::witness::{Confirmation, Witness};
 use crate::cluster::{ClusterId, Credentials, Founders};
 use crate::machine::digests::{AnswerSums, Digest, Digests};
 use crate::machine::founding::FoundingReport;
+use crate::machine::programs::ProgramReport;
 use crate::machine::waivers::WaiverReport;
 use crate::obstacle::Obstacle;
 use crate::ordering::ending::Report;
@@ -139,6 +141,8 @@ pub struct Health {
     pub is_ready: bool,
     /// It is ready, or only has to catch up or to store its state.
     pub(crate) is_serving: bool,
+    /// It has had time to reach a majority, and reaches none.
+    pub(crate) is_isolated: bool,
     /// The members in their order, and then the learners.
     pub replicas: Arc<[Progress]>,
     /// The last slot at which a majority had the same state as this replica. For a state on disk
@@ -303,6 +307,7 @@ pub(crate) struct Heartbeat {
     pub(crate) epoch: Option<Epoch>,
     pub(crate) formats: Option<FormatReport>,
     pub(crate) versions: Option<VersionReport>,
+    pub(crate) program: Option<ProgramReport>,
     pub(crate) founding: Option<FoundingReport>,
     pub(crate) credentials: Credentials,
     /// Slots, and the hash of the log before each.
@@ -449,6 +454,7 @@ impl Heartbeat {
                 ["founders", ref founders @ ..] => {
                     beat.credentials = Credentials::Founded(Founders::parse(founders)?)
                 }
+                ["program", ref words @ ..] => beat.program = Some(ProgramReport::parse(words)?),
                 ["founding", standing, digest, ..] => {
                     beat.founding = Some(FoundingReport::parse(standing, digest)?)
                 }
@@ -545,6 +551,7 @@ impl fmt::Display for Heartbeat {
         if let Some(VersionReport { used, understood }) = self.versions {
             writeln!(f, "versions {used} {understood}")?;
         }
+        self.program.iter().try_for_each(|program| writeln!(f, "{program}"))?;
         self.founding.iter().try_for_each(|founding| writeln!(f, "{founding}"))?;
         match &self.credentials {
             Credentials::EarlierRelease => {}
@@ -608,7 +615,7 @@ mod tests {
         let text = "heartbeat 1\nfrom 127.0.0.1:1 7 2\nrun 4\nto 3 1 127.0.0.1:2\nreplica 127.0.0.1:1 \
                     leader 0 127.0.0.1:1=db:1 db:2\nreplica 127.0.0.1:2 silent -\ndigest 5 99\n\
                     state 5 1 - 98\nanswers 1 - 2 5:97,7:96\nformats - 4 5\nversions 1 2\n\
-                    founding confirmed 0:7\n\
+                    program 00000000000000ff 9 compared 8\nfounding confirmed 0:7\n\
                     waiting\nunheard 0,2\noutlook 5 1,2 3 stalled\npace 9\nfollows\n\
                     voteless\nrival 5 copy\nsuspect 7 24\nwaiver 8 3 900\nwall 17\n";
         let later = text.replace("heartbeat 1", "heartbeat 2\nzone west").replace('\n', " more\n");

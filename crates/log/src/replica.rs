@@ -37,6 +37,7 @@
 //! | `recovery` | what an earlier incarnation has voted, and may have forgotten |
 //! | `log`, `catch_up` | what slots have decided; serving a replica that is behind, and learning when this one is |
 //! | `snapshots` | all that is applied, for a replica that is further behind, and for the disk |
+//! | `replacement` | a copy of the state in place of one that another program has produced |
 //! | `own_storage` | the commits of a state machine that keeps its state on disk |
 //! | `membership`, `epochs` | which replicas there are, and how that changes |
 //! | `seals`, `offers`, `relay` | what a new segment changes; what this replica asks its algorithm to commit, and through whom |
@@ -62,6 +63,7 @@ mod proposals;
 mod reads;
 mod recovery;
 mod relay;
+mod replacement;
 mod retry;
 mod seals;
 mod sessions;
@@ -101,6 +103,7 @@ use crate::batch::{Batch, MAX_COMMAND, Record};
 use crate::cluster::members::Members;
 use crate::error::{MachineStep, ReplicaError};
 use crate::injected_bug::{Bug, injected};
+use crate::machine::programs::Deployment;
 use crate::machine::{Milestone, StateMachine};
 use crate::ordering::chain::{Boundary, Chain};
 use crate::ordering::choice::Choice;
@@ -271,6 +274,10 @@ impl<S: StateMachine> Replica<S> {
         } else if milestone == Milestone::Founded {
             self.advance();
         }
+    }
+
+    pub(crate) fn deployment(&mut self) -> Option<&mut dyn Deployment> {
+        self.machine.deployment()
     }
 
     /// What waiting clients may find now: see [`StateMachine::appeared`].

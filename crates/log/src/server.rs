@@ -18,6 +18,7 @@
 //! | `scout` | asks at configured addresses that are not those of members |
 //! | `heartbeats`, `peer_table` | asks the others how far they are; keeps their reports |
 //! | `timing`, `topology`, `comparison` | how long they take; which of them reach each other; whether they have the same state |
+//! | `programs` | which program each has; whether their answers are the same |
 //! | `clocks` | which time their wall clocks show |
 //! | `health`, `readiness`, `warm_up` | whether commands can reach a majority, and what is in their way; whether the next member may go |
 //! | `catch_up`, `fetching` | decides how to get the log or a state when this replica is behind; does so |
@@ -51,6 +52,7 @@ mod membership;
 mod operations;
 mod peer_table;
 mod peers;
+mod programs;
 mod protocol;
 mod readiness;
 mod reads;
@@ -88,6 +90,7 @@ use membership::Changes;
 use operations::Operations;
 use peer_table::PeerTable;
 use peers::Peers;
+use programs::Programs;
 pub use protocol::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
 use reads::UnansweredPolls;
 use renewal::Renewal;
@@ -177,6 +180,7 @@ pub struct Server<S, F: Protocol> {
     rivals: Rivals,
     histories: Histories,
     comparison: Comparison,
+    programs: Programs,
     versions: Versions,
     command_versions: CommandVersions,
     formats: Negotiation,
@@ -290,6 +294,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             changes: Changes::new(&replica, disk.is_some()),
             startup: Startup::new(me.index() as u16, replica.life(), n),
             founders: Founders::default(),
+            programs: Programs::new(replica.machine().program().is_some()),
             timing: Timing::new(config.timeout, me, n, replica.place().1),
             replica,
             disk,
@@ -420,6 +425,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.relay(clients);
         }
         self.ask_for_reads(clients);
+        if self.programs.is_busy() {
+            self.exchange_queries(clients);
+        }
         if self.now >= self.peers.ask_at
             && (self.replica.has_left_epoch() || !self.replica.is_member())
         {
@@ -443,12 +451,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     /// Whether a snapshot for the disk should wait: something else as large as the state is in
     /// memory, or may be soon. During a rolling upgrade it waits, too, so that it is written in the
-    /// new format.
+    /// new format. An earlier program may need the journals as well.
     fn postpones_snapshot(&self) -> bool {
         self.outgoing.is_there() && !self.outgoing.lacks_space
             || self.catch_up.is_fetching()
             || self.peers.has_others() && self.now < catch_up::SETTLED
             || self.identity.is_upgrading()
+            || self.programs.keeps_journals()
     }
 
     /// Releases the writes that a transfer has held back, and drops the commands that are not wanted

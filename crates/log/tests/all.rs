@@ -20,6 +20,7 @@ mod operations;
 mod orderings;
 mod processes;
 mod profiles;
+mod programs;
 mod proofs;
 mod reads;
 mod recovery;

@@ -120,23 +120,18 @@ fn a_caught_panic_leaves_no_record() {
 
 #[test]
 #[ignore = "slow"]
-fn members_that_differ_in_overflow_checks_follow_the_proposer_or_stop() {
+fn members_that_differ_in_overflow_checks_follow_the_reference_or_stop() {
     let members = configs(3);
-    let checked = Log::open_with(members[2].clone(), Sum::<true>(100));
+    let (sender, events) = channel();
+    let builder = Builder::new(members[2].clone()).on_event(move |it| _ = sender.send(it.event));
+    let checked = builder.open(Sum::<true>(100));
     let opening = [0, 1].map(|me| Log::open_with(members[me].clone(), Sum::<false>(100)));
     let wrapping = opening.map(|log| log.wait().unwrap());
     let checked = checked.wait().unwrap();
-    // Verdicts begin when all members know each other's release.
-    wait_until("all are known", || checked.status().health.formats() == Formats::Final);
-    // A replica that has never been ready cannot tell that a command is new, so it undoes none.
-    wait_until("all are ready", || wrapping.iter().all(|log| log.status().health.is_ready));
+    wait_until("there is a reference", || events.try_iter().any(|event| event == "reference"));
     assert_eq!(checked.propose(0).wait(), Ok(100));
 
-    let answer = checked.propose(200).wait();
-    assert!(matches!(answer, Err(Error::Panicked(_))), "{answer:?}");
-    assert_eq!(wrapping[0].read(|sum| sum.0).wait(), Ok(100));
-
-    assert_eq!(wrapping[0].propose(200).wait(), Ok(44));
+    assert_eq!(checked.propose(200).wait(), Err(Error::Unknown));
     wait_until("it stops", || {
         let error = checked.read(|sum| sum.0).wait().expect_err("it has another sum");
         error.to_string().contains("panics here, but another replica has executed it")

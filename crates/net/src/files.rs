@@ -141,6 +141,28 @@ impl disk::File for OsFile {
     }
 }
 
+/// A digest of the executable of this process.
+///
+/// # Errors
+/// If that file cannot be read.
+pub fn executable_digest() -> io::Result<u64> {
+    // A deployment may have replaced the file under its name.
+    let running = File::open("/proc/self/exe");
+    let mut file = running.or_else(|_| File::open(std::env::current_exe()?))?;
+
+    // This hash is quick without optimisation, too.
+    let mut context = ring::digest::Context::new(&ring::digest::SHA256);
+    let mut buffer = vec![0; 1 << 18];
+    loop {
+        match file.read(&mut buffer) {
+            Ok(0) => return Ok(heardof_core::value::digest_bytes(context.finish().as_ref())),
+            Ok(length) => context.update(&buffer[..length]),
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+            Err(error) => return Err(error),
+        }
+    }
+}
+
 /// The free space at this directory; `None` if the file system does not report its size.
 #[cfg(unix)]
 pub fn free_bytes(directory: &Path) -> Option<u64> {

@@ -41,14 +41,16 @@ const OF_SEGMENTS: [Bug; 7] = [
 ];
 
 /// The bugs that only a deployment of another program shows.
-const OF_DEPLOYMENTS: [Bug; 7] = [
+const OF_DEPLOYMENTS: [Bug; 9] = [
     Bug::SuspectsIgnored,
     Bug::DoubtfulStateCopied,
     Bug::FoundingUnstored,
     Bug::FoundingUnshared,
     Bug::ReplayUnchecked,
+    Bug::ReplayTrusted,
+    Bug::AnswersUnconfirmed,
+    Bug::OriginUnchecked,
     Bug::NewestVersionProposed,
-    Bug::VoidReplayed,
 ];
 const DEPLOYMENTS: &str = "deployments";
 

@@ -100,6 +100,11 @@ impl Unfinished {
         self.index.store(index, Ordering::SeqCst);
     }
 
+    /// Whether the file has the command with this index.
+    pub(crate) fn names(&self, index: u64) -> bool {
+        self.index.load(Ordering::Relaxed) == index
+    }
+
     /// The following commands are not in the journals.
     pub(crate) fn end_replay(&self) {
         let mut state = lock(&self.state);

@@ -1,12 +1,13 @@
 //! All settings of one replica. [`Config`] cannot get more fields, so the later ones are here;
 //! [`Builder`](crate::Builder) sets them.
 
+use super::remedies::Remedies;
 use crate::events::EventSink;
+use crate::machine::programs::ProgramId;
 use crate::operation::Control;
 use crate::ordering::Orderings;
 use crate::replica::RETAINED;
 use crate::{Address, Config, Location, Release};
-use heardof_lean::SortedSet;
 use std::ops::Deref;
 use std::sync::Arc;
 
@@ -34,10 +35,9 @@ pub(crate) struct Settings {
     pub(crate) has_large_journals: bool,
     /// The program has chosen to run without a data directory.
     pub(crate) is_in_memory: bool,
-    /// The indices of commands that may be left out although a run may have answered them.
-    pub(crate) unanswered: SortedSet<u64>,
-    /// A replay with other results is only a warning.
-    pub(crate) accepts_changed_results: bool,
+    /// `None`: the executable and the type of the state identify the program.
+    pub(crate) program: Option<ProgramId>,
+    pub(crate) remedies: Remedies,
     pub(crate) listen: Listen,
     /// The DNS names of further certificates that may act as an operator.
     pub(crate) operators: Vec<String>,
@@ -96,8 +96,8 @@ impl From<Config> for Settings {
             transfer_share: DEFAULT_TRANSFER_SHARE,
             has_large_journals: false,
             is_in_memory: false,
-            unanswered: SortedSet::new(),
-            accepts_changed_results: false,
+            program: None,
+            remedies: Remedies::default(),
             listen: Listen::default(),
             operators: vec![],
             orderings: Orderings::default(),

@@ -13,7 +13,9 @@
 //! | `unfinished` | the [command](crate::activity::Unfinished) at which the replica hangs or has failed |
 //! | `aborted` | the commands whose panics have aborted the replica |
 //! | `founding` | the state with which a typed log has begun |
-//! | `digest` | the digest of a typed state, which a replay has to reproduce |
+//! | `stopped`, `stopped.state` | a state in memory at the last orderly stop, until a snapshot has it |
+//! | `progress` | how far the last run has come, and the hash of the answers so far |
+//! | `digest` | from release 0.1.6: the digest of a typed state, which a replay has to reproduce |
 //! | `restoring` | empty. Says that a restore has not finished |
 //! | `recovering` | the [fork](crate::cluster::Fork) of a recovery that has not finished |
 //! | `lock` | keeps a second process out. A probe of the disk syncs a byte in it |

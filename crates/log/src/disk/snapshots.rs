@@ -34,6 +34,7 @@ pub(super) struct Snapshots {
     pub(super) bytes: u64,
     /// The journals of earlier incarnations are still to be replaced.
     pub(super) is_due: bool,
+    pub(super) replacement: Replacement,
     /// None is to be started now, if it can wait.
     pub(super) is_postponed: bool,
     /// None may be started now.
@@ -51,6 +52,15 @@ pub(super) struct Snapshots {
     pub(super) job_slot: u64,
     pub(super) slot: Option<u64>,
     pub(super) requested_slot: Option<u64>,
+}
+
+/// How far the disk is with a state that has replaced one with the same slots.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub(super) enum Replacement {
+    #[default]
+    None,
+    Unwritten,
+    Writing,
 }
 
 impl Snapshots {
@@ -94,6 +104,20 @@ impl Disk {
         Some(SpareSpace { bytes, allows_postponement: free > needed + limit })
     }
 
+    /// Writes a snapshot soon, unless snapshots are postponed.
+    pub(crate) fn renew_snapshot(&mut self) {
+        self.snapshots.is_due = true;
+    }
+
+    /// The state was replaced, and the journals would give the earlier one.
+    pub(crate) fn note_replacement(&mut self) {
+        self.snapshots.replacement = Replacement::Unwritten;
+    }
+
+    pub(crate) fn awaits_replacement(&self) -> bool {
+        self.snapshots.replacement != Replacement::None
+    }
+
     /// Each turn asks this.
     #[inline]
     pub(super) fn needs_snapshot(&self) -> bool {
@@ -104,6 +128,7 @@ impl Disk {
         let is_wanted = !is_short && self.exceeds_limit(used)
             || *is_due && !*is_postponed
             || self.snapshots.has_gap()
+            || self.snapshots.replacement == Replacement::Unwritten
             || requested_slot > slot;
         is_wanted && self.snapshots.may_start()
     }
@@ -119,6 +144,9 @@ impl Disk {
     /// Writes a snapshot of the present state, which belongs to the journal that has just begun.
     pub(super) fn start_snapshot<S: StateMachine>(&mut self, replica: &mut Replica<S>) {
         self.snapshots.fault = FaultCell::default();
+        if self.awaits_replacement() {
+            self.snapshots.replacement = Replacement::Writing;
+        }
         let fault = self.snapshots.fault.clone();
         let state = replica.checkpoint_writer(&fault);
         let owner = self.owner;
@@ -162,6 +190,10 @@ impl Disk {
         replica: &mut Replica<S>,
     ) -> io::Result<()> {
         self.snapshots.uses_reserve = false;
+        // If it has failed, the next start fetches the state again.
+        if self.snapshots.replacement == Replacement::Writing {
+            self.snapshots.replacement = Replacement::None;
+        }
         match job.join() {
             Ok(Ok(Some(length))) => {
                 (self.snapshots.bytes, self.snapshots.is_missing) = (length, false);

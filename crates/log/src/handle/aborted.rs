@@ -103,6 +103,11 @@ impl Aborted {
         Ok(true)
     }
 
+    /// The run that the command with this index has aborted.
+    pub(super) fn victim(&self, index: u64) -> Option<u64> {
+        self.commands.get(&index)?.run
+    }
+
     /// What the records say about a command that this run has not executed.
     pub(super) fn finding(&self, index: u64) -> Finding {
         let own = self.commands.get(&index);

@@ -30,6 +30,8 @@ pub(crate) enum RecordKind {
     Tagged,
     /// Several [whole commands](super::group).
     Group,
+    /// A [takeover](super::lineage).
+    Takeover,
 }
 
 /// A record of the log.
@@ -60,6 +62,7 @@ impl<'a> Record<'a> {
             3 => RecordKind::Verdict,
             4 => RecordKind::Tagged,
             5 => RecordKind::Group,
+            6 => RecordKind::Takeover,
             _ => return None,
         };
         let (incarnation, number) = (u64::from_le_bytes(*incarnation), u64::from_le_bytes(*number));

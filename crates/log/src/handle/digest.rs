@@ -10,11 +10,16 @@
 mod tests;
 mod walk;
 
+pub(super) use walk::pair;
+
+use super::panics::CommandId;
 use crate::encoding::Layout;
-use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::Digest;
+use heardof_core::value::digest_bytes;
+use heardof_lean::SortedSet;
 use serde::{Deserialize, Serialize};
-use walk::{Walk, pair};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use walk::Walk;
 
 /// How many combinations of added fields [`had_positional`] tries, and how many bytes it may hash
 /// after the first one.
@@ -22,12 +27,26 @@ const MAX_GUESSES: usize = 256;
 const MAX_GUESSED_BYTES: usize = 4 << 20;
 
 /// The digest of a state or an answer. Adds its fields to `layout`.
-pub(super) fn digest_with_layout<T: Serialize + ?Sized>(value: &T, layout: &mut Layout) -> u64 {
-    if injected(Bug::StatesByPosition) {
-        return Walk::default().run(value).positional;
-    }
+pub(super) fn unordered_digest<T: Serialize + ?Sized>(
+    value: &T,
+    layout: Option<&mut Layout>,
+) -> u64 {
+    Walk { layout, ..Walk::default() }.run(value).values
+}
 
-    Walk { layout: Some(layout), ..Walk::default() }.run(value).values
+/// What the answer of this command adds to the sum of all answers.
+#[inline]
+pub(super) fn answer_digest(id: CommandId, digest: impl FnOnce() -> u64) -> u64 {
+    // An answer whose serializer panics would otherwise stop all replicas.
+    let digest = catch_unwind(AssertUnwindSafe(digest)).unwrap_or(0);
+    digest_bytes([id.incarnation, id.number, digest].map(u64::to_le_bytes).as_flattened())
+}
+
+/// The [words](super::vetting) of a command.
+pub(super) fn words<T: Serialize>(command: &T) -> SortedSet<u64> {
+    let mut walk = Walk { words: Some(SortedSet::new()), ..Walk::default() };
+    walk.run(command);
+    walk.words.unwrap_or_default()
 }
 
 /// The digest of a state without the fields that were added since `known` was noted.

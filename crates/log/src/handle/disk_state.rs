@@ -53,7 +53,7 @@ pub trait DiskState: Sized + Send + 'static {
     const VERSION: u16 = 1;
     /// As [`State::RETIRED_FIELDS`](crate::State::RETIRED_FIELDS), for commands.
     const RETIRED_FIELDS: &'static [&'static str] = &[];
-    /// As [`State::ANSWERS`](crate::State::ANSWERS). With [`Answers::KEPT`], replicas also compare
+    /// As [`State::ANSWERS`](crate::State::ANSWERS). Unless it is `NOT_KEPT`, replicas also compare
     /// the answers of all commands, so those must be deterministic.
     const ANSWERS: Answers<Self::Answer> = Answers::NOT_KEPT;
 

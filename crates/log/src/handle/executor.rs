@@ -56,6 +56,8 @@ pub(crate) trait Executor: Sized + 'static {
     const ANSWERS: Answers<Answer<Self>>;
     /// Whether commands may have a [stamp](super::stamp).
     const HAS_STAMPS: bool = false;
+    /// Such a state replays only what a crash has lost, and has no [lineage](super::lineage).
+    const IS_ON_DISK: bool = false;
 
     /// As [`StateMachine::clock_offset`](crate::StateMachine::clock_offset).
     fn set_clock_offset(&mut self, _offset: i64) {}
@@ -120,10 +122,14 @@ pub(crate) trait Executor: Sized + 'static {
     fn storage_digests(&self) -> Option<StorageDigests> {
         None
     }
-    fn writer(&self, head: &Head, format: Format, fault: FaultCell) -> SnapshotWriter;
+    fn writer(&self, head: Head, format: Format, fault: FaultCell) -> SnapshotWriter;
     fn reader(&self) -> Box<dyn SnapshotReader>;
     /// Takes the state that such a reader has read, in which the slots before `slot` are applied.
     fn install(&mut self, reader: Box<dyn Any>, slot: u64) -> Result<(Head, Format), StateFault>;
+    /// The same for a state in memory, if it can be read and its head is wanted.
+    fn install_if(&mut self, _: Box<dyn Any>, _is_wanted: &dyn Fn(&Head) -> bool) -> Option<Head> {
+        None
+    }
 
     /// `None` for a state in memory, for which the next two are never called.
     fn committed(&self) -> Option<&Committed> {

@@ -2,7 +2,9 @@
 
 use super::disk_state::StorageError;
 use super::panics::CommandId;
+use crate::config::remedies::{ACCEPT_CHANGED_RESULTS, ASSUME_UNANSWERED};
 use crate::encoding::{DecodeError, EncodeError};
+use crate::machine::programs::ProgramId;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The run after an abort [leaves the command out](super::aborted), whatever its program.
@@ -56,17 +58,34 @@ pub(crate) enum StateFault {
     #[error(
         "the command at index {index} panics here, but an earlier run of some replica may have \
          answered it: start all members with the program that they had before{AFTER_ABORT}. If \
-         it panics in that one too, add `Builder::assume_unanswered({index})`"
+         it panics in that one too, set {ASSUME_UNANSWERED}={index}, or add \
+         `Builder::assume_unanswered({index})`"
     )]
     MayBeAnswered { index: u64 },
+    #[error(
+        "the process has died repeatedly in the command at index {index}, without a panic, as it \
+         does for lack of memory. The next start tries it again: give the replicas more memory, or \
+         a repaired program. {}", if *is_on_disk {
+            "Otherwise skip it in a recovery".into()
+        } else {
+            format!(
+                "If no client has had its answer, start all replicas with \
+                 {ASSUME_UNANSWERED}={index} to leave it out"
+            )
+        }
+    )]
+    Fatal { index: u64, is_on_disk: bool },
+    #[error("this replica's state is not that of the cluster's program")]
+    WrongState,
     #[error("a command has panicked, and the replicas have not agreed yet whether it counts")]
     AwaitsVerdict,
     #[error(
-        "the commands up to index {index} give another state than in the last run of this \
-         replica, so acknowledged results would change: start the program that it had before. If \
-         the change is intended, or undoes that of the last run, add `Builder::accept_changed_results`"
+        "the commands up to index {index} give another state or other answers than in the last run \
+         of this replica, so acknowledged results would change: start the program that it had \
+         before. If the change is intended, or undoes that of the last run, set \
+         {ACCEPT_CHANGED_RESULTS}={program}"
     )]
-    OtherResults { index: u64 },
+    OtherResults { index: u64, program: ProgramId },
     #[error(
         "the log has begun with another initial state or `SCHEMA` than this program has, and \
          this replica has no copy of it: start it with the earlier one, or move its data \

@@ -99,7 +99,7 @@ impl Founding {
         if executor.committed().is_none() {
             let length = body.len();
             let fault = FaultCell::default();
-            let write = executor.writer(&Head::default(), Format::Cbor, fault.clone());
+            let write = executor.writer(Head::default(), Format::Cbor, fault.clone());
             let is_whole = write(&mut |bytes| {
                 body.extend_from_slice(bytes);
                 true

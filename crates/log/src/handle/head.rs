@@ -2,6 +2,7 @@
 
 use super::command::{Record, RecordKind};
 use super::completed::{Completed, Horizon};
+use super::lineage::Term;
 use super::panics::Panics;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -32,10 +33,13 @@ pub(crate) struct Head {
     /// `None` until the log has a tag 2.
     #[serde(rename = "requests 2", default, skip_serializing_if = "Option::is_none")]
     pub(crate) horizon: Option<Horizon>,
-    /// No executed command has a greater index. Only a replica that keeps entries for subscriptions
-    /// stores it: earlier releases refuse it.
+    /// No executed command has a greater index. Earlier releases refuse it, so until the formats are
+    /// final only a replica that keeps entries for subscriptions stores it.
     #[serde(rename = "index 1", default, skip_serializing_if = "Option::is_none")]
     pub(crate) last_index: Option<u64>,
+    /// While the machine runs, its lineage has this.
+    #[serde(rename = "term 1", default, skip_serializing_if = "Option::is_none")]
+    pub(super) term: Option<Term>,
 }
 
 impl Head {

@@ -1,7 +1,7 @@
 //! Executes commands on a [`State`]. To undo one, it restores an earlier copy of the state and
 //! executes the other commands since.
 
-use super::digest::{digest_within, ordered_digest};
+use super::digest::{digest_within, ordered_digest, unordered_digest};
 use super::executor::{Executable, Execution, Executor, Failure, Replicated, check_version};
 use super::fault::{StateFault, message};
 use super::head::Head;
@@ -123,11 +123,7 @@ impl<S: State> Executor for Undo<S> {
 
     fn digest(&mut self) -> Option<DigestJob> {
         let state = self.state.clone();
-        Some(Box::new(move || {
-            let mut digest = Digest::new(Some(0), 0);
-            digest.value = super::digest::digest_with_layout(&state, &mut digest.fields);
-            Ok(digest)
-        }))
+        Some(Box::new(move || Ok(Digest::new(None, unordered_digest(&state, None)))))
     }
 
     fn digest_within(&self, fields: &Layout) -> Option<Digest> {
@@ -152,7 +148,7 @@ impl<S: State> Executor for Undo<S> {
         Ok(())
     }
 
-    fn writer(&self, head: &Head, format: Format, fault: FaultCell) -> SnapshotWriter {
+    fn writer(&self, head: Head, format: Format, fault: FaultCell) -> SnapshotWriter {
         Snapshot::writer(self.version, head, Box::new(self.state.clone()), format, fault)
     }
 
@@ -162,14 +158,16 @@ impl<S: State> Executor for Undo<S> {
 
     fn install(&mut self, reader: Box<dyn Any>, _: u64) -> Result<(Head, Format), StateFault> {
         let (snapshot, format) = Snapshot::from_reader(reader)?;
-        check_version::<Self>(snapshot.version)?;
-        let version = self.version.max(snapshot.version);
-        let (state, head) = state_of(snapshot)?;
+        Ok((self.take(snapshot)?, format))
+    }
 
-        let installed = Undo { version, ..Undo::new(state, &self.env, &self.activity) };
-        let old = std::mem::replace(self, installed);
-        self.env.free(Some(old));
-        Ok((head, format))
+    fn install_if(
+        &mut self,
+        reader: Box<dyn Any>,
+        is_wanted: &dyn Fn(&Head) -> bool,
+    ) -> Option<Head> {
+        let (snapshot, _) = Snapshot::from_reader(reader).ok()?;
+        is_wanted(&snapshot.head).then(|| self.take(snapshot).ok())?
     }
 }
 
@@ -185,6 +183,18 @@ fn initial_digest<S: State>(state: &S) -> Option<InitialDigest> {
 }
 
 impl<S: State> Undo<S> {
+    /// After an error the state is as before.
+    fn take(&mut self, snapshot: Snapshot) -> Result<Head, StateFault> {
+        check_version::<Self>(snapshot.version)?;
+        let version = self.version.max(snapshot.version);
+        let (state, head) = state_of(snapshot)?;
+
+        let installed = Undo { version, ..Undo::new(state, &self.env, &self.activity) };
+        let old = std::mem::replace(self, installed);
+        self.env.free(Some(old));
+        Ok(head)
+    }
+
     #[cold]
     fn rebuild(&mut self) -> Result<(), StateFault> {
         let outer = self.activity.suspend();

@@ -1,12 +1,15 @@
 //! A state as the log replicates it: each command is executed once, one that panics changes
 //! nothing, and one that cannot be decoded stops the replica.
 
+mod deployment;
+mod exceptions;
+mod restart;
 mod verdicts;
 
 use super::aborted::Aborted;
 use super::command::{Record, RecordKind};
 use super::completed::{Found, Horizon};
-use super::digest::had_positional;
+use super::digest::{answer_digest, had_positional, pair, words};
 use super::entries::{Entries, Label, first_index};
 use super::error::{Error, RequestError};
 use super::executor::{Execution, Executor, Failure, Replicated, check_version};
@@ -14,32 +17,37 @@ use super::fault::{StateFault, StorageStep};
 use super::founding::Founding;
 use super::group;
 use super::head::{DROPPED_PARTS, Head};
+use super::lineage::{Lineage, Program, Standing};
 use super::panics::{CommandId, Previewed};
 use super::questions::View;
-use super::replay::ReplayCheck;
 use super::request_id::Tag;
 use super::requests::{CatchUp, Requests};
 use super::state::Entry;
+use super::vetting::Vetting;
 use super::warnings::Warnings;
 use crate::activity::{Activity, PanicHook, Position, Restart};
 use crate::cluster::SKIPPED_SLOTS;
 use crate::config::settings::Settings;
-use crate::encoding::{Format, command_format, decode_command, encode_cbor_command};
+use crate::encoding::{DecodeError, Format, command_format, decode_command, encode_cbor_command};
 use crate::injected_bug::{Bug, injected};
-use crate::machine::digests::{DigestJob, StorageDigests};
+use crate::machine::digests::{Digest, DigestJob, StorageDigests};
 use crate::machine::founding::FoundingReport;
+use crate::machine::programs::{Deployment, ProgramId, ProgramReport, TERM_PROTOCOL};
 use crate::machine::waivers::WaiverReport;
 use crate::machine::{Committed, FaultCell, Milestone, Standstill};
 use crate::note::Notes;
 use crate::platform::environment::Environment;
 use crate::{Fault, SnapshotReader, SnapshotWriter, StateMachine};
+use deployment::Dealings;
 use heardof_lean::{SortedMap, SortedSet};
+use restart::Records;
+use std::any::type_name;
 use std::borrow::Cow;
 use std::cell::RefCell;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
+use verdicts::Cause;
 
 type Outcome<S> = Result<<S as Replicated>::Answer, RequestError>;
 
@@ -52,6 +60,8 @@ pub(crate) struct Machine<S: Replicated> {
     /// The slot that is being applied, and the index of its last record so far.
     slot: u64,
     index: u64,
+    /// No executed command has a greater index.
+    last_command: u64,
     /// Whether that slot has moved the clock of the log, and whether the next one does.
     is_slot_timed: bool,
     has_clock_moved: bool,
@@ -60,11 +70,15 @@ pub(crate) struct Machine<S: Replicated> {
     previewed: Previewed,
     /// The indices that a recovery leaves out, and whether a command had each.
     skips: SortedMap<u64, bool>,
-    /// `None` without a data directory.
+    /// Both are `None` without a data directory.
     aborted: Option<Aborted>,
-    replay: ReplayCheck,
-    /// False while there is nothing in those four.
+    records: Option<Records>,
+    lineage: Lineage,
+    /// False while those five need no attention.
     has_exceptions: bool,
+    dealings: Dealings,
+    /// It executes the commands in its journals.
+    is_replaying: bool,
     /// The indices of the commands that no run has answered, by the word of the operator.
     unanswered: SortedSet<u64>,
     founding: Founding,
@@ -72,6 +86,11 @@ pub(crate) struct Machine<S: Replicated> {
     has_voided: bool,
     fault: FaultCell,
     warnings: Warnings,
+    env: Environment,
+}
+
+fn decode<S: Replicated>(command: &[u8]) -> Result<S::Command, DecodeError> {
+    decode_command(S::Executor::without_stamp(command), S::Executor::RETIRED_FIELDS, &mut |_| ())
 }
 
 impl<S: Replicated> Machine<S> {
@@ -87,8 +106,7 @@ impl<S: Replicated> Machine<S> {
         let events = settings.events.clone();
         let warnings = Warnings::new(events.clone());
 
-        let is_on_disk = executor.committed().is_some();
-        let restart = if is_on_disk { Restart::Retries } else { Restart::LeavesOut };
+        let restart = if S::Executor::IS_ON_DISK { Restart::Retries } else { Restart::LeavesOut };
         let run = requests.borrow().incarnation;
         let fault = requests.borrow().fault.clone();
         let directory = settings.storage.as_ref().filter(|_| env.system.may_abort());
@@ -97,11 +115,19 @@ impl<S: Replicated> Machine<S> {
             Aborted::open(env.files.clone(), directory, run, hook)
         });
 
-        // A state on disk has committed all that an orderly stop or a comparison has seen.
+        let id = settings.program.unwrap_or_else(|| {
+            ProgramId(pair(env.system.executable(), ProgramId::named(type_name::<S>()).0))
+        });
+        let remedies = settings.remedies.clone().with_environment(id, &events);
+        let program = Program {
+            id,
+            hashes_answers: S::Executor::ANSWERS.1.is_some(),
+            accepts_changes: remedies.accepts_changed_results,
+        };
+
+        let words = |bytes: &[u8]| decode::<S>(bytes).map(|it| words(&it)).unwrap_or_default();
+        requests.borrow_mut().vetting = Vetting::new(words, env.system.monotonic_time());
         let notes = Notes::of(env, settings);
-        let replay_notes = notes.as_ref().filter(|_| !is_on_disk);
-        let replay = ReplayCheck::open(replay_notes, settings.accepts_changed_results);
-        let has_aborted = aborted.as_ref().is_some_and(|aborted| !aborted.is_empty());
 
         let mut machine = Self {
             head: Head::default(),
@@ -110,20 +136,25 @@ impl<S: Replicated> Machine<S> {
             entries,
             slot: 0,
             index: 0,
+            last_command: 0,
             is_slot_timed: false,
             has_clock_moved: false,
             previous_time: 0,
             previewed: Previewed::default(),
             skips: SortedMap::new(),
-            has_exceptions: has_aborted || replay.is_pending(),
             aborted,
-            replay,
-            unanswered: settings.unanswered.clone(),
+            records: notes.as_ref().map(|notes| Records::open(notes, id)),
+            lineage: Lineage::new(program),
+            has_exceptions: true,
+            dealings: Dealings::default(),
+            is_replaying: true,
+            unanswered: remedies.unanswered,
             founding: Founding::new(notes.as_ref(), events),
             activity,
             has_voided: false,
             fault,
             warnings,
+            env: env.clone(),
         };
         match machine.executor.load() {
             Ok(head) => {
@@ -166,18 +197,32 @@ impl<S: Replicated> Machine<S> {
     }
 
     /// The executor has a state that precedes the current slot, and this is its head.
-    fn take_head(&mut self, head: Head) {
+    fn take_head(&mut self, mut head: Head) {
         let skipped = head.time.saturating_sub(self.head.time);
         self.renew_inquiries(&head);
-        self.replay.skip_to(self.index);
-        self.head = head;
+
         // After a recovery or a restore, subscribers may have seen commands that are gone, so none
         // may resume.
         let is_same_history =
             |last: &u64| self.index.saturating_sub(*last) < first_index(SKIPPED_SLOTS - 1);
-        let last_index = self.head.last_index.filter(is_same_history).unwrap_or(self.index);
-        self.head.last_index = self.entries.are_kept().then_some(last_index);
-        self.entries.skip_to(last_index);
+        self.last_command = head.last_index.filter(is_same_history).unwrap_or(self.index);
+        self.entries.skip_to(self.last_command);
+
+        self.lineage.install(head.term.take(), self.last_command);
+        if !self.is_replaying {
+            self.lineage.note_fetched();
+        }
+        self.dealings.forget_state();
+        self.head = head;
+        self.follow_lineage();
+
+        let passed = self.records.as_mut().and_then(|records| records.skip_to(self.index));
+        if let Some(Err(fault)) =
+            passed.filter(|_| self.is_replaying).map(|it| self.check_answers(it))
+        {
+            self.fault.set(fault);
+        }
+
         let mut requests = self.requests.borrow_mut();
         let last =
             self.head.proposers.get(&requests.incarnation).map_or(0, |proposer| proposer.last);
@@ -206,7 +251,7 @@ impl<S: Replicated> Machine<S> {
                 collected => self.execute_rare(next, collected)?,
             }
             if !is_group || record.bytes.is_empty() {
-                return if self.has_exceptions { self.check_replay() } else { Ok(()) };
+                return if self.has_exceptions { self.review_exceptions() } else { Ok(()) };
             }
         }
     }
@@ -226,6 +271,9 @@ impl<S: Replicated> Machine<S> {
             }
             (Some(verdict), RecordKind::Verdict) => {
                 self.judge(record.incarnation, &verdict).map(|()| None)?
+            }
+            (Some(takeover), RecordKind::Takeover) => {
+                self.take_over(record, &takeover).map(|()| None)?
             }
             (Some(tagged), RecordKind::Tagged) => Some(self.run_once(record, &tagged)?),
             (Some(command), _) => Some(self.run(record, &command)?),
@@ -303,11 +351,10 @@ impl<S: Replicated> Machine<S> {
     /// replica that answers needs to know.
     #[cold]
     fn had_digest(&self, record: &Record<'_>, command: &[u8], stored: u64) -> bool {
-        let command = S::Executor::without_stamp(command);
+        let length = S::Executor::without_stamp(command).len();
         S::Executor::VERSION > 1
             && record.incarnation == self.requests.borrow().incarnation
-            && decode_command::<S::Command>(command, S::Executor::RETIRED_FIELDS, &mut |_| ())
-                .is_ok_and(|decoded| had_positional(&decoded, command.len(), stored))
+            && decode::<S>(command).is_ok_and(|decoded| had_positional(&decoded, length, stored))
     }
 
     #[inline(never)]
@@ -334,10 +381,11 @@ impl<S: Replicated> Machine<S> {
             requests.counters.commands += 1;
             requests.answers
         };
-        if self.has_exceptions
-            && let Some(error) = self.leave_out(id, is_upgraded())
-        {
-            return Ok(Err(error.into()));
+        if self.has_exceptions {
+            if let Some(error) = self.leave_out(id, is_upgraded()) {
+                return Ok(Err(error.into()));
+            }
+            self.begin_carefully()?;
         }
 
         self.activity.enter_command(self.index);
@@ -345,8 +393,14 @@ impl<S: Replicated> Machine<S> {
         match self.executor.apply(command, Execution { id, entry, answers }, &mut report) {
             Ok(answer) => {
                 self.note_finished()?;
+                self.last_command = self.index;
+                if let Some(hash) = S::Executor::ANSWERS.1
+                    && self.lineage.hashes_answers()
+                {
+                    self.lineage.add_answer(answer_digest(id, || hash(&answer, None)));
+                }
                 if self.has_exceptions {
-                    self.end_retry();
+                    self.end_exception(id);
                 }
                 if self.entries.are_kept() {
                     self.publish(Label { index: self.index, entry, id }, encoded);
@@ -362,7 +416,8 @@ impl<S: Replicated> Machine<S> {
             }
             Err(Failure::Panicked(message)) => {
                 self.note_finished()?;
-                self.note_panic(id, &message, is_upgraded());
+                self.end_carefully();
+                self.note_panic(id, &message, is_upgraded(), Cause::Panic);
                 Ok(Err(Error::Panicked(message).into()))
             }
         }
@@ -378,7 +433,7 @@ impl<S: Replicated> Machine<S> {
     /// A command that cannot be decoded needs another program, and is not recorded.
     #[cold]
     fn note_failure(&self, fault: &StateFault) {
-        if let StateFault::Storage(StorageStep::Apply, _) = fault {
+        if let StateFault::Storage(StorageStep::Apply, _) | StateFault::Fatal { .. } = fault {
             let position = Position { slot: self.slot, index: self.index };
             let stored = self.activity.unfinished.record(position, &|| true);
             self.activity.unfinished.preserve();
@@ -390,19 +445,22 @@ impl<S: Replicated> Machine<S> {
     /// earlier commands.
     #[inline(never)]
     fn publish(&mut self, label: Label, command: &[u8]) {
-        self.head.last_index = Some(label.index);
         self.entries.push(label, command);
         self.release_entries();
     }
 
     fn release_entries(&self) {
-        let Some(index) = self.head.last_index else { return };
-        let doubts = &mut self.requests.borrow_mut().doubts;
-        if doubts.is_empty() {
+        if !self.entries.are_kept() {
+            return;
+        }
+
+        let index = self.last_command;
+        let mut requests = self.requests.borrow_mut();
+        if requests.may_answer() {
             self.entries.release(index);
         } else {
             let entries = self.entries.clone();
-            doubts.hold(Box::new(move || entries.release(index)));
+            requests.hold(Box::new(move || entries.release(index)));
         }
     }
 
@@ -411,7 +469,7 @@ impl<S: Replicated> Machine<S> {
     fn serve(&self, reads: impl FnOnce(&mut Requests<S::Answer>, View<'_>)) {
         let view = View {
             state: self.executor.state(),
-            last_index: self.head.last_index.unwrap_or(self.index),
+            last_index: self.last_command,
             has_open_batch: self.executor.committed().is_some_and(|it| it.open_bytes > 0),
             activity: &self.activity,
         };
@@ -421,40 +479,12 @@ impl<S: Replicated> Machine<S> {
         self.activity.resume(outer);
     }
 
-    /// Compares the state with that of an earlier run, if this is the position of its digest.
-    #[cold]
-    fn check_replay(&mut self) -> Result<(), StateFault> {
-        let Some(expected) = self.replay.take_due(self.index) else { return Ok(()) };
-        self.has_exceptions = !self.previewed.is_empty()
-            || !self.skips.is_empty()
-            || self.aborted.as_ref().is_some_and(|aborted| !aborted.is_empty());
-
-        // The earlier run may have executed a command that the log has left out afterwards.
-        let mut open = self.head.panics.open.iter();
-        if !self.skips.is_empty() || open.any(|command| self.previewed.is_void(*command)) {
-            return Ok(());
-        }
-
-        let found = self.executor.digest_within(&expected.fields);
-        self.replay.compare(self.index, &expected, found)
-    }
-
-    /// The index of the last record that has changed the state, if a replay can be checked there.
-    fn replay_position(&self) -> Option<u64> {
-        let is_settled = self.requests.borrow().doubts.is_empty();
-        self.replay.position(self.activity.last_returned()).filter(|_| is_settled)
-    }
-
-    fn store_final_digest(&mut self) {
-        let Some(index) = self.replay_position() else { return };
-        let Some(job) = catch_unwind(AssertUnwindSafe(|| self.executor.digest())).ok().flatten()
-        else {
-            return;
-        };
-
-        // A state without a digest is not checked.
-        let _ = catch_unwind(AssertUnwindSafe(self.replay.observe(index, job)));
-        self.replay.store();
+    /// What a snapshot or a commit stores as the index of the last command.
+    fn stored_index(&self) -> Option<u64> {
+        let is_readable = self.lineage.term().is_some()
+            || self.requests.borrow().protocol >= TERM_PROTOCOL
+            || self.entries.are_kept();
+        is_readable.then_some(self.last_command)
     }
 }
 
@@ -524,7 +554,7 @@ impl<S: Replicated> StateMachine for Machine<S> {
     /// A state sees the time only in its commands. But a replica that has been away needs it to date
     /// its attempts, and takes any read as the sign that it has it.
     fn reads_need_time(&self) -> bool {
-        !matches!(self.requests.borrow().catch_up, CatchUp::Passed | CatchUp::Done)
+        !matches!(self.requests.borrow().catch_up, CatchUp::Level | CatchUp::Passed | CatchUp::Done)
     }
 
     fn used_version(&self) -> u16 {
@@ -545,11 +575,15 @@ impl<S: Replicated> StateMachine for Machine<S> {
 
     fn digest_job(&mut self) -> Option<DigestJob> {
         // Until the verdict, a repaired program has another state.
-        let job = self.standstill().is_none().then(|| self.executor.digest())??;
-        Some(match self.replay_position() {
-            Some(index) => self.replay.observe(index, job),
-            None => job,
-        })
+        let is_exact = self.standstill().is_none() && self.lineage.standing() == Standing::Exact;
+        let job = is_exact.then(|| self.executor.digest())??;
+        if S::Executor::IS_ON_DISK {
+            return Some(job);
+        }
+
+        // Only equal programs have equal digests for equal states.
+        let layout = Some(pair(self.lineage.program().id.0, self.lineage.term_number()));
+        Some(Box::new(move || job().map(|digest| Digest { layout, ..digest })))
     }
 
     #[inline]
@@ -573,30 +607,51 @@ impl<S: Replicated> StateMachine for Machine<S> {
         Some(self.founding.report())
     }
 
+    fn program(&self) -> Option<ProgramReport> {
+        Some(self.report())
+    }
+
+    fn deployment(&mut self) -> Option<&mut dyn Deployment> {
+        Some(self)
+    }
+
     fn note_milestone(&mut self, milestone: Milestone) {
         match milestone {
             Milestone::Opened => {
                 self.founding.end_replay();
-                self.replay.end_replay();
+                self.end_replay();
             }
             Milestone::Founded => {
                 let confirmed = self.founding.confirm(&mut self.executor);
                 let checked = confirmed.and_then(|()| self.founding.check());
                 checked.unwrap_or_else(|fault| self.fault.set(fault));
             }
-            Milestone::Compared => self.replay.store(),
             Milestone::Failed => {
                 let fault = self.fault.get().and_then(|fault| fault.downcast_ref());
                 if let Some(StateFault::MayBeAnswered { .. }) = fault {
                     self.retry_aborted();
                 }
+                self.end_run();
             }
-            Milestone::Closed => self.store_final_digest(),
+            Milestone::Closed => {
+                self.end_run();
+                self.store_state();
+            }
         }
     }
 
     fn begin_history(&mut self, _now: u64) {
         self.end_inquiries().unwrap_or_else(|fault| self.fault.set(fault));
+
+        // The program of the operator is the only one, so its state becomes the reference.
+        match self.lineage.standing() {
+            Standing::Spoiled(id) => self.fault.set(StateFault::ExecutedHere(id)),
+            _ if self.lineage.unchecked() > 0 => {
+                self.warnings.results_unchecked(self.lineage.unchecked())
+            }
+            _ => {}
+        }
+        self.lineage.install(None, self.last_command);
     }
 
     fn snapshot(&self, out: &mut Vec<u8>) {
@@ -631,9 +686,15 @@ impl<S: Replicated> StateMachine for Machine<S> {
             fault.set(StateFault::AwaitsVerdict);
             return Arc::new(|_| false);
         }
+        if self.lineage.is_wrong() {
+            fault.set(StateFault::WrongState);
+            return Arc::new(|_| false);
+        }
 
+        let term = self.lineage.stored();
+        let head = Head { term, last_index: self.stored_index(), ..self.head.clone() };
         let fault = if injected(Bug::FailedCopyStops) { self.fault.clone() } else { fault };
-        self.executor.writer(&self.head, self.requests.borrow().format, fault)
+        self.executor.writer(head, self.requests.borrow().format, fault)
     }
 
     fn snapshot_reader(&self) -> Box<dyn SnapshotReader> {
@@ -674,6 +735,7 @@ impl<S: Replicated> StateMachine for Machine<S> {
     }
 
     fn commit_own_storage(&mut self, committed: Committed) {
+        self.head.last_index = self.stored_index();
         match self.executor.commit(&mut self.head, committed) {
             Ok(()) => self.serve(Requests::answer_awaiting),
             Err(fault) => self.fault.set(fault),

@@ -13,6 +13,7 @@
 
 use super::completed::Completed;
 use super::contents::Scanner;
+use super::digest::answer_digest;
 use super::disk_state::{Commit, DiskState, OnDisk};
 use super::entries::first_index;
 use super::executor::{Executable, Execution, Executor, Failure, Replicated, check_version};
@@ -27,7 +28,6 @@ use crate::machine::founding::InitialDigest;
 use crate::machine::{CHECKPOINT, Committed, FaultCell};
 use crate::platform::environment::{Environment, lock};
 use crate::{SnapshotReader, SnapshotWriter, TakePiece};
-use heardof_core::value::digest_bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
@@ -152,6 +152,7 @@ impl<D: DiskState> Executor for Stored<D> {
     const RETIRED_FIELDS: &'static [&'static str] = D::RETIRED_FIELDS;
     const ANSWERS: Answers<D::Answer> = D::ANSWERS;
     const HAS_STAMPS: bool = true;
+    const IS_ON_DISK: bool = true;
 
     fn stamps(state: &OnDisk<D>) -> super::stamp::Stamps {
         [state.earlier_stamp(), state.stamp_for_0_1_5(), state.stamp()]
@@ -159,7 +160,7 @@ impl<D: DiskState> Executor for Stored<D> {
 
     fn new(state: OnDisk<D>, _: &Environment, _: &Arc<Activity>) -> Stored<D> {
         let has_contents = !matches!(call(StorageStep::Contents, || state.contents()), Ok(None));
-        let answers = D::ANSWERS.0.map(|_| Digest::new(None, 0));
+        let answers = D::ANSWERS.1.map(|_| Digest::new(None, 0));
         Stored {
             scanner: Scanner::default(),
             state,
@@ -224,14 +225,11 @@ impl<D: DiskState> Executor for Stored<D> {
         };
         let answer = call(StorageStep::Apply, apply).map_err(Failure::Fault)?;
 
-        if let (Some(sum), Some(keeping)) = (&mut self.digests.answers, D::ANSWERS.0)
+        if let (Some(sum), Some(hash)) = (&mut self.digests.answers, D::ANSWERS.1)
             && !injected(Bug::AnswersUncompared)
         {
-            // An answer whose serializer panics would otherwise stop all replicas.
-            let digest =
-                catch_unwind(AssertUnwindSafe(|| (keeping.digest)(&answer, &mut sum.fields)));
-            let words = [id.incarnation, id.number, digest.unwrap_or(0)].map(u64::to_le_bytes);
-            sum.value = sum.value.wrapping_add(digest_bytes(words.as_flattened()));
+            let digest = answer_digest(id, || hash(&answer, Some(&mut sum.fields)));
+            sum.value = sum.value.wrapping_add(digest);
         }
         Ok(answer)
     }
@@ -271,7 +269,7 @@ impl<D: DiskState> Executor for Stored<D> {
         Some(StorageDigests { answers, ..self.digests })
     }
 
-    fn writer(&self, _: &Head, _: Format, fault: FaultCell) -> SnapshotWriter {
+    fn writer(&self, _: Head, _: Format, fault: FaultCell) -> SnapshotWriter {
         let snapshot = call(StorageStep::Snapshot, || self.state.snapshot())
             .map_err(|error| fault.set(error))
             .ok()

@@ -139,6 +139,9 @@ pub(crate) struct Doubts {
     held: VecDeque<(u64, Delivery)>,
     /// The index of each command that has panicked here, for the operator.
     indices: BTreeMap<CommandId, u64>,
+    /// For each command that has panicked in the reference program, its finding without that
+    /// knowledge. It applies if a takeover precedes the first `Doubt`.
+    fallbacks: BTreeMap<CommandId, Finding>,
     /// The position of the oldest inquiry, and since when it is that.
     oldest: Option<(u64, u64)>,
     is_overdue: bool,
@@ -160,6 +163,35 @@ impl Doubts {
     pub(crate) fn add_panic(&mut self, command: CommandId, index: u64, finding: Finding) {
         self.inquiries.open(command, finding);
         self.indices.insert(command, index);
+    }
+
+    /// The command has panicked at an authority. Every answer has passed an authority, so none depends
+    /// on the command.
+    pub(crate) fn add_reference_panic(
+        &mut self,
+        command: CommandId,
+        index: u64,
+        fallback: Finding,
+    ) {
+        self.add_panic(command, index, Finding::Unanswered);
+        self.fallbacks.insert(command, fallback);
+    }
+
+    /// The log has a `Doubt` of this run. From then on all runs hold their answers back.
+    pub(crate) fn note_doubt(&mut self, command: CommandId, run: u64) {
+        self.inquiries.note_doubt(command, run);
+        self.fallbacks.remove(&command);
+    }
+
+    /// This run has taken over, with its record of this number. Its program may have executed the
+    /// commands, and it shows them from now on.
+    pub(crate) fn note_takeover(&mut self, run: u64, number: u64) {
+        for (command, finding) in std::mem::take(&mut self.fallbacks) {
+            self.inquiries.revise(command, finding);
+        }
+        if !self.is_empty() {
+            self.inquiries.note_command(run, number);
+        }
     }
 
     pub(crate) fn index_of(&self, command: CommandId) -> u64 {
@@ -201,6 +233,7 @@ impl Doubts {
     pub(crate) fn settle(&mut self, command: CommandId) -> u64 {
         self.inquiries.close(command);
         self.indices.remove(&command);
+        self.fallbacks.remove(&command);
         self.waiver = None;
         self.is_overdue &= !self.is_empty();
 

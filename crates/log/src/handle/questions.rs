@@ -135,6 +135,10 @@ impl Questions {
         }
     }
 
+    pub(crate) fn has_caller(&self, number: u64) -> bool {
+        self.open.get(&number).is_some_and(|question| question.claim.is_some())
+    }
+
     pub(crate) fn take(&mut self, number: u64) -> Option<Question> {
         self.open.remove(&number).filter(Question::is_wanted)
     }

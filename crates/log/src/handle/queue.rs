@@ -397,7 +397,7 @@ impl<S: Replicated> Program<S> {
             applied: figures.applied,
             takes_part: figures.takes_part,
             leader: replica.leader(),
-            leads: figures.leads,
+            leads: figures.leads && !health.is_isolated,
             replicas: figures.replicas,
             // The replica counts a group as one.
             open: figures.open.max(requests.submitted()),
@@ -452,10 +452,10 @@ fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
     requests.protocol = health.protocol;
     requests.was_ready |= health.is_ready;
     requests.catch_up = match requests.catch_up {
-        CatchUp::Passed | CatchUp::Done if !health.is_serving => CatchUp::Unknown,
+        CatchUp::Level | CatchUp::Passed | CatchUp::Done if !health.is_serving => CatchUp::Unknown,
         CatchUp::Passed => CatchUp::Done,
         // With ids, only a barrier tells whether they have expired while the replica was down.
-        CatchUp::Unknown if health.is_caught_up && requests.counters.ids == 0 => CatchUp::Done,
+        CatchUp::Unknown if health.is_caught_up && requests.counters.ids == 0 => CatchUp::Level,
         other => other,
     };
 }

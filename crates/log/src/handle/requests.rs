@@ -1,11 +1,16 @@
 //! Requests of this program that have no answer yet. The replica's thread owns them: the state
 //! machine answers, the queue submits.
 
+mod holding;
+#[cfg(test)]
+mod tests;
+
 use super::answering::Answering;
 use super::claim::{Claim, Claimant};
 use super::clock::{Clock, Moment};
 use super::command::{PART, Record, RecordKind, parts};
 use super::fault::StateFault;
+use super::gate::Gate;
 use super::group::{self, GROUP_PROTOCOL};
 use super::head::FORGOTTEN;
 use super::panics::{CommandId, Doubts, Facts, Undecidable, VOUCH_PROTOCOL, Verdict};
@@ -14,6 +19,7 @@ use super::request::Reply;
 use super::request_id::{Attempt, TAG_2_PROTOCOL, TAG_3_PROTOCOL, Tag};
 use super::strings::Strings;
 use super::version::ProposedVersion;
+use super::vetting::{Ruling, Vetting};
 use crate::encoding::Format;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::FaultCell;
@@ -31,6 +37,9 @@ const SWEEP_INTERVAL: u64 = 200;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum CatchUp {
     Unknown,
+    /// It has the slots that the others report, and the log keeps no id that could have expired. So a
+    /// read needs no time. An attempt does: any slot before its own may move the clock far ahead.
+    Level,
     /// An attempt waits for a read barrier, which is still to be put, or is under way.
     Needed,
     Asked,
@@ -89,6 +98,8 @@ pub(crate) struct Requests<A> {
     /// How many commands and reads were answered.
     pub(crate) answers: u64,
     pub(crate) doubts: Doubts,
+    gate: Gate,
+    pub(super) vetting: Vetting,
     /// The replica has been ready, so an earlier run has not seen the commands that follow.
     pub(crate) was_ready: bool,
     /// That of the machine.
@@ -121,6 +132,8 @@ impl<A: 'static> Requests<A> {
             questions: Questions::new(incarnation),
             answers: 0,
             doubts: Doubts::default(),
+            gate: Gate::default(),
+            vetting: Vetting::default(),
             was_ready: false,
             fault: FaultCell::default(),
             format: Format::MessagePack,
@@ -183,7 +196,7 @@ impl<A: 'static> Requests<A> {
     /// Counts an answer, unless it has to wait. It depends on the outcome of all commands before it.
     #[inline]
     fn answering(&mut self) -> Answering {
-        if !self.doubts.is_empty() {
+        if !self.may_answer() {
             return Answering::Later;
         }
 
@@ -217,7 +230,7 @@ impl<A: 'static> Requests<A> {
     /// The version of the next command, unless that has to wait.
     #[inline]
     fn unheld_version(&self) -> Option<u16> {
-        self.version.current().filter(|_| self.held.len() == 0)
+        self.version.current().filter(|_| self.held.len() == 0 && !self.holds_commands())
     }
 
     fn put_command(&mut self, command: &[u8], proposal: Proposal<A>) {
@@ -250,11 +263,14 @@ impl<A: 'static> Requests<A> {
 
     fn release_held(&mut self, is_ready: bool) {
         let Some(version) = self.version.current() else { return };
+        if self.gate.holds_commands() {
+            return;
+        }
 
         // The group that the commands of this call form. Those of later records stay cancellable.
         let mut group = (self.may_group() && !self.has_commands()).then_some(group::Size::EMPTY);
 
-        while let Some((command, Proposal { reply, kind, .. })) = self.held.get(0) {
+        while let Some((command, Proposal { reply, kind, required })) = self.held.get(0) {
             let claim = reply.claim();
             let is_withdrawn = claim.is_some_and(|claim| claim.is_withdrawn());
             if !is_withdrawn {
@@ -264,10 +280,26 @@ impl<A: 'static> Requests<A> {
                 }
             }
             if !is_withdrawn && *kind == RecordKind::Tagged && self.catch_up != CatchUp::Done {
-                if self.catch_up == CatchUp::Unknown {
+                if matches!(self.catch_up, CatchUp::Unknown | CatchUp::Level) {
                     self.catch_up = CatchUp::Needed;
                 }
                 return;
+            }
+
+            if self.vetting.is_needed() && !is_withdrawn && *required <= version {
+                let tagged = Tag::read(command).filter(|_| *kind == RecordKind::Tagged);
+                match self.vetting.judge(tagged.map_or(command, |(_, command)| command)) {
+                    Ruling::Admit => {}
+                    Ruling::Wait => return,
+                    Ruling::Refuse(why) => {
+                        let refused = self.held.pop_front_if(|_| true);
+                        refused
+                            .expect("it was just looked at")
+                            .reply
+                            .fail(Error::refused_for_now(why));
+                        continue;
+                    }
+                }
             }
 
             let command = claim
@@ -434,7 +466,7 @@ impl<A: 'static> Requests<A> {
             if let (Some(sender), Some(answer)) = (part.answer, answer)
                 && let Some(delivery) = self.answering().send(sender, answer)
             {
-                self.doubts.hold(delivery);
+                self.hold(delivery);
             }
         }
     }
@@ -471,12 +503,17 @@ impl<A: 'static> Requests<A> {
 
     /// Answers a question from the state.
     pub(crate) fn answer(&mut self, number: u64, view: View<'_>) {
+        // It is asked again when the gate opens. A barrier shows nothing.
+        if self.gate.holds_reads() && self.questions.has_caller(number) {
+            return;
+        }
         let Some(question) = self.questions.take(number) else { return };
 
         // A stale read has passed no barrier.
         if question.freshness != Freshness::Applied {
             self.catch_up = match self.catch_up {
                 CatchUp::Unknown | CatchUp::Done => CatchUp::Done,
+                CatchUp::Level => CatchUp::Level,
                 CatchUp::Needed | CatchUp::Asked | CatchUp::Passed => CatchUp::Passed,
             };
         }
@@ -497,7 +534,7 @@ impl<A: 'static> Requests<A> {
     fn respond(&mut self, question: Question, view: View<'_>) {
         self.counters.reads += u64::from(question.claim.is_some());
         if let Some(delivery) = (question.read)(Ok(view), self.answering()) {
-            self.doubts.hold(delivery);
+            self.hold(delivery);
         }
     }
 
@@ -515,180 +552,6 @@ impl<A: 'static> Requests<A> {
         self.held.drain(|_, proposal| proposal.reply.fail(why.clone()));
         self.questions.fail(why);
         self.doubts = Doubts::default();
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::platform::environment::Environment;
-    use crate::{Pending, Request};
-    use std::collections::VecDeque;
-    use std::time::Duration;
-
-    fn proposing_as(version: u16) -> Requests<()> {
-        Requests::new(Environment::os().system, ProposedVersion::new(version, Some(version)))
-    }
-
-    #[test]
-    fn a_command_waits_for_its_version_and_keeps_it() {
-        let mut requests = proposing_as(2);
-        requests.protocol = GROUP_PROTOCOL;
-        for (propose_as, required) in [(None, 0), (Some(2), 2), (Some(1), 2), (Some(1), 1)] {
-            requests.version = ProposedVersion::new(2, propose_as);
-            let reply = Reply::Plain(Pending::new().0);
-            requests.put_command(&[0; 20], Proposal { kind: RecordKind::Last, required, reply });
-            requests.release(true);
-        }
-
-        let next = || Record::read(requests.submit()?).map(|it| (it.number, it.kind, it.version));
-        let records = Vec::from_iter(std::iter::from_fn(next));
-        assert_eq!(records, [(1, RecordKind::Group, 2), (3, RecordKind::Last, 1)]);
-    }
-
-    #[test]
-    fn requests_that_were_given_up_are_freed_behind_one_that_waits() {
-        let mut requests = proposing_as(1);
-        let [_waiting, dropped, expired] = [(); 3].map(|()| {
-            let (reply, request) = Request::new();
-            requests.put_command(&[], Proposal { kind: RecordKind::Last, required: 0, reply });
-            let (_, claim, read) = Pending::<()>::claimed();
-            requests.questions.put(Question { claim: Some(claim), ..Question::barrier(|| ()) });
-            (request, read)
-        });
-        drop(dropped);
-        let never_polled = (expired.0.timeout(Duration::ZERO), expired.1.timeout(Duration::ZERO));
-
-        requests.sweep();
-        assert_eq!(requests.size(), 2 * REQUEST_BYTES);
-        assert_eq!(never_polled.0.wait(), Err(RequestError::Cancelled));
-    }
-
-    #[test]
-    fn nothing_is_withdrawn_beside_a_wanted_command_that_may_be_in_the_log() {
-        let mut requests = proposing_as(1);
-        let [wanted, given_up] = [(); 2].map(|()| {
-            let (reply, request) = Request::new();
-            requests.put_command(&[1], Proposal { kind: RecordKind::Last, required: 0, reply });
-            requests.release(true);
-            assert!(requests.submit().is_some());
-            request
-        });
-
-        drop(given_up);
-        assert!(!requests.withdraw());
-
-        drop(wanted);
-        assert!(requests.withdraw());
-        assert_eq!(requests.parts.total_length(), 0);
-    }
-
-    #[test]
-    fn a_command_that_was_submitted_in_any_epoch_may_be_executed() {
-        let mut requests = proposing_as(1);
-        let answers = [(); 2].map(|()| {
-            let (sender, pending) = Pending::new();
-            requests.put_command(
-                &[],
-                Proposal { kind: RecordKind::Last, required: 0, reply: Reply::Plain(sender) },
-            );
-            pending
-        });
-        requests.submit();
-        requests.submit_again();
-        requests.end(&Error::Closed);
-        assert_eq!(answers.map(Pending::wait), [Err(Error::Unknown), Err(Error::Closed)]);
-    }
-
-    #[test]
-    fn groups_stand_for_the_records_of_earlier_releases() {
-        let lengths =
-            [0, 9000, 20, 3, 3, 3, 3, 128, 128, 7000, 7000, 20, 100_000, 20, 9000, 13, 13];
-        let [plain, grouped] = [GROUP_PROTOCOL - 1, GROUP_PROTOCOL].map(|protocol| {
-            let mut requests = proposing_as(2);
-            requests.incarnation = 7;
-            requests.protocol = protocol;
-            for (position, length) in (0..).zip(lengths.repeat(3)) {
-                let reply = Reply::Plain(Pending::new().0);
-                let proposal = Proposal { kind: RecordKind::Last, required: 0, reply };
-                requests.put_command(&vec![position; length], proposal);
-                if position == 20 {
-                    requests.put_verdict(Verdict::Void, CommandId { incarnation: 1, number: 1 });
-                }
-            }
-
-            let records = Vec::from_iter(std::iter::from_fn(|| requests.submit().map(Vec::from)));
-            assert_eq!(requests.last_submitted + 1, requests.next_part);
-            records
-        });
-
-        let mut expanded = vec![];
-        for bytes in &grouped {
-            let before = expanded.len();
-            let mut record = Record::read(bytes).unwrap();
-            if record.kind != RecordKind::Group {
-                expanded.push(record);
-            }
-            while record.kind == RecordKind::Group && !record.bytes.is_empty() {
-                expanded.push(group::take(&mut record).unwrap());
-            }
-            assert!((expanded.len() - before) * group::MIN_BYTES_PER_COMMAND <= bytes.len());
-        }
-        assert_eq!(
-            grouped[2][..24],
-            *b"\x05\x02\0\x07\0\0\0\0\0\0\0\x03\0\0\0\0\0\0\0\x14\0\x02\x02\x02"
-        );
-        assert!(grouped.len() + 10 < plain.len());
-        assert!(expanded.into_iter().eq(plain.iter().map(|bytes| Record::read(bytes).unwrap())));
-    }
-
-    #[test]
-    fn cancellable_commands_share_a_record_and_those_of_later_records_stay_cancellable() {
-        let mut requests = proposing_as(1);
-        requests.protocol = GROUP_PROTOCOL;
-        let mut open = VecDeque::from_iter((0..10).map(|command| {
-            let (reply, request) = Request::new();
-            requests.put_command(
-                &[command; 2000],
-                Proposal { kind: RecordKind::Last, required: 0, reply },
-            );
-            request
-        }));
-        let mut submit = || {
-            requests.release(true);
-            let mut record = Record::read(requests.submit().unwrap()).unwrap();
-            let next = || (!record.bytes.is_empty()).then(|| group::take(&mut record).unwrap());
-            Vec::from_iter(std::iter::from_fn(next).map(|command| command.bytes[0]))
-        };
-
-        assert_eq!(open.remove(1).unwrap().cancel(), Err(RequestError::Cancelled));
-        assert_eq!(submit(), [0, 2, 3]);
-        assert_eq!(open.remove(3).unwrap().cancel(), Err(RequestError::Cancelled));
-        assert_eq!(open.remove(2).unwrap().cancel(), Err(RequestError::Unknown));
-        assert_eq!(submit(), [5, 6, 7]);
-        assert_eq!(submit(), [8, 9]);
-    }
-
-    #[test]
-    fn a_cancelled_command_is_not_submitted() {
-        let mut requests = proposing_as(1);
-        let [first, second, third] = [1, 2, 3].map(|command| {
-            let (reply, request) = Request::new();
-            requests
-                .put_command(&[command], Proposal { kind: RecordKind::Last, required: 0, reply });
-            request
-        });
-        let mut submit = |is_ready| {
-            requests.release(is_ready);
-            requests.submit().and_then(|record| record.last().copied())
-        };
-        assert_eq!(submit(false), None);
-        assert_eq!(first.cancel(), Err(RequestError::Cancelled));
-        assert_eq!(submit(true), Some(2));
-        assert_eq!(
-            [second.cancel(), third.cancel()],
-            [Err(RequestError::Unknown), Err(RequestError::Cancelled)]
-        );
-        assert_eq!(submit(true), None);
+        self.gate.drop_answers();
     }
 }

@@ -74,12 +74,12 @@ pub(crate) type Decoded = Result<(Snapshot, Format), StateFault>;
 impl Snapshot {
     pub(crate) fn writer(
         version: u16,
-        head: &Head,
+        head: Head,
         state: Box<dyn AnyState>,
         format: Format,
         fault: FaultCell,
     ) -> SnapshotWriter {
-        let mut snapshot = Snapshot { version, head: head.clone(), state };
+        let mut snapshot = Snapshot { version, head, state };
         snapshot.head.last_index.take_if(|_| format == Format::MessagePack);
         Arc::new(move |take| {
             snapshot.write(format, take).map_err(|error| fault.set(error)) == Ok(true)

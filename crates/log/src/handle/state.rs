@@ -32,7 +32,8 @@ pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
 
     /// Whether the log keeps the answers of commands with a request id.
     /// [`Log::submit_once`](crate::Log::submit_once) needs [`Answers::KEPT`], in the programs of
-    /// all replicas.
+    /// all replicas. To notice a new program that gives other answers, the replicas need that or
+    /// [`Answers::COMPARED`].
     const ANSWERS: Answers<Self::Answer> = Answers::NOT_KEPT;
 
     /// The first [version](State::VERSION) that understands this command; by default any. Until the
@@ -59,20 +60,27 @@ pub struct Entry {
 /// Whether the log keeps the answers of commands with a [request id](crate::RequestId), and how
 /// long.
 #[non_exhaustive]
-pub struct Answers<A>(pub(crate) Option<Keeping<A>>);
+pub struct Answers<A>(pub(crate) Option<Keeping<A>>, pub(crate) Option<Hashing<A>>);
+
+/// Computes the digest of an answer, and adds its fields to the layout.
+pub(crate) type Hashing<A> = fn(&A, Option<&mut Layout>) -> u64;
 
 pub(crate) struct Keeping<A> {
     pub(crate) lifetime: Duration,
     /// `None` if the answer would not be read back unchanged.
     pub(crate) encode: fn(&A) -> Option<Vec<u8>>,
     pub(crate) decode: fn(&[u8]) -> Option<A>,
-    /// For the comparison of states on disk.
-    pub(crate) digest: fn(&A, &mut Layout) -> u64,
 }
 
 impl<A> Answers<A> {
-    /// Commands cannot have request ids.
-    pub const NOT_KEPT: Answers<A> = Answers(None);
+    /// Commands cannot have request ids, and replicas cannot compare their answers.
+    pub const NOT_KEPT: Answers<A> = Answers(None, None);
+}
+
+impl<A: Serialize> Answers<A> {
+    /// Commands cannot have request ids, but replicas compare their answers, as they do those that
+    /// are kept. So they notice a new program that gives other ones.
+    pub const COMPARED: Answers<A> = Answers(None, Some(super::digest::unordered_digest));
 }
 
 impl<A: Serialize + DeserializeOwned> Answers<A> {
@@ -87,12 +95,8 @@ impl<A: Serialize + DeserializeOwned> Answers<A> {
             let mut bytes = vec![];
             encode_cbor_command(answer, &mut bytes).ok().map(|()| bytes)
         };
-        Answers(Some(Keeping {
-            lifetime,
-            encode,
-            decode: |bytes| decode_command(bytes, &[], &mut |_| ()).ok(),
-            digest: super::digest::digest_with_layout,
-        }))
+        let decode = |bytes: &[u8]| decode_command(bytes, &[], &mut |_| ()).ok();
+        Answers(Some(Keeping { lifetime, encode, decode }), Answers::COMPARED.1)
     }
 }
 

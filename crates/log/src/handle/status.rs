@@ -18,7 +18,8 @@ pub struct Status {
     pub takes_part: bool,
     /// The leader's [identity](crate::identity), as far as this replica knows.
     pub leader: Option<SocketAddr>,
-    /// Whether this replica is the leader.
+    /// Whether this replica is the leader, and reaches a majority. It notices the loss of that only
+    /// after a few seconds, so two replicas may lead at once: this is no lock.
     pub leads: bool,
     /// How many replicas there are.
     pub replicas: usize,

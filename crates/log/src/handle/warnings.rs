@@ -3,6 +3,8 @@
 use super::fault::StateFault;
 use super::panics::CommandId;
 use crate::events::{COMMAND_FAILED, Event, EventSink};
+use crate::machine::programs::{ProgramId, Rank};
+use crate::obstacle::Obstacle;
 use heardof_lean::SortedSet;
 
 /// How many names of dropped fields are reported.
@@ -12,11 +14,12 @@ pub(super) struct Warnings {
     events: EventSink,
     /// The unknown empty fields that were reported.
     dropped: SortedSet<String>,
+    has_reported_answers: bool,
 }
 
 impl Warnings {
     pub(super) fn new(events: EventSink) -> Warnings {
-        Warnings { events, dropped: SortedSet::new() }
+        Warnings { events, dropped: SortedSet::new(), has_reported_answers: false }
     }
 
     pub(super) fn unknown_field(&mut self, field: &str) {
@@ -47,6 +50,56 @@ impl Warnings {
 
     pub(super) fn undone(&self, command: CommandId) {
         self.events.emit(&about(command, Event::warn("undone")));
+    }
+}
+
+/// Those about programs.
+impl Warnings {
+    pub(super) fn reference(&self, program: ProgramId, own: ProgramId) {
+        self.events.emit(&Event::info("reference").with("program", program).with("own", own));
+    }
+
+    /// This replica has taken over with a state of this rank, and so many unconfirmed commands.
+    pub(super) fn took_over(&self, rank: Rank, unchecked: u64) {
+        self.events.emit(&Event::info("took_over").with("unchecked", unchecked));
+        if rank < Rank::Compared && unchecked > 0 {
+            self.results_unchecked(unchecked);
+        }
+    }
+
+    pub(super) fn results_unchecked(&self, commands: u64) {
+        let why = "this program has replayed commands that another one has answered, and no replica \
+                   could confirm their results; if they are wrong, stop all members, and start them \
+                   with the earlier program";
+        self.events
+            .emit(&Event::warn("results_unchecked").with("commands", commands).with("why", why));
+    }
+
+    pub(super) fn results_changed(&self, index: u64) {
+        let why = "the replay gives other results than the last run had; do not accept changed \
+                   results in the next deployment";
+        self.events.emit(&Event::warn("results_changed").with("index", index).with("why", why));
+    }
+
+    pub(super) fn replay_differs(&self, index: u64) {
+        let why = "the replay gives other results than the last run had, so the replica takes the \
+                   state from its last stop or from a member, if there is one; has `apply` changed, \
+                   or does it depend on more than its arguments?";
+        self.events.emit(&Event::warn("replay_differs").with("index", index).with("why", why));
+    }
+
+    pub(super) fn answers_differ(&self, index: u64, program: ProgramId) {
+        let why = Obstacle::OtherAnswers { index, program };
+        self.events.emit(&Event::warn("answers_differ").with("index", index).with("why", why));
+    }
+
+    /// It is reported once.
+    pub(super) fn answers_uncompared(&mut self) {
+        let why = "the members run different programs, and would not notice different answers; set \
+                   `ANSWERS` to `Answers::COMPARED` or `Answers::KEPT`";
+        if !std::mem::replace(&mut self.has_reported_answers, true) {
+            self.events.emit(&Event::warn("answers_uncompared").with("why", why));
+        }
     }
 }
 

@@ -6,8 +6,8 @@ use crate::encoding::Layout;
 /// The digest of a state.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Digest {
-    /// Only digests with the same [layout](crate::DiskState::layout) are comparable. It is 0 for a
-    /// typed state in memory, and a bare state machine has none.
+    /// Only digests with the same [layout](crate::DiskState::layout) are comparable. For a typed
+    /// state in memory it stands for the program, and a bare state machine has none.
     pub(crate) layout: Option<u64>,
     /// The serde fields that it covers.
     pub(crate) fields: Layout,
@@ -18,6 +18,11 @@ impl Digest {
     /// For bytes, which have no fields.
     pub(crate) fn new(layout: Option<u64>, value: u64) -> Digest {
         Digest { layout, fields: Layout::default(), value }
+    }
+
+    /// Whether the two show that the states differ.
+    pub(crate) fn contradicts(&self, other: &Digest) -> bool {
+        self.value != other.value && self.is_comparable(other)
     }
 
     /// Whether the two show that the states are equal, or that they differ.

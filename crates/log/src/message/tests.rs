@@ -2,8 +2,8 @@
 
 use super::Message::*;
 use super::{
-    Action, Asker, Envelope, ForwardReason, Incarnations, Message, PeerState, RunEnd, Side,
-    SnapshotId, split,
+    Action, Asker, Attestation, Envelope, ForwardReason, Incarnations, Message, PeerState, RunEnd,
+    Side, SnapshotId, split,
 };
 
 /// A kind, its words, and the bytes after them.
@@ -46,6 +46,10 @@ fn either_side_may_send_a_request() {
         (ask_log(Asker::Behind { resumed: Some(6) }), (2, &[5], &[1, 6, 0, 0, 0, 0, 0, 0, 0])),
         (ask_log(Asker::Stateless { resumed: None }), (2, &[5], &[3])),
         (ask_log(Asker::Stateless { resumed: Some(6) }), (2, &[5], &[3, 6, 0, 0, 0, 0, 0, 0, 0])),
+        (ask_log(Asker::Replacing { resumed: None }), (2, &[5], &[4])),
+        (ask_log(Asker::Replacing { resumed: Some(6) }), (2, &[5], &[4, 6, 0, 0, 0, 0, 0, 0, 0])),
+        (Message::Query(super::Query::Answers { position: 5 }), (22, &[5], &[])),
+        (Message::Query(super::Query::Trial { number: 5, command: b"c" }), (24, &[5], b"c")),
         (ask_log(Asker::Learner), (2, &[5], &[2])),
         (AskParts { id: 5, range: 6..7 }, (16, &[5, 6, 7], &[])),
     ];
@@ -59,6 +63,7 @@ fn either_side_may_send_a_request() {
 fn only_a_callee_may_send_an_answer() {
     let id = Some(SnapshotId { slot: 5, length: 6, part: 7, digest: 8 });
     let end = Some(RunEnd { segment: 6, slot: 7 });
+    let attestation = Attestation { position: 5, term: 6, answers: 7 };
     let blank = PeerState { incarnation: 5, ..PeerState::default() };
     let state = PeerState { applied: Some(6), first: Incarnations([(1, 7)].into()), ..blank };
     let position = [[2, 0, 6, 0, 0, 0, 0, 0, 0, 0], [1, 0, 7, 0, 0, 0, 0, 0, 0, 0]].concat();
@@ -76,6 +81,8 @@ fn only_a_callee_may_send_an_answer() {
         (OfferStream { slot: 5, id: 6, head: 7 }, (18, &[5, 6, 7], &[])),
         (OfferSnapshot { slot: 5, id: None }, (15, &[5], &[])),
         (OfferSnapshot { slot: 5, id }, (15, &[5, 6], &[7, 0, 0, 0, 8, 0, 0, 0, 0, 0, 0, 0])),
+        (Message::Reply(super::Reply::Answers(attestation)), (23, &[5, 6, 7], &[])),
+        (Message::Reply(super::Reply::Trial { number: 5, refusal: b"no" }), (25, &[5], b"no")),
         (NoCopy(b"full"), (20, &[0], b"full")),
         (Part { id: 5, place: 6, bytes: b"p" }, (17, &[5, 6], b"p")),
         (StreamEnd { id: 5, length: 6, digest: 7 }, (19, &[5, 6, 7], &[])),
@@ -107,7 +114,8 @@ fn the_meaning_of_a_text_depends_on_its_sender() {
 fn a_malformed_message_is_refused() {
     let table: [Golden<'_>; _] = [
         (0, &[5], &[]),
-        (22, &[5], &[]),
+        (26, &[5], &[]),
+        (23, &[5, 6], &[]),
         (1, &[], &[0; 7]),
         (4, &[5], &[0; 7]),
         (6, &[5], &[0; 11]),

@@ -50,6 +50,10 @@ pub(crate) trait System: Send + Sync {
     fn free_bytes(&self, _directory: &Path) -> Option<u64> {
         None
     }
+    /// A digest of the executable of this process.
+    fn executable(&self) -> u64 {
+        0
+    }
     /// Whether a panic may end the process of the replica. A simulated one has no panic hook.
     fn may_abort(&self) -> bool {
         false
@@ -189,6 +193,14 @@ fn run_periodic_work() {
 }
 
 impl System for Os {
+    fn executable(&self) -> u64 {
+        // If it cannot be read, this process counts as a program of its own.
+        static DIGEST: LazyLock<u64> = LazyLock::new(|| {
+            heardof_net::files::executable_digest().unwrap_or_else(|_| random_number())
+        });
+        *DIGEST
+    }
+
     fn may_abort(&self) -> bool {
         true
     }

@@ -114,7 +114,8 @@ impl<S: StateMachine> Replica<S> {
     /// of all of it. Twice as much is kept while another replica takes a snapshot, and needs what
     /// follows it.
     pub(crate) fn retain_for(&mut self, min_bytes: u64, state_bytes: u64, is_sent: bool) {
-        self.log.retained = (min_bytes.max(state_bytes / SHARE) as usize) << usize::from(is_sent);
+        let bytes = min_bytes.max(state_bytes / SHARE).min(usize::MAX as u64 / 4);
+        self.log.retained = (bytes as usize) << usize::from(is_sent);
     }
 
     /// The journal has read the log. Later slots are retained until the next call: an algorithm may

@@ -44,14 +44,14 @@ const FORMAT_WITH_OFFSET: &str = "head 6\noffset ";
 const MAX_APPLIED: u64 = i64::MAX as u64;
 
 /// What a snapshot holds besides the state of the machine.
-struct Head {
-    applied: u64,
+pub(super) struct Head {
+    pub(super) applied: u64,
     /// The time of the log.
-    time: u64,
+    pub(super) time: u64,
     offset: i64,
     terms: Vec<Term>,
-    sessions: Sessions,
-    members: Members,
+    pub(super) sessions: Sessions,
+    pub(super) members: Members,
     charter: Option<Charter>,
     history: History,
     removed: Vec<u64>,
@@ -62,7 +62,7 @@ struct Head {
 
 impl Head {
     /// What a snapshot begins with, and the rest.
-    fn read(snapshot: &[u8]) -> Option<(Head, &[u8])> {
+    pub(super) fn read(snapshot: &[u8]) -> Option<(Head, &[u8])> {
         let mut rest = snapshot;
         let mut word = || {
             let (word, more) = rest.split_first_chunk::<8>()?;

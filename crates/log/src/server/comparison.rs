@@ -6,7 +6,6 @@
 
 use super::{Protocol, Server};
 use crate::error::ReplicaError;
-use crate::machine::Milestone;
 use crate::machine::digests::{AnswerSums, Digest, DigestError, Digests};
 use crate::platform::environment::Job;
 use crate::{Event, StateMachine};
@@ -219,10 +218,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 self.events.emit(&Event::warn(name).with("slot", slot).with("why", why));
             };
             match job.join().unwrap_or(Err(DigestError::Panicked)) {
-                Ok(digest) => {
-                    states.push_back((slot, Some(digest)));
-                    self.replica.note_milestone(Milestone::Compared);
-                }
+                Ok(digest) => states.push_back((slot, Some(digest))),
                 Err(DigestError::Damaged(why)) => {
                     warn("state_damaged", &why);
                     states.push_back((slot, None));

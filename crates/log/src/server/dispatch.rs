@@ -178,6 +178,12 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 self.heard_old_part(from, length, place, bytes)
             }
 
+            // Programs.
+            (Message::Query(query), _) => self.answer_query(from, query),
+            (Message::Reply(reply), Some(_)) => {
+                self.replica.deployment().into_iter().for_each(|it| it.hear(reply))
+            }
+
             // Members, versions and operations.
             (Message::AskMembers, _) => self.answer_members(from),
             (Message::Members(members), Some(who)) => self.heard_members(who, &members),
@@ -201,6 +207,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 | Message::OfferStream { .. }
                 | Message::OfferSnapshot { .. }
                 | Message::NoCopy(_)
+                | Message::Reply(_)
                 | Message::Members(_)
                 | Message::Text(_),
                 None,

@@ -6,6 +6,7 @@ use super::clients::connections::Connections;
 use super::transfer::{Received, StateReceiver};
 use super::{Protocol, Server};
 use crate::batch::Batch;
+use crate::disk::Disk;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
@@ -48,23 +49,35 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.ask_for_history(source, clients);
         }
 
-        let slot = self.replica.applied();
-        if !self.peers.list[source].log_request.begin(slot, self.now, self.timing.allowance()) {
+        let applied = self.replica.applied();
+        if !self.peers.list[source].log_request.begin(applied, self.now, self.timing.allowance()) {
             return;
         }
 
-        let asker = match self.asker(None) {
-            Asker::Behind { .. } if self.replica.tails_log() => Asker::Learner,
-            asker => asker,
+        let (slot, asker) = match self.request(source, None) {
+            (slot, Asker::Behind { .. }) if self.replica.tails_log() => (slot, Asker::Learner),
+            request => request,
         };
         clients.write(link, |out| Message::AskLog { slot, asker }.encode(out));
     }
 
-    fn asker(&self, resumed: Option<u64>) -> Asker {
-        if self.replica.lacks_founding() && self.founders.has_log_begun() {
-            Asker::Stateless { resumed }
+    /// From which slot on this replica asks that source, and as what.
+    fn request(&self, source: usize, resumed: Option<u64>) -> (u64, Asker) {
+        if self.programs.is_source(source) {
+            (self.replica.first_retained(), Asker::Replacing { resumed })
+        } else if self.replica.lacks_founding() && self.founders.has_log_begun() {
+            (self.replica.applied(), Asker::Stateless { resumed })
         } else {
-            Asker::Behind { resumed }
+            (self.replica.applied(), Asker::Behind { resumed })
+        }
+    }
+
+    /// A state is of use only if it has more slots than this.
+    fn useless_slots(&self) -> u64 {
+        if self.programs.wants_copy() {
+            self.replica.first_retained().saturating_sub(1)
+        } else {
+            self.replica.applied()
         }
     }
 
@@ -98,7 +111,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     pub(super) fn heard_offer(&mut self, source: usize, offer: Offer<'_>) {
         self.peers.list[source].log_request.end_answer();
-        match self.catch_up.consider(source, offer, self.replica.applied(), self.time()) {
+        match self.catch_up.consider(source, offer, self.useless_slots(), self.time()) {
             Response::Decline => return,
             Response::Continue => return self.replica.hold(true),
             Response::Begin => self.replica.hold(true),
@@ -145,8 +158,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
     #[cold]
     pub(super) fn advance_fetch(&mut self, clients: &mut impl Network) {
-        let slot = self.replica.applied();
-        match self.catch_up.step(slot, self.time()) {
+        match self.catch_up.step(self.useless_slots(), self.time()) {
             Step::Wait => {}
             Step::Discard(transfer) => self.env.free(Some(transfer)),
             Step::Fail { source, why } => {
@@ -155,11 +167,20 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 self.give_up_fetch(source, &format!("this replica cannot store the state: {why}"));
             }
             Step::Install { source, receiver } => {
+                let is_ahead = receiver.slot > self.replica.applied();
                 let Some(Received { head, reader, is_readable, .. }) = receiver.into_state() else {
                     return self.events.emit(&wrong_digest());
                 };
-                let unanswered = self.replica.adopt(&head, reader, is_readable);
-                self.finish_install(unanswered);
+                if is_ahead {
+                    let unanswered = self.replica.adopt(&head, reader, is_readable);
+                    self.finish_install(unanswered);
+                } else if self.replica.machine().standstill().is_none()
+                    && self.replica.replace_state(&head, reader)
+                {
+                    self.disk.iter_mut().for_each(Disk::note_replacement);
+                    self.finish_install(Some(vec![]));
+                }
+                self.programs.note_copy();
                 self.catch_up.note_installed(source);
             }
             Step::AskLog { source, resumed, silent } => {
@@ -167,7 +188,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                     self.peers.cut(silent, clients);
                 }
                 self.ask_for_history(source, clients);
-                self.ask([source], clients, &Message::AskLog { slot, asker: self.asker(resumed) });
+                let (slot, asker) = self.request(source, resumed);
+                self.ask([source], clients, &Message::AskLog { slot, asker });
             }
             Step::AskParts { source } => {
                 while let Some((id, range)) = self.catch_up.next_range() {

@@ -42,6 +42,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         });
         let voters = Pid::all(n).filter(|q| replicas[q.index()].votes());
         self.replica.set_voters(if reach.has_majority() { voters.collect() } else { vec![] });
+        let is_isolated = !reach.has_majority() && self.now > SETTLED;
         let is_switching = self.choose_ordering() == Decision::Switch;
 
         let has_stalled = self.replica.has_stalled();
@@ -51,7 +52,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.events.report_abandoned(self.replica.chain.abandoned(), self.replica.choice.support());
         let obstacle = self.obstacle(&reach, has_stalled);
         let is_serving = obstacle.is_none();
-        let obstacle = self.review_warm_up(obstacle);
+        self.review_programs(is_serving);
+        let obstacle = self.review_warm_up(obstacle.or_else(|| self.programs.obstacle()));
         let obstacle = self.renewal.has_expired().then_some(Obstacle::Certificate).or(obstacle);
         self.events.report_wait(self.now, obstacle.as_ref());
         let is_ready = obstacle.is_none();
@@ -74,6 +76,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.health = Health {
             is_ready,
             is_serving,
+            is_isolated,
             replicas: replicas.into(),
             verified,
             differing,
@@ -107,7 +110,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let applied = self.replica.applied();
         let durable = self.disk.as_mut().map_or(Some(applied), |disk| {
             disk.confirm(&self.replica);
-            disk.durable_slots(&self.replica)
+            disk.durable_slots(&self.replica).filter(|_| !disk.awaits_replacement())
         });
         let furthest = self.table.furthest(self.now).unwrap_or(0);
         let age = self.now.saturating_sub(self.timing.answer_delay());

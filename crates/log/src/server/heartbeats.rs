@@ -139,6 +139,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }),
             formats: Some(self.format_report()),
             versions: self.version_report(),
+            program: replica.machine().program(),
             founding: replica.machine().founding(),
             credentials: replica.credentials(),
             histories: slots.filter_map(|slot| Some((slot, history(slot)?))).collect(),
@@ -256,6 +257,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         self.peers.list[who].redial.note_member();
         self.compare_answer(who, &beat);
         self.hear_founding(who, &beat);
+        self.hear_program(who, beat.program);
         self.hear_formats(&beat, Some(who));
         self.replica.machine().hear_waivers(&beat.waivers);
         self.command_versions.hear(Some(who), &beat, self.now);

@@ -267,6 +267,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             }
             Action::Transfer(name) => self.step_transfer(task, name, since, clients),
             Action::RetryOrdering => self.step_retry(since),
+            // A restore would make an unconfirmed state the reference.
+            _ if self.programs.obstacle().is_some() => Step::Wait,
             // A snapshot before the first slot could not be told from no state.
             _ if self.replica.snapshot_slot() >= applied.max(1) => Step::Freeze,
             _ if applied == 0 => {

@@ -158,6 +158,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                 }
                 self.outgoing.is_gone(client, self.now);
                 self.operations.is_gone(client);
+                self.programs.is_gone(client);
                 self.waiting.remove(client);
                 self.rivals.remove(client);
                 self.scout.note_disconnect(client);

@@ -18,7 +18,6 @@ use super::{Protocol, Server};
 use crate::config::settings::Settings;
 use crate::disk::Disk;
 use crate::events::Event;
-use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use crate::message::{Asker, Message};
 use crate::platform::network::Network;
@@ -30,10 +29,13 @@ use heardof_lean::SortedMap;
 use heardof_net::ClientId;
 use spool::Spool;
 use std::ops::Range;
-use streams::{KEPT, Streams};
+use streams::{Exact, KEPT, Streams};
 
 /// How many bytes of the log are sent to a replica that is behind before it asks again.
 const PORTION: usize = 1 << 20;
+/// A replica that is to replace its state retains so many times more of the log, which has to continue
+/// the copy.
+const RETAINED_FOR_COPY: u64 = 16;
 
 /// The state of this replica for others.
 #[derive(Default)]
@@ -127,10 +129,15 @@ impl Outgoing {
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// A replica asks for the log from this slot on.
     pub(super) fn serve_log(&mut self, to: ClientId, slot: u64, asker: Asker) {
-        // A repaired program would execute a void command, and cannot always undo it. It would then
-        // stop at the same slot each time it starts without data.
-        let is_unreplayable =
-            slot == 0 && self.replica.machine().has_voided() && !injected(Bug::VoidReplayed);
+        if let Asker::Replacing { resumed } = asker
+            && let Some(term) = self.term_as_authority().filter(|_| slot <= self.replica.applied())
+        {
+            return self.offer_stream(to, resumed, Some(Exact { term, slot }));
+        }
+
+        // A replica without data would execute a void command before it meets the verdict. That may
+        // end its process at each start.
+        let is_unreplayable = slot == 0 && self.replica.machine().has_voided();
         let needs_state = matches!(asker, Asker::Stateless { .. }) && slot < self.replica.applied();
         self.outgoing.streams.note_position(to, slot);
         let spooled = self.outgoing.backlog.read(&self.env, slot);
@@ -138,10 +145,10 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if is_unreplayable || needs_state || slot < self.replica.applied() && !is_kept {
             return match asker {
                 Asker::EarlierRelease => self.offer(to),
-                Asker::Behind { resumed } | Asker::Stateless { resumed } => {
-                    self.offer_stream(to, resumed)
-                }
-                Asker::Learner => self.offer_stream(to, None),
+                Asker::Behind { resumed }
+                | Asker::Stateless { resumed }
+                | Asker::Replacing { resumed } => self.offer_stream(to, resumed, None),
+                Asker::Learner => self.offer_stream(to, None, None),
             };
         }
 
@@ -202,7 +209,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             self.outgoing.ranges.push((to, range));
         } else if self.outgoing.streams.knows(to) || self.credentials_at(to).is_some() {
             // Every release that sends heartbeats understands streams.
-            self.offer_stream(to, None);
+            self.offer_stream(to, None, None);
         } else {
             self.offer(to);
         }
@@ -246,8 +253,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let state_bytes = self.disk.as_ref().map_or(0, Disk::snapshot_bytes).max(streams.furthest);
         // A state on disk may be far larger than the memory.
         let state_bytes = if self.replica.has_own_storage() { 0 } else { state_bytes };
+        let factor = if self.programs.wants_copy() { RETAINED_FOR_COPY } else { 1 };
         self.replica.retain_for(
-            self.env.scaled(self.outgoing.retained),
+            self.env.scaled(self.outgoing.retained).saturating_mul(factor),
             state_bytes,
             has_backlog || self.outgoing.is_there(),
         );

@@ -78,7 +78,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let hands_over = self.hand_over_segment();
         let deadline = draining.began + u64::from(LAST) * self.timing.timeout_for_all();
         // A verdict may need the word of this run.
-        let is_idle = open == 0 && self.replica.machine().standstill().is_none();
+        let is_idle = open == 0
+            && self.replica.machine().standstill().is_none()
+            && !self.replica.deployment().is_some_and(|it| it.has_waiting_callers());
         let has_ended = !leads && !hands_over && !is_needed && is_idle || self.now >= deadline;
         if has_ended {
             let clients = self.connections.count_clients();

@@ -5,14 +5,16 @@
 //! is the judge.
 
 use super::TIMEOUT;
-use super::ledger::Program;
+use super::ledger::{Form, Program};
 use super::operator::{RECOVERY_TIME, state_fault};
 use super::oracle::Coverage;
 use super::orderings::orderings_named;
 use super::world::{Crash, Shape, World};
 use crate::Error;
 use crate::handle::StateFault;
+use crate::machine::programs::Rank;
 use crate::operation::Action;
+use crate::progress::Heartbeat;
 use crate::replica::RETAINED;
 use heardof_sim::platform::{Limits, MS, Random};
 
@@ -27,8 +29,14 @@ enum Change {
     /// `apply` panics on acknowledged commands, or on new ones, too.
     OldPanics,
     AllPanics,
-    /// Acknowledged commands have other results.
+    /// Acknowledged commands have other results, and the state may have another form.
     Results,
+    /// New commands have other results, too. Only a minority gets this program.
+    AllResults,
+    /// A replay would change the state, and no answer would show that in time.
+    Latent,
+    /// The state has another form, and all answers are the same.
+    Types,
     /// A command that has panicked everywhere no longer does.
     Repair,
 }
@@ -57,13 +65,22 @@ struct Deployment {
 
 /// Runs the deployment of this seed, and panics if a client sees something wrong.
 pub fn run_deployment(seed: u64, is_traced: bool) -> Coverage {
-    use Change::{AllPanics, InitialState, OldPanics, Repair, Results, Version};
+    use Change::*;
 
     let mut random = Random::new(seed);
-    let change = random.pick(&[Version, InitialState, OldPanics, AllPanics, Results, Repair]);
+    let defects = [OldPanics, AllPanics, Results, Results, AllResults, Latent];
+    let change = random.pick(&[&defects[..], &[Version, InitialState, Types, Repair]].concat());
     let spread = random.pick(&[Spread::One, Spread::InTurn, Spread::AtOnce]);
+    let replicas = random.pick(&[1, 3, 3, 3, 3, 5]);
+
+    // Only a member with the earlier program can protect against these two.
+    let (spread, replicas) = match change {
+        AllResults => (Spread::One, replicas.max(3)),
+        Latent => (Spread::InTurn, replicas.max(3)),
+        _ => (spread, replicas),
+    };
     let shape = Shape {
-        replicas: random.pick(&[1, 3, 3, 3, 3, 5]),
+        replicas,
         has_disks: true,
         is_typed: true,
         // A store replays only what a crash has lost, and has no digest for that.
@@ -85,7 +102,7 @@ pub fn run_deployment(seed: u64, is_traced: bool) -> Coverage {
 impl Change {
     /// Whether both programs may run, in any mixture.
     fn is_harmless(self) -> bool {
-        matches!(self, Change::Version | Change::InitialState | Change::Repair)
+        matches!(self, Change::Version | Change::InitialState | Change::Types | Change::Repair)
     }
 }
 
@@ -123,6 +140,38 @@ fn poison_from_behind(world: &mut World, host: usize) {
     }
 }
 
+/// A command panics under load, and a minority is lost at about that moment. The others go on.
+fn poison_beside_loss(world: &mut World) {
+    world.await_handles();
+    world.load = Some(5 * MS);
+    world.run_for(10 * TIMEOUT);
+
+    let mut survivors = world.members();
+    let proposer = world.random.pick(&survivors);
+    world.enter(proposer);
+    let poisoned =
+        world.hosts[proposer].clients.poison(world.now(), &mut world.oracle.borrow_mut());
+    world.wake(proposer);
+    let pause = world.random.below(12 * MS);
+    world.run_for(pause);
+
+    for _ in 0..=world.random.below(survivors.len() as u64 / 2) {
+        let lost = survivors.remove(world.random.below(survivors.len() as u64) as usize);
+        let crash = world.random.pick(&[Crash::Process, Crash::Power]);
+        world.crash(lost, crash);
+    }
+    drop(poisoned);
+
+    world.count("panics beside a loss");
+    world.load = Some(50 * MS);
+    world.run_for(20 * TIMEOUT);
+    let serve = |world: &World| survivors.iter().all(|host| world.hosts[*host].view().is_ready);
+    let goes_on = world.run_until(PATIENCE, serve);
+    assert!(goes_on, "the loss of a minority stops the others:\n{}", world.describe());
+    world.write_more(5);
+    world.make_whole();
+}
+
 impl Deployment {
     fn run(&mut self) {
         self.prepare();
@@ -140,6 +189,32 @@ impl Deployment {
             self.roll_back(&deployed);
         }
         self.world.check();
+        if !self.world.shape.has_store {
+            self.await_last_term();
+        }
+    }
+
+    /// The takeovers end, and all members with the reference program become authorities.
+    fn await_last_term(&mut self) {
+        let world = &mut self.world;
+        let reports = |world: &mut World| {
+            let members = world.members();
+            let report = |host| Heartbeat::parse(&world.ask(host, "heartbeat 1\n")?)?.program;
+            Vec::from_iter(members.into_iter().flat_map(report))
+        };
+
+        let mut before = reports(world);
+        for _ in 0..RECOVERY_TIME / (20 * TIMEOUT) {
+            world.run_for(20 * TIMEOUT);
+            let after = reports(world);
+            let reference = after.iter().find(|it| it.rank == Rank::Authority).map(|it| it.id);
+            let mut followers = after.iter().filter(|it| reference.is_none_or(|id| id == it.id));
+            if after == before && followers.all(|it| it.rank == Rank::Authority) {
+                return;
+            }
+            before = after;
+        }
+        panic!("the members do not settle on a program: {before:?}");
     }
 
     /// Acknowledges writes, before or after the first snapshot.
@@ -155,6 +230,8 @@ impl Deployment {
                 assert!(world.poison(host), "a command that panics everywhere needs an operator");
             }
             world.write_more(5);
+        } else if world.members().len() >= 3 && !world.shape.has_store && world.random.one_in(4) {
+            poison_beside_loss(world);
         }
 
         if world.random.one_in(3) {
@@ -181,13 +258,26 @@ impl Deployment {
             Change::OldPanics => Program::Strict { below: next_id },
             Change::AllPanics => Program::Strict { below: u32::MAX },
             Change::Repair => Program::Repaired,
-            // A replica can notice only other results of what it has executed before.
             Change::Results => {
+                if self.spread == Spread::AtOnce || self.world.members().len() == 1 {
+                    // No replica can know the answers of the last moment before all are killed.
+                    self.world.check();
+                    self.world.run_for(10 * TIMEOUT);
+                }
+                let form = self.world.random.pick(&[Form::Same, Form::Optional]);
+                Program::Revised { below: next_id, form }
+            }
+            Change::AllResults => Program::Revised { below: u32::MAX, form: Form::Same },
+            Change::Latent => {
                 let load = self.world.load;
                 self.world.check();
                 self.world.oracle.borrow_mut().retries.clear();
                 self.world.load = load;
-                Program::Revised { below: next_id }
+                Program::Latent { below: next_id }
+            }
+            Change::Types => {
+                let form = self.world.random.pick(&[Form::Optional, Form::Text, Form::Counting]);
+                Program::Revised { below: 0, form }
             }
         }
     }
@@ -221,16 +311,12 @@ impl Deployment {
 
     /// Stops these hosts, and then starts them with a program.
     fn switch(&mut self, hosts: &[usize], program: Program) {
+        let crash = self.draw_crash(hosts);
         let world = &mut self.world;
-        // Only an orderly stop leaves a digest of all results.
-        let crashes = [None, Some(Crash::Process), Some(Crash::Power)];
-        let crash = world.random.pick(&crashes).filter(|_| self.change != Change::Results);
+        let is_orderly = world.random.one_in(4);
 
         for host in hosts {
-            match crash {
-                Some(crash) => world.crash(*host, crash),
-                None => world.terminate(*host),
-            }
+            if is_orderly { world.terminate(*host) } else { world.crash(*host, crash) }
         }
         for host in hosts {
             world.hosts[*host].program = program;
@@ -238,8 +324,17 @@ impl Deployment {
         }
     }
 
+    /// The record of the answers is not synced. If all members lose it, and none keeps the earlier
+    /// program, no replica can notice other results.
+    fn draw_crash(&mut self, hosts: &[usize]) -> Crash {
+        let needs_record = self.change == Change::Results && hosts == self.world.members();
+        let crash = self.world.random.pick(&[Crash::Process, Crash::Process, Crash::Power]);
+        if needs_record { Crash::Process } else { crash }
+    }
+
     /// A crash, a new disk or a new member meets the new program.
     fn disturb(&mut self, deployed: &[usize]) {
+        let crash = self.draw_crash(deployed);
         let world = &mut self.world;
         let host = world.random.pick(deployed);
         let pause = world.random.below(40 * TIMEOUT);
@@ -257,7 +352,7 @@ impl Deployment {
             2 => {
                 world.count("crashes under a new program");
                 let hosts = if world.random.one_in(2) { vec![host] } else { world.members() };
-                hosts.iter().for_each(|host| world.crash(*host, Crash::Power));
+                hosts.iter().for_each(|host| world.crash(*host, crash));
                 hosts.iter().for_each(|host| world.start(*host));
             }
             _ => {}
@@ -328,6 +423,7 @@ mod tests {
             "stops at an executed command",
             "stops without a verdict",
             "stops at other results",
+            "panics beside a loss",
         ];
         assert_covered(&events, (12, 200), |seed| {
             let again = format!("to repeat: log-canaries deployment {seed}");

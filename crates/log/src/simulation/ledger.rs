@@ -37,14 +37,31 @@ pub(super) enum Program {
     Strict {
         below: u32,
     },
-    /// The commands with an id below this one have other results.
+    /// The commands with an id below this one have other results. Its state has this form.
     Revised {
+        below: u32,
+        form: Form,
+    },
+    /// The commands with an id below this one have the same answers, but would change later ones.
+    Latent {
         below: u32,
     },
     /// It passes another initial state.
     OtherInitial,
     /// It has the next `VERSION`, for a state in memory.
     Later,
+}
+
+/// Harmless changes of the type of the state. Every program reads all of them.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[cfg_attr(not(any(test, feature = "canaries")), expect(dead_code, reason = "for deployments"))]
+pub(super) enum Form {
+    Same,
+    /// A number has become an `Option`, or a text.
+    Optional,
+    Text,
+    /// A new field counts the commands that this program has executed.
+    Counting,
 }
 
 thread_local! {
@@ -90,6 +107,9 @@ pub(super) struct Ledger {
     hash: u64,
     /// The time of the log.
     time: u64,
+    /// See [`Form::Counting`] and [`Program::Latent`].
+    #[serde(default)]
+    seen: u32,
 }
 
 fn read_id<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
@@ -108,7 +128,26 @@ fn read_hash<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
     if PROGRAM.get() == Program::OtherState {
         Err(de::Error::custom("another type"))
     } else {
-        u64::deserialize(from)
+        from.deserialize_u64(AnyForm)
+    }
+}
+
+/// Reads a number in any [`Form`].
+struct AnyForm;
+
+impl<'de> de::Visitor<'de> for AnyForm {
+    type Value = u64;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("a number")
+    }
+
+    fn visit_u64<E>(self, number: u64) -> Result<u64, E> {
+        Ok(number)
+    }
+
+    fn visit_str<E: de::Error>(self, text: &str) -> Result<u64, E> {
+        text.parse().map_err(E::custom)
     }
 }
 
@@ -151,13 +190,24 @@ impl Serialize for Ledger {
             return Err(ser::Error::custom("out of range"));
         }
 
-        fields.serialize_field("hash", &self.hash)?;
+        match form() {
+            Form::Optional => fields.serialize_field("hash", &Some(self.hash))?,
+            Form::Text => fields.serialize_field("hash", &self.hash.to_string())?,
+            Form::Same | Form::Counting => fields.serialize_field("hash", &self.hash)?,
+        }
         fields.serialize_field("time", &self.time)?;
+        if form() == Form::Counting || matches!(PROGRAM.get(), Program::Latent { .. }) {
+            fields.serialize_field("seen", &self.seen)?;
+        }
         if let Program::Extended { added: Some(added) } = PROGRAM.get() {
             fields.serialize_field("added", &added)?;
         }
         fields.end()
     }
+}
+
+fn form() -> Form {
+    if let Program::Revised { form, .. } = PROGRAM.get() { form } else { Form::Same }
 }
 
 /// The hash of a list of commands, with one more.
@@ -204,9 +254,15 @@ impl State for Ledger {
             Program::Strict { below } if (1..below).contains(&command.id) => {
                 (command.amount, command.id.is_multiple_of(3))
             }
-            Program::Revised { below } if command.id < below => (command.amount + 1, false),
+            Program::Revised { below, .. } if command.id < below => (command.amount + 1, false),
+            Program::Latent { below } if (1..below).contains(&command.id) => {
+                self.seen = 1;
+                (command.amount, command.is_poisoned)
+            }
+            Program::Latent { .. } => (command.amount + self.seen as u8, command.is_poisoned),
             _ => (command.amount, command.is_poisoned),
         };
+        self.seen += u32::from(form() == Form::Counting);
 
         let answer = self.add(Command { amount, ..command });
         if panics {

@@ -13,6 +13,7 @@ use super::volume::{Mount, Volume};
 use super::{CLIENT_PORT, MS, PEER_PORT, TIMEOUT};
 use crate::config::settings::Settings;
 use crate::error::ReplicaError;
+use crate::machine::programs::ProgramId;
 use crate::message::{Message, hello};
 use crate::platform::environment::{Environment, lock};
 use crate::progress::Heartbeat;
@@ -285,6 +286,7 @@ impl World {
             Driver { host, machine: machine.clone(), volume: volume.clone(), network, oracle };
         let orderings = machine.orderings.borrow().clone();
         let hold = machine.hold.get();
+        let program = Some(ProgramId::named(&format!("{:?}", self.hosts[host].program)));
         let max_request_keys = super::attempts::max_keys(host);
         let kept_entries = if self.shape.is_typed { self.random.pick(&KEPT_ENTRIES) } else { 0 };
         (
@@ -297,6 +299,7 @@ impl World {
                     max_request_keys,
                     orderings,
                     hold,
+                    program,
                     ..config.into()
                 },
             },

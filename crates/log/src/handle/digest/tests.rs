@@ -51,7 +51,7 @@ fn digest(value: &impl Serialize) -> u64 {
 
 fn state(state: &impl Serialize) -> (u64, Layout) {
     let mut layout = Layout::default();
-    (digest_with_layout(state, &mut layout), layout)
+    (unordered_digest(state, Some(&mut layout)), layout)
 }
 
 #[test]

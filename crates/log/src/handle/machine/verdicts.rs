@@ -10,6 +10,16 @@ use crate::handle::panics::{CommandId, Doubts, Finding, Verdict};
 use crate::injected_bug::{Bug, injected};
 use std::collections::BTreeSet;
 
+/// How this run knows that a command cannot be executed.
+#[derive(Clone, Copy)]
+pub(super) enum Cause {
+    Panic,
+    /// Its panic has aborted an earlier run.
+    Abort,
+    /// The log or the operator says so.
+    Recorded,
+}
+
 impl<S: Replicated> Machine<S> {
     /// The error of a command that is not to be executed.
     #[cold]
@@ -20,15 +30,41 @@ impl<S: Replicated> Machine<S> {
             return Some(Error::Refused("a recovery has skipped the command".into()));
         }
 
-        let message = if self.previewed.is_void(id) {
-            "the log records that it has panicked"
+        let (message, cause) = if self.previewed.is_void(id) {
+            ("the log records that it has panicked", Cause::Recorded)
         } else if self.has_aborted(id) {
-            "its panic has aborted an earlier run; build with `panic = \"unwind\"`"
+            ("its panic has aborted an earlier run; build with `panic = \"unwind\"`", Cause::Abort)
+        } else if self.is_given_up() {
+            ("an earlier run could not finish it, and the operator leaves it out", Cause::Recorded)
         } else {
             return None;
         };
-        self.note_panic(id, message, needs_verdict);
+        self.note_panic(id, message, needs_verdict, cause);
         Some(Error::Panicked(message.into()))
+    }
+
+    /// Whether the operator names the current command, and an earlier run has hung or died in it.
+    fn is_given_up(&self) -> bool {
+        let has_died = self.records.as_ref().is_some_and(|it| it.progress.has_died_in(self.index));
+        let is_unfinished = has_died || self.activity.unfinished.names(self.index);
+        !S::Executor::IS_ON_DISK
+            && is_unfinished
+            && self.unanswered.contains(&self.index)
+            && self.activity.leave_command(self.index).is_ok()
+    }
+
+    /// Whether the current command has panicked at an authority, and no run has recorded the opposite.
+    fn is_reference_panic(&self, cause: Cause) -> bool {
+        let progress = self.records.as_ref().map(|records| &records.progress);
+        let victim = self.aborted.as_ref().and_then(|aborted| aborted.victim(self.index));
+        let was_authority = match cause {
+            Cause::Panic => true,
+            Cause::Abort => progress.zip(victim).is_some_and(|(it, run)| it.was_authority(run)),
+            Cause::Recorded => false,
+        };
+        was_authority
+            && self.lineage.is_authority()
+            && progress.is_none_or(|progress| self.index > progress.recorded())
     }
 
     /// Whether the current command has aborted an earlier run. If the directory cannot record that
@@ -60,7 +96,13 @@ impl<S: Replicated> Machine<S> {
     }
 
     #[cold]
-    pub(super) fn note_panic(&mut self, id: CommandId, message: &str, needs_verdict: bool) {
+    pub(super) fn note_panic(
+        &mut self,
+        id: CommandId,
+        message: &str,
+        needs_verdict: bool,
+        cause: Cause,
+    ) {
         self.head.panicked += 1;
         self.requests.borrow_mut().counters.panicked += 1;
         self.warnings.panicked(id, message);
@@ -75,7 +117,12 @@ impl<S: Replicated> Machine<S> {
             None => Finding::Panicked { innocent: BTreeSet::new() },
         };
         self.head.panics.add(id);
-        self.requests.borrow_mut().doubts.add_panic(id, self.index, finding);
+        let doubts = &mut self.requests.borrow_mut().doubts;
+        if self.is_reference_panic(cause) {
+            doubts.add_reference_panic(id, self.index, finding);
+        } else {
+            doubts.add_panic(id, self.index, finding);
+        }
     }
 
     /// The log has a statement of the run `speaker`.
@@ -107,7 +154,7 @@ impl<S: Replicated> Machine<S> {
         self.head.panics.settle(id, self.head.time);
         self.has_voided |= verdict == Verdict::Void;
         self.previewed.remove(id);
-        self.replay.note_verdict(self.index);
+        self.lineage.note_verdict(self.index);
 
         let mut requests = self.requests.borrow_mut();
         requests.answers += requests.doubts.settle(id);
@@ -118,15 +165,20 @@ impl<S: Replicated> Machine<S> {
         let mut requests = self.requests.borrow_mut();
         let is_new = !requests.doubts.inquiries.contains(id);
         if is_new {
-            // Only the proposer shows that the command is new. An old one may have been read.
-            let is_revocable = speaker == id.incarnation
-                && requests.was_ready
-                && self.executor.can_revoke(id, requests.answers)
-                && self.entries.withhold(id);
+            let is_revocable = if self.lineage.term().is_some() {
+                // An authority withholds nothing: what it has executed counts.
+                self.lineage.has_withheld(id)
+            } else {
+                // Only the proposer shows that the command is new. An old one may have been read.
+                speaker == id.incarnation
+                    && requests.was_ready
+                    && self.executor.can_revoke(id, requests.answers)
+                    && self.entries.withhold(id)
+            };
             let finding = if is_revocable { Finding::Revocable } else { Finding::Final };
             requests.doubts.inquiries.open(id, finding);
         }
-        requests.doubts.inquiries.note_doubt(id, speaker);
+        requests.doubts.note_doubt(id, speaker);
         drop(requests);
 
         if is_new {
@@ -140,6 +192,7 @@ impl<S: Replicated> Machine<S> {
         let mut requests = self.requests.borrow_mut();
         let run = requests.incarnation;
         requests.forget_before(number.saturating_add(1));
+        requests.drop_answers();
         requests.doubts.waive(run, number, self.index);
         drop(requests);
 
@@ -147,9 +200,19 @@ impl<S: Replicated> Machine<S> {
     }
 
     fn undo(&mut self, id: CommandId) -> Result<(), StateFault> {
+        if self.lineage.is_dependent() {
+            // An authority has the state without it.
+            self.requests.borrow_mut().drop_answers();
+            self.lineage.spoil(id);
+            self.dealings.forget_state();
+            self.follow_lineage();
+            return Ok(());
+        }
+
         // A later command may have panicked only because this one was executed.
         let mut later = self.head.panics.open.iter();
-        let is_revocable = self.executor.can_revoke(id, self.requests.borrow().answers)
+        let is_revocable = self.lineage.term().is_none()
+            && self.executor.can_revoke(id, self.requests.borrow().answers)
             && later.all(|open| self.previewed.is_void(*open))
             && self.entries.withdraw(id);
         if !is_revocable {
@@ -158,13 +221,14 @@ impl<S: Replicated> Machine<S> {
 
         self.executor.revoke(id)?;
         self.warnings.undone(id);
-        self.requests.borrow_mut().doubts.drop_answers();
+        self.requests.borrow_mut().drop_answers();
         self.release_entries();
         Ok(())
     }
 
     /// The machine is about to take another state, with this head. The answers that wait are lost.
     pub(super) fn renew_inquiries(&mut self, head: &Head) {
+        self.requests.borrow_mut().drop_answers();
         let doubts = &mut self.requests.borrow_mut().doubts;
         let earlier = std::mem::take(doubts);
 

@@ -12,6 +12,9 @@
 //! all suspects are cleared. Reads leave no trace in the log, so the verdict also waits for a
 //! majority, and gives the other replicas time to object.
 //!
+//! A command that panics in the reference program needs no suspect's word, as
+//! `testdata/models/programs.rs` proves. So the suspects matter only after a change of the program.
+//!
 //! A suspect may be too far behind to reach X. It is then asked for a *waiver*: it gives up the
 //! answers of its commands before the first `Doubt`, and another run vouches for it.
 //!
@@ -46,7 +49,8 @@ pub(crate) enum Verdict {
 pub(crate) enum Finding {
     /// It was not executed, and no answer of these other runs depends on it.
     Panicked { innocent: BTreeSet<u64> },
-    /// It was not executed, and an operator or an earlier release vouches for all suspects.
+    /// It was not executed, and no answer at all depends on it: it has panicked in the reference
+    /// program, or an operator or an earlier release vouches for all suspects.
     Unanswered,
     /// It was executed, and can be undone.
     Revocable,
@@ -148,6 +152,14 @@ impl<C: Copy + Ord> Inquiries<C> {
         self.open.insert(self.opened, inquiry);
         self.positions.insert(command, self.opened);
         self.opened += 1;
+    }
+
+    /// Replaces the finding, before the first `Doubt`.
+    pub(crate) fn revise(&mut self, command: C, finding: Finding) {
+        let inquiry = self.positions.get(&command).and_then(|at| self.open.get_mut(at));
+        if let Some(inquiry) = inquiry {
+            inquiry.finding = finding;
+        }
     }
 
     /// The log has a verdict.

@@ -44,6 +44,11 @@ impl Sessions {
         session.map(|session| session.flow.open = 0).is_some()
     }
 
+    /// The machine has given the program something to submit.
+    pub(crate) fn wake(&mut self) {
+        self.0.iter_mut().for_each(|session| session.has_more = true);
+    }
+
     /// Whether a request waits that there is room for now.
     pub(crate) fn have_more(&self) -> bool {
         self.0.iter().any(|session| session.has_more && session.flow.open < session.flow.most())

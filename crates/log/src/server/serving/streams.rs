@@ -45,6 +45,8 @@ pub(crate) struct Streams {
 struct Stream {
     source: StateSource,
     is_shared: bool,
+    /// The term in which this replica was an authority when it froze the state.
+    term: Option<u64>,
     senders: Vec<StateSender>,
     /// When a receiver last asked for something, took something, or waited for the writer.
     used_at: u64,
@@ -52,7 +54,18 @@ struct Stream {
     kept_until: u64,
 }
 
+/// A request for the state of an authority of this term, with at least so many slots.
+#[derive(Clone, Copy)]
+pub(crate) struct Exact {
+    pub(crate) term: u64,
+    pub(crate) slot: u64,
+}
+
 impl Stream {
+    fn satisfies(&self, exact: Exact) -> bool {
+        self.term == Some(exact.term) && self.source.slot >= exact.slot
+    }
+
     fn is_unfinished(&self) -> bool {
         self.senders.iter().any(|sender| !sender.has_sent_all())
     }
@@ -187,12 +200,20 @@ impl Streams {
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// Offers a state that is frozen already if the log goes on from there, or else the present
     /// one. `resumed` is the id of the state that the receiver has in part.
-    pub(crate) fn offer_stream(&mut self, to: ClientId, resumed: Option<u64>) {
+    pub(crate) fn offer_stream(
+        &mut self,
+        to: ClientId,
+        resumed: Option<u64>,
+        exact: Option<Exact>,
+    ) {
+        let term = self.term_as_authority();
         let Server { outgoing, replica, now, env, connections, .. } = self;
         let Streams { streams, offered, refusal, .. } = &mut outgoing.streams;
         let own = [resumed, offered.get(&to).copied()];
-        let is_available =
-            |stream: &Stream| stream.is_shared || own.contains(&Some(stream.source.id));
+        let is_available = |stream: &Stream| {
+            (stream.is_shared || own.contains(&Some(stream.source.id)))
+                && exact.is_none_or(|exact| stream.satisfies(exact))
+        };
         let mut found = streams.iter().position(is_available).map(|at| streams.remove(at));
         let is_continued = |StateSource { slot, .. }: &StateSource| {
             replica.log_from(*slot).is_some() || outgoing.backlog.contains(*slot)
@@ -207,6 +228,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             (None, _) => Stream {
                 source: StateSource::new(replica, env.system.random()),
                 is_shared: !replica.has_own_storage() || injected(Bug::ViewShared),
+                term,
                 senders: vec![],
                 used_at: *now,
                 kept_until: 0,
@@ -231,8 +253,14 @@ mod tests {
         let replica = Replica::new(Pid::new(0), 3, 1, Plain::default());
         for (is_requested, lifetime) in [(false, KEPT), (true, STALL_TIMEOUT)] {
             let source = StateSource::new(&replica, 17);
-            let stream =
-                Stream { source, is_shared: false, senders: vec![], used_at: 0, kept_until: 0 };
+            let stream = Stream {
+                source,
+                is_shared: false,
+                term: None,
+                senders: vec![],
+                used_at: 0,
+                kept_until: 0,
+            };
             let mut streams = Streams { streams: vec![stream], ..Streams::default() };
             if is_requested {
                 assert!(streams.goes_on(&env, 5, 17, &(0..1), 0));
@@ -257,8 +285,14 @@ mod tests {
 
         for (end, lifetime) in ends {
             let source = StateSource::new(&replica, 17);
-            let stream =
-                Stream { source, is_shared: true, senders: vec![], used_at: 0, kept_until: 0 };
+            let stream = Stream {
+                source,
+                is_shared: true,
+                term: None,
+                senders: vec![],
+                used_at: 0,
+                kept_until: 0,
+            };
             let mut streams = Streams { streams: vec![stream], ..Streams::default() };
             assert!(streams.goes_on(&env, 5, 17, &(0..1), 0));
             end(&mut streams);

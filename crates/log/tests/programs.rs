@@ -1,0 +1,265 @@
+//! Members with different programs, and commands that end the process.
+
+use crate::cluster::configs;
+use crate::members::{folder, with_disks};
+use heardof_log::{Answers, Builder, Config, Entry, Error, Formats, Log, State};
+use heardof_test_support::{wait_for, wait_until};
+use serde::{Deserialize, Serialize};
+use std::path::Path;
+use std::process::Command;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+const OLD: u8 = 0;
+/// It ignores amounts from 100 on.
+const STRICT: u8 = 1;
+const SAME: u8 = 2;
+
+/// Its answers show its total only if it is `LOUD`.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Sum<const PROGRAM: u8, const LOUD: bool = true>(u64);
+
+impl<const PROGRAM: u8, const LOUD: bool> State for Sum<PROGRAM, LOUD> {
+    type Command = u64;
+    type Answer = u64;
+    const ANSWERS: Answers<u64> = if LOUD { Answers::COMPARED } else { Answers::NOT_KEPT };
+
+    fn apply(&mut self, amount: u64, _: &Entry) -> u64 {
+        if amount == FATAL && std::env::var_os(VICTIM).is_some() {
+            std::process::exit(DEATH);
+        }
+        self.0 += if PROGRAM == STRICT && amount >= 100 { 0 } else { amount };
+        self.0
+    }
+}
+
+/// The events of some replicas, as text.
+#[derive(Clone, Default)]
+struct Events(Arc<Mutex<String>>);
+
+impl Events {
+    fn open<S: State + Default>(&self, configs: &[Config]) -> Vec<Log<S>> {
+        let open = |config: &Config| {
+            let events = self.clone();
+            let note = move |it: &_| *events.0.lock().unwrap() += &format!("{it}\n");
+            Builder::new(config.clone()).on_event(note).open(S::default())
+        };
+        let opening = Vec::from_iter(configs.iter().map(open));
+        let logs = Vec::from_iter(opening.into_iter().map(|log| log.wait().unwrap()));
+
+        let is_ready = |log: &Log<S>| {
+            let health = log.status().health;
+            health.is_ready && health.formats() == Formats::Final
+        };
+        wait_until("all are ready", || logs.iter().all(is_ready));
+        logs
+    }
+
+    fn has(&self, name: &str) -> bool {
+        self.0.lock().unwrap().contains(&format!("event={name} "))
+    }
+}
+
+fn total<const PROGRAM: u8, const LOUD: bool>(log: &Log<Sum<PROGRAM, LOUD>>) -> u64 {
+    log.read(|sum| sum.0).wait().unwrap()
+}
+
+/// A cluster that has a reference program, and has acknowledged 507.
+fn cluster<const LOUD: bool>(name: &str, n: usize) -> (Vec<Config>, Vec<Log<Sum<OLD, LOUD>>>) {
+    let configs = with_disks(n, &folder(name));
+    let events = Events::default();
+    let logs = events.open(&configs);
+    wait_until("there is a reference", || events.has("reference"));
+
+    assert_eq!([7, 500].map(|amount| logs[0].propose(amount).wait()), [Ok(7), Ok(507)]);
+    logs.iter().for_each(|log| assert_eq!(total(log), 507));
+    (configs, logs)
+}
+
+/// Stops a replica without a copy of its state.
+fn kill<S: State>(log: &Log<S>, config: &Config) {
+    log.close().wait().unwrap();
+    // A snapshot may have made the file unnecessary.
+    let _ = std::fs::remove_file(config.storage.as_ref().unwrap().join("stopped"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_new_program_takes_the_state_instead_of_replaying() {
+    for is_orderly in [true, false] {
+        let (configs, old) = cluster::<false>(&format!("programs-rolling-{is_orderly}"), 3);
+        let events = Events::default();
+        let mut new = Vec::<Log<Sum<STRICT, false>>>::new();
+        for (log, config) in old.iter().zip(&configs) {
+            if is_orderly {
+                log.close().wait().unwrap()
+            } else {
+                kill(log, config)
+            }
+            new.extend(events.open(std::slice::from_ref(config)));
+        }
+
+        wait_until("one takes over", || events.has("took_over"));
+        new.iter().for_each(|log| assert_eq!(total(log), 507));
+        assert_eq!(events.has("has_snapshot"), !is_orderly);
+        assert!(events.has("answers_uncompared") && !events.has("results_unchecked"));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_program_with_other_answers_shows_nothing_and_goes_on_voting() {
+    let (configs, old) = cluster::<true>("programs-canary", 3);
+    let events = Events::default();
+    old[2].close().wait().unwrap();
+    let canary = events.open::<Sum<STRICT>>(&configs[2..]).remove(0);
+    assert_eq!(canary.propose(1).wait(), Ok(508));
+
+    assert_eq!(canary.propose(100).wait(), Err(Error::Unknown));
+    assert!(events.has("answers_differ"));
+    wait_until("it is not ready", || !canary.status().health.is_ready);
+    assert!(canary.read_stale(|sum| sum.0).timeout(Duration::from_millis(300)).wait().is_err());
+
+    old[1].close().wait().unwrap();
+    assert_eq!(old[0].propose(1).wait(), Ok(609));
+
+    // A restart does not make it forget that.
+    canary.close().wait().unwrap();
+    let error = match Log::<Sum<STRICT>>::open(configs[2].clone()).wait() {
+        Ok(again) => wait_for("it stops", || again.read(|_| ()).wait().err()),
+        Err(error) => error,
+    };
+    assert!(error.to_string().contains("HEARDOF_ACCEPT_CHANGED_RESULTS="), "{error}");
+    assert_eq!(total(&events.open::<Sum<OLD>>(&configs[2..])[0]), 609);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_replay_that_nobody_can_confirm_is_reported_and_can_be_undone() {
+    let (configs, old) = cluster::<false>("programs-way-back", 1);
+    kill(&old[0], &configs[0]);
+
+    let events = Events::default();
+    for expected in [8, 9] {
+        let new = events.open::<Sum<STRICT, false>>(&configs).remove(0);
+        assert_eq!(new.propose(1).wait(), Ok(expected));
+        new.close().wait().unwrap();
+    }
+    assert!(events.has("results_unchecked"));
+    assert_eq!(total(&events.open::<Sum<OLD, false>>(&configs)[0]), 509);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_replay_is_compared_with_the_answers_before_a_kill() {
+    let (configs, old) = cluster::<true>("programs-answers", 1);
+    kill(&old[0], &configs[0]);
+
+    let error = Log::<Sum<STRICT>>::open(configs[0].clone()).wait().unwrap_err();
+    assert!(error.to_string().contains("other answers"), "{error}");
+
+    let events = Events::default();
+    assert_eq!(total(&events.open::<Sum<SAME>>(&configs)[0]), 507);
+    assert!(events.has("took_over") && !events.has("results_unchecked"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_command_that_a_member_cannot_read_is_refused() {
+    macro_rules! program {
+        ($state:ident, $command:ident, $kind:ident, [$($variant:ident)?], [$($field:ident)?]) => {
+            #[derive(Clone, Default, Serialize, Deserialize)]
+            struct $state;
+            #[derive(Serialize, Deserialize)]
+            #[serde(tag = "type")]
+            enum $kind { Plain, $($variant)? }
+            #[derive(Serialize, Deserialize)]
+            enum $command { Put { kind: $kind, $(#[serde(default)] $field: u8)? }, $($variant)? }
+
+            impl State for $state {
+                type Command = $command;
+                type Answer = ();
+                fn apply(&mut self, _: $command, _: &Entry) {}
+            }
+        };
+    }
+    program!(Old, OldCommand, OldKind, [], []);
+    program!(New, NewCommand, NewKind, [Added], [extra]);
+
+    let configs = with_disks(3, &folder("programs-vetting"));
+    let events = Events::default();
+    let old = events.open::<Old>(&configs);
+    old[2].close().wait().unwrap();
+    let new = events.open::<New>(&configs[2..]).remove(0);
+
+    let put = |kind, extra| NewCommand::Put { kind, extra };
+    for unknown in [NewCommand::Added, put(NewKind::Added, 0), put(NewKind::Plain, 1)] {
+        assert_eq!(new.propose(put(NewKind::Plain, 0)).wait(), Ok(()));
+        let error = new.submit(unknown).wait().unwrap_err();
+        assert!(error.is_transient() && error.to_string().contains("cannot read it"), "{error}");
+    }
+    assert_eq!(old[0].propose(OldCommand::Put { kind: OldKind::Plain }).wait(), Ok(()));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_leader_without_a_majority_does_not_lead() {
+    let (_, mut logs) = cluster::<true>("programs-lonely", 3);
+    let leader =
+        logs.remove(wait_for("one leads", || logs.iter().position(|it| it.status().leads)));
+    logs.iter().for_each(|log| log.close().wait().unwrap());
+    wait_until("it stops leading", || !leader.status().leads);
+}
+
+/// Makes the test a replica, which dies in the amount `FATAL`. The value is its directory.
+const VICTIM: &str = "HEARDOF_TEST_VICTIM";
+const FATAL: u64 = 13;
+const DEATH: i32 = 77;
+
+/// One run of a single member. It prints the total or an error.
+fn live(directory: &Path) {
+    // Each run has other ports, so the member needs a name.
+    let free = configs(1).remove(0);
+    let peer = format!("a={}", free.peer_addresses[0]);
+    let mut config = Config::parse(0, &peer, &free.client_addresses[0].to_string()).unwrap();
+    config.storage = Some(directory.join("a"));
+
+    let is_new = !directory.join("a").exists();
+    let log = Log::<Sum<OLD>>::open(config).wait();
+    let total = log.and_then(|log| {
+        if is_new {
+            wait_until("it is final", || log.status().health.formats() == Formats::Final);
+            log.propose(1).wait()?;
+            log.propose(FATAL).wait()?;
+        }
+        log.propose(0).wait().or_else(|_| log.read(|sum| sum.0).wait())
+    });
+    println!("outcome: {total:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn repeated_deaths_name_their_command_and_a_variable_leaves_it_out() {
+    const TEST: &str = "programs::repeated_deaths_name_their_command_and_a_variable_leaves_it_out";
+    if let Ok(directory) = std::env::var(VICTIM) {
+        return live(directory.as_ref());
+    }
+
+    let directory = folder("programs-deaths");
+    let life = |unanswered: &str| {
+        let mut command = Command::new(std::env::current_exe().unwrap());
+        command.args([TEST, "--exact", "--ignored", "--nocapture"]).env(VICTIM, &directory);
+        let output = command.env("HEARDOF_ASSUME_UNANSWERED", unanswered).output().unwrap();
+        (output.status.code() != Some(DEATH)).then(|| String::from_utf8(output.stdout).unwrap())
+    };
+
+    let error = (0..5).find_map(|_| life("")).expect("the fifth start stops with an error");
+    let (_, advice) = error.split_once("HEARDOF_ASSUME_UNANSWERED=").expect(&error);
+    let (index, _) = advice.split_once(' ').unwrap();
+
+    assert_eq!(life("1"), None, "the next start tries the command again");
+    for unanswered in [index, ""] {
+        let outcome = life(unanswered).expect("it lives");
+        assert!(outcome.contains("outcome: Ok(1)"), "{outcome}");
+    }
+}
