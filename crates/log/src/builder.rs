@@ -5,8 +5,8 @@ mod import;
 use crate::config::settings::Settings;
 use crate::erased::BoxedMachine;
 use crate::handle::{Launcher, Machine};
-use crate::machine::programs::ProgramId;
 use crate::platform::environment::Environment;
+use crate::program_id::ProgramId;
 use crate::{
     Address, Batches, Config, Copies, Error, Event, Inspection, LocalReplica, Log, Ordering,
     Pending, Protocol, Release, Replicated, RestoreError, Restored, Start, StateMachine,

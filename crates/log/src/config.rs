@@ -1,7 +1,6 @@
 //! How a replica is set up.
 
 mod cluster_file;
-pub(crate) mod remedies;
 pub(crate) mod settings;
 
 use crate::events::{COMMAND_FAILED, UNPROVED};

@@ -106,7 +106,9 @@ mod obstacle;
 mod operation;
 mod ordering;
 mod platform;
+mod program_id;
 mod progress;
+mod remedies;
 #[cfg_attr(all(doc, not(feature = "doc-internals")), doc(hidden))]
 pub mod replica;
 mod run;

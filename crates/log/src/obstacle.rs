@@ -1,9 +1,9 @@
 //! What a replica that is not ready waits for. For example, two of three new members log
 //! `waiting for=start`, with the name of the third.
 
-use crate::config::remedies::ACCEPT_CHANGED_RESULTS;
 use crate::events::Event;
-use crate::machine::programs::ProgramId;
+use crate::program_id::ProgramId;
+use crate::remedies::ACCEPT_CHANGED_RESULTS;
 use std::fmt;
 use std::sync::Arc;
 

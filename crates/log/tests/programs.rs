@@ -136,17 +136,26 @@ fn a_program_with_other_answers_shows_nothing_and_goes_on_voting() {
 #[test]
 #[ignore = "slow"]
 fn a_replay_that_nobody_can_confirm_is_reported_and_can_be_undone() {
-    let (configs, old) = cluster::<false>("programs-way-back", 1);
-    kill(&old[0], &configs[0]);
+    for n in [1, 3] {
+        let (configs, old) = cluster::<false>(&format!("programs-way-back-{n}"), n);
+        // The members replay from different snapshots, so some have to take a copy.
+        old[1..].iter().take(1).for_each(|log| _ = log.snapshot().wait().unwrap());
+        assert_eq!(old[0].propose(500).wait(), Ok(1007));
+        old.iter().for_each(|log| assert_eq!(total(log), 1007));
+        old.iter().zip(&configs).for_each(|(log, config)| kill(log, config));
 
-    let events = Events::default();
-    for expected in [8, 9] {
-        let new = events.open::<Sum<STRICT, false>>(&configs).remove(0);
-        assert_eq!(new.propose(1).wait(), Ok(expected));
-        new.close().wait().unwrap();
+        let events = Events::default();
+        for _ in 0..2 {
+            let new = events.open::<Sum<STRICT, false>>(&configs);
+            let answer = new[0].propose(1).wait().unwrap();
+            assert!(answer < 1000 && new.iter().all(|log| total(log) == answer));
+            new.iter().for_each(|log| log.close().wait().unwrap());
+        }
+        assert!(events.has("results_unchecked"));
+
+        let back = events.open::<Sum<OLD, false>>(&configs);
+        back.iter().for_each(|log| assert_eq!(total(log), 1009));
     }
-    assert!(events.has("results_unchecked"));
-    assert_eq!(total(&events.open::<Sum<OLD, false>>(&configs)[0]), 509);
 }
 
 #[test]

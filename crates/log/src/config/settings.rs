@@ -1,11 +1,11 @@
 //! All settings of one replica. [`Config`] cannot get more fields, so the later ones are here;
 //! [`Builder`](crate::Builder) sets them.
 
-use super::remedies::Remedies;
 use crate::events::EventSink;
-use crate::machine::programs::ProgramId;
 use crate::operation::Control;
 use crate::ordering::Orderings;
+use crate::program_id::ProgramId;
+use crate::remedies::Remedies;
 use crate::replica::RETAINED;
 use crate::{Address, Config, Location, Release};
 use std::ops::Deref;

@@ -2,9 +2,9 @@
 
 use super::disk_state::StorageError;
 use super::panics::CommandId;
-use crate::config::remedies::{ACCEPT_CHANGED_RESULTS, ASSUME_UNANSWERED};
 use crate::encoding::{DecodeError, EncodeError};
-use crate::machine::programs::ProgramId;
+use crate::program_id::ProgramId;
+use crate::remedies::{ACCEPT_CHANGED_RESULTS, ASSUME_UNANSWERED};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The run after an abort [leaves the command out](super::aborted), whatever its program.

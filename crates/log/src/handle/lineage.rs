@@ -24,7 +24,8 @@ pub(super) use term::{Takeover, Term};
 
 use super::panics::CommandId;
 use crate::injected_bug::{Bug, injected};
-use crate::machine::programs::{Attestation, ProgramId, Rank};
+use crate::machine::programs::{Attestation, Rank};
+use crate::program_id::ProgramId;
 use heardof_lean::SortedMap;
 use std::collections::VecDeque;
 use term::Provenance;

@@ -32,11 +32,12 @@ use crate::encoding::{DecodeError, Format, command_format, decode_command, encod
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::{Digest, DigestJob, StorageDigests};
 use crate::machine::founding::FoundingReport;
-use crate::machine::programs::{Deployment, ProgramId, ProgramReport, TERM_PROTOCOL};
+use crate::machine::programs::{Deployment, ProgramReport, TERM_PROTOCOL};
 use crate::machine::waivers::WaiverReport;
 use crate::machine::{Committed, FaultCell, Milestone, Standstill};
 use crate::note::Notes;
 use crate::platform::environment::Environment;
+use crate::program_id::ProgramId;
 use crate::{Fault, SnapshotReader, SnapshotWriter, StateMachine};
 use deployment::Dealings;
 use heardof_lean::{SortedMap, SortedSet};

@@ -12,8 +12,9 @@
 //!   deaths INDEX COUNT          how many runs in a row have died in that command
 //! ```
 
-use crate::machine::programs::{Attestation, ProgramId};
+use crate::machine::programs::Attestation;
 use crate::note::{LogNote, Notes};
+use crate::program_id::ProgramId;
 use std::fmt;
 
 const NAME: &str = "progress";

@@ -12,9 +12,9 @@
 //! Earlier releases ignore both. They stay true for them, because a position has only one state.
 
 use crate::machine::digests::Digest;
-use crate::machine::programs::ProgramId;
 use crate::note::{LogNote, Notes};
 use crate::platform::fs::{FileSystem, Mode};
+use crate::program_id::ProgramId;
 use crate::{SnapshotReader, SnapshotWriter, journal};
 use heardof_core::Pid;
 use heardof_node::storage::Owner;
@@ -93,7 +93,7 @@ impl Stopped {
 
     /// `why` is the reason if the writer fails. The replica stops in any case, as after a crash.
     pub(super) fn write(&self, it: &Description, state: &SnapshotWriter, why: impl Fn() -> String) {
-        let new = self.path.with_extension("part");
+        let new = self.part();
         let written = self.files.open(&new, Mode::Create).and_then(|mut file| {
             let content =
                 |take: &mut crate::TakePiece<'_>| take(&it.index.to_le_bytes()) && state(take);
@@ -104,7 +104,7 @@ impl Stopped {
             self.files.rename(&new, &self.path)
         });
         if written.is_err() {
-            // The next stop replaces a part that is left.
+            // The next start removes a part that is left.
             let _ = self.files.remove(&new);
             return self.note.report(written);
         }
@@ -116,7 +116,7 @@ impl Stopped {
         self.note.write(FORMAT, line.as_bytes());
     }
 
-    /// A durable snapshot has all records before this index, and so makes the files useless.
+    /// Removes a state from before this index.
     pub(super) fn discard_before(&mut self, index: u64) {
         if self.stored.take_if(|stored| stored.index < index).is_some() {
             self.note.remove();
@@ -127,6 +127,16 @@ impl Stopped {
 
     pub(super) fn end_replay(&mut self) {
         self.note.remove_if_stale();
+
+        // The process may have been killed during its stop. Usually neither file exists.
+        let _ = self.files.remove(&self.part());
+        if self.stored.is_none() {
+            let _ = self.files.remove(&self.path);
+        }
+    }
+
+    fn part(&self) -> PathBuf {
+        self.path.with_extension("part")
     }
 }
 

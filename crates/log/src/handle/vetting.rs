@@ -4,8 +4,9 @@
 //! A trial is needed only for a command with a new *word*: a variant, or a field with a value, at its
 //! place in the command.
 
-use crate::machine::programs::{Peer, ProgramId, Query};
+use crate::machine::programs::{Peer, Query};
 use crate::message::MAX_MESSAGE_BYTES;
+use crate::program_id::ProgramId;
 use heardof_lean::SortedSet;
 use std::collections::BTreeSet;
 

@@ -3,8 +3,9 @@
 use super::fault::StateFault;
 use super::panics::CommandId;
 use crate::events::{COMMAND_FAILED, Event, EventSink};
-use crate::machine::programs::{ProgramId, Rank};
+use crate::machine::programs::Rank;
 use crate::obstacle::Obstacle;
+use crate::program_id::ProgramId;
 use heardof_lean::SortedSet;
 
 /// How many names of dropped fields are reported.

@@ -7,17 +7,11 @@
 //! and only replicas that send it get a [`Query`]. The rules are in `handle/lineage.rs`.
 
 use crate::obstacle::Obstacle;
-use heardof_core::value::digest_bytes;
-use serde::{Deserialize, Serialize};
+use crate::program_id::ProgramId;
 use std::fmt;
-use std::str::FromStr;
 
 /// The first [protocol](crate::cluster::PROTOCOL) whose log names a reference program.
 pub(crate) const TERM_PROTOCOL: u32 = 8;
-
-/// Programs with the same id execute all commands alike.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-pub(crate) struct ProgramId(pub(crate) u64);
 
 /// How much is known about the state of a replica, the least first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -105,6 +99,7 @@ pub struct Survey<'a> {
     pub(crate) protocol: u32,
     /// How many slots the last durable snapshot of this run has.
     pub(crate) stored_slots: u64,
+    pub(crate) lacks_space: bool,
 }
 
 /// What the machine asks of the server.
@@ -113,8 +108,10 @@ pub struct Needs {
     /// The members from which a copy of the state is to replace the own one.
     pub(crate) sources: Vec<usize>,
     pub(crate) obstacle: Option<Obstacle>,
+    /// A snapshot should wait until more is known about the state.
+    pub(crate) is_undecided: bool,
     /// A snapshot would end the way back to the earlier program.
-    pub(crate) keeps_journals: bool,
+    pub(crate) has_way_back: bool,
     /// The state has become exact, which the next start should find.
     pub(crate) wants_snapshot: bool,
     /// It may have queries in any turn.
@@ -137,25 +134,6 @@ pub trait Deployment {
     fn has_wrong_state(&self) -> bool;
     /// Whether a caller waits for a reply from another replica.
     fn has_waiting_callers(&self) -> bool;
-}
-
-impl ProgramId {
-    pub(crate) fn named(name: &str) -> ProgramId {
-        ProgramId(digest_bytes(name.as_bytes()))
-    }
-}
-
-impl fmt::Display for ProgramId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:016x}", self.0)
-    }
-}
-
-impl FromStr for ProgramId {
-    type Err = std::num::ParseIntError;
-    fn from_str(text: &str) -> Result<ProgramId, Self::Err> {
-        u64::from_str_radix(text, 16).map(ProgramId)
-    }
 }
 
 impl ProgramReport {

@@ -6,7 +6,6 @@ use super::clients::connections::Connections;
 use super::transfer::{Received, StateReceiver};
 use super::{Protocol, Server};
 use crate::batch::Batch;
-use crate::disk::Disk;
 use crate::events::Event;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
@@ -177,7 +176,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 } else if self.replica.machine().standstill().is_none()
                     && self.replica.replace_state(&head, reader)
                 {
-                    self.disk.iter_mut().for_each(Disk::note_replacement);
+                    self.programs.note_replacement();
                     self.finish_install(Some(vec![]));
                 }
                 self.programs.note_copy();

@@ -18,13 +18,15 @@ pub(super) struct Programs {
     /// The position for which each caller waits.
     waiting: SortedMap<ClientId, u64>,
     needs: Needs,
+    /// A copy has replaced the state since the last review.
+    is_replaced: bool,
 }
 
 impl Programs {
     /// Until its first review, a typed state may need its journals.
     pub(super) fn new(is_typed: bool) -> Programs {
-        let needs = Needs { keeps_journals: is_typed, ..Needs::default() };
-        Programs { reports: SortedMap::new(), waiting: SortedMap::new(), needs }
+        let needs = Needs { is_undecided: is_typed, ..Needs::default() };
+        Programs { reports: SortedMap::new(), waiting: SortedMap::new(), needs, is_replaced: false }
     }
 
     /// Returns whether the member has another program than at its last answer.
@@ -47,7 +49,7 @@ impl Programs {
 
     #[inline]
     pub(super) fn keeps_journals(&self) -> bool {
-        self.needs.keeps_journals
+        self.needs.is_undecided || self.needs.has_way_back
     }
 
     /// Whether the state of this replica is to be replaced, however far it is.
@@ -62,6 +64,10 @@ impl Programs {
 
     pub(super) fn note_copy(&mut self) {
         self.needs.sources.clear();
+    }
+
+    pub(super) fn note_replacement(&mut self) {
+        self.is_replaced = true;
     }
 
     pub(super) fn obstacle(&self) -> Option<Obstacle> {
@@ -100,6 +106,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             is_ready: self.health.is_ready,
             protocol: self.health.protocol,
             stored_slots: self.disk.as_ref().and_then(|disk| disk.snapshot_slot()).unwrap_or(0),
+            lacks_space: self.disk.as_ref().is_some_and(|disk| disk.full > 0),
         };
         if self.term_as_authority().is_none() {
             // The callers ask again with their next heartbeats.
@@ -110,6 +117,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
         if needs.wants_snapshot {
             self.disk.iter_mut().for_each(|disk| disk.renew_snapshot());
+        }
+        if std::mem::take(&mut self.programs.is_replaced) && !needs.has_way_back {
+            self.disk.iter_mut().for_each(|disk| disk.note_replacement());
         }
         if needs.has_requests {
             self.embedded.iter_mut().for_each(|sessions| sessions.wake());

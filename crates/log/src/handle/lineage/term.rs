@@ -4,7 +4,7 @@
 //!   previous term 8 │ program 8 │ hashes answers 1 │ is replayed 1
 //! ```
 
-use crate::machine::programs::ProgramId;
+use crate::program_id::ProgramId;
 use serde::{Deserialize, Serialize};
 
 /// For so long after the takeover of a replayed state, the earlier program can replay the same

@@ -254,8 +254,8 @@ impl<S: Replicated> Machine<S> {
         Needs {
             sources: if needs_copy { self.dealings.authorities.clone() } else { vec![] },
             obstacle: self.obstacle(now),
-            keeps_journals: !self.lineage.takes_commands()
-                || self.lineage.term().is_some_and(|term| term.way_back(unix_time).is_some()),
+            is_undecided: !self.lineage.takes_commands(),
+            has_way_back: self.lineage.term().is_some_and(|it| it.way_back(unix_time).is_some()),
             wants_snapshot: std::mem::take(&mut self.dealings.is_promoted),
             has_queries: is_dependent,
             has_requests,
@@ -286,7 +286,7 @@ impl<S: Replicated> Deployment for Machine<S> {
         self.record_progress();
         if let Some(records) = &mut self.records {
             records.progress.note_health(survey.is_ready, self.index, now);
-            records.discard_before(first_index(survey.stored_slots));
+            records.review_space(first_index(survey.stored_slots), survey.lacks_space);
         }
 
         let mut requests = self.requests.borrow_mut();

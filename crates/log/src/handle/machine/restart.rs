@@ -12,9 +12,10 @@ use crate::handle::progress::Progress;
 use crate::handle::stopped::{Description, Stopped};
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::Digest;
-use crate::machine::programs::{Attestation, ProgramId, Rank};
+use crate::machine::programs::{Attestation, Rank};
 use crate::machine::{FaultCell, StateMachine};
 use crate::note::Notes;
+use crate::program_id::ProgramId;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// The files of a data directory that are about earlier runs.
@@ -52,9 +53,10 @@ impl Records {
         self.progress.pass(index)
     }
 
-    pub(super) fn discard_before(&mut self, index: u64) {
-        self.covered = index;
-        self.stopped.discard_before(index);
+    /// The state of the last stop gives way to a snapshot that has it, or that needs its space.
+    pub(super) fn review_space(&mut self, covered: u64, lacks_space: bool) {
+        self.covered = covered;
+        self.stopped.discard_before(if lacks_space { u64::MAX } else { covered });
     }
 
     fn end_replay(&mut self, may_die: bool) {

@@ -10,7 +10,7 @@
 //! command or program.
 
 use crate::events::{Event, EventSink};
-use crate::machine::programs::ProgramId;
+use crate::program_id::ProgramId;
 use heardof_lean::SortedSet;
 use std::str::FromStr;
 
