@@ -373,8 +373,8 @@ impl<S: Replicated> Log<S> {
         Watch::new(self.0.0.board.clone())
     }
 
-    /// Stops the replica. It first hands over if it leads, and answers the requests it has
-    /// accepted.
+    /// Stops the replica, which is not ready from now on. It first hands over if it leads, answers
+    /// the requests it has accepted, and stores its state.
     ///
     /// # Errors
     /// [`Error::Failed`] if the replica [hangs](crate::Health::hang). It then ends when that call

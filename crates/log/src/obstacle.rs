@@ -134,14 +134,14 @@ impl fmt::Display for Obstacle {
             ),
             Obstacle::Confirmation => f.write_str(
                 "this replica has another program than the one that has answered the commands, and \
-                 waits until a member with that program confirms or sends the state; start the \
-                 members that are down",
+                 waits until a member with that program confirms or sends the state; start one \
+                 with that program if there is none",
             ),
             Obstacle::OtherAnswers { index, program } => write!(
                 f,
                 "this program gives other answers than that of the cluster, at index {index} or \
-                 shortly before, so it serves nothing; start the program of the other members. If \
-                 the change is intended, set {ACCEPT_CHANGED_RESULTS}={program}"
+                 shortly before, so it serves nothing; roll back to the earlier program. If the \
+                 change is intended, set {ACCEPT_CHANGED_RESULTS}={program}"
             ),
             Obstacle::Admission => f.write_str(
                 "the members have not admitted this replica yet; they must reach it, and no other \

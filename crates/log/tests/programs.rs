@@ -39,10 +39,18 @@ struct Events(Arc<Mutex<String>>);
 
 impl Events {
     fn open<S: State + Default>(&self, configs: &[Config]) -> Vec<Log<S>> {
+        self.open_with(configs, |builder| builder)
+    }
+
+    fn open_with<S: State + Default>(
+        &self,
+        configs: &[Config],
+        adjust: fn(Builder) -> Builder,
+    ) -> Vec<Log<S>> {
         let open = |config: &Config| {
             let events = self.clone();
             let note = move |it: &_| *events.0.lock().unwrap() += &format!("{it}\n");
-            Builder::new(config.clone()).on_event(note).open(S::default())
+            adjust(Builder::new(config.clone()).on_event(note)).open(S::default())
         };
         let opening = Vec::from_iter(configs.iter().map(open));
         let logs = Vec::from_iter(opening.into_iter().map(|log| log.wait().unwrap()));
@@ -156,6 +164,36 @@ fn a_replay_that_nobody_can_confirm_is_reported_and_can_be_undone() {
         let back = events.open::<Sum<OLD, false>>(&configs);
         back.iter().for_each(|log| assert_eq!(total(log), 1009));
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_advice_of_the_warning_restores_answers_whose_hash_was_lost() {
+    let (configs, old) = cluster::<true>("programs-advice", 3);
+    for (log, config) in old.iter().zip(&configs) {
+        kill(log, config);
+        std::fs::remove_file(config.storage.as_ref().unwrap().join("progress")).unwrap();
+    }
+
+    let events = Events::default();
+    let new = events.open::<Sum<STRICT>>(&configs);
+    assert_eq!(new[0].propose(1).wait(), Ok(8));
+    assert!(events.has("results_unchecked"));
+    new.iter().for_each(|log| log.close().wait().unwrap());
+
+    let back = events.open_with::<Sum<OLD>>(&configs, Builder::accept_changed_results);
+    back.iter().for_each(|log| assert_eq!(total(log), 508));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_replica_that_refuses_requests_because_it_closes_is_not_ready() {
+    let (_, logs) = cluster::<true>("programs-closing", 3);
+    let closed = logs[0].close();
+
+    assert!(!logs[0].status().health.is_ready);
+    assert_eq!(logs[0].propose(1).wait(), Err(Error::Closed));
+    closed.wait().unwrap();
 }
 
 #[test]

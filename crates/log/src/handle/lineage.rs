@@ -79,8 +79,8 @@ pub(super) struct Lineage {
     /// `None` before the first takeover. Then every replica answers at once.
     term: Option<Term>,
     standing: Standing,
-    /// This run has been ready, confirmed, or given a state. So it is past the commands from before
-    /// its start.
+    /// This run is past the commands from before its start: it has passed a read barrier, been
+    /// confirmed or given a state, or been ready without need of an authority.
     has_joined: bool,
     /// An earlier run may have executed the commands up to this index.
     executed_before: u64,
@@ -222,6 +222,10 @@ impl Lineage {
         if self.base > 0 {
             self.executed_before = recorded;
         }
+    }
+
+    pub(super) fn has_joined(&self) -> bool {
+        self.has_joined
     }
 
     pub(super) fn join(&mut self) {

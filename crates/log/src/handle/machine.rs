@@ -645,10 +645,10 @@ impl<S: Replicated> StateMachine for Machine<S> {
         self.end_inquiries().unwrap_or_else(|fault| self.fault.set(fault));
 
         // The program of the operator is the only one, so its state becomes the reference.
-        match self.lineage.standing() {
-            Standing::Spoiled(id) => self.fault.set(StateFault::ExecutedHere(id)),
-            _ if self.lineage.unchecked() > 0 => {
-                self.warnings.results_unchecked(self.lineage.unchecked())
+        match (self.lineage.standing(), self.lineage.term()) {
+            (Standing::Spoiled(id), _) => self.fault.set(StateFault::ExecutedHere(id)),
+            (_, Some(term)) if self.lineage.unchecked() > 0 => {
+                self.warnings.results_unchecked(term.program, self.lineage.unchecked())
             }
             _ => {}
         }

@@ -11,6 +11,7 @@ use heardof_lean::SortedMap;
 use std::any::Any;
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Which state a read needs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -63,6 +64,22 @@ impl Question {
 
     fn is_wanted(&self) -> bool {
         !self.claim.as_ref().is_some_and(Claim::is_withdrawn) || injected(Bug::ExpiredReadRuns)
+    }
+}
+
+/// A [barrier](Question::barrier) that its owner polls.
+pub(crate) struct Barrier(Arc<AtomicBool>);
+
+impl Barrier {
+    pub(crate) fn ask(questions: &mut Questions) -> Barrier {
+        let has_passed = Arc::new(AtomicBool::new(false));
+        let barrier = Barrier(has_passed.clone());
+        questions.put(Question::barrier(move || has_passed.store(true, Ordering::Relaxed)));
+        barrier
+    }
+
+    pub(crate) fn has_passed(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
     }
 }
 

@@ -244,6 +244,8 @@ impl<S: Replicated> Queue<S> {
 
     /// Asks the replica to end. Completes when it has.
     pub(crate) fn close(&self) -> Pending<()> {
+        self.board.show_closing();
+
         let mut waiting = self.waiting();
         if let Life::Runs = waiting.life {
             waiting.life = Life::Closing(Waiters::default());

@@ -71,6 +71,7 @@ struct Posted {
     /// How often it has changed.
     changes: u64,
     waiting: Waiters,
+    is_closing: bool,
     ended: Option<Error>,
 }
 
@@ -137,8 +138,9 @@ impl Board {
         ])
     }
 
-    pub(crate) fn post(&self, status: Status, measured: Measured) {
+    pub(crate) fn post(&self, mut status: Status, measured: Measured) {
         let mut posted = self.posted();
+        status.health.is_ready &= !posted.is_closing;
         posted.measured = measured;
         posted.leader_changes +=
             u64::from(posted.status.leader.is_some() && posted.status.leader != status.leader);
@@ -168,6 +170,16 @@ impl Board {
         let mut posted = self.posted();
         if std::mem::take(&mut posted.status.health.is_ready) {
             posted.status.health.obstacle = Some(Obstacle::Turn);
+            posted.changes += 1;
+            posted.waiting.wake(Ok(()));
+        }
+    }
+
+    /// The handles refuse requests from now on, although the end may take seconds.
+    pub(crate) fn show_closing(&self) {
+        let mut posted = self.posted();
+        posted.is_closing = true;
+        if std::mem::take(&mut posted.status.health.is_ready) {
             posted.changes += 1;
             posted.waiting.wake(Ok(()));
         }

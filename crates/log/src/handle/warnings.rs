@@ -6,6 +6,7 @@ use crate::events::{COMMAND_FAILED, Event, EventSink};
 use crate::machine::programs::Rank;
 use crate::obstacle::Obstacle;
 use crate::program_id::ProgramId;
+use crate::remedies::ACCEPT_CHANGED_RESULTS;
 use heardof_lean::SortedSet;
 
 /// How many names of dropped fields are reported.
@@ -61,17 +62,22 @@ impl Warnings {
     }
 
     /// This replica has taken over with a state of this rank, and so many unconfirmed commands.
-    pub(super) fn took_over(&self, rank: Rank, unchecked: u64) {
-        self.events.emit(&Event::info("took_over").with("unchecked", unchecked));
-        if rank < Rank::Compared && unchecked > 0 {
-            self.results_unchecked(unchecked);
+    pub(super) fn took_over(&self, earlier: ProgramId, rank: Rank, unchecked: u64) {
+        let is_replayed = rank < Rank::Compared;
+        let event = Event::info("took_over").with("unchecked", unchecked);
+        self.events.emit(&event.with("replayed", is_replayed));
+
+        if is_replayed && unchecked > 0 {
+            self.results_unchecked(earlier, unchecked);
         }
     }
 
-    pub(super) fn results_unchecked(&self, commands: u64) {
-        let why = "this program has replayed commands that another one has answered, and no replica \
-                   could confirm their results; if they are wrong, stop all members, and start them \
-                   with the earlier program";
+    pub(super) fn results_unchecked(&self, earlier: ProgramId, commands: u64) {
+        let why = format!(
+            "this program has replayed commands that another one has answered, and no replica could \
+             confirm their results; if they are wrong, stop all members, and start them with the \
+             earlier program and {ACCEPT_CHANGED_RESULTS}={earlier}"
+        );
         self.events
             .emit(&Event::warn("results_unchecked").with("commands", commands).with("why", why));
     }

@@ -10,7 +10,7 @@ use crate::handle::fault::{StateFault, message};
 use crate::handle::gate::Intake;
 use crate::handle::lineage::succession::{Decision, Succession};
 use crate::handle::lineage::{Access, Standing, Takeover};
-use crate::handle::questions::Question;
+use crate::handle::questions::Barrier;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::digests::{Digest, DigestError};
 use crate::machine::programs::{
@@ -19,8 +19,6 @@ use crate::machine::programs::{
 use crate::obstacle::Obstacle;
 use crate::platform::environment::Job;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 const MAX_REFUSAL_CHARS: usize = 512;
 
@@ -29,6 +27,8 @@ const MAX_REFUSAL_CHARS: usize = 512;
 pub(super) struct Dealings {
     succession: Succession,
     bid: Bid,
+    /// All that was answered before this run is before it.
+    arrival: Option<Barrier>,
     /// The digest of the own state at the last takeover, while the present one descends from that.
     origin: Origin,
     origin_job: Option<(Job<Result<Digest, DigestError>>, u64)>,
@@ -48,8 +48,8 @@ pub(super) struct Dealings {
 enum Bid {
     #[default]
     None,
-    /// A read barrier sets this. The commands before it may show that another replica is better suited.
-    Barrier(Arc<AtomicBool>),
+    /// The commands before it may show that another replica is better suited.
+    Barrier(Barrier),
     Proposed,
 }
 
@@ -115,9 +115,9 @@ impl<S: Replicated> Machine<S> {
             return Ok(());
         };
 
-        let is_first = self.lineage.term().is_none();
         let before = self.lineage.rank();
         let unchecked = self.lineage.unchecked();
+        let earlier = self.lineage.term().map(|term| term.program);
         self.lineage.begin_term(term, is_own, self.last_command);
         self.dealings.forget_state();
         self.requests.borrow_mut().doubts.note_takeover(record.incarnation, record.number);
@@ -125,11 +125,11 @@ impl<S: Replicated> Machine<S> {
         if !self.is_replaying {
             self.warnings.reference(takeover.program, self.lineage.program().id);
         }
-        if !is_first && self.lineage.is_authority() {
+        if let Some(earlier) = earlier.filter(|_| self.lineage.is_authority()) {
             self.dealings.is_promoted = true;
-            self.warnings.took_over(before, unchecked);
+            self.warnings.took_over(earlier, before, unchecked);
         }
-        if !is_first && self.lineage.has_reference_program() && !self.lineage.is_wrong() {
+        if earlier.is_some() && self.lineage.has_reference_program() && !self.lineage.is_wrong() {
             self.start_origin();
         }
         self.follow_lineage();
@@ -204,13 +204,8 @@ impl<S: Replicated> Machine<S> {
                 *bid = Bid::None;
                 return false;
             }
-            Bid::None if !is_current => {
-                let has_passed = Arc::new(AtomicBool::new(false));
-                *bid = Bid::Barrier(has_passed.clone());
-                let pass = move || has_passed.store(true, Ordering::Relaxed);
-                requests.questions.put(Question::barrier(pass));
-            }
-            Bid::Barrier(has_passed) if !has_passed.load(Ordering::Relaxed) => return false,
+            Bid::None if !is_current => *bid = Bid::Barrier(Barrier::ask(&mut requests.questions)),
+            Bid::Barrier(barrier) if !barrier.has_passed() => return false,
             Bid::None | Bid::Barrier(_) => {
                 let program = self.lineage.program();
                 requests.put_takeover(Takeover {
@@ -225,10 +220,22 @@ impl<S: Replicated> Machine<S> {
         true
     }
 
-    fn review_lineage(&mut self, survey: &Survey<'_>, now: u64) -> Needs {
-        if survey.is_ready && self.lineage.rank() >= Rank::Compared {
+    /// Readiness does not tell that all earlier commands are executed: after a kill of all members,
+    /// the last acknowledged slots may be decided again.
+    fn review_arrival(&mut self, is_ready: bool) {
+        if !is_ready || self.lineage.rank() < Rank::Compared || self.lineage.has_joined() {
+            return;
+        }
+
+        let ask = || Barrier::ask(&mut self.requests.borrow_mut().questions);
+        let arrival = &mut self.dealings.arrival;
+        if !self.lineage.is_dependent() || arrival.get_or_insert_with(ask).has_passed() {
             self.lineage.join();
         }
+    }
+
+    fn review_lineage(&mut self, survey: &Survey<'_>, now: u64) -> Needs {
+        self.review_arrival(survey.is_ready);
         self.dealings.collect_origin();
         let awaits_origin = self.compare_origins(survey);
         let has_requests = self.review_succession(survey, now);
