@@ -437,7 +437,9 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if self.clocks.is_due(now) {
             self.read_clocks(now);
         }
-        let waits = self.replica.waits() || node.live() > 0 || self.shutdown.is_draining();
+        // A shutdown is no wait for a slot. The others would take it for a stall, and fill a window
+        // that a slow member then misses.
+        let waits = self.replica.waits() || node.live() > 0;
         let at =
             Position { applied: self.replica.applied(), waits, leader: self.replica.elected() };
         if let Some(news) = self.timing.update(node, now, at) {

@@ -299,13 +299,13 @@ mod tests {
     #[test]
     fn a_leader_that_closes_waits_for_a_slow_follower() {
         let slow = Limits { sync: 500 * MS, ..Limits::default() };
-        for distance in [1, 2] {
+        for (seed, distance) in (0..6).flat_map(|seed| [(seed, 1), (seed, 2)]) {
             let limits = |leader: usize| {
                 let mut limits = [Limits::default(); 3];
                 limits[(leader + distance) % 3] = slow;
                 limits
             };
-            let (mut world, leader) = adapted(0, limits);
+            let (mut world, leader) = adapted(seed, limits);
 
             let closing = RefCell::new(world.handle(leader).expect("the replica is open").close());
             world.wake(leader);
