@@ -135,7 +135,13 @@ mod tests {
     #[test]
     #[ignore = "slow"]
     fn long_and_narrow_links_change_no_route() {
-        for (ordering, seed) in [("stable_log", 8), ("stable_log", 35), ("slots", 10)] {
+        let long = Limits { round_trip: 134 * MS, ..Limits::default() };
+        let conditions = Conditions { limits: vec![long; 3], command_bytes: 23_000 };
+        for seed in 0..4 {
+            run_under(&conditions, Random::new(seed), orderings_named("stable_log"), false);
+        }
+
+        for (ordering, seed) in [("stable_log", 35), ("slots", 10)] {
             run_ordered(ordering, Kind::Resources, seed, false);
         }
     }
