@@ -92,6 +92,8 @@ pub(crate) struct Peer {
 pub struct Survey<'a> {
     pub(crate) peers: &'a [Peer],
     pub(crate) members: usize,
+    /// The process id of this replica.
+    pub(crate) me: usize,
     pub(crate) is_member: bool,
     /// Its commands reach a majority.
     pub(crate) is_serving: bool,

@@ -101,6 +101,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let survey = Survey {
             peers: &peers,
             members: self.replica.place().1,
+            me: self.me.index(),
             is_member: !self.replica.is_learner(),
             is_serving,
             is_ready: self.health.is_ready,

@@ -68,7 +68,13 @@ impl Succession {
             // The first reference is the most common program.
             let count = |id| reports.clone().filter(|report| report.id == id).count();
             let is_rarer = reports.clone().any(|report| count(report.id) > count(program.id) + 1);
-            return if is_rarer && is_patient { Decision::Wait } else { Decision::TakeOver };
+
+            // An algorithm may elect whoever has the first request. That is to be the first member,
+            // which clients know as the leader.
+            let yields =
+                waited < REPORT_TIMEOUT && survey.peers.iter().any(|it| it.who < survey.me);
+            let waits = yields || is_rarer && is_patient;
+            return if waits { Decision::Wait } else { Decision::TakeOver };
         }
 
         let is_better = |rank| rank > lineage.rank() && rank != Rank::Authority;
