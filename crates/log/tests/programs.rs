@@ -7,6 +7,8 @@ use heardof_test_support::{wait_for, wait_until};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::process::Command;
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -194,6 +196,41 @@ fn a_replica_that_refuses_requests_because_it_closes_is_not_ready() {
     assert!(!logs[0].status().health.is_ready);
     assert_eq!(logs[0].propose(1).wait(), Err(Error::Closed));
     closed.wait().unwrap();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_replica_that_stops_on_a_condition_refuses_requests_while_it_stores_its_state() {
+    static STOPS: AtomicBool = AtomicBool::new(false);
+
+    /// After the stop, it is not serialized until the test lets it.
+    #[derive(Clone, Default, Deserialize)]
+    struct Large;
+
+    impl Serialize for Large {
+        fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+            wait_until("the test has looked", || !STOPS.load(SeqCst));
+            to.serialize_unit_struct("Large")
+        }
+    }
+
+    impl State for Large {
+        type Command = ();
+        type Answer = ();
+        fn apply(&mut self, (): (), _: &Entry) {}
+    }
+
+    let configs = with_disks(1, &folder("programs-stopping"));
+    let stop = |builder: Builder| builder.stop_when(|| STOPS.load(SeqCst));
+    let log = Events::default().open_with::<Large>(&configs, stop).remove(0);
+    log.propose(()).wait().unwrap();
+
+    STOPS.store(true, SeqCst);
+    wait_until("it is not ready", || !log.status().health.is_ready);
+    assert_eq!(log.propose(()).wait(), Err(Error::Closed));
+
+    STOPS.store(false, SeqCst);
+    log.close().wait().unwrap();
 }
 
 #[test]

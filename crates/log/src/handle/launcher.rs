@@ -20,7 +20,7 @@ use heardof_net::Scheduler;
 use std::cell::RefCell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 use std::task::{Context, Poll};
 
 /// How a replica has ended, or the message of a panic.
@@ -77,9 +77,25 @@ impl Parts {
 
 impl Launcher {
     /// Also returns the first handle of the replica.
-    pub(crate) fn new<S: Replicated>(settings: Settings, state: S) -> (Launcher, Pending<Log<S>>) {
+    pub(crate) fn new<S: Replicated>(
+        mut settings: Settings,
+        state: S,
+    ) -> (Launcher, Pending<Log<S>>) {
         let (sender, pending) = Pending::new();
         let queue = Arc::new(Queue::new(sender, settings.clone()));
+
+        // The handles learn of a stop at once, because storing the state may take seconds.
+        let stops = settings.stops.clone();
+        let stopped = queue.clone();
+        let closing = Once::new();
+        settings.stops = Arc::new(move || {
+            let is_requested = stops();
+            if is_requested {
+                closing.call_once(|| _ = stopped.close());
+            }
+            is_requested
+        });
+
         let aborted = queue.clone();
         let launcher = Launcher {
             settings,
