@@ -160,6 +160,8 @@ pub struct Health {
     pub(crate) versions: VersionSurvey,
     /// It serves, and no replica has reported more slots than it has applied.
     pub(crate) is_caught_up: bool,
+    /// How many other members and learners answer, and have applied no slot.
+    pub(crate) stateless: usize,
     pub(crate) segment: Segment,
     pub(crate) is_unproved: bool,
     /// All members prefer another ordering than the current one.

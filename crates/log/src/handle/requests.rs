@@ -177,11 +177,13 @@ impl<A: 'static> Requests<A> {
     #[cold]
     pub(crate) fn review_doubts(&mut self, health: &Health) {
         let roles = || health.replicas.iter().map(|replica| replica.role);
+        let answering = roles().filter(|role| *role != Role::Silent).count();
         let facts = Facts {
             own: self.incarnation,
             now: self.clock.monotonic_time(),
             members: roles().filter(|role| *role != Role::Learner).count(),
-            answering: roles().filter(|role| *role != Role::Silent).count(),
+            // A replica without a state has nothing to object, and gets no copy before the verdict.
+            answering: answering.saturating_sub(health.stateless),
             may_vouch: health.protocol >= VOUCH_PROTOCOL,
         };
 

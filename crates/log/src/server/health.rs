@@ -85,6 +85,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             formats,
             versions: self.survey_versions(),
             is_caught_up,
+            stateless: self.table.count_stateless(self.now),
             segment: self.replica.segment().clone(),
             is_unproved: self.orderings.has_unproved(&self.replica.segment().ordering),
             is_switching,

@@ -220,7 +220,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
 
             let behind = Some(self.replica.applied().saturating_sub(sender.applied));
             let progress = Progress { behind, ..progress.clone() };
-            self.table.note_learner(from, progress, beat.protocol(), self.now);
+            self.table.note_learner(from, progress, sender.applied, beat.protocol(), self.now);
         }
         if let Some(who) = member
             && who != self.me.index()

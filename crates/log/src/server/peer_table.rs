@@ -34,6 +34,7 @@ pub(super) struct PeerTable {
 /// A learner that has called.
 struct Learner {
     progress: Progress,
+    applied: u64,
     called_at: u64,
     protocol: u32,
 }
@@ -175,13 +176,14 @@ impl PeerTable {
         &mut self,
         from: ClientId,
         progress: Progress,
+        applied: u64,
         protocol: u32,
         now: u64,
     ) {
         assert_eq!(progress.role, Role::Learner, "only learners are known from their calls");
         self.learners.retain(|_, known| known.progress.identity != progress.identity);
         if self.learners.len() < MAX_LEARNERS {
-            self.learners.insert(from, Learner { progress, called_at: now, protocol });
+            self.learners.insert(from, Learner { progress, applied, called_at: now, protocol });
         }
     }
 
@@ -312,6 +314,13 @@ impl PeerTable {
 
     pub(super) fn learners(&self) -> impl Iterator<Item = Progress> {
         self.learners.values().map(|learner| learner.progress.clone())
+    }
+
+    /// How many of the members that answer, and of the learners, have applied no slot.
+    pub(super) fn count_stateless(&self, now: u64) -> usize {
+        let members = self.answering(now).filter_map(|contact| Some(contact.report?.applied));
+        let learners = self.learners.values().map(|learner| learner.applied);
+        members.chain(learners).filter(|applied| *applied == 0).count()
     }
 
     /// The least protocol of this replica and of the learners that call it.
@@ -466,9 +475,10 @@ mod tests {
             for from in 0..100 {
                 let mut progress = beat("learner", 0, 0).replicas.remove(0);
                 progress.identity.set_port(from % count);
-                table.note_learner(from.into(), progress, 3, 0);
+                table.note_learner(from.into(), progress, 0, 3, 0);
             }
             table.update(age, |_| 0);
+            assert_eq!(table.count_stateless(age), listed);
 
             assert_eq!(table.learners().count(), listed);
             assert_eq!(table.learner_protocol(), if listed > 0 { 3 } else { PROTOCOL });

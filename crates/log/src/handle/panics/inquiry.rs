@@ -65,7 +65,7 @@ pub(crate) struct Facts {
     /// In milliseconds.
     pub(crate) now: u64,
     pub(crate) members: usize,
-    /// How many members and learners answer heartbeats, with this replica.
+    /// How many members and learners answer heartbeats and have a state, with this replica.
     pub(crate) answering: usize,
     /// All replicas can read [`Verdict::Vouch`].
     pub(crate) may_vouch: bool,
