@@ -483,6 +483,8 @@ fn a_request_id_is_kept_for_its_lifetime_also_if_it_is_the_first_after_an_outage
         };
         let lifetime = ID_LIFETIME.as_millis() as u64;
         world.make_whole();
+        // An id is kept longer if its slot has the same time as the first takeover.
+        world.run_for(20 * TIMEOUT);
         assert_eq!(submit(&mut world, "early"), 1);
         restart_after(&mut world, 2 * lifetime);
         assert_eq!(
