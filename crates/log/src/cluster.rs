@@ -125,6 +125,8 @@ pub(crate) enum Mismatch {
     Founders,
     /// This replica has no identity yet, and its members are not those of the other cluster.
     Members(ClusterId),
+    /// A state on disk has executed commands that the snapshot of a later slot lacks.
+    Commands,
 }
 
 impl fmt::Display for Mismatch {
@@ -134,6 +136,7 @@ impl fmt::Display for Mismatch {
                 "the other replica runs an earlier release, but this cluster is upgraded",
             ),
             Mismatch::Identity { own, theirs } => write!(f, "cluster {own} here, {theirs} there"),
+            Mismatch::Commands => f.write_str("it has executed commands that this log lacks"),
             Mismatch::Founders => f.write_str("the logs were begun by different replicas"),
             Mismatch::Members(theirs) => write!(
                 f,

@@ -150,13 +150,16 @@ impl ReplicaError {
         ReplicaError::At(path.into(), self.into())
     }
 
-    /// For an error in opening `directory` beside a state on disk that has the identity of a
-    /// cluster.
+    /// For an error in opening `directory` beside a state on disk that has executed commands.
     pub(crate) fn blame_state(self, directory: &Path) -> ReplicaError {
         match self {
             ReplicaError::At(path, error) => match *error {
                 ReplicaError::OtherCluster(mismatch) => {
                     ReplicaError::ForeignState(mismatch).at(directory)
+                }
+                // A state from before the charter has no identity, and no other replica is involved.
+                ReplicaError::Conflict { .. } => {
+                    ReplicaError::ForeignState(Mismatch::Commands).at(directory)
                 }
                 error => error.at(path),
             },

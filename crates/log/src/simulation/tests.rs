@@ -101,6 +101,15 @@ fn two_histories_also_stop_a_store_that_is_behind() {
     (0..12).for_each(|seed| World::new(seed, shape).roll_back());
 }
 
+/// The paused replica finds a call from before the other history in a new connection.
+#[test]
+#[ignore = "slow"]
+fn a_call_that_has_waited_does_not_vouch_for_later_slots() {
+    let shape =
+        Shape { replicas: 3, has_disks: true, is_typed: true, has_store: false, size_divisor: 256 };
+    (0..40).for_each(|seed| World::new(seed, shape).roll_back());
+}
+
 /// Random runs seldom get there.
 #[test]
 #[ignore = "slow"]
@@ -115,6 +124,13 @@ fn a_wrong_store_is_refused() {
         world.oracle.borrow().coverage.contains_key("refused stores")
     };
     assert!((0..40).any(is_refused));
+}
+
+/// The other store is from before the charter of its cluster, and the own snapshot is later.
+#[test]
+#[ignore = "slow"]
+fn a_foreign_store_without_an_identity_is_not_taken_for_a_second_history() {
+    super::run_ordered("slots", super::Kind::Faults, 1124, false);
 }
 
 /// The receiver pauses during the transfer, until its source has spooled the later writes.

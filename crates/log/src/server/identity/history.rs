@@ -201,13 +201,17 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     /// The same for a call. It may have waited in a connection during a long silence, so then it
-    /// counts only if the caller cannot be asked.
+    /// counts only if the caller cannot be asked, and was not behind. A shorter log may have been
+    /// continued in another way since.
     pub(in crate::server) fn compare_call(&mut self, who: usize, beat: &Heartbeat) {
         let can_be_asked = self.peers.list[who].credentials.is_some();
+        let theirs = beat.from.map_or(0, |sender| sender.applied);
+        let is_behind = theirs < self.replica.applied() && !beat.histories.is_empty();
+
         let histories = &mut self.histories;
         histories.meet(who, beat.run, self.now);
         histories.hear(who, self.now);
-        if !histories.peers[who].is_unknown() || !can_be_asked {
+        if !histories.peers[who].is_unknown() || !can_be_asked && !is_behind {
             self.compare_history(who, beat, self.replica.applied());
         }
     }
