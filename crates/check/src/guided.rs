@@ -3,7 +3,7 @@
 //! Each run draws its own `rates` of losses, requests and restarts, so many runs are calm enough to
 //! make progress. The `archive` keeps runs to each kind of state, and `shrink` makes a
 //! violation short. A round costs at most one `update` for each process, however many outcomes it
-//! has.
+//! has. Some episodes take runs with few `decisions` instead.
 //!
 //! Example: Raft needs three elections to lose a committed entry. Few runs get that far, but each
 //! election changes how the logs relate, and so gives later runs a state to continue from.
@@ -11,6 +11,7 @@
 mod archive;
 mod backlog;
 mod claims;
+mod decisions;
 mod digest;
 mod local;
 mod point;
@@ -30,13 +31,14 @@ pub(crate) use variety::Variety;
 use crate::walk::Random;
 use crate::work;
 use archive::Archive;
-use heardof_core::Datum;
+use decisions::Decisions;
 use heardof_core::round::Run;
+use heardof_core::{Datum, Pid};
 use point::Point;
 use rates::{Events, Rates};
 use std::rc::Rc;
 use system::{Step, System, Violated};
-use turn::Turn;
+use turn::{Move, Turn};
 
 /// The rounds that a run adds, or the phases if that is more.
 const STRETCHES: [(usize, usize); 8] =
@@ -76,6 +78,8 @@ pub(crate) struct Guide<'a> {
     system: System<'a>,
     events: Events,
     archive: Archive,
+    /// `None` unless the runs are those with few decisions.
+    decisions: Option<Decisions>,
     /// The most rounds of a run.
     horizon: usize,
     ignores_idle_rounds: bool,
@@ -95,12 +99,18 @@ impl<'a> Guide<'a> {
         Some(Guide {
             events: Events::of(&system),
             archive: Archive::new(&system, random),
+            decisions: None,
             ignores_idle_rounds: system.ignores_idle_rounds(),
             system,
             horizon,
             runs: 0,
             depth: 0,
         })
+    }
+
+    /// Takes runs with few, long-lasting decisions in place of those with random rates.
+    pub(crate) fn prefer_few_decisions(&mut self) {
+        self.decisions = Some(Decisions::default());
     }
 
     /// How many runs have taken a round, and the rounds of the longest.
@@ -138,6 +148,12 @@ impl<'a> Guide<'a> {
         inputs: Inputs<'_>,
         random: &mut Random,
     ) -> Option<Result<Rc<Point>, Violated>> {
+        if let Some(mut decisions) = self.decisions.take() {
+            let end = self.sample_decisions(&mut decisions, inputs, random);
+            self.decisions = Some(decisions);
+            return end;
+        }
+
         let meter = self.system.setup.meter;
         let known = self.archive.rare(meter, random).filter(|_| !random.one_in(FROM_START));
         let start = known.or_else(|| self.system.start(inputs(random)))?;
@@ -145,6 +161,23 @@ impl<'a> Guide<'a> {
             true => self.extend_to(start, self.horizon, Faults::Random, random),
             false => self.extend(start, self.horizon, random),
         })
+    }
+
+    /// One more run with few decisions; `None` if it has none that has an effect.
+    fn sample_decisions(
+        &mut self,
+        decisions: &mut Decisions,
+        inputs: Inputs<'_>,
+        random: &mut Random,
+    ) -> Option<Result<Rc<Point>, Violated>> {
+        self.system.setup.meter.spend(work::CALL);
+        let known = decisions.next(random).filter(|_| !random.one_in(FROM_START));
+        let start = known.or_else(|| Some((0, self.system.start(inputs(random))?)))?;
+
+        let end = decisions.extend(&mut self.system, &self.events, start, self.horizon, random)?;
+        self.runs += 1;
+        self.depth = self.depth.max(end.as_ref().map_or(0, |point| point.depth));
+        Some(end)
     }
 
     /// Continues a run by a random number of rounds, to at most `horizon`.
@@ -179,10 +212,21 @@ impl<'a> Guide<'a> {
 
         let mut idle_rounds = 0;
         let mut is_counted = false;
+        let mut was_idle = false;
         while at.depth < end && idle_rounds < MAX_IDLE_ROUNDS {
-            let is_quiet = faults == Faults::Calm && system.rounds() == 1 && system.is_settled(&at);
-            let prompted = is_quiet.then(|| prompted_step(system, &mut rates, &at, random));
-            let step = prompted.flatten().or_else(|| random_step(system, &mut rates, &at, random));
+            let is_calm = faults == Faults::Calm && system.rounds() == 1;
+            let is_quiet = is_calm && (was_idle || system.is_settled(&at));
+            let prompted = match is_quiet {
+                true if rates.prompts_late_message(random) => {
+                    late_step(system, &mut rates, &at, None, random)
+                        .or_else(|| prompted_step(system, &mut rates, &at, random))
+                }
+                true => prompted_step(system, &mut rates, &at, random),
+                false => None,
+            };
+
+            let step = prompted.or_else(|| random_step(system, &mut rates, &at, random));
+            was_idle = matches!(&step, Some(Step::To(next)) if next.has_states_of(&at));
             self.runs += u64::from(step.is_some() && !std::mem::replace(&mut is_counted, true));
 
             match step {
@@ -210,12 +254,34 @@ fn prompted_step(
     at: &Rc<Point>,
     random: &mut Random,
 ) -> Option<Step> {
-    let mut steps = rates.prompts(at, random).into_iter().map(|chosen| system.step(at, chosen));
+    first_with_effect(system, at, rates.prompts(at, random))
+}
+
+fn first_with_effect(system: &mut System<'_>, at: &Rc<Point>, moves: Vec<Move>) -> Option<Step> {
+    let mut steps = moves.into_iter().map(|chosen| system.step(at, chosen));
     steps.find(|step| match step {
         Step::To(next) => !next.has_states_of(at),
         Step::Violates(_) => true,
         Step::Excluded => false,
     })
+}
+
+/// A round in which one old message arrives that changes its receiver, across any partition. That
+/// is the `preferred` process, if it has such a message.
+fn late_step(
+    system: &mut System<'_>,
+    rates: &mut Rates<'_>,
+    at: &Rc<Point>,
+    preferred: Option<Pid>,
+    random: &mut Random,
+) -> Option<Step> {
+    let (from, to, message) = system.effective_old_message(at, preferred, random)?;
+    let mut chosen = rates.propose(at, random);
+    let turn = &mut chosen[to.index()];
+    turn.lost &= !(1 << from.index());
+    turn.late = vec![(from, message)];
+
+    Some(system.step(at, chosen)).filter(|step| !matches!(step, Step::Excluded))
 }
 
 /// A round that the assumptions admit, if one of a few proposals is that.

@@ -83,7 +83,8 @@ pub struct Requirement {
     /// Its result.
     pub status: Status,
     /// If it is [`Status::Reached`]: a run whose last state, or last step, satisfies it. It is a
-    /// shortest one, unless a search has only sampled it.
+    /// shortest one, unless a search has only sampled it. It is missing if a limit has left no time
+    /// to build it.
     pub witness: Option<Counterexample>,
     /// If it is a termination and unknown: a run that does not reach it in many good phases.
     pub stall: Option<Counterexample>,

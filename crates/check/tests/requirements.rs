@@ -267,6 +267,6 @@ fn a_violated_termination_does_not_decide_another() {
     let assessment = sketch.assess(&Options { phases: Some(1), ..with(3) });
     assert_eq!(
         [status(&assessment, "impossible"), status(&assessment, "apart")],
-        [Status::Violated, BOUNDED]
+        [Status::Violated, Status::Unknown(Reason::OtherViolation)]
     );
 }

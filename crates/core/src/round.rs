@@ -210,7 +210,12 @@ impl<'a> Round<'a> {
         self.update_with(p, act, mailbox, Tape::clamped(act.ties.clone()))
     }
 
-    /// The same for every way to resolve ties and choices, in the order of their scripts.
+    /// The same, with a tape that has the [`Tape::chosen_values`].
+    pub fn update_recording(&self, p: Pid, act: &Act, mailbox: &Mailbox<Datum>) -> Outcome {
+        self.update_with(p, act, mailbox, Tape::recording_values(act.ties.clone()))
+    }
+
+    /// The `update` of `p` for every way to resolve ties and choices, in the order of their scripts.
     pub fn outcomes(
         self,
         p: Pid,

@@ -227,6 +227,13 @@ impl<Q, C> Context<Q, C> {
             .as_ref()
             .map_or_else(|| drawn(self.coin.choice_seed()), |tape| tape.choose_element(len, drawn))
     }
+    /// Tells the tape which of several elements was chosen.
+    #[doc(hidden)]
+    pub fn report_choice(&self, value: &dyn Fn() -> crate::Datum) {
+        if let Some(tape) = &self.tape {
+            tape.report_value(value);
+        }
+    }
     /// The application's request to this process in this round, if any.
     ///
     /// A service offers a request in every round until the algorithm calls this. So call it only

@@ -3,7 +3,7 @@
 
 use crate::fallback::Messages;
 use crate::value::JoinSemilattice;
-use crate::{Map, Pid, Set};
+use crate::{Datum, Map, Pid, Set};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -24,6 +24,8 @@ pub struct Tape {
     taken: Mutex<Vec<(usize, usize)>>,
     /// Those of `taken` that are calls of `choose_from`.
     elements: Mutex<Vec<(usize, usize)>>,
+    /// The results of these calls, if a report needs them.
+    values: Option<Mutex<Vec<Datum>>>,
     unread: OnceLock<Unread>,
 }
 
@@ -36,6 +38,8 @@ pub struct Unread {
     pub mailbox: bool,
     /// The request.
     pub request: bool,
+    /// The result of `ctx.round()`.
+    pub round: bool,
 }
 
 impl Tape {
@@ -52,6 +56,23 @@ impl Tape {
     /// does not contain the seed: a replay tries each until it gets the recorded state.
     pub fn seeded(seed: u8) -> Arc<Tape> {
         Arc::new(Tape { seed: Some(seed), ..Tape::default() })
+    }
+    /// A clamped tape that also keeps the [`Tape::chosen_values`]. **No stable API.**
+    #[doc(hidden)]
+    pub fn recording_values(script: Vec<usize>) -> Arc<Tape> {
+        let values = Some(Mutex::default());
+        Arc::new(Tape { script, is_clamped: true, values, ..Tape::default() })
+    }
+    /// The results of `choose_from` on several elements. Only the evaluator reports them.
+    #[doc(hidden)]
+    pub fn chosen_values(&self) -> Vec<Datum> {
+        let values = self.values.iter();
+        values.flat_map(|it| it.lock().unwrap_or_else(PoisonError::into_inner).clone()).collect()
+    }
+    pub(crate) fn report_value(&self, value: &dyn Fn() -> Datum) {
+        if let Some(values) = &self.values {
+            values.lock().unwrap_or_else(PoisonError::into_inner).push(value());
+        }
     }
     /// Chooses one of `len` elements: by the script, or what `drawn` makes of the seed.
     #[doc(hidden)]

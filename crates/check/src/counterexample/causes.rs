@@ -77,7 +77,11 @@ impl Counterexample {
         let of_round = |k: usize| {
             let scene = Scene::new(machine, self, k)?;
             let of_process = |p: Pid| {
-                if scene.active.contains(&p) { scene.causes(p) } else { Ok(Causes::default()) }
+                let after = &scene.round.after[p.index()];
+                match scene.active.contains(&p) {
+                    true => scene.causes(p, &|state| state == after, Alternatives::Kept),
+                    false => Ok(Causes::default()),
+                }
             };
             Ok(RoundCauses {
                 coordinator: scene.plain.coordinator,
@@ -86,18 +90,43 @@ impl Counterexample {
         };
         (0..self.rounds.len()).map(of_round).collect()
     }
+
+    /// What makes the active process `p` reach a state that `is_wanted` in the round with index `k`,
+    /// as its real state is. The run has to replay on this very `machine`. **No stable API.**
+    #[doc(hidden)]
+    pub fn causes_of(
+        &self,
+        machine: &dyn Machine,
+        (k, p): (usize, Pid),
+        is_wanted: &dyn Fn(&Datum) -> bool,
+    ) -> Result<Causes, String> {
+        Scene::new(machine, self, k)?.causes(p, is_wanted, Alternatives::OfTies)
+    }
+}
+
+/// Which messages count as causes only because the process could have chosen them.
+#[derive(Clone, Copy, PartialEq)]
+enum Alternatives {
+    Kept,
+    /// Not those of `choose_from`, whose result a report can name.
+    OfTies,
 }
 
 type Messages = [(Pid, Datum)];
 
 impl Scene<'_> {
-    fn causes(&self, p: Pid) -> Result<Causes, String> {
+    fn causes(
+        &self,
+        p: Pid,
+        is_wanted: &dyn Fn(&Datum) -> bool,
+        alternatives: Alternatives,
+    ) -> Result<Causes, String> {
         let (act, i) = (&self.acts[p.index()], p.index());
         let mailbox = self.plain.mailbox(p, &self.acts).map_err(|why| why.to_string())?;
         let heard = Vec::from_iter(mailbox.iter().map(|(q, message)| (q, message.clone())));
 
         let after = &self.round.after[i];
-        let is_shown = |outcome: &Outcome| outcome.state.as_ref() == Ok(after);
+        let is_shown = |outcome: &Outcome| outcome.state.as_ref().is_ok_and(is_wanted);
         let outcomes = |messages: &Messages, act: &Act| {
             self.plain.outcomes(p, act.clone(), messages.iter().cloned().collect())
         };
@@ -109,6 +138,9 @@ impl Scene<'_> {
         };
         let allows_another = |messages: &Messages| outcomes(messages, act).any(|it| !is_shown(&it));
         let has_choice = allows_another(&heard);
+        let shown = outcomes(&heard, act).find(is_shown);
+        let chosen = shown.map_or(vec![], |it| it.tape.chosen_elements());
+        let keeps_choice = has_choice && (alternatives == Alternatives::Kept || chosen.is_empty());
         let is_forged = |q: Pid| self.round.forged[i].get(&q).is_some();
         let is_late = |q: Pid| self.choices(q).late.contains_key(&p);
 
@@ -124,12 +156,12 @@ impl Scene<'_> {
             needed.extend(is_needed.then_some(*q));
         }
         let mut kept = heard.clone();
-        if self.plain.before[i] == *after {
+        if is_wanted(&self.plain.before[i]) {
             kept.retain(|(q, _)| (is_forged(*q) || is_late(*q)) && needed.contains(q));
         } else {
             // The messages among which the process chose are kept.
             let explains = |fewer: &Vec<(Pid, Datum)>| {
-                suffices(fewer) && (!has_choice || allows_another(fewer))
+                suffices(fewer) && (!keeps_choice || allows_another(fewer))
             };
             // `update` need not be monotonic, so each removal may allow one that failed before.
             while let Some(fewer) = kept
@@ -172,9 +204,7 @@ impl Scene<'_> {
             request: choices.request.filter(|_| !reaches(&heard, &unasked)),
             restarts: choices.restarts,
             has_choice,
-            chosen: outcomes(&heard, act)
-                .find(is_shown)
-                .map_or(vec![], |it| it.tape.chosen_elements()),
+            chosen,
             halts: self.plain.machine.halted(after) == Ok(true),
         })
     }

@@ -20,7 +20,7 @@ use crate::footprint::Fields;
 use crate::hash::FastMap;
 use crate::walk::Random;
 use crate::work::Meter;
-use heardof_core::Sort;
+use heardof_core::Datum;
 use heardof_core::ir::SpecKind;
 use heardof_core::ir::adversary::is_hidden;
 use heardof_core::typed::{Expr, Node};
@@ -118,7 +118,8 @@ impl Archive {
             _ => Feature::SettledRelations(claimed_and(2 + k % 2)),
         });
 
-        let others = own.iter().filter(|k| !claimed.contains(k) && !is_outbox(system, **k));
+        let others =
+            own.iter().filter(|k| !claimed.contains(k) && !System::is_outbox(system.setup, **k));
         let layout = Layout::new(claimed.iter().chain(others).map(|k| (*k, &all[*k].sort)));
         let extension = system.locals.extension.as_ref();
         Archive {
@@ -265,17 +266,26 @@ impl Relations {
     }
 }
 
+/// The relations in all fields, and the sizes of the collections of each process.
+pub(super) fn kind_with_sizes(point: &Point, meter: &Meter) -> Digest {
+    let relations = Relations::of(&point.locals, Fields::ALL);
+    meter.spend(2 * WORK_PER_RELATION * relations.all.len() as u64);
+
+    let size = |value: &Datum| match value.as_btree().unwrap_or(value) {
+        Datum::Set(items) => items.len(),
+        Datum::Map(entries) => entries.len(),
+        _ => 0,
+    };
+    let sizes = |local: &Rc<Local>| {
+        local.fields().iter().fold(Digest::default(), |all, it| all.and(size(it)))
+    };
+    relations.kind(Fields::ALL).and(Digest::sum(point.locals.iter().map(sizes)))
+}
+
 /// Whether a property mentions a field of this name.
 fn is_claimed(system: &System<'_>, field: &str) -> bool {
     let Ok(typed) = system.setup.machine.typed_program() else { return false };
     let properties = typed.specs.iter().filter(|spec| spec.kind == SpecKind::Property);
     let reads = |e: &Expr| matches!(&e.node, Node::Field(_, member) if member.name == field);
     typed.reachable(properties.map(|spec| &spec.function)).iter().any(|body| body.any(&reads))
-}
-
-/// Whether the field with this index is a collection that a handler fills for `send`.
-fn is_outbox(system: &System<'_>, field: usize) -> bool {
-    let sort = &system.setup.machine.algorithm().fields[field].sort;
-    matches!(sort.as_btree().unwrap_or(sort), Sort::Map(..) | Sort::Set(_))
-        && matches!(system.setup.dependences, [round] if round.send.fields.contains(field))
 }

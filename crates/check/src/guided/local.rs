@@ -13,11 +13,13 @@ use crate::work::{self, Meter, with_excess};
 use heardof_core::history::{Calls, Object};
 use heardof_core::ir::adversary::{Choices, Extension, is_hidden};
 use heardof_core::machine::{Machine, Stuck};
+use heardof_core::mailbox::Tape;
 use heardof_core::round::{Act, Round};
 use heardof_core::typed::Effects;
 use heardof_core::{Datum, Mailbox, Pid, Set};
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::Arc;
 
 /// The caches are emptied when their values have so many scalars and containers.
 const MAX_NODES: u64 = 1 << 19;
@@ -66,7 +68,8 @@ pub(super) struct Locals<'a> {
     pub(super) requests: Vec<Datum>,
     states: FastMap<Digest, Rc<Local>>,
     sends: FastMap<Digest, Sent>,
-    /// `None` if the step has ties or choices. Its results then have their seed in the key.
+    /// `None` if the step has ties or choices, or reads the number of the round. Its results then have
+    /// the seed and that number in their key.
     updates: FastMap<Digest, Option<Update>>,
     nodes: u64,
 }
@@ -109,13 +112,16 @@ impl<'a> Locals<'a> {
         rounds.any(|round| (round.send.effects | round.update.effects).intersects(effects))
     }
 
-    /// `state` without its histories.
-    pub(super) fn local(&mut self, mut state: Datum) -> Result<Rc<Local>, Stuck> {
-        for history in self.extension.iter().flat_map(Extension::histories) {
-            let empty = Datum::set([]);
-            state = state.with_field(history, empty).expect("the state has its histories");
-        }
+    fn without_histories(&self, state: Datum) -> Datum {
+        let histories = self.extension.iter().flat_map(Extension::histories);
+        histories.fold(state, |state, history| {
+            state.with_field(history, Datum::set([])).expect("the state has its histories")
+        })
+    }
 
+    /// `state` without its histories.
+    pub(super) fn local(&mut self, state: Datum) -> Result<Rc<Local>, Stuck> {
+        let state = self.without_histories(state);
         let size = work::nodes(&state);
         self.meter.spend(WORK_PER_CALL + WORK_PER_NODE * size);
         let digests = match &state {
@@ -202,13 +208,20 @@ impl<'a> Locals<'a> {
     ) -> Result<Update, Stuck> {
         let is_counted = self.extension.as_ref().is_some_and(|it| it.max_late().is_some());
         let delayed = if is_counted { turn.late.len() } else { 0 };
-        let own = context(at, (p, turn), self.dependence(at.place).update)
-            .and(all[p.index()].digest)
-            .and((turn.request, turn.restarts, delayed));
+
+        // Most steps of a handler do not reach the code that reads the round.
+        let mut dependence = self.dependence(at.place).update;
+        let number = dependence.effects.contains(Effects::ROUND).then_some(at.number);
+        dependence.effects = dependence.effects.without(Effects::ROUND);
+        let own = context(at, (p, turn), dependence).and(all[p.index()].digest).and((
+            turn.request,
+            turn.restarts,
+            delayed,
+        ));
         let key = received.iter().fold(own, |key, (q, message)| key.and((q, message.digest)));
 
         let known = match self.updates.get(&key) {
-            Some(None) => self.updates.get(&key.and(turn.ties)),
+            Some(None) => self.updates.get(&key.and((turn.ties, number))),
             other => other,
         };
         if let Some(Some(known)) = known {
@@ -220,25 +233,26 @@ impl<'a> Locals<'a> {
         let (result, excess) = with_excess(|| self.computed(at, all, (p, turn), &mailbox));
         let size = all[p.index()].size + mailbox.values().map(work::nodes).sum::<u64>();
         self.meter.spend(excess + WORK_PER_CALL + WORK_PER_NODE / 4 * size);
-        let (update, has_choices) = result?;
+        let (update, tape) = result?;
+        let varies = !tape.script().is_empty() || number.is_some() && !tape.unread().round;
 
         self.reserve(4);
-        if has_choices {
+        if varies {
             self.updates.insert(key, None);
         }
-        let key = if has_choices { key.and(turn.ties) } else { key };
+        let key = if varies { key.and((turn.ties, number)) } else { key };
         self.updates.insert(key, Some(update.clone()));
         Ok(update)
     }
 
-    /// The step, and whether it has ties or choices.
+    /// The step, and what it has chosen and read.
     fn computed(
         &mut self,
         at: Round<'_>,
         all: &[Rc<Local>],
         (p, turn): (Pid, &Turn),
         mailbox: &Mailbox<Datum>,
-    ) -> Result<(Update, bool), Stuck> {
+    ) -> Result<(Update, Arc<Tape>), Stuck> {
         let before = states(all);
         let round = with_states(at, &before);
         let act = self.act(turn, at.place, BTreeMap::new());
@@ -249,9 +263,11 @@ impl<'a> Locals<'a> {
         let calls = self.object.as_ref().map(calls).transpose()?;
         let calls = calls.map(|calls| Rc::new((calls.clone(), Digest::of(&calls))));
 
-        let next = self.local(state)?;
+        let state = self.without_histories(state);
+        let old = &all[p.index()];
+        let next = if state == old.state { old.clone() } else { self.local(state)? };
         let effect = self.effect(&all[p.index()], &next).and(at.place);
-        Ok((Update { next, calls, effect }, !outcome.tape.script().is_empty()))
+        Ok((Update { next, calls, effect }, outcome.tape))
     }
 
     fn effect(&self, old: &Local, new: &Local) -> Digest {

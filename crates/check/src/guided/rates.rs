@@ -3,8 +3,8 @@
 //! With one rate for all, a run is either too calm for any fault or too noisy for any progress.
 //! Requests are rare in most runs, because each one makes the states larger.
 //!
-//! Some runs are *calm*: a majority has no faults, and gets a request whenever it has nothing to do.
-//! That is how a damaged state becomes a violation, for example by an election and a commit.
+//! Some runs are *calm*: a majority has no faults, and gets a request or an old message whenever it has
+//! nothing to do. That is how a damaged state becomes a violation, for example by an election and a commit.
 //!
 //! Example: one run has many time-outs and no loss, and the next a lasting partition and no restart.
 //!
@@ -32,6 +32,12 @@ const REQUESTS: &[usize] = &[16, 32, 64];
 /// One of so many runs has so many times the requests.
 const BUSY: usize = 8;
 
+/// One of so many requests of a calm run goes to the minority if it has an effect there.
+const MINORITY_FIRST: usize = 4;
+
+/// So many requests of a kind are tried as a repetition.
+const MAX_REPEATS: usize = 3;
+
 /// The seeds of ties and choices. With few, more steps are cached.
 const TIE_SEEDS: usize = 32;
 
@@ -45,6 +51,14 @@ pub(super) struct Events {
     has_ties: bool,
     /// The indices of the requests of each variant.
     kinds: Vec<Range<usize>>,
+}
+
+/// What the environment can do to processes that are quiet.
+#[derive(Clone, Copy)]
+pub(super) enum Event {
+    Request,
+    OldMessage,
+    Restart,
 }
 
 #[derive(Clone, Copy)]
@@ -158,6 +172,39 @@ impl<'e> Rates<'e> {
         Rates { partition: Partition([minority, !minority]), majority, ..rates }
     }
 
+    /// No faults but a partition, and no requests but the [`Rates::prompts`].
+    pub(super) fn lasting(events: &'e Events, random: &mut Random) -> Rates<'e> {
+        let mut rates = Rates::calm(events, random);
+        rates.requests.fill(Rate(0));
+        rates.majority = Pid::all(events.n).collect();
+        rates
+    }
+
+    /// From now on no message arrives.
+    pub(super) fn lose_all(&mut self) {
+        self.loss = Rate(1);
+    }
+
+    /// A kind of event that the algorithm has. Each kind of request counts as one.
+    pub(super) fn event(&self, random: &mut Random) -> Option<Event> {
+        let mut all = vec![Event::Request; self.events.kinds.len()];
+        all.extend(self.events.has_late_messages.then_some(Event::OldMessage));
+        all.extend(self.events.has_restarts.then_some(Event::Restart));
+        all.get(random.below(all.len().max(1))).copied()
+    }
+
+    /// The next round, after which one process restarts.
+    pub(super) fn restart(&mut self, at: &Point, random: &mut Random) -> Move {
+        let mut chosen = self.propose(at, random);
+        chosen[random.below(self.events.n)].restarts = true;
+        chosen
+    }
+
+    /// In a calm run: whether the next event is an old message instead of a request.
+    pub(super) fn prompts_late_message(&self, random: &mut Random) -> bool {
+        self.events.has_late_messages && random.one_in(self.events.kinds.len().max(1) + 1)
+    }
+
     /// In a calm run: candidates for the next round, each with one request of the same kind. Most
     /// kinds have an effect at few processes, such as a command at the leader.
     pub(super) fn prompts(&mut self, at: &Point, random: &mut Random) -> Vec<Move> {
@@ -171,12 +218,39 @@ impl<'e> Rates<'e> {
 
         let first = random.below(self.majority.len());
         self.majority.rotate_left(first);
+        let is_minority_first = random.one_in(MINORITY_FIRST);
         let prompt = |p: &Pid| {
             let mut chosen = usual.clone();
             chosen[p.index()].request = Some(kind.start + random.below(kind.len()));
             chosen
         };
-        self.majority.iter().map(prompt).collect()
+        let minority = Pid::all(self.events.n).filter(|p| !self.majority.contains(p));
+        let minority = Vec::from_iter(minority);
+        match is_minority_first {
+            true => minority.iter().chain(&self.majority).map(prompt).collect(),
+            false => self.majority.iter().chain(&minority).map(prompt).collect(),
+        }
+    }
+
+    /// Candidates for the next round, in which `p` gets a request of the same kind as this one.
+    pub(super) fn repeats(
+        &mut self,
+        at: &Point,
+        (p, request): (Pid, usize),
+        random: &mut Random,
+    ) -> Vec<Move> {
+        let usual = self.propose(at, random);
+        let Some(kind) = self.events.kinds.iter().find(|kind| kind.contains(&request)) else {
+            return vec![];
+        };
+
+        let first = random.below(kind.len());
+        let repeat = |k: usize| {
+            let mut chosen = usual.clone();
+            chosen[p.index()].request = Some(kind.start + (first + k) % kind.len());
+            chosen
+        };
+        (0..kind.len().min(MAX_REPEATS)).map(repeat).collect()
     }
 
     /// The next round.

@@ -45,6 +45,9 @@ pub(super) fn shortened(guide: &mut Guide<'_>, found: Violated, random: &mut Ran
             until = meter.spent() + PATIENCE;
         }
     }
+
+    // The last removals of events may have left rounds in which nothing happens.
+    best.remove_phases(&mut guide.system, meter.spent() + PATIENCE);
     best.found
 }
 

@@ -8,23 +8,32 @@ use super::local::{Local, Locals, Sent, Update};
 use super::point::{Edge, Point, Start};
 use super::turn::{Message, Move, Turn};
 use crate::error::is_panic;
-use crate::footprint::RoundDependence;
+use crate::footprint::{Fields, RoundDependence};
 use crate::hash::{FastMap, members};
 use crate::predicate::set_of;
+use crate::walk::Random;
 use crate::work::{self, Meter, with_excess};
 use heardof_core::heard_of::HeardOfData;
 use heardof_core::history::{Calls, History};
-use heardof_core::ir::adversary::{Choices, about_histories};
-use heardof_core::ir::{Speaks, SpecKind};
+use heardof_core::ir::adversary::{Choices, about_histories, is_hidden};
+use heardof_core::ir::{Field, Speaks, SpecKind};
 use heardof_core::machine::{Machine, Stuck, Subject};
 use heardof_core::round::{self, Round};
 use heardof_core::typed::Effects;
-use heardof_core::{Datum, Pid};
+use heardof_core::{Datum, Pid, Sort};
+use heardof_lean::LeanSort;
+use std::hash::Hasher;
 use std::rc::Rc;
 
 /// The work of a round whose steps are cached: for each process, and for each pair.
 const WORK_PER_PROCESS: u64 = 1_000;
 const WORK_PER_PAIR: u64 = 100;
+
+/// The work for looking up what one process has sent another in one earlier round.
+const WORK_PER_OLD_ROUND: u64 = 20;
+
+/// So many old messages are tried at each receiver.
+const OLD_MESSAGE_TRIES: usize = 6;
 
 /// The cache of histories is emptied when they have so many possibilities.
 const MAX_POSSIBILITIES: usize = 1 << 16;
@@ -81,6 +90,8 @@ pub(super) struct System<'a> {
     /// By the digest of a history and the calls after it.
     histories: FastMap<Digest, Rc<(History, Digest)>>,
     possibilities: usize,
+    /// The written fields other than outboxes.
+    lasting: Fields,
 }
 
 /// What the processes do in a round.
@@ -116,6 +127,9 @@ impl<'a> System<'a> {
             rounds.map(|k| claims(all.get(k).map_or(&[], Vec::as_slice))).collect()
         };
         let sometimes = due.sometimes.iter().copied().filter(is_known);
+        let fields = machine.algorithm().fields.iter().enumerate();
+        let is_lasting =
+            |(k, field): (usize, &Field)| !is_hidden(field.name) && !System::is_outbox(setup, k);
         Some(System {
             setup,
             locals,
@@ -128,6 +142,7 @@ impl<'a> System<'a> {
             rounds: vec![],
             histories: FastMap::default(),
             possibilities: 0,
+            lasting: Fields::of(fields.map(is_lasting)),
         })
     }
 
@@ -155,6 +170,62 @@ impl<'a> System<'a> {
             let sent = self.locals.send(round, &at.locals, (Pid::new(p), &Turn::default()));
             sent.is_ok_and(|sent| sent.iter().all(Option::is_none))
         })
+    }
+
+    /// A random earlier message that would now change its receiver in more than its outboxes, with
+    /// its sender and its receiver. Most old messages are ignored, or only answered.
+    pub(super) fn effective_old_message(
+        &mut self,
+        at: &Point,
+        preferred: Option<Pid>,
+        random: &mut Random,
+    ) -> Option<(Pid, Pid, Message)> {
+        let round = self.round(at.depth)?;
+        let n = self.setup.n;
+        let idle = Turn::default();
+        let first = preferred.map_or_else(|| random.below(n), Pid::index);
+        let is_active = |p: &Pid| !at.locals[p.index()].has_halted;
+
+        for to in (first..first + n).map(|p| Pid::new(p % n)).filter(is_active) {
+            let mut old: Vec<(Pid, &Message)> = vec![];
+            for from in Pid::all(n).filter(is_active) {
+                let sent = at.old_messages(self.rounds(), (from, to));
+                old.extend(sent.map(|message| (from, message)));
+            }
+            old.lean_sort_by_key(|(from, message)| (*from, message.digest.finish()));
+            old.dedup_by_key(|(from, message)| (*from, message.digest));
+            self.setup.meter.spend(WORK_PER_OLD_ROUND * (n * at.depth) as u64);
+
+            let mut lasting = |received: &[(Pid, &Message)]| {
+                self.setup.meter.spend(WORK_PER_PAIR);
+                let update = self.locals.update(round, &at.locals, (to, &idle), received);
+                update.ok().map(|it| it.next.view(self.lasting))
+            };
+            let unaffected = lasting(&[]);
+            for _ in 0..old.len().min(OLD_MESSAGE_TRIES) {
+                let (from, message) = old.swap_remove(random.below(old.len()));
+                if lasting(&[(from, message)]) != unaffected {
+                    return Some((from, to, message.clone()));
+                }
+            }
+        }
+        None
+    }
+
+    /// Whether the field with this index is one that a handler fills for `send`.
+    pub(super) fn is_outbox(setup: Setup<'_>, field: usize) -> bool {
+        let algorithm = setup.machine.algorithm();
+        let ([round], [dependence]) = (&algorithm.rounds[..], setup.dependences) else {
+            return false;
+        };
+
+        let sort = &algorithm.fields[field].sort;
+        let holds_messages = match sort.as_btree().unwrap_or(sort) {
+            Sort::Map(..) | Sort::Set(_) => true,
+            Sort::Option(content) => content.any(&|part| *part == round.message),
+            _ => false,
+        };
+        holds_messages && dependence.send.fields.contains(field)
     }
 
     /// The first state; `None` if the assumptions exclude it. Exhaustive levels judge it.

@@ -42,7 +42,7 @@ use heardof_core::machine::{Interpreted, Machine};
 use ladder::MAX_PHASES;
 use schedule::Schedule;
 use std::time::Duration;
-use track::Track;
+use track::{Extent, Track};
 
 /// The budget of a search if the caller has no preference.
 pub const DEFAULT_BUDGET: Duration = Duration::from_secs(20);
@@ -291,6 +291,7 @@ fn search_batch<'a>(
     }
     end = schedule.is_over().filter(|_| is_open).unwrap_or(end);
     let mut assessment = conclusion(&schedule, end);
+    add_safety_verdicts(&schedule, &mut assessment);
     assessment.cuts.probes = probes;
     let narrower = schedule.tracks.iter().filter(|track| !track.is_full());
     let rows = narrower.flat_map(|track| &track.best).flat_map(|level| &level.rows);
@@ -382,12 +383,46 @@ fn duration(work: u64) -> Duration {
     Duration::from_nanos((u128::from(work) * 1_000_000_000 / u128::from(PER_SECOND)) as u64)
 }
 
+fn is_safety(requirement: &Requirement) -> bool {
+    use SpecKind::{Invariant, Lemma, Property};
+    matches!(requirement.kind, Property | Invariant(_) | Lemma { .. })
+}
+
+/// If only liveness has kept the last required size from its default phases, the claims of safety
+/// get the verdict of a search without liveness.
+fn add_safety_verdicts(schedule: &Schedule<'_>, verdict: &mut Assessment<Report>) {
+    let Some(Incomplete { n, .. }) = verdict.incomplete else { return };
+    let full = schedule.full_tracks();
+    let is_last = schedule.batch.options.n.is_none() || full.iter().all(|track| track.n <= n);
+    let Some(base) = full.iter().find(|track| track.n == n && is_last).map(|it| it.ladder.base)
+    else {
+        return;
+    };
+
+    let is_deep_enough = |track: &&Track| {
+        track.n == n && track.extent == Extent::Safety && track.ladder.finished >= Some(base)
+    };
+    let Some(level) = schedule.tracks.iter().find(is_deep_enough).and_then(|it| it.best.as_ref())
+    else {
+        return;
+    };
+
+    // The sizes before the incomplete one have their default phases.
+    let mut sweep = gathered(schedule, &|track| track.n < n);
+    sweep.rows.extend(level.rows.iter().cloned());
+    sweep.rows.iter_mut().for_each(|row| row.sightings.0.clear());
+    let options = &Extent::Safety.options(schedule.batch.options);
+    let safety = assessment(Batch { options, ..schedule.batch }, sweep);
+
+    for (open, decided) in verdict.requirements.iter_mut().zip(safety.requirements) {
+        if is_safety(open) && open.status == Status::Unknown(Reason::Incomplete) {
+            *open = decided;
+        }
+    }
+}
+
 /// The bounds of the narrower tracks that add to `verdict` and to each other.
 fn safety_beyond(schedule: &Schedule<'_>, verdict: &Assessment<Report>) -> Vec<Scope> {
-    let is_safety = |requirement: &&Requirement| {
-        use SpecKind::{Invariant, Lemma, Property};
-        matches!(requirement.kind, Property | Invariant(_) | Lemma { .. })
-    };
     let includes = |wider: &Scope, scope: &Scope| {
         let phases = |scope: &Scope| scope.phases.unwrap_or(usize::MAX);
         wider.n == scope.n && wider.values >= scope.values && phases(wider) >= phases(scope)
@@ -405,7 +440,8 @@ fn safety_beyond(schedule: &Schedule<'_>, verdict: &Assessment<Report>) -> Vec<S
 
         // A function that was never due, or runs that end, leave safety undecided. Gaps are judged
         // over all tracks.
-        let mut statuses = requirements.iter().filter(is_safety).map(|it| it.status).peekable();
+        let mut statuses =
+            requirements.iter().filter(|it| is_safety(it)).map(|it| it.status).peekable();
         let holds = statuses.peek().is_some()
             && statuses
                 .all(|status| matches!(status, Status::Holds | Status::Unknown(Reason::Gap)));

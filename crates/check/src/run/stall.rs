@@ -1,6 +1,6 @@
 //! Follows single runs of good phases far beyond the explored ones, to find one that is stuck.
 //!
-//! The counters of a service grow with its requests, so its states never close. Those of a stuck
+//! With a term or a counter that can grow for ever, the states never close. Those of a stuck
 //! run often repeat all the same, which proves a violation. Any other such run is only shown.
 //!
 //! Example: a restarted server waits for the answer to a call that it has forgotten.
@@ -56,19 +56,20 @@ pub(super) fn find(
         return Ok(None);
     };
 
+    let period = batch.text.program().ok().and_then(|program| period(program.typed(), size.n));
     let done = States::new(worker.stepper.width());
-    let mut search = Search { worker, explored: &explored, termination, done, path: vec![] };
+    let mut search =
+        Search { worker, explored: &explored, termination, period, done, path: vec![] };
     let Some(start) = (0..explored.states.len()).find(|state| search.begins_at(*state)) else {
         return Ok(None);
     };
 
     let Search { worker: Worker { mut stepper, phases, .. }, path, .. } = search;
-    let (mut run, rows) = show_good_rounds(&mut stepper, &phases, &explored, start, &path)?;
-    let period = batch.text.program().ok().and_then(|program| period(program.typed(), size.n));
+    let (mut run, rows) = show_good_rounds(&mut stepper, &phases, &explored, start, &path[1..])?;
     let found = period.and_then(|period| first_loop(&rows, a.rounds.len(), period, &phases));
     let Some((first, end)) = found else { return Ok(Some(Stall::Long(run))) };
 
-    let stem = run.rounds.len() - path.len();
+    let stem = run.rounds.len() - (path.len() - 1);
     run.rounds.truncate(stem + end);
     Ok(Some(Stall::Endless(endless(a, termination, run, stem + first))))
 }
@@ -103,15 +104,18 @@ struct Search<'s> {
     worker: Worker<'s>,
     explored: &'s Explored,
     termination: usize,
+    /// The phases after which the algorithm repeats its behaviour.
+    period: Option<usize>,
     /// The states that were entered.
     done: States,
-    /// The state after each good round.
+    /// The first state, and the state after each good round.
     path: Vec<Vec<u32>>,
 }
 
 impl Search<'_> {
     fn begins_at(&mut self, state: usize) -> bool {
         let row = self.explored.states.row(state);
+        self.path = vec![row.to_vec()];
         let stepper = &self.worker.stepper;
         stepper.round(row).is_multiple_of(stepper.rounds) && self.stays_stuck(row)
     }
@@ -119,14 +123,19 @@ impl Search<'_> {
     fn stays_stuck(&mut self, row: &[u32]) -> bool {
         let Worker { stepper, judge, phases } = &mut self.worker;
         let firsts = &self.explored.firsts;
-        let phase = self.path.len() / stepper.rounds;
-        let k = self.path.len() % stepper.rounds;
+        let phase = (self.path.len() - 1) / stepper.rounds;
+        let k = (self.path.len() - 1) % stepper.rounds;
         if self.done.len() >= MAX_STATES
             || k == 0 && judge.holds(stepper, self.termination, row, firsts) != Ok(false)
         {
             return false;
         }
-        if phase == GOOD_PHASES {
+
+        // These rows are renamed, so a loop of the real processes may need a further lap.
+        let first_lap =
+            self.period.and_then(|it| first_loop(&self.path, stepper.rounds, it, phases));
+        let has_two_laps = first_lap.is_some_and(|(first, end)| self.path.len() > 2 * end - first);
+        if phase == GOOD_PHASES || k == 0 && has_two_laps {
             return true;
         }
 

@@ -142,8 +142,8 @@ impl Batch<'_> {
         Ok(())
     }
 
-    /// Follows the `suspected` runs of a service, whose folded system is large. Returns those with
-    /// a loop, and adds the others to `outcome`.
+    /// Follows the `suspected` runs, which is far cheaper than a large folded system. Returns those
+    /// with a loop, and adds the others to `outcome`.
     fn stalls(
         &self,
         size: &Size,
@@ -152,11 +152,9 @@ impl Batch<'_> {
         outcome: &mut Outcome,
     ) -> Result<Vec<Violation>, CheckError> {
         let a = self.machine.algorithm();
-        // A schedule has no coordinators for later phases.
-        let is_service = (self.facts.asks || a.adversary().is_some()) && !is_scheduled(a);
-
         let mut loops = vec![];
-        for failure in suspected.iter().filter(|_| is_service) {
+        // A schedule has no coordinators for later phases.
+        for failure in suspected.iter().filter(|_| !is_scheduled(a)) {
             let Failed::Never(spec) = failure.what else { continue };
             match stall::find(self, size, &explored.inputs, spec)? {
                 Some(Stall::Endless(violation)) => loops.push(violation),

@@ -15,7 +15,11 @@ use crate::explore::Reach;
 use crate::limits::Signals;
 use crate::options::CheckError;
 use crate::requirement::{Reason, Requirement, Status};
+use crate::work::{Meter, PER_SECOND};
 use heardof_core::ir::SpecKind;
+
+/// The work for all runs together, once a limit has ended the check.
+const WORK_AFTER_INTERRUPT: u64 = PER_SECOND / 50;
 
 impl Batch<'_> {
     /// Gives each `#[sometimes]` function that some row has reached its shortest run. Returns a
@@ -27,14 +31,25 @@ impl Batch<'_> {
     ) -> Vec<String> {
         let mut sightings = Sightings::default();
         rows.iter().for_each(|row| sightings.merge(&row.sightings));
-        // The exploration is part of one that was finished within the limits.
-        let unlimited = Batch { signals: Signals::default(), ..*self };
+
+        // The exploration is part of one that was finished within the budget. Time may be up.
+        let meter = Meter::new(WORK_AFTER_INTERRUPT);
+        let signals = match self.signals.interrupt {
+            Some(interrupt) if interrupt.raised().is_some() => {
+                Signals { meter: Some(&meter), ..Signals::default() }
+            }
+            interrupt => Signals { interrupt, ..Signals::default() },
+        };
+        let limited = Batch { signals, ..*self };
+
         let marked =
             requirements.iter_mut().filter(|requirement| requirement.kind == SpecKind::Helper);
         let mut notes = vec![];
         for (requirement, (spec, _)) in marked.zip(self.machine.algorithm().sometimes()) {
-            match sightings.0.get(&spec).map(|sighting| unlimited.witness(spec, sighting)) {
+            match sightings.0.get(&spec).map(|sighting| limited.witness(spec, sighting)) {
                 None => {}
+                // The sighting is from a finished exploration; only its run is missing.
+                Some(_) if signals.stopped() => requirement.status = Status::Reached,
                 Some(Ok(run)) => {
                     (requirement.status, requirement.witness) = (Status::Reached, Some(run))
                 }

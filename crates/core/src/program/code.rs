@@ -15,6 +15,7 @@ mod chain;
 
 pub(super) use chain::{Adapter, Chain, Consumer};
 
+use super::format::Format;
 use super::step::Step;
 use super::value::AnyValue;
 use crate::Mailbox;
@@ -329,7 +330,8 @@ pub(super) enum Method {
     Phase,
     Request,
     AllProcesses,
-    Choose(Code),
+    /// With the format of the elements.
+    Choose(Code, Box<Format>),
     // Of a mailbox.
     OnMailbox(Messages, Box<[Code]>, OnMailbox),
     Keyed(Messages, Each<Code>, Keyed),

@@ -121,8 +121,10 @@ impl<'a> Frame<'a> {
         sight: Sight<'a>,
         step: impl FnOnce(&mut Self) -> T,
     ) -> T {
-        let (memory, unread) =
-            (MEMORY.take().unwrap_or_default(), Cell::new(Unread { mailbox: true, request: true }));
+        let (memory, unread) = (
+            MEMORY.take().unwrap_or_default(),
+            Cell::new(Unread { mailbox: true, request: true, round: true }),
+        );
         let mut frame =
             Frame { program, helpers, sight, memory, base: 0, registers: 0, instances: 0, unread };
         let result = step(&mut frame);
@@ -210,6 +212,11 @@ impl<'a> Frame<'a> {
     }
 
     /// The request. Every read has to go through here, for the same reason.
+    fn round(&self) -> Step<u64> {
+        self.unread.update(|unread| Unread { round: false, ..unread });
+        Ok(self.ctx()?.round() as u64)
+    }
+
     fn request(&self) -> Step<AnyValue> {
         self.unread.update(|unread| Unread { request: false, ..unread });
         Ok(AnyValue::option(self.ctx()?.request().map(|request| request.0.clone())))

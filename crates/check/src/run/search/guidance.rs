@@ -42,6 +42,7 @@ pub(super) fn has_handlers(batch: Batch<'_>) -> bool {
 pub(super) fn episode(
     batch: Batch<'_>,
     (n, phases): (usize, usize),
+    style: Style,
     quota: u64,
     random: &mut Random,
 ) -> Result<Option<Episode>, CheckError> {
@@ -55,6 +56,10 @@ pub(super) fn episode(
         let due = due(batch, &size)?;
         let sampled =
             with_guide(batch, (&size, &due, &meter), random, |mut guide, inputs, random| {
+                if style == Style::Decisions {
+                    guide.prefer_few_decisions();
+                }
+
                 let trial = meter.spent() + WORK_FOR_A_FIRST_RUN;
                 let mut found = guide.search(inputs, &|| meter.spent() < trial, random);
                 if found.is_none() && guide.extent().0 > 0 {

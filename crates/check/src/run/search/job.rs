@@ -68,7 +68,9 @@ pub(super) fn run_sample(batch: Batch<'_>, sample: Sample) -> Result<Episode, Ch
     let Sample { n, phases, quota, style, seed } = sample;
     let random = &mut Random::new(seed);
     let episode = match style {
-        Style::Guided => guidance::episode(batch, (n, phases), quota, random)?,
+        Style::Guided | Style::Decisions => {
+            guidance::episode(batch, (n, phases), style, quota, random)?
+        }
         _ => episode(batch, n, phases, quota, style, random)?,
     };
     let episode = episode.unwrap_or_default();

@@ -24,6 +24,9 @@ const MAX_QUOTA: u64 = PER_SECOND / 2;
 /// archive is full.
 const GUIDED_QUOTAS: RangeInclusive<u64> = PER_SECOND / 10..=30 * PER_SECOND;
 
+/// The work of an episode with few decisions. A longer one only widens its levels.
+const DECISIONS_QUOTA: u64 = 2 * PER_SECOND / 5;
+
 /// A search with more work has enough for the smallest sizes.
 const LONG_SEARCH: u64 = 60 * PER_SECOND;
 
@@ -123,7 +126,9 @@ impl Sampler {
                     Some(1) => 1,
                     _ => u64::from((2..deep).contains(&n)),
                 };
-                add(Style::Guided, size * if timeouts.is_empty() { 128 } else { 32 });
+                let scale = if timeouts.is_empty() { 128 } else { 32 };
+                add(Style::Guided, size * scale);
+                add(Style::Decisions, if n == deep { 16 * scale } else { 0 });
                 add(Style::Branching, usual);
             } else {
                 add(Style::Guided, if guidance::is_useful(batch) { 3 * focus } else { 0 });
@@ -131,6 +136,10 @@ impl Sampler {
             }
             add(Style::Steady, 2 + focus * if timeouts.is_empty() { 2 } else { 8 });
             add(Style::Weighted, weighted * focus.min(8));
+            if has_handlers {
+                continue;
+            }
+
             Prices::ALL.into_iter().for_each(|prices| add(Style::Deviating(prices), 2 * focus));
             if is_disturbed {
                 add(Style::Deviating(Prices::FREE), 16 * focus);
@@ -161,7 +170,7 @@ impl Sampler {
 
         // The last episodes of one site must leave the others their shares.
         let share = (u128::from(available) * u128::from(site.weight) / u128::from(total)) as u64;
-        let most = if site.style == Style::Guided { share.max(MIN_QUOTA) } else { available };
+        let most = if site.style.is_guided() { share.max(MIN_QUOTA) } else { available };
         let quota = site.quota().min(most);
         site.planned += quota;
 
@@ -175,7 +184,7 @@ impl Sampler {
                 long + phases * if k < 8 { 5 } else { 12 } / 4
             }
             (Style::Steady, _) => exhausted + self.random.pick(&STEADY_PHASES),
-            (Style::Guided, _) => {
+            (Style::Guided | Style::Decisions, _) => {
                 let (rounds, phases) = *self.random.pick(&GUIDED_LENGTHS);
                 exhausted + phases.max(rounds / self.rounds)
             }
@@ -224,6 +233,7 @@ impl Site {
             Style::Deviating(_) => self.planned.saturating_mul(4).max(2 * MIN_QUOTA),
             Style::Weighted => (self.planned / 8).clamp(MIN_QUOTA, MAX_WEIGHTED_QUOTA),
             Style::Steady => (self.planned / 16).clamp(2 * MIN_QUOTA, MAX_QUOTA),
+            Style::Decisions => DECISIONS_QUOTA,
             Style::Guided => (8 * self.planned).clamp(*GUIDED_QUOTAS.start(), *GUIDED_QUOTAS.end()),
             Style::Branching | Style::Enduring(_) => (self.planned / 2).clamp(MIN_QUOTA, MAX_QUOTA),
         }

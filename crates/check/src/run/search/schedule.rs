@@ -232,9 +232,10 @@ impl<'a> Schedule<'a> {
     }
 
     /// Gives the deep lane to the first deep track that can use it. All but the last pass it on
-    /// once they have many phases.
+    /// once they have many phases. So does the last one while the verdict lacks its first level.
     fn plan_deep(&mut self, pool: &Jobs<'_>) {
-        let last = self.tracks.iter().rposition(|track| track.is_deep);
+        let last =
+            self.tracks.iter().rposition(|track| track.is_deep).filter(|_| !self.lacks_verdict());
         for (k, track) in self.tracks.iter().enumerate().filter(|(_, track)| track.is_deep) {
             let phases = track.ladder.phases();
             if self.is_required(track)
@@ -250,6 +251,12 @@ impl<'a> Schedule<'a> {
             }
         }
         self.lanes.set_deep(None);
+    }
+
+    /// Whether the smallest size can still get its default phases. Without them nothing holds.
+    fn lacks_verdict(&self) -> bool {
+        let first = &self.tracks[0];
+        !first.ladder.has_base() && first.too_large.is_none()
     }
 
     /// Starts the tracks that do not wait for smaller sizes.
@@ -324,8 +331,17 @@ impl<'a> Schedule<'a> {
         }
 
         // A level that is not finished still finds the violations within the states that it visits.
-        let (k, plan) = (plans().min_by_key(priority))
-            .filter(|(k, plan)| available > 0 && self.cost(*k, *plan) / 3 <= available)?;
+        // An estimate may be far too high: only the first level tries to fold the round number.
+        let is_worth_trying = |(k, plan): &(usize, Plan)| {
+            self.cost(*k, *plan) / 3 <= available || *k == 0 && self.lacks_verdict()
+        };
+        let first = plans().filter(|(k, _)| *k == 0 && self.lacks_verdict()).min_by_key(priority);
+        let cheapest = plans().min_by_key(priority)?;
+
+        // Larger sizes must not use up what the verdict needs.
+        let is_expensive = self.cost(cheapest.0, cheapest.1) > MIN_CAP;
+        let next = first.filter(|_| is_expensive).unwrap_or(cheapest);
+        let (k, plan) = Some(next).filter(|it| available > 0 && is_worth_trying(it))?;
         let cap = self
             .probe(k, plan)
             .unwrap_or_else(|| self.cap(plan.estimate.saturating_mul(CAP_FACTOR), available));
@@ -548,7 +564,7 @@ impl<'a> Schedule<'a> {
         let (style, parts) = match style {
             Style::Weighted => (style, 32),
             Style::Steady => (style, 4),
-            Style::Guided => (style, 2),
+            Style::Guided | Style::Decisions => (style, 2),
             _ => (Style::Branching, 4),
         };
         while self.spent() < until && !self.batch.signals.stopped() {

@@ -61,10 +61,18 @@ pub(super) enum Style {
     Steady,
     /// Those of the guided sampler, which computes only the steps that it takes.
     Guided,
+    /// The same with few, long-lasting decisions.
+    Decisions,
     /// One long one.
     Enduring(Regime),
     /// Those with the fewest deviations from a fault-free run.
     Deviating(Prices),
+}
+
+impl Style {
+    pub(super) fn is_guided(self) -> bool {
+        matches!(self, Style::Guided | Style::Decisions)
+    }
 }
 
 /// Walks with `n` processes for at most `phases`, and spends about `quota`. `None`: this size has
@@ -149,9 +157,11 @@ fn in_one_system(
             // The same inputs would give the same runs.
             Style::Deviating(_) if draws > 1 && values.len() == 1 => break,
             Style::Deviating(prices) => walker.deviate(&inputs, prices, until),
-            Style::Branching | Style::Weighted | Style::Steady | Style::Guided => {
-                walker.explore(&inputs, random, until)
-            }
+            Style::Branching
+            | Style::Weighted
+            | Style::Steady
+            | Style::Guided
+            | Style::Decisions => walker.explore(&inputs, random, until),
         };
     }
     let mut episode = Episode {

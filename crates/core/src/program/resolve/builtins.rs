@@ -6,10 +6,12 @@
 //! that most steps consist of have instructions of their own.
 
 use super::{Resolved, Resolver, Term, closure, read, signed, state, wrong};
+use crate::datum::Sort;
 use crate::mailbox::mean_ranked;
 use crate::program::code::{
     Binary, Change, Code, Count, Domain, Keyed, Method, OnMailbox, Root, Send, Test, Unary,
 };
+use crate::program::format::Format;
 use crate::program::parts::{elements, entries, nat, pid, position, ring_size, union, usize};
 use crate::program::step::Step;
 use crate::program::value::{AnyValue, Bare};
@@ -135,7 +137,14 @@ impl<'a> Resolver<'a> {
             ContextOp::Coin => Term::Test(Test::Coin),
             ContextOp::Request => Term::method(Method::Request),
             ContextOp::Processes => Term::method(Method::AllProcesses),
-            ContextOp::ChooseFrom => Term::method(Method::Choose(self.code(&args[1]))),
+            ContextOp::ChooseFrom => {
+                // Only a set that is always empty has elements of an unknown type.
+                let element = match self.typed.sort(&args[1].ty) {
+                    Some(Sort::Set(element)) => Format::of(&element),
+                    _ => Format::Unit,
+                };
+                Term::method(Method::Choose(self.code(&args[1]), Box::new(element)))
+            }
         }
     }
 

@@ -84,7 +84,7 @@ impl<'a> Frame<'a> {
         Ok(match count {
             Count::Number(_) | Count::Code(_) => self.count(count)?,
             Count::N => self.ctx()?.n() as u64,
-            Count::Round => self.ctx()?.round() as u64,
+            Count::Round => self.round()?,
             Count::Heard(Messages::Own) => match self.own_mailbox() {
                 Some(mailbox) => mailbox.len() as u64,
                 None => return wrong("no mailbox here"),

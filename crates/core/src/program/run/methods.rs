@@ -19,12 +19,15 @@ impl<'a> Frame<'a> {
             Method::Phase => AnyValue::phase(self.ctx()?.phase()),
             Method::Request => self.request()?,
             Method::AllProcesses => AnyValue::pids(&self.ctx()?.processes()),
-            Method::Choose(set) => {
+            Method::Choose(set, format) => {
                 let set = self.eval(set)?;
                 let candidates = elements(&set)?;
-                AnyValue::option(
-                    candidates.get(self.ctx()?.choose_index(candidates.len())).cloned(),
-                )
+                let ctx = self.ctx()?;
+                let chosen = candidates.get(ctx.choose_index(candidates.len()));
+                if let Some(chosen) = chosen.filter(|_| candidates.len() > 1) {
+                    ctx.report_choice(&|| format.datum(chosen));
+                }
+                AnyValue::option(chosen.cloned())
             }
 
             Method::PhaseOf(domain) => AnyValue::phase(self.phase_of(*domain)?),
