@@ -355,6 +355,11 @@ pub struct Prove {
     #[arg(long, value_parser = parse::duration, default_value = "60s", value_name = "TIME")]
     #[arg(brief = "Work limit for one condition")]
     pub timeout: Duration,
+    /// Time for the whole command. It then reports which conditions are valid, and exits with 3, or
+    /// with 1 after a counterexample [default: no limit]
+    #[arg(long, value_parser = parse::duration, value_name = "TIME")]
+    #[arg(brief = "Time for the whole command", conflicts_with_all = ["list", "show"])]
+    pub time_limit: Option<Duration>,
     /// Gives every condition its whole timeout, even after another one is refuted. --certificates
     /// implies this
     #[arg(long, conflicts_with_all = ["list", "show"])]

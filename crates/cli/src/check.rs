@@ -24,6 +24,7 @@ use heardof_check::{
 };
 use heardof_core::machine::Machine;
 use heardof_core::{Bounds, Datum};
+use heardof_explorer::diagnosis::{Reason, outboxes};
 use heardof_explorer::page::story::Story;
 use heardof_explorer::page::{Page, tell};
 use heardof_explorer::parameters::constraint;
@@ -31,9 +32,10 @@ use heardof_explorer::report::{
     figures_text, induction_figures_text, induction_summary, progress_text, requirements_text,
     states_text, summary, verdict,
 };
+use heardof_explorer::scenario::shrink::without_needless_faults;
 use serde_json::{Value, json};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use watchdog::Limits;
 
 /// The time for one algorithm if neither `-n` nor `--time-limit` is given, and the check is not a
@@ -117,8 +119,10 @@ fn options(entry: &Entry, args: &args::Check) -> Result<Options, Failure> {
     })
 }
 
-fn limits(args: &args::Check) -> Limits {
+/// What is left of the limits for an algorithm whose check has `begun` earlier.
+fn limits(args: &args::Check, begun: Instant) -> Limits {
     let time = args.time_limit.or(args.n.is_none().then_some(DEFAULT_TIME_LIMIT));
+    let time = time.map(|limit| limit.saturating_sub(begun.elapsed()));
     Limits { time, memory: args.memory_limit.or_else(watchdog::default_memory_limit) }
 }
 
@@ -240,6 +244,7 @@ pub fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, Failure
     }
     let (mut verdict, mut results, mut page) =
         (Verdict::Holds, vec![], Page::new(&format!("{} check", program())));
+    let mut begun = start;
     for entry in entries {
         if let Some(why) = entry.missing_text() {
             return Err(Failure::usage(why));
@@ -256,10 +261,11 @@ pub fn check(registry: &Registry, args: &args::Check) -> Result<Verdict, Failure
                 json!({ "algorithm": entry.name, "verdict": Verdict::Undecided.word() }),
             )
         } else if args.induction {
-            check_induction(entry, args, &mut page)?
+            check_induction(entry, args, begun, &mut page)?
         } else {
-            check_one(entry, args, notes, &mut page)?
+            check_one(entry, args, (notes, begun), &mut page)?
         };
+        begun = now();
         verdict = verdict.and(one);
         figures["rustc"] = confirmation.json();
         results.push(figures);
@@ -312,15 +318,18 @@ fn within_bounds(
 fn check_one(
     entry: &Entry,
     args: &args::Check,
-    notes: Vec<String>,
+    (notes, begun): (Vec<String>, Instant),
     page: &mut Page,
 ) -> Result<(Verdict, Value), Failure> {
     let options = options(entry, args)?;
     let (bar, printer) = (spinner(args.json), Printer::new(entry, args));
     let given = Origin::Bounds { phases: args.phases };
+    let has_time = || args.time_limit.is_none_or(|limit| begun.elapsed() < limit);
+    let shrunk = |v: &Violation| without_needless_faults(&*entry.machine, v, &has_time);
     let show = |v: &Violation| {
         if !args.json {
-            bar.suspend(|| printer.violation(v, &command(entry.argument(), args, v.run.n, given)))
+            let reproduce = command(entry.argument(), args, v.run.n, given);
+            bar.suspend(|| printer.violation(&shrunk(v), &reproduce))
         }
     };
     let (start, cpu) = (now(), cpu_seconds());
@@ -330,18 +339,22 @@ fn check_one(
     let result = if search::is_requested(args, machine) {
         let split = SplitRecorder::new(&recorder, args.engine.interpret)?;
         let searched =
-            search::run(&entry.name, [&split, split.for_samples()], &options, args, &bar);
+            search::run(&entry.name, [&split, split.for_samples()], &options, (args, begun), &bar);
         sampled_branches = split.only_sampled();
         searched.map(|searched| (searched.assessment.clone(), vec![], Some(searched)))
     } else {
         let progress = |news| bar.set_message(progress_text(&entry.name, news));
-        within_bounds(machine, &options, limits(args), &progress, &show)
+        within_bounds(machine, &options, limits(args, begun), &progress, &show)
             .map(|(assessment, shown)| (assessment, shown, None))
     };
     bar.finish_and_clear();
     let (mut assessment, shown, searched): (_, _, Option<Searched>) =
         result.map_err(|e| refused(entry, args, e))?;
     assessment.report.notes.extend(notes);
+    let violations = &mut assessment.report.violations;
+    let is_shown = Vec::from_iter(violations.iter().map(|v| shown.contains(v)));
+    violations.iter_mut().for_each(|v| *v = shrunk(v));
+
     let report = &assessment.report;
     let (seconds, cpu) =
         (start.elapsed().as_secs_f64(), cpu_seconds().zip(cpu).map(|(now, then)| now - then));
@@ -351,7 +364,7 @@ fn check_one(
     let sampled = sampled.unwrap_or_default();
     let origin = searched.as_ref().map_or(given, |searched| searched.origin);
     let reproduce = |v: &Violation| command(entry.argument(), args, v.run.n, origin);
-    let unshown = report.violations.iter().filter(|v| !shown.contains(v));
+    let unshown = report.violations.iter().zip(is_shown).filter(|(_, it)| !it).map(|(v, _)| v);
     let detail = (!args.json).then(|| args.detail().for_verdict(verdict));
     if detail == Some(Detail::Brief) {
         print_brief(entry, &assessment, &summary, seconds);
@@ -431,15 +444,16 @@ fn draw(
         let undrawn =
             |why| Failure::usage(format!("{}: the counterexample cannot be drawn: {why}", a.name));
         let (run, disturbances) = tell::violation_extended(machine, v).map_err(undrawn)?;
+        let reason = Reason::of_violation(machine, v);
         let story = Story {
             of: format!("{}, n = {}{parameters}", a.name, v.run.n),
             verdict: v.explanation.clone(),
             holds: false,
-            remarks: meant(a, v).into_iter().collect(),
+            remarks: meant(a, v).into_iter().chain(reason.iter().flat_map(Reason::lines)).collect(),
             reproduce: reproduce(v),
             run,
         };
-        page.story_extended(story, &disturbances);
+        page.model_story(story, &disturbances, &outboxes(machine, &v.run));
     }
     if violations.is_empty() {
         page.verdict(&a.name, summary, verdict == Verdict::Holds, figures);
@@ -478,6 +492,7 @@ fn rate_text(report: &Report, cpu: f64) -> String {
 fn check_induction(
     entry: &Entry,
     args: &args::Check,
+    begun: Instant,
     page: &mut Page,
 ) -> Result<(Verdict, Value), Failure> {
     let options = options(entry, args)?;
@@ -487,7 +502,7 @@ fn check_induction(
         bar.set_message(format!("{}: n = {}, {} of {} parts", entry.name, p.n, p.done, p.total))
     };
     let monitor = Monitor::default().on_progress(&progress);
-    let assessment = limits(args).enforce(|interrupt| {
+    let assessment = limits(args, begun).enforce(|interrupt| {
         assess_induction(&*entry.machine, &options, monitor.interrupted_by(interrupt))
     });
     bar.finish_and_clear();

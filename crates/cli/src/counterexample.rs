@@ -8,6 +8,7 @@ mod full;
 use crate::args;
 use crate::registry::Entry;
 use brief::{Brief, Shared};
+use heardof_check::scope::counted;
 use heardof_check::{Counterexample, Requirement, Violation};
 use heardof_core::history::{Span, Timeline};
 use heardof_core::ir::Algorithm;
@@ -15,6 +16,7 @@ use heardof_core::ir::adversary::{Choices, visible};
 use heardof_core::ir::schedule;
 use heardof_core::typed::Effects;
 use heardof_core::{Datum, Phase, Pid};
+use heardof_explorer::diagnosis::{Outline, Reason};
 use serde_json::{Value, json};
 use std::sync::{Mutex, PoisonError};
 
@@ -26,8 +28,16 @@ const MIN_SHARED_ROUNDS: usize = 3;
 pub struct Printer<'a> {
     entry: &'a Entry,
     is_full: bool,
-    /// The runs so far, each with the name of its function.
-    printed: Mutex<Vec<(String, Counterexample)>>,
+    printed: Mutex<Vec<Printed>>,
+}
+
+/// An earlier run.
+struct Printed {
+    /// The function that it belongs to.
+    name: String,
+    run: Counterexample,
+    /// `None` if it was printed in full.
+    outline: Option<Outline>,
 }
 
 impl<'a> Printer<'a> {
@@ -42,7 +52,7 @@ impl<'a> Printer<'a> {
 
     pub fn violation_text(&self, v: &Violation, command: &str) -> String {
         let mut text = format!("\n{} `{}`: {}\n", v.kind.to_uppercase(), v.property, v.explanation);
-        text += &self.run(&v.property, &v.run, v.loop_start());
+        text += &self.run(&v.property, &v.run, Some(v));
         if let Some(timeline) = timeline(self.entry, v) {
             text += "  the operations of the clients:\n";
             text.extend(timeline.to_string().lines().map(|line| format!("    {line}\n")));
@@ -106,13 +116,22 @@ impl<'a> Printer<'a> {
         }
     }
 
-    fn run(&self, name: &str, run: &Counterexample, loop_start: Option<usize>) -> String {
-        let a = self.entry.machine.algorithm();
+    /// `violation` is the one that has this run.
+    fn run(&self, name: &str, run: &Counterexample, violation: Option<&Violation>) -> String {
+        let machine = &*self.entry.machine;
+        let a = machine.algorithm();
         let place = self.entry.place(name);
+        let reason = violation.and_then(|violation| Reason::of_violation(machine, violation));
+
         let mut text = String::new();
         text.extend(place.map(|(file, at)| format!("  --> {file}:{}:{}\n", at.line, at.column)));
         text.extend(documentation(a, name).map(|doc| format!("  {doc}\n")));
+        text.extend(reason.as_ref().map(brief::why));
 
+        let outline = (!self.is_full && !run.before.is_empty()).then(|| match violation {
+            Some(violation) => Outline::of_violation(machine, violation, reason.as_ref()),
+            None => Outline::of_run(machine, run),
+        });
         let mut printed = self.printed.lock().unwrap_or_else(PoisonError::into_inner);
         if !run.before.is_empty() {
             // The short form names the coordinator of each phase in its rows.
@@ -121,18 +140,20 @@ impl<'a> Printer<'a> {
             let parameters =
                 if *shown == Datum::Unit { String::new() } else { format!(", {shown}") };
             text += &format!("  n = {}{parameters}\n", run.n);
-            text += &match (!self.is_full).then(|| run.causes(&*self.entry.machine)) {
+            text += &match &outline {
                 None => full::text(a, run),
-                Some(Ok(causes)) => {
+                Some(Ok(outline)) => {
+                    let loop_start = violation.and_then(Violation::loop_start);
                     let brief = Brief {
                         a,
                         typed: &self.entry.program(),
                         run,
-                        causes: &causes,
+                        outline,
+                        reason: reason.as_ref(),
                         loop_start,
                         last_coordinator: self.last_coordinator(name, run),
                     };
-                    brief.text(shared(&printed, run, loop_start))
+                    brief.text(shared(&printed, (run, outline), loop_start)) + &omission(outline)
                 }
                 Some(Err(error)) => format!(
                     "{}  warning: the algorithm does not repeat this run: {error}\n",
@@ -140,7 +161,9 @@ impl<'a> Printer<'a> {
                 ),
             };
         }
-        printed.push((name.into(), run.clone()));
+
+        let outline = outline.and_then(Result::ok);
+        printed.push(Printed { name: name.into(), run: run.clone(), outline });
         text
     }
 
@@ -156,6 +179,17 @@ impl<'a> Printer<'a> {
             .filter(|next| next.is_multiple_of(typed.rounds.len()))?;
         let phase = next / typed.rounds.len();
         Some((phase, machine.coordinator(Phase::new(phase), run.n, &run.parameters).ok()?))
+    }
+}
+
+/// Says how many steps an outline leaves out, if any.
+fn omission(outline: &Outline) -> String {
+    match outline.left_out {
+        None | Some(0) => String::new(),
+        Some(count) => format!(
+            "  left out: {} without effect on the violation; --full shows all\n",
+            counted(count, "step")
+        ),
     }
 }
 
@@ -177,25 +211,22 @@ fn span_json(Span { process, operation, started, answered }: Span) -> Value {
 
 /// The longest beginning that `run` has in common with one of `printed`. A loop is always shown.
 fn shared<'a>(
-    printed: &'a [(String, Counterexample)],
-    run: &Counterexample,
+    printed: &'a [Printed],
+    (run, outline): (&Counterexample, &Outline),
     loop_start: Option<usize>,
 ) -> Option<Shared<'a>> {
     let start = |run: &Counterexample| {
         (run.parameters.clone(), run.byzantine.clone(), run.initially.clone(), run.before.clone())
     };
-    let common = |(name, other): &'a (String, Counterexample)| {
-        let rounds = run
-            .rounds
-            .iter()
-            .zip(&other.rounds)
-            .take_while(|(own, earlier)| own == earlier)
-            .count();
-        Shared { name, rounds: rounds.min(loop_start.unwrap_or(rounds)) }
+    let common = |earlier: &'a Printed| {
+        let own = run.rounds.iter().zip(&outline.steps);
+        let others = earlier.run.rounds.iter().zip(&earlier.outline.as_ref()?.steps);
+        let rounds = own.zip(others).take_while(|(own, other)| own == other).count();
+        Some(Shared { name: &earlier.name, rounds: rounds.min(loop_start.unwrap_or(rounds)) })
     };
-    let candidates =
-        printed.iter().rev().filter(|(_, other)| start(other) == start(run)).map(common);
+    let candidates = printed.iter().rev().filter(|earlier| start(&earlier.run) == start(run));
     candidates
+        .filter_map(common)
         .filter(|shared| shared.rounds >= MIN_SHARED_ROUNDS)
         .max_by_key(|shared| shared.rounds)
 }
@@ -238,6 +269,7 @@ pub fn violation_json(entry: &Entry, v: &Violation, command: &str) -> Value {
     if let (Value::Object(out), Value::Object(run)) = (&mut out, run_json(&v.run)) {
         out.extend(run);
     }
+    out["why"] = json!(Reason::of_violation(&*entry.machine, v).map(|reason| reason.json()));
     out["loop_start"] = json!(v.loop_start());
     if let Some(Timeline(spans)) = timeline(entry, v) {
         out["operations"] = spans.into_iter().map(span_json).collect();

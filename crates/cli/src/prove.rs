@@ -12,6 +12,7 @@ mod hint;
 mod html;
 mod induction;
 mod infer;
+mod interim;
 pub(crate) mod judgement;
 pub mod output;
 mod progress;
@@ -30,7 +31,7 @@ use crate::check::for_proof::Violations;
 use crate::check::threads;
 use crate::registry::{Entry, Registry};
 use crate::show::{json, now};
-use crate::stage::{stage, times};
+use crate::stage::{stage, times, uninterrupted};
 use crate::ways::Known;
 use crate::{Failure, Verdict, derived, explore, rustc, scenario};
 use cross_check::Objection;
@@ -46,6 +47,7 @@ use heardof_prove::{explain, notation};
 use html::ProofPage;
 use induction::Induction;
 use infer::Inferred;
+use interim::Interim;
 use judgement::{Attempted, Judgement, judge};
 use progress::Progress;
 use record::Recorder;
@@ -58,6 +60,28 @@ use stored::Stored;
 const PROOF_EDITING: Duration = Duration::from_secs(10);
 
 pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure> {
+    let interim = Interim::new(args);
+    let Some((found, start)) = interim.within_limit(|| attempt(registry, args, &interim))? else {
+        return Ok(Verdict::Holds);
+    };
+
+    let Found { verdict, results, page, known, .. } = found;
+    if let Some(path) = &args.html {
+        explore::write(path, page.text())?;
+    }
+    if let Some(path) = &args.ways {
+        explore::write(path, known.to_string())?;
+    }
+    print_summary(registry, verdict, results, start, args);
+    Ok(verdict)
+}
+
+/// The results and the time at which the proofs began; `None` if the conditions are only listed.
+fn attempt<'a>(
+    registry: &Registry,
+    args: &args::Prove,
+    interim: &'a Interim,
+) -> Result<Option<(Found<'a>, Instant)>, Failure> {
     scenario::check_name(args.evidence.save.as_deref())?;
     let named = entries(registry, args)?;
     let recorder = Recorder::new(registry, &named, args)?;
@@ -66,6 +90,8 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     if !(args.list || args.show || args.only.is_some()) {
         entries = components::with_components(&entries);
     }
+
+    entries.iter().for_each(|entry| interim.expect(&entry.name));
 
     let contracted =
         entries.iter().map(|entry| components::contracted(registry, entry, args.timeout));
@@ -77,23 +103,25 @@ pub fn prove(registry: &Registry, args: &args::Prove) -> Result<Verdict, Failure
     let entries = entries.into_iter().zip(&stored);
     let entries = Vec::from_iter(entries.map(|(own, with)| with.as_ref().unwrap_or(own)));
     if args.list || args.show {
-        return list(entries, args);
+        return list(entries, args).map(|()| None);
     }
-    prove_all(registry, entries, &recorder, args)
+    let start = now();
+    Ok(Some((prove_all(registry, entries, &recorder, args, interim)?, start)))
 }
 
 /// Proves the entries, each of which follows its components.
-fn prove_all(
+fn prove_all<'a>(
     registry: &Registry,
     entries: Vec<&Entry>,
     recorder: &Recorder<'_>,
     args: &args::Prove,
-) -> Result<Verdict, Failure> {
-    let (start, known) = (now(), Known::read(registry, args.ways.as_deref())?);
+    interim: &'a Interim,
+) -> Result<Found<'a>, Failure> {
+    let known = Known::read(registry, args.ways.as_deref())?;
     let settings = settings(args)?;
     let inferred = entries
         .iter()
-        .map(|entry| infer::of(registry, entry, args, &settings))
+        .map(|entry| infer::of(registry, entry, args, &settings, interim.remaining()))
         .collect::<Result<Vec<_>, Failure>>()?;
     let extended = entries
         .into_iter()
@@ -113,6 +141,7 @@ fn prove_all(
         page: ProofPage::default(),
         known,
         earlier: components::Verdicts::default(),
+        interim,
     };
     let (mut problems, mut algorithms) = (vec![], vec![]);
     for (((entry, Lowering { problem, requirements, .. }), compared), inferred) in
@@ -120,7 +149,7 @@ fn prove_all(
     {
         match compared {
             Ok(_) if stops_at_run(entry, &problem, inferred.as_ref(), args) => {
-                found.verdict = Verdict::Violated;
+                found.finish(entry, Verdict::Violated, None);
                 save(registry, entry, inferred.as_ref().and_then(Inferred::violations), args)?;
                 found.earlier.record(entry, Verdict::Violated);
                 recorder.withdraw(entry)?;
@@ -142,9 +171,9 @@ fn prove_all(
             }
             // Wrong formulas get neither verdicts nor certificates.
             Err(objection) => {
-                found.verdict = found.verdict.and(Verdict::Undecided);
                 found.page.defect(&entry.name, &objection);
-                found.results.push(report_defect(entry, &problem, &objection, args));
+                let result = report_defect(entry, &problem, &objection, args);
+                found.finish(entry, Verdict::Undecided, Some(result));
                 recorder.withdraw(entry)?;
             }
         }
@@ -154,15 +183,7 @@ fn prove_all(
     for (algorithms, problems) in algorithms.chunks(together).zip(problems.chunks(together)) {
         prove_these(algorithms, problems, args, &settings, &mut found)?;
     }
-    let Found { verdict, results, page, known, .. } = found;
-    if let Some(path) = &args.html {
-        explore::write(path, page.text())?;
-    }
-    if let Some(path) = &args.ways {
-        explore::write(path, known.to_string())?;
-    }
-    print_summary(registry, verdict, results, start, args);
-    Ok(verdict)
+    Ok(found)
 }
 
 /// Reports a run that the inference has found, unless the arguments ask about the conditions.
@@ -226,7 +247,7 @@ fn print_summary(
 }
 
 /// Shows the conditions, which takes no solver.
-fn list(entries: Vec<&Entry>, args: &args::Prove) -> Result<Verdict, Failure> {
+fn list(entries: Vec<&Entry>, args: &args::Prove) -> Result<(), Failure> {
     for entry in entries {
         let problem = lowering(entry, args)?.problem;
         for condition in &problem.conditions {
@@ -241,7 +262,7 @@ fn list(entries: Vec<&Entry>, args: &args::Prove) -> Result<Verdict, Failure> {
         }
         problem.uncovered.iter().for_each(|u| println!("not covered: {u}"));
     }
-    Ok(Verdict::Holds)
+    Ok(())
 }
 
 /// The algorithms asked for.
@@ -318,12 +339,22 @@ fn report_defect(
 }
 
 /// What came of all algorithms so far.
-struct Found {
+struct Found<'a> {
     verdict: Verdict,
     results: Vec<Value>,
     page: ProofPage,
     known: Known,
     earlier: components::Verdicts,
+    interim: &'a Interim,
+}
+
+impl Found<'_> {
+    /// Adds an algorithm that has its report, with its object for `--json`.
+    fn finish(&mut self, entry: &Entry, verdict: Verdict, result: Option<Value>) {
+        self.interim.finish(&entry.name, verdict, result.as_ref());
+        self.verdict = self.verdict.and(verdict);
+        self.results.extend(result);
+    }
 }
 
 /// Proves these problems of these algorithms, and reports each as it ends.
@@ -332,7 +363,7 @@ fn prove_these(
     problems: &[Problem],
     args: &args::Prove,
     settings: &Settings,
-    found: &mut Found,
+    found: &mut Found<'_>,
 ) -> Result<(), Failure> {
     let look_up = |(algorithm, problem): (&Checked<'_>, _)| {
         Reuse::new(algorithm.entry, problem, args, settings)
@@ -341,8 +372,13 @@ fn prove_these(
     let remaining = Vec::from_iter(reuse.iter().map(Reuse::remaining));
     let names = Vec::from_iter(algorithms.iter().map(|algorithm| algorithm.entry.name.as_str()));
     let progress = Progress::new(&names, &remaining, args);
+    let interim = found.interim;
+    for (checked, reuse) in algorithms.iter().zip(&reuse) {
+        interim.begin(&checked.entry.name, (reuse.problem, &checked.requirements), reuse.reused());
+    }
 
     let done = |which: usize, proof: &Proof| {
+        interim.add(names[which], proof);
         reuse[which].record(proof);
         progress.add(which, proof);
     };
@@ -383,48 +419,47 @@ fn report(
     searched: Vec<Proof>,
     settings: &Settings,
     since: Instant,
-    found: &mut Found,
+    found: &mut Found<'_>,
 ) -> Result<(), Failure> {
     let Checked { rustc, recorder, entry, requirements, cross_check, inferred } = checked;
     let problem = reuse.problem;
     let mut proofs = reuse.complete(searched);
     finish_proofs(checked, args, problem, &mut proofs, settings, &mut found.known)?;
-    let mut judgement = judge(
-        Attempted {
-            entry,
-            problem,
-            requirements,
-            cross_check,
-            proofs: &proofs,
-            reused: reuse.reused(),
-            known_runs: inferred.map_or(&[], Inferred::runs),
-            earlier: &found.earlier,
-        },
-        args,
-        settings,
-    )?;
-    judgement.verdict = inferred
-        .iter()
-        .fold(judgement.verdict, |verdict, inferred| verdict.and(inferred.verdict()));
-
-    let inductions = match inferred {
-        Some(_) => induction::examine(entry, &mut judgement, settings)?,
-        None => vec![],
+    let attempted = Attempted {
+        entry,
+        problem,
+        requirements,
+        cross_check,
+        proofs: &proofs,
+        reused: reuse.reused(),
+        known_runs: inferred.map_or(&[], Inferred::runs),
+        earlier: &found.earlier,
     };
-    if judgement.runs.is_none() || args.detail() != Detail::Short {
-        diagnose::add_hints(&entry.name, problem, &mut judgement.conditions, args, settings);
-    }
+    let (mut judgement, inductions) = found
+        .interim
+        .during_diagnosis(&entry.name, || diagnosed(attempted, *inferred, args, settings))?;
     let confirmation = rustc.confirm(entry, judgement.verdict)?;
     confirmation.withhold(&mut judgement.requirements);
     judgement.verdict = judgement.verdict.and(confirmation.verdict());
 
     let seconds = (since.elapsed() + inferred.map(|inferred| inferred.time).unwrap_or_default())
         .as_secs_f64();
+    let mut result = output::result(entry, problem, &judgement, seconds);
+    if let Some(inferred) = inferred {
+        inferred.add_json(&mut result, entry, &judgement);
+        result["induction"] = inductions.iter().map(Induction::json).collect();
+    }
+    result["rustc"] = confirmation.json();
+
+    let output = uninterrupted();
     if !args.json {
         print_report(checked, args, problem, &judgement, &inductions, &confirmation, seconds);
     }
     save(rustc.registry, entry, judgement.runs.as_ref(), args)?;
     recorder.judged(entry, inferred.and_then(Inferred::rewritten), &judgement)?;
+    found.interim.finish(&entry.name, judgement.verdict, Some(&result));
+    drop(output);
+
     if args.explain || args.html.is_some() {
         let explanations = {
             let work = times(PROOF_EDITING, proof_count(problem));
@@ -449,17 +484,32 @@ fn report(
         }
     }
     found.verdict = found.verdict.and(judgement.verdict);
-    let mut result = output::result(entry, problem, &judgement, seconds);
-    if let Some(inferred) = inferred {
-        inferred.add_json(&mut result, entry, &judgement);
-        result["induction"] = inductions.iter().map(Induction::json).collect();
-    }
-    result["rustc"] = confirmation.json();
     found.results.push(result);
     if args.only.is_none() {
         found.earlier.record(entry, judgement.verdict);
     }
     Ok(())
+}
+
+/// Judges the answers of the prover, and looks for the causes of those that fail.
+fn diagnosed<'a>(
+    attempted: Attempted<'a>,
+    inferred: Option<&Inferred>,
+    args: &args::Prove,
+    settings: &Settings,
+) -> Result<(Judgement<'a>, Vec<Induction>), Failure> {
+    let Attempted { entry, problem, .. } = attempted;
+    let mut judgement = judge(attempted, args, settings)?;
+    let mut inductions = vec![];
+    if let Some(inferred) = inferred {
+        judgement.verdict = judgement.verdict.and(inferred.verdict());
+        inductions = induction::examine(entry, &mut judgement, settings)?;
+    }
+
+    if judgement.runs.is_none() || args.detail() != Detail::Short {
+        diagnose::add_hints(&entry.name, problem, &mut judgement.conditions, args, settings);
+    }
+    Ok((judgement, inductions))
 }
 
 /// A condition over several rounds has a proof for each.

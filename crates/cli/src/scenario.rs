@@ -10,7 +10,7 @@ use heardof_check::scope::counted;
 use heardof_core::{Described, Native};
 use heardof_explorer::page::Page;
 use heardof_explorer::page::story::Story;
-use heardof_explorer::scenario::drawn::drawn_extended;
+use heardof_explorer::scenario::drawn::{drawn_extended, outboxes_of};
 use heardof_explorer::scenario::findings::Kind;
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::run::{Placed, Report, Run};
@@ -171,7 +171,10 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
                 remarks: report
                     .findings
                     .iter()
-                    .map(|placed| run.sentence(&model, placed))
+                    .flat_map(|placed| {
+                        let why = run.reason(&model, placed).map_or(vec![], |it| it.lines());
+                        [run.sentence(&model, placed)].into_iter().chain(why)
+                    })
                     .collect(),
                 reproduce: [format!("{} replay {name}", program())]
                     .into_iter()
@@ -180,7 +183,8 @@ pub fn replay(registry: &Registry, args: &args::Replay) -> Result<Verdict, Failu
                     .join(" "),
                 run: picture,
             };
-            page.story_extended(story, &disturbances);
+            let outboxes = outboxes_of(&model, &run, 0..run.frames().len());
+            page.model_story(story, &disturbances, &outboxes);
         }
     }
     args.pictures.write(&page, args.json)?;

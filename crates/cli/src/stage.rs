@@ -24,7 +24,8 @@ const DELAY: Duration = Duration::from_secs(2);
 const GRACE: Duration = Duration::from_secs(20);
 /// The outer limit counts these intervals, so the time of a suspended process is not included.
 const TICK: Duration = Duration::from_millis(250);
-/// The exit code of [`Verdict::Undecided`].
+/// The exit codes of [`Verdict::Violated`] and [`Verdict::Undecided`].
+const VIOLATED: i32 = 1;
 const UNDECIDED: i32 = 3;
 
 /// How a command shows its progress.
@@ -74,6 +75,19 @@ pub fn stage(subject: &str, activity: &str, work: Duration) -> Stage {
     let (running, ended) = mpsc::channel();
     let thread = std::thread::spawn(move || watcher.run(&ended));
     Stage { title, bar, watcher: Some((running, thread)) }
+}
+
+/// While the result lives, no limit ends the process. Hold it to write a file or a whole report, and
+/// wait for no other thread meanwhile.
+pub fn uninterrupted() -> std::io::StdoutLock<'static> {
+    std::io::stdout().lock()
+}
+
+/// Ends an unfinished command with its solvers.
+pub fn exit(verdict: Verdict) -> ! {
+    let _output = uninterrupted();
+    heardof_prove::solver::kill_all_before_exit();
+    std::process::exit(if verdict == Verdict::Violated { VIOLATED } else { UNDECIDED })
 }
 
 /// The work of `count` parts that each take at most `each`.
@@ -148,7 +162,7 @@ impl Watcher {
                 self.limit.as_secs()
             );
         }
-        std::process::exit(UNDECIDED)
+        exit(Verdict::Undecided)
     }
 }
 

@@ -35,5 +35,5 @@ pub const SCRIPT: &str = include_str!("explore/explore.js");
 
 /// The style sheet of the page.
 pub fn style() -> String {
-    crate::page::palette() + crate::page::PICTURE_STYLE + include_str!("explore/explore.css")
+    crate::page::palette() + crate::page::sequence::STYLE + include_str!("explore/explore.css")
 }

@@ -6,6 +6,7 @@
 #![allow(missing_docs, reason = "the items are public only for `heardof-cli`")]
 
 pub mod arguments;
+pub mod diagnosis;
 pub mod explore;
 pub mod page;
 pub mod parameters;

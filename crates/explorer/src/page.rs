@@ -12,14 +12,14 @@ mod card;
 mod diagram;
 pub mod played;
 pub mod plot;
+pub(crate) mod sequence;
 mod states;
 pub mod story;
 mod svg;
 pub mod tell;
 mod terse;
 
-pub use diagram::playable;
-pub(crate) use diagram::playable_extended;
+use sequence::Sequence;
 use story::{Disturbances, Run, Story};
 use svg::{DECISIONS, Drawing, PALETTE};
 pub use svg::{STYLE as PICTURE_STYLE, cut, escaped, grouped};
@@ -49,11 +49,16 @@ impl Page {
 
     /// Adds a run with what is said of it.
     pub fn story(&mut self, story: Story) {
-        self.story_extended(story, &Disturbances::default());
+        self.add_story(story, &Disturbances::default(), None);
     }
 
-    /// The same for a run that may have late messages and restarts.
-    pub fn story_extended(&mut self, story: Story, disturbances: &Disturbances) {
+    /// The same for a run of the model, which may have late messages and restarts. It begins with
+    /// a sequence diagram, which leaves out the changes of `outboxes`.
+    pub fn model_story(&mut self, story: Story, disturbances: &Disturbances, outboxes: &[&str]) {
+        self.add_story(story, disturbances, Some(outboxes));
+    }
+
+    fn add_story(&mut self, story: Story, disturbances: &Disturbances, outboxes: Option<&[&str]>) {
         let Story { of, verdict, holds, remarks, reproduce, run } = story;
         let (number, rounds) = (self.stories.len(), run.rounds.len());
         let run = run.shortened(MOST_ROUNDS);
@@ -68,6 +73,10 @@ impl Page {
             prose(&verdict)
         ));
         remarks.iter().for_each(|remark| self.add(&format!("<p>{}</p>\n", prose(remark))));
+        if let Some(outboxes) = outboxes.filter(|_| !run.processes.is_empty()) {
+            self.add(&Sequence { run: &run, disturbances, outboxes, first: None }.html());
+            self.add("<h3>Heard-of sets</h3>\n");
+        }
         if !run.processes.is_empty() {
             let title = format!(
                 "{of}: {verdict}. {} processes, {rounds} rounds; the table below has the same data",
@@ -120,7 +129,7 @@ impl Page {
             if self.stories.len() > 1 { format!("<nav>\n{links}</nav>\n") } else { String::new() };
         document(
             &self.title,
-            svg::STYLE,
+            &[svg::STYLE, sequence::STYLE].concat(),
             &format!("{links}{}<script>\n{SCRIPT}</script>\n", self.sections),
         )
     }
@@ -167,7 +176,7 @@ pub fn legend(run: &Run) -> String {
 }
 
 /// The same for a run that may have late messages.
-pub(crate) fn legend_extended(run: &Run, disturbances: &Disturbances) -> String {
+fn legend_extended(run: &Run, disturbances: &Disturbances) -> String {
     let is_shown = |number: usize| run.rounds.iter().any(|round| round.number == number);
     let steps = || run.rounds.iter().flat_map(|round| &round.steps);
     let mut out = String::new();

@@ -28,6 +28,7 @@ pub mod itf;
 pub mod model;
 pub mod recordings;
 pub mod run;
+pub mod shrink;
 pub mod start;
 pub mod step;
 #[cfg(test)]

@@ -34,6 +34,8 @@ pub use fetch::tool;
 #[doc(hidden)]
 pub use locate::cache_directory;
 pub use locate::locate;
+#[doc(hidden)]
+pub use process::kill_all_before_exit;
 
 use crate::clock::Stopwatch;
 use crate::effort::Effort;

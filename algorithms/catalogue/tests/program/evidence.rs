@@ -75,7 +75,7 @@ fn the_end_names_the_coordinator_that_a_property_reads() {
         .split_whitespace()
         .collect::<Vec<_>>()
         .join(" ");
-    assert!(output.contains("φ0 by p0 0 A no change 1 A p1 done: true φ1 by p1 end"), "{output}");
+    assert!(output.contains("φ0 by p0 1 A p1 done: true φ1 by p1 end"), "{output}");
 }
 
 #[test]

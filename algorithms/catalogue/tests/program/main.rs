@@ -6,6 +6,7 @@ mod certificates;
 mod components;
 mod conformance;
 mod demo;
+mod diagnosis;
 mod documents;
 mod edits;
 mod evidence;

@@ -8,8 +8,10 @@ use super::{command, options, search};
 use crate::args::{self, Args, Command};
 use crate::counterexample::{Printer, violation_json};
 use crate::registry::Entry;
+use crate::show::now;
 use clap::Parser;
 use heardof_check::Violation;
+use heardof_explorer::scenario::shrink::without_needless_faults;
 use indicatif::ProgressBar;
 use serde_json::Value;
 use std::time::Duration;
@@ -39,7 +41,7 @@ impl Violations {
             &entry.name,
             [&*explored.machine; 2],
             &options(explored, &args).ok()?,
-            &args,
+            (&args, now()),
             bar,
         )
         .ok()?;
@@ -49,13 +51,22 @@ impl Violations {
         };
         let found: Vec<_> =
             searched.assessment.report.violations.iter().cloned().map(with_command).collect();
-        (!found.is_empty()).then_some(Violations { scheduled, args, found })
+        (!found.is_empty()).then(|| Violations { scheduled, args, found }.shrunk(entry))
     }
 
     /// Violations that another search has found, each with its command. `None` if there is none.
     pub fn new(entry: &Entry, found: Vec<(Violation, String)>) -> Option<Violations> {
         found.first()?;
-        Some(Violations { scheduled: entry.scheduled().ok()?, args: defaults()?, found })
+        let scheduled = entry.scheduled().ok()?;
+        Some(Violations { scheduled, args: defaults()?, found }.shrunk(entry))
+    }
+
+    fn shrunk(mut self, entry: &Entry) -> Violations {
+        let machine = &*self.scheduled.as_ref().unwrap_or(entry).machine;
+        for (violation, _) in &mut self.found {
+            *violation = without_needless_faults(machine, violation, &|| true);
+        }
+        self
     }
 
     /// Each violation, with the command that shows it again.

@@ -12,7 +12,7 @@ use heardof_core::machine::Machine;
 use heardof_explorer::report::{finished_safety_text, finished_text, progress_text, walking_text};
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Ends a search with the default budget on a machine that is very slow or busy.
 const DEFAULT_DEADLINE: Duration = Duration::from_secs(120);
@@ -46,12 +46,12 @@ pub fn selected<'a>(
         .with_samplers(samplers(time_limit, threads))
 }
 
-/// The samples run on the second of two equal machines.
+/// The samples run on the second of two equal machines. The time limit has `begun` earlier.
 pub fn run(
     name: &str,
     [machine, sampled]: [&dyn Machine; 2],
     options: &Options,
-    args: &args::Check,
+    (args, begun): (&args::Check, Instant),
     bar: &ProgressBar,
 ) -> Result<Searched, CheckError> {
     let prints_levels = !args.json && args.detail() != Detail::Short;
@@ -71,7 +71,8 @@ pub fn run(
     let search = if args.values.is_some() { search.with_fixed_values() } else { search };
     // A size that the user has named is finished, however long that takes.
     let time = args.time_limit.or(args.n.is_none().then_some(DEFAULT_DEADLINE));
-    let limits = Limits { time, ..super::limits(args) };
+    let time = time.map(|limit| limit.saturating_sub(begun.elapsed()));
+    let limits = Limits { time, ..super::limits(args, begun) };
     limits.enforce(|interrupt| {
         heardof_check::search(
             machine,

@@ -1,19 +1,23 @@
-//! The default form of a run: the first states, each change with its causes, and the last states.
+//! The default form of a run: the first states, each step of its outline with its causes, and the last
+//! states.
 //!
 //! ```text
-//!   phase  round       who     change ← cause
-//!          start       all     x: 1, decision: None
-//!   φ0     0 Exchange  p0, p1  decision: Some(1) ← 1 from p0, p1
-//!                      p2      no change ← lost 1 from p0
+//!   phase  round    who     change ← cause
+//!          start    all     x: 1, decision: None
+//!   φ0     0 Offer  p0, p1  decision: Some(1) ← 1 from p0, p1
+//!                   p2      no change ← lost 1 from p0
 //! ```
+//!
+//! With one round in a phase, that round has only its number.
 
 use super::changes::{changes, fields};
 use heardof_check::Counterexample;
-use heardof_check::counterexample::{Causes, Message, RoundCauses};
+use heardof_check::counterexample::Message;
 use heardof_core::ir::Algorithm;
 use heardof_core::ir::adversary::visible;
 use heardof_core::typed::{Effects, Typed};
 use heardof_core::{Datum, Pid};
+use heardof_explorer::diagnosis::{Outline, Reason, Step};
 
 /// The columns of a line.
 const WIDTH: usize = 100;
@@ -35,7 +39,9 @@ pub struct Brief<'a> {
     pub a: &'a Algorithm,
     pub typed: &'a Typed,
     pub run: &'a Counterexample,
-    pub causes: &'a [RoundCauses],
+    pub outline: &'a Outline,
+    /// Why the run is a violation.
+    pub reason: Option<&'a Reason>,
     /// The index of the first round that repeats for ever.
     pub loop_start: Option<usize>,
     /// The phase that begins after the run and its coordinator, if the function that the run
@@ -67,6 +73,11 @@ impl Text {
 impl Brief<'_> {
     pub fn text(self, shared: Option<Shared<'_>>) -> String {
         let Brief { run, loop_start, .. } = self;
+        let has_coordinator =
+            self.typed.visibly_has(self.typed.all_functions(), Effects::COORDINATOR);
+        let has_phases =
+            self.has_named_rounds() || has_coordinator || run.rounds.iter().any(|round| round.good);
+
         let mut rows = vec![Row {
             phase: "phase".into(),
             round: "round".into(),
@@ -94,8 +105,6 @@ impl Brief<'_> {
                 });
             }
         }
-        let has_coordinator =
-            self.typed.visibly_has(self.typed.all_functions(), Effects::COORDINATOR);
         let (mut k, mut previous_phase) = (shared.map_or(0, |shared| shared.rounds), String::new());
         while k < run.rounds.len() {
             if loop_start == Some(k) {
@@ -103,7 +112,10 @@ impl Brief<'_> {
                 rows.push(Row { round: "loop".into(), text, ..Row::default() });
             }
             let (mut steps, mut end) = (self.steps(k), k + 1);
-            if steps.is_empty() {
+            if steps.is_empty() && self.outline.left_out.is_some() {
+                k += 1;
+                continue;
+            } else if steps.is_empty() {
                 let is_folded = |j: &usize| {
                     loop_start != Some(*j)
                         && run.rounds[*j].good == run.rounds[k].good
@@ -116,24 +128,36 @@ impl Brief<'_> {
             if phase != previous_phase {
                 steps[0].phase.clone_from(&phase);
             }
-            steps[0].round = if end == k + 1 {
-                format!("{} {}", run.rounds[k].number, run.rounds[k].name)
-            } else {
-                self.numbers(k, end)
+            let round = &run.rounds[k];
+            steps[0].round = match end == k + 1 {
+                true if self.has_named_rounds() => format!("{} {}", round.number, round.name),
+                true => round.number.to_string(),
+                false => self.numbers(k, end),
             };
             rows.extend(steps);
             (k, previous_phase) = (end, phase);
         }
-        if !run.rounds.is_empty() {
-            let mut end = self.states("end", run.states_before(run.rounds.len()));
-            if let (Some(first), Some((phase, coordinator))) =
-                (end.first_mut(), self.last_coordinator)
-            {
-                first.phase = format!("φ{phase} by {coordinator}");
-            }
-            rows.extend(end);
-        }
+        rows.extend(self.end());
+        rows.iter_mut().filter(|_| !has_phases).for_each(|row| row.phase.clear());
         layout(&rows)
+    }
+
+    fn has_named_rounds(self) -> bool {
+        self.a.rounds.len() > 1
+    }
+
+    /// The last states, unless the reason has all that matters of them.
+    fn end(self) -> Vec<Row> {
+        let is_told = self.outline.left_out.is_some() && self.reason.is_some_and(Reason::has_facts);
+        if self.run.rounds.is_empty() || is_told && self.last_coordinator.is_none() {
+            return vec![];
+        }
+
+        let mut rows = self.states("end", self.run.states_before(self.run.rounds.len()));
+        if let Some((first, (phase, coordinator))) = rows.first_mut().zip(self.last_coordinator) {
+            first.phase = format!("φ{phase} by {coordinator}");
+        }
+        rows
     }
 
     /// `6–8`, for the rounds with the indices `from..to`.
@@ -146,7 +170,7 @@ impl Brief<'_> {
         let [first, last] = [from, to - 1].map(|k| self.run.rounds[k].number / self.a.rounds.len());
         let good = if self.run.rounds[from].good { ", good" } else { "" };
         match (first == last, has_coordinator) {
-            (true, true) => format!("φ{first} by {}{good}", self.causes[from].coordinator),
+            (true, true) => format!("φ{first} by {}{good}", self.outline.coordinators[from]),
             (true, false) => format!("φ{first}{good}"),
             (false, _) => format!("φ{first}–φ{last}{good}"),
         }
@@ -159,8 +183,10 @@ impl Brief<'_> {
     /// The states of all correct processes. If they are long, the fields that are equal in all of
     /// them are shown once.
     fn states(self, label: &str, states: &[Datum]) -> Vec<Row> {
+        // The messages that are waiting before the first round may be its causes.
+        let left_out = if label == "before" { &[][..] } else { &self.outline.outboxes };
         let all: Vec<(Pid, Vec<String>)> =
-            self.correct().map(|p| (p, fields(&visible(&states[p.index()])))).collect();
+            self.correct().map(|p| (p, fields(&visible(&states[p.index()]), left_out))).collect();
         let is_long = all.iter().any(|(_, fields)| width(&fields.join(", ")) > WIDTH * 2 / 3);
         let is_common =
             |field: &String| is_long && all.iter().all(|(_, fields)| fields.contains(field));
@@ -190,21 +216,17 @@ impl Brief<'_> {
     /// The rows of the round with index `k`; none if it is idle.
     fn steps(self, k: usize) -> Vec<Row> {
         let step = |p: Pid| {
-            let mut fields = changes(
-                &visible(&self.run.states_before(k)[p.index()]),
-                &visible(&self.run.rounds[k].after[p.index()]),
-            );
-            let step = &self.causes[k].processes[p.index()];
-            if step.restarts {
-                fields.insert(0, "restarts".into());
+            let step = self.outline.steps[k][p.index()].as_ref()?;
+            let before = visible(&self.run.states_before(k)[p.index()]);
+
+            let mut fields = Vec::from_iter(step.causes.restarts.then(|| "restarts".into()));
+            fields.extend(changes(&before, &visible(&step.after)));
+            fields.extend(step.causes.halts.then(|| "halts".into()));
+            if fields.is_empty() && (step.fills_outbox || !step.is_partial) {
+                fields.push(if step.fills_outbox { "sends" } else { "no change" }.into());
             }
-            fields.extend(step.halts.then(|| "halts".into()));
-            let causes = self.causes_text(step);
-            match (fields.is_empty(), causes.is_empty()) {
-                (true, true) => None,
-                (true, false) => Some((p, Text { causes, ..Text::of("no change") })),
-                (false, _) => Some((p, Text { fields, causes })),
-            }
+            fields.extend(step.is_partial.then(|| "…".into()));
+            Some((p, Text { fields, causes: self.causes_text(step) }))
         };
         self.grouped(self.correct().filter_map(step))
     }
@@ -222,14 +244,16 @@ impl Brief<'_> {
         groups(texts).into_iter().map(row).collect()
     }
 
-    fn causes_text(self, causes: &Causes) -> Vec<String> {
+    fn causes_text(self, Step { causes, chosen, duplicates, .. }: &Step) -> Vec<String> {
         let texts = |messages: &[Message], prefix: &str| {
             let label = |message: &Message| match (
                 message.is_forged,
                 self.run.byzantine.contains(&message.from),
             ) {
                 _ if let Some(phase) = message.sent_in => {
-                    format!("{prefix}late {} of φ{} from", message.value, phase.number())
+                    let unit = if self.has_named_rounds() { "φ" } else { "round " };
+                    let kind = if duplicates.contains(&message.from) { " duplicate" } else { "" };
+                    format!("{prefix}late{kind} {} of {unit}{} from", message.value, phase.number())
                 }
                 (false, _) => format!("{prefix}{} from", message.value),
                 (true, false) => format!("altered {} from", message.value),
@@ -244,19 +268,27 @@ impl Brief<'_> {
         let mut all = [texts(&causes.messages, ""), texts(&causes.lost, "lost ")].concat();
         all.extend(causes.coin.map(|coin| format!("coin {coin}")));
         all.extend(causes.request.as_ref().map(|request| format!("request {request}")));
-        let chosen: Vec<String> = causes
-            .chosen
-            .iter()
-            .map(|(position, size)| format!("{} of {size}", position + 1))
-            .collect();
-        let choice = if chosen.is_empty() {
-            "one of several choices".into()
-        } else {
-            format!("chose element {}", chosen.join(", "))
+
+        let values = Vec::from_iter(chosen.iter().map(Datum::to_string));
+        let position = |(position, size): &(usize, usize)| format!("{} of {size}", position + 1);
+        let positions = Vec::from_iter(causes.chosen.iter().map(position));
+        let choice = match (values.is_empty(), positions.is_empty()) {
+            (false, _) => format!("chose {}", values.join(", ")),
+            (true, false) => format!("chose element {}", positions.join(", ")),
+            (true, true) => "one of several choices".into(),
         };
         all.extend(causes.has_choice.then_some(choice));
         all
     }
+}
+
+/// The lines that say why a claim is false.
+pub fn why(reason: &Reason) -> String {
+    const LABEL: &str = "  why: ";
+    let lines =
+        reason.lines().into_iter().flat_map(|line| Text::of(line).lines(WIDTH - LABEL.len()));
+    let labels = [LABEL].into_iter().chain(std::iter::repeat(""));
+    labels.zip(lines).map(|(label, line)| format!("{label:0$}{line}\n", LABEL.len())).collect()
 }
 
 /// The processes of each different item, in the order of first occurrence.
@@ -292,7 +324,9 @@ fn layout(rows: &[Row]) -> String {
         (widest(|row| &row.phase), widest(|row| &row.round), widest(|row| &row.who));
     let mut out = String::new();
     for row in rows {
-        let mut cells = format!("  {:phase$}  {:round$}  {:who$}  ", row.phase, row.round, row.who);
+        let gap = if phase == 0 { "" } else { "  " };
+        let mut cells =
+            format!("  {:phase$}{gap}{:round$}  {:who$}  ", row.phase, row.round, row.who);
         for line in row.text.lines(WIDTH.saturating_sub(width(&cells)).max(MIN_TEXT_WIDTH)) {
             out += &format!("{cells}{line}\n");
             cells = " ".repeat(width(&cells));

@@ -7,12 +7,13 @@ use heardof_core::Datum;
 /// A value of more characters is described by the parts of it that changed.
 const MAX_WHOLE_VALUE: usize = 32;
 
-/// The fields of a state as `name: value`.
-pub fn fields(state: &Datum) -> Vec<String> {
+/// The fields of a state as `name: value`, except those that are `left_out`.
+pub fn fields(state: &Datum, left_out: &[&str]) -> Vec<String> {
     match state {
         Datum::Struct(_, names, values) => names
             .iter()
             .zip(values.iter())
+            .filter(|(name, _)| !left_out.contains(name))
             .map(|(name, value)| format!("{name}: {value}"))
             .collect(),
         other => vec![other.to_string()],

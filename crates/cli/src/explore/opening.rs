@@ -7,10 +7,12 @@
 use crate::check::search::selected;
 use crate::check::watchdog::{Limits, default_memory_limit};
 use crate::check::{no_parameters, parameters, threads};
+use crate::deadline::Deadline;
 use crate::registry::Entry;
 use crate::replay::{self, Judging};
 use crate::show::{program, spinner};
 use crate::{Failure, args, scenario};
+use heardof_check::coordinators::scheduled_machine;
 use heardof_check::scope::describe;
 use heardof_check::{CheckError, Monitor, Options, Progress, Values, assess, search};
 use heardof_core::Machine;
@@ -18,6 +20,7 @@ use heardof_explorer::report::{caveat, first_to_open};
 use heardof_explorer::scenario::model::Model;
 use heardof_explorer::scenario::recordings::Recorded;
 use heardof_explorer::scenario::run::Run;
+use heardof_explorer::scenario::shrink::without_needless_faults;
 use heardof_explorer::scenario::start::suggested;
 use heardof_explorer::scenario::{Choices, MAX_PROCESSES, MAX_ROUNDS, Subject, import};
 use heardof_prove::condition::ConditionKind;
@@ -162,10 +165,9 @@ impl Opening<'_> {
         let on_progress = |Progress { n, done, total }| {
             progress(format!("n = {n}, {done} of {total} initial configurations"))
         };
-        let limits = Limits {
-            time: Some(args.time_limit.unwrap_or(CHECK_TIME)),
-            memory: default_memory_limit(),
-        };
+        let time = args.time_limit.unwrap_or(CHECK_TIME);
+        let deadline = Deadline::after(time);
+        let limits = Limits { time: Some(time), memory: default_memory_limit() };
         let assessment = limits.enforce(|interrupt| {
             let monitor = Monitor::default().on_progress(&on_progress).interrupted_by(interrupt);
             let budget = selected(args.time_limit, args.seed, args.threads);
@@ -198,6 +200,10 @@ impl Opening<'_> {
                 entry.name
             )));
         };
+
+        let scheduled = scheduled_machine(self.machine).ok().flatten();
+        let explored = scheduled.as_ref().map_or(self.machine, |scheduled| scheduled);
+        let found = &without_needless_faults(explored, found, &|| !deadline.has_passed());
         let mut run = import::counterexample_extended(model, self.subject, &found.run, args.late)
             .map_err(Failure::usage)?;
         if found.kind == "liveness" {

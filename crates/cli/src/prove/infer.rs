@@ -10,7 +10,7 @@ use super::{cross_check, write};
 use crate::check::for_proof::Violations;
 use crate::registry::{Entry, Registry};
 use crate::show::{now, program};
-use crate::stage::stage;
+use crate::stage::{stage, uninterrupted};
 use crate::{Failure, Verdict, args};
 use heardof_check::scope::counted;
 use heardof_core::ir::{Algorithm, SpecKind};
@@ -53,12 +53,14 @@ enum Storage {
     PrintedOnly,
 }
 
-/// Infers invariants if the arguments ask for it, or if the algorithm has none.
+/// Infers invariants if the arguments ask for it, or if the algorithm has none. The search takes at
+/// most half of the `remaining` time, and leaves the rest to the proof.
 pub fn of(
     registry: &Registry,
     entry: &Entry,
     args: &args::Prove,
     prover: &prove::Settings,
+    remaining: Option<Duration>,
 ) -> Result<Option<Inferred>, Failure> {
     let (start, algorithm) = (now(), entry.machine.algorithm());
     let is_default = !args.inference.no_infer
@@ -90,6 +92,7 @@ pub fn of(
     }
     let prove::Settings { solver, seed, timeout, threads } = prover.clone();
     let budget = args.inference.budget.unwrap_or(timeout.saturating_mul(2));
+    let budget = remaining.map_or(budget, |time| budget.min(time / 2));
     let work = budget.saturating_add(CHECKS[0] + CHECKS[1] + LAST_STEP);
     let stage = stage(&entry.name, "inferring invariants", work);
     let violations = RefCell::new(None);
@@ -120,7 +123,10 @@ pub fn of(
     if violations.is_some() {
         found.functions.clear();
     }
+    let writing = uninterrupted();
     let storage = store(registry, entry, file, &mut found)?;
+    drop(writing);
+
     let extended = (!found.functions.is_empty()).then(|| entry.extended(found.algorithm.clone()));
     Ok(Some(Inferred { found, extended, violations, storage, time: start.elapsed() }))
 }

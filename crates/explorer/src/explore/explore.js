@@ -65,7 +65,7 @@ function receive(action, url, reply) {
 function render(html) {
   const [focused, isOpen] = [document.activeElement, byId('findings')?.open]
   const [key, wasInGrid] = [focused?.dataset.act ?? focused?.dataset.local, focused?.closest('.matrix')]
-  const [lastScroll, lastRound] = [byId('diagram')?.scrollLeft, byId('diagram')?.dataset.at]
+  const [lastScroll, lastRound] = [byId('diagram')?.scrollTop, byId('diagram')?.dataset.at]
   isRendering = true
   page.innerHTML = html
   isRendering = false
@@ -81,10 +81,9 @@ function render(html) {
   if (!diagram) return
   const round = diagram.querySelector(`[data-round="${Number(diagram.dataset.first) + Number(diagram.dataset.at) - 1}"]`)
   round?.classList.add('current')
-  if (diagram.dataset.at === lastRound) diagram.scrollLeft = lastScroll
-  else centre(diagram, round)
-  diagram.onscroll = () => byId('names').setAttribute('transform', `translate(${diagram.scrollLeft})`)
-  diagram.onscroll()
+  // The current round stands at the bottom, below those that have led to it.
+  if (diagram.dataset.at === lastRound) diagram.scrollTop = lastScroll
+  else if (round) diagram.scrollTop = round.offsetTop + round.offsetHeight - diagram.clientHeight + 60
 }
 
 // An answer replaces the field that the user has entered meanwhile. The new one takes over its unsent text and its selection.

@@ -14,9 +14,11 @@ mod tables;
 use super::action::Action;
 use super::inspector::Inspector;
 use crate::Verdict;
-use crate::page::{escaped, legend_extended, playable_extended, prose, sign};
+use crate::diagnosis::Reason;
+use crate::page::sequence::Sequence;
+use crate::page::{escaped, prose};
 use crate::scenario::Subject;
-use crate::scenario::drawn::drawn_extended;
+use crate::scenario::drawn::{drawn_extended, outboxes_of};
 use crate::scenario::extended::ExtendedChoices;
 use crate::scenario::findings::Kind;
 use crate::scenario::model::Model;
@@ -27,8 +29,8 @@ use markup::{act, button};
 /// How many rounds before and after the current one the timeline has.
 const TIMELINE_ROUNDS: usize = 30;
 
-/// The same for the diagram.
-const DIAGRAM_ROUNDS: usize = 8;
+/// The most rounds of the diagram. A run with more is cut around the current one.
+const DIAGRAM_ROUNDS: usize = 64;
 
 /// The most findings that are listed.
 const MAX_FINDINGS: usize = 30;
@@ -299,35 +301,38 @@ fn verdict(model: &Model<'_>, run: &Run, report: &Report) -> String {
         counted(others.len(), noun)
     );
     let details = if others.is_empty() { "" } else { &details };
+    let reason = report.cause().and_then(|cause| run.reason(model, cause));
+    let why = reason.iter().flat_map(Reason::lines);
+    let why = String::from_iter(why.map(|line| format!("<p class=\"why\">{}</p>", prose(&line))));
     format!(
         "<div id=\"verdict\" class=\"verdict {}\" \
-         role=\"status\"><span>{headline}</span>{details}</div>",
+         role=\"status\"><span>{headline}</span>{details}{why}</div>",
         report.verdict.word()
     )
 }
 
 fn diagram(model: &Model<'_>, run: &Run, report: &Report, at: usize) -> String {
     // The frame before the first round that is drawn tells what that round changes.
-    let (before, first) = (at.saturating_sub(DIAGRAM_ROUNDS), run.extended().setup.first_round());
-    let (picture, disturbances) =
-        drawn_extended(model, run, report, before..run.frames().len().min(at + DIAGRAM_ROUNDS));
-    let drawing =
-        playable_extended(&picture, &disturbances, (before > 0).then_some(first + before));
+    let frames = run.frames().len();
+    let before =
+        at.saturating_sub(DIAGRAM_ROUNDS / 2).min(frames.saturating_sub(DIAGRAM_ROUNDS + 1));
+    let shown = before..frames.min(before + DIAGRAM_ROUNDS + 1);
+    let first = run.extended().setup.first_round();
 
-    let card = "<g class=card><rect x=6 y=1 width=24 height=12 rx=3 /></g>";
-    let mut signs = legend_extended(&picture, &disturbances) + &sign(card, "what a round changes");
-    if !picture.decisions().is_empty() {
-        let line = "<path class=\"life decided d0\" d=\"M2 7H34\"/>";
-        signs += &sign(line, "output, coloured by value");
-    }
-    if drawing.body.contains('φ') {
-        signs += "<span><code>φ2</code> means phase 2</span>";
-    }
+    let (picture, disturbances) = drawn_extended(model, run, report, shown.clone());
+    let sequence = Sequence {
+        run: &picture,
+        disturbances: &disturbances,
+        outboxes: &outboxes_of(model, run, shown),
+        first: (before > 0).then_some(first + before),
+    };
+    let html = sequence.html();
+    let phases = if html.contains('φ') { " <code>φ2</code> means phase 2." } else { "" };
 
     format!(
-        "<section class=\"diagram\"><h2>Run</h2><div class=\"scroll\" id=\"diagram\" \
-         data-first=\"{first}\" data-at=\"{at}\">{}</div><p class=\"legend\">{signs}</p>\
-         </section>",
-        drawing.inline("The messages and changes of the rounds near the current one")
+        "<section class=\"diagram\"><h2>Run</h2><div id=\"diagram\" data-first=\"{first}\" \
+         data-at=\"{at}\">{html}</div><p class=\"hint\">A message goes from the dot to each \
+         arrowhead or ring, and is lost at a cross. Click one of these to change that.{phases}</p>\
+         </section>"
     )
 }

@@ -1,6 +1,6 @@
 //! The labels on the line of a process: what a round changed, or how the process ended.
 
-use super::story::{Disturbances, End, Message, Run, State, brief};
+use super::story::{Disturbances, End, Message, Run, State, Step, brief};
 use super::svg::{DECISIONS, Drawing, cut, escaped};
 use super::terse::{added, terse};
 use heardof_core::Datum;
@@ -139,6 +139,13 @@ impl<'a> Cards<'a> {
 
     /// Of the first state what tells processes apart; if nothing does, what is not empty.
     pub fn start(&self, p: usize) -> Option<Card> {
+        let lines = self.start_lines(p);
+        let decided = self.decided(p, &self.run.processes[p].start);
+        (!lines.is_empty()).then(|| Card::new(lines, decided, true))
+    }
+
+    /// The whole text of that card.
+    pub fn start_lines(&self, p: usize) -> Vec<String> {
         let state = &self.run.processes[p].start;
         let known = || {
             self.run
@@ -159,48 +166,69 @@ impl<'a> Cards<'a> {
         if shown.is_empty() {
             shown = fields().take(1).collect();
         }
-        let lines: Vec<String> =
-            shown.into_iter().map(|f| self.field(f, None, &state[f])).collect();
-        (!lines.is_empty()).then(|| Card::new(lines, self.decided(p, state), true))
+        shown.into_iter().map(|f| self.field(f, None, &state[f])).collect()
     }
 
     /// What the `k`-th round shown changes at process `p`, or how the process ends in it. `None`:
     /// it has no part in it.
     pub fn round(&self, k: usize, p: usize) -> Option<Card> {
-        let (round, process) = (&self.run.rounds[k], &self.run.processes[p]);
-        let step = &round.steps[p];
+        let step = &self.run.rounds[k].steps[p];
         if !step.acts {
-            return process
-                .end
-                .as_ref()
-                .filter(|(ends, _)| *ends == round.number)
-                .map(|(_, end)| self.ended(end));
+            return self.ending(k, p);
         }
-        let changed = self.run.changed(k, p);
-        let mut lines: Vec<String> = (0..changed.len())
-            .filter(|f| changed[*f])
-            .map(|f| self.field(f, self.run.before(k, p).get(f), &step.after[f]))
-            .collect();
-        let crashes = step.is_down && (k == 0 || !self.run.rounds[k - 1].steps[p].is_down);
 
         // A long card loses its last lines, so the faults come first.
         let late = |message: &Message| {
-            let late = self.disturbances.lateness(round, p, message)?;
+            let late = self.disturbances.lateness(&self.run.rounds[k], p, message)?;
             Some(format!("p{}, {late}: {}", message.from, message.text))
         };
-        let mut faults = Vec::from_iter(crashes.then(|| "✕ crashed".to_string()));
-        faults.extend(self.disturbances.has_restart(round, p).then(|| "↻ restarts".into()));
-        faults.extend(step.heard.iter().filter_map(late));
-        lines.splice(..0, faults);
-
-        lines.extend(step.coin.map(|coin| format!("coin: {coin}")));
-        lines.extend(step.request.as_ref().map(|request| format!("request: {request}")));
+        let mut lines = self.faults(k, p);
+        lines.extend(step.heard.iter().filter_map(late));
+        lines.extend(self.changes(k, p, &[]));
+        lines.extend(given(step));
         let forged = step.heard.iter().filter(|message| message.forged && !fits_arrow(message));
         lines.extend(forged.map(|message| format!("from p{}: {}", message.from, message.text)));
 
         let (before, after) =
             (self.decided(p, self.run.before(k, p)), self.decided(p, &step.after));
         Some(Card { last: step.is_down, ..Card::new(lines, after, before != after) })
+    }
+
+    /// The same as whole lines, without messages and without the changes of `outboxes`.
+    pub fn round_lines(&self, k: usize, p: usize, outboxes: &[&str]) -> Vec<String> {
+        let step = &self.run.rounds[k].steps[p];
+        let recovery = Vec::from_iter(step.came_back.then(|| "recovered".into()));
+        match step.acts {
+            true => {
+                [recovery, given(step), self.faults(k, p), self.changes(k, p, outboxes)].concat()
+            }
+            false => self.ending(k, p).map_or(vec![], |card| card.lines),
+        }
+    }
+
+    fn ending(&self, k: usize, p: usize) -> Option<Card> {
+        let (ends, end) = self.run.processes[p].end.as_ref()?;
+        (*ends == self.run.rounds[k].number).then(|| self.ended(end))
+    }
+
+    fn faults(&self, k: usize, p: usize) -> Vec<String> {
+        let round = &self.run.rounds[k];
+        let was_down = k > 0 && self.run.rounds[k - 1].steps[p].is_down;
+        let faults = [
+            (round.steps[p].is_down && !was_down, "✕ crashed"),
+            (self.disturbances.has_restart(round, p), "↻ restarts"),
+        ];
+        faults.into_iter().filter(|(occurs, _)| *occurs).map(|(_, text)| text.into()).collect()
+    }
+
+    fn changes(&self, k: usize, p: usize, left_out: &[&str]) -> Vec<String> {
+        let changed = self.run.changed(k, p);
+        let after = &self.run.rounds[k].steps[p].after;
+        let is_shown = |f: &usize| {
+            changed[*f] && self.run.fields.get(*f).is_none_or(|it| !left_out.contains(&&*it.name))
+        };
+        let text = |f: usize| self.field(f, self.run.before(k, p).get(f), &after[f]);
+        (0..changed.len()).filter(is_shown).map(text).collect()
     }
 
     /// What became of process `p` by round `next`, after the last one shown. `None`: there is
@@ -240,4 +268,10 @@ impl<'a> Cards<'a> {
         };
         Card { last: true, ..Card::new(lines, decided, true) }
     }
+}
+
+/// The coin and the request of a step.
+fn given(step: &Step) -> Vec<String> {
+    let coin = step.coin.map(|coin| format!("coin: {coin}"));
+    coin.into_iter().chain(step.request.iter().map(|it| format!("request: {it}"))).collect()
 }

@@ -20,7 +20,7 @@ function choose(story, round) {
     }
   }
   history.replaceState(null, '', round === null ? '#' + story.id : `#${story.id}.${round}`)
-  story.querySelector('g.round.on')?.scrollIntoView({ block: 'nearest' })
+  story.querySelector('.on')?.scrollIntoView({ block: 'nearest' })
 }
 
 document.addEventListener('click', event => {

@@ -11,8 +11,10 @@ use super::step::{Frame, step_extended};
 use super::text::address;
 use super::{Choices, Expectation, Scenario, Subject};
 use crate::Verdict;
+use crate::diagnosis::Reason;
+use heardof_core::ir::Speaks;
 use heardof_core::ir::SpecKind;
-use heardof_core::machine::Machine;
+use heardof_core::machine::{self, Machine};
 use heardof_core::{Datum, Pid};
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
@@ -305,6 +307,20 @@ impl Run {
             return "at the start".into();
         };
         format!("in round {round} ({})", address(model.algorithm(), round))
+    }
+
+    /// Why the claim of a finding is false.
+    pub fn reason(&self, model: &Model<'_>, (frame, finding): &Placed) -> Option<Reason> {
+        let machine = self.machine(model);
+        let name = finding.function.as_ref().filter(|_| finding.kind == Kind::Violation)?;
+        let spec = machine.algorithm().specs.iter().position(|spec| spec.name == *name)?;
+
+        let subject = match (machine.algorithm().specs[spec].speaks, &self.frames()[..=(*frame)?]) {
+            (Speaks::State, [.., last]) => machine::Subject::State(&last.state),
+            (Speaks::Step, [.., old, new]) => machine::Subject::Step(&old.state, &new.state),
+            _ => return None,
+        };
+        Reason::new(machine, spec, subject)
     }
 
     /// A finding with its place.

@@ -6,6 +6,7 @@
 use std::io::{self, Read, Write};
 use std::process::{Child, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::thread;
 use std::time::Duration;
 
@@ -25,9 +26,30 @@ const KEEPS_MEMORY: [(&str, &str); 3] = [
 /// Asks that allocator for huge pages. Page faults are half of the time that z3 takes to start.
 const HUGE_PAGES: [(&str, &str); 1] = [("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1")];
 
+/// The children of all [`Process`] values.
+static RUNNING: Mutex<Vec<Weak<Mutex<Child>>>> = Mutex::new(vec![]);
+
+/// Kills every solver, for a program that is about to exit. A thread that then starts a solver or
+/// notices the end of one waits for ever, so it reports no error. **No stable API.**
+#[doc(hidden)]
+pub fn kill_all_before_exit() {
+    let running = lock(&RUNNING);
+    for child in running.iter().filter_map(Weak::upgrade) {
+        let mut locked = lock(&child);
+        // This fails only if the process has ended.
+        let _ = locked.kill();
+        std::mem::forget(locked);
+    }
+    std::mem::forget(running);
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
 /// A running process; it is killed when this is dropped.
 pub(super) struct Process {
-    child: Child,
+    child: Arc<Mutex<Child>>,
     input: Option<Sender<String>>,
     output: Receiver<Vec<u8>>,
     complaints: Receiver<String>,
@@ -43,6 +65,7 @@ pub(super) enum Silence {
 
 impl Process {
     pub(super) fn start(program: &str, arguments: &[&str]) -> io::Result<Process> {
+        let mut running = lock(&RUNNING);
         let mut child = super::fetch::tool(program)
             .args(arguments)
             .envs(KEEPS_MEMORY)
@@ -55,6 +78,12 @@ impl Process {
         let mut stdin = child.stdin.take().ok_or_else(missing)?;
         let mut stdout = child.stdout.take().ok_or_else(missing)?;
         let stderr = child.stderr.take().ok_or_else(missing)?;
+
+        let child = Arc::new(Mutex::new(child));
+        running.retain(|other| other.strong_count() > 0);
+        running.push(Arc::downgrade(&child));
+        drop(running);
+
         let (input, lines) = channel::<String>();
         let (chunks, output) = channel();
         let (sayings, complaints) = channel();
@@ -106,15 +135,16 @@ impl Process {
     pub(super) fn kill(&mut self) {
         // Fails only when the process has ended, which is what we want; `wait` takes it off the
         // system's table.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        let mut child = lock(&self.child);
+        let _ = child.kill();
+        let _ = child.wait();
     }
     /// How a process that has ended did so, and what it said about it besides `answered`.
     pub(super) fn obituary(&mut self, answered: String) -> String {
         let complained = self.complaints.recv_timeout(ENDING).unwrap_or_default();
         self.kill();
-        let status =
-            self.child.wait().map_or_else(|error| error.to_string(), |status| status.to_string());
+        let status = lock(&self.child).wait();
+        let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());
         let said = [answered, complained].join(" ");
         if said.trim().is_empty() { status } else { format!("{status}; it said: {}", said.trim()) }
     }

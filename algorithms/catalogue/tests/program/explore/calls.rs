@@ -59,7 +59,7 @@ fn every_algorithm_takes_ten_steps_that_the_replay_of_recordings_confirms() {
 #[ignore = "slow"]
 fn a_step_at_round_200_evaluates_one_round_and_has_a_page_of_the_same_size() {
     let here = prepared("long");
-    let [early, late] = [20, 200].map(|rounds| {
+    let [early, late] = [70, 200].map(|rounds| {
         serve(&here, &format!("raft -n 7 --rounds {rounds}")).call(json!({ "do": "next" }))
     });
     assert_eq!([&early["evaluated"], &late["evaluated"]], [1, 1]);

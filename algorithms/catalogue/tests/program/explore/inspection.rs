@@ -132,9 +132,10 @@ fn the_diagram_shows_signed_values_whole() {
     server.call(json!({ "do": "faulty", "p": 3 }));
     server.call(json!({ "do": "go", "at": 3 }));
     let forge = json!({ "do": "forge", "from": 3, "to": 0, "value": vote });
-    shows(&mut server, forge, "from p3: (φ0, Prepare, 1) by p3</text>");
+    shows(&mut server, forge, "<span>(φ0, Prepare, 1) by p3 (forged)</span>");
 
     let html = shows(&mut server, json!({ "do": "go", "at": 8 }), "vote = (φ0, Prepare, 0) by p1");
-    let labels = between(&html, "<text", "</text>").concat();
+    let diagram = between(&html, "class=\"sequence\"", "</section>").concat();
+    let labels = between(&diagram, "<span>", "</span>").concat();
     assert!(labels.contains("key += (φ1, Commit, 0)") && !labels.contains('…'), "{labels}");
 }

@@ -194,10 +194,46 @@ pub(in crate::lower) fn with_collections(
 
 /// Fresh variables for the parts of a key.
 pub(in crate::lower) fn variables(terms: &mut Terms, data: &Data) -> Fit<Vec<Var>> {
-    Ok(available_parts(terms, data)?
-        .into_iter()
-        .map(|part| terms.variable(if part.sort == Sort::Process { "q" } else { "k" }, part.sort))
-        .collect())
+    let parts = available_parts(terms, data)?;
+    let names = names(data, None);
+    assert_eq!(names.len(), parts.len(), "each part of a {data} has a name");
+
+    let variable = |(part, name): (Part, Option<String>)| {
+        let anonymous = if part.sort == Sort::Process { "q" } else { "k" };
+        terms.variable(name.as_deref().unwrap_or(anonymous), part.sort)
+    };
+    Ok(parts.into_iter().zip(names).map(variable).collect())
+}
+
+/// What the source calls each of the [`parts`] of a key in the field `name`: `term`, or `Vote.term`
+/// in a variant. The items of a tuple have no names of their own.
+fn names(data: &Data, name: Option<&str>) -> Vec<Option<String>> {
+    let own = name.map(String::from);
+    match data {
+        Data::Unit => vec![],
+        Data::Option(inner) if !matches!(**inner, Data::Nat | Data::Phase) => {
+            let tag = name.map(|name| format!("{name}.is_some"));
+            [tag].into_iter().chain(names(inner, name)).collect()
+        }
+        Data::Tuple(sorts) => sorts.iter().flat_map(|sort| names(sort, name)).collect(),
+        Data::Struct(_, fields) => {
+            let of_field = |(field, sort): &(&str, Data)| {
+                let is_named = field.starts_with(char::is_alphabetic);
+                names(sort, if is_named { Some(field) } else { name })
+            };
+            fields.iter().flat_map(of_field).collect()
+        }
+        Data::Enum(enumeration, variants) => {
+            let mut all = vec![own.or(Some(format!("{enumeration}.variant")))];
+            for (variant, fields) in variants {
+                let of_field =
+                    |(field, sort): &(&str, Data)| names(sort, Some(&format!("{variant}.{field}")));
+                all.extend(fields.iter().flat_map(of_field));
+            }
+            all
+        }
+        _ => vec![own],
+    }
 }
 
 /// The parts of a key that has codes in the place of its collections.

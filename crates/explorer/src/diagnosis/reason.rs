@@ -1,0 +1,97 @@
+//! Why a claim is false: the values of its quantifiers, and the comparisons that fail.
+//!
+//! The formula is followed from the top into the parts that decide its value. The evaluator computes
+//! every value, so this module has no semantics of its own.
+//!
+//! ```text
+//! i = p0, j = p2, common = 2
+//! `p0.log[..common] == p2.log[..common]` is false: [0, 2] and [0, 1] differ at index 1: 2 and 1
+//! ```
+
+mod difference;
+mod scope;
+mod source;
+mod walk;
+
+use super::trace::Trace;
+use heardof_check::Violation;
+use heardof_core::Pid;
+use heardof_core::machine::{Interpreted, Machine, Subject};
+use scope::Scope;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// So many facts and values are shown.
+const MAX_FACTS: usize = 8;
+const MAX_VALUES: usize = 12;
+
+/// Fields of processes.
+type Reads = BTreeSet<(Pid, &'static str)>;
+
+#[derive(Clone, PartialEq, Debug, Default)]
+pub struct Reason {
+    /// The variables of the quantifiers, and those that a fact names: `i = p0`.
+    values: Vec<String>,
+    /// Together they make the claim false.
+    facts: Vec<String>,
+    /// What the values and the facts are computed from.
+    pub(super) reads: Reads,
+    pub(super) is_of_step: bool,
+}
+
+impl Reason {
+    /// `None` unless the function `spec` has a text, and is false of this state or step.
+    pub fn new(machine: &dyn Machine, spec: usize, subject: Subject<'_>) -> Option<Reason> {
+        // The history of the clients explains `linearizable`.
+        if machine.algorithm().linearizable() == Some(spec) {
+            return None;
+        }
+
+        let text = Interpreted::of(machine);
+        let program = text.program().ok()?;
+        let function = &program.typed().specs[spec].function;
+        let scope = Scope::new(program, &function.params, subject)?;
+
+        let mut reason = walk::why_false(scope, function.body.as_ref().ok()?)?;
+        reason.is_of_step = matches!(subject, Subject::Step(..));
+        for (items, most) in [(&mut reason.values, MAX_VALUES), (&mut reason.facts, MAX_FACTS)] {
+            let rest = items.drain(most.min(items.len())..).count();
+            items.extend((rest > 0).then(|| format!("and {rest} more")));
+        }
+        Some(reason)
+    }
+
+    /// The same for the end of a violation, whose run is one of `machine`.
+    pub fn of_violation(machine: &dyn Machine, violation: &Violation) -> Option<Reason> {
+        let specs = &machine.algorithm().specs;
+        let spec = specs.iter().position(|spec| spec.name == violation.property)?;
+        violation.run.before.first()?;
+
+        let trace = Trace::of(machine, &violation.run).ok()?;
+        Reason::new(machine, spec, trace.last(specs[spec].speaks)?)
+    }
+
+    /// The values on one line, and a line for each fact. Code stands between backticks.
+    pub fn lines(&self) -> Vec<String> {
+        let values = (!self.values.is_empty()).then(|| self.values.join(", "));
+        values.into_iter().chain(self.facts.iter().cloned()).collect()
+    }
+
+    pub fn has_facts(&self) -> bool {
+        !self.facts.is_empty()
+    }
+
+    pub fn reads_field(&self, field: &str) -> bool {
+        self.reads.iter().any(|(_, name)| *name == field)
+    }
+
+    /// The field `why` of `--json`.
+    pub fn json(&self) -> Value {
+        let read = |(p, field): &(Pid, &str)| json!({ "process": p.index(), "field": field });
+        json!({
+            "values": self.values,
+            "facts": self.facts,
+            "reads": Vec::from_iter(self.reads.iter().map(read)),
+        })
+    }
+}
