@@ -19,6 +19,7 @@ mod svg;
 pub mod tell;
 mod terse;
 
+pub use diagram::playable;
 use sequence::Sequence;
 use story::{Disturbances, Run, Story};
 use svg::{DECISIONS, Drawing, PALETTE};
@@ -49,11 +50,16 @@ impl Page {
 
     /// Adds a run with what is said of it.
     pub fn story(&mut self, story: Story) {
-        self.add_story(story, &Disturbances::default(), None);
+        self.story_extended(story, &Disturbances::default());
     }
 
-    /// The same for a run of the model, which may have late messages and restarts. It begins with
-    /// a sequence diagram, which leaves out the changes of `outboxes`.
+    /// The same for a run that may have late messages and restarts.
+    pub fn story_extended(&mut self, story: Story, disturbances: &Disturbances) {
+        self.add_story(story, disturbances, None);
+    }
+
+    /// The same for a run of the model. It begins with a sequence diagram, which leaves out the
+    /// changes of `outboxes`.
     pub fn model_story(&mut self, story: Story, disturbances: &Disturbances, outboxes: &[&str]) {
         self.add_story(story, disturbances, Some(outboxes));
     }

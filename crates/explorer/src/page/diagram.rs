@@ -74,7 +74,7 @@ impl Frame {
 
 /// Draws a run: pictures to put below each other.
 pub fn draw(run: &Run, disturbances: &Disturbances) -> Vec<Drawing> {
-    let artist = Artist::new(run, disturbances);
+    let artist = Artist::new(run, disturbances, Purpose::Reading);
     let columns = artist.columns();
     let widest = rows(&columns, WIDTH);
     // As many rows as it takes, and all about as long.
@@ -86,6 +86,20 @@ pub fn draw(run: &Run, disturbances: &Disturbances) -> Vec<Drawing> {
         .into_iter()
         .map(|row| artist.row(row))
         .collect()
+}
+
+/// Draws one row: from the round `first` on, or from the start. Each message has a target for the
+/// pointer. Only programs of earlier releases call it.
+pub fn playable(run: &Run, first: Option<usize>) -> Drawing {
+    let disturbances = Disturbances::default();
+    let artist = Artist::new(run, &disturbances, Purpose::Playing);
+    let mut columns = artist.columns();
+    columns.retain(|column| match column.what {
+        What::Start => first.is_none(),
+        What::Round(k) => first.is_none_or(|first| run.rounds[k].number >= first),
+        What::Gap(..) | What::End => false,
+    });
+    artist.row(&columns)
 }
 
 /// As many columns in a row as fit; neither the start nor the end stands alone, and a phase stays
@@ -123,11 +137,20 @@ struct Artist<'a> {
     run: &'a Run,
     disturbances: &'a Disturbances,
     cards: Cards<'a>,
+    purpose: Purpose,
+}
+
+/// What a picture is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Reading,
+    /// Messages can be clicked, and the page around the picture shows the heard-of sets.
+    Playing,
 }
 
 impl<'a> Artist<'a> {
-    fn new(run: &'a Run, disturbances: &'a Disturbances) -> Artist<'a> {
-        Artist { run, disturbances, cards: Cards::new(run, disturbances) }
+    fn new(run: &'a Run, disturbances: &'a Disturbances, purpose: Purpose) -> Artist<'a> {
+        Artist { run, disturbances, cards: Cards::new(run, disturbances), purpose }
     }
 
     fn n(&self) -> usize {
@@ -200,7 +223,11 @@ impl<'a> Artist<'a> {
         let squares = lines + if marks.is_empty() { 0.0 } else { FLAGS } + DIGITS;
         let frame = Frame { high, squares, cell: if self.has_lines() { 14.0 } else { 8.0 } };
         let width = LEFT + columns.iter().map(|column| column.width).sum::<f64>() + 12.0;
-        let height = squares + frame.cell * self.n() as f64 + 8.0;
+        let height = if self.purpose == Purpose::Playing {
+            lines + FLAGS
+        } else {
+            squares + frame.cell * self.n() as f64 + 8.0
+        };
         let mut out = Drawing { width, height, body: String::new() };
         let mut x = LEFT;
         let mut phase = None;
@@ -215,7 +242,9 @@ impl<'a> Artist<'a> {
             }
             x += column.width;
         }
-        self.names(&mut out, &frame);
+        if self.purpose == Purpose::Reading {
+            self.names(&mut out, &frame);
+        }
 
         for (at, says) in marks {
             let x = LEFT + columns[..=at].iter().map(|column| column.width).sum::<f64>() - 3.0;
@@ -227,6 +256,14 @@ impl<'a> Artist<'a> {
             let (class, x) =
                 if x > width / 2.0 { ("says end", x - 7.0) } else { ("says", x + 7.0) };
             out.text(class, x, lines + 17.0, &says);
+            out.add(format_args!("</g>"));
+        }
+        if self.purpose == Purpose::Playing {
+            // The page keeps this group in view while the row scrolls.
+            out.add(format_args!(
+                "<g id=\"names\"><rect class=\"paper\" width=\"28\" height=\"{height:.0}\"/>"
+            ));
+            self.names(&mut out, &frame);
             out.add(format_args!("</g>"));
         }
         out
@@ -369,7 +406,10 @@ impl<'a> Artist<'a> {
                 }
             }
         }
-        self.squares(out, frame, x + 22.0, &round.steps);
+        match self.purpose {
+            Purpose::Reading => self.squares(out, frame, x + 22.0, &round.steps),
+            Purpose::Playing => targets(out, frame, (x + 8.0, x + column.arrows), &round.steps),
+        }
         out.add(format_args!("</g>"));
     }
 
@@ -431,6 +471,28 @@ impl<'a> Artist<'a> {
             let at = (p as f64 + 0.5) * cell;
             out.text("digit", x + at, top - 4.0, &p.to_string());
             out.text("digit", x - 8.0, top + at + 3.0, &p.to_string());
+        }
+    }
+}
+
+/// An invisible wide line over each message. It leaves out the ends, where the messages of a
+/// process meet.
+fn targets(out: &mut Drawing, frame: &Frame, (left, right): (f64, f64), steps: &[Step]) {
+    for (p, step) in steps.iter().enumerate() {
+        for message in step.heard.iter().chain(&step.missed) {
+            let (q, title) = (message.from, title(p, message, ""));
+            let at = |share: f64| {
+                format!(
+                    "{:.0} {:.0}",
+                    left + share * (right - left),
+                    frame.y(q) + share * (frame.y(p) - frame.y(q))
+                )
+            };
+            out.add(format_args!(
+                "<path class=\"target\" data-link=\"{q} {p}\" d=\"M{}L{}\">{title}</path>",
+                at(0.1),
+                at(0.9)
+            ));
         }
     }
 }
