@@ -211,12 +211,13 @@ impl<'a> Frame<'a> {
         self.sight.mailbox
     }
 
-    /// The request. Every read has to go through here, for the same reason.
+    /// The number of the round. Every read has to go through here, for the same reason.
     fn round(&self) -> Step<u64> {
         self.unread.update(|unread| Unread { round: false, ..unread });
         Ok(self.ctx()?.round() as u64)
     }
 
+    /// The same for the request.
     fn request(&self) -> Step<AnyValue> {
         self.unread.update(|unread| Unread { request: false, ..unread });
         Ok(AnyValue::option(self.ctx()?.request().map(|request| request.0.clone())))
