@@ -85,6 +85,8 @@ pub mod raft_membership;
 #[cfg(not(minimal))]
 pub mod recover_by_quorum;
 #[cfg(not(minimal))]
+pub mod replicated;
+#[cfg(not(minimal))]
 pub mod segment_chain;
 #[cfg(not(minimal))]
 pub mod select_mean;
@@ -135,9 +137,9 @@ pub use {
     multi_paxos::MultiPaxos, new_algorithm::NewAlgorithm, one_step_consensus::OneStepConsensus,
     or_set::OrSet, pbft_normal::PbftNormal, pbft_view_change::PbftViewChange,
     phase_king::PhaseKing, raft_membership::RaftMembership, recover_by_quorum::RecoverByQuorum,
-    segment_chain::SegmentChain, select_mean::SelectMean, short_last_voting::ShortLastVoting,
-    simple_coordinated_voting::SimpleCoordinatedVoting, tendermint::Tendermint,
-    terminating_broadcast::TerminatingBroadcast, theta_clock::ThetaClock,
+    replicated::Replicated, segment_chain::SegmentChain, select_mean::SelectMean,
+    short_last_voting::ShortLastVoting, simple_coordinated_voting::SimpleCoordinatedVoting,
+    tendermint::Tendermint, terminating_broadcast::TerminatingBroadcast, theta_clock::ThetaClock,
     three_phase_commit::ThreePhaseCommit, token_ring::TokenRing, two_phase_commit::TwoPhaseCommit,
     uniform_voting::UniformVoting, ute::Ute, vector_consensus::VectorConsensus,
     vector_voting::VectorVoting, viewstamped_replication::ViewstampedReplication, zab::Zab,

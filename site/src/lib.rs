@@ -64,7 +64,9 @@ impl Playground {
 /// What the build of the site takes from the crates: the explorer's page, and the catalogue.
 #[wasm_bindgen]
 pub fn assets() -> String {
-    let texts = heardof_algorithms::TEXTS;
+    // This file has an algorithm only together with an object.
+    let texts = heardof_algorithms::TEXTS.iter().filter(|(name, _)| *name != "replicated");
+    let texts = Vec::from_iter(texts);
     json!({ "document": DOCUMENT, "script": SCRIPT, "style": style(), "texts": texts }).to_string()
 }
 

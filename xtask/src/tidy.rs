@@ -241,6 +241,7 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
                     "use heardof::roles::",
                     "use heardof::signatures::",
                     "use heardof::components::",
+                    "use heardof::objects::",
                     "use heardof_algorithms::",
                 ]
                 .iter()
@@ -250,7 +251,8 @@ fn source(file: &str, text: &str) -> Vec<Finding> {
             report(
                 k + 1,
                 "an algorithm imports `heardof::prelude::*`, `heardof::signatures`, \
-                 `heardof::roles`, `heardof::components`, other algorithms, and nothing else"
+                 `heardof::roles`, `heardof::components`, `heardof::objects`, other algorithms, \
+                 and nothing else"
                     .into(),
             );
         }

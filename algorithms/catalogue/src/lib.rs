@@ -168,6 +168,7 @@ pub fn registry() -> Registry {
         .built_like(|zero| zero - 1)
         .with_problems(heardof::cli::PROBLEMS)
         .with_texts(ALGORITHMS)
+        .with_generic(text!("replicated"))
         .with_listing(include_str!("../testdata/list.txt"))
         .with_ways(include_str!("../testdata/ways.txt"))
         .with_demo(&["check", "one_third_rule", "-n", "1..7", "--shallow"])

@@ -260,6 +260,13 @@ pub struct Concrete {
 /// heard.
 const SEARCH_LIMIT: usize = 200_000;
 
+/// What a process needs from outside to panic.
+#[derive(Default)]
+pub(crate) struct PanicCauses {
+    pub(crate) forged: Vec<(Pid, Datum)>,
+    pub(crate) request: Option<Datum>,
+}
+
 impl Stepper<'_> {
     /// A round from `row` to a state that `target` is the canonical form of (or, if `exact`, to
     /// that very row).
@@ -290,17 +297,18 @@ impl Stepper<'_> {
         }
     }
 
-    /// The fewest forged messages with which `update` of `p` is stuck in `row`. Empty if it needs
-    /// none.
-    pub(crate) fn stopping_forgeries(
+    /// The fewest forged messages with which `update` of `p` is stuck in `row`, and the request
+    /// if it needs one.
+    pub(crate) fn stopping_causes(
         &mut self,
         row: &[u32],
         firsts: &[u32],
         rule: &Numbered,
         p: Pid,
-    ) -> Option<Vec<(Pid, Datum)>> {
+    ) -> Option<PanicCauses> {
+        let needs_none = self.set.fault.is_benign() && self.set.requests.is_empty();
         let situation = self.situation(row, 0, rule.rule.disturbance);
-        let (s, _) = situation.ok().filter(|_| !self.set.fault.is_benign())?;
+        let (s, _) = situation.ok().filter(|_| !needs_none)?;
         let system = self.system(row, firsts);
         let choices = self
             .choices(
@@ -325,11 +333,15 @@ impl Stepper<'_> {
             .collect();
         let local = self.now(row[p.index()]);
         let mailboxes = self.mailboxes(p.index(), &s, local, choice.mask, choice.safe);
-        let mailbox = mailboxes.iter().find(|mailbox| {
-            draws.iter().any(|draw| self.runs(p, &s, local, mailbox, *draw).is_err())
+        let (mailbox, draw) = mailboxes.iter().find_map(|mailbox| {
+            let is_stuck = |draw: &&Draw| self.runs(p, &s, local, mailbox, **draw).is_err();
+            Some((mailbox, draws.iter().find(is_stuck)?))
         })?;
+
         let forged = mailbox.iter().filter(|(q, _)| choice.safe >> q & 1 == 0);
-        Some(forged.map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone())).collect())
+        let forged = forged.map(|(q, m)| (Pid::new(*q), self.messages.value(m - 1).clone()));
+        let request = draw.request.checked_sub(1).map(|k| self.set.requests[k].clone());
+        Some(PanicCauses { forged: forged.collect(), request })
     }
 
     #[expect(

@@ -214,7 +214,7 @@ impl<'e> Demanded<'e> {
         Demanded { entry, lowering, files, superseded: OnceLock::new() }
     }
 
-    /// The same with the formulas of release 0.1.3, if more of the files state these. Either
+    /// The same with the formulas of an earlier release, if more of the files state these. Every
     /// translation yields a proof, but the conditions of one proof must all come from the same.
     fn as_earlier(&self, texts: &BTreeMap<String, String>) -> Option<Demanded<'e>> {
         let entry = self.entry;
@@ -228,10 +228,14 @@ impl<'e> Demanded<'e> {
         };
         let unmatched = Some(foreign(self)).filter(|count| *count > 0)?;
 
-        let lowering = lower::lower_as_earlier(&*entry.machine, Duration::from_secs(LIMIT));
-        let files = file_names(&entry.name, &lowering.problem);
-        let earlier = Demanded { entry, lowering, files, superseded: OnceLock::new() };
-        (foreign(&earlier) < unmatched).then_some(earlier)
+        let earlier = [lower::lower_as_previous, lower::lower_as_earlier].map(|lower| {
+            let lowering = lower(&*entry.machine, Duration::from_secs(LIMIT));
+            let files = file_names(&entry.name, &lowering.problem);
+            let demanded = Demanded { entry, lowering, files, superseded: OnceLock::new() };
+            (foreign(&demanded), demanded)
+        });
+        let (fewest, best) = earlier.into_iter().min_by_key(|(count, _)| *count)?;
+        (fewest < unmatched).then_some(best)
     }
 
     /// Checks the certificate in `file`.

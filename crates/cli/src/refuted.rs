@@ -29,9 +29,9 @@ use heardof_prove::condition::{Condition, ConditionKind, Problem};
 use heardof_prove::effort::SLACK;
 use heardof_prove::finite::Model;
 use heardof_prove::finite::broken::Broken;
+use heardof_prove::name::Topic;
 use heardof_prove::prove::{Proof, Verdict};
 use heardof_prove::refutation::{self, Explanation, Replay};
-use heardof_prove::requirement::COMPONENT;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -164,21 +164,22 @@ pub const GROWTH_ADVICE: &str = "this number of 64 bits may grow fast enough to 
 
 /// Whether a condition demands a bound on such a calculation.
 pub fn is_about_growth(entry: &Entry, condition: &str) -> bool {
-    let about = about(condition);
-    let Some((operation, line)) = about.rsplit_once('@') else { return false };
-    let is_in_line = |place: &Place| place.line.to_string() == line;
-    [":add", ":sub", ":mul", ":length"].iter().any(|name| operation.ends_with(name))
+    let Some((operation, line)) = Topic::of(condition).and_then(Topic::operation) else {
+        return false;
+    };
+    let is_in_line = |place: &Place| place.line == line;
+    ["add", "sub", "mul", "length"].contains(&operation)
         && Growth::of(&entry.program()).fast_places().iter().any(is_in_line)
 }
 
 /// `locked`, for `inductive/Exchange/locked.2`.
 pub fn about(name: &str) -> String {
-    let last = name.rsplit('/').next().unwrap_or(name);
-    let last = last.split('#').next().unwrap_or(last);
-    match last.rsplit_once('.') {
-        Some((stem, number)) if number.bytes().all(|b| b.is_ascii_digit()) => stem.to_string(),
-        _ => last.to_string(),
-    }
+    Topic::of(name).map_or_else(|| name.into(), Topic::short)
+}
+
+/// Whether a component requires the condition of this name.
+fn is_of_component(name: &str) -> bool {
+    matches!(Topic::of(name), Some(Topic::Component { .. }))
 }
 
 /// The most successors at one size for which a larger one is still looked at, as large as the
@@ -310,7 +311,10 @@ impl Runs {
         let about = about(&condition.name);
         let shows = |violation: &Violation| match (condition.kind, violation.kind) {
             (ConditionKind::Defined, "stuck") => match violation.explanation.split_once("(line ") {
-                Some((_, place)) => place.split(',').next() == about.rsplit('@').next(),
+                Some((_, place)) => {
+                    let line = condition.topic().and_then(Topic::operation).map(|(_, line)| line);
+                    place.split(',').next().and_then(|it| it.parse().ok()) == line
+                }
                 // An overflow has no line.
                 None => undefined.len() == 1,
             },
@@ -375,7 +379,7 @@ fn advice(
     if is_about_growth(entry, &condition.name) {
         return GROWTH_ADVICE.into();
     }
-    if condition.name.starts_with(COMPONENT) {
+    if is_of_component(&condition.name) {
         return match about.rsplit('.').next() {
             Some("unstarted") => "let `init` leave the field of the component empty".into(),
             Some("input_stays") => "keep the input in a field that no `update` changes after the \
@@ -425,7 +429,7 @@ fn advice(
                 promise more in the `#[liveness]` predicate"
             .into();
     }
-    if condition.kind == ConditionKind::Defined && about.contains(":pid@") {
+    if matches!(condition.topic(), Some(Topic::Defined { operation: "pid", .. })) {
         return "`Pid::new` needs a number below n: test the number first, bound it by an \
                 invariant, or write `successor(ctx.n())` for the next process of a ring"
             .into();
@@ -495,9 +499,7 @@ fn strengthening(
              `-n {n}` and more `--phases`"
         );
     }
-    if condition.kind == ConditionKind::Liveness
-        && condition.name.starts_with("liveness/consecutive/")
-    {
+    if matches!(condition.topic(), Some(Topic::Consecutive { .. })) {
         return format!(
             "two good phases in a row do not reach `{about}` from this state: if it takes more, \
              state one `#[progress]` stage for each; if no run reaches the state, strengthen the \
@@ -517,9 +519,9 @@ fn strengthening(
         ConditionKind::Helper => {
             format!("`{about}` breaks its contract: change its body or the contract")
         }
-        ConditionKind::Defined if is_about_renewal(entry, about) => format!(
+        ConditionKind::Defined if is_about_renewal(entry, condition) => format!(
             "a request that equals the pending operation has an effect here, and so starts a \
-             second call, which the properties of `AtomicRegister` cannot see: read \
+             second call, which the properties of the order cannot see: read \
              `ctx.request()` only while no operation is pending. {stronger}"
         ),
         ConditionKind::Defined => format!(
@@ -540,13 +542,12 @@ fn strengthening(
 }
 
 /// Whether `about` names the prover's own assertion that a repeated request has no effect.
-fn is_about_renewal(entry: &Entry, about: &str) -> bool {
-    let Some((_, place)) = about.split_once(":assert@") else { return false };
-    let line = place.split(|c: char| !c.is_ascii_digit()).next().and_then(|it| it.parse().ok());
+fn is_about_renewal(entry: &Entry, condition: &Condition) -> bool {
+    let Some(("assert", line)) = condition.topic().and_then(Topic::operation) else { return false };
 
     let helper = entry.machine.algorithm().function(UNAFFECTED);
     let body = helper.and_then(|helper| helper.body.as_ref().ok());
-    body.is_some_and(|body| body.any(&|e| Some(e.at.line) == line))
+    body.is_some_and(|body| body.any(&|e| e.at.line == line))
 }
 
 /// In which direction the invariants are too weak.
@@ -602,7 +603,7 @@ impl Refuted {
         let mut lines: Vec<String> = vec![];
         if !self.has_run && self.is_initial {
             lines.push("  this state is initial, so the first round can break the claim".into());
-        } else if !self.has_run && !self.name.starts_with(COMPONENT) {
+        } else if !self.has_run && !is_of_component(&self.name) {
             lines.push("  no run is known to reach this state, so the claim may be true".into());
         }
         let (plain, tables): (Vec<_>, Vec<_>) =

@@ -2,6 +2,7 @@
 //! messages.
 
 use crate::args::Command;
+pub(crate) use crate::registry::parts;
 use crate::registry::{Place, Registry, outermost};
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use heardof_core::ir::{Algorithm, Pos};
@@ -19,15 +20,6 @@ pub fn is_file(word: &str) -> bool {
 /// Whether a word means standard input. It can be read once, and not by every process of a cluster.
 pub fn is_standard_input(word: &str) -> bool {
     parts(word).0 == "-"
-}
-
-/// `paxos.rs:fast` is the algorithm `fast` of the file.
-pub fn parts(word: &str) -> (&str, Option<&str>) {
-    let word = outermost(word);
-    match word.rsplit_once(".rs:") {
-        Some((file, name)) => (&word[..file.len() + 3], Some(name)),
-        None => (word, None),
-    }
 }
 
 /// The words of a command that name algorithms, and whether it prints JSON.

@@ -12,6 +12,7 @@ use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::effort::SLACK;
 use heardof_prove::finite::{self, Sizes};
 use heardof_prove::lower::lower_machine;
+use heardof_prove::name::Topic;
 use heardof_prove::origin::Origin;
 use heardof_prove::refutation::{Witness, witness};
 use heardof_prove::solver::{Choice, Options, Solver, SolverError};
@@ -20,6 +21,9 @@ use heardof_prove::{limit, prove};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
+
+/// What the name of a condition calls the panic that marks a branch.
+const PANIC: &str = "panic";
 
 /// The line of the panic in branch 0. No file has so many lines.
 const FIRST_LINE: u32 = 1 << 24;
@@ -134,8 +138,10 @@ impl<'a> Search<'a> {
 
         // A witness has heard-of sets only if the name of its condition has a round.
         let rounds = &evaluator.algorithm().rounds;
-        if !rounds.iter().any(|round| condition.name.split('/').any(|part| part == round.name)) {
-            condition.name.clone_from(&rounds[0].name);
+        if condition.topic().and_then(Topic::round).is_none() {
+            let round = Some(rounds[0].name.as_str());
+            condition.name =
+                Topic::Defined { round, function: "any", operation: PANIC, line: 0 }.to_string();
         }
         Ok(model.and_then(|model| witness(&self.problem, evaluator, &condition, &model).ok()))
     }
@@ -144,9 +150,7 @@ impl<'a> Search<'a> {
     /// branch.
     fn formulas(&mut self, condition: &Condition, aim: Aim) -> Vec<Term> {
         let is_obligation = |other: &&Condition| {
-            aim == Aim::Return
-                && branch(other).is_none()
-                && other.name.split(':').next() == condition.name.split(':').next()
+            aim == Aim::Return && branch(other).is_none() && caller(other) == caller(condition)
         };
         let obligations: Vec<&Condition> =
             self.problem.conditions.iter().filter(is_obligation).collect();
@@ -165,9 +169,14 @@ impl<'a> Search<'a> {
     }
 }
 
+/// The round and the function that a condition about definedness names.
+fn caller(condition: &Condition) -> Option<(Option<&str>, &str)> {
+    let Topic::Defined { round, function, .. } = condition.topic()? else { return None };
+    Some((round, function))
+}
+
 /// The branch whose panic a condition excludes.
 fn branch(condition: &Condition) -> Option<usize> {
-    let (_, place) = condition.name.split_once(":panic@")?;
-    let line: u32 = place.split(['.', '#']).next()?.parse().ok()?;
+    let (PANIC, line) = condition.topic()?.operation()? else { return None };
     Some(line.checked_sub(FIRST_LINE)? as usize)
 }

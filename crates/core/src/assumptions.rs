@@ -117,8 +117,7 @@ pub fn of_typed(typed: &Typed) -> Vec<Assumption> {
         all.push(Assumption { function: Some(name.clone()), ..unnamed });
     }
 
-    let numbers = numbers(&Growth::of(typed));
-    all.extend(numbers.map(|text| general(Kind::Numbers, Guarantee::NotGuaranteed, &text)));
+    all.extend(numbers(typed, "64-bit numbers", "rounds"));
     all
 }
 
@@ -192,11 +191,19 @@ pub fn check<P: Specified>(n: usize, parameters: &P::Parameters) -> Result<(), V
     })
 }
 
-/// The statement about slow numbers, if there are some.
-fn numbers(growth: &Growth) -> Option<String> {
+/// What an algorithm assumes of its [object](crate::ir::objects), which applies one operation in
+/// each of its own rounds. **No stable API.**
+#[doc(hidden)]
+pub fn of_object(object: &Typed) -> Option<Assumption> {
+    numbers(object, "the object's 64-bit numbers", "operations")
+}
+
+/// The assumption about slow numbers, if there are some.
+fn numbers(typed: &Typed, subject: &str, steps: &str) -> Option<Assumption> {
+    let growth = Growth::of(typed);
     let Sizes { rounds, inputs, entries } = growth.sizes();
     let limits = [
-        rounds.map(|bits| format!("rounds < 2^{bits}")),
+        rounds.map(|bits| format!("{steps} < 2^{bits}")),
         inputs.map(|bits| format!("inputs < 2^{bits} (also requests and parameters)")),
         entries.map(|bits| format!("lengths < 2^{bits}")),
     ];
@@ -212,11 +219,12 @@ fn numbers(growth: &Growth) -> Option<String> {
         return None;
     }
     limits.push(format!("n ≤ {MAX_PROCESSES}"));
-    let mut text = format!("64-bit numbers do not overflow, given {}", limits.join(", "));
+    let mut statement = format!("{subject} do not overflow, given {}", limits.join(", "));
     if !places.is_empty() {
-        text += &format!("; in {}", places.join(", "));
+        statement += &format!("; in {}", places.join(", "));
     }
-    Some(text)
+    let guarantee = Guarantee::NotGuaranteed;
+    Some(Assumption { kind: Kind::Numbers, function: None, guarantee, statement })
 }
 
 impl fmt::Display for Assumption {

@@ -4,7 +4,7 @@
 //! [`text`] prints and parses it, and [`sorts`] infers its types.
 
 #[doc(hidden)]
-pub use heardof_ir::{adversary, calls, components, growth, schedule, typed};
+pub use heardof_ir::{adversary, calls, components, growth, objects, schedule, typed};
 pub use heardof_ir::{explain, lifetime, sorts, transfer, widths};
 pub use heardof_model::ir::*;
 

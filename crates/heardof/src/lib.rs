@@ -127,7 +127,7 @@ pub mod __private;
 // Hidden, so that the errors of rustc name the prelude.
 #[doc(hidden)]
 pub use heardof_language::language;
-pub use heardof_language::{components, prelude, problems, roles, signatures};
+pub use heardof_language::{components, objects, prelude, problems, roles, signatures};
 
 // This follows the prelude, because the errors of rustc name the first path to an item.
 pub use heardof_core as core;

@@ -12,15 +12,21 @@
 //!
 //! In the last case, the request must not start a second call: see `renewal`.
 
+mod genuine;
+pub(crate) mod provided;
 mod renewal;
+mod sites;
+
+pub use genuine::{digest as order_digest, has_genuine_order};
 
 use crate::adversary::{self, AFTER, BETWEEN, Extension, uncalled};
 use crate::components::function;
 use crate::components::substitution::template;
 use crate::sorts::{self, SortError, Ty};
 use crate::typed::{Effects, Typed};
-use heardof_model::ir::local::{COMPONENT, REFUSES};
+use heardof_model::ir::local::COMPONENT;
 use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Pos};
+use sites::Site;
 
 /// The helper which asserts that each operation was requested.
 pub const REQUESTED: &str = "$calls::requested";
@@ -28,14 +34,6 @@ pub const REQUESTED: &str = "$calls::requested";
 pub const UNAFFECTED: &str = "$calls::unaffected";
 /// The helper that tells whether the request equals an operation that stays pending.
 const REPEATS: &str = "$calls::repeats";
-
-/// The helper that gives the user's `is_refusal` its types, and marks it as the problem's method.
-pub(crate) fn refusal(algorithm: &Algorithm) -> Function {
-    let text = "(fn refuses (old new) (method is_some_and (method answer old new) \
-                (lam (answer) (call is_refusal answer))))";
-    let state = Ty::of(&algorithm.state);
-    uncalled(function(text), REFUSES.into(), &[state.clone(), state], &Ty::Bool)
-}
 
 /// Whether the premises of `linearizable` are claimed, and the assertions are missing. No proof of
 /// such an algorithm covers that property.
@@ -50,10 +48,11 @@ pub fn needs_assertions(algorithm: &Algorithm) -> bool {
     lacks_assertions(algorithm)
         && algorithm.all_functions().all(|it| it.body.is_ok())
         && Extension::of(algorithm).is_none()
+        && has_genuine_order(algorithm)
 }
 
 /// The [extension](adversary::extended) of the algorithm, with the assertions in each round. Its
-/// components are flat, because a contract would hide their rounds from the assertions.
+/// components are flat if a contract would hide the assertions: see `sites`.
 ///
 /// # Errors
 /// If its types do not fit, or its extension is refused.
@@ -62,7 +61,9 @@ pub fn with_assertions(mut algorithm: Algorithm) -> Result<Algorithm, SortError>
         return Ok(algorithm);
     }
 
-    algorithm.generics.retain(|(name, ..)| name != COMPONENT);
+    if !sites::keeps_components(&algorithm)? {
+        algorithm.generics.retain(|(name, ..)| name != COMPONENT);
+    }
     let written = renewal::asserted(&algorithm)?;
     let mut result = adversary::extended(&written)?.unwrap_or(written);
     assert_requests(&mut result)?;
@@ -99,39 +100,30 @@ fn is_assertion(e: &Expr) -> bool {
     matches!(&e.node, ExprNode::Call(name, _) if name == "$assertion")
 }
 
-/// The names of the state, the mailbox and the context of an `update`. Each gets one if it has none.
-fn name_parameters(update: &mut Function) -> [String; 3] {
-    for (param, name) in update.params.iter_mut().zip(["$state", "$mailbox", "$ctx"]) {
-        if param == "_" {
-            *param = name.into();
-        }
-    }
-    [0, 1, 2].map(|position| update.params[position].clone())
-}
-
 /// Ends each `update` with a call of [`REQUESTED`].
 fn assert_requests(algorithm: &mut Algorithm) -> Result<(), SortError> {
     let typed = Typed::new(algorithm)?;
     let extension = Extension::of(algorithm);
-    for (round, own) in algorithm.rounds.iter_mut().zip(&typed.rounds) {
-        let [p, _, ctx] = name_parameters(&mut round.update);
+    for site in Site::all(algorithm) {
+        let (send, update) = site.typed(&typed);
+        let (body, parameters) = site.open(algorithm);
+        let (p, ctx) = (parameters.state(), parameters.context());
 
         // A request that the round does not read changes nothing, and is absent in another run.
         let request = match &extension {
             Some(extension) if extension.has_requests() => {
                 format!("(method and_then (method request {ctx}) (lam ($c) (field $c request)))")
             }
-            None if typed.visibly_has([&own.update, &own.send], Effects::REQUEST) => {
+            None if typed.visibly_has(send.into_iter().chain([update]), Effects::REQUEST) => {
                 format!("(method request {ctx})")
             }
             _ => "(variant None ())".into(),
         };
         let text = format!(
-            "(block (let $old {p}) (block #0 (unit)) (call {REQUESTED} $old {p} {request}))"
+            "(block (let $old {p}) (block #0 (unit)) (call {REQUESTED} $old {p} {request}) {})",
+            site.result(&parameters)
         );
-        if let Ok(body) = &mut round.update.body {
-            *body = Expr { at: body.at, ..template(&text, &[body]) };
-        }
+        *body = Expr { at: body.at, ..template(&text, &[body]) };
     }
     Ok(())
 }

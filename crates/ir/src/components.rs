@@ -8,7 +8,7 @@
 
 mod contract;
 pub(crate) mod direct;
-mod generic;
+pub(crate) mod generic;
 pub(crate) mod import;
 mod packing;
 pub(crate) mod rounds;
@@ -16,7 +16,8 @@ pub(crate) mod substitution;
 
 pub use contract::{Clause, Contract, with_claimed_contracts, with_contracts};
 
-use crate::sorts::SortError;
+use crate::sorts::{SortError, Ty};
+use crate::typed::{Expr, Node, Typed};
 use heardof_model::ir::local::COMPONENT;
 use heardof_model::ir::text::parse_functions;
 use heardof_model::ir::{Algorithm, Boundary, Function, Pos, Sort, SpecKind};
@@ -47,6 +48,36 @@ impl Component {
     /// The name in the IR of a function that the user writes for it: `Agree::input`.
     pub fn member(&self, function: &str) -> String {
         format!("{}::{function}", self.name)
+    }
+
+    /// Whether its requests come from its function `request`, and not from the application.
+    pub fn has_own_requests(&self, outer: &Algorithm) -> bool {
+        self.can_have_own_requests(outer) && outer.function(&self.member("request")).is_some()
+    }
+
+    fn can_have_own_requests(&self, outer: &Algorithm) -> bool {
+        self.key.is_none() && ![&Sort::Unit, &outer.request].contains(&&self.algorithm.request)
+    }
+
+    /// The last argument of the functions of a component with its own requests, in the state `p`.
+    fn request_argument(&self, outer: &Algorithm) -> String {
+        let call = || format!("(call {} p)", self.member("request"));
+        self.has_own_requests(outer).then(call).unwrap_or_default()
+    }
+
+    /// Whether one of these helpers of the `outer` algorithm may depend on the component's field.
+    pub fn is_read_by(&self, outer: &Typed, helpers: &[&str]) -> bool {
+        let state = Ty::of(&outer.source.state);
+        let reads = |e: &Expr| match &e.node {
+            _ if e.children().iter().all(|part| part.ty != state) => false,
+            Node::Field(_, member) => member.name == self.field,
+            // These only pass the state on.
+            Node::Call(..) | Node::Block(_) => false,
+            _ => true,
+        };
+
+        let roots = outer.helpers.iter().filter(|helper| helpers.contains(&helper.name.as_str()));
+        outer.reachable(roots).into_iter().any(|body| body.any(&reads))
     }
 
     /// The last argument of the functions of a copy.

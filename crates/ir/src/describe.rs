@@ -3,7 +3,7 @@
 mod composed;
 mod imported;
 mod local;
-mod members;
+pub(crate) mod members;
 mod names;
 mod pool;
 mod references;
@@ -13,6 +13,7 @@ mod roles;
 pub use composed::Contained;
 
 use crate::adversary;
+use crate::calls::provided::{self, Provided};
 use crate::components::Component;
 use crate::components::rounds::Declaration;
 use crate::sorts::{MissingMember, SortError, bodies, dropped, missing};
@@ -342,11 +343,12 @@ fn draft(
     let is_late = take("LATE_MESSAGES").is_some();
     let restart = take("restart");
     let (rounds, declared) = phase(&mut reader, texts.rounds, &contained.components)?;
-    let mut has_refusals = false;
+    let mut overridden = vec![];
     for (k, source) in texts.sources.iter().enumerate() {
         let functions = reader.read(source)?;
-        has_refusals |= texts.problems.get(k).is_some_and(|name| name == "Linearizable")
-            && functions.iter().any(|function| function.name == "is_refusal");
+        if let Some(problem) = texts.problems.get(k) {
+            overridden.extend(functions.iter().filter_map(|f| Provided::of(problem, &f.name)));
+        }
         // The methods of the problems come first. Compiled code would run an overriding function,
         // and the prover would read the problem's.
         let of_problem = texts.specs.iter().filter(|spec| {
@@ -392,7 +394,7 @@ fn draft(
 
     let restart = adversary::declare(&mut algorithm, is_late, restart, declarations);
     reader.add(Vec::from_iter(restart))?;
-    reader.add(Vec::from_iter(has_refusals.then(|| crate::calls::refusal(&algorithm))))?;
+    reader.add(provided::helpers(&algorithm, &overridden))?;
 
     let mut components = vec![];
     for declaration in declared {

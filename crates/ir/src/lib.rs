@@ -19,6 +19,8 @@ mod injected_bug;
 pub mod injected_bug;
 pub mod lifetime;
 #[doc(hidden)]
+pub mod objects;
+#[doc(hidden)]
 pub mod schedule;
 pub mod sorts;
 pub mod transfer;

@@ -18,6 +18,7 @@ pub mod roles;
 pub mod signatures;
 
 pub use heardof_model::components;
+pub use problems::objects;
 
 #[doc(hidden)]
 pub mod __private;

@@ -540,3 +540,161 @@ pub trait AtomicRegister: Linearizable {
         })
     }
 }
+
+/// Proofs of `linearizable` for any object: `use heardof::objects::*;`
+pub mod objects {
+    use crate::language::*;
+    use crate::problems::Linearizable;
+
+    /// A sequential object with operations `Op`. Its first state is its [`Default`].
+    ///
+    /// `prove` proves an algorithm with such a type parameter for all objects at once.
+    pub trait Sequential<Op, Answer>: Value + Default {
+        /// Executes an operation, and returns its answer.
+        fn apply(&mut self, operation: &Op) -> Answer;
+    }
+
+    /// The order of the calls of a [`Linearizable`] object. Its properties imply `linearizable`, and
+    /// `prove` can prove them.
+    ///
+    /// The calls take effect in one sequence, which only grows. Each process has a *view*, which is
+    /// a prefix of that sequence. A call is identified by its client and its number.
+    /// `docs/reasons/linearizability.md` has the argument.
+    #[problem]
+    pub trait AtomicObject: Linearizable {
+        /// The calls of this process that may be in the sequence, by number; usually a `#[ghost]`
+        /// field. A refusal removes its call. A read that stays outside the sequence is not added.
+        fn calls(&self) -> &Map<u64, Self::Request>;
+        /// The number of the pending operation.
+        fn call_number(&self) -> u64;
+        /// How many positions the view of a process has.
+        fn length(s: &System<Self>, view: Pid) -> usize;
+        /// The client and the number of the call at a position; `None` if the position is skipped.
+        fn call_at(s: &System<Self>, view: Pid, position: usize) -> Option<(Pid, u64)>;
+        /// The inverse of `call_at`.
+        fn position_of(s: &System<Self>, view: Pid, call: (Pid, u64)) -> Option<usize>;
+        /// The object after so many positions, up to `length`.
+        fn object_after(s: &System<Self>, view: Pid, positions: usize) -> Option<Self::Object>;
+        /// For a pending read that stays outside the sequence: after how many positions it reads
+        /// the object, once that is settled.
+        fn read_position(_s: &System<Self>, _client: Pid) -> Option<usize> {
+            None
+        }
+
+        /// Each call has a number that `calls` lacks at its start. Only the pending call is added.
+        #[property]
+        fn calls_recorded(old: &System<Self>, new: &System<Self>) -> bool {
+            new.forall(|i| {
+                let pending = new[i].pending();
+                let own = new[i].call_number();
+                let goes_on = pending == old[i].pending() && old[i].answer(&new[i]).is_none();
+                old.initially(i).pending().is_none()
+                    && old.initially(i).calls().is_empty()
+                    && new[i].calls().iter().all(|(number, operation)| {
+                        match old[i].calls().get(number) {
+                            Some(earlier) => earlier == operation,
+                            None => *number == own && pending.as_ref() == Some(operation),
+                        }
+                    })
+                    && (pending.is_none() || !goes_on || own == old[i].call_number())
+                    && (pending.is_none() || goes_on || !old[i].calls().contains_key(&own))
+            })
+        }
+        /// No view loses or changes a position, or the object after one.
+        #[property]
+        fn order_grows(old: &System<Self>, new: &System<Self>) -> bool {
+            new.forall(|i| {
+                let length = Self::length(old, i);
+                length <= Self::length(new, i)
+                    && (0..length).all(|k| Self::call_at(new, i, k) == Self::call_at(old, i, k))
+                    && (0..=length)
+                        .all(|k| Self::object_after(new, i, k) == Self::object_after(old, i, k))
+            })
+        }
+        /// Two views agree on the positions that both have.
+        #[property]
+        fn one_order(s: &System<Self>) -> bool {
+            s.forall_pairs(|i, j| {
+                (0..Self::length(s, i)).all(|k| {
+                    k >= Self::length(s, j) || Self::call_at(s, i, k) == Self::call_at(s, j, k)
+                })
+            })
+        }
+        /// A position is skipped, or executes a recorded call that has no other position.
+        #[property]
+        fn takes_effect(s: &System<Self>) -> bool {
+            let operation = |call: (Pid, u64)| s[call.0].calls().get(&call.1).cloned();
+            s.forall(|i| {
+                let length = Self::length(s, i);
+                let call = |k: usize| Self::call_at(s, i, k);
+                let object = |k: usize| Self::object_after(s, i, k);
+                object(0) == Some(Self::initial_object())
+                    && (0..length).all(|k| call(k).is_some() || object(k + 1) == object(k))
+                    && (0..length)
+                        .all(|k| call(k).is_none_or(|it| Self::position_of(s, i, it) == Some(k)))
+                    && (0..length).all(|k| call(k).is_none_or(|it| operation(it).is_some()))
+                    && (0..length).all(|k| {
+                        call(k).and_then(operation).is_none_or(|it| {
+                            object(k).is_some_and(|before| {
+                                object(k + 1) == Some(Self::execute(&before, &it).0)
+                            })
+                        })
+                    })
+            })
+        }
+        /// A read settles behind all positions that existed before the round.
+        #[property]
+        fn fresh_reads(old: &System<Self>, new: &System<Self>) -> bool {
+            new.forall(|i| {
+                let is_answered = old[i].answer(&new[i]).is_some();
+                let goes_on = new[i].pending() == old[i].pending() && !is_answered;
+                Self::read_position(new, i).is_none_or(|k| {
+                    new[i].pending().is_none()
+                        || goes_on && Self::read_position(old, i) == Some(k)
+                        || old.forall(|j| Self::length(old, j) <= k)
+                            && (!is_answered || Self::length(new, i) <= k)
+                })
+            })
+        }
+        /// An answer follows from the object before its position, and the next call of its client
+        /// comes later. A refused call has no position.
+        #[property]
+        fn right_answers(old: &System<Self>, new: &System<Self>) -> bool {
+            new.forall(|i| {
+                let number = old[i].call_number();
+                let next = Some((i, new[i].call_number()));
+                let is_before_next = |k: usize| {
+                    new[i].pending().is_none() || (0..k).all(|j| Self::call_at(new, i, j) != next)
+                };
+                let result = |k: usize| {
+                    let operation = old[i].pending()?;
+                    Self::object_after(new, i, k).map(|object| Self::execute(&object, &operation))
+                };
+
+                old[i].answer(&new[i]).is_none_or(|answer| {
+                    let is_refused = Self::is_refusal(&answer);
+                    let is_recorded = old[i].calls().contains_key(&number);
+                    (!is_refused || !new[i].calls().contains_key(&number))
+                        && (is_refused
+                            || !is_recorded
+                            || Self::position_of(new, i, (i, number)).is_some_and(|k| {
+                                k < Self::length(new, i)
+                                    && Self::call_at(new, i, k) == Some((i, number))
+                                    && is_before_next(k)
+                                    && result(k).is_some_and(|(_, right)| right == answer)
+                            }))
+                        && (is_refused
+                            || is_recorded
+                            || Self::read_position(old, i).is_some_and(|k| {
+                                k <= Self::length(new, i)
+                                    && is_before_next(k)
+                                    && result(k).is_some_and(|(after, right)| {
+                                        Some(after) == Self::object_after(new, i, k)
+                                            && right == answer
+                                    })
+                            }))
+                })
+            })
+        }
+    }
+}

@@ -26,6 +26,7 @@
 mod count;
 mod cut;
 mod emit;
+mod insertions;
 mod instances;
 pub mod lp;
 mod model;
@@ -285,6 +286,22 @@ impl<'a> Engine<'a> {
         self.options.levels += TRIGGERS_AHEAD;
     }
 
+    /// As [`Engine::follow_triggers`], but also forwards: from the keys of the old state, and from
+    /// those that the round inserts. **No stable API.**
+    #[doc(hidden)]
+    pub fn follow_insertions(&mut self) {
+        self.follow_triggers();
+        self.triggers = Some(Triggers::forwards(self.unprimed.clone()));
+
+        let is_process = |term: &&Term| self.terms.sort(**term) == Sort::Process;
+        let is_constant = |term: &&Term| self.terms.children(**term).is_empty();
+        let processes = self.constants.iter().filter(is_process).filter(is_constant);
+        let processes = Vec::from_iter(processes.copied());
+        for instance in insertions::instances(self.terms, self.clauses, &processes) {
+            self.assert_instance(instance);
+        }
+    }
+
     fn late(&self) -> bool {
         self.meter.exceeds(self.options.budget)
     }
@@ -425,14 +442,17 @@ impl<'a> Engine<'a> {
         for (_, instance) in falsified.into_iter().take_while(|&(cost, _)| cost == lowest) {
             let count = of_clause.entry(instance.0).or_insert(0);
             *count += 1;
-            if *count > self.options.most {
-                continue;
+            if *count <= self.options.most {
+                self.assert_instance(instance);
             }
-            let formula = instances::formula(self.terms, self.clauses, &instance);
-            self.instances.enter(instance.clone());
-            self.figures.instances += 1;
-            self.assert(formula, Why::Instance(instance.0, instance.1), None);
         }
+    }
+
+    fn assert_instance(&mut self, instance: Instance) {
+        let formula = instances::formula(self.terms, self.clauses, &instance);
+        self.instances.enter(instance.clone());
+        self.figures.instances += 1;
+        self.assert(formula, Why::Instance(instance.0, instance.1), None);
     }
 
     fn relevant(&mut self, model: &mut Model) -> Relevant {

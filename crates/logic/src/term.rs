@@ -23,11 +23,11 @@ mod notation;
 mod shape;
 mod show;
 mod sums;
+mod table;
 #[cfg(test)]
 mod tests;
 
 pub use checkpoint::Checkpoint;
-use hashbrown::HashTable;
 use heardof_lean::{SortedMap, SortedSet};
 use lists::Lists;
 #[doc(hidden)]
@@ -37,6 +37,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 pub use sums::Sum;
+use table::Table;
 
 /// The sorts. `Value`, `Time` and `Int` are all integers to the solver; they are kept apart because
 /// quantifiers over one are never instantiated by terms of another.
@@ -248,22 +249,19 @@ pub struct Extent {
 /// The terms of one problem, and its symbols and variables.
 #[derive(Clone, Debug, Default)]
 pub struct Terms {
-    nodes: Vec<TermNode>,
-    facts: Vec<Facts>,
-    extents: Vec<Extent>,
+    /// The first terms, their number, and their part of `bytes`.
+    shared: Arc<Table>,
+    shared_len: usize,
+    shared_bytes: usize,
+    own: Table,
     /// An estimate of the memory that the terms occupy.
     bytes: usize,
-    /// All terms, by the hashes of their nodes.
-    index: HashTable<Term>,
     symbols: Vec<Symbol>,
     names: SortedMap<String, Fun>,
     variables: Vec<Sort>,
     variable_names: Lists<u8>,
     sorts: Vec<String>,
     sums: Vec<Sum>,
-    free: Lists<Var>,
-    /// The least and the largest variable that is bound within each term.
-    bound: Vec<Option<(Var, Var)>>,
     /// By symbol. Copies of the terms share them.
     notations: Arc<Vec<Option<Notation>>>,
 }
@@ -354,11 +352,13 @@ impl Terms {
     /// What `term` is.
     pub fn node(&self, term: Term) -> &TermNode {
         crate::limit::step();
-        &self.nodes[term.0 as usize]
+        let (table, row) = self.row(term);
+        &table.nodes[row]
     }
     /// How large it is when written out.
     pub fn extent(&self, term: Term) -> Extent {
-        self.extents[term.0 as usize]
+        let (table, row) = self.row(term);
+        table.extents[row]
     }
     /// An estimate of the memory that all terms occupy, in bytes.
     pub fn bytes(&self) -> usize {
@@ -366,7 +366,8 @@ impl Terms {
     }
     /// What is known of it.
     pub fn facts(&self, term: Term) -> Facts {
-        self.facts[term.0 as usize]
+        let (table, row) = self.row(term);
+        table.facts[row]
     }
     /// Its sort.
     pub fn sort(&self, term: Term) -> Sort {
@@ -374,15 +375,16 @@ impl Terms {
     }
     /// Its free variables, ascending.
     pub fn free(&self, term: Term) -> &[Var] {
-        self.free.get(term.0 as usize)
+        let (table, row) = self.row(term);
+        table.free.get(row)
     }
     /// How many terms there are; memo tables have this size.
     pub fn len(&self) -> usize {
-        self.nodes.len()
+        self.shared_len + self.own.nodes.len()
     }
     /// Whether there are none.
     pub fn is_empty(&self) -> bool {
-        self.nodes.is_empty()
+        self.len() == 0
     }
     /// The symbols that occur in the formulas, and in the definitions of their sums.
     pub fn occurring(&self, formulas: &[Term]) -> BTreeSet<Fun> {

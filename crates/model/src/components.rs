@@ -19,7 +19,8 @@ use std::any::{Any, TypeId, type_name};
 /// One instance of another algorithm inside `P`. [`RoundsOf`] runs it.
 ///
 /// Its field is `None` until its first round, in which every process starts it with
-/// [`input`](Component::input). It shares phases, coordinators, coins and requests with `P`.
+/// [`input`](Component::input). It shares phases, coordinators and coins with `P`, and requests
+/// if they have the same type.
 pub trait Component<P: Process>: 'static {
     /// The algorithm that runs.
     type Algorithm: Process;
@@ -35,6 +36,10 @@ pub trait Component<P: Process>: 'static {
     /// The default panics unless they are `()` or have the type of the parameters of `P`.
     fn parameters(parameters: &P::Parameters) -> <Self::Algorithm as State>::Parameters {
         inherited(parameters)
+    }
+    /// Its request in the next round, if its requests have another type than those of `P`.
+    fn request(_p: &P) -> Option<<Self::Algorithm as State>::Request> {
+        None
     }
     /// Updates the other fields of `P` after each round of the component.
     fn update(_p: &mut P, _ctx: &Context<P::Parameters, P::Request>) {}
@@ -83,9 +88,10 @@ fn round_names<C, A: Process>() -> Vec<&'static str> {
 fn within<P: Process, C: 'static, A: Process, T>(
     ctx: &ContextOf<P>,
     parameters: A::Parameters,
+    request: Option<A::Request>,
     work: impl FnOnce(&ContextOf<A>) -> T,
 ) -> T {
     let first = P::Rounds::heardof_position(TypeId::of::<C>()).expect("the phase has its rounds");
     let others = P::Rounds::len() - A::Rounds::len();
-    ctx.nested(ctx.phase().number() * others + first, parameters, work)
+    ctx.nested(ctx.phase().number() * others + first, parameters, request, work)
 }

@@ -267,24 +267,26 @@ impl<Q, C> Context<Q, C> {
         Context { request_read, ..self.converted(parameters, self.request.clone()) }
     }
     /// Runs `work` in the context of a component, and records what it has drawn and read. The
-    /// component sees the request if that has its type.
+    /// component sees the request if that has its type, and otherwise its `own`.
     pub(crate) fn nested<R, D: Clone + 'static, T>(
         &self,
         foreign_rounds: usize,
         parameters: R,
+        own: Option<D>,
         work: impl FnOnce(&Context<R, D>) -> T,
     ) -> T
     where
         C: 'static,
     {
-        let request = (&self.request as &dyn Any).downcast_ref::<Option<D>>();
-        let mut inner = self.converted(parameters, request.cloned().flatten());
+        let shared = (&self.request as &dyn Any).downcast_ref::<Option<D>>();
+        let mut inner = self.converted(parameters, shared.map_or(own, Option::clone));
         inner.foreign_rounds += foreign_rounds;
         let result = work(&inner);
 
         self.drawn.set(inner.drawn.get());
         self.choices.set(inner.choices.get());
-        self.request_read.0.update(|was_read| was_read || inner.consumed_request().is_some());
+        let is_read = shared.is_some() && inner.consumed_request().is_some();
+        self.request_read.0.update(|was_read| was_read || is_read);
         result
     }
     fn converted<R, D>(&self, parameters: R, request: Option<D>) -> Context<R, D> {

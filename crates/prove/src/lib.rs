@@ -25,6 +25,8 @@ pub mod injected_bug;
 pub mod lower;
 pub mod minimal;
 #[doc(hidden)]
+pub mod name;
+#[doc(hidden)]
 pub mod notation;
 pub mod origin;
 mod portfolio;

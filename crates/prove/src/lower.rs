@@ -19,28 +19,9 @@
 //!
 //! # Conditions
 //!
-//! * `initial/INVARIANT`: first states satisfy the invariants due before the first round
-//! * `inductive/ROUND/INVARIANT`: a round leads from the invariants before it to those before the
-//!   next, under `#[safety]`
-//! * `lemma/ROUND/LEMMA`: a round has the two-state lemma; the conditions of the two lines around
-//!   this one assume those proved above them
-//! * `property/ROUND/PROPERTY`: the invariants before a round imply the properties of one state;
-//!   the round has those of two
-//! * `liveness/STAGE/ROUND/PROGRESS`, `liveness/STAGE/stays/PROGRESS`, `liveness/termination/NAME`:
-//!   the ladder (`liveness`)
-//! * `liveness/consecutive/NAME`: without a ladder, two consecutive good phases reach a termination
-//!   (`liveness`)
-//! * `liveness/halted/ROUND/PREDICATE`: those that have halted leave enough for another good phase
-//!   (`halted`)
-//! * `liveness/STAGE/ROUND/ready`: no process waits for ever in a round of a good phase
-//!   (`blocking`)
-//! * `defined/FUNCTION:WHAT@LINE`: no subtraction below zero, no overflow, no `match` without an
-//!   arm, no rotation over more processes than there are
-//! * `enforced/SAFETY/ROUND`: if no process blocks in `ready`, the predicate holds
-//! * `component/ROUND/ASSUMPTION`: what a component assumes holds (`components`)
-//! * `loop/step@LINE`: an iteration preserves an inferred loop invariant (`summaries`)
-//!
-//! A goal that is a conjunction becomes a condition for each conjunct, numbered from 1.
+//! [`Topic`](crate::name::Topic) lists them. `conditions` makes those about invariants, lemmas and
+//! properties, and `duties` those about panics and `ready`. A condition of a round assumes the lemmas
+//! above its goal. A goal that is a conjunction becomes a condition for each conjunct.
 //!
 //! # What is abstracted, and why it is sound
 //!
@@ -59,6 +40,7 @@
 //! * An operation without a formula is *some* function that obeys its laws: see `uninterpreted`.
 //! * `exists_value` ranges over the values that occur in a state, in hypotheses and goals alike;
 //!   see `system`.
+//! * The object of a generic algorithm is *some* function of numbers: see `heardof_ir::objects`.
 //! * Ties of `pick` and `max_by_key` are resolved by the adversary, and so is each call of
 //!   `choose_from`.
 //! * Late messages and restarts are requests of an extended algorithm: see `adversary`.
@@ -113,6 +95,7 @@ mod panics;
 mod patterns;
 mod ranges;
 pub(crate) mod record;
+mod requests;
 pub(crate) mod reserved;
 mod roles;
 mod rotations;
@@ -133,7 +116,8 @@ mod words;
 mod world;
 
 #[doc(hidden)]
-pub use coverage::ONLY_REGISTERS;
+#[allow(deprecated)]
+pub use coverage::{NO_ORDER, ONLY_REGISTERS};
 pub use duties::is_asked;
 
 use crate::condition::Problem;
@@ -199,7 +183,13 @@ pub fn lower_machine(machine: &dyn Machine, timeout: Duration) -> Lowering {
 /// API.**
 #[doc(hidden)]
 pub fn lower_as_earlier(machine: &dyn Machine, timeout: Duration) -> Lowering {
-    lower_program(machine.algorithm(), machine.typed_program(), timeout, Revision::Earlier)
+    lower_program(machine.algorithm(), machine.typed_program(), timeout, Revision::Of013)
+}
+
+/// The same with the formulas of releases 0.1.4 to 0.1.6. **No stable API.**
+#[doc(hidden)]
+pub fn lower_as_previous(machine: &dyn Machine, timeout: Duration) -> Lowering {
+    lower_program(machine.algorithm(), machine.typed_program(), timeout, Revision::Of016)
 }
 
 fn lower_program(
@@ -273,7 +263,7 @@ fn in_revision(typed: &Typed, limits: Limits, revision: Revision) -> Result<Asse
 pub fn superseded(machine: &dyn Machine) -> Option<Problem> {
     let typed = machine.typed_program().ok()?;
     let (problem, _) =
-        run_passes(&typed, LIMITS, Encoding::Basic, Revision::Earlier, PASSES).ok()?.finish();
+        run_passes(&typed, LIMITS, Encoding::Basic, Revision::Of013, PASSES).ok()?.finish();
     (!problem.uncovered.is_empty()).then_some(problem)
 }
 

@@ -50,6 +50,17 @@ pub enum Origin<'a> {
 }
 
 impl<'a> Origin<'a> {
+    /// Whether the hypothesis only says what a symbol means, and so holds in every state.
+    pub(crate) fn is_definition(self) -> bool {
+        matches!(
+            self,
+            Origin::Axiom(_)
+                | Origin::Definition(_)
+                | Origin::Iterations(_)
+                | Origin::Sort(_)
+                | Origin::Order(_)
+        )
+    }
     pub(crate) fn of(label: &'a str) -> Origin<'a> {
         let named = [
             Origin::Invariant,

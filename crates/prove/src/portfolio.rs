@@ -92,6 +92,8 @@ pub(crate) enum Manner {
     Kept,
     /// Backwards from the goal, by the triggers of the clauses.
     Triggered,
+    /// Also forwards from the keys that exist, for a goal that claims one.
+    Forward,
 }
 
 /// What decides which attempts suit a condition.
@@ -117,6 +119,10 @@ pub(crate) struct Profile {
     pub has_index_laws: bool,
     /// Its goal is an invariant which claims that something exists, and is assumed before the step.
     pub keeps_a_claim: bool,
+    /// Its goal claims that something exists.
+    pub claims: bool,
+    /// Some invariant does.
+    pub assumes_claims: bool,
     /// A number is a parameter.
     pub parametric: bool,
     /// It is about definedness.
@@ -129,6 +135,11 @@ impl Profile {
     /// Whether its clauses have too many variables to try all combinations of terms.
     fn needs_triggers(&self) -> bool {
         self.keyed && (self.has_summary || self.has_channels)
+    }
+
+    /// Whether only its old messages need triggers.
+    fn is_about_messages(&self) -> bool {
+        self.has_channels && !self.has_summary && !self.counts
     }
 }
 
@@ -148,6 +159,9 @@ const GLANCE: &[Entry] = &[
     (Attempt::Values(Focus::Sizes, Manner::Sizes), 12, |p| {
         p.counts_values && p.has_lemmas && !p.is_lemma
     }),
+    (Attempt::Conjuncts(Cone::Universal, Manner::Forward), 2, |p| {
+        p.is_about_messages() && p.claims
+    }),
     (Attempt::Conjuncts(Cone::Universal, Manner::Triggered), 2, |p| {
         p.needs_triggers() && !p.counts
     }),
@@ -156,6 +170,9 @@ const GLANCE: &[Entry] = &[
     }),
     (Attempt::Conjuncts(Cone::Universal, Manner::Triggered), 8, |p| {
         p.needs_triggers() && !p.counts
+    }),
+    (Attempt::Conjuncts(Cone::Wide, Manner::Triggered), 2, |p| {
+        p.is_about_messages() && p.assumes_claims
     }),
     (Attempt::Ground(Slice::Lemmas, Manner::Plain), 4, |p| p.has_lemmas && !p.keyed),
     (Attempt::Ground(Slice::Lemmas, Manner::Plain), 1, |p| p.has_lemmas && p.keyed),
@@ -179,6 +196,7 @@ const PASS: &[Entry] = &[
     (Attempt::Conjuncts(Cone::Wide, Manner::Plain), 4, |p| p.keyed),
     (Attempt::Finite(3), 8, |p| p.keyed),
     (Attempt::Quantified, 4, |p| p.hasty && p.keyed && !p.counts),
+    (Attempt::Conjuncts(Cone::Wide, Manner::Forward), 8, |p| p.is_about_messages() && p.claims),
     (Attempt::Conjuncts(Cone::Universal, Manner::Triggered), 24, |p| p.needs_triggers()),
     (Attempt::Conjuncts(Cone::Wide, Manner::Triggered), 24, |p| p.needs_triggers()),
     // Little else proves such a condition, and the seed changes its time by a factor of five.
@@ -250,7 +268,9 @@ impl Manner {
     pub(crate) fn options(self, budget: Duration) -> Options {
         let plain = Options { budget, ..Options::default() };
         match self {
-            Manner::Plain | Manner::Sizes | Manner::Kept | Manner::Triggered => plain,
+            Manner::Plain | Manner::Sizes | Manner::Kept | Manner::Triggered | Manner::Forward => {
+                plain
+            }
             Manner::Heavy => plain.heavy(),
             Manner::Few => Options { most: 8, ..plain },
             Manner::Strict => Options { strict_witnesses: true, ..plain },

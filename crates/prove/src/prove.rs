@@ -395,10 +395,10 @@ impl Proof {
             }
         }
     }
-    /// An estimate of the memory of its terms.
+    /// An estimate of the memory of the terms that it does not share with its problem.
     fn bytes(&self) -> usize {
         match &self.verdict {
-            Verdict::Proved(Method::Ground { terms, .. }) => terms.bytes(),
+            Verdict::Proved(Method::Ground { terms, .. }) => terms.own_bytes(),
             Verdict::Proved(Method::Rounds(steps)) => steps.iter().map(Proof::bytes).sum(),
             Verdict::Proved(Method::Quantified) | Verdict::Refuted(_) | Verdict::Unknown(_) => 0,
         }

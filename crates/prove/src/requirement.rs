@@ -7,6 +7,7 @@
 //! below zero.
 
 use crate::condition::{Condition, Problem};
+use crate::name::Topic;
 use crate::origin::Origin;
 use heardof_core::ir::{Algorithm, SpecKind, SpecText};
 use std::collections::{BTreeMap, BTreeSet};
@@ -206,7 +207,8 @@ impl Requirements {
             });
             // Any claim may rest on the guarantees of a component, and so on these conditions.
             let required = problem.conditions.iter().filter(|condition| {
-                condition.name.starts_with(COMPONENT) && subject(condition) == Subject::Algorithm
+                matches!(condition.topic(), Some(Topic::Component { .. }))
+                    && subject(condition) == Subject::Algorithm
             });
             let used = conditions.iter().copied().chain(required);
             let hypotheses = used.flat_map(|condition| &condition.hypotheses);

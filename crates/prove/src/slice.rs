@@ -9,6 +9,7 @@
 mod cone;
 mod images;
 
+use crate::name::Topic;
 pub use crate::portfolio::Slice;
 #[doc(hidden)]
 pub use images::{counts_values, is_image_size};
@@ -61,10 +62,8 @@ fn is_invariant(hypothesis: &Hypothesis) -> bool {
 
 /// Whether it is the invariant that the condition is about.
 fn is_own(condition: &Condition, hypothesis: &Hypothesis) -> bool {
-    hypothesis
-        .origin()
-        .invariant()
-        .is_some_and(|name| condition.name.split(['/', '.']).any(|part| part == name))
+    let invariant = hypothesis.origin().invariant();
+    invariant.is_some() && invariant == condition.topic().and_then(Topic::claim)
 }
 
 /// Whether the goal claims that something exists, as its invariant does before the step.
@@ -85,7 +84,7 @@ fn given(terms: &Terms, formula: Term) -> SortedSet<Fun> {
 }
 
 /// Whether the formula, true or false as `positive` says, claims that something exists.
-fn claims(terms: &Terms, formula: Term, positive: bool) -> bool {
+pub(crate) fn claims(terms: &Terms, formula: Term, positive: bool) -> bool {
     match *terms.node(formula) {
         TermNode::Exists(_, body) => positive || claims(terms, body, positive),
         TermNode::Forall(_, body) => !positive || claims(terms, body, positive),

@@ -96,6 +96,7 @@ pub fn consistency_with(
     let mut model_limit = LIMIT.min(settings.timeout);
     let mut solver = Solver::start(&settings.solver, &options(settings, model_limit))?;
     let total = sets.len();
+    let mut searched = Searched::new(problem);
     for set in sets {
         progress(known.len() + 1, total);
         let part_of = |(larger, answer): &&(SortedSet<Term>, Consistency)| {
@@ -103,9 +104,16 @@ pub fn consistency_with(
         };
         let answer = match known.iter().find(part_of) {
             Some((_, answer)) => answer.clone(),
-            None => ask(problem, &set, settings, model_limit, &mut solver)?,
+            None => match model(problem, &set, settings, model_limit, &mut solver)? {
+                Ok(n) => Consistency::Satisfied(n),
+                Err(failures) if searched.has_alike(&set) => {
+                    Consistency::Unknown(failures.join("; "))
+                }
+                Err(failures) => contradiction(problem, &set, settings, failures)?,
+            },
         };
         if matches!(answer, Consistency::Unknown(_)) {
+            searched.add(&set);
             model_limit = (model_limit / 2).max(MIN_MODEL_LIMIT).min(model_limit);
         }
         known.push((set, answer));
@@ -119,17 +127,49 @@ pub fn consistency_with(
     Ok(problem.conditions.iter().map(|c| worst(c).unwrap_or(Consistency::Satisfied(1))).collect())
 }
 
+/// The sets in which no contradiction was found. Many sets differ only in definitions, which are
+/// true, so the search in the largest of them stands for the others.
+struct Searched {
+    definitions: SortedSet<Term>,
+    without_definitions: Vec<Vec<Term>>,
+}
+
+impl Searched {
+    fn new(problem: &Problem) -> Searched {
+        let conditions = problem.conditions.iter().flat_map(|it| it.steps.iter().chain([it]));
+        let hypotheses = conditions.flat_map(|condition| &condition.hypotheses);
+        let definitions = hypotheses.filter(|it| it.origin().is_definition());
+        Searched {
+            definitions: definitions.map(|it| it.formula).collect(),
+            without_definitions: vec![],
+        }
+    }
+
+    fn add(&mut self, set: &SortedSet<Term>) {
+        self.without_definitions.push(self.claims(set));
+    }
+
+    fn has_alike(&self, set: &SortedSet<Term>) -> bool {
+        self.without_definitions.contains(&self.claims(set))
+    }
+
+    fn claims(&self, set: &SortedSet<Term>) -> Vec<Term> {
+        set.iter().copied().filter(|formula| !self.definitions.contains(formula)).collect()
+    }
+}
+
 fn options(settings: &Settings, limit: Duration) -> solver::Options {
     solver::Options { seed: settings.seed, limit, ..solver::Options::default() }
 }
 
-fn ask(
+/// The number of processes in a model of the set, or why none was found.
+fn model(
     problem: &Problem,
     set: &SortedSet<Term>,
     settings: &Settings,
     model_limit: Duration,
     solver: &mut Solver,
-) -> Result<Consistency, SolverError> {
+) -> Result<Result<u32, Vec<String>>, SolverError> {
     let formulas: Vec<Term> = set.iter().copied().collect();
     solver.reset(&options(settings, model_limit));
     let search = || {
@@ -140,20 +180,27 @@ fn ask(
         Ok(outcome) => Ok(outcome?),
         Err(exceeded) => Err(exceeded.to_string()),
     };
-    let failures = match searched {
-        Ok(Outcome::Found(model)) => return Ok(Consistency::Satisfied(model.n)),
-        Ok(Outcome::NotFound(failures)) => failures,
+    Ok(match searched {
+        Ok(Outcome::Found(model)) => Ok(model.n),
+        Ok(Outcome::NotFound(failures)) => Err(failures),
         Err(reason) => {
             *solver = Solver::start(&settings.solver, &options(settings, model_limit))?;
-            vec![reason]
+            Err(vec![reason])
         }
-    };
+    })
+}
+
+/// Tries to prove `false` from a set for which the search for a model has ended with `failures`.
+fn contradiction(
+    problem: &Problem,
+    set: &SortedSet<Term>,
+    settings: &Settings,
+    failures: Vec<String>,
+) -> Result<Consistency, SolverError> {
     let mut terms = problem.terms.clone();
     let goal = terms.bool(false);
-    let hypotheses = formulas
-        .into_iter()
-        .map(|formula| Hypothesis { label: "hypothesis".into(), formula })
-        .collect();
+    let hypotheses =
+        set.iter().map(|&formula| Hypothesis { label: "hypothesis".into(), formula }).collect();
     let kind = crate::condition::ConditionKind::Defined;
     let condition = Condition {
         name: "vacuity".into(),

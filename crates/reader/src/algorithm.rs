@@ -45,7 +45,8 @@ pub fn all(world: &World<'_>, root: usize) -> Vec<Read> {
     impls::check(world);
     if processes.found.is_empty() && world.errors() == 0 {
         let help = "an algorithm is a struct with `#[derive(State)]`, `#[process] impl Process \
-                    for` it, its rounds, and a `#[spec]`";
+                    for` it, its rounds, and a `#[spec]`; for a `Sequential` object, add \
+                    `heardof::cli!(Replicated<Object, Op, Answer>);`";
         world.report_at(crate::Diagnostic {
             file: 0,
             ..crate::file::at(1, 1, "there is no algorithm in this file", help)

@@ -4,7 +4,6 @@
 //! `is_newer` of any type: inference selects.
 
 use crate::attributes::meant;
-use crate::durations;
 use crate::items::{Content, Entry, is_called};
 use crate::names::{
     everything, item_at, item_of, last, members, members_called, name_of, signature,
@@ -12,8 +11,10 @@ use crate::names::{
 use crate::paths::{last_name, owner};
 use crate::types::Scope;
 use crate::world::{Found, Id, Space, World};
+use crate::{durations, imported};
 use heardof_core::Sort;
 use heardof_lean::SortedSet;
+use heardof_syntax::items::is_sequential;
 use heardof_syntax::lower::{builtins, visible_path};
 use syn::ext::IdentExt;
 use syn::{ImplItem, ItemImpl, Path};
@@ -203,7 +204,7 @@ fn missing(world: &World<'_>, name: &str) -> (String, String) {
     )
 }
 
-/// Checks the block `id`, which is a `#[pure] impl` of a type or of `Default`.
+/// Checks the block `id`, which is a `#[pure] impl` of a type, of `Default` or of `Sequential`.
 pub fn check_block(world: &World<'_>, id: Id, item: &ItemImpl) {
     let (module, written) = (id.0, last(&item.self_ty));
     let report = |message: String, help: &str| world.report(module, &item.self_ty, message, help);
@@ -216,10 +217,10 @@ pub fn check_block(world: &World<'_>, id: Id, item: &ItemImpl) {
     let entry = world.entry(ty);
     let Content::Type(declared) = &entry.content else { return };
     let has_methods = |item: &ItemImpl| {
-        item.items
-            .iter()
-            .any(|member| matches!(member, ImplItem::Fn(f) if f.sig.receiver().is_some()))
+        let is_method = |it: &ImplItem| matches!(it, ImplItem::Fn(f) if f.sig.receiver().is_some());
+        item.trait_.is_none() && item.items.iter().any(is_method)
     };
+    let is_object = item.trait_.as_ref().is_some_and(|(path, _)| is_sequential(path));
     let is_marked = |block: Id| !world.entry(block).attributes.is_empty();
     let is_earlier = |other: Id| match &world.entry(other).content {
         Content::Members(block) => {
@@ -246,14 +247,14 @@ pub fn check_block(world: &World<'_>, id: Id, item: &ItemImpl) {
             format!("`{written}` has two `#[pure] impl` blocks with methods"),
             "move the methods into one of them",
         );
-    } else if item.trait_.is_some() && declared.default.is_some() {
+    } else if item.trait_.is_some() && !is_object && declared.default.is_some() {
         report(
             format!("`Default` is implemented twice for `{written}`"),
             "delete the derive, or this `impl`",
         );
     }
-    if let Some((path, _)) = &item.trait_ {
-        crate::imported::is_standard(world, module, path, "default::Default", Space::Type);
+    if let Some((path, _)) = item.trait_.as_ref().filter(|_| !is_object) {
+        imported::is_standard(world, module, path, "default::Default", Space::Type);
     }
     let mut seen = SortedSet::new();
     let is_here = |name: &str| item.items.iter().any(|member| is_called(member, name));

@@ -13,7 +13,9 @@ use heardof_core::Sort;
 use heardof_core::datum::interned;
 use heardof_lean::SortedSet;
 use heardof_syntax::items::component::Form;
-use heardof_syntax::items::{Process, Round, Spec, bounds, supertraits};
+use heardof_syntax::items::{
+    Process, Round, Spec, bounds, is_sequential, provided_method, supertraits,
+};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::builtins::nearest;
 use heardof_syntax::lower::types::COLLECTIONS;
@@ -33,13 +35,16 @@ impl Members {
         Members { needed: owned(needed), optional: owned(optional) }
     }
     fn of_round(form: Form) -> Members {
-        let optional = &["parameters", "update"];
         match form {
             Form::Round => Members::of(&["Message", "send", "update"], &["ready", "MAY_BLOCK"]),
-            Form::Component => Members::of(&["Algorithm", "state", "state_mut", "input"], optional),
-            Form::Copies => {
-                Members::of(&["Key", "Algorithm", "state", "state_mut", "keys", "input"], optional)
-            }
+            Form::Component => Members::of(
+                &["Algorithm", "state", "state_mut", "input"],
+                &["parameters", "request", "update"],
+            ),
+            Form::Copies => Members::of(
+                &["Key", "Algorithm", "state", "state_mut", "keys", "input"],
+                &["parameters", "update"],
+            ),
         }
     }
     fn of_problem(item: &ItemTrait) -> Members {
@@ -48,7 +53,7 @@ impl Members {
             TraitItem::Type(ty) => Some(ty.ident.unraw().to_string()),
             _ => None,
         };
-        let optional = Vec::from_iter((item.ident == "Linearizable").then(|| "is_refusal".into()));
+        let optional = Vec::from_iter(provided_method(&item.ident).map(String::from));
         Members { needed: item.items.iter().filter_map(name).collect(), optional }
     }
 }
@@ -146,7 +151,12 @@ pub fn check(world: &World<'_>, module: usize) {
                 itself(world, module, &h.item.sig.generics, false);
                 calls(world, module, [&h.function]);
             }
-            Content::Members(item) => helpers::check_block(world, (module, k), item),
+            Content::Members(item) => {
+                helpers::check_block(world, (module, k), item);
+                if let Some((path, _)) = item.trait_.as_ref().filter(|it| is_sequential(&it.0)) {
+                    spelling::of_language(world, module, path, Space::Type);
+                }
+            }
             Content::Problem(p) => calls(world, module, p.marked.iter().map(|m| &m.text)),
             _ => {}
         }
@@ -234,8 +244,16 @@ pub fn itself(world: &World<'_>, module: usize, generics: &Generics, values: boo
 
 /// Reports a bound that is no trait.
 fn of_trait(world: &World<'_>, module: usize, path: &Path) {
-    const TRAITS: [&str; 7] =
-        ["JoinSemilattice", "OptionExt", "Process", "Round", "State", "Then", "Value"];
+    const TRAITS: [&str; 8] = [
+        "JoinSemilattice",
+        "OptionExt",
+        "Process",
+        "Round",
+        "Sequential",
+        "State",
+        "Then",
+        "Value",
+    ];
     let name = path.segments.last().map(|s| s.ident.to_string()).unwrap_or_default();
     let is_trait = match world.resolve(module, path, Space::Type) {
         Some(Found::Item((m, k))) => matches!(

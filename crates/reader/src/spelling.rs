@@ -242,6 +242,10 @@ pub fn of_language(world: &World<'_>, module: usize, path: &Path, space: Space) 
             let help = "write `use heardof::components::*;` at the top of the module";
             world.report(module, path, format!("`{name}` is not in scope"), help);
         }
+        None if name == "Sequential" => {
+            let help = "write `use heardof::objects::*;` at the top of the module";
+            world.report(module, path, format!("`{name}` is not in scope"), help);
+        }
         None => world.report(
             module,
             path,

@@ -309,6 +309,10 @@ impl World<'_> {
             let help = format!("write `use std::cmp::{name};`");
             return self.report(module, path, format!("`{name}` is not in scope"), help);
         }
+        if name == "Replicated" {
+            let help = "write `use heardof_algorithms::Replicated;`";
+            return self.report(module, path, "`Replicated` is not in scope", help);
+        }
         if name == "Duration" {
             let help = "write `use std::time::Duration;`";
             return self.report(module, path, "`Duration` is not in scope", help);

@@ -21,7 +21,7 @@ use heardof_core::ir::text::parse_functions;
 use heardof_core::ir::{Function, Pos, Speaks};
 use heardof_lean::SortedMap;
 use heardof_syntax::items::component::{DirectCall, Form};
-use heardof_syntax::items::{Helper, bounds};
+use heardof_syntax::items::{Helper, bounds, is_sequential};
 use heardof_syntax::lower::Lowered;
 use heardof_syntax::lower::builtins::{METHODS, method};
 use std::collections::BTreeMap;
@@ -89,7 +89,8 @@ pub fn bodies(definition: &Definition<'_, '_>) -> Vec<Body> {
     }
     own.extend(of_specification(definition));
 
-    let methods = methods(definition);
+    let mut methods = methods(definition);
+    methods.extend(methods_of_objects(definition));
     own.iter_mut().for_each(|body| body.written.functions.extend(methods.clone()));
     bodies.extend(own);
     bodies
@@ -298,10 +299,15 @@ fn function(
 
 /// A direct call with any types. They are checked when both algorithms are assembled.
 fn open_scheme(call: &DirectCall) -> (String, Scheme) {
-    let generics = Vec::from_iter((0..=call.arguments).map(|k| format!("${k}")));
+    (format!("{}::{}", last_name(&call.owner), call.function), any_types(call.arguments))
+}
+
+/// The head of a function with so many parameters, which all have any type, as its result has.
+fn any_types(parameters: usize) -> Scheme {
+    let generics = Vec::from_iter((0..=parameters).map(|k| format!("${k}")));
     let mut params = Vec::from_iter(generics.iter().map(|name| Ty::Named(interned(name))));
     let result = params.remove(0);
-    (format!("{}::{}", last_name(&call.owner), call.function), Scheme { generics, params, result })
+    Scheme { generics, params, result }
 }
 
 /// The sorts that the callees of an item return. A local type may occur nowhere else in the item.
@@ -344,6 +350,18 @@ fn methods(definition: &Definition<'_, '_>) -> SortedMap<String, Scheme> {
         add(definition.spec.0, &spec.item, &|sig| spec.helpers.iter().any(|text| is_of(text, sig)));
     }
     out
+}
+
+/// `O::apply` for each type parameter `O: Sequential<Op, Answer>` of the process. Other `impl`s may
+/// call `Op` and `Answer` otherwise, so these are open until the whole algorithm is inferred.
+fn methods_of_objects(definition: &Definition<'_, '_>) -> Vec<(String, Scheme)> {
+    let entry = definition.world.entry(definition.process);
+    let Content::Process(process) = &entry.content else { return vec![] };
+    let generics = &process.item.generics;
+
+    let is_object = |bound: &&TypeParamBound| matches!(bound, TypeParamBound::Trait(it) if is_sequential(&it.path));
+    let objects = generics.type_params().filter(|it| bounds(generics, it).iter().any(is_object));
+    objects.map(|it| (format!("{}::apply", it.ident.unraw()), any_types(2))).collect()
 }
 
 /// The names of types inside a helper, which for a member include `Self`.

@@ -27,7 +27,8 @@ pub const MAX_NESTING: usize = 64;
 pub const MAX_PARTS: usize = 10_000;
 
 /// The modules `heardof`, `heardof::prelude`, `heardof::problems`, `heardof::language`,
-/// `heardof::signatures`, `heardof::components`, `heardof::roles` and `heardof_algorithms`.
+/// `heardof::signatures`, `heardof::components`, `heardof::roles`, `heardof_algorithms` and
+/// `heardof::objects`.
 pub const HEARDOF: usize = 0;
 const PRELUDE: usize = 1;
 const PROBLEMS: usize = 2;
@@ -36,6 +37,7 @@ const SIGNATURES: usize = 4;
 const COMPONENTS: usize = 5;
 const ROLES: usize = 6;
 pub const ALGORITHMS: usize = 7;
+const OBJECTS: usize = 8;
 
 /// What `heardof::prelude` has besides the problems.
 pub const WORDS: [&str; 32] = [
@@ -241,9 +243,11 @@ impl<'l> World<'l> {
             visibility: syn::parse_quote!(pub),
         };
         let prelude = Items::built_in(vec![], ["language", "problems"].map(glob).into());
-        let problems = syn::parse_file(problems)
-            .map(|file| Items::of_problems(file.items))
-            .unwrap_or_default();
+        let mut problems = syn::parse_file(problems).map(|file| file.items).unwrap_or_default();
+        let mut objects = Items::of_problems(take_objects(&mut problems));
+        objects.entries.push(word(&"Sequential"));
+        let objects = Items::built_in(objects.entries, objects.imports);
+        let problems = Items::of_problems(problems);
         let (signatures, roles) = (Items::default(), Items::default());
         let components = words(&["Chain", "Component", "Copies", "CopiesOf", "RoundsOf"]);
         let inside = [prelude, problems, words(&WORDS), signatures, components, roles]
@@ -256,9 +260,11 @@ impl<'l> World<'l> {
             is_folder: true,
             ..Module::new(LANGUAGE, Items::default(), Home::Root)
         });
+        self.add(Module::new(LANGUAGE, objects, Home::Inside(HEARDOF)));
 
         let children = [
             ("components", COMPONENTS),
+            ("objects", OBJECTS),
             ("prelude", PRELUDE),
             ("problems", PROBLEMS),
             ("language", OF_WORDS),
@@ -423,4 +429,14 @@ fn library(source: &str) -> Vec<syn::Item> {
         });
     let body = groups.last().expect("the macro has a body").stream();
     syn::parse2::<syn::File>(body).expect("rustc has parsed the library").items
+}
+
+/// Removes the module `objects` from the items of the problems. Returns its problems and imports.
+fn take_objects(items: &mut Vec<syn::Item>) -> Vec<syn::Item> {
+    let module = items.pop_if(|item| matches!(item, syn::Item::Mod(it) if it.ident == "objects"));
+    let Some(syn::Item::Mod(syn::ItemMod { content: Some((_, mut inside)), .. })) = module else {
+        return vec![];
+    };
+    inside.retain(|item| !matches!(item, syn::Item::Trait(it) if it.ident == "Sequential"));
+    inside
 }

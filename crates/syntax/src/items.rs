@@ -12,12 +12,14 @@ mod spec;
 mod standard;
 mod state;
 
-pub use members::{Members, comparisons, constant, derived_default, is_function_or_problem};
+pub use members::{
+    Members, comparisons, constant, derived_default, is_function_or_problem, is_sequential,
+};
 pub use process::{Process, TypeParameter, bounds, process};
 pub use pure::{Helper, Methods, Pure, pure};
 pub use round::{Round, round};
 pub use shape::{Field, Shape, Variant};
-pub use spec::{Marked, Problem, Spec, problem, spec, supertraits};
+pub use spec::{Marked, Problem, Spec, problem, provided_method, spec, supertraits};
 pub use state::{State, StateField, filled_fields, state};
 
 use crate::errors::Errors;

@@ -49,6 +49,7 @@ chapters! {
     Model = "../../../docs/book/src/model.md";
     Mutants = "../../../docs/book/src/mutants.md";
     New = "../../../docs/book/src/new.md";
+    Objects = "../../../docs/book/src/objects.md";
     Operations = "../../../docs/book/src/operations.md";
     Orderings = "../../../docs/book/src/orderings.md";
     Platforms = "../../../docs/book/src/platforms.md";

@@ -6,5 +6,6 @@ mod differential;
 mod figures;
 mod read;
 mod reads;
+mod replicated;
 mod space;
 mod stripped;

@@ -1,6 +1,9 @@
 //! The problem `Linearizable` in each command, and what verdicts say about lock-step.
 
+mod histories;
+mod objects;
 mod random;
+mod random_objects;
 
 use crate::files::{folder, run};
 use heardof_test_support::by_tier;
@@ -56,9 +59,8 @@ fn protocols_hold_and_their_twins_are_refuted_with_a_time_line() {
 #[ignore = "slow"]
 fn nothing_is_claimed_without_a_history_or_an_order() {
     // Without invariants, a state may have an answer and no operation.
-    expect(SINGLE_COPY, "prove a.rs --no-infer", 1, &["claim `AtomicRegister`"]);
-    // Its writes count up.
-    expect(CRAQ, "prove a.rs", 3, &["is proved only for registers"]);
+    expect(SINGLE_COPY, "prove a.rs --no-infer", 1, &["claim `AtomicObject`"]);
+    expect(CRAQ, "prove a.rs", 3, &["a proof needs the order of the operations"]);
     expect(CRAQ, "check a.rs --induction -n 1", 3, &["not covered: linearizable"]);
 
     let mute = edited(CRAQ, "next.result\n", "next.result.filter(|_| false)\n");

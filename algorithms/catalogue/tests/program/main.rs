@@ -27,6 +27,7 @@ mod lookups;
 mod loops;
 mod modelling;
 mod mutants_proved;
+mod names;
 mod new;
 mod programs_model;
 mod prover_verdicts;

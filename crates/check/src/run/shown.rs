@@ -2,7 +2,7 @@
 
 use super::lasso::{Lasso, lasso};
 use super::{Violation, too_large};
-use crate::counterexample::{Counterexample, Round};
+use crate::counterexample::{Counterexample, PanicCauses, Round};
 use crate::error::is_panic;
 use crate::explore::{Broken, Explored, Found};
 use crate::guided::Breach;
@@ -14,7 +14,7 @@ use crate::predicate::set_of;
 use crate::step::Stepper;
 use crate::waiting::Waiting;
 use heardof_core::history::Calls;
-use heardof_core::ir::adversary::overwritten;
+use heardof_core::ir::adversary::{Extension, overwritten};
 use heardof_core::ir::{Algorithm, Speaks, SpecKind, schedule};
 use heardof_core::machine::{Machine, Stuck};
 use heardof_core::round::{self, Run};
@@ -324,16 +324,19 @@ pub(super) fn show_found(
                 });
             }
             let rule = &phases.any[stepper.round(&row) % stepper.rounds];
-            let forged = stepper
-                .stopping_forgeries(&row, &explored.firsts, rule, process)
-                .unwrap_or_default();
+            let PanicCauses { forged, request } =
+                stepper.stopping_causes(&row, &explored.firsts, rule, process).unwrap_or_default();
             let forged: Vec<String> =
                 forged.iter().map(|(sender, message)| format!("{message} from {sender}")).collect();
-            let cause = if forged.is_empty() {
+            let mut cause = if forged.is_empty() {
                 String::new()
             } else {
                 format!(", after it received the forged {}", forged.join(", "))
             };
+            // The requests of an extension contain the choices of the adversary.
+            if let Some(request) = request.filter(|_| Extension::of(a).is_none()) {
+                cause += &format!(", on the request {request}");
+            }
             let explanation = format!(
                 "{process} has no next state in round {}: {why}{cause}",
                 next_number(stepper, &run)

@@ -24,6 +24,10 @@ impl Assumptions {
         let typed = entry.program();
         let mut list = assumptions::of_typed(&typed);
 
+        // The proof is for an unknown object, so the text lacks the calculations of the real one.
+        let objects = entry.components().iter().filter(|inner| inner.is_object());
+        list.extend(objects.filter_map(|object| assumptions::of_object(&object.program())));
+
         // A service does not know the `--param` of a proof.
         for assumption in list.iter_mut().filter(|_| !entry.fixed().is_empty()) {
             if assumption.function.as_ref().is_some_and(|name| name.starts_with(FIXED_PARAMETERS)) {

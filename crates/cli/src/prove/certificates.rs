@@ -36,9 +36,9 @@ pub fn file_names(algorithm: &str, problem: &Problem) -> BTreeMap<String, String
 
 /// The name of a condition as a part of a file name, without its position in the source.
 fn stem(condition: &Condition) -> String {
-    let name = match condition.name.split_once('@') {
-        Some((operation, _)) if has_line(condition) => operation,
-        _ => &condition.name,
+    let name = match condition.topic() {
+        Some(topic) if has_line(condition) => topic.without_line(),
+        _ => condition.name.clone(),
     };
     name.replace(['/', ':', '@', ' '], "_")
 }

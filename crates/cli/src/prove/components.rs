@@ -25,15 +25,21 @@ pub fn with_components<'a>(entries: &[&'a Entry]) -> Vec<&'a Entry> {
     all
 }
 
-/// The entry for the prover, if it has components, late messages, restarts or clients.
+/// The entry for the prover, if it has components, a generic object, late messages, restarts or
+/// clients.
 pub fn contracted(
     registry: &Registry,
     entry: &Entry,
     timeout: Duration,
 ) -> Result<Option<Entry>, Failure> {
+    let for_prover = || {
+        let general = entry.generalized();
+        let entry = general.as_ref().unwrap_or(entry);
+        Ok(Some(entry.extended(contracts(entry.machine.algorithm())?)))
+    };
     if adversary::needs_extension(entry.machine.algorithm()) {
         super::adversary::compare_compiled(registry, entry)?;
-        return Ok(Some(entry.extended(contracts(entry.machine.algorithm())?)));
+        return for_prover();
     }
     if entry.components().is_empty() && !calls::needs_assertions(entry.machine.algorithm()) {
         return Ok(None);
@@ -45,14 +51,14 @@ pub fn contracted(
         cross_check::of_entry(registry, entry, &flat, timeout)
             .map_err(|objection| Failure::usage(format!("{}: {}", entry.name, objection.text())))?;
     }
-    Ok(Some(entry.extended(contracts(entry.machine.algorithm())?)))
+    for_prover()
 }
 
 /// The algorithm for the prover: with its late messages and restarts, or else with the contracts of
-/// its components. Those were proved without these faults. A register also asserts its calls.
+/// its components. Those were proved without these faults. An object also asserts its calls.
 pub fn contracts(algorithm: &Algorithm) -> Result<Algorithm, Failure> {
     let result = if calls::needs_assertions(algorithm) {
-        calls::with_assertions(algorithm.clone())
+        calls::with_assertions(algorithm.clone()).and_then(|asserted| with_contracts(&asserted))
     } else {
         adversary::extended(algorithm).transpose().unwrap_or_else(|| with_contracts(algorithm))
     };
@@ -86,13 +92,18 @@ impl Verdicts {
     /// What the conditions of `entry` assume of each component, and require for it.
     pub fn usage(&self, entry: &Entry, problem: &Problem) -> Vec<Usage> {
         let contracts = Contract::all(entry.machine.algorithm());
-        let usage = |(contract, inner): (&Contract, &Entry)| {
-            let mut usage = Usage::of(contract, problem);
+        let mut contracts = contracts.iter();
+        let usage = |inner: &Entry| {
+            let mut usage = match contracts.next() {
+                Some(contract) => Usage::of(contract, problem),
+                None if inner.is_object() => Usage::of_object(inner.machine.algorithm()),
+                None => return None,
+            };
             usage.name.clone_from(&inner.name);
             usage.is_proved = self.is_proved(inner);
-            usage
+            Some(usage)
         };
-        contracts.iter().zip(entry.components()).map(usage).collect()
+        entry.components().iter().filter_map(usage).collect()
     }
 
     fn is_proved(&self, entry: &Entry) -> bool {
@@ -113,6 +124,13 @@ pub struct Usage {
 }
 
 impl Usage {
+    /// The proof is for every object, and so assumes only that this one does not panic.
+    fn of_object(object: &Algorithm) -> Usage {
+        let assumed = object.specs.iter().filter(|spec| spec.kind == SpecKind::Property);
+        let assumed = assumed.map(|spec| spec.name.clone()).collect();
+        Usage { algorithm: object.name.clone(), assumed, ..Usage::default() }
+    }
+
     fn of(Contract { component, coordinator, .. }: &Contract, problem: &Problem) -> Usage {
         let mut usage = Usage { algorithm: component.algorithm.name.clone(), ..Usage::default() };
         usage.required.extend(["unstarted", "input_stays"].map(String::from));

@@ -16,7 +16,7 @@ use heardof_check::scope::counted;
 use heardof_core::ir::{Algorithm, SpecKind};
 use heardof_infer::source::{joined, sent_fields};
 use heardof_infer::{End, Found, Settings, find_with_texts};
-use heardof_prove::lower::ONLY_REGISTERS;
+use heardof_prove::lower::NO_ORDER;
 use heardof_prove::prove;
 use heardof_prove::requirement::{Requirement, Status};
 use heardof_prove::ways::Ways;
@@ -79,9 +79,8 @@ pub fn of(
     let is_interrupted =
         lowering.problem.uncovered.iter().any(|gap| gap.starts_with("everything else"));
     // No invariant helps with the only property.
-    let is_out_of_reach =
-        lowering.problem.uncovered.iter().any(|gap| gap.ends_with(ONLY_REGISTERS))
-            && algorithm.specs.iter().filter(|spec| spec.kind == SpecKind::Property).count() == 1;
+    let is_out_of_reach = lowering.problem.uncovered.iter().any(|gap| gap.ends_with(NO_ORDER))
+        && algorithm.specs.iter().filter(|spec| spec.kind == SpecKind::Property).count() == 1;
     if is_interrupted
         || is_out_of_reach && !is_asked
         || !lowering.requirements.has_claim()

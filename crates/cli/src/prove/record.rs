@@ -180,7 +180,7 @@ impl<'a> Target<'a> {
         let name = name.map_or(String::new(), |name| format!(":{name}"));
         let argument = shell_word(&format!("{}{name}", in_crate(Path::new(file)).display()));
         let command = format!("heardof prove {argument}{options} --record");
-        Ok(Target { entry, path: Path::new(&place.file).with_extension("proof"), command })
+        Ok(Target { entry, path: Path::new(place.users_file()).with_extension("proof"), command })
     }
 
     /// The records so far. Damaged ones, as after a merge conflict, vouch for nothing and may be

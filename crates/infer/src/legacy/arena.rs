@@ -11,6 +11,7 @@ use heardof_prove::condition::{Condition, Problem};
 use heardof_prove::finite::evaluate::holds;
 use heardof_prove::finite::{Model, Outcome, Sizes, search};
 use heardof_prove::limit::within;
+use heardof_prove::name::Topic;
 use heardof_prove::origin::Origin;
 use heardof_prove::prove::limits;
 use heardof_prove::solver::{Choice, Options, Solver, SolverError};
@@ -84,19 +85,19 @@ impl Arena {
 
     #[inline]
     fn take(&mut self, a: &Algorithm, condition: Condition) {
-        let parts: Vec<&str> = condition.name.split('/').collect();
         let round = |name: &str| a.rounds.iter().position(|r| r.name == name);
-        // A goal that is a conjunction has a condition for each part: `name.2`, `name#2`.
-        let stem = |name: &str| name.split(['.', '#']).next().unwrap_or_default().to_string();
-        let stage = match parts.as_slice() {
-            ["initial", item] => item_of(&stem(item)).map(|item| (&mut self.first, Ok(item))),
-            ["inductive", name, item] => round(name)
-                .zip(item_of(&stem(item)))
-                .map(|(k, item)| (&mut self.rounds[k][1], Ok(item))),
-            ["property", name, property] => {
+        let stage = match condition.topic() {
+            Some(Topic::Initial { claim }) => {
+                item_of(claim).map(|item| (&mut self.first, Ok(item)))
+            }
+            Some(Topic::Inductive { round: name, claim }) => {
+                round(name).zip(item_of(claim)).map(|(k, item)| (&mut self.rounds[k][1], Ok(item)))
+            }
+            Some(Topic::Property { round: name, claim }) => {
                 let step =
                     condition.hypotheses.iter().any(|h| matches!(h.origin(), Origin::Round(_)));
-                round(name).map(|k| (&mut self.rounds[k][usize::from(step)], Err(stem(property))))
+                round(name)
+                    .map(|k| (&mut self.rounds[k][usize::from(step)], Err(claim.to_string())))
             }
             _ => None,
         };

@@ -1,5 +1,5 @@
 //! Asserts that a request which equals the pending operation starts no second call. The premises of
-//! `AtomicRegister` see only states, and would take both calls for one.
+//! `linearizable` see only states, and would take both calls for one.
 //!
 //! Such a request starts a call if it has an effect. So the round is executed once more without it:
 //!
@@ -13,7 +13,8 @@
 //! The second execution breaks its ties and makes its choices anew. That can only make the assertion
 //! fail, and `has_read_request` spares the rounds that read no request while they are busy.
 
-use super::{REPEATS, UNAFFECTED, assertion_at, name_parameters};
+use super::sites::Site;
+use super::{REPEATS, UNAFFECTED, assertion_at};
 use crate::adversary::uncalled;
 use crate::components::function;
 use crate::components::import::{Importer, Mode, Request};
@@ -33,32 +34,39 @@ pub(super) fn asserted(written: &Algorithm) -> Result<Algorithm, SortError> {
     let mut withheld = Importer::with_request(written, Request::Withheld)?;
 
     let mut result = written.clone();
-    for (k, round) in written.rounds.iter().enumerate() {
-        let update = &mut result.rounds[k].update;
-        let [p, mailbox, ctx] = name_parameters(update);
-        let (Ok(body), Ok(original)) = (&mut update.body, &round.update.body) else {
-            unreachable!("an algorithm with native functions gets no assertions")
-        };
+    for (k, site) in Site::all(written).into_iter().enumerate() {
+        let (send, update) = site.typed(&typed);
+        let (body, parameters) = site.open(&mut result);
+        let (p, ctx) = (parameters.state(), parameters.context());
 
         let mut checks = String::new();
-        if typed.visibly_has([&typed.rounds[k].send], Effects::REQUEST) {
+        if let Site::Round(round) = site
+            && typed.visibly_has(send, Effects::REQUEST)
+        {
             let with = format!("$calls.given{k}::send");
             let without = format!("$calls.withheld{k}::send");
-            given.import(&round.send, &with, Mode::Receiver)?;
-            withheld.import(&round.send, &without, Mode::Receiver)?;
+            given.import(&written.rounds[round].send, &with, Mode::Receiver)?;
+            withheld.import(&written.rounds[round].send, &without, Mode::Receiver)?;
             checks += &format!(
                 "(call {UNAFFECTED} (method all (method processes {ctx}) (lam ($q) \
                  (op == (call {with} $before {ctx} $q) (call {without} $before {ctx} $q)))))"
             );
         }
-        if typed.visibly_has([&typed.rounds[k].update], Effects::REQUEST) {
+        if typed.visibly_has([update], Effects::REQUEST) {
             let without = format!("$calls.withheld{k}::update");
-            withheld.import(&round.update, &without, Mode::Round)?;
-            reads.mark(original, body);
+            let original = site.update(written);
+            withheld.import(original, &without, Mode::Round)?;
+            original.body.iter().for_each(|original| _ = reads.mark(original, body));
+
+            let call = format!("(call {without} $unasked {})", parameters.others());
+            let unasked = match site {
+                Site::Round(_) => call,
+                Site::AfterComponent(_) => format!("(set $unasked {call})"),
+            };
             checks += &format!(
-                "(if {HAS_READ} (block (let $unasked $before) \
-                 (call {without} $unasked {mailbox} {ctx}) (call {UNAFFECTED} {}) (unit)) (unit))",
-                equal_fields(written, &p, "$unasked")
+                "(if {HAS_READ} (block (let $unasked $before) {unasked} (call {UNAFFECTED} {}) \
+                 (unit)) (unit))",
+                equal_fields(written, p, "$unasked")
             );
         }
 
@@ -66,7 +74,8 @@ pub(super) fn asserted(written: &Algorithm) -> Result<Algorithm, SortError> {
             let text = format!(
                 "(block (let $before {p}) (let {HAS_READ} false) (block #0 (unit)) \
                  (if (call {REPEATS} $before {p} (method request {ctx})) \
-                 (block {checks} (unit)) (unit)))"
+                 (block {checks} (unit)) (unit)) {})",
+                site.result(&parameters)
             );
             *body = Expr { at: body.at, ..template(&text, &[body]) };
         }

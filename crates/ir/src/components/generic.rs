@@ -45,14 +45,24 @@ fn is_opaque(algorithm: &Algorithm, sort: &Sort) -> bool {
 
 fn replaced(algorithm: &Algorithm, old: &Sort, new: &Sort) -> Algorithm {
     let mut result = algorithm.clone();
-    let Algorithm { generics, state, fields, parameters, request, input, rounds, .. } = &mut result;
-    let mut pending = vec![state, parameters, request, input];
-    pending.extend(generics.iter_mut().map(|(.., sort)| sort));
-    pending.extend(fields.iter_mut().map(|field| &mut field.sort));
-    pending.extend(rounds.iter_mut().map(|round| &mut round.message));
+    replace(sorts_of(&mut result), &[(old, new.clone())]);
+    result
+}
 
+/// Every sort that an algorithm declares.
+pub(crate) fn sorts_of(algorithm: &mut Algorithm) -> Vec<&mut Sort> {
+    let Algorithm { generics, state, fields, parameters, request, input, rounds, .. } = algorithm;
+    let mut sorts = vec![state, parameters, request, input];
+    sorts.extend(generics.iter_mut().map(|(.., sort)| sort));
+    sorts.extend(fields.iter_mut().map(|field| &mut field.sort));
+    sorts.extend(rounds.iter_mut().map(|round| &mut round.message));
+    sorts
+}
+
+/// Replaces the outermost parts of these sorts that are the first of a pair by its second.
+pub(crate) fn replace(mut pending: Vec<&mut Sort>, pairs: &[(&Sort, Sort)]) {
     while let Some(sort) = pending.pop() {
-        if sort == old {
+        if let Some((_, new)) = pairs.iter().find(|(old, _)| *old == sort) {
             *sort = new.clone();
             continue;
         }
@@ -68,5 +78,4 @@ fn replaced(algorithm: &Algorithm, old: &Sort, new: &Sort) -> Algorithm {
             _ => {}
         }
     }
-    result
 }

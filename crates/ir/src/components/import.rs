@@ -16,6 +16,8 @@ use heardof_model::ir::{Algorithm, Expr, ExprNode, Function, Pat};
 
 /// The variable for the key of a copy.
 const KEY: &str = "$key";
+/// The variable for the request of a component that has its own.
+const OWN_REQUEST: &str = "$own_request";
 
 /// Where the copy of a component's function is evaluated.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -86,6 +88,9 @@ impl<'a> Importer<'a> {
             if self.reads_key(mode) {
                 rename(&mut copy.params, body, KEY);
             }
+            if self.passes_request(mode) {
+                rename(&mut copy.params, body, OWN_REQUEST);
+            }
             self.rewrite(original, body, mode)?;
             if self.source.rounds.iter().any(|round| std::ptr::eq(&round.update, function)) {
                 let state = state_parameter(&mut copy.params);
@@ -121,8 +126,14 @@ impl<'a> Importer<'a> {
                 || self.embedding.is_some_and(has_parameters))
     }
 
+    /// Whether the copies of functions get the component's request as an argument.
+    fn passes_request(&self, mode: Mode) -> bool {
+        mode == Mode::Round && self.embedding.is_some_and(|e| e.component.has_own_requests(e.outer))
+    }
+
     fn extra_parameters(&self, mode: Mode) -> Vec<String> {
         let own = match mode {
+            _ if self.passes_request(mode) => Some(OWN_REQUEST),
             Mode::Round | Mode::Spec => None,
             Mode::Receiver => Some("$receiver"),
             Mode::Initial => Some("$id"),
@@ -269,6 +280,9 @@ impl<'a> Importer<'a> {
                 | Builtin::System(SystemOp::Parameters)
                 | Builtin::HeardOf(HeardOfOp::Parameters) => {
                     Some(component.parameters(outer, "(method parameters #0)"))
+                }
+                Builtin::Context(ContextOp::Request) if self.passes_request(mode) => {
+                    Some(OWN_REQUEST.into())
                 }
                 Builtin::Context(op) if mode == Mode::Initial => Some(embedding.at_start(op)?),
                 Builtin::Context(ContextOp::Round)

@@ -106,8 +106,11 @@ impl Declaration {
             && ![&Sort::Unit, &outer.parameters].contains(&&inner.parameters)
         {
             "has parameters of another type; write `fn parameters`, which computes them"
-        } else if typed.reads_requests() && inner.request != outer.request {
-            "reads requests of another type; write the same `#[requests(..)]` on both states"
+        } else if has("request") && [&Sort::Unit, &outer.request].contains(&&inner.request) {
+            "has no requests of its own type; delete `fn request`, or give them another type"
+        } else if typed.reads_requests() && inner.request != outer.request && !has("request") {
+            "reads requests of another type; write the same `#[requests(..)]` on both states, or \
+             `fn request` in a `Component`"
         } else if key.is_some()
             && typed.visibly_has(typed.all_functions(), Effects::BLOCKS | Effects::CHOICE)
         {
@@ -169,7 +172,9 @@ pub(super) fn go_ahead_if(condition: &str) -> String {
 /// Refuses an inherent function that would be taken for an optional one of the component.
 fn check_reserved(outer: &Algorithm, component: &Component) -> Result<(), SortError> {
     let placeholder = &outer.rounds[component.rounds.start].update.body;
-    for name in ["parameters", "update"].map(|name| component.member(name)) {
+    let request = component.can_have_own_requests(outer).then_some("request");
+    for name in ["parameters", "update"].into_iter().chain(request) {
+        let name = component.member(name);
         let is_call = |e: &Expr| matches!(&e.node, ExprNode::Call(called, _) if *called == name);
         let is_declared = placeholder.as_ref().is_ok_and(|body| body.any(&is_call));
         if let Some(other) = outer.function(&name).filter(|_| !is_declared) {
@@ -188,7 +193,7 @@ fn placeholder(component: &Component, functions: &[Function]) -> Round {
     for function in functions {
         let call = |arguments: &str| format!("(call {name}::{} {arguments} {key})", function.name);
         let statement = match function.name.as_str() {
-            "input" => call("p"),
+            "input" | "request" => call("p"),
             "parameters" => call("(method parameters ctx)"),
             "keys" => keys(component),
             _ => format!("(set p (call {name}::update p ctx))"),
@@ -214,6 +219,7 @@ fn result(component: &Component, function: &str) -> Option<Sort> {
     match function {
         "input" => Some(component.algorithm.input.clone()),
         "parameters" => Some(component.algorithm.parameters.clone()),
+        "request" => Some(Sort::Option(Box::new(component.algorithm.request.clone()))),
         "keys" => component.key.clone().map(|key| Sort::Set(Box::new(key))),
         _ => None,
     }
@@ -236,7 +242,8 @@ fn state_helper(
     let key = component.key_argument();
     importer.import(&component.algorithm.init, &format!("{name}.init"), Mode::Round)?;
 
-    let initial = format!("(call {name}.init (call {name}::input p {key}) ctx {key})");
+    let request = component.request_argument(outer);
+    let initial = format!("(call {name}.init (call {name}::input p {key}) ctx {key}{request})");
     let mut body = component.state_or("p", &initial);
     // Compiled code computes the parameters even if the component does not read them.
     if outer.function(&component.member("parameters")).is_some() {
@@ -262,7 +269,7 @@ fn round(
 
     let state = format!("(call {}.state p ctx {})", component.name, component.key_argument());
     let Bodies { message, send, next, ready } = match &component.key {
-        None => of_single(inner, &name, &state),
+        None => of_single(inner, &name, &state, &component.request_argument(outer)),
         Some(key) => of_copies(inner, &name, &state, key, &keys(component)),
     };
     let after = outer.function(&component.member("update"));
@@ -287,14 +294,14 @@ struct Bodies {
     ready: String,
 }
 
-fn of_single(inner: &Round, name: &str, state: &str) -> Bodies {
+fn of_single(inner: &Round, name: &str, state: &str, request: &str) -> Bodies {
     let all_heard = go_ahead_if("(op == (method len mailbox) (method n ctx))");
     Bodies {
         message: inner.message.clone(),
-        send: format!("(call {name}::send {state} ctx)"),
-        next: format!("(variant Some ((0 (call {name}::update {state} mailbox ctx))))"),
+        send: format!("(call {name}::send {state} ctx {request})"),
+        next: format!("(variant Some ((0 (call {name}::update {state} mailbox ctx {request}))))"),
         ready: match inner.ready {
-            Some(_) => format!("(call {name}::ready {state} mailbox ctx)"),
+            Some(_) => format!("(call {name}::ready {state} mailbox ctx {request})"),
             None => format!("(block (let _ {state}) {all_heard})"),
         },
     }

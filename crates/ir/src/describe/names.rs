@@ -74,8 +74,8 @@ pub fn types(algorithm: &Algorithm) -> Result<BTreeMap<&str, &Sort>, DescribeErr
             && !sort.is_of_std()
             && known.insert(name, sort).is_some_and(|other| other != sort)
         {
-            let help =
-                "give each its own name, and use a generic type with one list of arguments only";
+            let help = "give each its own name, also if one belongs to a component, and use a \
+                        generic type with one list of arguments only";
             return Err(error(
                 &algorithm.init,
                 format!("two different types are called `{name}`; {help}"),

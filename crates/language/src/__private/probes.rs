@@ -36,6 +36,10 @@ pub trait NoMembers {
     fn __heardof_default(_: PhantomData<Self>) -> Offer {
         None
     }
+    /// It is no `Sequential` object.
+    fn __heardof_sequential(_: PhantomData<Self>) -> Offer {
+        None
+    }
 }
 
 impl<T> NoMembers for T {}
@@ -52,6 +56,11 @@ pub fn declare_members(
     if default.is_none() {
         declarations.compiled_member(of, "default", derived);
     }
+}
+
+/// Declares the members of one more `impl`, if there is one.
+pub fn declare_offer(declarations: &mut Declarations, offer: Offer) {
+    offer.into_iter().for_each(|offer| offer(declarations));
 }
 
 /// Offers `T` as a type that only the bodies of functions may use.

@@ -12,8 +12,9 @@ use super::instances::{Bounds, Found, Instance};
 use super::model::{Key, Model, Value, application};
 use super::relevant::{Generations, Relevant, age_of_sum};
 use crate::clause::{Clause, Clauses};
-use crate::term::{Role, Term, TermNode, Terms};
+use crate::term::{Fun, Role, Term, TermNode, Terms};
 use heardof_lean::{SortedMap, SortedSet};
+use std::collections::BTreeMap;
 
 /// By how many generations the terms of a conflict may exceed the level.
 const CONFLICTS_AHEAD: u32 = 2;
@@ -22,7 +23,12 @@ const MATCHING_WORK: u32 = 4;
 
 /// The patterns of the clauses that were looked at.
 #[derive(Default)]
-pub struct Triggers(Vec<Patterns>);
+pub struct Triggers {
+    patterns: Vec<Patterns>,
+    /// The symbols of the next state whose definitions the old state triggers, too, with their old
+    /// symbols.
+    unprimed: BTreeMap<Fun, Fun>,
+}
 
 /// What one look at the clauses reads.
 pub struct Scene<'a> {
@@ -34,6 +40,11 @@ pub struct Scene<'a> {
 }
 
 impl Triggers {
+    /// Triggers that also carry each key of the old state over to the next.
+    pub fn forwards(unprimed: BTreeMap<Fun, Fun>) -> Triggers {
+        Triggers { patterns: vec![], unprimed }
+    }
+
     /// The triggered instances up to the level that differ in the model from those that are `done`.
     /// True ones count too, because their terms may trigger false ones. Those of them that make a
     /// witness come last.
@@ -43,12 +54,13 @@ impl Triggers {
         done: &SortedSet<Instance>,
         mut scene: Scene<'_>,
     ) -> Option<Found> {
-        let new = &clauses.list[self.0.len()..];
-        self.0.extend(new.iter().map(|clause| Patterns::of(scene.terms, clause, clauses)));
+        let new = &clauses.list[self.patterns.len()..];
+        let of = |clause| Patterns::of(scene.terms, clause, clauses).carrying(&self.unprimed);
+        self.patterns.extend(new.iter().map(of));
         let applications = scene.applications();
 
         let mut by_urgency = [vec![], vec![]];
-        for (number, (clause, patterns)) in clauses.list.iter().zip(&self.0).enumerate() {
+        for (number, (clause, patterns)) in clauses.list.iter().zip(&self.patterns).enumerate() {
             if clause.variables.is_empty() {
                 continue;
             }
@@ -287,6 +299,19 @@ impl Patterns {
             applications: applications_in(terms, clause.matrix),
             has_witness: parts.iter().any(is_witness),
         }
+    }
+
+    /// Makes a collection of the old state as good a pattern as its successor in the same clause.
+    fn carrying(mut self, unprimed: &BTreeMap<Fun, Fun>) -> Patterns {
+        let old = |pattern: &Pattern| match pattern.key {
+            Key::Function(new) if pattern.variables.len() > 1 => unprimed.get(&new).copied(),
+            _ => None,
+        };
+        let carried = Vec::from_iter(self.all.iter().filter_map(old).map(Key::Function));
+        for pattern in self.all.iter_mut().filter(|pattern| carried.contains(&pattern.key)) {
+            pattern.priority = Priority::NextState;
+        }
+        self
     }
 
     /// The best of those that bind a further variable.

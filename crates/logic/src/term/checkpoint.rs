@@ -4,6 +4,7 @@
 
 use super::Terms;
 use super::intern::hash_of;
+use super::table::Table;
 use std::sync::Arc;
 
 /// How much a [`Terms`] contained at some time.
@@ -20,7 +21,7 @@ impl Terms {
     /// The current state, for [`Terms::roll_back`].
     pub fn checkpoint(&self) -> Checkpoint {
         Checkpoint {
-            nodes: self.nodes.len(),
+            nodes: self.len(),
             bytes: self.bytes,
             symbols: self.symbols.len(),
             variables: self.variables.len(),
@@ -32,32 +33,31 @@ impl Terms {
     /// so the caller must not keep any of them.
     ///
     /// # Panics
-    /// If the checkpoint has more terms or symbols than `self`.
+    /// If the checkpoint has more terms or symbols than `self`, or precedes [`Terms::share`].
     pub fn roll_back(&mut self, checkpoint: Checkpoint) {
         let Terms {
-            nodes,
-            facts,
-            extents,
+            shared: _,
+            shared_len,
+            shared_bytes: _,
+            own: Table { nodes, facts, extents, free, bound, index },
             bytes,
-            index,
             symbols,
             names,
             variables,
             variable_names,
             sorts,
             sums,
-            free,
-            bound,
             notations,
         } = self;
-        for (position, node) in (checkpoint.nodes..).zip(nodes.drain(checkpoint.nodes..)) {
+        let kept = checkpoint.nodes.checked_sub(*shared_len).expect("shared terms stay");
+        for (position, node) in (checkpoint.nodes..).zip(nodes.drain(kept..)) {
             let entry = index.find_entry(hash_of(&node), |term| term.0 as usize == position);
             entry.expect("every term is in the index").remove();
         }
-        facts.truncate(checkpoint.nodes);
-        extents.truncate(checkpoint.nodes);
-        free.truncate(checkpoint.nodes);
-        bound.truncate(checkpoint.nodes);
+        facts.truncate(kept);
+        extents.truncate(kept);
+        free.truncate(kept);
+        bound.truncate(kept);
         *bytes = checkpoint.bytes;
 
         for symbol in symbols.drain(checkpoint.symbols..) {
@@ -99,5 +99,23 @@ mod tests {
         assert_eq!(build(&mut terms), build(&mut untouched));
         assert_eq!(terms.int(7), untouched.int(7));
         assert_eq!(terms.checkpoint(), untouched.checkpoint());
+    }
+
+    #[test]
+    fn shared_terms_behave_like_own_ones_and_take_no_memory() {
+        let mut plain = Terms::new();
+        let seven = plain.int(7);
+        build(&mut plain);
+        let mut shared = plain.clone();
+        shared.share();
+        assert_eq!((shared.own_bytes(), shared.bytes()), (0, plain.bytes()));
+
+        let checkpoint = shared.checkpoint();
+        build(&mut shared);
+        shared.roll_back(checkpoint);
+
+        assert_eq!(shared.int(7), seven);
+        assert_eq!(build(&mut shared), build(&mut plain));
+        assert_eq!(shared.checkpoint(), plain.checkpoint());
     }
 }

@@ -1,5 +1,6 @@
 //! Stores each distinct node once, with its sort, its free variables and its extent.
 
+use super::table::Table;
 use super::{Extent, Facts, Sort, Term, TermNode, Terms, Var};
 use crate::limit;
 use rustc_hash::FxBuildHasher;
@@ -17,14 +18,18 @@ impl Terms {
     pub(super) fn intern(&mut self, node: TermNode) -> Term {
         limit::step();
         let hash = hash_of(&node);
-        if let Some(&term) = self.index.find(hash, |term| self.nodes[term.0 as usize] == node) {
+        let first = self.shared_len;
+        let is_own = |term: &Term| self.own.nodes[term.0 as usize - first] == node;
+        let is_shared = |term: &Term| self.shared.nodes[term.0 as usize] == node;
+        let own = self.own.index.find(hash, is_own);
+        if let Some(&term) = own.or_else(|| self.shared.index.find(hash, is_shared)) {
             return term;
         }
-        let term = Term(u32::try_from(self.nodes.len()).expect("fewer than 2^32 terms"));
+        let term = Term(u32::try_from(self.len()).expect("fewer than 2^32 terms"));
         let facts = self.facts_of(&node);
         let children = Terms::children_of(&node);
         let free = self.free_variables(&node, &children);
-        let bound = (children.iter().filter_map(|child| self.bound[child.0 as usize]))
+        let bound = (children.iter().filter_map(|child| self.bound_within(*child)))
             .chain(node.binders().iter().map(|variable| (*variable, *variable)))
             .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
         let extent = children.iter().map(|child| self.extent(*child)).fold(
@@ -38,12 +43,15 @@ impl Terms {
         // This may unwind, so it comes before the first change.
         limit::allocate(bytes);
         self.bytes += bytes;
-        self.extents.push(extent);
-        self.nodes.push(node);
-        self.facts.push(Facts { open: !free.is_empty(), ..facts });
-        self.free.push(&free);
-        self.bound.push(bound);
-        self.index.insert_unique(hash, term, |term| hash_of(&self.nodes[term.0 as usize]));
+
+        let Table { nodes, facts: all_facts, extents, free: all_free, bound: all_bound, index } =
+            &mut self.own;
+        extents.push(extent);
+        nodes.push(node);
+        all_facts.push(Facts { open: !free.is_empty(), ..facts });
+        all_free.push(&free);
+        all_bound.push(bound);
+        index.insert_unique(hash, term, |term| hash_of(&nodes[term.0 as usize - first]));
         term
     }
     fn facts_of(&self, node: &TermNode) -> Facts {

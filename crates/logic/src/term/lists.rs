@@ -1,4 +1,4 @@
-//! Many short lists in one block, which is quick to copy: every attempt at a proof copies all terms.
+//! Many short lists in one block, which is quick to copy: every attempt at a proof copies the terms.
 //!
 //! Example: the lists `[a, b]`, `[]` and `[c]` have the items `[a, b, c]` and the ends `[2, 2, 3]`.
 

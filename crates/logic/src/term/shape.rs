@@ -30,7 +30,7 @@ impl Terms {
         let mut seen = SortedSet::new();
         let mut pending = vec![t];
         while let Some(part) = pending.pop() {
-            let Some((least, largest)) = self.bound[part.0 as usize] else { continue };
+            let Some((least, largest)) = self.bound_within(part) else { continue };
             if variables.iter().any(|v| (least..=largest).contains(v)) && seen.insert(part) {
                 if self.node(part).binders().iter().any(|v| variables.contains(v)) {
                     return self.renamed(t);

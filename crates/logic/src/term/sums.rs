@@ -74,7 +74,8 @@ impl Terms {
 
     /// The sum whose total `term` applies.
     pub fn as_total(&self, term: Term) -> Option<&Sum> {
-        let TermNode::App(fun, _) = self.nodes[term.0 as usize] else { return None };
+        let (table, row) = self.row(term);
+        let TermNode::App(fun, _) = table.nodes[row] else { return None };
         self.sum(fun).filter(|sum| sum.total == fun)
     }
 

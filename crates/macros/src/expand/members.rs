@@ -8,7 +8,7 @@
 
 use super::{names, source};
 use heardof_syntax::Errors;
-use heardof_syntax::items::{Helper, Members, Shape, derived_default};
+use heardof_syntax::items::{Helper, Members, Shape, derived_default, is_sequential};
 use heardof_syntax::lower::hidden_member;
 use heardof_syntax::mentions::Owner;
 use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
@@ -20,7 +20,7 @@ use syn::{Data, DeriveInput, Generics, ItemImpl, TypeParamBound};
 /// rustc shows this name if a type has two blocks with methods.
 const METHODS: &str = "__heardof_put_all_methods_into_one_pure_impl";
 
-/// What stands beside a `#[pure] impl` of a type or of `Default`.
+/// What stands beside a `#[pure] impl` of a type, of `Default` or of `Sequential`.
 pub fn expand(Members { item, owner, helpers, .. }: &Members, errors: &Errors) -> TokenStream {
     let (private, ty) =
         (quote!(::heardof::__private), universal(item.self_ty.to_token_stream(), &item.generics));
@@ -50,10 +50,12 @@ pub fn expand(Members { item, owner, helpers, .. }: &Members, errors: &Errors) -
     let lattice = names.iter().filter(|name| **name == "join" || **name == "leq");
     let lattice =
         lattice.map(|name| quote_spanned!(name.span()=> <Self as ::heardof::__private::RenameThisMethodOfTheSemilattice<_>>::check();));
-    let answer = Ident::new(
-        if item.trait_.is_some() { "__heardof_default" } else { METHODS },
-        item.self_ty.span(),
-    );
+    let answer = match &item.trait_ {
+        None => METHODS,
+        Some((path, _)) if is_sequential(path) => "__heardof_sequential",
+        Some(_) => "__heardof_default",
+    };
+    let answer = Ident::new(answer, item.self_ty.span());
     let answer = (!names.is_empty()).then(|| {
         let body = quote!(#(#lattice)* #private::std::option::Option::Some(|__declarations| { #(#offers)* }));
         quote_spanned!(item.self_ty.span()=> #[doc(hidden)] pub fn #answer<__T>(_: __T) -> ::heardof::__private::Offer { #body })
@@ -76,6 +78,7 @@ pub fn declare(shape: &Shape, input: &DeriveInput) -> TokenStream {
         #[allow(unused_imports)]
         use #private::{NoMembers as _, Unknown as _};
         #private::declare_members(__declarations, #name, #ident::#methods(#this), #ident::__heardof_default(#this), || #derived);
+        #private::declare_offer(__declarations, #ident::__heardof_sequential(#this));
     }
 }
 

@@ -130,12 +130,16 @@ impl Usage {
         }
     }
 
-    /// Whether this is the `impl` of a problem that is solved, or a default that may be called.
+    /// Whether this is the `impl` of a problem that is solved, of an object, or of a default that
+    /// may be called.
     fn uses_trait(&self, item: &ItemImpl) -> bool {
         if Members::are(item) {
             let is_called =
                 self.callees.contains("$default") || self.callees.contains(".unwrap_or_default");
-            return (is_called || !self.has_algorithm)
+            // The algorithm that calls `apply` is usually in another crate.
+            let is_object =
+                item.trait_.as_ref().is_some_and(|(path, _)| items::is_sequential(path));
+            return (is_called || is_object || !self.has_algorithm)
                 && self.is_of_value(item)
                 && is_in_subset(item);
         }

@@ -155,7 +155,7 @@ fn of_each<P: Process, C: Copies<P>, T: Clone>(
 ) -> Map<C::Key, T> {
     Map::on(&C::keys(&ctx.processes(), ctx.parameters()), |key| {
         let parameters = C::parameters(ctx.parameters(), key);
-        within::<P, C, C::Algorithm, _>(ctx, parameters, |inner| match C::state(p).get(key) {
+        within::<P, C, C::Algorithm, _>(ctx, parameters, None, |inner| match C::state(p).get(key) {
             Some(state) => work(key, state, inner),
             None => work(key, &Process::init(C::input(p, key), inner), inner),
         })

@@ -100,7 +100,8 @@ impl<P: Process, C: Component<P>, R: Round<C::Algorithm>> Round<P> for Embedded<
     }
 
     fn update(p: &mut P, mailbox: &Mailbox<R::Message>, ctx: &ContextOf<P>) {
-        within::<P, C, C::Algorithm, _>(ctx, C::parameters(ctx.parameters()), |inner| {
+        let parameters = C::parameters(ctx.parameters());
+        within::<P, C, C::Algorithm, _>(ctx, parameters, C::request(p), |inner| {
             let started = C::state_mut(p).take();
             let state = started.unwrap_or_else(|| Process::init(C::input(p), inner));
             R::update(C::state_mut(p).insert(state), mailbox, inner);
@@ -121,7 +122,7 @@ fn read<P: Process, C: Component<P>, T>(
     work: impl FnOnce(&C::Algorithm, &ContextOf<C::Algorithm>) -> T,
 ) -> T {
     let parameters = C::parameters(ctx.parameters());
-    within::<P, C, C::Algorithm, _>(ctx, parameters, |inner| match C::state(p) {
+    within::<P, C, C::Algorithm, _>(ctx, parameters, C::request(p), |inner| match C::state(p) {
         Some(state) => work(state, inner),
         None => work(&Process::init(C::input(p), inner), inner),
     })

@@ -1,4 +1,4 @@
-//! The problems `Linearizable` and `AtomicRegister` in the IR.
+//! The problems `Linearizable`, `AtomicRegister` and `AtomicObject` in the IR.
 //!
 //! The property `linearizable` is about a whole run, which no formula can state. So each tool asks
 //! [`Algorithm::linearizable`] for it, and judges the run in addition to the formula.
@@ -9,11 +9,39 @@ use super::{Algorithm, ExprNode, Function, Speaks, SpecText};
 const OBJECT: &str = "Linearizable";
 const OBJECT_METHODS: [&str; 4] = ["initial_object", "execute", "pending", "answer"];
 
-const REGISTER: &str = "AtomicRegister";
-const REGISTER_METHODS: [&str; 6] =
-    ["write_of", "writes", "writing", "position_of", "version_of", "returned_to"];
-const REGISTER_PROPERTIES: [&str; 5] =
-    ["is_register", "writes_recorded", "write_order", "read_order", "right_answers"];
+/// A problem whose properties together imply `linearizable`.
+struct Order {
+    problem: &'static str,
+    methods: &'static [&'static str],
+    properties: &'static [&'static str],
+}
+
+const ATOMIC_OBJECT: Order = Order {
+    problem: "AtomicObject",
+    methods: &[
+        "calls",
+        "call_number",
+        "length",
+        "call_at",
+        "position_of",
+        "object_after",
+        "read_position",
+        "is_refusal",
+    ],
+    properties: &[
+        "calls_recorded",
+        "order_grows",
+        "one_order",
+        "takes_effect",
+        "fresh_reads",
+        "right_answers",
+    ],
+};
+const ATOMIC_REGISTER: Order = Order {
+    problem: "AtomicRegister",
+    methods: &["write_of", "writes", "writing", "position_of", "version_of", "returned_to"],
+    properties: &["is_register", "writes_recorded", "write_order", "read_order", "right_answers"],
+};
 
 impl SpecText {
     fn is_of(&self, problem: &str) -> bool {
@@ -35,29 +63,44 @@ impl Algorithm {
     /// The properties that together imply `linearizable`, if the algorithm claims them.
     #[doc(hidden)]
     pub fn linearization_order(&self) -> Option<&'static [&'static str]> {
-        let is_claimed = |name: &&str| self.spec(name).is_some_and(|spec| spec.is_of(REGISTER));
-        REGISTER_PROPERTIES.iter().all(is_claimed).then_some(&REGISTER_PROPERTIES)
+        self.order().map(|order| order.properties)
     }
 
-    /// Whether `spec` is a function of one of the library's two problems.
+    /// Whether these are the properties of `AtomicObject`.
+    #[doc(hidden)]
+    pub fn claims_atomic_object(&self) -> bool {
+        self.order().is_some_and(|order| order.problem == ATOMIC_OBJECT.problem)
+    }
+
+    fn order(&self) -> Option<&'static Order> {
+        [&ATOMIC_REGISTER, &ATOMIC_OBJECT].into_iter().find(|order| {
+            let is_claimed =
+                |name: &&str| self.spec(name).is_some_and(|it| it.is_of(order.problem));
+            order.properties.iter().all(is_claimed)
+        })
+    }
+
+    /// Whether `spec` is a function of one of these problems of the library.
     #[doc(hidden)]
     pub fn is_of_object(&self, spec: &SpecText) -> bool {
         spec.is_of(OBJECT) && self.linearizable().is_some()
-            || spec.is_of(REGISTER) && self.linearization_order().is_some()
+            || self.order().is_some_and(|order| spec.is_of(order.problem))
     }
 
-    /// The helpers that only these two problems use. The fingerprint omits them, so that an
+    /// The helpers that only these problems use. The fingerprint omits them, so that an
     /// algorithm with stored data can begin to claim the problems.
     pub(super) fn helpers_of_object(&self) -> Vec<&str> {
         if self.linearizable().is_none() {
             return vec![];
         }
 
-        let of_register = self.linearization_order().map_or(&[][..], |_| &REGISTER_METHODS);
-        let methods = OBJECT_METHODS.iter().chain(of_register).chain(&[REFUSES]);
+        let of_order = self.order().map_or(&[][..], |order| order.methods);
+        let methods = OBJECT_METHODS.iter().chain(of_order).chain(&[REFUSES]);
         let mut own = self.with_callees(methods.filter_map(|name| self.function(name)).collect());
 
-        let claims = self.specs.iter().filter(|spec| spec.is_of(OBJECT) || spec.is_of(REGISTER));
+        let is_claim =
+            |spec: &&SpecText| self.is_of_object(spec) || spec.is_of(ATOMIC_REGISTER.problem);
+        let claims = self.specs.iter().filter(is_claim);
         let claims = Vec::from_iter(claims.map(|spec| &spec.function));
         let others = self.all_functions().filter(|f| !has(&own, f) && !has(&claims, f));
         let shared = self.with_callees(others.collect());

@@ -306,6 +306,8 @@ impl<'a> Plan<'a> {
         let obligations =
             self.record.sources.translated.values().flat_map(|translated| &translated.obligations);
         listed.extend(obligations.flat_map(|obligation| self.splits(*obligation)).flatten());
+        // These are compared conjunct by conjunct.
+        listed.extend(&self.record.sources.merged);
         // A guarded translation is compared without its premise.
         for guarded in &self.record.sources.guarded {
             listed.extend(self.splits(*guarded).flatten().chain([guarded]));

@@ -6,6 +6,7 @@
 
 use super::conditions::{Assembly, Draft, When};
 use super::dependencies::{Basis, Conclusion};
+use super::duties::Caller;
 use super::eval::trouble;
 use super::symbols::Symbols;
 use super::world::Lowered;
@@ -44,10 +45,9 @@ impl Assembly<'_> {
                 if self.assume_unlimited(&mut draft, k, 0, &[]).is_err() {
                     draft.misses(&round.name);
                 }
-                let of = format!("{}/{name}", round.name);
-                for obligation in self.obligations(spec, when) {
-                    self.owe(Subject::Algorithm, &of, name, &draft, &obligation);
-                }
+                let obligations = self.obligations(spec, when);
+                let place = Caller { round: Some(&round.name), function: name };
+                self.owe(Subject::Algorithm, place, &draft, &obligations);
             }
         }
     }

@@ -8,6 +8,7 @@
 
 use crate::term::{Term, Terms};
 use heardof_core::Sort as Data;
+use heardof_core::ir::objects::Unknown;
 
 /// Up to this quotient, factor or exponent, the laws determine the result.
 const MAX_EXACT: i64 = 2;
@@ -40,6 +41,8 @@ pub(crate) enum Operation {
     Wrap {
         signed: bool,
     },
+    /// Of an object that may be any. It has no laws.
+    Object(Unknown),
 }
 
 impl Operation {
@@ -53,6 +56,7 @@ impl Operation {
             Operation::CountOnes => "count_ones",
             Operation::Saturate { .. } => "saturated",
             Operation::Wrap { .. } => "wrapped",
+            Operation::Object(unknown) => unknown.name(),
         }
     }
 
@@ -71,6 +75,7 @@ impl Operation {
             Operation::CountOnes => Some(a.count_ones().into()),
             Operation::Saturate { signed } => Some(if signed { a } else { a.max(0) }),
             Operation::Wrap { signed } => (signed || a >= 0).then_some(a),
+            Operation::Object(unknown) => Some(unknown.in_executions(a, b)),
         }
     }
 
@@ -87,6 +92,7 @@ impl Operation {
                 laws.product(b, a, r);
                 laws.add(&[&[a, minus_one], &[b, minus_one]], &[one, r]);
             }
+            Operation::Object(_) => {}
             Operation::Quotient => laws.quotient(a, b, r),
             Operation::Remainder => laws.remainder(a, b, r),
             Operation::Power => laws.power(a, b, r),

@@ -24,6 +24,7 @@ use super::rounds::readiness;
 use super::value::{Faults, is_true};
 use super::world::{Lowered, Place, Waiting};
 use crate::condition::ConditionKind;
+use crate::name::Topic;
 use crate::origin::Origin;
 use crate::requirement::Subject;
 use crate::term::{Sort, Term};
@@ -63,15 +64,8 @@ impl Assembly<'_> {
                     draft.assume(DELIVERED, Basis::Assumption, delivered);
                     goal.clone()
                 });
-                let name = format!("liveness/{}/any_phase", round.name);
-                self.prove(
-                    Subject::Liveness,
-                    &name,
-                    ConditionKind::Liveness,
-                    &draft,
-                    goal,
-                    "ready",
-                );
+                let name = Topic::AnyPhase { round: &round.name };
+                self.prove(Subject::Liveness, name, ConditionKind::Liveness, &draft, goal, "ready");
             }
             for &stage in &stages {
                 let mut draft = self.before(k);
@@ -85,10 +79,10 @@ impl Assembly<'_> {
                         draft.assume(DELIVERED, Basis::Assumption, delivered);
                         goal.clone()
                     });
-                    let name = format!("liveness/{stage}/{}/delivered", round.name);
+                    let name = Topic::Climb { stage, round: &round.name, claim: "delivered" };
                     self.prove(
                         Subject::Liveness,
-                        &name,
+                        name,
                         ConditionKind::Liveness,
                         &draft,
                         goal,
@@ -96,10 +90,10 @@ impl Assembly<'_> {
                     );
                 }
                 self.assume_specs(&mut draft, Origin::Safety, &safety, Place::HERE);
-                let name = format!("liveness/{stage}/{}/ready", round.name);
+                let name = Topic::Climb { stage, round: &round.name, claim: "ready" };
                 self.prove(
                     Subject::Liveness,
-                    &name,
+                    name,
                     ConditionKind::Liveness,
                     &draft,
                     goal.clone(),

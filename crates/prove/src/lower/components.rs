@@ -6,19 +6,20 @@
 
 use super::conditions::{Assembly, Draft, When};
 use super::dependencies::{Basis, Conclusion};
+use super::duties::Caller;
 use super::eval::Eval;
 use super::value::{Faults, Value};
 use super::world::{Lowered, Place};
 use crate::condition::ConditionKind;
+use crate::name::Topic;
 use crate::origin::Origin;
 use crate::requirement::{COMPONENT, Subject, claims};
 use crate::term::Term;
 use heardof_core::ir::components::{Clause, Contract};
 use heardof_core::ir::growth::Growth;
 use heardof_core::ir::{EVENTUALLY_ALWAYS, Speaks, SpecKind};
-use heardof_core::typed::{Expr, Node, Ty};
 
-impl Assembly<'_> {
+impl<'a> Assembly<'a> {
     /// Assumes what the components guarantee before round `k`.
     pub(super) fn assume_components(&mut self, draft: &mut Draft, k: usize) {
         self.assume_position(draft);
@@ -80,19 +81,7 @@ impl Assembly<'_> {
 
     /// Whether `input` may depend on the field of its own component.
     fn input_reads_state(&self, contract: &Contract) -> bool {
-        let typed = self.algorithm;
-        let state = Ty::of(&typed.source.state);
-        let reads = |e: &Expr| match &e.node {
-            _ if e.children().iter().all(|part| part.ty != state) => false,
-            Node::Field(_, member) => member.name == contract.component.field,
-            // These only pass the state on.
-            Node::Call(..) | Node::Block(_) => false,
-            _ => true,
-        };
-
-        let input = contract.component.member("input");
-        let roots = typed.helpers.iter().filter(|helper| helper.name == input);
-        typed.reachable(roots).into_iter().any(|body| body.any(&reads))
+        contract.component.is_read_by(self.algorithm, &[&contract.component.member("input")])
     }
 
     /// `input`, `parameters` and `keys` are defined before the first round of their component.
@@ -107,12 +96,11 @@ impl Assembly<'_> {
                 continue;
             }
 
-            let function = contract.component.member("input");
-            let place = format!("{}/start/{function}", self.algorithm.rounds[k].name);
+            let function = &format!("start/{}", contract.component.member("input"));
+            let caller = Caller { round: Some(&self.algorithm.rounds[k].name), function };
             let draft = self.before(k).concluding(Conclusion::Component(k));
-            for obligation in self.obligations(contract.startable, When::At(Place::HERE)) {
-                self.owe(Subject::Algorithm, &place, &function, &draft, &obligation);
-            }
+            let obligations = self.obligations(contract.startable, When::At(Place::HERE));
+            self.owe(Subject::Algorithm, caller, &draft, &obligations);
             self.defined_inputs.insert(k);
         }
     }
@@ -193,7 +181,7 @@ impl Assembly<'_> {
                     let goal = self.spec(*spec, When::At(Place::HERE));
                     let name = self.condition_name(Some(k), *spec);
                     let kind = ConditionKind::Liveness;
-                    self.prove(Subject::Liveness, &name, kind, &draft, goal, self.name(*spec));
+                    self.prove(Subject::Liveness, name, kind, &draft, goal, self.name(*spec));
                 }
             }
         }
@@ -220,8 +208,8 @@ impl Assembly<'_> {
         let rest = self.assume_rounds(&mut draft, end, length - 1, 1);
         let goal = rest.and_then(|()| self.spec(spec, there));
         let function = self.name(spec);
-        let name = format!("liveness/termination/{function}");
-        self.prove(Subject::Spec(spec), &name, ConditionKind::Liveness, &draft, goal, function);
+        let name = Topic::Termination { claim: function };
+        self.prove(Subject::Spec(spec), name, ConditionKind::Liveness, &draft, goal, function);
     }
 
     /// The initial states of a component satisfy its `#[initial]` function.
@@ -250,12 +238,13 @@ impl Assembly<'_> {
         let goal = round.and_then(|()| self.spec_if(has_run, contract.inputs, when));
         self.require(Some(k), contract.inputs, &draft, goal);
 
-        let function = contract.component.member("input");
-        let place = format!("{}/{function}", self.algorithm.rounds[k].name);
-        for mut obligation in self.obligations(contract.inputs, when) {
+        let mut obligations = self.obligations(contract.inputs, when);
+        for obligation in &mut obligations {
             obligation.formula = self.guarded(has_run, obligation.formula);
-            self.owe(Subject::Algorithm, &place, &function, &draft, &obligation);
         }
+        let function = &contract.component.member("input");
+        let caller = Caller { round: Some(&self.algorithm.rounds[k].name), function };
+        self.owe(Subject::Algorithm, caller, &draft, &obligations);
     }
 
     /// The proof of a component assumes a size of its inputs and parameters. The outer algorithm
@@ -321,12 +310,12 @@ impl Assembly<'_> {
     fn require(&mut self, k: Option<usize>, spec: usize, draft: &Draft, goal: Lowered<Term>) {
         let name = self.condition_name(k, spec);
         let kind = ConditionKind::Property;
-        self.prove(Subject::Algorithm, &name, kind, draft, goal, self.name(spec));
+        self.prove(Subject::Algorithm, name, kind, draft, goal, self.name(spec));
     }
 
-    fn condition_name(&self, k: Option<usize>, spec: usize) -> String {
-        let round = k.map_or(String::new(), |k| format!("{}/", self.algorithm.rounds[k].name));
-        format!("{COMPONENT}{round}{}", self.name(spec))
+    fn condition_name(&self, k: Option<usize>, spec: usize) -> Topic<'a> {
+        let round = k.map(|k| self.algorithm.rounds[k].name.as_str());
+        Topic::Component { round, claim: self.name(spec) }
     }
 }
 

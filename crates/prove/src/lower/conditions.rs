@@ -13,12 +13,14 @@ use super::world::{Fact, Lowered, Place, Trouble, World};
 use crate::condition::{Condition, ConditionKind, Hypothesis, Problem};
 use crate::eliminate::eliminate;
 use crate::limit;
+use crate::name::{Name, Topic};
 use crate::origin::Origin;
 use crate::pieces::goals;
 use crate::requirement::{Coverage, Subject};
 use crate::term::{Fun, Sort, Term, TermNode, Terms};
 use crate::ways::Ways;
 use heardof_core::ir::adversary::is_calm;
+use heardof_core::ir::components::Contract;
 use heardof_core::ir::{Boundary, Pos, Speaks, SpecKind};
 use heardof_core::typed::Typed;
 use heardof_lean::{SortedMap, SortedSet};
@@ -131,7 +133,8 @@ impl<'a> Assembly<'a> {
             .filter(|gap| seen.insert(*gap))
             .cloned()
             .collect();
-        let (terms, conditions, assumed) = (self.world.terms, self.conditions, self.assumed);
+        let (mut terms, conditions, assumed) = (self.world.terms, self.conditions, self.assumed);
+        terms.share();
         (Problem { terms, conditions, assumed, uncovered, ways: Ways::new() }, self.coverage)
     }
 
@@ -215,8 +218,8 @@ impl<'a> Assembly<'a> {
             .and_then(|value| eval.as_scalar(Pos::default(), value));
         let obligations = eval.obligations;
         let result = result.map(|formula| match self.world.sources.revision {
-            Revision::Current => with_separate_arms(&mut self.world.terms, formula),
-            Revision::Earlier => formula,
+            Revision::Of013 => formula,
+            _ => with_separate_arms(&mut self.world.terms, formula),
         });
         (
             result.and_then(|formula| checked_without_quantifiers(&mut self.world.terms, formula)),
@@ -365,7 +368,16 @@ impl<'a> Assembly<'a> {
         let relation = self.relation(k, step)?;
         let name = &self.algorithm.rounds[k].name;
         // The next state has the ranges of its types, so a step that panics may have none.
-        let is_defined = Basis::Step(vec![Conclusion::Send(k), Conclusion::Update(k)]);
+        let mut parts = vec![Conclusion::Send(k), Conclusion::Update(k)];
+        let has_requests = |it: &Contract| it.component.has_own_requests(&self.algorithm.source);
+        // The relation then contains some code of the component.
+        parts.extend(
+            self.world
+                .contract_of(k)
+                .filter(|it| has_requests(it))
+                .map(|_| Conclusion::Component(k)),
+        );
+        let is_defined = Basis::Step(parts);
         draft.assume(Origin::Round(name), is_defined.clone(), relation.round);
         draft.assume(Origin::Frame(name), is_defined, relation.frame);
         Ok(())
@@ -401,7 +413,7 @@ impl<'a> Assembly<'a> {
     pub(super) fn prove(
         &mut self,
         subject: Subject,
-        name: &str,
+        topic: Topic<'_>,
         kind: ConditionKind,
         draft: &Draft,
         goal: Lowered<Term>,
@@ -417,26 +429,28 @@ impl<'a> Assembly<'a> {
 
         let goal = match goal.and_then(|goal| checked(&self.world.terms, goal)) {
             Ok(goal) => goal,
-            Err(trouble) => return self.gap_at(subject, name, function, &trouble),
+            Err(trouble) => return self.gap_at(subject, &topic.to_string(), function, &trouble),
         };
-        let parts = goals(&mut self.world.terms, goal);
+        let is_merged = self.world.sources.merged.contains(&goal);
+        let parts = if is_merged { vec![goal] } else { goals(&mut self.world.terms, goal) };
         self.world.sources.splits.push((goal, parts.clone()));
         let many = parts.len() > 1;
         for (k, goal) in parts.into_iter().enumerate() {
-            let stem = if many { format!("{name}.{}", k + 1) } else { name.to_string() };
+            let conjunct = many.then_some(k + 1);
             let taken = |name: &String| {
                 self.conditions.iter().inspect(|_| limit::step()).any(|c| c.name == *name)
             };
             let name = (1..)
-                .map(|k| if k == 1 { stem.clone() } else { format!("{stem}#{k}") })
-                .find(|name| !taken(name));
+                .map(|k| Name { topic, conjunct, occurrence: (k > 1).then_some(k) }.to_string())
+                .find(|name| !taken(name))
+                .expect("some number is free");
             let hypotheses = draft
                 .hypotheses
                 .iter()
                 .filter(|h| !super::value::is_true(&self.world.terms, h.formula))
                 .cloned()
                 .collect();
-            let (name, missing) = (name.unwrap_or(stem), draft.missing.clone());
+            let missing = draft.missing.clone();
             let mut condition = Condition { name, kind, hypotheses, goal, steps: vec![], missing };
             if let Err(trouble) = self.add_facts(&mut condition, draft.boundary) {
                 return self.gap_at(subject, &condition.name, function, &trouble);
@@ -539,7 +553,7 @@ impl<'a> Assembly<'a> {
             let name = self.name(spec);
             self.prove(
                 Subject::Spec(spec),
-                &format!("initial/{name}"),
+                Topic::Initial { claim: name },
                 ConditionKind::Initial,
                 &draft,
                 goal,
@@ -584,7 +598,7 @@ impl<'a> Assembly<'a> {
                     .map_or_else(|| self.spec(spec, When::Step(Place::HERE, there)), Err);
                 self.prove(
                     Subject::Spec(spec),
-                    &format!("lemma/{}/{name}", round.name),
+                    Topic::Lemma { round: &round.name, claim: name },
                     ConditionKind::Property,
                     &draft,
                     goal.clone(),
@@ -602,7 +616,7 @@ impl<'a> Assembly<'a> {
                 let function = if trouble.is_some() { round.name.as_str() } else { name };
                 self.prove(
                     Subject::Spec(spec),
-                    &format!("inductive/{}/{name}", round.name),
+                    Topic::Inductive { round: &round.name, claim: name },
                     ConditionKind::Inductive,
                     &draft,
                     goal,
@@ -619,7 +633,7 @@ impl<'a> Assembly<'a> {
                     .map_or_else(|| self.spec(spec, When::Step(Place::HERE, there)), Err);
                 self.prove(
                     Subject::Spec(spec),
-                    &format!("property/{}/{name}", round.name),
+                    Topic::Property { round: &round.name, claim: name },
                     ConditionKind::Property,
                     &draft,
                     goal,
@@ -655,7 +669,7 @@ impl<'a> Assembly<'a> {
                 let goal = self.spec(spec, When::At(Place::HERE));
                 self.prove(
                     Subject::Spec(spec),
-                    &format!("property/{}/{name}", round.name),
+                    Topic::Property { round: &round.name, claim: name },
                     ConditionKind::Property,
                     &draft,
                     goal,

@@ -17,30 +17,39 @@ use super::conditions::{Assembly, Draft, When, after};
 use super::dependencies::{Basis, Conclusion};
 use super::eval::{Eval, Moment, Obligation};
 use super::rounds::nobody_blocks;
-use super::sources::Source;
+use super::sources::{Revision, Source};
 use super::value::{Value, is_true};
 use super::world::{Lowered, Place, World};
 use crate::condition::ConditionKind;
 use crate::injected_bug::{Bug, injected};
+use crate::name::Topic;
 use crate::origin::Origin;
 use crate::requirement::Subject;
-use crate::term::Sort;
+use crate::term::{Sort, Term};
 use heardof_core::ir::components::is_generated;
-use heardof_core::ir::{Boundary, Pos, Speaks, SpecKind};
+use heardof_core::ir::{Boundary, Speaks, SpecKind};
 use heardof_core::typed::Function;
 
+/// The function whose evaluation reaches an operation, as the name of a condition has it.
+#[derive(Clone, Copy)]
+pub(super) struct Caller<'n> {
+    pub(super) round: Option<&'n str>,
+    pub(super) function: &'n str,
+}
+
 impl<'a> Assembly<'a> {
+    /// `function` before round `k`. The only round of a phase is not named.
+    fn caller(&self, k: usize, function: &'a str) -> Caller<'a> {
+        let rounds = &self.algorithm.rounds;
+        Caller { round: (rounds.len() > 1).then_some(&rounds[k].name), function }
+    }
+
     /// No operation is undefined.
     pub(super) fn defined(&mut self) {
-        self.alone("init", &self.algorithm.init, "init", None);
+        self.alone(Caller { round: None, function: "init" }, &self.algorithm.init, None);
         for (k, round) in self.algorithm.rounds.iter().enumerate() {
             if let Some(halted) = &self.algorithm.halted {
-                let of = if self.algorithm.rounds.len() == 1 {
-                    "halted".to_string()
-                } else {
-                    format!("{}/halted", round.name)
-                };
-                self.alone("halted", halted, &of, Some(k));
+                self.alone(self.caller(k, "halted"), halted, Some(k));
             }
             // In `send` nothing has been received yet: the communication predicate is assumed for
             // `update` only.
@@ -62,30 +71,18 @@ impl<'a> Assembly<'a> {
             let safety = self.of_kind(|kind| *kind == SpecKind::Safety);
             self.assume_specs(&mut hearing, Origin::Safety, &safety, Place::HERE);
             self.assume_component_step(&mut hearing, k);
-            for (function, obligation) in obligations {
-                let draft = if function == "send" { &sending } else { &hearing };
-                self.owe(
-                    Subject::Algorithm,
-                    &format!("{}/{function}", round.name),
-                    function,
-                    draft,
-                    &obligation,
-                );
+            let caller = |function| Caller { round: Some(&round.name), function };
+            for (function, draft) in [("send", &sending), ("update", &hearing)] {
+                let own = obligations.iter().filter(|(of, _)| *of == function);
+                let own = Vec::from_iter(own.map(|(_, obligation)| obligation.clone()));
+                self.owe(Subject::Algorithm, caller(function), draft, &own);
             }
             match nobody_blocks(&mut self.world, round) {
                 // The proof of the component covers its `ready`.
                 _ if self.world.contract_of(k).is_some() => {}
                 Ok((_, obligations)) => {
                     let draft = self.before(k).concluding(Conclusion::Ready(k));
-                    obligations.iter().for_each(|o| {
-                        self.owe(
-                            Subject::Algorithm,
-                            &format!("{}/ready", round.name),
-                            "ready",
-                            &draft,
-                            o,
-                        )
-                    });
+                    self.owe(Subject::Algorithm, caller("ready"), &draft, &obligations);
                 }
                 Err(trouble) => self.gap_at(
                     Subject::Algorithm,
@@ -103,7 +100,7 @@ impl<'a> Assembly<'a> {
     /// and a round was executed if it speaks of one. What chooses the parameters, or the first
     /// states, is asked about all of them.
     fn asked(&mut self, spec: usize) {
-        let name = self.name(spec);
+        let name = Caller { round: None, function: self.name(spec) };
         match &self.algorithm.specs[spec].kind {
             // A helper is a part of the function that calls it, and `#[sometimes]` is left to the
             // checker.
@@ -116,16 +113,10 @@ impl<'a> Assembly<'a> {
             }
             kind => {
                 let rounds = &self.algorithm.rounds;
-                for (k, round) in
-                    rounds.iter().enumerate().filter(|(k, round)| is_asked(kind, *k, &round.name))
-                {
-                    let of = if rounds.len() == 1 {
-                        name.to_string()
-                    } else {
-                        format!("{}/{name}", round.name)
-                    };
+                for k in (0..rounds.len()).filter(|k| is_asked(kind, *k, &rounds[*k].name)) {
+                    let caller = self.caller(k, name.function);
                     let when = self.when(spec, k);
-                    self.owe_all(spec, &of, when, &mut |all| match when {
+                    self.owe_all(spec, caller, when, &mut |all| match when {
                         When::At(_) => all.before(k),
                         When::Step(_, there) => all.through(k, there),
                     });
@@ -143,14 +134,14 @@ impl<'a> Assembly<'a> {
     fn owe_all(
         &mut self,
         spec: usize,
-        of: &str,
+        caller: Caller<'_>,
         when: When,
         draft: &mut dyn FnMut(&mut Self) -> Draft,
     ) {
         let obligations = self.obligations(spec, when);
         if !obligations.is_empty() {
-            let (draft, name) = (draft(self), self.name(spec));
-            obligations.iter().for_each(|o| self.owe(Subject::Spec(spec), of, name, &draft, o));
+            let draft = draft(self);
+            self.owe(Subject::Spec(spec), caller, &draft, &obligations);
         }
     }
     /// What is known of first states.
@@ -176,15 +167,14 @@ impl<'a> Assembly<'a> {
     }
 
     /// `init` on any input, or `halted` on any state before round `k`.
-    fn alone(&mut self, name: &'static str, function: &'a Function, of: &str, k: Option<usize>) {
+    fn alone(&mut self, caller: Caller<'_>, function: &'a Function, k: Option<usize>) {
+        let name = caller.function;
         let draft = match k {
             None => self.draft(0).concluding(Conclusion::Init),
             Some(k) => self.before(k).concluding(Conclusion::Send(k)),
         };
         match alone(&mut self.world, function, k.is_none()) {
-            Ok(obligations) => {
-                obligations.iter().for_each(|o| self.owe(Subject::Algorithm, of, name, &draft, o))
-            }
+            Ok(obligations) => self.owe(Subject::Algorithm, caller, &draft, &obligations),
             Err(trouble) => {
                 self.gap_at(Subject::Algorithm, &format!("defined/{name}"), name, &trouble)
             }
@@ -213,39 +203,56 @@ impl<'a> Assembly<'a> {
                 self.world.sources.inductions.truncate(loops);
                 self.world.sources.approximations.truncate(approximations);
             }
-            Ok(obligations) => obligations.iter().for_each(|o| {
-                self.owe(Subject::Algorithm, "coordinator", "coordinator", &draft, o)
-            }),
+            Ok(obligations) => {
+                let caller = Caller { round: None, function: "coordinator" };
+                self.owe(Subject::Algorithm, caller, &draft, &obligations)
+            }
             Err(trouble) => {
                 self.gap_at(Subject::Algorithm, "defined/coordinator", "coordinator", &trouble)
             }
         }
     }
+
+    /// Adds the conditions for these obligations. Helpers are inlined, so an operation has an
+    /// obligation for each call that reaches it. These share one condition.
     pub(super) fn owe(
         &mut self,
         subject: Subject,
-        of: &str,
-        function: &str,
+        caller: Caller<'_>,
         draft: &Draft,
-        obligation: &Obligation,
+        obligations: &[Obligation],
     ) {
-        let at: Pos = obligation.at;
-        let name = format!("defined/{of}:{}@{}", obligation.what, at.line);
-        let mut draft = draft.clone();
-        if !obligation.exact {
-            draft.misses(match obligation.what {
-                "div" | "growth" | "pow" | "wrap" => "the exact condition for an overflow",
-                _ => "the early end of an iterator",
-            });
+        let mut places: Vec<(&Obligation, Vec<Term>)> = vec![];
+        for obligation in obligations {
+            let place = |it: &Obligation| (it.what, it.at, it.exact);
+            let known = places.iter_mut().find(|(first, _)| place(first) == place(obligation));
+            match known.filter(|_| self.world.sources.revision == Revision::Current) {
+                Some((_, formulas)) => formulas.push(obligation.formula),
+                None => places.push((obligation, vec![obligation.formula])),
+            }
         }
-        self.prove(
-            subject,
-            &name,
-            ConditionKind::Defined,
-            &draft,
-            Ok(obligation.formula),
-            function,
-        );
+
+        for (&Obligation { what, at, exact, .. }, formulas) in places {
+            let mut draft = draft.clone();
+            if !exact {
+                draft.misses(match what {
+                    "div" | "growth" | "pow" | "wrap" => "the exact condition for an overflow",
+                    _ => "the early end of an iterator",
+                });
+            }
+
+            let goal = match formulas[..] {
+                [only] => only,
+                _ => {
+                    let goal = self.world.terms.and(formulas);
+                    self.world.sources.merged.insert(goal);
+                    goal
+                }
+            };
+            let Caller { round, function } = caller;
+            let topic = Topic::Defined { round, function, operation: what, line: at.line };
+            self.prove(subject, topic, ConditionKind::Defined, &draft, Ok(goal), function);
+        }
     }
 
     /// `ready` enforces the safety predicates, or they are assumed.
@@ -279,7 +286,7 @@ impl<'a> Assembly<'a> {
                 });
                 self.prove(
                     Subject::Spec(spec),
-                    &format!("enforced/{name}/{}", round.name),
+                    Topic::Enforced { claim: name, round: &round.name },
                     ConditionKind::Enforced,
                     &draft,
                     goal,

@@ -19,6 +19,7 @@ pub(super) use super::sources::Obligation;
 use super::value::{Fit, Value, is_true, merge};
 use super::world::{Lowered, Place, Trouble, World};
 use crate::term::{Term, TermNode, Terms, Var};
+use heardof_core::ir::objects::Unknown;
 use heardof_core::ir::{Op, Pos};
 use heardof_core::typed::{Arm, Builtin, Effects, Expr, Function, Lambda, Node, PanicOp, Variable};
 
@@ -360,6 +361,9 @@ impl<'w, 'a> Eval<'w, 'a> {
                 body.at,
                 format!("`{}` takes {} arguments", function.name, function.params.len()),
             );
+        }
+        if let Some(unknown) = Unknown::of(&function.name) {
+            return Ok((self.of_any_object(unknown, &arguments)?, arguments));
         }
         let member = match self.only_member(function, &arguments)? {
             Some(member) if self.trusts_roles => return Ok((member, arguments)),

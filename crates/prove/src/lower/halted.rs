@@ -17,6 +17,7 @@ use super::value::Value;
 use super::world::{Lowered, Place};
 use crate::condition::ConditionKind;
 use crate::injected_bug::{Bug, injected};
+use crate::name::Topic;
 use crate::requirement::Subject;
 use crate::term::linear::linear;
 use crate::term::{Fun, Role, Sort, Term, TermNode, Terms};
@@ -82,7 +83,7 @@ impl Assembly<'_> {
                 let goal = enough.map(|enough| self.world.terms.implies(waiting, enough));
                 self.prove(
                     Subject::Liveness,
-                    &format!("liveness/halted/{}/{name}", round.name),
+                    Topic::Halted { round: &round.name, claim: name },
                     ConditionKind::Liveness,
                     &draft,
                     goal,

@@ -34,7 +34,7 @@ impl Assembly<'_> {
     pub(super) fn count_indices(&mut self) {
         let world = &mut self.world;
         let Some(about) = world.terms.find(&Reserved::Index.name()) else { return };
-        if world.sources.revision == Revision::Earlier {
+        if world.sources.revision == Revision::Of013 {
             return;
         }
 

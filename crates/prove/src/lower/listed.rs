@@ -17,7 +17,7 @@ const MAX_LISTED: usize = 32;
 impl World<'_> {
     /// An equivalent of `term` without its outermost binder, if that ranges over listed elements.
     pub(super) fn spelled_out(&mut self, term: Term) -> Term {
-        if self.sources.revision == Revision::Earlier {
+        if self.sources.revision == Revision::Of013 {
             return term;
         }
         by_cases(&mut self.terms, term).unwrap_or(term)
@@ -25,7 +25,7 @@ impl World<'_> {
 
     /// `∃ variable. inside`, without the binder for listed elements and for an interval.
     pub(super) fn has_element(&mut self, variable: Var, inside: Term) -> Term {
-        if self.sources.revision == Revision::Current
+        if self.sources.revision > Revision::Of013
             && let Some(bounds) = lower_bounds(&mut self.terms, variable, inside)
         {
             let cases = cases(&mut self.terms, variable, inside, &bounds);

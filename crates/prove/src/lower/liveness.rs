@@ -20,6 +20,7 @@
 use super::conditions::{Assembly, Draft, When, after};
 use super::world::{Lowered, Place};
 use crate::condition::{Condition, ConditionKind};
+use crate::name::Topic;
 use crate::origin::Origin;
 use crate::requirement::{Subject, claims};
 use heardof_core::ir::{EVENTUALLY_ALWAYS, SpecKind};
@@ -96,7 +97,7 @@ impl Assembly<'_> {
             if last == 0 {
                 self.gap(
                     Subject::Spec(spec),
-                    &format!("liveness/termination/{name}"),
+                    &Topic::Termination { claim: name }.to_string(),
                     "no stage of progress implies it; add a `#[progress(stage = 1)]`",
                 );
                 continue;
@@ -106,7 +107,7 @@ impl Assembly<'_> {
             let goal = self.spec(spec, When::At(Place::HERE));
             self.prove(
                 Subject::Spec(spec),
-                &format!("liveness/termination/{name}"),
+                Topic::Termination { claim: name },
                 ConditionKind::Liveness,
                 &draft,
                 goal,
@@ -126,7 +127,7 @@ impl Assembly<'_> {
             .and_then(|()| self.spec(spec, When::At(end)));
         self.prove(
             Subject::Spec(spec),
-            &format!("liveness/consecutive/{name}"),
+            Topic::Consecutive { claim: name },
             ConditionKind::Liveness,
             &draft,
             goal,
@@ -181,7 +182,7 @@ impl Assembly<'_> {
                 let goal = trouble.clone().map_or_else(|| self.spec(spec, When::At(there)), Err);
                 self.prove(
                     Subject::Spec(spec),
-                    &format!("liveness/{stage}/{}/{name}", round.name),
+                    Topic::Climb { stage, round: &round.name, claim: name },
                     ConditionKind::Liveness,
                     &draft,
                     goal,
@@ -213,7 +214,7 @@ impl Assembly<'_> {
             let made = self.conditions.len();
             self.prove(
                 Subject::Spec(spec),
-                &format!("liveness/{stage}/stays/{name}"),
+                Topic::Stays { stage, claim: name, round: None },
                 ConditionKind::Liveness,
                 &draft,
                 goal,
@@ -256,7 +257,7 @@ impl Assembly<'_> {
                 trouble.clone().map_or_else(|| self.spec(spec, When::At(after(1, ends))), Err);
             self.prove(
                 Subject::Spec(spec),
-                &format!("liveness/{stage}/stays/{name}/{round}"),
+                Topic::Stays { stage, claim: name, round: Some(&round) },
                 ConditionKind::Liveness,
                 &draft,
                 goal,

@@ -9,13 +9,17 @@
 
 use super::eval::{Eval, trouble};
 use super::members::Candidates;
+use super::sources::Revision;
 use super::substitute::substitute;
 use super::value::Value;
 use super::world::{Helper, Lowered};
 use crate::term::{Sort, TermNode};
 use heardof_core::ir::Pos;
+use heardof_core::ir::components::is_generated;
 use heardof_core::roles;
 use heardof_core::typed::Function;
+
+const ONLY: &str = "Roles::only";
 
 impl Eval<'_, '_> {
     /// The result of this call, if `function` is `Roles::only`.
@@ -25,11 +29,12 @@ impl Eval<'_, '_> {
         arguments: &[Value],
     ) -> Lowered<Option<Value>> {
         let parameters = &self.world.algorithm.source.parameters;
-        let (name, at) = (function.name.as_str(), Pos::default());
-        let ("Roles::only", [_, Value::Enum(_, wanted, _)]) = (name, arguments) else {
-            return Ok(None);
-        };
-        if !roles::is_library(name, parameters) {
+        let at = Pos::default();
+        // Late messages and the assertions about calls copy functions under longer names.
+        let is_copy = self.world.sources.revision == Revision::Current
+            && function.name.strip_suffix(ONLY).is_some_and(is_generated);
+        let [_, Value::Enum(_, wanted, _), ..] = arguments else { return Ok(None) };
+        if function.name != ONLY && !is_copy || !roles::is_library(ONLY, parameters) {
             return Ok(None);
         }
         if let Some(known) = self.world.rotations.get(&Helper::Member(*wanted)).copied() {

@@ -75,8 +75,8 @@ impl<'a> Eval<'_, 'a> {
 
         // A constant takes far fewer instances than a function for each occurrence.
         let is_constant = match self.world.sources.revision {
-            Revision::Current => self.world.is_fixed(number),
-            Revision::Earlier => {
+            Revision::Of016 | Revision::Current => self.world.is_fixed(number),
+            Revision::Of013 => {
                 let terms = &self.world.terms;
                 matches!(terms.node(number), TermNode::Int(_)) && is_extended(terms)
             }

@@ -13,6 +13,7 @@
 //! `∀i. vote'(i) = vote(i)`.
 
 use super::eval::{Eval, Moment, Obligation, trouble};
+use super::requests::Requests;
 use super::simplify::under;
 use super::sources::Source;
 use super::symbols::{Equation, Symbols};
@@ -68,16 +69,24 @@ pub(super) fn relation<'a>(
     let k = eval.world.index_of(round);
     let source = Source::Round { round: k, step };
     let component = eval.world.contract_of(k).map(|contract| contract.component.clone());
+    let mut requests = Requests::default();
     let (state, new) = match &component {
         None => (state.clone(), updated(&mut eval, round, state)?),
         Some(component) => {
             let next = after.at(eval.terms(), &[i]);
+            if component.has_own_requests(&eval.world.algorithm.source) {
+                requests = Requests::of(&mut eval, round, component, [&state, &next])?;
+            }
             after_component(&mut eval, component, state, &next)?
         }
     };
 
     let of_update = std::mem::take(&mut eval.obligations);
-    let of_send = if component.is_some() { vec![] } else { sending(world, round, step)? };
+    let of_send = if component.is_some() {
+        std::mem::take(&mut requests.obligations)
+    } else {
+        sending(world, round, step)?
+    };
     let of_send = of_send.into_iter().map(|o| ("send", o));
     let obligations = of_send.chain(of_update.into_iter().map(|o| ("update", o))).collect();
     world.sources.abstracted.extend(component.map(|_| source));
@@ -104,6 +113,7 @@ pub(super) fn relation<'a>(
             }
         }
     }
+    frame.extend(requests.formulas(terms, &after, i).map_err(at)?);
     let changed = tree(terms, changes);
     let stays = terms.and(stays);
     let body = super::value::either(terms, active, changed, stays);
@@ -136,7 +146,7 @@ fn after_component(
     next: &Value,
 ) -> Lowered<(Value, Value)> {
     let algorithm = eval.world.algorithm;
-    let field = field_of(eval.world, component);
+    let field = eval.world.field_of(component);
     let inner = eval.fit(Pos::default(), next.field(field))?.clone();
     *eval.fit(Pos::default(), state.field_mut(field))? = inner;
 
@@ -157,7 +167,7 @@ fn components_stay(
     [old, new]: [&Value; 2],
 ) -> Lowered<()> {
     for Contract { component, .. } in world.contracts.clone().iter() {
-        let field = field_of(world, component);
+        let field = world.field_of(component);
         let Symbols::Struct(_, fields) = symbols else { unreachable!("a state is a struct") };
         // No equation would show a change of such a part.
         if let Some(reason) = fields[field].1.unknown() {
@@ -189,11 +199,6 @@ fn components_stay(
         }
     }
     Ok(())
-}
-
-fn field_of(world: &World<'_>, component: &Component) -> usize {
-    let mut fields = world.algorithm.source.fields.iter();
-    fields.position(|field| field.name == component.field).expect("assembly has found the field")
 }
 
 /// What must hold for `send` to be defined, for any receiver.

@@ -92,7 +92,7 @@ impl<'a> Eval<'_, 'a> {
         let terms = &self.world.terms;
         let Value::Scalar(number) = self.value_of(number.variable()?)? else { return None };
         let TermNode::App(fun, arguments) = terms.node(*number) else { return None };
-        let is_allowed = self.world.sources.revision == Revision::Current || is_extended(terms);
+        let is_allowed = self.world.sources.revision > Revision::Of013 || is_extended(terms);
         (is_allowed && terms.find(&Reserved::Index.name()) == Some(*fun)).then(|| arguments[0])
     }
 

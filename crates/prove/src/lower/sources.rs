@@ -127,13 +127,16 @@ pub(crate) struct Coding {
     pub(crate) row: Row,
 }
 
-/// Which formulas stand for code that had formulas in an earlier release.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+/// Which formulas stand for code that had formulas in an earlier release. Stored certificates depend
+/// on them.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub(crate) enum Revision {
-    /// Those of 0.1.3 and before. Stored certificates depend on them.
-    Earlier,
-    /// A named process is one constant, the arms of a claim are separate, and `listed` and
-    /// `indices` apply.
+    /// Those of 0.1.3 and before.
+    Of013,
+    /// Up to 0.1.6: a named process is one constant, the arms of a claim are separate, and `listed`
+    /// and `indices` apply.
+    Of016,
+    /// All calls of one operation share a condition, and every copy of `Roles::only` is a constant.
     #[default]
     Current,
 }
@@ -156,6 +159,8 @@ pub(crate) struct Sources {
     pub(crate) codings: Vec<Coding>,
     /// Each goal, with the conjuncts that are the goals of its conditions.
     pub(crate) splits: Vec<(Term, Vec<Term>)>,
+    /// The goals that are conjunctions of obligations.
+    pub(crate) merged: SortedSet<Term>,
     /// Premises about the phase, and translations under them.
     pub(crate) guarded: SortedSet<Term>,
     /// The rounds of components, whose formulas leave out what the component computes.

@@ -7,6 +7,7 @@ use super::conditions::{Assembly, Draft};
 use super::dependencies::Conclusion;
 use super::world::World;
 use crate::condition::{ConditionKind, Hypothesis};
+use crate::name::Topic;
 use crate::requirement::Subject;
 use crate::term::Fun;
 
@@ -36,11 +37,11 @@ impl Assembly<'_> {
             let conditions = self.conditions.iter().flat_map(|c| c.steps.iter().chain([c]));
             let is_own = |h: &Hypothesis| facts.iter().any(|fact| fact.formula == h.formula);
             if conditions.flat_map(|condition| &condition.hypotheses).any(is_own) {
-                let name = format!("loop/step@{}", induction.at.line);
+                let name = Topic::LoopStep { line: induction.at.line };
                 let draft = Draft::default().concluding(conclusion);
                 for step in induction.steps {
                     let kind = ConditionKind::Helper;
-                    self.prove(Subject::Algorithm, &name, kind, &draft, Ok(step), "for");
+                    self.prove(Subject::Algorithm, name, kind, &draft, Ok(step), "for");
                 }
             }
             withdrawn.push(facts);

@@ -13,10 +13,12 @@ use super::arithmetic::{Operation, bounds, within};
 use super::eval::{Eval, Obligation, trouble};
 use super::nested::{NOT_BASIC, is_extended};
 use super::substitute::{converted, for_all, function_of};
+use super::value::Value;
 use super::world::{Fact, Helper, Lowered};
 use crate::origin::Origin;
 use crate::term::{Role, Sort, Term, Terms};
 use heardof_core::Sort as Data;
+use heardof_core::ir::objects::Unknown;
 use heardof_core::ir::{Op, Pos};
 
 /// A factor up to this magnitude, or up to n, counts like a literal.
@@ -61,6 +63,30 @@ impl Eval<'_, '_> {
         self.world.facts.push(Fact { about, label: Origin::Axiom(name).to_string(), formula });
         self.world.approximate(about, &format!("`{name}` in line {}", at.line));
         Ok(result)
+    }
+
+    /// The result of a function of an object that may be any.
+    pub(super) fn of_any_object(
+        &mut self,
+        unknown: Unknown,
+        arguments: &[Value],
+    ) -> Lowered<Value> {
+        let [Value::Scalar(object), Value::Scalar(operation), ..] = *arguments else {
+            return trouble(Pos::default(), "an unknown object takes two numbers");
+        };
+
+        let sorts = [Sort::Value; 2];
+        let helper = Helper::Operation(Operation::Object(unknown), sorts);
+        if !self.world.rotations.contains_key(&helper) {
+            let symbol = self.terms().declare(unknown.name(), &sorts, Sort::Value, Role::Given);
+            self.world.rotations.insert(helper, symbol);
+            // A counterexample may need another object than that of executions.
+            self.world.approximate(symbol, "the object");
+        }
+
+        let symbol = self.world.rotations[&helper];
+        let operands = [object, operation].map(|it| converted(self.terms(), it, Sort::Value));
+        Ok(Value::Scalar(self.terms().app(symbol, &operands)))
     }
 
     /// `a / b` or `a % b` for any divisor.

@@ -29,6 +29,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 const SIZES: [(u32, u32); 3] = [(0, 1), (1, 1), (2, 2)];
 /// The same with old messages. Each failed proof then takes long, and most errors need two processes.
 const SIZES_WITH_MESSAGES: [(u32, u32); 3] = [(0, 4), (1, 24), (2, 8)];
+/// The same if there are at least three anyway. Such searches rarely end within their time.
+const LARGE_SIZES_WITH_MESSAGES: [(u32, u32); 1] = [(0, 8)];
 /// A resilience condition that needs more processes leaves nothing small to search.
 const MOST_NEEDED: u32 = 5;
 
@@ -71,9 +73,12 @@ pub(super) fn survey(
     };
 
     let has_messages = |it: &Condition| has_channels(&problem.terms, &it.hypotheses);
-    let sizes =
-        if problem.conditions.iter().any(has_messages) { SIZES_WITH_MESSAGES } else { SIZES };
-    let sizes = sizes.into_iter().map(|(more, shares)| (fewest + more, shares));
+    let sizes: &[(u32, u32)] = match problem.conditions.iter().any(has_messages) {
+        true if fewest >= 3 => &LARGE_SIZES_WITH_MESSAGES,
+        true => &SIZES_WITH_MESSAGES,
+        false => &SIZES,
+    };
+    let sizes = sizes.iter().copied().map(|(more, shares)| (fewest + more, shares));
     let jobs: Vec<_> =
         sizes.flat_map(|size| (0..rounds.len()).map(move |round| (size, round))).collect();
     let found =
@@ -115,17 +120,8 @@ fn rounds(problem: &Problem) -> Vec<Vec<usize>> {
         {
             continue;
         }
-        let is_own = |origin| {
-            matches!(
-                origin,
-                Origin::Lemma(_)
-                    | Origin::Axiom(_)
-                    | Origin::Definition(_)
-                    | Origin::Iterations(_)
-                    | Origin::Sort(_)
-                    | Origin::Order(_)
-            )
-        };
+        let is_own =
+            |origin: Origin<'_>| matches!(origin, Origin::Lemma(_)) || origin.is_definition();
         let shared = condition
             .hypotheses
             .iter()

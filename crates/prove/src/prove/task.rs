@@ -13,10 +13,11 @@ use crate::limit;
 use crate::lower::indices::INDEX_LAW;
 use crate::lower::reserved::defines_conversion;
 use crate::lower::sums::is_about_sums;
+use crate::name::Topic;
 use crate::origin::Origin;
 use crate::pieces;
 use crate::portfolio::{self, Attempt, Manner, Profile};
-use crate::slice::{counts_values, keeps_a_claim};
+use crate::slice::{claims, counts_values, keeps_a_claim};
 use crate::solve::{Refutation, quantified};
 use crate::solver::{Solver, SolverError};
 use crate::term::{Role, Sort, Term, Terms};
@@ -183,8 +184,7 @@ impl<'a> Task<'a> {
             }
             meter.add(ATTEMPT);
             let budget = work.min(if is_remembered { way.time() * PATIENCE } else { way.time() });
-            let outcome = run.try_out(way, budget, clock)?;
-            match outcome {
+            match run.try_out(way, budget, clock)? {
                 Ok(verdict) => {
                     return Ok(Some((
                         verdict,
@@ -217,11 +217,15 @@ impl Formulas {
             keyed,
             has_summary: assumptions.iter().any(|h| matches!(h.origin(), Origin::Iterations(_))),
             has_channels: keyed && has_channels(&terms, &assumptions),
-            is_lemma: condition.name.starts_with("lemma/"),
+            is_lemma: matches!(condition.topic(), Some(Topic::Lemma { .. })),
             has_lemmas: assumptions.iter().any(|h| matches!(h.origin(), Origin::Lemma(_))),
             has_steps: !condition.steps.is_empty(),
             has_index_laws: condition.hypotheses.iter().any(|h| h.origin() == INDEX_LAW),
             keeps_a_claim: keeps_a_claim(&terms, condition),
+            claims: claims(&terms, condition.goal, true),
+            assumes_claims: assumptions
+                .iter()
+                .any(|h| h.origin().invariant().is_some() && claims(&terms, h.formula, true)),
             parametric: assumptions.iter().any(|h| matches!(h.origin(), Origin::Resilience(_))),
             defined: condition.kind == ConditionKind::Defined,
             hasty: context.evidence == Evidence::Quickest,
@@ -559,7 +563,12 @@ fn by_instances(
     match manner {
         Manner::Sizes => clauses.hide_values(&mut terms),
         Manner::Kept => clauses.keep_witnesses(&terms, formulas.len() - 1),
-        Manner::Plain | Manner::Heavy | Manner::Few | Manner::Strict | Manner::Triggered => {}
+        Manner::Plain
+        | Manner::Heavy
+        | Manner::Few
+        | Manner::Strict
+        | Manner::Triggered
+        | Manner::Forward => {}
     }
 
     let options = manner.options(budget);
@@ -573,8 +582,10 @@ fn by_instances(
     }
     let [first, second] = solvers;
     let mut engine = Engine::new(&mut terms, &mut clauses, (first, second), options)?;
-    if manner == Manner::Triggered {
-        engine.follow_triggers();
+    match manner {
+        Manner::Triggered => engine.follow_triggers(),
+        Manner::Forward => engine.follow_insertions(),
+        _ => {}
     }
     let outcome = engine.run()?;
 

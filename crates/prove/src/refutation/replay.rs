@@ -16,6 +16,7 @@ use crate::finite::evaluate::holds;
 use crate::finite::{Element, Model};
 use crate::limit;
 use crate::lower::requests;
+use crate::name::Topic;
 use crate::prove::limits;
 use crate::term::Role;
 use heardof_core::ir::components::is_generated;
@@ -119,11 +120,8 @@ pub fn is_forged_overflow(problem: &Problem, condition: &Condition, model: &Mode
 /// Whether some `Pid::new` of the round may get a number that no process has. The formulas then
 /// continue with any process.
 fn names_no_process(problem: &Problem, model: &Model, round: &str) -> bool {
-    let prefix = format!("defined/{round}/");
-    let mut obligations = problem
-        .conditions
-        .iter()
-        .filter(|c| c.name.starts_with(&prefix) && c.name.contains(":pid@"));
+    let is_pid = |topic| matches!(topic, Topic::Defined { round: Some(own), operation: "pid", .. } if own == round);
+    let mut obligations = problem.conditions.iter().filter(|it| it.topic().is_some_and(is_pid));
     obligations.any(|obligation| holds(&problem.terms, model, obligation.goal) != Ok(true))
 }
 

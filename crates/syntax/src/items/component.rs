@@ -10,7 +10,8 @@ use syn::ext::IdentExt;
 use syn::{Expr, FnArg, ImplItem, ImplItemFn, ItemImpl, Member, Pat, Path, Stmt};
 
 /// The functions of a component that have a text.
-pub(super) const FUNCTIONS: [&str; 5] = ["state", "keys", "input", "parameters", "update"];
+pub(super) const FUNCTIONS: [&str; 6] =
+    ["state", "keys", "input", "parameters", "request", "update"];
 
 /// The trait below `#[round]`.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -40,7 +41,7 @@ impl Form {
         Some(match (function, self) {
             ("input", Form::Copies) => &["p", "key"],
             ("parameters", Form::Copies) => &["parameters", "key"],
-            ("state" | "state_mut" | "input", _) => &["p"],
+            ("state" | "state_mut" | "input" | "request", _) => &["p"],
             ("parameters", _) => &["parameters"],
             ("keys", _) => &["processes", "parameters"],
             ("update", _) => &["p", "ctx"],

@@ -37,7 +37,7 @@ impl Members {
     /// Whether `#[pure]` on this block declares members, and not the methods of a problem.
     pub fn are(item: &ItemImpl) -> bool {
         item.trait_.as_ref().is_none_or(|(path, _)| {
-            path.segments.last().is_some_and(|last| last.ident == "Default")
+            path.segments.last().is_some_and(|last| last.ident == "Default") || is_sequential(path)
         })
     }
 
@@ -136,6 +136,16 @@ impl Members {
         let helpers = functions.into_iter().filter_map(helper).collect();
         Some(Members { item, owner, helpers })
     }
+}
+
+/// Whether a path is written like the trait of objects, `Sequential<Op, Answer>`. A problem of that
+/// name has no type arguments.
+#[doc(hidden)]
+pub fn is_sequential(path: &Path) -> bool {
+    path.segments.last().is_some_and(|last| {
+        last.ident == "Sequential"
+            && matches!(&last.arguments, PathArguments::AngleBracketed(it) if it.args.len() == 2)
+    })
 }
 
 /// Whether [`pure`](super::pure) is the function that reads this item.

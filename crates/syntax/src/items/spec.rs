@@ -229,8 +229,7 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
         let fits =
             |m: &Mark, errors: &mut Errors| of_a_problem(m, &f.sig, f.default.is_some(), errors);
         let part = Part::new(&f.sig, &mut f.attrs, f.default.as_ref(), fits, errors);
-        // The tools know the default of this one.
-        let is_provided = item.ident == "Linearizable" && part.sig.ident == "is_refusal";
+        let is_provided = provided_method(&item.ident).is_some_and(|name| part.sig.ident == name);
         if !part.marked && part.body.is_some() && !is_provided {
             let help = "mark it, delete its body, or write a free `#[pure] fn`";
             errors.add(&part.sig.ident, "an unmarked function of a problem has a body", help);
@@ -251,7 +250,7 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
     let mut rules = Rules { item: Place::Problem, siblings: siblings(&parts) };
     // An attribute cannot see the functions of a supertrait, so it knows those of the library.
     if supertraits(&item).iter().any(|path| path.is_ident("Linearizable")) {
-        for inherited in ["initial_object", "execute"] {
+        for inherited in ["initial_object", "execute", "is_refusal"] {
             rules.siblings.entry(inherited.into()).or_insert(Sibling::Function);
         }
     }
@@ -259,6 +258,13 @@ pub fn problem(args: &TokenStream, item: Item, errors: &mut Errors) -> Read<Prob
         texts(Outer { generics: &item.generics, ty: None }, &parts, |p| p.marked, &rules, errors);
     let (marked, _) = sorted(parts, texts);
     Ok(Problem { item, marked })
+}
+
+/// The method of a problem of the library that has a default, which the tools know.
+#[doc(hidden)]
+pub fn provided_method(problem: &Ident) -> Option<&'static str> {
+    let provided = [("Linearizable", "is_refusal"), ("AtomicObject", "read_position")];
+    provided.into_iter().find(|(name, _)| problem == name).map(|(_, method)| method)
 }
 
 /// The supertraits of a trait, including those in `where Self: ..`.

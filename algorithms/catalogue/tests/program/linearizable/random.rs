@@ -1,25 +1,10 @@
-//! Random replicated objects of two processes. `check` has to agree with `heardof-linear` on the
-//! explicit histories of all runs. Every run that satisfies the premises of `prove` has to be
-//! linearizable, also if a request repeats the pending operation.
+//! Random replicated registers, which claim `AtomicRegister`, against their explicit histories.
 
-use heardof_check::{Options, check};
-use heardof_core::ir::calls::with_assertions;
-use heardof_core::machine::{Interpreted, Machine, Moment, Subject};
-use heardof_core::system::SystemData;
-use heardof_core::{Datum, Mailbox, Phase, Pid, Set, Value};
-use heardof_linear::{Object, Operation, broken};
+use super::histories::{Kind, compare, filled, varied};
 use heardof_sim::Chance;
 use heardof_test_support::by_tier;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
-const PROBLEMS: &str = include_str!("../../../../../crates/language/src/problems.rs");
-const ROUNDS: usize = 4;
-
-/// A write of a value, or a read.
-type Request = Option<bool>;
-
-/// Each `«right¦other¦..»` is a choice.
 const TEMPLATE: &str = "
 use heardof::prelude::*;
 type Entry = ((u64, Pid, u64), bool);
@@ -109,247 +94,12 @@ impl AtomicRegister for P {
 impl P {}
 ";
 
-fn source(toggles: bool, mut choose: impl FnMut(&[&'static str]) -> &'static str) -> String {
-    let parts = TEMPLATE.split(['«', '»']).map(|part| choose(&Vec::from_iter(part.split('¦'))));
-    String::from_iter(parts).replace("TOGGLES", &toggles.to_string())
-}
-
-/// An operation of an explicit history.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Call {
-    request: Request,
-    started: u64,
-    answered: Option<(u64, bool)>,
-}
-
-/// A call in the order of its process, which rounds alone do not give.
-#[derive(PartialEq)]
-struct Sequenced {
-    call: Call,
-    process: usize,
-    earlier_answers: usize,
-    toggles: bool,
-}
-
-impl Object for Sequenced {
-    type Input = Sequenced;
-    type Output = Option<bool>;
-    /// The value, and how many answered calls of each process have taken effect.
-    type State = (bool, [usize; 2]);
-
-    fn step(&(old, mut done): &Self::State, input: &Sequenced) -> (Self::State, Option<bool>) {
-        let Sequenced { call, process, earlier_answers, toggles } = *input;
-        if done[process] < earlier_answers {
-            return ((old, done), None);
-        }
-
-        done[process] += usize::from(call.answered.is_some());
-        let new = call.request.map_or(old, |value| value != (toggles && old));
-        ((new, done), Some(call.request.unwrap_or(old)))
-    }
-}
-
-fn is_linearizable(calls: [&Vec<Call>; 2], toggles: bool) -> bool {
-    let mut history: Vec<Operation<Sequenced>> = vec![];
-    for (process, calls) in calls.into_iter().enumerate() {
-        for (k, call) in calls.iter().copied().enumerate() {
-            let earlier_answers = calls[..k].iter().filter(|it| it.answered.is_some()).count();
-            let input = Sequenced { call, process, earlier_answers, toggles };
-            let returned = call.answered.map(|(round, answer)| (round, Some(answer)));
-            history.push(Operation { key: 0, input, called: call.started, returned });
-        }
-    }
-    broken(&history).is_none()
-}
-
-/// The state of a process, and all its calls.
-type Local = (Datum, Vec<Call>);
-
-fn moment(p: usize, round: usize, request: Option<&Datum>) -> Moment<'_> {
-    Moment {
-        id: Pid::new(p),
-        n: 2,
-        round,
-        phase: Phase::new(round),
-        coordinator: Pid::new(0),
-        parameters: &Datum::Unit,
-        coin: false,
-        request,
-        drew: false.into(),
-    }
-}
-
-fn field<T: Value>(state: &Datum, name: &str) -> T {
-    state.field(name).and_then(T::from_datum).expect("the template has this field")
-}
-
-/// What a round makes of one process.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Outcome {
-    local: Local,
-    has_sent: bool,
-    has_heard: bool,
-}
-
-/// The outcomes of process `p`, whose peer sends `message`. A step is left out if `update` panics,
-/// which only the assertions of the prover do.
-fn outcomes(
-    machine: &Interpreted,
-    p: usize,
-    round: usize,
-    (old, calls): &Local,
-    message: &Datum,
-) -> BTreeSet<Outcome> {
-    let peer = Pid::new(1 - p);
-    let mut all = BTreeSet::new();
-    for mailbox in [Mailbox::default(), Mailbox::from_iter([(peer, message.clone())])] {
-        let step = |request: Option<Request>| {
-            let request = request.as_ref().map(Request::to_datum);
-            let at = moment(p, round, request.as_ref());
-            let outbox = machine.send(0, old, &at).expect("it does not panic");
-            Some((machine.update(0, old, &mailbox, &at).ok()?, outbox.message_to(peer).is_some()))
-        };
-        let unasked = step(None);
-
-        for request in [None, Some(None), Some(Some(false)), Some(Some(true))] {
-            let asked = step(request);
-            let has_effect = asked != unasked;
-            let Some((new, has_sent)) = asked else { continue };
-
-            let mut calls = calls.clone();
-            let result: Option<bool> = field(&new, "result");
-            if let Some(answer) = result {
-                calls.last_mut().expect("a call is open").answered = Some((round as u64, answer));
-            }
-            // A request may equal the pending operation, so the two states need not show it.
-            if let Some(request) = request.filter(|_| has_effect && request == field(&new, "op")) {
-                calls.push(Call { request, started: round as u64, answered: None });
-            }
-            all.insert(Outcome { local: (new, calls), has_sent, has_heard: !mailbox.is_empty() });
-        }
-    }
-    all
-}
-
-/// Whether a run may take the step between these states of the two processes.
-type Filter<'a> = &'a mut dyn FnMut([&Datum; 2], [&Datum; 2]) -> bool;
-
-fn first_states(machine: &Interpreted) -> [Datum; 2] {
-    [0, 1].map(|p| machine.init(&Datum::Unit, &moment(p, 0, None)).expect("it does not panic"))
-}
-
-/// The fewest rounds of a run whose history is not linearizable.
-fn shortest_violation(machine: &Interpreted, toggles: bool, admits: Filter<'_>) -> Option<usize> {
-    let first = |state| Outcome { local: (state, vec![]), has_sent: false, has_heard: false };
-    let mut all = Vec::from(first_states(machine).map(first));
-    let mut systems = BTreeSet::from([[0, 1]]);
-
-    for round in 0..ROUNDS {
-        let mut known = BTreeMap::new();
-        let mut numbers: BTreeMap<Local, usize> = BTreeMap::new();
-        // For each outcome, the first one of this round with the same state and calls.
-        let mut same = BTreeMap::new();
-
-        for system in std::mem::take(&mut systems) {
-            let [left, right] = [0, 1].map(|p| {
-                let message = all[system[1 - p]].local.0.field("stored").expect("a field").clone();
-                let range = known.entry((p, system[p], message.clone())).or_insert_with(|| {
-                    let start = all.len();
-                    for outcome in outcomes(machine, p, round, &all[system[p]].local, &message) {
-                        let first = *numbers.entry(outcome.local.clone()).or_insert(all.len());
-                        same.insert(all.len(), first);
-                        all.push(outcome);
-                    }
-                    start..all.len()
-                });
-                range.clone()
-            });
-
-            let states = |system: [usize; 2]| system.map(|k| &all[k].local.0);
-            let is_delivered = |from: usize, to: usize| all[from].has_sent || !all[to].has_heard;
-            for (a, b) in left.flat_map(|a| right.clone().map(move |b| (a, b))) {
-                let next = [same[&a], same[&b]];
-                if is_delivered(a, b)
-                    && is_delivered(b, a)
-                    && !systems.contains(&next)
-                    && admits(states(system), states(next))
-                {
-                    systems.insert(next);
-                }
-            }
-        }
-
-        let histories =
-            BTreeSet::from_iter(systems.iter().map(|system| system.map(|k| &all[k].local.1)));
-        if !histories.into_iter().all(|calls| is_linearizable(calls, toggles)) {
-            return Some(round + 1);
-        }
-    }
-    None
-}
-
-/// The same among the runs in which the prover's assertions and all properties hold.
-fn shortest_violation_under_premises(written: &Interpreted, toggles: bool) -> Option<usize> {
-    let asserted = with_assertions(written.algorithm().clone()).expect("its types fit");
-    let machine = Interpreted::new(asserted);
-    let order = machine.algorithm().linearization_order().expect("it is a register");
-
-    let specs = machine.algorithm().specs.iter().enumerate();
-    let is_premise = |name: &str| name == "linearizable" || order.contains(&name);
-    let premises = Vec::from_iter(specs.filter(|(_, it)| is_premise(&it.name)).map(|(k, _)| k));
-
-    let first = first_states(&machine);
-    let system = |states: [&Datum; 2]| SystemData {
-        now: states.map(Datum::clone).into(),
-        first: first.to_vec(),
-        round: 0,
-        parameters: Datum::Unit,
-        kernel: Set::new(),
-        byzantine: Set::new(),
-    };
-
-    let mut known = BTreeMap::new();
-    shortest_violation(&machine, toggles, &mut |old, new| {
-        *known.entry([old, new].map(|states| states.map(Datum::clone))).or_insert_with(|| {
-            let old = system(old);
-            let new = system(new);
-            premises.iter().all(|k| machine.holds(*k, Subject::Step(&old, &new)) == Ok(true))
-        })
-    })
-}
-
-/// Compares `check` and the premises with the explicit histories. Returns whether the object is
-/// linearizable, and whether it is ordered.
-fn compare(source: &str, toggles: bool) -> (bool, bool) {
-    let load = |_: &Path| Ok(source.as_bytes().to_vec());
-    let mut reading =
-        heardof_reader::read(Path::new("p.rs"), &load, PROBLEMS).expect("it is in memory");
-    assert!(reading.errors.is_empty(), "{:?} in {source}", reading.errors);
-    let machine = Interpreted::new(reading.algorithms.remove(0).algorithm);
-
-    let explicit = shortest_violation(&machine, toggles, &mut |_, _| true);
-    let missed = explicit.and_then(|_| shortest_violation_under_premises(&machine, toggles));
-    assert_eq!(missed, None, "the premises hold on a run that is not linearizable: {source}");
-
-    let options =
-        Options { n: Some(2..=2), phases: Some(ROUNDS), threads: 1, ..Options::default() };
-    let report = check(&machine, &options, &|_| {}).expect("the checker covers it");
-    let shortest = |is_history: bool| {
-        let found =
-            report.violations.iter().filter(|it| (it.property == "linearizable") == is_history);
-        found.map(|it| it.run.rounds.len()).min()
-    };
-
-    let [history, order] = [true, false].map(shortest);
-    assert_eq!(history, explicit, "check and the explicit histories differ: {source}");
-    (history.is_none(), order.is_none())
-}
-
 /// The source with these choices, and otherwise the first ones.
 fn with_choices(wanted: &[&str]) -> String {
-    source(false, |options| {
+    let source = filled(TEMPLATE, |options| {
         options.iter().find(|option| wanted.contains(option)).unwrap_or(&options[0])
-    })
+    });
+    source.replace("TOGGLES", "false")
 }
 
 #[test]
@@ -362,7 +112,7 @@ fn a_write_that_replaces_an_equal_one_is_a_second_call() {
         "(op != Some(first))",
     ]);
 
-    let (is_linearizable, _) = compare(&source, false);
+    let (is_linearizable, _) = compare(&source, Kind::Register);
     assert!(is_linearizable);
 }
 
@@ -375,11 +125,10 @@ fn check_agrees_with_explicit_histories_and_the_premises_imply_them() {
 
     while seen.len() < by_tier(30, 2000) {
         let toggles = chance.permille(100);
-        let source = source(toggles, |options| {
-            if chance.permille(500) { options[0] } else { *chance.of_these(options) }
-        });
+        let kind = if toggles { Kind::Toggle } else { Kind::Register };
+        let source = varied(TEMPLATE, 500, &mut chance).replace("TOGGLES", &toggles.to_string());
         if seen.insert(source.clone()) {
-            *verdicts.entry(compare(&source, toggles)).or_insert(0) += 1;
+            *verdicts.entry(compare(&source, kind)).or_insert(0) += 1;
         }
     }
 

@@ -17,6 +17,7 @@ use crate::condition::Condition;
 use crate::lower::eval::Eval;
 use crate::lower::value::Faults;
 use crate::lower::world::Fact;
+use crate::name::Topic;
 use crate::origin::Origin;
 use crate::term::{Fun, Term, TermNode, Terms};
 use heardof_core::Sort as Data;
@@ -34,7 +35,10 @@ const OPERATION: &str = "length";
 
 /// Whether this is a condition about a size.
 pub(crate) fn bounds_size(condition: &Condition) -> bool {
-    condition.name.contains(&format!(":{OPERATION}@"))
+    condition
+        .topic()
+        .and_then(Topic::operation)
+        .is_some_and(|(operation, _)| operation == OPERATION)
 }
 
 /// Whether the type of a number does not bound a size by itself.

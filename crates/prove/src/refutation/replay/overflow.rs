@@ -5,6 +5,7 @@
 //! has sent `u64::MAX`.
 
 use super::{Replay, Step, outcomes};
+use crate::name::Topic;
 use heardof_core::Pid;
 use heardof_core::machine::Stuck;
 use heardof_core::round::{Act, Round};
@@ -19,8 +20,9 @@ pub(super) enum Function {
 
 /// The round and the function of a condition about definedness, from its name.
 pub(super) fn place(condition: &str) -> Option<(&str, Function)> {
-    let (round, function) =
-        condition.strip_prefix("defined/")?.rsplit_once(':')?.0.rsplit_once('/')?;
+    let Topic::Defined { round: Some(round), function, .. } = Topic::of(condition)? else {
+        return None;
+    };
     let functions =
         [("send", Function::Send), ("update", Function::Update), ("ready", Function::Ready)];
     functions.into_iter().find(|(name, _)| *name == function).map(|(_, function)| (round, function))

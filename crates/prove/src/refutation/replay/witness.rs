@@ -7,6 +7,7 @@ use super::{Step, at};
 use crate::condition::{Condition, ConditionKind, Problem};
 use crate::finite::{Element, Model};
 use crate::lower::requests;
+use crate::name::Topic;
 use crate::refutation::numbered::numbered;
 use crate::refutation::read::{Reader, has_symbols};
 use crate::refutation::scale::Scale;
@@ -51,13 +52,8 @@ pub fn witness(
     if assumed.len() > 1 {
         return Err("it shows several rounds".into());
     }
-    let is_named = |round: &str| {
-        assumed.first().map_or_else(
-            || condition.name.split('/').any(|part| part == round),
-            |one| *one == round,
-        )
-    };
-    let k = algorithm.rounds.iter().position(|round| is_named(&round.name));
+    let named = assumed.first().copied().or(condition.topic().and_then(Topic::round));
+    let k = algorithm.rounds.iter().position(|round| named == Some(&round.name));
     let has_round = !assumed.is_empty() || k.is_some() && condition.kind == ConditionKind::Defined;
     let has_requests = requests(&*machine.typed_program().map_err(|error| error.to_string())?);
     let reader = Reader { terms: &problem.terms, model: &numbered(&problem.terms, model) };
