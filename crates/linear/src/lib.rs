@@ -6,7 +6,11 @@
 //! allow, and no set of operations that leads to the same state is looked at twice. Objects are
 //! independent, so each key is judged by itself [Herlihy, Wing, TOPLAS 1990, Theorem 1].
 
-use std::collections::{BTreeMap, BTreeSet};
+mod search;
+
+#[doc(hidden)]
+pub use search::Search;
+use std::collections::BTreeMap;
 
 /// What an object does, one operation after the other.
 pub trait Object {
@@ -55,140 +59,11 @@ pub fn broken_within<O: Object>(
     let mut of_key: BTreeMap<u64, Vec<&Operation<O>>> = BTreeMap::new();
     history.iter().for_each(|operation| of_key.entry(operation.key).or_default().push(operation));
     for (key, operations) in of_key {
-        if !is_linearizable(&operations, max_steps)? {
+        if !Search::new(operations).advance(max_steps).ok_or(Undecided)? {
             return Ok(Some(key));
         }
     }
     Ok(None)
-}
-
-/// Calls and returns in the order of their times, as a list from which operations are taken and to
-/// which they are given back.
-struct Events {
-    /// The operation, and whether it is its return. The first and the last are none.
-    of: Vec<(usize, bool)>,
-    next: Vec<usize>,
-    previous: Vec<usize>,
-    /// Where call and return of an operation are; 0: it never returned.
-    places: Vec<(usize, usize)>,
-}
-
-impl Events {
-    fn new<O: Object>(operations: &[&Operation<O>]) -> Events {
-        let calls = operations.iter().enumerate().map(|(k, o)| (o.called, false, k));
-        let returns = operations
-            .iter()
-            .enumerate()
-            .filter_map(|(k, o)| Some((o.returned.as_ref()?.0, true, k)));
-        let mut times: Vec<(u64, bool, usize)> = calls.chain(returns).collect();
-        // At equal times calls sort first, so the operations count as concurrent.
-        times.sort_unstable();
-        let mut places = vec![(0, 0); operations.len()];
-        for (at, (_, returns, k)) in times.iter().enumerate() {
-            if *returns {
-                places[*k].1 = at + 1;
-            } else {
-                places[*k].0 = at + 1;
-            }
-        }
-        let end = times.len() + 1;
-        let of = std::iter::once((usize::MAX, false))
-            .chain(times.iter().map(|(_, returns, k)| (*k, *returns)));
-        Events {
-            of: of.chain([(usize::MAX, false)]).collect(),
-            next: (1..=end + 1).collect(),
-            previous: (0..=end).map(|k| k.saturating_sub(1)).collect(),
-            places,
-        }
-    }
-    fn cut(&mut self, at: usize) {
-        let (previous, next) = (self.previous[at], self.next[at]);
-        (self.next[previous], self.previous[next]) = (next, previous);
-    }
-    fn put_back(&mut self, at: usize) {
-        let (previous, next) = (self.previous[at], self.next[at]);
-        (self.next[previous], self.previous[next]) = (at, at);
-    }
-}
-
-/// For each operation that never returned the last one before that did not either, and asked for
-/// the same: it may as well have happened first. So of many whose outcome is unknown only their
-/// number matters, and not which of them happened.
-fn twins<O: Object>(operations: &[&Operation<O>]) -> Vec<Option<usize>> {
-    let mut unknown: Vec<usize> =
-        (0..operations.len()).filter(|k| operations[*k].returned.is_none()).collect();
-    unknown.sort_by_key(|k| operations[*k].called);
-    let mut twins = vec![None; operations.len()];
-    for (place, k) in unknown.iter().enumerate() {
-        twins[*k] = unknown[..place]
-            .iter()
-            .rev()
-            .copied()
-            .find(|before| operations[*before].input == operations[*k].input);
-    }
-    twins
-}
-
-fn is_linearizable<O: Object>(
-    operations: &[&Operation<O>],
-    mut steps: u64,
-) -> Result<bool, Undecided> {
-    let (mut events, twins) = (Events::new(operations), twins(operations));
-    let (mut state, mut taken) = (O::State::default(), vec![0_u64; operations.len().div_ceil(64)]);
-    let mut open = operations.iter().filter(|operation| operation.returned.is_some()).count();
-    let (mut path, mut seen) = (vec![], BTreeSet::new());
-    let mut at = events.next[0];
-    while open > 0 {
-        steps = steps.checked_sub(1).ok_or(Undecided)?;
-        let (k, returns) = events.of[at];
-        if k != usize::MAX && !returns {
-            if twins[k].is_some_and(|twin| taken[twin / 64] >> (twin % 64) & 1 == 0) {
-                at = events.next[at];
-                continue;
-            }
-            let (next, output) = O::step(&state, &operations[k].input);
-            let explains = |output: &O::Output| {
-                operations[k].returned.as_ref().is_none_or(|(_, returned)| returned == output)
-            };
-            // An order with the fewest operations of unknown outcome has none that changes nothing,
-            // and none without which the next operation does the same.
-            let is_idle = operations[k].returned.is_none() && next == state;
-            let overwrites = |(last, before): &(usize, O::State)| {
-                operations[*last].returned.is_none() && {
-                    let (other, output) = O::step(before, &operations[k].input);
-                    other == next && explains(&output)
-                }
-            };
-            let fits = explains(&output) && !is_idle && !path.last().is_some_and(overwrites);
-            taken[k / 64] ^= 1 << (k % 64);
-            if fits && seen.insert((taken.clone(), next.clone())) {
-                path.push((k, std::mem::replace(&mut state, next)));
-                let (call, back) = events.places[k];
-                events.cut(call);
-                if back > 0 {
-                    events.cut(back);
-                    open -= 1;
-                }
-                at = events.next[0];
-            } else {
-                taken[k / 64] ^= 1 << (k % 64);
-                at = events.next[at];
-            }
-            continue;
-        }
-        // One has returned that should have happened by now: another order, then.
-        let Some((k, before)) = path.pop() else { return Ok(false) };
-        state = before;
-        taken[k / 64] ^= 1 << (k % 64);
-        let (call, back) = events.places[k];
-        if back > 0 {
-            events.put_back(back);
-            open += 1;
-        }
-        events.put_back(call);
-        at = events.next[call];
-    }
-    Ok(true)
 }
 
 #[cfg(test)]
@@ -278,17 +153,54 @@ mod tests {
         assert_eq!(broken_within(&stale, 10), Err(Undecided));
     }
 
-    /// Many operations over many keys, each at a moment within its times; some return nothing. Then
-    /// one read is changed.
+    /// Tries every order.
+    fn has_order(state: u32, rest: &[&Operation<Register>]) -> bool {
+        let ends = || rest.iter().filter_map(|it| Some(it.returned?.0));
+        let is_first = |k: usize| {
+            let (next, output) = Register::step(&state, &rest[k].input);
+            ends().all(|end| rest[k].called <= end)
+                && rest[k].returned.is_none_or(|(_, returned)| returned == output)
+                && has_order(next, &[&rest[..k], &rest[k + 1..]].concat())
+        };
+        ends().next().is_none() || (0..rest.len()).any(is_first)
+    }
+
     #[test]
-    fn a_long_history_is_judged_key_by_key() {
-        let (mut bits, mut values) = (7_u64, [0_u32; 1000]);
-        let mut chance = |below: u64| {
+    fn the_search_agrees_with_trying_every_order() {
+        let mut chance = generator();
+        let mut linearizable = 0;
+        for _ in 0..3000 {
+            let all = Vec::from_iter((0..=chance(7)).map(|_| {
+                let input = (chance(2) == 0).then(|| chance(3) as u32);
+                let called = chance(8);
+                let output = input.unwrap_or(chance(3) as u32);
+                let returned = (chance(3) > 0).then(|| (called + chance(4), output));
+                Operation { key: 0, input, called, returned }
+            }));
+
+            let expected = has_order(0, &Vec::from_iter(&all));
+            assert_eq!(broken(&all).is_none(), expected);
+            linearizable += usize::from(expected);
+        }
+        assert!((500..2500).contains(&linearizable), "{linearizable}");
+    }
+
+    fn generator() -> impl FnMut(u64) -> u64 {
+        let mut bits = 7_u64;
+        move |below| {
             bits = bits
                 .wrapping_mul(6_364_136_223_846_793_005)
                 .wrapping_add(1_442_695_040_888_963_407);
             (bits >> 33) % below
-        };
+        }
+    }
+
+    /// Many operations over many keys, each at a moment within its times; some return nothing. Then
+    /// one read is changed.
+    #[test]
+    fn a_long_history_is_judged_key_by_key() {
+        let mut chance = generator();
+        let mut values = [0_u32; 1000];
         let mut all: Vec<Operation<Register>> = vec![];
         for now in (100..).take(100_000) {
             let key = chance(1000);
