@@ -59,13 +59,14 @@ const AT_HOME: [(&str, &[&str], &str); 10] = [
         ],
         "only net opens sockets",
     ),
-    ("UdpSocket", &["crates/net/"], "only net opens sockets"),
+    ("UdpSocket", &["crates/net/", "examples/raft-election/src/bin/"], "only net opens sockets"),
     (
         "Instant::now",
         &[
             "crates/net/",
             "crates/cli/",
             "algorithms/catalogue/examples/",
+            "examples/raft-election/src/bin/",
             "testing/campaign/src/main.rs",
             "testing/test-support/src/wait.rs",
             "crates/log/examples/harness/drive.rs",
@@ -113,7 +114,7 @@ const PROPOSER: &[&str] = &[
 const NO_PACKAGES: [&str; 3] = ["testing/", "examples/", "xtask/"];
 
 /// The crates without I/O.
-const WITHOUT_IO: [&str; 6] = ["builtins", "conform", "core", "explorer", "ir", "model"];
+const WITHOUT_IO: [&str; 7] = ["builtins", "conform", "core", "explorer", "ir", "judge", "model"];
 
 /// What those crates must not name.
 const IO: [&str; 7] =

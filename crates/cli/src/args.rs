@@ -5,6 +5,7 @@ mod conform;
 mod engine;
 mod explore;
 mod help;
+mod judge;
 pub mod parse;
 mod roles;
 mod runs;
@@ -15,6 +16,7 @@ pub use aids::{Aids, Report};
 pub use conform::Conform;
 pub use engine::Engine;
 pub use explore::{Explore, Exports};
+pub use judge::Judge;
 pub use roles::{GivenRoles, Roles};
 pub use runs::{Bench, Certificates, Cluster, FaultyMember, Replay, Run};
 pub use rustc::Rustc;
@@ -40,12 +42,12 @@ pub fn set_version(version: &'static str) {
     name = "heardof",
     version = VERSION.get().copied().unwrap_or(env!("CARGO_PKG_VERSION")),
     max_term_width = help::MAX_COLUMNS,
-    // The commands fill a screen, so `-h` has two empty lines less, and no options.
-    help_template = "{about}\n{usage-heading} {usage}\n{all-args}{after-help}",
+    // The commands fill a screen, so `-h` has no empty lines, and no options.
+    help_template = "{about}\n{usage-heading} {usage}\n`COMMAND -h` describes a command. `--help` \
+                     shows all options, and examples.\n{all-args}{after-help}",
     disable_help_flag = true,
     disable_version_flag = true,
     args = help::flags(),
-    after_help = "`COMMAND -h` describes a command. `--help` shows all options, and examples.",
     after_long_help = "Examples:\n  heardof check paxos.rs\n  heardof check one_third_rule -n \
                        1..5\n  heardof cluster last_voting -n 3 --transport tcp --kill \
                        0@0ms\n\nExit codes: 0 holds; 1 a violation, counterexample or mismatch \
@@ -93,6 +95,8 @@ pub enum Command {
     ///
     /// It generates a test suite, and runs it on a program in any language.
     Conform(Conform),
+    /// Judges what a real system has recorded against a model
+    Judge(Judge),
     /// Simulates the real node under every kind of fault
     Simulate(Simulate),
     /// Runs one process of a real cluster

@@ -54,6 +54,7 @@ fn computes(command: &Command) -> bool {
             | Command::Check(_)
             | Command::Conform(_)
             | Command::Demo(_)
+            | Command::Judge(_)
             | Command::List(_)
             | Command::Mutants(_)
             | Command::Prove(_)

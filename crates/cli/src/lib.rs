@@ -24,6 +24,7 @@ mod demo;
 mod derived;
 mod explore;
 mod gallery;
+mod judge;
 mod list;
 mod lock_step;
 mod mutants;
@@ -139,6 +140,7 @@ fn is_users(file: &str) -> bool {
         "crates/conform",
         "crates/drivers",
         "crates/explorer",
+        "crates/judge",
     ]
     .iter()
     .any(|ours| file.contains(ours))
@@ -160,6 +162,7 @@ fn dispatch(registry: &Registry, mut command: args::Command) -> Result<Verdict, 
         args::Command::Solve(a) => solve::solve(&a),
         args::Command::Mutants(a) => mutants::mutants(registry, &a),
         args::Command::Conform(a) => conform::conform(registry, &a),
+        args::Command::Judge(a) => judge::judge(registry, &a),
         args::Command::Simulate(a) => simulate::simulate(registry, &a),
         args::Command::Run(a) => run::run(registry, &a),
         args::Command::Cluster(a) => cluster::cluster(registry, &a),

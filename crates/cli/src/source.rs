@@ -32,6 +32,7 @@ fn words(command: &Command) -> (Vec<String>, bool) {
         Command::Prove(a) => (a.algorithms.clone(), a.json),
         Command::Mutants(a) => (a.algorithms.clone(), a.json),
         Command::Conform(a) => (vec![a.algorithm.clone()], a.json),
+        Command::Judge(a) => (vec![a.model.clone()], a.json),
         Command::Certify(a) => (a.algorithms.clone(), a.json),
         Command::Replay(a) => (a.algorithms(), a.json),
         Command::Simulate(a) => (a.algorithms.clone(), a.json),

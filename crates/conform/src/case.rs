@@ -269,7 +269,7 @@ impl Case {
 }
 
 /// The values of the fields of a state.
-pub(crate) fn fields(state: &Datum) -> &[Datum] {
+pub fn fields(state: &Datum) -> &[Datum] {
     if let Datum::Struct(_, _, values) = state { values } else { &[] }
 }
 
@@ -288,7 +288,7 @@ fn step_of(round: &Round, p: Pid) -> LocalStep {
 }
 
 /// `restarted` with the ghost fields of `before`, which survive a restart.
-fn with_ghosts(algorithm: &Algorithm, restarted: Datum, before: &Datum) -> Datum {
+pub fn with_ghosts(algorithm: &Algorithm, restarted: Datum, before: &Datum) -> Datum {
     let ghosts = algorithm.fields.iter().zip(fields(before)).filter(|(field, _)| field.ghost);
     ghosts.fold(restarted, |state, (field, value)| {
         state.with_field(field.name, value.clone()).expect("a state has every field")

@@ -23,9 +23,10 @@ mod repeated;
 mod suite;
 mod tester;
 
-pub use case::{Call, Op, Part};
+pub use case::{Call, Op, Part, fields, with_ghosts};
 pub use mutants::{Mutants, Survival};
 pub use oracle::{Coins, Difference};
 pub use protocol::Malformed;
+pub use repeated::repeated_key;
 pub use suite::{Error, Observer, Suite, repeat_calls, sample_runs};
 pub use tester::{Cause, Failed, Implementation, NoAnswer, Tally, Tester};

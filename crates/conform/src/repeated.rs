@@ -9,8 +9,8 @@ use std::fmt;
 /// The first repeated key of a value.
 struct Repeated(Option<String>);
 
-/// `None` also if `text` is not JSON.
-pub(crate) fn repeated_key(text: &str) -> Option<String> {
+/// The first key that an object in `text` has twice. `None` also if `text` is not JSON.
+pub fn repeated_key(text: &str) -> Option<String> {
     serde_json::from_str::<Repeated>(text).ok()?.0
 }
 

@@ -37,6 +37,7 @@ chapters! {
     InferSuite = "../../../docs/book/src/infer-suite.md";
     Install = "../../../docs/book/src/install.md";
     Introduction = "../../../docs/book/src/introduction.md";
+    Judge = "../../../docs/book/src/judge.md";
     Language = "../../../docs/book/src/language.md";
     Ledger = "../../../docs/book/src/ledger.md";
     Linearizable = "../../../docs/book/src/linearizable.md";

@@ -237,7 +237,21 @@ fn conformance(cargo: &Cargo) -> Works {
     let mut test = cargo.with_profile("run", WORKSPACE, &line);
     test.arg(cargo.scratch().join("election.scenario"));
     test.arg("--").arg(cargo.target.join("debug/raft-election"));
-    vec![("build".into(), Work::Setup(build)), ("raft".into(), Work::Test(test))]
+
+    let logs = cargo.scratch().join("election-logs");
+    let mut record = Command::new(cargo.target.join("debug/cluster"));
+    record.arg("100000").arg(&logs);
+    let line = format!("--quiet --bin heardof -- judge {ELECTION}/election.rs --save");
+    let mut judge = cargo.with_profile("run", WORKSPACE, &line);
+    judge.arg(cargo.scratch().join("logs.scenario"));
+    judge.args(["p0.log", "p1.log", "p2.log"].map(|name| logs.join(name)));
+
+    vec![
+        ("build".into(), Work::Setup(build)),
+        ("raft".into(), Work::Test(test)),
+        ("record".into(), Work::Setup(record)),
+        ("judge".into(), Work::Test(judge)),
+    ]
 }
 
 fn check_algorithms(cargo: &Cargo) -> Works {

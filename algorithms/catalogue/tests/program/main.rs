@@ -20,6 +20,7 @@ mod holders;
 mod incomplete;
 mod inference;
 mod iterating;
+mod judged;
 mod linearizable;
 mod long_lived;
 #[cfg(unix)]

@@ -1,0 +1,143 @@
+//! Draws calls that cannot be ordered, for the terminal and as a page.
+//!
+//! Example: `12–15  p3  ├──┤  write 1 → ok` is a call from line 12 to line 15.
+
+use heardof_check::scope::counted;
+use heardof_explorer::page::escaped;
+use heardof_judge::File;
+use heardof_judge::history::{Call, Violation};
+use std::collections::BTreeSet;
+
+/// The last calls that the terminal shows, and that a page shows.
+const MAX_TEXT_ROWS: usize = 16;
+const MAX_PAGE_ROWS: usize = 500;
+/// The characters of an operation or a result that the terminal shows.
+const MAX_QUOTED: usize = 60;
+
+const STYLE: &str =
+    "body { font: 15px system-ui, sans-serif; margin: 2em; color-scheme: light dark }
+table { width: 100%; border-collapse: collapse }
+td, th { padding: .2em .6em; text-align: left; overflow-wrap: anywhere }
+.time { width: 45% }
+.bar { height: .9em; background: #4a7fb5; border-radius: .2em }
+.unknown { background: linear-gradient(to right, #4a7fb5, transparent) }
+.wrong { font-weight: bold } .wrong .bar { background: #c8402f }";
+
+/// A call, with the ranks of its times among those that are shown.
+struct Row<'a> {
+    call: &'a Call,
+    lines: String,
+    start: usize,
+    end: Option<usize>,
+    is_wrong: bool,
+}
+
+/// The rows of the wrong call and of the last others, and the number of their times.
+fn rows<'a>(files: &[File], violation: &'a Violation, most: usize) -> (Vec<Row<'a>>, usize) {
+    let is_wrong = |call: &Call| call.answer_line() == Some(violation.line);
+    let hidden = violation.calls.len().saturating_sub(most);
+    let shown = violation.calls.iter().enumerate().filter(|(k, it)| *k >= hidden || is_wrong(it));
+    let shown = Vec::from_iter(shown.map(|(_, call)| call));
+
+    let times = shown.iter().flat_map(|call| [Some(call.start), call.end()]).flatten();
+    let times = BTreeSet::from_iter(times);
+    let rank = |time: u64| times.range(..time).count();
+    let row = |call: &'a Call| {
+        let first = match files.len() {
+            1 => call.line.number.to_string(),
+            _ => call.line.shown(files),
+        };
+        let last = call.answer_line().map_or(String::new(), |line| line.number.to_string());
+        let lines = format!("{first}–{last}");
+        Row {
+            call,
+            lines,
+            start: rank(call.start),
+            end: call.end().map(rank),
+            is_wrong: is_wrong(call),
+        }
+    };
+    (shown.into_iter().map(row).collect(), times.len())
+}
+
+fn heading(violation: &Violation, shown: usize) -> String {
+    let count = violation.calls.len();
+    let key = violation.key.as_ref().map_or(String::new(), |key| format!(" of the key {key}"));
+    let size = if violation.is_smallest { "a smallest part" } else { "a part" };
+    let hidden =
+        if shown < count { format!(", of which {shown} are shown") } else { String::new() };
+    format!("{size}{key} that cannot be ordered has {}{hidden}", counted(count, "call"))
+}
+
+/// `quote` prepares a text of the history.
+fn description(call: &Call, quote: impl Fn(&str) -> String) -> String {
+    let result = match (call.result(), call.end()) {
+        (Some(result), _) => quote(result),
+        (None, Some(_)) => "ok".into(),
+        (None, None) => "unknown".into(),
+    };
+    format!("{} → {result}", quote(&call.text))
+}
+
+/// A long text by its two ends.
+fn shortened(text: &str) -> String {
+    let all = Vec::from_iter(text.chars());
+    if all.len() <= MAX_QUOTED {
+        return text.into();
+    }
+    let ends = [&all[..MAX_QUOTED / 3], &['…'], &all[all.len() - 2 * MAX_QUOTED / 3..]];
+    String::from_iter(ends.concat())
+}
+
+pub fn text(files: &[File], violation: &Violation) -> Vec<String> {
+    let (rows, times) = rows(files, violation, MAX_TEXT_ROWS);
+    let width = |cell: &dyn Fn(&Row<'_>) -> usize| rows.iter().map(cell).max().unwrap_or(0);
+    let first = width(&|row| row.lines.chars().count()).max("lines".len());
+    let second = width(&|row| row.call.process.chars().count()).max("process".len());
+    let third = 2 * times;
+
+    let mut lines = vec![heading(violation, rows.len()) + ":"];
+    lines.push(format!("  {:first$}  {:second$}  time", "lines", "process"));
+    for Row { call, lines: place, start, end, is_wrong } in &rows {
+        let bar = match end {
+            Some(end) => format!("├{}┤", "─".repeat((2 * (end - start)).saturating_sub(1))),
+            None => format!("├{}", "╌".repeat(third - 2 * start - 1)),
+        };
+        let bar = " ".repeat(2 * start) + &bar;
+        let call_text = description(call, shortened);
+        let mark = if *is_wrong { "  ✗" } else { "" };
+        lines.push(format!(
+            "  {place:first$}  {:second$}  {bar:third$} {call_text}{mark}",
+            call.process
+        ));
+    }
+    lines
+}
+
+pub fn html(files: &[File], violation: &Violation) -> String {
+    let (rows, times) = rows(files, violation, MAX_PAGE_ROWS);
+    let percent = |ranks: usize| 100.0 * ranks as f64 / times as f64;
+    let row = |Row { call, lines, start, end, is_wrong }: &Row<'_>| {
+        format!(
+            "<tr class=\"{}\"><td>{}<td>{}<td><div class=\"bar {}\" style=\"margin-left: {:.2}%; \
+             width: {:.2}%\"></div><td>{}\n",
+            if *is_wrong { "wrong" } else { "" },
+            escaped(lines),
+            escaped(&call.process),
+            if end.is_some() { "" } else { "unknown" },
+            percent(*start),
+            percent((end.unwrap_or(times) - start).max(1)),
+            description(call, escaped),
+        )
+    };
+
+    format!(
+        "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n<title>Not \
+         linearizable</title>\n<style>{STYLE}</style>\n<h1>Not linearizable</h1>\n<p>No order \
+         explains the answer at {}: {}.</p>\n<table>\n<tr><th>lines<th>process<th \
+         class=\"time\">time<th>call\n{}</table>\n</html>\n",
+        escaped(&violation.line.shown(files)),
+        escaped(&heading(violation, rows.len())),
+        String::from_iter(rows.iter().map(row)),
+    )
+}

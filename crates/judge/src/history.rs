@@ -1,0 +1,159 @@
+//! Whether the calls and answers of clients are linearizable. `heardof-linear` searches for the order.
+//!
+//! Example: `write 1` and `write 2` are answered in turn, and then `read` returns 1. Of a long
+//! history, the [`Violation`] keeps these three calls.
+
+mod calls;
+mod formats;
+mod semantics;
+mod smallest;
+mod steps;
+
+pub use calls::{Call, Keys};
+pub use semantics::Semantics;
+
+use crate::lines::{File, Line, Malformed, Problem, Skipped};
+use heardof_linear::{Operation, Search};
+use std::collections::{BTreeMap, VecDeque};
+use steps::{Input, Steps};
+
+/// The steps of all searches: this many, and [`STEPS_PER_CALL`] for each call.
+const MIN_STEPS: u64 = 60_000_000;
+const STEPS_PER_CALL: u64 = 1_000;
+/// The bytes that they may keep, likewise.
+const MIN_BYTES: usize = 768 << 20;
+const BYTES_PER_CALL: usize = 1 << 10;
+/// A search remembers a set of calls and a state in about so many bytes.
+const BYTES_PER_VISIT: usize = 48;
+/// The steps of one key before the next has its turn.
+const TURN: u64 = 100_000;
+
+/// What a history shows.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Report {
+    /// The calls that have not failed, by key.
+    pub calls: BTreeMap<Option<String>, Vec<Call>>,
+    /// How many calls are known to have had no effect.
+    pub failed: usize,
+    /// The lines without a record.
+    pub skipped: Skipped,
+    /// The verdict.
+    pub outcome: Outcome,
+}
+
+/// The verdict on a history.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Outcome {
+    /// Some order explains the calls of each key.
+    Linearizable,
+    /// None does.
+    Violated(Violation),
+    /// The search has reached a limit, and has found no order beyond the answer in this line.
+    TooManyOrders(Line),
+}
+
+/// Calls of one key that cannot be ordered.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Violation {
+    /// Their key.
+    pub key: Option<String>,
+    /// The first answer that no order explains.
+    pub line: Line,
+    /// That call and others, in the order of their starts.
+    pub calls: Vec<Call>,
+    /// Whether none of them can be left out. Otherwise the work for finding out was too much.
+    pub is_smallest: bool,
+}
+
+/// Whether the files contain a history, and no logs of processes.
+pub fn is_history(files: &[File]) -> bool {
+    let mut lines = files.iter().flat_map(|file| file.lines(0));
+    lines.any(|(_, text)| formats::looks_like_record(text))
+}
+
+/// Reads and judges a history. `progress` gets the number of keys that are still open.
+///
+/// # Errors
+/// If a record is malformed, or the model cannot execute an operation.
+pub fn judge(
+    semantics: &Semantics,
+    files: &[File],
+    keys: Keys,
+    progress: &dyn Fn(usize),
+) -> Result<Report, Malformed> {
+    let calls::History { calls, failed, skipped } = calls::read(semantics, files, keys)?;
+    let steps = Steps::new(semantics)?;
+    let relevant = Vec::from_iter(calls.values().map(|calls| {
+        let observations = Vec::from_iter(calls.iter().map(Call::observation));
+        Vec::from_iter(semantics.relevant(&observations).into_iter().map(|k| &calls[k]))
+    }));
+    let operations = Vec::from_iter(relevant.iter().map(|calls| steps.operations(calls)));
+
+    let outcome = match first_obstacle(&steps, &operations, progress) {
+        None => Outcome::Linearizable,
+        Some(Obstacle { key, call, is_certain }) => {
+            let name = calls.keys().nth(key).expect("each key has its operations");
+            let calls = &relevant[key];
+            let line = calls[call].answer_line().unwrap_or(calls[call].line);
+            if is_certain {
+                let part = smallest::part(&steps, &operations[key], call);
+                let calls = part.calls.iter().map(|k| calls[*k].clone()).collect();
+                let is_smallest = part.is_smallest;
+                Outcome::Violated(Violation { key: name.clone(), line, calls, is_smallest })
+            } else {
+                Outcome::TooManyOrders(line)
+            }
+        }
+    };
+
+    match steps.take_failure() {
+        Some(why) => Err(Problem::Model(format!("`execute` has no result: {why}")).into()),
+        None => Ok(Report { calls, failed, skipped, outcome }),
+    }
+}
+
+/// The call whose answer a search has not passed.
+struct Obstacle {
+    key: usize,
+    call: usize,
+    /// Whether the search has tried every order.
+    is_certain: bool,
+}
+
+/// The keys take turns, so that a hard one does not hide a violation in another.
+fn first_obstacle(
+    steps: &Steps<'_>,
+    operations: &[Vec<Operation<Input<'_>>>],
+    progress: &dyn Fn(usize),
+) -> Option<Obstacle> {
+    let count: usize = operations.iter().map(Vec::len).sum();
+    let max_turns = (MIN_STEPS + STEPS_PER_CALL * count as u64) / TURN;
+    let max_bytes = MIN_BYTES + BYTES_PER_CALL * count;
+
+    let searches = operations.iter().map(|all| Search::new(all.iter().collect()));
+    let mut open = VecDeque::from_iter(searches.enumerate());
+    let mut turns = 0;
+    let mut visits = 0;
+
+    while let Some((key, mut search)) = open.pop_front() {
+        progress(open.len() + 1);
+        visits -= search.visits();
+        let result = search.advance(TURN);
+        if result == Some(true) {
+            continue;
+        }
+
+        turns += 1;
+        visits += search.visits();
+        let is_exhausted =
+            turns > max_turns || steps.bytes() + BYTES_PER_VISIT * visits > max_bytes;
+        if result.is_some() || is_exhausted {
+            return Some(Obstacle { key, call: search.obstacle(), is_certain: result.is_some() });
+        }
+        open.push_back((key, search));
+    }
+    None
+}

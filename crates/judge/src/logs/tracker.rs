@@ -1,0 +1,393 @@
+//! Keeps all states of one process that explain its log so far. Between two events, the process may
+//! take any number of *silent* rounds, in which nothing arrives.
+//!
+//! A possibility is *in the run* if the other processes can supply its messages. For that it must be
+//! *at rest* whenever it receives, which means that a silent phase leads back to its state.
+//!
+//! Example: an unreported coin leaves two states, until a message shows its side.
+
+use super::handlers::{Handlers, Outcomes, TooMany};
+use super::path::{Decision, Move, Path};
+use super::records::{Action, Event, Message, Update};
+use crate::lines::{Line, Problem};
+use heardof_conform::{Difference, Part, fields};
+use heardof_core::machine::Stuck;
+use heardof_core::{Datum, Pid};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// The most states that explain a log up to some line.
+pub const MAX_STATES: usize = 1 << 12;
+
+/// A message that a possibility in the run has sent: sender, receiver, round of the phase and value.
+pub(super) type Sent = (Pid, Pid, usize, Datum);
+
+/// Why an event is not accepted.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum Rejection {
+    /// A field has another value.
+    State(Difference),
+    /// The model does not send this message here.
+    Message {
+        /// Its receiver.
+        to: Pid,
+        /// A round of the phase that has its type, and its value.
+        actual: (usize, Datum),
+        /// What the model may send to this receiver instead.
+        expected: Vec<(usize, Datum)>,
+    },
+    /// The model has no such step: it panics for this reason, or else it has no `restart`.
+    NoStep(Option<Stuck>),
+    /// There are more than [`MAX_STATES`].
+    TooManyStates,
+}
+
+#[derive(Clone)]
+pub(super) struct Possibility {
+    point: Point,
+    is_in_run: bool,
+    path: Path,
+}
+
+/// What decides the future of a possibility.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Point {
+    /// The next round of the phase.
+    place: usize,
+    /// A restart follows a round, and would undo a message that the next round is to send.
+    may_restart: bool,
+    /// For each message that is looked for: the round that has sent it.
+    senders: Vec<Option<usize>>,
+    state: Datum,
+}
+
+/// The possibilities that silent rounds lead to. Those in the run come first.
+#[derive(Default)]
+struct Closure {
+    all: Vec<Possibility>,
+    numbers: BTreeMap<Point, usize>,
+    /// The silent rounds of each.
+    edges: Vec<Vec<(Decision, usize)>>,
+}
+
+pub(super) struct Tracker<'a> {
+    handlers: &'a Handlers<'a>,
+    p: Pid,
+    /// It is never empty. Those in the run come first.
+    possible: Rc<[Possibility]>,
+    /// The messages that it has logged, by receiver. It may repeat them at any time.
+    logged: BTreeSet<(Pid, Datum)>,
+}
+
+impl From<TooMany> for Rejection {
+    fn from(_: TooMany) -> Rejection {
+        Rejection::TooManyStates
+    }
+}
+
+impl<'a> Tracker<'a> {
+    pub(super) fn new(
+        handlers: &'a Handlers<'a>,
+        p: Pid,
+        input: &Option<Datum>,
+    ) -> Result<Self, Problem> {
+        let point = Point::new(0, false, handlers.init(p, input)?);
+        let first = Possibility { point, is_in_run: true, path: Path::default() };
+        Ok(Tracker { handlers, p, possible: Rc::new([first]), logged: BTreeSet::new() })
+    }
+
+    pub(super) fn is_in_run(&self) -> bool {
+        self.possible[0].is_in_run
+    }
+
+    pub(super) fn possible(&self) -> Rc<[Possibility]> {
+        self.possible.clone()
+    }
+
+    /// Goes back or forth to other possibilities, and returns the present ones.
+    pub(super) fn replace(&mut self, possible: Rc<[Possibility]>) -> Rc<[Possibility]> {
+        std::mem::replace(&mut self.possible, possible)
+    }
+
+    /// A path that explains the events so far. If possible, it ends with a wait.
+    pub(super) fn settled(&self) -> Path {
+        let waiting = self.closure(&[]).ok().and_then(|closure| {
+            let is_as_good = |k: &usize| closure.all[*k].is_in_run == self.is_in_run();
+            (0..closure.all.len()).filter(is_as_good).find_map(|k| self.waiting(&closure, k))
+        });
+        waiting.unwrap_or_else(|| self.possible[0].path.clone())
+    }
+
+    /// Takes the event with this index. After a rejection, nothing has changed.
+    pub(super) fn accept(
+        &mut self,
+        index: usize,
+        event: &Event,
+        sent: &mut BTreeSet<Sent>,
+    ) -> Result<(), (Line, Rejection)> {
+        let outcomes = match &event.action {
+            Action::Init => Ok(passed(self.possible.to_vec(), index)),
+            Action::Update(update) => self.updated(index, update, sent),
+            Action::Restart => self.restarted(index),
+            Action::Send(messages) => Ok(passed(self.sending(event.line, messages, sent)?, index)),
+        };
+        let outcomes = outcomes.and_then(|outcomes| reporting(outcomes, &event.state));
+        let mut outcomes = outcomes.map_err(|rejection| (event.line, rejection))?;
+
+        outcomes.sort_by_key(|it| !it.is_in_run);
+        let mut seen = BTreeSet::new();
+        outcomes.retain(|it| seen.insert(it.point.clone()));
+        self.possible = outcomes.into();
+        Ok(())
+    }
+
+    fn updated(
+        &self,
+        index: usize,
+        update: &Update,
+        sent: &BTreeSet<Sent>,
+    ) -> Result<Vec<Possibility>, Rejection> {
+        let closure = self.closure(&[])?;
+        let mut results = Results::default();
+
+        for (k, old) in closure.all.iter().enumerate() {
+            let Point { place, state, .. } = &old.point;
+            if !update.places.contains(place) {
+                continue;
+            }
+
+            let is_sent = |message: &Message| {
+                let value = message.in_round(*place).cloned();
+                value.is_some_and(|value| sent.contains(&(message.peer, self.p, *place, value)))
+            };
+            let in_run = match &update.mailbox[..] {
+                _ if !old.is_in_run => None,
+                [] => Some(old.path.clone()),
+                mailbox => mailbox.iter().all(is_sent).then(|| self.waiting(&closure, k)).flatten(),
+            };
+
+            let outcomes = self.handlers.updates((self.p, *place), state, Some(update))?;
+            results.add(outcomes, |decision, state| Possibility {
+                point: Point::new(self.next_place(*place), true, state),
+                is_in_run: in_run.is_some(),
+                path: in_run.as_ref().unwrap_or(&old.path).then(Move::Round(Some(index), decision)),
+            })?;
+        }
+        results.finish()
+    }
+
+    fn restarted(&self, index: usize) -> Result<Vec<Possibility>, Rejection> {
+        let mut results = Results::default();
+        for old in self.closure(&[])?.all.iter().filter(|it| it.point.may_restart) {
+            let outcomes = self.handlers.restarts(self.p, &old.point.state)?;
+            results.add(outcomes, |decision, state| Possibility {
+                point: Point::new(old.point.place, false, state),
+                is_in_run: old.is_in_run,
+                path: old.path.then(Move::Restart(index, decision)),
+            })?;
+        }
+        results.finish()
+    }
+
+    /// The possibilities whose silent rounds send all new messages, in any order.
+    fn sending(
+        &mut self,
+        line: Line,
+        messages: &[Message],
+        sent: &mut BTreeSet<Sent>,
+    ) -> Result<Vec<Possibility>, (Line, Rejection)> {
+        let keys = |message: &Message| {
+            Vec::from_iter(message.readings.iter().map(|(_, value)| (message.peer, value.clone())))
+        };
+        let mut in_batch = BTreeSet::new();
+        let new = Vec::from_iter(messages.iter().filter(|message| {
+            let keys = keys(message);
+            !keys.iter().any(|key| self.logged.contains(key)) && in_batch.insert(keys)
+        }));
+        if new.is_empty() {
+            return Ok(self.possible.to_vec());
+        }
+
+        let closure = self.closure(&new).map_err(|rejection| (line, rejection))?;
+        let found =
+            |it: &Possibility| it.point.senders.iter().take_while(|it| it.is_some()).count();
+        let most = closure.all.iter().map(found).max().unwrap_or(0);
+        if let Some(missing) = new.get(most) {
+            let best = closure.all.iter().filter(|it| found(it) == most);
+            return Err((missing.line, self.other_messages(best, missing)));
+        }
+
+        // The run commits to one round for each message, because its receiver needs to know that.
+        let mut outcomes = closure.all;
+        outcomes.retain(|it| found(it) == most);
+        let senders = outcomes[0].point.senders.clone();
+        for (message, place) in new.iter().zip(senders.iter().flatten()) {
+            let value = message.in_round(*place).expect("that round has sent it").clone();
+            sent.insert((self.p, message.peer, *place, value));
+            self.logged.extend(keys(message));
+        }
+        for it in &mut outcomes {
+            it.is_in_run &= std::mem::take(&mut it.point.senders) == senders;
+        }
+        Ok(outcomes)
+    }
+
+    fn other_messages<'p>(
+        &self,
+        possible: impl Iterator<Item = &'p Possibility>,
+        missing: &Message,
+    ) -> Rejection {
+        let message = |Possibility { point: Point { place, state, .. }, .. }: &Possibility| {
+            let outbox = self.handlers.send(self.p, *place, state).ok()?;
+            Some((outbox.message_to(missing.peer)?.clone(), *place))
+        };
+        let expected = BTreeMap::from_iter(possible.filter_map(message));
+        let expected = expected.into_iter().map(|(value, place)| (place, value)).collect();
+        Rejection::Message { to: missing.peer, actual: missing.readings[0].clone(), expected }
+    }
+
+    /// Follows silent rounds until they lead to nothing new, and notes which send the `wanted`.
+    fn closure(&self, wanted: &[&Message]) -> Result<Closure, Rejection> {
+        let mut closure = Closure::default();
+        for group in self.possible.chunk_by(|a, b| a.is_in_run == b.is_in_run) {
+            for start in group {
+                let point = Point { senders: vec![None; wanted.len()], ..start.point.clone() };
+                let point = self.noting(point, wanted);
+                closure.add(point, start.is_in_run, || start.path.clone())?;
+            }
+
+            while let Some(old) = closure.all.get(closure.edges.len()).cloned() {
+                let Point { place, state, senders, .. } = old.point;
+                let mut edges = vec![];
+                for (decision, state) in
+                    self.handlers.updates((self.p, place), &state, None)?.states
+                {
+                    let next = Point::new(self.next_place(place), true, state);
+                    let next = self.noting(Point { senders: senders.clone(), ..next }, wanted);
+                    let path = || old.path.then(Move::Round(None, decision.clone()));
+                    let number = closure.add(next, old.is_in_run, path)?;
+                    edges.push((decision, number));
+                }
+                closure.edges.push(edges);
+            }
+        }
+        Ok(closure)
+    }
+
+    /// Notes the messages that the next round sends for the first time.
+    fn noting(&self, mut point: Point, wanted: &[&Message]) -> Point {
+        if !point.senders.contains(&None) {
+            return point;
+        }
+        let Ok(outbox) = self.handlers.send(self.p, point.place, &point.state) else {
+            return point;
+        };
+
+        for (message, sender) in wanted.iter().zip(&mut point.senders) {
+            let value = message.in_round(point.place);
+            if sender.is_none() && value.is_some() && value == outbox.message_to(message.peer) {
+                *sender = Some(point.place);
+                point.may_restart = false;
+            }
+        }
+        point
+    }
+
+    /// The path of a possibility with a wait at its end, if it is at rest.
+    fn waiting(&self, closure: &Closure, start: usize) -> Option<Path> {
+        let mut reached = BTreeMap::from([(start, vec![])]);
+        for _ in 0..self.handlers.rounds() {
+            for (from, decisions) in std::mem::take(&mut reached) {
+                for (decision, to) in &closure.edges[from] {
+                    let longer = || [&decisions[..], std::slice::from_ref(decision)].concat();
+                    reached.entry(*to).or_insert_with(longer);
+                }
+            }
+        }
+
+        let Possibility { point, path, .. } = &closure.all[start];
+        let (_, phase) =
+            reached.into_iter().find(|(k, _)| closure.all[*k].point.state == point.state)?;
+        Some(path.then(Move::Wait(phase.into())))
+    }
+
+    fn next_place(&self, place: usize) -> usize {
+        (place + 1) % self.handlers.rounds()
+    }
+}
+
+impl Point {
+    fn new(place: usize, may_restart: bool, state: Datum) -> Point {
+        Point { place, may_restart, senders: vec![], state }
+    }
+}
+
+impl Closure {
+    /// The number of a point. The first path to it stays.
+    fn add(
+        &mut self,
+        point: Point,
+        is_in_run: bool,
+        path: impl FnOnce() -> Path,
+    ) -> Result<usize, TooMany> {
+        if let Some(number) = self.numbers.get(&point) {
+            return Ok(*number);
+        }
+        if self.all.len() == MAX_STATES {
+            return Err(TooMany);
+        }
+
+        self.numbers.insert(point.clone(), self.all.len());
+        self.all.push(Possibility { point, is_in_run, path: path() });
+        Ok(self.all.len() - 1)
+    }
+}
+
+/// The outcomes of an event in all possibilities.
+#[derive(Default)]
+struct Results {
+    all: Vec<Possibility>,
+    panic: Option<Stuck>,
+}
+
+impl Results {
+    /// Many of them may be equal, or differ from what is reported.
+    const MAX: usize = 16 * MAX_STATES;
+
+    fn add(
+        &mut self,
+        outcomes: Outcomes,
+        possibility: impl Fn(Decision, Datum) -> Possibility,
+    ) -> Result<(), TooMany> {
+        self.panic = outcomes.panic.or(self.panic.take());
+        self.all.extend(outcomes.states.into_iter().map(|(how, state)| possibility(how, state)));
+        if self.all.len() > Results::MAX { Err(TooMany) } else { Ok(()) }
+    }
+
+    fn finish(self) -> Result<Vec<Possibility>, Rejection> {
+        if self.all.is_empty() { Err(Rejection::NoStep(self.panic)) } else { Ok(self.all) }
+    }
+}
+
+fn passed(mut possible: Vec<Possibility>, index: usize) -> Vec<Possibility> {
+    possible.iter_mut().for_each(|it| it.path = it.path.then(Move::Passed(index)));
+    possible
+}
+
+/// The possibilities that have the reported fields.
+fn reporting(
+    mut possible: Vec<Possibility>,
+    reported: &[(usize, Datum)],
+) -> Result<Vec<Possibility>, Rejection> {
+    for (field, actual) in reported {
+        let value = |it: &Possibility| fields(&it.point.state)[*field].clone();
+        if possible.iter().all(|it| value(it) != *actual) {
+            let expected = Vec::from_iter(BTreeSet::from_iter(possible.iter().map(value)));
+            let part = Part::Field(*field);
+            return Err(Rejection::State(Difference { part, expected, actual: actual.clone() }));
+        }
+        possible.retain(|it| value(it) == *actual);
+    }
+    Ok(possible)
+}
