@@ -23,9 +23,10 @@ use heardof_explorer::scenario::model::Model;
 use order::Order;
 use path::Path;
 use records::{Action, Event, Logs};
-use std::collections::{BTreeMap, BTreeSet};
+use rustc_hash::FxHashSet;
+use std::collections::BTreeMap;
+use tracker::Tracker;
 pub use tracker::{MAX_STATES, Rejection};
-use tracker::{Sent, Tracker};
 
 /// What the logs show.
 #[derive(Debug)]
@@ -154,7 +155,7 @@ fn track(
     let mut trackers = Pid::all(logs.n()).map(start).collect::<Result<Vec<_>, _>>()?;
     let settled = |trackers: &[Tracker<'_>]| trackers.iter().map(Tracker::settled).collect();
 
-    let mut sent: BTreeSet<Sent> = BTreeSet::new();
+    let mut sent = FxHashSet::default();
     let mut run = None;
     let mut outcome = None;
     for (count, &(p, index)) in order.events.iter().enumerate() {

@@ -12,6 +12,9 @@ use std::collections::BTreeSet;
 const ANSWERED: usize = 0;
 const UNKNOWN: usize = 1;
 
+/// How many values of `open` share a set of visits.
+const OPEN_PER_SET: usize = 4;
+
 /// A search in progress. **No stable API.**
 pub struct Search<'a, O: Object> {
     operations: Vec<&'a Operation<O>>,
@@ -24,7 +27,10 @@ pub struct Search<'a, O: Object> {
     /// How many operations that have returned are not taken.
     open: usize,
     path: Vec<Choice<O>>,
-    seen: BTreeSet<(u128, O::State)>,
+    /// What it has visited, by `open`. The search moves slowly through these small sets, so a long
+    /// history does not push them out of the cache.
+    seen: Vec<BTreeSet<(u128, O::State)>>,
+    visits: usize,
     /// The event to look at next.
     at: usize,
     /// While `at` is in the list [`UNKNOWN`]: the time of the first return that is not taken.
@@ -139,7 +145,8 @@ impl<'a, O: Object> Search<'a, O> {
             taken: 0,
             open: operations.iter().filter(|operation| operation.returned.is_some()).count(),
             path: vec![],
-            seen: BTreeSet::new(),
+            seen: vec![BTreeSet::new(); operations.len() / OPEN_PER_SET + 1],
+            visits: 0,
             at: events.next[ANSWERED],
             deadline: 0,
             furthest: (0, operations.iter().position(|it| it.returned.is_some()).unwrap_or(0)),
@@ -178,7 +185,7 @@ impl<'a, O: Object> Search<'a, O> {
 
     /// How many sets of operations with their states it remembers.
     pub fn visits(&self) -> usize {
-        self.seen.len()
+        self.visits
     }
 
     /// In the list [`ANSWERED`], each call before the first return has.
@@ -208,9 +215,11 @@ impl<'a, O: Object> Search<'a, O> {
         };
         let fits = explains(&output) && !is_idle && !self.path.last().is_some_and(overwrites);
         let taken = self.taken.wrapping_add(weight(k));
-        if !fits || !self.seen.insert((taken, next.clone())) {
+        let open = self.open - usize::from(operation.returned.is_some());
+        if !fits || !self.seen[open / OPEN_PER_SET].insert((taken, next.clone())) {
             return false;
         }
+        self.visits += 1;
 
         let state = std::mem::replace(&mut self.state, next);
         self.path.push(Choice { operation: k, state, deadline: self.deadline });

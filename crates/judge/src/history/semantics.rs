@@ -177,14 +177,15 @@ impl Semantics {
         })
     }
 
-    /// The indices of the calls of one key that an order may need. An update of unknown outcome is
-    /// not needed if no call has seen its value, and each one would double the orders to try.
+    /// The indices of the calls of one key that an order may need. A call of unknown outcome is
+    /// not needed if no other has seen its effect, and each one would double the orders to try.
     pub(super) fn relevant(&self, calls: &[Observation<'_>]) -> Vec<usize> {
-        let has_failed = |call: &Observation<'_>| call.result == Some(&Datum::Bool(false));
-        // A `cas` that fails has seen some value, and does not say which.
-        if matches!(self.0, Kind::Model { .. }) || calls.iter().any(has_failed) {
+        if matches!(self.0, Kind::Model { .. }) {
             return Vec::from_iter(0..calls.len());
         }
+
+        // A `cas` that fails has seen some value, and does not say which.
+        let has_failed_swap = calls.iter().any(|call| call.result == Some(&Datum::Bool(false)));
 
         let seen = calls.iter().filter_map(|call| match parts(call.operation) {
             (Method::Swap, [old, _]) => Some(old),
@@ -199,7 +200,9 @@ impl Semantics {
         let is_part = |part: &str| has_appends && texts.iter().any(|whole| whole.contains(part));
 
         let is_needed = |k: &usize| match parts(calls[*k].operation) {
-            (Method::Write | Method::Append, [new]) if !calls[*k].is_answered => {
+            _ if calls[*k].is_answered => true,
+            (Method::Read, _) => false,
+            (Method::Write | Method::Append, [new]) if !has_failed_swap => {
                 *new == Datum::Unit || seen.contains(new) || text(new).is_some_and(is_part)
             }
             _ => true,

@@ -24,8 +24,8 @@ pub(super) struct Steps<'a> {
 struct Tables {
     values: Vec<Datum>,
     numbers: FxHashMap<Datum, u32>,
-    /// By state and operation.
-    results: FxHashMap<(u32, u32), (u32, Output)>,
+    /// By state and operation. A state has its own table, which stays in the cache while it matters.
+    results: Vec<FxHashMap<u32, (u32, Output)>>,
     /// The operations that have changed some state.
     updates: FxHashSet<u32>,
     bytes: usize,
@@ -90,6 +90,7 @@ impl Tables {
 
         let number = u32::try_from(self.values.len()).expect("the limit on memory is lower");
         self.values.push(value.clone());
+        self.results.push(FxHashMap::default());
         self.numbers.insert(value.clone(), number);
         self.bytes += 2 * BYTES_PER_ENTRY + contents(value);
         number
@@ -141,7 +142,7 @@ impl Object for Input<'_> {
 
     fn step(&state: &u32, &Input { steps, operation }: &Self) -> (u32, Output) {
         let tables = &mut *steps.tables.borrow_mut();
-        if let Some(known) = tables.results.get(&(state, operation)) {
+        if let Some(known) = tables.results[state as usize].get(&operation) {
             return *known;
         }
 
@@ -158,7 +159,7 @@ impl Object for Input<'_> {
         };
 
         tables.updates.extend((result.0 != state).then_some(operation));
-        tables.results.insert((state, operation), result);
+        tables.results[state as usize].insert(operation, result);
         tables.bytes += BYTES_PER_ENTRY;
         result
     }

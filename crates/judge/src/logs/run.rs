@@ -14,7 +14,8 @@ use heardof_core::ir::Speaks;
 use heardof_core::machine::{Stuck, Subject};
 use heardof_core::system::SystemData;
 use heardof_core::{Datum, Pid, Set};
-use std::collections::{BTreeMap, VecDeque};
+use rustc_hash::FxHashMap;
+use std::collections::VecDeque;
 
 /// The last rounds that are kept for a scenario.
 const KEPT_ROUNDS: usize = 48;
@@ -32,7 +33,7 @@ pub(super) struct Run {
     pub(super) first: Vec<Datum>,
     pub(super) last_rounds: VecDeque<Round>,
     /// The first round in which each message was sent.
-    pub(super) sent: BTreeMap<Sent, usize>,
+    pub(super) sent: FxHashMap<Sent, usize>,
 }
 
 pub(super) struct Round {

@@ -13,6 +13,7 @@ use crate::lines::{Line, Problem};
 use heardof_conform::{Difference, Part, fields};
 use heardof_core::machine::Stuck;
 use heardof_core::{Datum, Pid};
+use rustc_hash::FxHashSet;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -77,7 +78,7 @@ pub(super) struct Tracker<'a> {
     /// It is never empty. Those in the run come first.
     possible: Rc<[Possibility]>,
     /// The messages that it has logged, by receiver. It may repeat them at any time.
-    logged: BTreeSet<(Pid, Datum)>,
+    logged: FxHashSet<(Pid, Datum)>,
 }
 
 impl From<TooMany> for Rejection {
@@ -94,7 +95,7 @@ impl<'a> Tracker<'a> {
     ) -> Result<Self, Problem> {
         let point = Point::new(0, false, handlers.init(p, input)?);
         let first = Possibility { point, is_in_run: true, path: Path::default() };
-        Ok(Tracker { handlers, p, possible: Rc::new([first]), logged: BTreeSet::new() })
+        Ok(Tracker { handlers, p, possible: Rc::new([first]), logged: FxHashSet::default() })
     }
 
     pub(super) fn is_in_run(&self) -> bool {
@@ -124,7 +125,7 @@ impl<'a> Tracker<'a> {
         &mut self,
         index: usize,
         event: &Event,
-        sent: &mut BTreeSet<Sent>,
+        sent: &mut FxHashSet<Sent>,
     ) -> Result<(), (Line, Rejection)> {
         let outcomes = match &event.action {
             Action::Init => Ok(passed(self.possible.to_vec(), index)),
@@ -146,7 +147,7 @@ impl<'a> Tracker<'a> {
         &self,
         index: usize,
         update: &Update,
-        sent: &BTreeSet<Sent>,
+        sent: &FxHashSet<Sent>,
     ) -> Result<Vec<Possibility>, Rejection> {
         let closure = self.closure(&[])?;
         let mut results = Results::default();
@@ -195,7 +196,7 @@ impl<'a> Tracker<'a> {
         &mut self,
         line: Line,
         messages: &[Message],
-        sent: &mut BTreeSet<Sent>,
+        sent: &mut FxHashSet<Sent>,
     ) -> Result<Vec<Possibility>, (Line, Rejection)> {
         let keys = |message: &Message| {
             Vec::from_iter(message.readings.iter().map(|(_, value)| (message.peer, value.clone())))
