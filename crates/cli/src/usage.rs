@@ -103,8 +103,8 @@ mod tests {
         check(
             "heardof chekc a",
             "unknown command `chekc`: expected one of new, list, explain, check, explore, prove, \
-             certify, solve, mutants, conform, simulate, run, cluster, certificates, replay, \
-             bench, demo, completions; see `heardof --help`",
+             certify, solve, mutants, conform, judge, simulate, run, cluster, certificates, \
+             replay, bench, demo, completions; see `heardof --help`",
         );
     }
 }

@@ -4,7 +4,7 @@ use super::files::{folder, run};
 use std::fs;
 
 /// A command line and a part of its output. Later lines read the files of earlier ones.
-const LINES: [(&str, &str); 18] = [
+const LINES: [(&str, &str); 19] = [
     ("new guestbook", "created the crate"),
     ("list one_third_rule", "Consensus"),
     ("explain one_third_rule", "Exchange"),
@@ -16,6 +16,7 @@ const LINES: [(&str, &str); 18] = [
     ("solve formula.smt2", "unsat"),
     ("mutants two_phase_commit", "killed"),
     ("conform two_phase_commit --budget 50ms", "written: two_phase_commit-suite"),
+    ("judge register calls.edn", "linearizable"),
     ("simulate one_third_rule --seeds 20", "no run fails"),
     ("run one_third_rule --cluster cluster.toml --id 0 --input 7", "decision = Some(7)"),
     ("cluster one_third_rule -n 3", "0 mismatches"),
@@ -37,6 +38,8 @@ fn every_command_runs() {
          [[process]]\nid = 0\naddress = '{address}'\n"
     );
     let formula = "(declare-const x Int) (assert (< x x)) (check-sat)";
+    let calls = "{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :value nil}\n";
+    fs::write(here.join("calls.edn"), calls).expect("the folder is writable");
     fs::write(here.join("cluster.toml"), cluster).expect("the folder is writable");
     fs::write(here.join("formula.smt2"), formula).expect("the folder is writable");
 

@@ -25,7 +25,7 @@ type Request = Option<bool>;
 #[derive(Clone, Copy, PartialEq)]
 pub enum Kind {
     Register,
-    /// A register in which a write of `true` inverts the bit.
+    /// A register in which a write of `true` inverts the bit, and one of `false` keeps it.
     Toggle,
     /// An update inverts or clears the bit. Each answer is the old bit, or `None` for a refusal.
     Fetch,
@@ -34,7 +34,11 @@ pub enum Kind {
 impl Kind {
     /// The new bit and the answer.
     fn execute(self, old: bool, request: Request) -> (bool, bool) {
-        let new = request.map_or(old, |value| value && (self == Kind::Register || !old));
+        let new = request.map_or(old, |value| match self {
+            Kind::Register => value,
+            Kind::Toggle => value != old,
+            Kind::Fetch => value && !old,
+        });
         (new, if self == Kind::Fetch { old } else { request.unwrap_or(old) })
     }
 
