@@ -184,6 +184,9 @@ fn join_under_load(name: &str, delay: Duration) -> Fallible<Vec<String>> {
     let has_ended = || scene.events.lock().expect("no holder panics").contains(&last_event);
     while !joining.is_finished() && !has_ended() {
         write();
+        // The share leaves the writers a tenth of their speed, which on a fast machine would still
+        // be more than a slow joiner applies.
+        deliberate_delay(delay);
         assert!(scene.transfers.load(SeqCst) <= 1, "the transfer begins again");
     }
 
