@@ -57,9 +57,12 @@ fn wrong_twins_are_refuted_and_not_proved() {
         (twin(COUNTER, 1), "-n 2"),
         (twin(COUNTER, 2), "-n 2"),
         (twin(COUNTER, 3), "-n 2"),
-        (edited(&with_kind(SERVER, QUEUE), "BUG: bool = false", "BUG: bool = true"), "-n 1"),
+        (
+            edited(&with_kind(SERVER, QUEUE), "BUG: bool = false", "BUG: bool = true"),
+            "-n 2 --phases 3",
+        ),
         (twin(&backup, 1), "-n 3"),
-        (twin(&backup, 2), "-n 3"),
+        (twin(&backup, 2), "-n 3 --phases 3"),
     ];
 
     for (source, bounds) in &all[..by_tier(3, all.len())] {
