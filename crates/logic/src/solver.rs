@@ -553,13 +553,14 @@ fn ask_version(
     Ok((brand, version))
 }
 
-/// `Z3 version 4.8.12 - 64 bit`, `This is cvc5 version 1.0.3`.
+/// `Z3 version 4.8.12 - 64 bit`, `This is cvc5 version 1.0.3`, `cvc5 1.3.4 [git ..]`.
 fn version_in(line: &str) -> Option<(Brand, Version)> {
     let lower = line.to_lowercase();
     let brand = [Brand::Z3, Brand::Cvc5]
         .into_iter()
         .find(|brand| lower.split_whitespace().any(|word| word == brand.name()))?;
-    let number = lower.split_once("version ")?.1.split_whitespace().next()?;
+    let (_, after_label) = lower.split_once("version ").or(lower.split_once(brand.name()))?;
+    let number = after_label.split_whitespace().next()?;
     let mut parts = number
         .split('.')
         .map(|part| part.chars().take_while(char::is_ascii_digit).collect::<String>().parse().ok());

@@ -26,24 +26,18 @@ pub fn tool(program: impl AsRef<Path>) -> Command {
 /// Puts z3 into `folder`, whole or not at all: others may do the same at the same time.
 ///
 /// # Errors
-/// If there is no pip, or it cannot fetch the package.
+/// If there is no pip, or it cannot fetch a wheel of the package.
 pub fn fetch(folder: &Path) -> Result<(), String> {
     let mut beside = folder.as_os_str().to_owned();
     beside.push(format!(".{}", std::process::id()));
     let beside = std::path::absolute(beside).map_err(|error| error.to_string())?;
     let mut pip = tool(if cfg!(windows) { "python" } else { "python3" });
-    pip.args([
-        "-m",
-        "pip",
-        "install",
-        "--quiet",
-        "--disable-pip-version-check",
-        "--retries",
-        "1",
-        "--target",
-    ])
-    .arg(&beside)
-    .arg(PACKAGE);
+    pip.args(["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--retries", "1"]);
+    // Without a wheel for this machine, pip would silently compile z3, which takes very long.
+    pip.args(["--only-binary", ":all:"]);
+    // A configuration with `user = true` conflicts with `--target`.
+    pip.args(["--no-user", "--target"]).arg(&beside).arg(PACKAGE);
+
     let ran = pip.output().map_err(|error| format!("there is no Python to fetch one: {error}"))?;
     if !ran.status.success() {
         // What pip has written by then is of no use, and need not be there.
@@ -54,9 +48,12 @@ pub fn fetch(folder: &Path) -> Result<(), String> {
             said.lines().last().unwrap_or("no reason given")
         ));
     }
-    let moved = std::fs::rename(&beside, folder);
-    if moved.is_err() {
-        // A concurrent fetch finished first.
+
+    if std::fs::rename(&beside, folder).is_err() {
+        // The folder is damaged, or a concurrent fetch finished first and may be using it. So only
+        // the program is replaced, atomically. The check below reports a failure.
+        let _ = std::fs::create_dir_all(folder.join("bin"));
+        let _ = std::fs::rename(program(&beside), program(folder));
         let _ = std::fs::remove_dir_all(&beside);
     }
     if program(folder).is_file() {

@@ -229,6 +229,8 @@ fn versions_are_read() {
         ("Z3 version 4.8.12 - 64 bit", Some("z3 4.8.12")),
         ("This is cvc5 version 1.0.3", Some("cvc5 1.0.3")),
         ("This is cvc5 version 1.3.1.dev [git]", Some("cvc5 1.3.1")),
+        ("cvc5 1.3.4 [git 0123abc on branch HEAD]", Some("cvc5 1.3.4")),
+        ("cvc5 is not installed", None),
         ("z3 version 5.0", Some("z3 5.0.0")),
         ("CVC4 version 1.8", None),
         ("", None),
