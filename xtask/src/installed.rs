@@ -12,8 +12,9 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
-const COMMANDS: [&str; 4] = [
+const COMMANDS: [&str; 5] = [
     "demo",
+    "manual introduction",
     "new service",
     "check service/src/algorithm.rs -n 3 --phases 2",
     "prove service/src/algorithm.rs --rustc --timeout 10m",

@@ -8,6 +8,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     heardof::cli::embed_sources(heardof_bundle::sources!());
+    heardof::cli::embed_book(heardof_bundle::book!());
     heardof::cli::set_version(heardof_bundle::version!("algorithms/catalogue"));
     heardof::cli::set_package_directory(env!("CARGO_MANIFEST_DIR"));
 

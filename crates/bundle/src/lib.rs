@@ -1,11 +1,12 @@
-//! Embeds the sources of Heardof's libraries in a program, for `heardof new`, and their commit, for
-//! `--version`. Internal: no stable API.
+//! Embeds the sources of Heardof's libraries in a program, for `heardof new`, their commit, for
+//! `--version`, and the book, for `heardof manual`. Internal: no stable API.
 //!
 //! For example, `sources!()` contains `("crates/log/src/lib.rs", include_bytes!(..))`.
 //!
 //! These are macros because rustc then tracks the files for the one target that calls them. A build
 //! script would rebuild its whole package and all dependents after every edit or commit.
 
+mod book;
 mod commit;
 mod workspace;
 
@@ -47,6 +48,31 @@ pub fn version(location: TokenStream) -> TokenStream {
             format!(r#"{{ {tracked} concat!({number}, " ({hash})") }}"#)
         }
         None => number.into(),
+    };
+    code.parse().expect("`Debug` writes strings as Rust literals")
+}
+
+/// Expands to a `&[(&str, &str)]`: the name and the content of each file in the directory `book` of
+/// the calling package.
+///
+/// Call it in `main.rs`, because every edit of a page rebuilds the caller. A new page does so
+/// through its line in `SUMMARY.md`.
+#[proc_macro]
+pub fn book(_: TokenStream) -> TokenStream {
+    let package = std::env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default();
+    let directory = Path::new(&package).join("book");
+
+    let code = match book::files(&directory) {
+        Ok(files) => {
+            let pairs = files.iter().map(|(name, path)| {
+                format!("({name:?}, include_str!({:?})),", path.to_string_lossy())
+            });
+            format!("&[{}]", String::from_iter(pairs))
+        }
+        Err(error) => {
+            let message = format!("cannot embed the book: {}: {error}", directory.display());
+            format!("compile_error!({message:?})")
+        }
     };
     code.parse().expect("`Debug` writes strings as Rust literals")
 }

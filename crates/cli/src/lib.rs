@@ -1,6 +1,6 @@
 //! The command line of Heardof for any set of algorithms:
 //! `new list explain check explore prove certify solve mutants conform simulate run cluster
-//! certificates replay bench demo completions`.
+//! certificates replay bench demo manual completions`.
 //!
 //! A crate gets all of it for its own algorithms with one line in its `main.rs`:
 //! `heardof::cli!(MyAlgorithm<u64>);`.
@@ -27,6 +27,7 @@ mod gallery;
 mod judge;
 mod list;
 mod lock_step;
+mod manual;
 mod mutants;
 mod new;
 mod pictures;
@@ -57,6 +58,8 @@ pub use args::set_version;
 pub use debug_build::set_package_directory;
 pub use heardof_drivers::Failure;
 pub use heardof_explorer::Verdict;
+#[doc(hidden)]
+pub use manual::embed_book;
 #[doc(hidden)]
 pub use new::embed_sources;
 pub use registry::Registry;
@@ -174,6 +177,7 @@ fn dispatch(registry: &Registry, mut command: args::Command) -> Result<Verdict, 
         args::Command::Replay(a) => replay::replay(registry, &a),
         args::Command::Bench(a) => bench::bench(registry, &a),
         args::Command::Demo(a) => demo::demo(registry, &a),
+        args::Command::Manual(a) => manual::manual(&a),
         args::Command::Completions(a) => Ok(completions::completions(&a)),
     }
 }

@@ -7,10 +7,12 @@ use crate::registry::{Entry, Registry};
 use crate::show::spinner;
 use crate::typed::default_input;
 use crate::{Failure, Verdict};
+use heardof_core::Pid;
 use heardof_drivers::terminal::print_event;
 use heardof_net::cluster::assumed_predicates;
 use heardof_net::{Cluster, Ending, Event, Options, Outcome, Recovery, TransportKind};
 use heardof_node::Output;
+use rustls::pki_types::ServerName;
 use serde_json::json;
 use std::path::Path;
 
@@ -167,6 +169,8 @@ pub fn secure(transport: TransportKind, signs: bool, file: &Path) -> Result<(), 
 /// `certificates`: creates or renews those of a cluster.
 pub fn certificates(args: &args::Certificates) -> Result<Verdict, Failure> {
     let cluster = Cluster::read(&args.cluster)?;
+    check_name(&cluster)?;
+
     let folder = cluster.certificates.display();
     let issuance = heardof_net::Issuance::default();
     let issuance = args.days.map_or(issuance, |days| issuance.valid_for_days(days));
@@ -176,7 +180,7 @@ pub fn certificates(args: &args::Certificates) -> Result<Verdict, Failure> {
         if !has("ca.key") {
             return Err(Failure::usage(format!(
                 "--renew: {folder} has no ca.key; copy it there. If it is lost, or release 0.1.4 \
-                 has discarded it, see \"Replace the authority\" in the manual"
+                 has discarded it, see `heardof manual store-access#replace-the-authority`"
             )));
         }
         issuance.renew(&cluster)?;
@@ -203,4 +207,22 @@ pub fn certificates(args: &args::Certificates) -> Result<Verdict, Failure> {
 
     println!("the certificates are {issuance} (--days); store ca.key offline, for --renew");
     Ok(Verdict::Holds)
+}
+
+/// Refuses a cluster whose processes would refuse their own certificates. Without TLS they use only
+/// the signing keys, for which any name will do.
+fn check_name(cluster: &Cluster) -> Result<(), Failure> {
+    // A server name may end with a dot, but then it matches no certificate.
+    let is_valid = |name: String| !name.ends_with('.') && ServerName::try_from(name).is_ok();
+    let mut names = Pid::all(cluster.n()).map(|p| heardof_net::certificate_name(cluster, p));
+    if cluster.transport != TransportKind::Tls || names.all(is_valid) {
+        return Ok(());
+    }
+
+    let problem = format!(
+        "with TLS, expected a cluster name of letters, digits, `-` and `.` that is a valid DNS \
+         name, found {:?}; see `heardof manual tls#the-name-of-the-cluster`",
+        cluster.name
+    );
+    Err(cluster.problem(problem).into())
 }

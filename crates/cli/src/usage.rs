@@ -104,7 +104,7 @@ mod tests {
             "heardof chekc a",
             "unknown command `chekc`: expected one of new, list, explain, check, explore, prove, \
              certify, solve, mutants, conform, judge, simulate, run, cluster, certificates, \
-             replay, bench, demo, completions; see `heardof --help`",
+             replay, bench, demo, manual, completions; see `heardof --help`",
         );
     }
 }

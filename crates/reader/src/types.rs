@@ -29,20 +29,21 @@ const VALUES: &str = "write `#[derive(Data)]` on it; the built-in values are boo
 const INSTEAD: [(&str, &str); 15] = [
     (
         "VecDeque",
-        "write `Vec<T>`, with `push(x)` and `remove(0)`; see the book's recipes \
-         \"Loops and collections\" and \"A FIFO channel\"",
+        "write `Vec<T>`, with `push(x)` and `remove(0)`; see \
+         `heardof manual recipes#loops-and-collections` and \
+         `heardof manual recipes#a-fifo-channel`",
     ),
     ("LinkedList", "write `Vec<T>`"),
     ("BinaryHeap", "write `BTreeSet<T>`, or a sorted `Vec<T>`"),
     (
         "HashMap",
         "write `BTreeMap<K, V>` or `Map<K, V>`: the order of a hash table differs between runs; \
-         see the book's recipe \"Loops and collections\"",
+         see `heardof manual recipes#loops-and-collections`",
     ),
     (
         "HashSet",
         "write `BTreeSet<T>` or `Set<T>`: the order of a hash table differs between runs; \
-         see the book's recipe \"Loops and collections\"",
+         see `heardof manual recipes#loops-and-collections`",
     ),
     ("Box", "write the type itself: the language has no pointers"),
     ("Rc", "write the type itself: the language has no pointers"),

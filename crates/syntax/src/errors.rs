@@ -12,7 +12,7 @@ pub const NATIVE: &str = "write `#[native(\"why\")]` on the item";
 
 /// A hint, followed by the book's recipe for `while`, recursion, `VecDeque` and `HashMap`.
 pub(crate) fn with_loops_recipe(help: &str) -> String {
-    format!("{help}; see the book's recipe \"Loops and collections\"")
+    format!("{help}; see `heardof manual recipes#loops-and-collections`")
 }
 
 /// The errors found so far.

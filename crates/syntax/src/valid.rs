@@ -114,8 +114,8 @@ pub fn arguments(mark: &Mark, sig: &Signature, errors: &mut Errors) -> bool {
         }
         MarkKind::Termination if found.len() > 1 => (
             false,
-            "`(s: &System<Self>)`; for a claim about each client, see the book's recipe \
-             \"Every request is eventually served\"",
+            "`(s: &System<Self>)`; for a claim about each client, see \
+             `heardof manual recipes#every-request-is-eventually-served`",
         ),
         _ => (matches!(found.as_slice(), ["System"]), "`(s: &System<Self>)`"),
     };

@@ -19,6 +19,7 @@ chapters! {
     Catalogue = "../../../docs/book/src/catalogue.md";
     Check = "../../../docs/book/src/check.md";
     Choose = "../../../docs/book/src/choose.md";
+    CommandLine = "../../../docs/book/src/command-line.md";
     Components = "../../../docs/book/src/components.md";
     Conformance = "../../../docs/book/src/conformance.md";
     Counter = "../../../docs/book/src/counter.md";

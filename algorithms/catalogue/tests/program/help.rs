@@ -9,6 +9,13 @@ const SCREEN_COLUMNS: usize = 80;
 /// The width of help on a wider terminal, or without one.
 const MAX_COLUMNS: usize = 100;
 
+const PAGE: &str = "docs/book/src/command-line.md";
+const PAGE_HEAD: &str = "# The command line
+
+This page is generated from `heardof COMMAND --help`. The store is another program: see
+`heardof-store --help`.
+";
+
 /// What `heardof LINE` prints through a pipe, on a terminal of this width.
 fn output(line: &str, columns: usize) -> String {
     let mut command = Command::new(env!("CARGO_BIN_EXE_heardof"));
@@ -22,7 +29,7 @@ fn output(line: &str, columns: usize) -> String {
 /// The commands that the help lists.
 pub fn commands() -> BTreeSet<String> {
     let help = output("-h", SCREEN_COLUMNS);
-    let rows = help.lines().skip_while(|line| *line != "Commands:").skip(1);
+    let rows = help.lines().skip_while(|line| !line.starts_with("Commands ")).skip(1);
     rows.map_while(|row| row.split_whitespace().next()).map(String::from).collect()
 }
 
@@ -58,6 +65,28 @@ fn the_long_help_has_the_rare_options_and_the_details() {
     for detail in ["--no-reduction", "`FILE:NAME`"] {
         assert!(long.contains(detail) && !short.contains(detail), "{detail}\n{short}{long}");
     }
+}
+
+#[test]
+fn the_book_has_every_command_with_every_flag() {
+    let section = |title: &str, line: &str| {
+        let help = output(line, MAX_COLUMNS).replace("heardof.exe", "heardof");
+        let lines = Vec::from_iter(help.lines().map(str::trim_end));
+        format!("\n## {title}\n\n```text\n{}\n```\n", lines.join("\n"))
+    };
+    let mut expected = PAGE_HEAD.to_string() + &section("Overview", "--help");
+    for command in commands().iter().filter(|command| *command != "help") {
+        expected += &section(&format!("`{command}`"), &format!("{command} --help"));
+    }
+
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(PAGE);
+    if std::env::var_os("BLESS").is_some() {
+        std::fs::write(&path, &expected).expect("the page is writable");
+    }
+    assert!(
+        std::fs::read_to_string(&path).expect(PAGE) == expected,
+        "{PAGE} differs from the help; to accept: BLESS=1 cargo test --test program help::"
+    );
 }
 
 #[test]

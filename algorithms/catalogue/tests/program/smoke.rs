@@ -4,7 +4,7 @@ use super::files::{folder, run};
 use std::fs;
 
 /// A command line and a part of its output. Later lines read the files of earlier ones.
-const LINES: [(&str, &str); 19] = [
+const LINES: [(&str, &str); 20] = [
     ("new guestbook", "created the crate"),
     ("list one_third_rule", "Consensus"),
     ("explain one_third_rule", "Exchange"),
@@ -22,6 +22,7 @@ const LINES: [(&str, &str); 19] = [
     ("cluster one_third_rule -n 3", "0 mismatches"),
     ("certificates --cluster cluster.toml", "ca.pem"),
     ("bench slot_voting --in-flight 1 --lasts 300ms", "in flight"),
+    ("manual install", "# Install"),
     ("completions bash", "_heardof"),
     ("help check", "--induction"),
 ];
@@ -70,6 +71,43 @@ fn certificates_are_replaced_only_by_a_renewal_with_a_lifetime() {
         let line = format!("certificates --cluster cluster.toml {options}");
         let (code, output) = run(&here, &line, "");
         assert!(code == Some(expected_code) && output.contains(expected), "{line}: {output}");
+    }
+}
+
+#[test]
+fn certificates_and_run_refuse_the_same_cluster_names() {
+    let longest_label = "a".repeat(63);
+    let too_long_label = "a".repeat(64);
+    let accepted = ["demo", "Demo-1.example", "my_cluster", "1.a", &longest_label];
+    let refused = ["", "demo.", ".demo", "a..b", "my cluster", "-a", "a-", "a.1", &too_long_label];
+
+    for name in accepted.iter().chain(&refused) {
+        let here = folder("smoke-names");
+        let address = std::net::TcpListener::bind("127.0.0.1:0").and_then(|it| it.local_addr());
+        let address = address.expect("a port is free");
+        let run_with = |transport, command| {
+            let cluster = format!(
+                "cluster = '{name}'\ntransport = '{transport}'\nround_timeout = '50ms'\n\
+                 [[process]]\nid = 0\naddress = '{address}'\n"
+            );
+            fs::write(here.join("cluster.toml"), cluster).expect("the folder is writable");
+            run(&here, &format!("{command} --cluster cluster.toml"), "")
+        };
+        let is_refused = refused.contains(name);
+        let expected = Some(if is_refused { 2 } else { 0 });
+
+        let (code, output) = run_with("tls", "certificates");
+        assert_eq!(code, expected, "{name:?}: {output}");
+
+        if is_refused {
+            assert!(output.contains("expected a cluster name"), "{name:?}: {output}");
+            assert!(!here.join("certificates").exists(), "{name:?}");
+            // Without TLS any name will do, so `run` gets its files.
+            assert_eq!(run_with("tcp", "certificates").0, Some(0), "{name:?}");
+        }
+
+        let (code, output) = run_with("tls", "run one_third_rule --id 0 --input 7");
+        assert_eq!(code, expected, "{name:?}: {output}");
     }
 }
 

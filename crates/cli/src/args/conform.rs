@@ -15,7 +15,7 @@ use std::time::Duration;
                 -n 3 --out suite\n\nThe program plays one process at a time. It reads a JSON line \
                 for each call of init, send, update and restart. It answers send with a line \
                 {\"messages\": {RECEIVER: MESSAGE}}, and the others with {\"state\": {FIELD: \
-                VALUE}}. The chapter \"Test an implementation\" of the book has the \
+                VALUE}}. `heardof manual conformance` has the \
                 details.\n\nExit codes: 0 passes, or written; 1 the program differs, or nothing \
                 was compared; 2 usage or environment, or the program crashes, hangs or writes a \
                 malformed line; 3 undecided, as when no test has a declared fault"

@@ -11,8 +11,8 @@ use std::path::PathBuf;
                 p2.log\n\nA history has a line for each call and answer of a client, such as \
                 {\"process\":0,\"type\":\"invoke\",\"f\":\"write\",\"value\":1}, or is one of \
                 Jepsen. The log of a process has a line for each init, update, send and restart, \
-                such as {\"op\":\"send\",\"messages\":{\"1\":\"Ping\"}}. The chapter \"Judge a \
-                recorded run\" of the book has the details.\n\nExit codes: 0 the model explains \
+                such as {\"op\":\"send\",\"messages\":{\"1\":\"Ping\"}}. \
+                `heardof manual judge` has the details.\n\nExit codes: 0 the model explains \
                 the files; 1 it does not, or a property is violated; 2 usage, or a malformed \
                 record; 3 undecided: too many open choices, or nothing to compare")]
 pub struct Judge {

@@ -254,7 +254,8 @@ pub struct FaultyMember {
                       every process, in the folder that the cluster file names. The \
                       authority's key, ca.key, is only for --renew: store it offline.\n\n\
                       Exit codes: 0 created; 2 usage or \
-                      environment: wrong file, or certificates already exist")]
+                      environment: wrong file, a cluster name that TLS does not allow, or \
+                      certificates already exist")]
 pub struct Certificates {
     /// The cluster file (TOML)
     #[arg(long, value_name = "FILE", brief = "The cluster file (TOML)")]

@@ -17,7 +17,7 @@ pub fn repeated_coins(typed: &Typed) -> Vec<Warning> {
             at: in_sequence(typed, bodies.collect(), Coin::Unread).err()?,
             message: format!("all calls of `coin()` in {} return the same value", round.name),
             help: "a process has one coin for each round; call it once, or use `choose_from` for \
-                   independent choices; see the book's recipe \"Independent random choices\"",
+                   independent choices; see `heardof manual recipes#independent-random-choices`",
         })
     };
     typed.rounds.iter().filter_map(warning).collect()

@@ -3,6 +3,7 @@
 //! * `commands.rs`: their commands are run and print what is shown
 //! * `book.rs`: chapters, Rust blocks, messages of the compiler and copied source
 //! * `links.rs`: links and their anchors, and the redirects of old addresses
+//! * `manual.rs`: `heardof manual`, and the pages that messages name
 //! * `recipes.rs`: the files of the recipes, and the errors that name them
 //!
 //! The commands of the example crate are run by `examples/tests/book.rs`; Rust examples are doc
@@ -29,6 +30,7 @@
 mod book;
 mod commands;
 mod links;
+mod manual;
 mod markdown;
 mod recipes;
 mod session;

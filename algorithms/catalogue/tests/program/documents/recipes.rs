@@ -7,7 +7,7 @@ use crate::files::{folder, run};
 use std::fs;
 
 const PAGE: &str = "docs/book/src/recipes.md";
-const LOOPS: &str = "Loops and collections";
+const LOOPS: &str = "loops-and-collections";
 
 /// Each recipe, with a text in it and a replacement that violates its claim.
 const MISTAKES: [(&str, &str, &str); 5] = [
@@ -18,20 +18,20 @@ const MISTAKES: [(&str, &str, &str); 5] = [
     ("collections", "0..p.done.len()", "0..1"),
 ];
 
-/// Edits that make a first draft of a recipe, and the heading that its diagnostic names.
+/// Edits that make a first draft of a recipe, and the section that its diagnostic names.
 const DRAFTS: [(&str, &str, &str, &str); 6] = [
     (
         "served",
         "s: &System<Self>",
         "s: &System<Self>, c: Pid",
-        "Every request is eventually served",
+        "every-request-is-eventually-served",
     ),
-    ("fifo", "sent: Vec<u8>", "sent: VecDeque<u8>", "A FIFO channel"),
+    ("fifo", "sent: Vec<u8>", "sent: VecDeque<u8>", "a-fifo-channel"),
     (
         "choices",
         "ctx.choose_from(&Set::from([0, 1])) == Some(1)",
         "ctx.coin()",
-        "Independent random choices",
+        "independent-random-choices",
     ),
     ("collections", "for _ in 0..p.done.len()", "while true", LOOPS),
     ("collections", "queues: BTreeMap", "queues: HashMap", LOOPS),
@@ -66,11 +66,9 @@ fn each_recipe_compiles_holds_and_notices_a_mistake() {
 
 #[test]
 fn diagnostics_name_the_recipe() {
-    let page = fs::read_to_string(root().join(PAGE)).expect("it is there");
-    for (name, right, draft, heading) in DRAFTS {
+    for (name, right, draft, section) in DRAFTS {
         let (_, output) = check("recipe_drafts", name, &source(name).replace(right, draft), "");
-        assert!(output.contains(&format!("\"{heading}\"")), "{draft}:\n{output}");
-        assert!(page.contains(&format!("\n## {heading}\n")), "no recipe is called {heading}");
+        assert!(output.contains(&format!(" manual recipes#{section}`")), "{draft}:\n{output}");
     }
 }
 
