@@ -300,6 +300,13 @@ test('every relative link of the book has a target', () => {
   }
 })
 
+test('llms.txt links every chapter as plain text', () => {
+  const index = readFileSync(join(SITE, 'llms.txt'), 'utf8')
+  for (const [, chapter] of readFileSync(join(ROOT, 'docs/book/src/SUMMARY.md'), 'utf8').matchAll(/\((\S+)\.md\)/g)) {
+    assert.ok(index.includes(`(${chapter}.txt)`) && existsSync(join(SITE, `${chapter}.txt`)), chapter)
+  }
+})
+
 test('the playground with all algorithms has at most 4 MB in gzip', context => {
   const files = readdirSync(join(SITE, 'play'), { recursive: true }).filter(file => file.includes('.'))
   const bytes = files.reduce((sum, file) => sum + gzipSync(readFileSync(join(SITE, 'play', file))).length, 0)

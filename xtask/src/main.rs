@@ -11,6 +11,7 @@ mod installed;
 mod instructions;
 mod manifest;
 mod package;
+mod plain_book;
 mod process;
 mod production;
 mod semver;
@@ -37,6 +38,7 @@ Commands:
                 with --latest, only that of the last one
   package       Packages the published crates into target/package, and checks the archives
   installed     Installs heardof from those packages alone, and runs its first commands
+  plain-book    Writes the book as plain text, and llms.txt, into target/site
   deep          Runs canaries, campaigns and fuzz targets within a time limit; see `deep --help`
   suite         Measures the inference of invariants, and prints a table; see `suite --help`
   bugs          Measures how soon `check` refutes wrong algorithms; see `bugs --help`
@@ -67,6 +69,9 @@ fn run(root: &Path, command: &str, arguments: &[String]) -> Result<ExitCode, Str
         "tidy" => return Ok(report(command, &tidy::run(root).map_err(|error| error.to_string())?)),
         "package" => return Ok(report(command, &package::run(root)?)),
         "installed" => println!("installed: {}", installed::run(root)?.display()),
+        "plain-book" => {
+            println!("plain-book: {} pages", plain_book::run(root, &root.join("target/site"))?)
+        }
         "instructions" => return check_budgets(root),
         "semver" => return check_api(root, arguments),
         "solver" => println!("solver: {}", solver::run(root)?),
