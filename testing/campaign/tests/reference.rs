@@ -1,25 +1,92 @@
-//! Writes the book's page of operations from the table. An operation is marked if the prover has no
-//! formula for a sample call.
+//! The book's page of operations has an entry with a meaning for each operation, and no others.
+//! Heardof's own operations have examples, which are doc tests of `testing/book`.
 //!
-//! `BLESS=1 cargo test -p heardof-campaign reference` writes the page anew.
+//! An entry looks like ``- `len() -> usize`: The number of elements.`` It is marked if the prover
+//! has no formula for a sample call.
 
 use heardof_builtins::current::{
     Bound, Builtin, DURATION, Derived, DerivedOwner, Effects, ORDERING, Owner, Parameter,
     Signature, TIME, Type, U64, U128, as_result,
 };
 use heardof_campaign::reading::read;
-use std::fmt::Write;
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/book/src/operations.md");
 
-const HEAD: &str = "# Operations
+/// The sections for the libraries that are written in the language, with their sources.
+const LIBRARIES: [(&str, &str); 2] = [
+    ("`Roles<R>`", heardof_core::roles::LIBRARY),
+    ("Signatures", heardof_core::signatures::LIBRARY),
+];
 
-These are the functions and methods of [the Rust subset](rust-subset.md). `check`, `simulate` and
-the node support all of them. `prove` covers a simple call of each, unless it is marked
-\"no formula\"; its [limits](formulas.md#collections-and-loops) concern longer chains and loops. This
-page is generated from the table in `crates/builtins`. It leaves out the operations that take a
-range, such as `drain` and [`range`](rust-subset.md#ranges-of-keys).
-";
+/// Heardof's own operations need an example: those of these sections, and [`OWN_NAMES`].
+const OWN_SECTIONS: [&str; 11] = [
+    "Functions",
+    "`Context`",
+    "`Mailbox<A>`",
+    "`Set<A>`",
+    "`Map<A, B>`",
+    "`Pid`",
+    "`Phase`",
+    "`System`, in specifications",
+    "`HeardOf`, in communication predicates",
+    "`Roles<R>`",
+    "Signatures",
+];
+const OWN_NAMES: [&str; 4] = ["broadcast_some", "is", "join", "leq"];
+
+/// The sections of the operations that `crates/syntax` rewrites, so that they have no row.
+const REWRITTEN_SECTIONS: [&str; 4] =
+    ["Shorthands", "Copies and references", "Ranges", "Mutable references"];
+
+/// Calls of those operations, on the state of [`REWRITING`].
+const REWRITTEN_CALLS: [&str; 23] = [
+    "p.x = p.option.expect(\"why\") + p.result.expect_err(\"why\");",
+    "p.vec.iter_mut().for_each(|x| *x = 0);",
+    "p.vec = std::iter::empty().chain(std::iter::once(p.x)).collect();",
+    "p.vec = std::iter::repeat_n(p.x, 2).collect();",
+    "p.x = std::cmp::max(p.x, std::cmp::min(p.y, 2));",
+    "p.x = Default::default();",
+    "p.x = Some(p.vec.clone()).as_deref().map_or(0, |slice| slice[0]);",
+    "p.option = p.option.as_ref().cloned().or(p.vec.first().copied());",
+    "let y: &u64 = p.y.borrow(); p.x = y.to_owned();",
+    "p.x = p.vec.drain(0..1).sum();",
+    "p.x = p.vec.get(0..1).map_or(0, |slice| slice[0]);",
+    "p.x = p.map.range(0..2).map(|(_, x)| *x).sum();",
+    "p.map.entry(0).and_modify(|x| *x = 1).or_insert(0);",
+    "*p.map.entry(0).or_default() = 1; *p.map.entry(1).or_insert_with(|| 0) = 1;",
+    "p.vec.append(&mut vec![1]);",
+    "if let Some(x) = p.option.as_mut() { *x = 1; }",
+    "p.vec.as_mut_slice()[0] = 1;",
+    "*p.vec.first_mut().unwrap() = 1; *p.vec.last_mut().unwrap() = 1;",
+    "if let Some(x) = p.map.get_mut(&0) { *x = 1; }",
+    "*p.option.get_or_insert(0) = 1; *p.option.get_or_insert_with(|| 0) = 1;",
+    "for x in p.map.values_mut() { *x = 1; }",
+    "p.x = std::mem::replace(&mut p.y, 1); std::mem::swap(&mut p.x, &mut p.y);",
+    "p.x = std::mem::take(&mut p.y);",
+];
+
+/// An algorithm whose `update` has a `CALL`.
+const REWRITING: &str = "use heardof::prelude::*; use std::borrow::Borrow;
+    use std::collections::BTreeMap;
+    #[derive(State)] pub struct Case {
+        pub x: u64, pub y: u64, pub option: Option<u64>, pub result: Result<u64, u64>,
+        pub vec: Vec<u64>, pub map: BTreeMap<u64, u64>,
+    }
+    #[process] impl Process for Case {
+        type Input = u64; type Rounds = (First,);
+        fn init(x: u64, _: &Context) -> Self {
+            Self { x, y: x, option: None, result: Ok(x), vec: vec![], map: BTreeMap::new() }
+        }
+    }
+    pub struct First;
+    #[round] impl Round<Case> for First {
+        type Message = u64;
+        fn send(p: &Case, _: &Context) -> Outbox<u64> { broadcast_some(&p.option) }
+        fn update(p: &mut Case, _: &Mailbox<u64>, _: &Context) { CALL }
+    }
+    #[spec] impl Case {
+        #[property] pub fn equal(s: &System<Self>) -> bool { s.forall(|i| s[i].x == s[i].y) }
+    }";
 
 /// The sections: their titles, and their groups of primitive and of derived operations.
 const SECTIONS: [(&str, &[Owner], &[DerivedOwner]); 20] = [
@@ -247,47 +314,160 @@ fn sample(row: &Signature) -> String {
     )
 }
 
+/// A line of the page's lists, with its continuation.
+struct Entry {
+    signature: String,
+    has_formula: bool,
+    meaning: String,
+}
+
+impl Entry {
+    fn name(&self) -> &str {
+        self.signature.split(['(', ' ']).next().unwrap_or_default()
+    }
+
+    /// Whether `code` calls the operation.
+    fn is_called_in(&self, code: &str) -> bool {
+        let is_method = self.signature.contains("self");
+        let name = if is_method { self.name().rsplit(':').next() } else { Some(self.name()) };
+
+        let is_word = |character: char| character.is_alphanumeric() || character == '_';
+        code.match_indices(name.unwrap_or_default()).any(|(start, name)| {
+            !code[..start].ends_with(is_word) && code[start + name.len()..].starts_with('(')
+        })
+    }
+}
+
+struct Section {
+    title: String,
+    entries: Vec<Entry>,
+    /// The lines that a reader sees.
+    example: String,
+}
+
+fn page() -> Vec<Section> {
+    let text = std::fs::read_to_string(PAGE).expect(PAGE).replace("\r\n", "\n");
+    let section = |text: &str| {
+        let (title, rest) = text.split_once('\n').expect("a section has a body");
+        let (list, example) = rest.split_once("```rust\n").unwrap_or((rest, ""));
+        let list = list.replace("\n  ", " ");
+        let visible = example.lines().filter(|line| !line.starts_with(['#', '/']));
+
+        Section {
+            title: title.into(),
+            entries: list.lines().filter_map(entry).collect(),
+            example: Vec::from_iter(visible).join("\n"),
+        }
+    };
+    text.split("\n## ").skip(1).map(section).collect()
+}
+
+fn entry(line: &str) -> Option<Entry> {
+    let (signature, rest) = line.strip_prefix("- `")?.split_once('`')?;
+    let (mark, meaning) = rest.split_once(':').unwrap_or((rest, ""));
+    let has_formula = mark != " (no formula)";
+    Some(Entry { signature: signature.into(), has_formula, meaning: meaning.trim().into() })
+}
+
+fn entries<'a>(page: &'a [Section], title: &str) -> &'a [Entry] {
+    &page.iter().find(|section| section.title == title).expect(title).entries
+}
+
+/// The public rows of these groups, by name.
+fn rows(owners: &[Owner], derived_owners: &[DerivedOwner]) -> Vec<&'static Signature> {
+    let primitive = Builtin::ALL.iter().filter(|op| op.is_public() && owners.contains(&op.owner()));
+    let derived =
+        Derived::ALL.iter().filter(|op| op.is_public() && derived_owners.contains(&op.owner()));
+
+    let mut rows = Vec::from_iter(primitive.map(|op| op.signature()));
+    rows.extend(derived.map(|op| op.signature()));
+    rows.sort_by_key(|row| row.name);
+    rows
+}
+
 #[test]
-#[ignore = "slow"]
-fn the_page_of_operations_is_current() {
-    let (mut page, mut listed, mut refused) = (HEAD.to_string(), 0, vec![]);
-    let primitive = || Builtin::ALL.iter().filter(|op| op.is_public());
-    let derived = || Derived::ALL.iter().filter(|op| op.is_public());
+fn every_row_of_the_table_has_its_entry() {
+    let page = page();
+    let mut listed = 0;
     for (title, owners, derived_owners) in SECTIONS {
-        let rows = primitive().filter(|op| owners.contains(&op.owner())).map(|op| op.signature());
-        let mut rows: Vec<&Signature> = rows
-            .chain(
-                derived()
-                    .filter(|op| derived_owners.contains(&op.owner()))
-                    .map(|op| op.signature()),
-            )
-            .collect();
-        rows.sort_by_key(|row| row.name);
-        let _ = writeln!(page, "\n## {title}\n");
-        for row in rows {
-            listed += 1;
-            match read(&sample(row)) {
-                Ok(algorithm) => {
-                    let is_covered = heardof_prove::lower::lower(&algorithm).uncovered.is_empty();
-                    let mark = if is_covered { "" } else { " (no formula)" };
-                    let _ = writeln!(page, "- `{}`{mark}", signature(row));
-                }
-                Err(error) => refused.push(format!("{title}: {}: {error}", row.name)),
+        let expected = Vec::from_iter(rows(owners, derived_owners).into_iter().map(signature));
+        let found = Vec::from_iter(entries(&page, title).iter().map(|it| it.signature.clone()));
+
+        let missing = Vec::from_iter(expected.iter().filter(|it| !found.contains(it)));
+        assert!(missing.is_empty(), "operations.md, {title}: add entries for {missing:#?}");
+        assert_eq!(found, expected, "operations.md, {title}");
+        listed += found.len();
+    }
+
+    let primitive = Builtin::ALL.iter().filter(|op| op.is_public()).count();
+    let derived = Derived::ALL.iter().filter(|op| op.is_public()).count();
+    assert_eq!(listed, primitive + derived, "a group of operations has no section");
+}
+
+#[test]
+fn every_function_of_a_library_has_its_entry() {
+    let page = page();
+    for (title, source) in LIBRARIES {
+        let declared = source.split("pub fn ").skip(1).map(|rest| rest.split(['(', '<']).next());
+        let listed = entries(&page, title).iter().map(|entry| entry.name().rsplit(':').next());
+        let mut declared = Vec::from_iter(declared.flatten());
+        let mut listed = Vec::from_iter(listed.flatten());
+
+        declared.sort();
+        listed.sort();
+        assert_eq!(listed, declared, "operations.md, {title}");
+    }
+}
+
+#[test]
+fn every_entry_has_a_meaning_and_ours_have_an_example() {
+    let mut findings = vec![];
+    for Section { title, entries, example } in page() {
+        for entry in entries {
+            let name = entry.name();
+            let is_of_std = name.starts_with("BTree") || name.starts_with("Vec::");
+            let is_own = OWN_SECTIONS.contains(&&*title) && !is_of_std || OWN_NAMES.contains(&name);
+
+            if !entry.meaning.ends_with('.') {
+                findings.push(format!("{title}: `{name}` has no sentence with its meaning"));
+            }
+            if is_own && !entry.is_called_in(&example) {
+                findings.push(format!("{title}: the example does not call `{name}`"));
             }
         }
     }
-    assert!(refused.is_empty(), "{refused:#?}");
-    assert_eq!(
-        listed,
-        primitive().count() + derived().count(),
-        "a group of operations has no section"
-    );
-    if std::env::var_os("BLESS").is_some() {
-        std::fs::write(PAGE, &page).expect("the page is writable");
+
+    assert!(findings.is_empty(), "operations.md: {findings:#?}");
+}
+
+#[test]
+fn the_listed_operations_without_a_row_are_accepted() {
+    for call in REWRITTEN_CALLS {
+        assert_eq!(read(&REWRITING.replace("CALL", call)).err(), None, "{call}");
     }
-    assert_eq!(
-        std::fs::read_to_string(PAGE).expect(PAGE),
-        page,
-        "to accept: BLESS=1 cargo test -p heardof-campaign reference"
-    );
+
+    let page = page();
+    let calls = REWRITING.to_string() + &REWRITTEN_CALLS.join("\n");
+    for entry in REWRITTEN_SECTIONS.iter().flat_map(|title| entries(&page, title)) {
+        assert!(entry.is_called_in(&calls), "`REWRITTEN_CALLS` lacks `{}`", entry.name());
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_operations_without_a_formula_are_marked() {
+    let page = page();
+    let mut findings = vec![];
+    for (title, owners, derived_owners) in SECTIONS {
+        for (row, entry) in rows(owners, derived_owners).into_iter().zip(entries(&page, title)) {
+            let is_covered = read(&sample(row))
+                .map(|algorithm| heardof_prove::lower::lower(&algorithm).uncovered.is_empty());
+            if is_covered != Ok(entry.has_formula) {
+                findings
+                    .push(format!("{title}: does `{}` have a formula: {is_covered:?}", row.name));
+            }
+        }
+    }
+
+    assert!(findings.is_empty(), "operations.md: {findings:#?}");
 }
