@@ -107,7 +107,7 @@ pub(crate) enum ReplicaError {
     #[error(
         "another replica has decided a different log before slot {slot}. Is the algorithm that \
          orders the log wrong, or was a data directory restored from a copy? \
-         Both histories are kept: see \"Two histories\" in the manual"
+         Both histories are kept: see \"Two histories\" in `heardof manual recovery`"
     )]
     Conflict { slot: u64 },
     /// This replica is needed in a segment whose algorithm it does not have.

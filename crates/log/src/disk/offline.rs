@@ -55,7 +55,7 @@ enum Obstacle {
     Used,
     #[error(
         "this is the data directory of a runtime (`{0}`), so a log would start without its \
-         commands; import them into another directory: see \"From a runtime to a log\" in the manual"
+         commands; import them into another directory: see `heardof manual carry-over`"
     )]
     Runtime(String),
 }

@@ -35,7 +35,7 @@ enum Obstacle {
     #[error(
         "it has another history than the other directories before slot {0}. The algorithm that \
          orders the log may be wrong, or a data directory was restored from a copy. Recover from \
-         one history only: see \"Two histories\" in the manual"
+         one history only: see \"Two histories\" in `heardof manual recovery`"
     )]
     Conflict(u64),
     #[error("its file `diverged` says: {0}. Leave it out, or delete that file if it is to count")]
