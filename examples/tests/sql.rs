@@ -194,6 +194,13 @@ fn apply_replayed(database: &mut Database, script: &str) -> Result<String, Rejec
     answer.unwrap_or_else(|error| panic!("{script}: {error}"))
 }
 
+/// Executes a command with the stamp of release 0.1.6.
+fn apply_unguarded(database: &mut Database, script: &str) -> Result<String, Rejection> {
+    let stamp = database.stamp_for_0_1_6().inspect(|stamp| assert_eq!(stamp >> 56, 4));
+    let answer = database.apply_seeded(script.into(), &ENTRY, stamp, [7, 0]);
+    answer.unwrap_or_else(|error| panic!("{script}: {error}"))
+}
+
 fn commit(database: &mut Database) -> Result<(), StorageError> {
     database.commit(&heardof_log::testing::commit(1, vec![("key".into(), Some(vec![1]))]))
 }

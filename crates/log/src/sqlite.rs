@@ -9,7 +9,7 @@
 //! let log = Log::open_with(config, OnDisk::new(Sqlite::<Notes>::open(directory)?)).await?;
 //! ```
 //!
-//! `examples/sqlite` is a whole program. The book's chapter "SQLite" lists what commands may do.
+//! `examples/sqlite` is a whole program. `heardof manual sqlite-rules` lists what commands may do.
 
 mod action;
 mod audit;
@@ -37,6 +37,7 @@ mod stored_dates;
 mod temporary;
 mod text;
 mod vacuum;
+mod wal;
 
 #[doc(inline)]
 pub use crate::__sqlite_driver as driver;
@@ -52,12 +53,14 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use session::Session;
 use std::any::Any;
+use std::cell::Cell;
 use std::marker::PhantomData;
 use std::ops::Deref;
 use std::path::Path;
 use std::time::Duration;
 use std::{fmt, io};
 use tempfile::NamedTempFile;
+use wal::{Admission, ViewGate};
 
 /// The tables of an application, and the commands that change them.
 pub trait Tables: 'static {
@@ -119,6 +122,7 @@ pub struct Sqlite<T: Tables> {
     has_other_schema: bool,
     /// How many milliseconds `'now'` is before the time of an entry.
     clock_offset: i64,
+    views: Cell<ViewGate>,
     /// Its lock is released after the connection is closed.
     directory: Directory,
 }
@@ -160,8 +164,16 @@ impl<T: Tables> Sqlite<T> {
         directory.remove_old_generations()?;
 
         let connection = ReadOnly { session, driver: PhantomData };
-        let mut database =
-            Sqlite { connection, layout, stamp, has_other_schema, clock_offset: 0, directory };
+        let views = Cell::new(ViewGate::new());
+        let mut database = Sqlite {
+            connection,
+            layout,
+            stamp,
+            has_other_schema,
+            clock_offset: 0,
+            views,
+            directory,
+        };
         if database.directory.is_vacuum_due() {
             database.vacuum()?;
         }
@@ -254,6 +266,10 @@ impl<T: Tables> DiskState for Sqlite<T> {
         Some(Edition::Replayed.put_into(self.stamp))
     }
 
+    fn stamp_for_0_1_6(&self) -> Option<u64> {
+        Some(Edition::Seeded.put_into(self.stamp))
+    }
+
     fn apply_stamped(
         &mut self,
         command: T::Command,
@@ -329,6 +345,22 @@ impl<T: Tables> ViewOnDisk for Sqlite<T> {
 
     fn open_view(&self) -> Result<View<T::Driver>, StorageError> {
         Ok(View { reader: self.freeze()?, driver: PhantomData })
+    }
+
+    fn admits_view(&self, now: Duration) -> bool {
+        let path = self.directory.database();
+        let wal_bytes = wal::shorten(T::Driver::open, &path);
+
+        let mut gate = self.views.get();
+        let admission = gate.admit(wal_bytes, now);
+        self.views.set(gate);
+
+        if admission == Admission::OpenAfterPause {
+            let event = "wal_too_long";
+            let why = "an open view keeps the write-ahead log from restarting; drop it";
+            tracing::warn!(target: "heardof_log", event, wal_bytes, "{event} {path:?}: {why}");
+        }
+        admission != Admission::Wait
     }
 }
 

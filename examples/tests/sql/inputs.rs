@@ -1,6 +1,7 @@
 //! `'now'` and random numbers in commands. The time of these tests is 2001-09-09 01:46:40.
 
-use super::{ENTRY, apply, apply_replayed, apply_seeded, bytes, commit, dump, open, run};
+use super::{ENTRY, apply, apply_replayed, apply_seeded, apply_unguarded};
+use super::{bytes, commit, dump, open, run};
 use heardof_log::{DiskState, Entry};
 use rusqlite::Connection;
 use std::collections::BTreeSet;
@@ -94,6 +95,48 @@ fn now_is_kept_out_of_what_sqlite_has_to_compute_again() {
         }
 
         // A snapshot has to pass the integrity check, at the time of this machine.
+        commit(&mut database).unwrap();
+        bytes(database.snapshot().unwrap()).expect(definition);
+    }
+}
+
+/// Each calls `date(b ->> 'at')` only if `b` is JSON.
+const GUARDED: &str = "
+CREATE TABLE c (a, b, d AS (CASE WHEN json_valid(b) THEN date(b ->> 'at') END))
+CREATE TABLE c (a, b, d GENERATED ALWAYS AS (iif(json_valid(b), date(b ->> 'at'), /* ) */ ',)')) STORED)
+CREATE TABLE c (a, b CHECK (NOT json_valid(b) OR date(c.b ->> 'at') > '2000'))
+CREATE TABLE c (a, b, CONSTRAINT k CHECK (nullif(json_valid(b), 0) IS NULL OR date(b ->> 'at')), CHECK (a > 0))
+CREATE TABLE c (a, b) | CREATE INDEX i ON c (a, date(b ->> 'at') COLLATE NOCASE DESC) WHERE json_valid(b) -- )
+CREATE TABLE c (a, b) | CREATE INDEX \"(\" ON c (a) WHERE json_valid(b) AND date(b ->> 'at') > '2000'
+CREATE TABLE c (a, b, desc) | CREATE INDEX i ON c (iif(json_valid(b), date(b ->> 'at'), 0) || desc, a ASC)
+CREATE TABLE c (a PRIMARY KEY, b) WITHOUT ROWID | CREATE INDEX i ON c (date(b ->> 'at')) WHERE json_valid(b)";
+
+#[test]
+fn now_is_accepted_beside_a_guarded_call_unless_it_reaches_that() {
+    const BESIDE: &str = "INSERT INTO c (a, b) VALUES (unixepoch(date('now')), 'no JSON')";
+    let commands = [
+        (true, BESIDE),
+        (true, "INSERT INTO c (a, b) VALUES (1, json_object('at', date('now')))"),
+        (true, "INSERT INTO t0 (b) VALUES (date('now'))"),
+        (false, "INSERT INTO c (a, b) VALUES (2, 'no JSON'), (3, json_object('at', 'now'))"),
+        (false, "UPDATE c SET b = json_object('at', 'now') WHERE a > 1"),
+    ];
+
+    for definition in GUARDED.trim().lines() {
+        let (_directory, mut database) = open();
+        let plain = Connection::open_in_memory().unwrap();
+        run(&plain, &format!("CREATE TABLE t0 (b) | {definition}")).unwrap();
+        apply(&mut database, definition).unwrap();
+
+        // A stored command keeps its outcome.
+        let rejection = apply_unguarded(&mut database, BESIDE).expect_err(definition);
+        assert!(rejection.message.ends_with("of c is not deterministic with 'now'"), "{rejection}");
+
+        for (is_accepted, script) in commands {
+            assert_eq!(run(&plain, script).is_ok(), is_accepted, "plain {definition}: {script}");
+            assert_eq!(apply(&mut database, script).is_ok(), is_accepted, "{definition}: {script}");
+        }
+
         commit(&mut database).unwrap();
         bytes(database.snapshot().unwrap()).expect(definition);
     }

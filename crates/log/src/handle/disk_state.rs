@@ -173,6 +173,12 @@ pub trait DiskState: Sized + Send + 'static {
         self.stamp()
     }
 
+    /// The stamp while release 0.1.6 may execute the command.
+    #[doc(hidden)]
+    fn stamp_for_0_1_6(&self) -> Option<u64> {
+        self.stamp()
+    }
+
     /// What the log calls instead of [`apply`](DiskState::apply), with the stamp of the proposer.
     /// Release 0.1.3 may execute a command without one.
     #[doc(hidden)]
@@ -211,6 +217,13 @@ pub trait ViewOnDisk: DiskState {
     /// # Errors
     /// If the storage fails. That fails only this read.
     fn open_view(&self) -> Result<Self::View, StorageError>;
+
+    /// Whether a view may be opened at this monotonic time. Otherwise the log asks again soon. No
+    /// batch is open.
+    #[doc(hidden)]
+    fn admits_view(&self, _now: std::time::Duration) -> bool {
+        true
+    }
 }
 
 /// What the log stores with a batch.

@@ -155,7 +155,7 @@ impl<D: DiskState> Executor for Stored<D> {
     const IS_ON_DISK: bool = true;
 
     fn stamps(state: &OnDisk<D>) -> super::stamp::Stamps {
-        [state.earlier_stamp(), state.stamp_for_0_1_5(), state.stamp()]
+        [state.earlier_stamp(), state.stamp_for_0_1_5(), state.stamp_for_0_1_6(), state.stamp()]
     }
 
     fn new(state: OnDisk<D>, _: &Environment, _: &Arc<Activity>) -> Stored<D> {

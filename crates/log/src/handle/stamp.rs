@@ -11,11 +11,11 @@ use crate::Formats;
 use std::sync::OnceLock;
 
 /// The first [protocols](crate::cluster::PROTOCOL) with each of the [`Stamps`].
-const PROTOCOLS: [u32; 3] = [5, 6, 7];
+const PROTOCOLS: [u32; 4] = [5, 6, 7, 8];
 /// To an earlier release this is a command in an unknown [format](crate::encoding::Format).
 const MARK: [u8; 2] = [0xC1, b'S'];
 
-/// The stamps of a state that releases 0.1.4 and 0.1.5 understand, and its current one.
+/// The stamps of a state that releases 0.1.4 to 0.1.6 understand, and its current one.
 pub(crate) type Stamps = [Option<u64>; PROTOCOLS.len()];
 
 /// Those that all members can read.
@@ -64,10 +64,10 @@ mod tests {
 
     #[test]
     fn a_stamp_waits_for_its_protocol() {
-        use crate::Release::{V0_1_3, V0_1_4, V0_1_5};
+        use crate::Release::{V0_1_3, V0_1_4, V0_1_5, V0_1_6};
 
         let allowed = Allowed::default();
-        let mut stamps = [Some(1), Some(2), Some(3)];
+        let mut stamps = [Some(1), Some(2), Some(3), Some(4)];
         for (protocol, formats, expected) in [
             (4, Formats::Held(V0_1_3), (false, None)),
             (4, Formats::Held(V0_1_4), (true, None)),
@@ -75,7 +75,9 @@ mod tests {
             (5, Formats::Pending, (true, Some(1))),
             (6, Formats::Held(V0_1_5), (false, Some(2))),
             (6, Formats::Pending, (true, Some(2))),
-            (7, Formats::Final, (false, Some(3))),
+            (7, Formats::Held(V0_1_6), (false, Some(3))),
+            (7, Formats::Pending, (true, Some(3))),
+            (8, Formats::Final, (false, Some(4))),
         ] {
             assert_eq!((allowed.take(&mut stamps, protocol, formats), allowed.latest()), expected);
         }

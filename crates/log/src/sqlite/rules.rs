@@ -51,13 +51,20 @@ pub(super) enum Edition {
     Replayed = 2,
     /// The audit [observes](super::drops) the command itself, and rejects what it cannot recognise.
     Observed = 3,
-    /// `'now'` and random numbers come from the [log](super::inputs).
+    /// Release 0.1.6: `'now'` and random numbers come from the [log](super::inputs).
     Seeded = 4,
+    /// A [stored date](super::stored_dates) counts only for the rows that its guards let through.
+    Guarded = 5,
 }
 
 impl Edition {
-    const ALL: [Edition; 4] =
-        [Edition::Unaudited, Edition::Replayed, Edition::Observed, Edition::Seeded];
+    const ALL: [Edition; 5] = [
+        Edition::Unaudited,
+        Edition::Replayed,
+        Edition::Observed,
+        Edition::Seeded,
+        Edition::Guarded,
+    ];
 
     /// The same stamp with these rules.
     pub(super) fn put_into(self, stamp: u64) -> u64 {
@@ -84,7 +91,7 @@ pub(super) enum Setting {
 /// `build` is a digest of SQLite's release and options.
 pub(super) fn stamp(build: u64, max_steps: u64) -> u64 {
     let units = max_steps.max(MIN_STEPS).div_ceil(STEPS_PER_UNIT).min(u32::MAX.into());
-    Edition::Seeded.put_into((build & BUILD_MASK) << 32 | units)
+    Edition::Guarded.put_into((build & BUILD_MASK) << 32 | units)
 }
 
 impl Rules {
@@ -110,6 +117,10 @@ impl Rules {
 
     pub(super) fn is_seeded(self) -> bool {
         self.includes(Edition::Seeded)
+    }
+
+    pub(super) fn respects_guards(self) -> bool {
+        self.includes(Edition::Guarded)
     }
 
     fn includes(self, first: Edition) -> bool {
@@ -189,6 +200,6 @@ mod tests {
                 assert_eq!(Rules::of(Some(edition.put_into(own)), own), Ok(expected));
             }
         }
-        Rules::of(Some(5 << 56), 0).unwrap_err();
+        Rules::of(Some(6 << 56), 0).unwrap_err();
     }
 }

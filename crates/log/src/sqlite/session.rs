@@ -430,8 +430,9 @@ impl Session {
 
     fn check_stored_dates(&self, command: &Command, effects: &Effects) -> SqlResult {
         let is_migration = command.setting >= Setting::Migration;
-        let probes =
-            self.connection.guard.status().stored_dates.probes(&effects.dates, is_migration);
+        let status = self.connection.guard.status();
+        let probes = status.stored_dates.probes(&effects.dates, command.rules, is_migration);
+        drop(status);
 
         probes.iter().try_for_each(|probe| {
             let strict = Proxy(&self.connection, Inputs { seed: None, ..command.inputs });

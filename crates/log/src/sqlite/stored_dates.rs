@@ -4,8 +4,13 @@
 //! rejects such a row, but a replaced function cannot tell who calls it. So after a command in which
 //! that function has seen `'now'`, the adapter evaluates the call again for the written rows, and
 //! there `'now'` fails.
+//!
+//! It evaluates the whole expression around the call, as SQLite does. So a row without JSON passes
+//! `CASE WHEN json_valid(body) THEN date(body ->> 'at') END`. The rules of release 0.1.6 evaluate
+//! the call alone, which fails for that row.
 
 use super::error::{AUTH, SqlError};
+use super::rules::Rules;
 use super::text::{self, is_among, quote};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,10 +27,27 @@ pub(super) struct StoredDates(BTreeMap<String, Table>);
 
 #[derive(Debug, Default)]
 struct Table {
-    /// Each function with the text of its call.
-    calls: BTreeSet<(String, String)>,
+    /// Each as an expression of its own.
+    calls: BTreeSet<StoredCall>,
+    /// Each in the expression that SQLite evaluates.
+    guarded_calls: BTreeSet<StoredCall>,
     /// The update hook reports its rows, and `_rowid_` finds them.
     has_rowid: bool,
+}
+
+/// The first one that fails names the rejection, so their order must not change.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
+struct StoredCall {
+    function: String,
+    text: String,
+    expression: String,
+}
+
+impl StoredCall {
+    fn new(call: &text::Call<'_>, expression: &str) -> StoredCall {
+        let function = call.function.clone();
+        StoredCall { function, text: call.text.into(), expression: expression.into() }
+    }
 }
 
 /// What a command has done that concerns them.
@@ -52,9 +74,17 @@ impl StoredDates {
             let table = tables.entry(table.to_ascii_lowercase()).or_default();
             table.has_rowid |= !is_index && !text::has_name(&sql, &["without", "_rowid_"]);
 
-            let calls = text::calls(&sql, |name| is_among(name, &FUNCTIONS)).into_iter();
+            let is_date = |name: &str| is_among(name, &FUNCTIONS);
+            let calls = text::calls(&sql, is_date).into_iter();
             let stored = calls.filter(|call| is_index || call.is_in_constraint);
-            table.calls.extend(stored.map(|call| (call.function, call.text.into())));
+            table.calls.extend(stored.map(|call| StoredCall::new(&call, call.text)));
+
+            let expressions =
+                if is_index { text::index_expressions(&sql) } else { text::row_expressions(&sql) };
+            for expression in &expressions {
+                let calls = text::calls(expression, is_date);
+                table.guarded_calls.extend(calls.iter().map(|it| StoredCall::new(it, expression)));
+            }
         }
 
         tables.retain(|_, table| !table.calls.is_empty());
@@ -73,17 +103,21 @@ impl StoredDates {
     }
 
     /// A migration may have created the table or the index, so all its rows count.
-    pub(super) fn probes(&self, uses: &DateUses, is_migration: bool) -> Vec<Probe> {
+    pub(super) fn probes(&self, uses: &DateUses, rules: Rules, is_migration: bool) -> Vec<Probe> {
         let mut probes = vec![];
         for (name, table) in &self.0 {
             let written = uses.written.get(name).map_or(&[][..], Vec::as_slice);
             let is_whole = is_migration || !table.has_rowid || written.len() >= MAX_WRITES;
-            let is_suspected = |(function, _): &&(String, _)| uses.functions.contains(&**function);
+            let is_suspected = |call: &&StoredCall| uses.functions.contains(&*call.function);
+            let calls = if rules.respects_guards() { &table.guarded_calls } else { &table.calls };
 
-            for (_, call) in table.calls.iter().filter(is_suspected) {
+            for StoredCall { text, expression, .. } in calls.iter().filter(is_suspected) {
                 let probe = |condition: String| Probe {
-                    sql: format!("SELECT {call} FROM {} NOT INDEXED {condition}", quote(name)),
-                    subject: format!("{call} in an index, a generated column or a CHECK of {name}"),
+                    sql: format!(
+                        "SELECT {expression} FROM {} NOT INDEXED {condition}",
+                        quote(name)
+                    ),
+                    subject: format!("{text} in an index, a generated column or a CHECK of {name}"),
                 };
                 if is_whole {
                     probes.push(probe(String::new()));

@@ -190,6 +190,75 @@ pub(super) fn calls(sql: &str, is_wanted: impl Fn(&str) -> bool) -> Vec<Call<'_>
     calls
 }
 
+/// The generated columns and `CHECK` constraints of a `CREATE TABLE`, as result columns that
+/// evaluate the same operands. A condition skips operands of `AND` and `OR` that a value needs.
+pub(super) fn row_expressions(sql: &str) -> Vec<String> {
+    let lexemes = Vec::from_iter(lexemes(sql));
+    let expression = |at: usize| {
+        let keyword = Token::of(lexemes[at]);
+        let is_stored = keyword.is_keyword(&["check", "as"]) && lexemes.get(at + 1) == Some(&"(");
+        let text = is_stored.then(|| span(sql, list(&lexemes[at + 2..]).0[0]))?;
+
+        // SQLite skips ahead as soon as a constraint is true or null.
+        let is_check = keyword.is_keyword(&["check"]);
+        Some(if is_check { format!("CASE WHEN NOT ({text}) THEN 1 END") } else { text.into() })
+    };
+    (0..lexemes.len()).filter_map(expression).collect()
+}
+
+/// The same for the condition and the keys of a `CREATE INDEX`.
+pub(super) fn index_expressions(sql: &str) -> Vec<String> {
+    let lexemes = Vec::from_iter(lexemes(sql));
+    let Some(start) = lexemes.iter().position(|it| *it == "(") else { return vec![] };
+    let (keys, rest) = list(&lexemes[start + 1..]);
+    let keys = keys.into_iter().map(|key| span(sql, without_order(key)));
+
+    // Only `WHERE` can follow.
+    let [_, condition @ ..] = rest else { return keys.map(String::from).collect() };
+    let guarded = |key| format!("CASE WHEN ({}) THEN ({key}) END", span(sql, condition));
+    std::iter::once("1").chain(keys).map(guarded).collect()
+}
+
+/// A key of an index without `ASC` or `DESC`. After an operator, these are names of columns.
+fn without_order<'a>(key: &'a [&'a str]) -> &'a [&'a str] {
+    let [expression @ .., last] = key else { return key };
+    let expects_operand = expression.last().is_none_or(|before| match Token::of(before) {
+        Token::Sign(sign) => sign != b')',
+        word => word.is_keyword(&["and", "or", "not", "is", "from", "like", "glob", "escape"]),
+    });
+    if Token::of(last).is_keyword(&["asc", "desc"]) && !expects_operand { expression } else { key }
+}
+
+/// Takes what follows an opening parenthesis. Returns the items up to the closing one, at least one,
+/// and what follows that.
+fn list<'a>(lexemes: &'a [&'a str]) -> (Vec<&'a [&'a str]>, &'a [&'a str]) {
+    let mut items = vec![];
+    let mut start = 0;
+    let mut depth = 0;
+
+    for (at, lexeme) in lexemes.iter().enumerate() {
+        match (*lexeme, depth) {
+            (",", 0) => items.push(&lexemes[std::mem::replace(&mut start, at + 1)..at]),
+            (")", 0) => {
+                items.push(&lexemes[start..at]);
+                return (items, &lexemes[at + 1..]);
+            }
+            ("(", _) => depth += 1,
+            (")", _) => depth -= 1,
+            _ => {}
+        }
+    }
+    items.push(&lexemes[start..]);
+    (items, &[])
+}
+
+/// The text from the first of these lexemes of a statement to the last.
+fn span<'a>(sql: &'a str, lexemes: &[&str]) -> &'a str {
+    let (Some(first), Some(last)) = (lexemes.first(), lexemes.last()) else { return "" };
+    let offset = |lexeme: &str| lexeme.as_ptr().addr() - sql.as_ptr().addr();
+    &sql[offset(first)..offset(last) + last.len()]
+}
+
 /// Puts spaces around the values that SQLite has written in the place of parameters. Without them,
 /// `a-?` with a negative number would begin a comment.
 pub(super) fn separate_values(mut sql: &str, mut expanded: &str) -> String {
