@@ -96,6 +96,8 @@ pub struct Disk {
     run: u64,
     found: Extent,
     stored_slots: u64,
+    /// The journal was synced since the server has last reset this.
+    pub(crate) has_synced: bool,
     /// How often the disk was full.
     pub full: u64,
     _lock: Lock,
@@ -208,6 +210,7 @@ impl Disk {
             run: 0,
             found: Extent::default(),
             stored_slots: 0,
+            has_synced: false,
             full: 0,
             _lock: lock,
         };
@@ -499,7 +502,10 @@ impl Disk {
     ) -> io::Result<Resumed> {
         let Some((_, file)) = &mut self.current else { return Ok(vec![]) };
         match file.append(&self.files, self.filled.end, &write.bytes) {
-            Ok(()) => self.publish().map(|()| write.done(replica)),
+            Ok(()) => {
+                self.has_synced = true;
+                self.publish().map(|()| write.done(replica))
+            }
             Err(error) if is_full(&error) => {
                 self.stuck = Some((write, now + RETRY_WRITE));
                 self.save_space(now);

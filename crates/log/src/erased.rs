@@ -244,6 +244,11 @@ impl Protocol for BoxedProtocol {
     }
 
     #[inline]
+    fn is_error(&self, answer: &[u8]) -> bool {
+        self.0.is_error(answer)
+    }
+
+    #[inline]
     fn waits<'a>(&self, connection: &'a ()) -> Option<Wait<'a>> {
         self.0.waits(connection)
     }

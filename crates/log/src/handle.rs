@@ -21,6 +21,7 @@ mod gate;
 mod group;
 mod head;
 mod in_memory;
+mod latencies;
 mod launcher;
 mod lineage;
 mod local;
@@ -266,18 +267,22 @@ impl<S: Replicated> Log<S> {
     /// kept.
     pub fn submit_once(&self, id: &RequestId, command: S::Command) -> Request<S::Answer> {
         let (reply, request) = Request::new();
-        let refusal = |why: String| Error::Refused(why).into();
+        let meters = &self.0.0.settings.meters;
         match S::Executor::ANSWERS.0 {
-            None => reply.send(Err(refusal(
-                "the state keeps no answers: set its `ANSWERS` to `Answers::KEPT`".into(),
-            ))),
+            None => {
+                let why = "the state keeps no answers: set its `ANSWERS` to `Answers::KEPT`";
+                reply.reject(Error::Refused(why.into()), meters);
+            }
             Some(_) if !(1..=RequestId::MAX_CLIENT).contains(&id.client.len()) => {
                 let (most, found) = (RequestId::MAX_CLIENT, id.client.len());
-                reply.send(Err(refusal(format!(
+                let why = format!(
                     "expected a client name of 1 to {most} bytes in the request id, found {found}"
-                ))));
+                );
+                reply.reject(Error::Refused(why), meters);
             }
-            Some(_) if self.0.0.format() != Format::Cbor => reply.send(Err(RequestError::Busy)),
+            Some(_) if self.0.0.format() != Format::Cbor => {
+                reply.reject(RequestError::Busy, meters)
+            }
             Some(keeping) => {
                 let lifetime = keeping.lifetime.as_millis().try_into().unwrap_or(u64::MAX);
                 let tag = Tag {
@@ -320,14 +325,15 @@ impl<S: Replicated> Log<S> {
         if let Err(error) = &is_buffered {
             let until =
                 if format == Format::MessagePack { " until all replicas are upgraded" } else { "" };
-            return reply
-                .fail(Error::Refused(format!("the command cannot be stored{until}: {error}")));
+            let why = format!("the command cannot be stored{until}: {error}");
+            return reply.reject(Error::Refused(why), &self.0.0.settings.meters);
         }
         if bytes.len() > MAX_PROPOSAL {
-            return reply.fail(Error::Refused(format!(
+            let why = format!(
                 "the command has {} bytes, but the log accepts at most {MAX_PROPOSAL}",
                 bytes.len()
-            )));
+            );
+            return reply.reject(Error::Refused(why), &self.0.0.settings.meters);
         }
         if let (Some(tag), Ok(is_buffered)) = (tag, is_buffered) {
             // The digest comes after the encoding, which has refused a command that is nested too
@@ -360,7 +366,7 @@ impl<S: Replicated> Log<S> {
 
     /// The current metrics of this replica.
     pub fn metrics(&self) -> Metrics {
-        self.0.0.board.metrics()
+        self.0.0.board.metrics(&self.0.0.settings.meters)
     }
 
     /// The current status of this replica.

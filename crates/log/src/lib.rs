@@ -100,6 +100,7 @@ mod injected_bug;
 pub mod journal;
 mod machine;
 mod message;
+mod meters;
 mod metrics;
 mod note;
 mod obstacle;
@@ -148,6 +149,7 @@ pub use heardof_node::{Unproved, UnprovedCause};
 pub use machine::{
     Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter, StateMachine, TakePiece,
 };
+pub use meters::Histogram;
 pub use metrics::{Metrics, Sample};
 pub use operation::OperationError;
 pub use ordering::{Batches, Ordering};

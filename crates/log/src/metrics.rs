@@ -1,8 +1,32 @@
 //! The metrics of a replica, and their text for Prometheus.
 
-use crate::{Figures, Formats, Health, Progress, Role};
+use crate::meters::{Histogram, Meters, seconds};
+use crate::{Formats, Health, Progress, Role};
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
+
+/// The state of a replica, for its operator.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Figures {
+    /// How many slots of the log it has applied.
+    pub applied: u64,
+    /// How many replicas there are, as far as it knows.
+    pub replicas: usize,
+    /// How often they have changed.
+    pub epoch: u64,
+    /// Whether it leads.
+    pub leads: bool,
+    /// Whether it takes part: a replica that has just started may have to learn how far the others
+    /// are.
+    pub takes_part: bool,
+    /// How many connections there are, those with other replicas included.
+    pub connections: usize,
+    /// How many commands of its clients are under way.
+    pub open: u64,
+    /// How often there was no room on the disk.
+    pub full_disk: u64,
+}
 
 /// One measurement. It is a counter if its name ends in `_total`, and a gauge otherwise.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -16,23 +40,36 @@ pub struct Sample {
     pub help: &'static str,
 }
 
+impl Sample {
+    /// The name without its unit and the value, if that unit is a fraction of a second.
+    fn as_duration(&self) -> Option<(&'static str, Duration)> {
+        match self.name.rsplit_once('_')? {
+            (stem, "microseconds") => Some((stem, Duration::from_micros(self.value))),
+            (stem, "milliseconds") => Some((stem, Duration::from_millis(self.value))),
+            _ => None,
+        }
+    }
+}
+
 /// The metrics of a replica. They are displayed in the text format of Prometheus.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Metrics {
     samples: Vec<Sample>,
+    histograms: Vec<Histogram>,
     replicas: Arc<[Progress]>,
     /// The name and the fingerprint of the ordering.
     ordering: (String, u64),
 }
 
 impl Metrics {
-    /// The metrics that every replica has. A [`Log`](crate::Log::metrics) adds those of its
-    /// requests.
+    /// The metrics that every replica has. A [`Log`](crate::Log::metrics) and a
+    /// [`ReplicaHandle`](crate::ReplicaHandle::metrics) add those of its requests.
     pub fn new(of: &Figures, health: &Health) -> Metrics {
         let ordering = (health.ordering().to_string(), health.ordering_fingerprint().unwrap_or(0));
         let load = &health.load;
-        Metrics { samples: vec![], replicas: health.replicas.clone(), ordering }.with([
+        let replicas = health.replicas.clone();
+        Metrics { samples: vec![], histograms: vec![], replicas, ordering }.with([
             ("slots_applied_total", of.applied, "Slots of the log that are applied."),
             ("replicas", of.replicas as u64, "Members of the cluster, as known to this replica."),
             ("changes_total", of.epoch, "Membership changes."),
@@ -44,7 +81,8 @@ impl Metrics {
             (
                 "ready",
                 health.is_ready.into(),
-                "1 if this replica has the state and reaches a majority that votes.",
+                "1 if this replica reaches a majority that votes, has caught up, and has its state \
+                 on disk.",
             ),
             (
                 "verified_slot",
@@ -138,6 +176,30 @@ impl Metrics {
         self
     }
 
+    /// Adds what the clients have seen.
+    pub(crate) fn with_meters(mut self, meters: &Meters) -> Metrics {
+        let Meters { commands, reads, syncs, errors, abandoned, .. } = meters;
+        self.histograms = vec![
+            commands.read("command_duration_seconds", "How long commands have taken here."),
+            reads.read("read_duration_seconds", "How long reads have taken here."),
+            syncs.read("sync_duration_seconds", "How long syncs of the journal have taken."),
+        ];
+
+        self.with([
+            ("request_errors_total", errors.get(), "Requests that have ended with an error."),
+            (
+                "requests_abandoned_total",
+                abandoned.get(),
+                "Requests whose callers have given up before the answer.",
+            ),
+        ])
+    }
+
+    /// The latencies of commands, reads and syncs.
+    pub fn histograms(&self) -> &[Histogram] {
+        &self.histograms
+    }
+
     /// The measurements of this replica. Those of the other replicas are in its [`Health`].
     pub fn samples(&self) -> &[Sample] {
         &self.samples
@@ -168,14 +230,23 @@ impl Metrics {
 
 impl fmt::Display for Metrics {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for Sample { name, value, help } in &self.samples {
+        for sample @ Sample { name, value, help } in &self.samples {
             let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
             writeln!(
                 f,
                 "# HELP heardof_{name} {help}\n# TYPE heardof_{name} {kind}\nheardof_{name} \
                  {value}"
             )?;
+
+            // The unit of Prometheus is the second.
+            if let Some((stem, duration)) = sample.as_duration() {
+                let name = format!("heardof_{stem}_seconds");
+                let value = seconds(duration);
+                writeln!(f, "# HELP {name} {help}\n# TYPE {name} {kind}\n{name} {value}")?;
+            }
         }
+        self.histograms.iter().try_for_each(|histogram| write!(f, "{histogram}"))?;
+
         // A seal may have brought any name.
         let (name, fingerprint) = &self.ordering;
         let name = name.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");

@@ -305,12 +305,18 @@ impl<S: StateMachine> Replica<S> {
     /// If it is longer than [`MAX_COMMAND`].
     #[inline]
     pub fn submit(&mut self, session: u32, command: &[u8]) {
+        self.submit_as(session, command, self.machine.is_read(command));
+    }
+
+    /// The same, for a caller that knows whether it [is a read](StateMachine::is_read).
+    #[inline]
+    pub(crate) fn submit_as(&mut self, session: u32, command: &[u8], is_read: bool) {
         assert!(
             command.len() <= MAX_COMMAND,
             "expected a command of at most {MAX_COMMAND} bytes, found {}",
             command.len()
         );
-        if !self.takes_read(session, command) {
+        if !self.takes_read(session, command, is_read) {
             self.commands.push(session, command);
         }
     }

@@ -70,6 +70,7 @@ mod transfer;
 mod versions;
 mod warm_up;
 
+pub use crate::metrics::Figures;
 use catch_up::CatchUp;
 use clients::connections::{Connection, Connections, Flow, WAITING};
 use clients::embedded::Sessions;
@@ -91,7 +92,7 @@ use operations::Operations;
 use peer_table::PeerTable;
 use peers::Peers;
 use programs::Programs;
-pub use protocol::{Embedded, Figures, Protocol, ReplicaHandle, Requests, Wait, Wake};
+pub use protocol::{Embedded, Protocol, ReplicaHandle, Requests, Wait, Wake};
 use reads::UnansweredPolls;
 use renewal::Renewal;
 use scout::Scout;
@@ -115,6 +116,7 @@ use crate::error::ReplicaError;
 use crate::events::Event;
 use crate::machine::{Milestone, StateMachine};
 use crate::message::Side;
+use crate::meters::Stopwatch;
 use crate::ordering::Orderings;
 use crate::ordering::fallback::Fallback;
 use crate::ordering::handover::Handover;
@@ -164,6 +166,8 @@ pub struct Server<S, F: Protocol> {
     // Its clients.
     connections: Connections<F::Connection>,
     waiting: Waiting,
+    /// It has a queue for each session.
+    stopwatch: Stopwatch,
     /// Sessions of the embedding application.
     embedded: Option<Sessions>,
     operations: Operations,
@@ -302,6 +306,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             me,
             connections: Connections::default(),
             waiting: Waiting::default(),
+            stopwatch: Stopwatch::new(config.meters.clone()),
             members,
             heartbeats: Schedule::default(),
             comparison: Comparison::default(),
@@ -485,7 +490,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     }
 
     fn answer_clients(&mut self, clients: &mut impl Network) {
-        let Server { replica, protocol, connections, waiting, embedded, .. } = self;
+        let Server { replica, protocol, connections, waiting, embedded, stopwatch, .. } = self;
         for client in
             replica.overflowed_sessions().map(|session| connections.sessions.client_of(session))
         {
@@ -503,19 +508,27 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 return;
             };
             let first = flow.first;
+            let open = flow.open;
             clients.write(client, |out| {
                 // The next client of the same session does not get them.
                 for answered in
                     answered.iter().filter(|answered| answered.number.wrapping_sub(first) < 1 << 31)
                 {
-                    flow.answer(answered.to - answered.from);
-                    protocol.answer(connection, &bytes[answered.from..answered.to], out);
+                    let answer = &bytes[answered.from..answered.to];
+                    flow.answer(answer.len());
+                    stopwatch.meters().errors.add(protocol.is_error(answer).into());
+                    protocol.answer(connection, answer, out);
                 }
             });
+            stopwatch.end(flow.session as usize, (open - flow.open) as u64);
+
             if flow.waits || protocol.waits(connection).is_some() {
                 waiting.turned.push(client);
             }
         });
+        if let Some(program) = protocol.embedded() {
+            program.note_answers();
+        }
     }
 
     /// Takes what a connection has sent. Returns how many bytes are used; `None`: the connection is
@@ -572,6 +585,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             flow,
             brake: &mut outgoing.brake,
             waiting,
+            stopwatch: Some(&mut self.stopwatch),
             state,
             calls: Calls::default(),
         };
@@ -594,6 +608,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             waiting.turned.push(client);
         }
         if !said.is_empty() {
+            self.stopwatch.meters().errors.add(protocol.is_error(&said).into());
             out.push((client, said));
         }
         woken.into_iter().for_each(|(client, why)| self.wake(client, why));

@@ -1,10 +1,11 @@
 //! Events, metrics and callbacks.
 
-use crate::cluster::{Counters, add, configs};
-use heardof_log::{Builder, Error};
-use heardof_test_support::wait_until;
+use crate::cluster::{Command, Counters, add, configs, open};
+use heardof_log::{Builder, Config, Error, Log, MAX_PROPOSAL, RequestError};
+use heardof_test_support::{deliberate_delay, wait_until};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, mpsc};
+use std::time::Duration;
 
 #[test]
 fn closures_tracing_and_metrics_see_a_replica() {
@@ -45,4 +46,67 @@ fn closures_tracing_and_metrics_see_a_replica() {
             && line.ends_with(r#"replica="traced" event="leader""#)
     };
     assert!(traced.lines().any(is_leader), "{traced}");
+}
+
+/// The count and the sum of a histogram.
+fn totals(log: &Log<Counters>, name: &str) -> (u64, Duration) {
+    let metrics = log.metrics();
+    let histogram = metrics.histograms().iter().find(|it| it.name == name).expect("it exists");
+    (histogram.count, histogram.sum)
+}
+
+#[test]
+fn histograms_count_each_request_at_the_replica_that_took_it() {
+    let directory = tempfile::tempdir().expect("it is writable");
+    let on_disk = |config: Config| Config {
+        storage: Some(directory.path().join(config.me.to_string())),
+        ..config
+    };
+    let logs = open(&Vec::from_iter(configs(3).into_iter().map(on_disk)));
+
+    let command = || Command::Add("a".into(), 1);
+    for answer in logs[1].propose_all((0..100).map(|_| command())) {
+        answer.wait().expect("there is a majority");
+    }
+    logs[1].submit(command()).wait().expect("there is a majority");
+    logs[1].propose(Command::Text("x".repeat(2_000_000))).wait().expect("it goes in parts");
+
+    let delay = Duration::from_millis(30);
+    logs[1].read(move |_| deliberate_delay(delay)).wait().expect("there is a majority");
+    logs[1].read_stale(|_| ()).wait().expect("it runs");
+
+    let counts =
+        |log| ["command_duration_seconds", "read_duration_seconds"].map(|it| totals(log, it).0);
+    wait_until("all requests are counted", || counts(&logs[1]) == [102, 2]);
+    assert_eq!(counts(&logs[0]), [0, 0]);
+    assert!(totals(&logs[1], "read_duration_seconds").1 >= delay);
+    assert!(totals(&logs[1], "sync_duration_seconds").0 > 0);
+    assert_eq!(logs[1].metrics().get("request_errors_total"), Some(0));
+
+    for closing in Vec::from_iter(logs.iter().map(Log::close)) {
+        closing.wait().expect("it ends");
+    }
+}
+
+#[test]
+fn errors_are_counted() {
+    let logs = open(&configs(2));
+    let log = &logs[0];
+    let counts =
+        || ["request_errors_total", "requests_abandoned_total"].map(|name| log.metrics().get(name));
+
+    log.propose(Command::Text("x".repeat(MAX_PROPOSAL))).wait().expect_err("it is too long");
+    log.propose(Command::Take("a".into(), 1)).wait().expect_err("it panics");
+    log.read(|_| panic!("a defect")).wait().expect_err("it panics");
+    assert_eq!(counts(), [Some(3), Some(0)]);
+
+    logs[1].close().wait().expect("it ends");
+    wait_until("it misses the majority", || !log.status().health.is_ready);
+    let timeout = Duration::from_millis(10);
+    let command = log.submit(Command::Add("a".into(), 1)).timeout(timeout).wait();
+    assert_eq!(command, Err(RequestError::Cancelled));
+    log.read(|_| ()).timeout(timeout).wait().expect_err("there is no majority");
+
+    wait_until("the replica drops both", || counts() == [Some(4), Some(2)]);
+    assert_eq!(totals(log, "sync_duration_seconds").0, 0, "it has no disk");
 }

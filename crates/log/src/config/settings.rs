@@ -2,6 +2,7 @@
 //! [`Builder`](crate::Builder) sets them.
 
 use crate::events::EventSink;
+use crate::meters::Meters;
 use crate::operation::Control;
 use crate::ordering::Orderings;
 use crate::program_id::ProgramId;
@@ -49,6 +50,8 @@ pub(crate) struct Settings {
     /// Belongs to one run of one replica, so a [`Builder`](crate::Builder), which may be a clone,
     /// replaces it at each start.
     pub(crate) control: Arc<Control>,
+    /// They belong to one run, too.
+    pub(crate) meters: Arc<Meters>,
 }
 
 /// Where a replica listens, if not at the addresses that it advertises.
@@ -104,13 +107,14 @@ impl From<Config> for Settings {
             hold: None,
             reloads: None,
             control: Arc::default(),
+            meters: Arc::default(),
         }
     }
 }
 
 impl Settings {
     pub(crate) fn for_new_run(self) -> Settings {
-        Settings { control: Arc::default(), ..self }
+        Settings { control: Arc::default(), meters: Arc::default(), ..self }
     }
 }
 

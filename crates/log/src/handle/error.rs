@@ -1,5 +1,7 @@
 //! The errors of requests.
 
+use crate::meters::Meters;
+
 /// Why a request has no answer. Each variant says whether the command may have been executed.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Error {
@@ -117,6 +119,16 @@ impl RequestError {
     /// A command without an id can then be submitted again.
     pub fn is_not_executed(&self) -> bool {
         !matches!(self, RequestError::Unknown | RequestError::TooOld | RequestError::AnswerLost)
+    }
+
+    #[cold]
+    pub(crate) fn count(&self, meters: &Meters) {
+        meters.errors.add(1);
+        match self {
+            RequestError::Cancelled => meters.abandoned.add(1),
+            RequestError::Unknown | RequestError::TooOld => meters.unknown.add(1),
+            _ => {}
+        }
     }
 
     /// For a command without an id and a deadline.

@@ -2,6 +2,7 @@
 
 use super::answering::Answering;
 use super::claim::Claim;
+use super::clock::Clock;
 use super::command::{Record, RecordKind};
 use super::panics::Delivery;
 use crate::Error;
@@ -12,6 +13,7 @@ use std::any::Any;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 /// Which state a read needs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -22,6 +24,10 @@ pub(crate) enum Freshness {
     Current,
     /// A current one that its own storage has committed.
     Committed,
+}
+
+impl Freshness {
+    pub(crate) const COUNT: usize = Freshness::Committed as usize + 1;
 }
 
 /// What a read sees.
@@ -39,9 +45,14 @@ pub(crate) struct View<'a> {
 /// A closure that reads the state and answers.
 type Read = Box<dyn FnOnce(Result<View<'_>, Error>, Answering) -> Option<Delivery> + Send>;
 
+/// Whether the state takes a read at this monotonic time.
+pub(crate) type Admits = fn(&dyn Any, Duration) -> bool;
+
 pub(crate) struct Question {
     pub(crate) freshness: Freshness,
     pub(crate) read: Read,
+    /// `None` if the state takes it at any time.
+    pub(crate) admits: Option<Admits>,
     /// `None` if the replica itself asks.
     pub(crate) claim: Option<Claim>,
 }
@@ -55,7 +66,7 @@ impl Question {
             }
             None
         });
-        Question { freshness: Freshness::Current, read, claim: None }
+        Question { freshness: Freshness::Current, read, admits: None, claim: None }
     }
 
     pub(crate) fn fail(self, why: Error) {
@@ -83,6 +94,25 @@ impl Barrier {
     }
 }
 
+/// How many reads of callers have ended, for the metrics.
+#[derive(Default)]
+pub(crate) struct Ended {
+    pub(crate) by_freshness: [u64; Freshness::COUNT],
+    /// Those of them that have not run, because their callers had given up.
+    pub(crate) abandoned: u64,
+}
+
+/// Whether a question is still wanted. Otherwise it is counted as abandoned.
+fn is_kept(question: &Question, ended: &mut Option<Ended>) -> bool {
+    let is_wanted = question.is_wanted();
+    if !is_wanted {
+        let ended = ended.get_or_insert_default();
+        ended.by_freshness[question.freshness as usize] += 1;
+        ended.abandoned += 1;
+    }
+    is_wanted
+}
+
 pub(crate) struct Questions {
     pub(crate) incarnation: u64,
     open: SortedMap<u64, Question>,
@@ -92,7 +122,10 @@ pub(crate) struct Questions {
     stale: VecDeque<u64>,
     /// The state is current enough for these, but its storage has not committed it.
     awaiting_commit: Vec<Question>,
+    /// The state has not [admitted](Admits) these. The next sweep asks them again.
+    postponed: Vec<Question>,
     next_number: u64,
+    ended: Option<Ended>,
 }
 
 impl Questions {
@@ -103,12 +136,14 @@ impl Questions {
             unasked: VecDeque::new(),
             stale: VecDeque::new(),
             awaiting_commit: vec![],
+            postponed: vec![],
             next_number: 1,
+            ended: None,
         }
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.open.len() + self.awaiting_commit.len()
+        self.open.len() + self.awaiting_commit.len() + self.postponed.len()
     }
 
     pub(crate) fn has_unasked(&self) -> bool {
@@ -157,7 +192,32 @@ impl Questions {
     }
 
     pub(crate) fn take(&mut self, number: u64) -> Option<Question> {
-        self.open.remove(&number).filter(Question::is_wanted)
+        self.open.remove(&number).filter(|question| is_kept(question, &mut self.ended))
+    }
+
+    /// Returns the question if it is to be answered now, and postpones it otherwise.
+    pub(crate) fn admit(
+        &mut self,
+        question: Question,
+        view: View<'_>,
+        clock: &Clock,
+    ) -> Option<Question> {
+        let now = || Duration::from_millis(clock.monotonic_time());
+        if question.admits.is_some_and(|admits| !admits(view.state, now())) {
+            self.postponed.push(question);
+            return None;
+        }
+
+        if question.claim.is_some() {
+            self.ended.get_or_insert_default().by_freshness[question.freshness as usize] += 1;
+        }
+        Some(question)
+    }
+
+    /// The reads that have ended since the last call, if there are any.
+    #[inline]
+    pub(crate) fn take_ended(&mut self) -> Option<Ended> {
+        self.ended.take()
     }
 
     pub(crate) fn await_commit(&mut self, question: Question) {
@@ -165,20 +225,23 @@ impl Questions {
     }
 
     pub(crate) fn take_awaiting(&mut self) -> impl Iterator<Item = Question> + use<> {
-        std::mem::take(&mut self.awaiting_commit).into_iter().filter(Question::is_wanted)
+        self.awaiting_commit.retain(|question| is_kept(question, &mut self.ended));
+        std::mem::take(&mut self.awaiting_commit).into_iter()
     }
 
-    /// Frees the questions that nobody waits for.
+    /// Asks the postponed questions again, and frees those that nobody waits for.
     pub(crate) fn sweep(&mut self) {
-        self.open.retain(|_, question| question.is_wanted());
-        self.awaiting_commit.retain(Question::is_wanted);
+        std::mem::take(&mut self.postponed).into_iter().for_each(|question| self.put(question));
+
+        self.open.retain(|_, question| is_kept(question, &mut self.ended));
+        self.awaiting_commit.retain(|question| is_kept(question, &mut self.ended));
         self.unasked.retain(|number| self.open.contains_key(number));
     }
 
     /// Answers all with this error.
     pub(crate) fn fail(&mut self, why: &Error) {
         let open = std::mem::take(&mut self.open).into_values();
-        for question in open.chain(self.awaiting_commit.drain(..)) {
+        for question in open.chain(self.awaiting_commit.drain(..)).chain(self.postponed.drain(..)) {
             question.fail(why.clone());
         }
     }

@@ -5,6 +5,7 @@ use super::claim::Claim;
 use super::clock::Moment;
 use super::entries::Entries;
 use super::executor::Executor;
+use super::latencies::Latencies;
 use super::pending::{Pending, Sender};
 use super::questions::Question;
 use super::requests::{CatchUp, Proposal, REQUEST_BYTES, Requests};
@@ -218,7 +219,7 @@ impl<S: Replicated> Queue<S> {
                     wake(waiting);
                 }
             }
-            Err(why) => proposal.reply.send(Err(why)),
+            Err(why) => proposal.reply.reject(why, &self.settings.meters),
         }
     }
 
@@ -319,6 +320,7 @@ pub(crate) struct Program<S: Replicated> {
     /// Those of the state, until the queue has them.
     stamps: Stamps,
     system: Arc<dyn System>,
+    latencies: Latencies,
 }
 
 /// How far the first handle is from being given out.
@@ -344,7 +346,9 @@ impl<S: Replicated> Program<S> {
             requests.borrow_mut().questions.put(Question::barrier(move || entries.confirm()));
         }
         queue.waiting().system = Some(system.clone());
+        requests.borrow_mut().meters = queue.settings.meters.clone();
         Program {
+            latencies: Latencies::new(queue.settings.meters.clone()),
             queue,
             requests,
             taken: Strings::default(),
@@ -377,6 +381,7 @@ impl<S: Replicated> Program<S> {
         std::mem::swap(&mut waiting.commands, &mut self.taken);
         let questions = std::mem::take(&mut waiting.questions);
         drop(waiting);
+        self.latencies.note_taken(self.taken.len(), &questions);
         requests.put_commands(&mut self.taken);
         questions.into_iter().for_each(|question| requests.questions.put(question));
     }
@@ -519,6 +524,15 @@ impl<S: Replicated> Embedded for Program<S> {
 
     fn withdraw(&mut self) -> bool {
         self.requests.borrow_mut().withdraw()
+    }
+
+    fn note_answers(&mut self) {
+        let mut requests = self.requests.borrow_mut();
+        self.latencies.note_answers(requests.open_records(), requests.questions.take_ended());
+    }
+
+    fn end_turn(&mut self, began: u64, answered_at: u64) {
+        self.latencies.end_turn(began, answered_at);
     }
 
     fn ends(&self) -> bool {

@@ -8,7 +8,7 @@
 //! | `read_stale` | nothing | the replica's thread |
 
 use super::disk_state::{OnDisk, ViewOnDisk};
-use super::questions::{Freshness, Question};
+use super::questions::{Admits, Freshness, Question};
 use super::request::Reply;
 use super::{Error, Log, Pending, Replicated, State, Subscription, message, running_read};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -36,7 +36,7 @@ impl<S: Replicated> Log<S> {
         &self,
         read: impl FnOnce(&S) -> T + Send + 'static,
     ) -> Pending<T> {
-        self.ask(Freshness::Current, |state, _| Ok(read(state)))
+        self.ask(Freshness::Current, None, |state, _| Ok(read(state)))
     }
 
     /// Like [`read`](Log::read), but it asks no other replica, and so works without a majority.
@@ -51,7 +51,7 @@ impl<S: Replicated> Log<S> {
         &self,
         read: impl FnOnce(&S) -> T + Send + 'static,
     ) -> Pending<Stale<T>> {
-        self.ask(Freshness::Applied, |state, index| Ok(Stale { value: read(state), index }))
+        self.ask(Freshness::Applied, None, |state, index| Ok(Stale { value: read(state), index }))
     }
 
     /// [Reads](Log::read) the state, and subscribes to exactly the commands that follow it.
@@ -63,7 +63,7 @@ impl<S: Replicated> Log<S> {
         read: impl FnOnce(&S) -> T + Send + 'static,
     ) -> Pending<(T, Subscription<S>)> {
         let entries = self.0.0.entries.clone();
-        self.ask(Freshness::Current, |state, index| {
+        self.ask(Freshness::Current, None, |state, index| {
             Ok((read(state), Subscription::new(entries, index)))
         })
     }
@@ -72,11 +72,14 @@ impl<S: Replicated> Log<S> {
     fn ask<T: Send + 'static>(
         &self,
         freshness: Freshness,
+        admits: Option<Admits>,
         read: impl FnOnce(&S, u64) -> Result<T, Error> + Send + 'static,
     ) -> Pending<T> {
         let (sender, claim, pending) = Pending::claimed();
+        let meters = self.0.0.settings.meters.clone();
         self.0.0.ask(Question {
             freshness,
+            admits,
             claim: Some(claim.clone()),
             read: Box::new(move |view, answering| {
                 let answer = view.and_then(|view| {
@@ -87,6 +90,7 @@ impl<S: Replicated> Log<S> {
                             .map_err(|panic| Error::Panicked(message(&*panic)))?
                     })
                 });
+                meters.errors.add(answer.is_err().into());
                 answering.send(Reply::Plain(sender), answer.map_err(Into::into))
             }),
         });
@@ -109,12 +113,17 @@ impl<S: State> Log<S> {
 impl<D: ViewOnDisk> Log<OnDisk<D>> {
     /// A linearizable [read](Log::read) that returns a frozen [view](ViewOnDisk::View) of the
     /// store. Query it on any thread and for any time, while commands go on. It waits for the
-    /// commit of the open batch, which is due after 100 ms.
+    /// commit of the open batch, which is due after 100 ms. While SQLite's write-ahead log is too
+    /// long, it also waits for some seconds until the earlier views are dropped.
     ///
     /// # Errors
     /// Those of a read. If the store cannot open a view, a transient [`Error::Refused`].
     pub fn read_snapshot(&self) -> Pending<D::View> {
-        self.ask(Freshness::Committed, |state, _| {
+        let admits: Admits = |state, now| {
+            let state: &OnDisk<D> = state.downcast_ref().expect("a queue serves one type of state");
+            state.admits_view(now)
+        };
+        self.ask(Freshness::Committed, Some(admits), |state, _| {
             state.open_view().map_err(|error| {
                 Error::refused_for_now(format!("cannot open a view of the state: {error}"))
             })

@@ -5,6 +5,7 @@ use super::blocking::block_on;
 use super::claim::{Claim, Claimant};
 use super::error::{Error, RequestError};
 use super::pending::{Pending, Sender};
+use crate::meters::Meters;
 use futures_timer::Delay;
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker, ready};
@@ -53,6 +54,13 @@ impl<T> Reply<T> {
 
     pub(crate) fn fail(self, error: Error) {
         self.send(Err(error.into()));
+    }
+
+    /// Sends an error, and counts it.
+    pub(crate) fn reject(self, error: impl Into<RequestError>, meters: &Meters) {
+        let error = error.into();
+        error.count(meters);
+        self.send(Err(error));
     }
 
     /// Whether a [`Request`] was dropped or has expired. Any other command goes on without a caller.

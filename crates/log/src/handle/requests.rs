@@ -23,6 +23,7 @@ use super::vetting::{Ruling, Vetting};
 use crate::encoding::Format;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::FaultCell;
+use crate::meters::Meters;
 use crate::platform::environment::System;
 use crate::{Error, Health, RequestError, Role};
 use std::sync::Arc;
@@ -107,6 +108,7 @@ pub(crate) struct Requests<A> {
     /// The format that all members can read.
     pub(crate) format: Format,
     pub(crate) counters: Counters,
+    pub(crate) meters: Arc<Meters>,
     pub(crate) clock: Clock,
     pub(crate) catch_up: CatchUp,
     /// Whether the log has a tag 2.
@@ -138,6 +140,7 @@ impl<A: 'static> Requests<A> {
             fault: FaultCell::default(),
             format: Format::MessagePack,
             counters: Counters::default(),
+            meters: Arc::default(),
             clock: Clock::new(system),
             catch_up: CatchUp::Unknown,
             has_tag_2: false,
@@ -246,7 +249,7 @@ impl<A: 'static> Requests<A> {
     fn put_parts(&mut self, command: &[u8], version: u16, proposal: Proposal<A>) {
         let Proposal { kind: last, required, reply } = proposal;
         if required > version {
-            return reply.fail(self.version.refusal(required));
+            return reply.reject(self.version.refusal(required), &self.meters);
         }
 
         let (leading, rest) = parts(command);
@@ -298,7 +301,7 @@ impl<A: 'static> Requests<A> {
                         refused
                             .expect("it was just looked at")
                             .reply
-                            .fail(Error::refused_for_now(why));
+                            .reject(Error::refused_for_now(why), &self.meters);
                         continue;
                     }
                 }
@@ -313,7 +316,7 @@ impl<A: 'static> Requests<A> {
             let proposal = self.held.pop_front_if(|_| true).expect("it was just looked at");
             match command {
                 Some(command) => self.put_parts(&command, version, proposal),
-                None => proposal.reply.send(Err(RequestError::Cancelled)),
+                None => proposal.reply.reject(RequestError::Cancelled, &self.meters),
             }
         }
     }
@@ -367,7 +370,7 @@ impl<A: 'static> Requests<A> {
         if (0..).map_while(|k| self.held.get(k)).any(|(_, proposal)| is_withdrawn(proposal)) {
             std::mem::take(&mut self.held).drain(|command, proposal| {
                 if is_withdrawn(&proposal) {
-                    proposal.reply.send(Err(RequestError::Cancelled));
+                    proposal.reply.reject(RequestError::Cancelled, &self.meters);
                 } else {
                     self.held.push(proposal, |out| out.extend_from_slice(command));
                 }
@@ -413,6 +416,11 @@ impl<A: 'static> Requests<A> {
         self.submitted as u64
     }
 
+    /// How many commands and parts of commands are not executed.
+    pub(crate) fn open_records(&self) -> usize {
+        self.held.len() + self.parts.len()
+    }
+
     pub(crate) fn has_commands(&self) -> bool {
         self.submitted < self.parts.len()
     }
@@ -450,7 +458,8 @@ impl<A: 'static> Requests<A> {
             if !is_given_up(&part) {
                 return self.parts.push(part, |out| out.extend_from_slice(bytes));
             }
-            part.answer.take().into_iter().for_each(|reply| reply.fail(Error::Unknown));
+            self.meters.abandoned.add(1);
+            part.answer.take().into_iter().for_each(|it| it.reject(Error::Unknown, &self.meters));
             self.parts.push(Part { kind: RecordKind::Part, ..part }, |_| ());
         });
         self.submitted = 0;
@@ -465,6 +474,9 @@ impl<A: 'static> Requests<A> {
         }
         if let Some(part) = self.parts.pop_front_if(|part| part.number == number) {
             self.submitted = self.submitted.saturating_sub(1);
+            if let Some(Err(error)) = &answer {
+                error.count(&self.meters);
+            }
             if let (Some(sender), Some(answer)) = (part.answer, answer)
                 && let Some(delivery) = self.answering().send(sender, answer)
             {
@@ -498,7 +510,7 @@ impl<A: 'static> Requests<A> {
         while let Some(part) = self.parts.pop_front_if(|part| part.number < number) {
             self.submitted = self.submitted.saturating_sub(1);
             if let Some(sender) = part.answer {
-                sender.fail(Error::Unknown);
+                sender.reject(Error::Unknown, &self.meters);
             }
         }
     }
@@ -534,6 +546,7 @@ impl<A: 'static> Requests<A> {
     }
 
     fn respond(&mut self, question: Question, view: View<'_>) {
+        let Some(question) = self.questions.admit(question, view, &self.clock) else { return };
         self.counters.reads += u64::from(question.claim.is_some());
         if let Some(delivery) = (question.read)(Ok(view), self.answering()) {
             self.hold(delivery);

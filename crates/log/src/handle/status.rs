@@ -3,6 +3,7 @@
 use super::pending::Pending;
 use super::requests::Counters;
 use super::waiters::Waiters;
+use crate::meters::Meters;
 use crate::obstacle::Obstacle;
 use crate::{Error, Figures, Hang, Health, Metrics, Progress};
 use std::net::SocketAddr;
@@ -88,7 +89,7 @@ impl Board {
         self.posted().measured.command_version
     }
 
-    pub(crate) fn metrics(&self) -> Metrics {
+    pub(crate) fn metrics(&self, meters: &Meters) -> Metrics {
         let Posted {
             status,
             measured: Measured { figures, counters, queued_bytes, .. },
@@ -101,7 +102,12 @@ impl Board {
             open: status.open,
             ..*figures
         };
-        Metrics::new(&figures, &status.health).with([
+        Metrics::new(&figures, &status.health).with_meters(meters).with([
+            (
+                "requests_unknown_total",
+                meters.unknown.get(),
+                "Errors after which the caller cannot know whether its command was executed.",
+            ),
             (
                 "leader_changes_total",
                 *leader_changes,

@@ -64,19 +64,18 @@ impl<S: StateMachine> Replica<S> {
 
     /// Takes a command if it is a read that needs no slot, or follows such a read in its session.
     #[inline]
-    pub(super) fn takes_read(&mut self, session: u32, command: &[u8]) -> bool {
+    pub(super) fn takes_read(&mut self, session: u32, command: &[u8], is_read: bool) -> bool {
         // Nearly all commands end at the first condition.
-        (self.reads.has_session(session) || self.machine.is_read(command))
-            && self.queue_read(session, command)
+        (self.reads.has_session(session) || is_read) && self.queue_read(session, command, is_read)
     }
 
-    fn queue_read(&mut self, session: u32, command: &[u8]) -> bool {
+    fn queue_read(&mut self, session: u32, command: &[u8], is_read: bool) -> bool {
         if self.has_open_commands(session) {
             // A command before it is in the log.
             return false;
         }
 
-        self.reads.push(session, command, self.machine.is_read(command));
+        self.reads.push(session, command, is_read);
         true
     }
 

@@ -1,5 +1,6 @@
 //! What a server needs of a protocol, and what the protocol may ask of the server.
 
+use crate::metrics::{Figures, Metrics};
 use crate::progress::Health;
 use heardof_net::Waker;
 use std::net::SocketAddr;
@@ -19,6 +20,11 @@ pub trait Protocol {
     ) -> Option<usize>;
     /// Appends an answer in the form that the client understands.
     fn answer(&mut self, connection: &mut Self::Connection, answer: &[u8], out: &mut Vec<u8>);
+    /// Whether an answer, or what is [said](ReplicaHandle::say) at once, reports an error. The
+    /// metric `request_errors_total` counts these.
+    fn is_error(&self, _answer: &[u8]) -> bool {
+        false
+    }
     /// What a connection waits for after such an answer. Until then, no more of what the client
     /// sends is read. See [`StateMachine::appeared`](crate::StateMachine::appeared).
     fn waits<'a>(&self, _connection: &'a Self::Connection) -> Option<Wait<'a>> {
@@ -43,28 +49,6 @@ pub trait Protocol {
     fn embedded(&mut self) -> Option<&mut dyn Embedded> {
         None
     }
-}
-
-/// The state of a replica, for its operator.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Figures {
-    /// How many slots of the log it has applied.
-    pub applied: u64,
-    /// How many replicas there are, as far as it knows.
-    pub replicas: usize,
-    /// How often they have changed.
-    pub epoch: u64,
-    /// Whether it leads.
-    pub leads: bool,
-    /// Whether it takes part: a replica that has just started may have to learn how far the others
-    /// are.
-    pub takes_part: bool,
-    /// How many connections there are, those with other replicas included.
-    pub connections: usize,
-    /// How many commands of its clients are under way.
-    pub open: u64,
-    /// How often there was no room on the disk.
-    pub full_disk: u64,
 }
 
 /// What a protocol may ask of the replica, on behalf of one client.
@@ -93,6 +77,10 @@ pub trait ReplicaHandle {
     /// What it knows of all replicas.
     fn health(&self) -> Option<&Health> {
         None
+    }
+    /// Its metrics, with the latencies and errors that its clients have seen.
+    fn metrics(&self) -> Metrics {
+        Metrics::new(&self.figures(), &self.health().cloned().unwrap_or_default())
     }
     /// A digest of the state, for tests.
     fn digest(&self) -> u64;
@@ -160,6 +148,12 @@ pub trait Embedded {
     fn withdraw(&mut self) -> bool {
         false
     }
+    /// The turn sends its answers now.
+    #[doc(hidden)]
+    fn note_answers(&mut self) {}
+    /// The turn has begun and has sent its answers at these times, in nanoseconds.
+    #[doc(hidden)]
+    fn end_turn(&mut self, _began: u64, _answered_at: u64) {}
     /// Whether the replica is to end, as with [`Setup::ends`](crate::Setup::ends).
     fn ends(&self) -> bool {
         false

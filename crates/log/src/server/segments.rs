@@ -435,6 +435,7 @@ impl<S: StateMachine, F: Protocol> Service<Slots> for Segmented<'_, S, F> {
     }
 
     fn note_turn(&mut self, node: &mut Node<Slots>, times: TurnTimes) -> bool {
+        self.server.measure_turn(times);
         let meter = self.life.run_mut().map_or(node.meter(), SegmentRun::meter);
         self.server.timing.end_turn(meter, times)
     }

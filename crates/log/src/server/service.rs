@@ -33,6 +33,22 @@ impl<S: StateMachine, F: Protocol> App<SlotVoting<Batch>> for Server<S, F> {
     }
 }
 
+impl<S: StateMachine, F: Protocol> Server<S, F> {
+    /// Gives the times of a turn to the histograms.
+    pub(super) fn measure_turn(&mut self, times: TurnTimes) {
+        // A turn sends its answers before it syncs.
+        let answered_at = times.ended.saturating_sub(times.sync);
+        self.stopwatch.end_turn(times.began, answered_at);
+        if let Some(program) = self.protocol.embedded() {
+            program.end_turn(times.began, answered_at);
+        }
+
+        if self.disk.as_mut().is_some_and(|disk| std::mem::take(&mut disk.has_synced)) {
+            self.stopwatch.meters().syncs.observe(times.sync, 1);
+        }
+    }
+}
+
 impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     fn extensions(&mut self) -> Extensions {
         let mut extensions = Extensions::default();
@@ -121,6 +137,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     }
 
     fn note_turn(&mut self, node: &mut Node<SlotVoting<Batch>>, times: TurnTimes) -> bool {
+        self.measure_turn(times);
         self.timing.end_turn(node.meter(), times)
     }
 
@@ -155,6 +172,7 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
                         replica.submit(flow.session, command)
                     });
                     connections.sessions.leave(flow.session, replica, *now);
+                    self.stopwatch.abandon(flow.session as usize);
                 }
                 self.outgoing.is_gone(client, self.now);
                 self.operations.is_gone(client);

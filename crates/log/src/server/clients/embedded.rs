@@ -129,6 +129,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
                 flow,
                 brake: &mut outgoing.brake,
                 waiting,
+                stopwatch: None,
                 state,
                 calls: Calls::default(),
             };

@@ -5,6 +5,8 @@ use super::waiting::Waiting;
 use crate::batch::MAX_COMMAND;
 use crate::disk::Disk;
 use crate::machine::StateMachine;
+use crate::meters::{RequestKind, Stopwatch};
+use crate::metrics::Metrics;
 use crate::progress::Health;
 use crate::replica::Replica;
 use crate::server::serving::brake::Brake;
@@ -24,6 +26,8 @@ pub(crate) struct Handle<'a, S> {
     pub(crate) flow: &'a mut Flow,
     pub(crate) brake: &'a mut Brake,
     pub(crate) waiting: &'a Waiting,
+    /// `None` for an embedded program, which times its own requests.
+    pub(crate) stopwatch: Option<&'a mut Stopwatch>,
     pub(crate) state: ServerState<'a>,
     pub(crate) calls: Calls,
 }
@@ -81,12 +85,16 @@ impl<S: StateMachine> ReplicaHandle for Handle<'_, S> {
         self.flow.open += 1;
 
         let session = self.flow.session;
-        if self.brake.is_holding()
-            && (self.brake.holds(session) || !self.replica.machine().is_read(command))
-        {
+        let is_read = self.replica.machine().is_read(command);
+        if let Some(stopwatch) = &mut self.stopwatch {
+            let kind = if is_read { RequestKind::Read } else { RequestKind::Command };
+            stopwatch.begin(session as usize, kind, 1);
+        }
+
+        if self.brake.is_holding() && (self.brake.holds(session) || !is_read) {
             return self.brake.hold(session, command);
         }
-        self.replica.submit(session, command);
+        self.replica.submit_as(session, command, is_read);
     }
     #[inline]
     fn room(&self) -> usize {
@@ -126,6 +134,13 @@ impl<S: StateMachine> ReplicaHandle for Handle<'_, S> {
     }
     fn health(&self) -> Option<&Health> {
         Some(self.state.health)
+    }
+    fn metrics(&self) -> Metrics {
+        let metrics = Metrics::new(&self.figures(), self.state.health);
+        match &self.stopwatch {
+            Some(stopwatch) => metrics.with_meters(stopwatch.meters()),
+            None => metrics,
+        }
     }
     fn digest(&self) -> u64 {
         let mut state = vec![];

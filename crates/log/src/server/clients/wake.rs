@@ -36,12 +36,14 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             flow,
             brake: &mut self.outgoing.brake,
             waiting,
+            stopwatch: Some(&mut self.stopwatch),
             state,
             calls: Calls::default(),
         };
         protocol.wake(connection, why, &mut handle);
         let Calls { said, .. } = handle.calls;
         if !said.is_empty() {
+            self.stopwatch.meters().errors.add(protocol.is_error(&said).into());
             out.push((client, said));
         }
         waiting.turned.push(client);
