@@ -98,6 +98,11 @@ impl Protocol for Resp {
         speaker.answer(answer, out);
     }
 
+    #[inline]
+    fn is_error(&self, answer: &[u8]) -> bool {
+        answer.first() == Some(&b'-')
+    }
+
     fn is_health_check(&self, bytes: &[u8]) -> bool {
         let line = bytes.split(|byte| *byte == b'\r' || *byte == b'\n').next().unwrap_or_default();
         let words: Vec<&[u8]> = line.splitn(4, |byte| *byte == b' ').collect();
@@ -138,14 +143,7 @@ impl Resp {
             [_, path, version]
                 if version.starts_with(b"HTTP/") && request.first() != Some(&b'*') =>
             {
-                replica.say(
-                    figures::page(
-                        path,
-                        &replica.figures(),
-                        &replica.health().cloned().unwrap_or_default(),
-                    )
-                    .as_bytes(),
-                );
+                replica.say(figures::page(path, replica).as_bytes());
                 return None;
             }
             [word, said @ ..]

@@ -1,12 +1,12 @@
 //! The state of a replica as text: the answers to `INFO`, and to `/metrics`, `/health` and
 //! `/ready`.
 
-use heardof_log::{Figures, Health, Metrics, ReplicaHandle};
+use heardof_log::ReplicaHandle;
 
 /// What clients look at to know which commands there are.
 pub(super) const VERSION: &str = "7.0.0";
 
-/// `INFO`. Every replica takes writes, so each is a master.
+/// `INFO` up to the section on keys, which the store adds. Every replica takes writes, so each is a master.
 pub(super) fn info(replica: &dyn ReplicaHandle) -> String {
     let figures = replica.figures();
     let mut text = format!(
@@ -22,17 +22,29 @@ pub(super) fn info(replica: &dyn ReplicaHandle) -> String {
         .map(|bytes| format!("# Memory\r\nused_memory:{bytes}\r\n"))
         .unwrap_or_default();
     text += "# Replication\r\nrole:master\r\nconnected_slaves:0\r\n# Heardof\r\n";
-    let metrics = Metrics::new(&figures, &replica.health().cloned().unwrap_or_default());
+    let metrics = replica.metrics();
     text.extend(
         metrics.samples().iter().map(|sample| format!("{}:{}\r\n", sample.name, sample.value)),
     );
     text
 }
 
+/// `CLIENT INFO`. Client libraries expect every number, so those that the store does not keep are 0.
+pub(super) fn client_info(id: u64, name: &[u8], protocol: u8) -> String {
+    let name = String::from_utf8_lossy(name);
+    format!(
+        "id={id} name={name} age=0 idle=0 flags=N db=0 sub=0 psub=0 ssub=0 multi=-1 qbuf=0 \
+         qbuf-free=0 argv-mem=0 multi-mem=0 obl=0 oll=0 omem=0 tot-mem=0 cmd=client|info \
+         user=default redir=-1 resp={protocol}\n"
+    )
+}
+
 /// An answer in HTTP: figures as Prometheus reads them, and whether the replica is of use.
-pub(super) fn page(path: &[u8], of: &Figures, health: &Health) -> String {
+pub(super) fn page(target: &[u8], replica: &dyn ReplicaHandle) -> String {
+    let path = target.split(|byte| *byte == b'?').next().unwrap_or_default();
+    let health = replica.health().cloned().unwrap_or_default();
     let (status, text) = match path {
-        b"/metrics" => ("200 OK", Metrics::new(of, health).to_string()),
+        b"/metrics" => ("200 OK", replica.metrics().to_string()),
         b"/health" => ("200 OK", "it runs\n".into()),
         b"/ready" if health.is_ready => ("200 OK", "it takes part\n".into()),
         b"/ready" => {

@@ -1,7 +1,7 @@
 //! What is known of a connection: its transaction, what it watches and waits for, and which parts
 //! of a long command have gone.
 
-use super::figures::{VERSION, info};
+use super::figures::{VERSION, client_info, info};
 use super::{
     AGAIN, MAX_REQUEST, NEW, PART, Resp, SAYS, SEED, THREE, TOGETHER, UNCHANGED, UNTOUCHED, WAIT,
     WATCH, WATCH_KEYS, WRONG_PASSWORD, put_bulk, put_request,
@@ -210,6 +210,13 @@ impl Speaker {
             }
             return self.says(replica, &refusal(words).unwrap_or_default());
         };
+        if command.name == "INFO" {
+            // The store appends the section on keys, in the order of the commands.
+            let text = info(replica);
+            let words = [b"INFO", text.as_bytes()];
+            return self.execute_or_queue(command, &words, b"", replica);
+        }
+
         let is_unknown = matches!(command.kind, CommandKind::New | CommandKind::Waits)
             && replica.version() == Some(EARLIER);
         match &mut self.together {
@@ -223,8 +230,22 @@ impl Speaker {
             _ if command.group == Group::Connection => {
                 self.of_connection(command.name, words, replica)
             }
+            _ => self.execute_or_queue(command, words, request, replica),
+        }
+    }
+
+    /// `request` has the words as the client has sent them, and is empty if they are rewritten.
+    fn execute_or_queue(
+        &mut self,
+        command: &Command,
+        words: &[&[u8]],
+        request: &[u8],
+        replica: &mut dyn ReplicaHandle,
+    ) {
+        let length = || request.len().max(words.iter().map(|word| word.len()).sum());
+        match &mut self.together {
             None => self.execute(command, words, request, replica),
-            Some(together) if together.requests.len() + request.len() + 16 > MAX_REQUEST => {
+            Some(together) if together.requests.len() + length() + 16 > MAX_REQUEST => {
                 together.spoilt = true;
                 self.says(replica, &format!("-ERR a transaction may have {MAX_REQUEST} bytes"));
             }
@@ -325,10 +346,6 @@ impl Speaker {
                     together.spoilt = true;
                 }
                 self.says(replica, &format!("-ERR {name} is not allowed in transactions"));
-            }
-            ("INFO", false) => {
-                let text = info(replica);
-                self.says_bytes(replica, text.as_bytes());
             }
             (_, false) => self.client(&words[1..], replica),
         }
@@ -476,6 +493,11 @@ impl Speaker {
             ("ID", _, 1) => {
                 let id = replica.client();
                 self.says(replica, &format!(":{id}"));
+            }
+            ("INFO", _, 1) => {
+                let text =
+                    client_info(replica.client(), &self.name, if self.three { 3 } else { 2 });
+                self.says_bytes(replica, text.as_bytes());
             }
             ("GETNAME", _, 1) if self.name.is_empty() => {
                 self.says(replica, if self.three { "_" } else { "$-1" })

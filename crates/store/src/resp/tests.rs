@@ -138,7 +138,7 @@ fn what_is_watched_is_asked_for_and_has_to_be_the_same() {
 
 #[test]
 fn what_is_refused_in_a_transaction_refuses_all_of_it() {
-    for wrong in ["NONE", "GET", "GET a b", "INFO", "CLIENT ID"] {
+    for wrong in ["NONE", "GET", "GET a b", "CLIENT ID"] {
         let (heard, _) = heard(&format!("MULTI\r\nSET k v\r\n{wrong}\r\nEXEC\r\nPING\r\n"));
         assert!(heard.commands[2].starts_with("!-ERR "), "{wrong}: {:?}", heard.commands);
         assert_eq!(

@@ -73,6 +73,10 @@ pub(crate) fn find(name: &[u8]) -> Option<&'static Command> {
         .map(|at| &COMMANDS[at])
 }
 
+/// The commands for scripts. The locks of client libraries, such as redis-py's, release with one.
+const SCRIPTING: [&str; 8] =
+    ["EVAL", "EVAL_RO", "EVALSHA", "EVALSHA_RO", "FCALL", "FCALL_RO", "FUNCTION", "SCRIPT"];
+
 /// What a request with a wrong name or a wrong number of words is told.
 pub(crate) fn refusal(words: &[&[u8]]) -> Option<String> {
     let (name, arguments) = words.split_first()?;
@@ -85,6 +89,14 @@ pub(crate) fn refusal(words: &[&[u8]]) -> Option<String> {
             "-ERR wrong number of arguments for '{}' command",
             command.name.to_lowercase()
         )),
+        None if SCRIPTING.iter().any(|known| name.eq_ignore_ascii_case(known.as_bytes())) => {
+            Some(format!(
+                "-ERR unknown command '{}': the store runs no scripts, so a lock of a client \
+                 library cannot be released; use LEASE, LOCK and UNLOCK: see `heardof manual \
+                 store-redis`",
+                shown(name)
+            ))
+        }
         None => {
             let arguments: String =
                 arguments.iter().take(8).map(|word| format!("'{}' ", shown(word))).collect();

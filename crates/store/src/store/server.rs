@@ -44,6 +44,8 @@ pub(super) fn request(store: &Store, name: &str, words: &[&[u8]], out: &mut Repl
             out.bulk((time / 1000).to_string().as_bytes());
             out.bulk((time % 1000 * 1000).to_string().as_bytes());
         }
+        // The connection has put the other sections into the request.
+        ("INFO", [sections]) => out.bulk(&[sections, keyspace(store).as_bytes()].concat()),
         ("SELECT", [number]) => match integer(number)? {
             0 => out.ok(),
             _ => return Err("-ERR DB index is out of range\r\n"),
@@ -99,4 +101,15 @@ pub(super) fn request(store: &Store, name: &str, words: &[&[u8]], out: &mut Repl
         _ => return Err(WORDS),
     }
     Ok(())
+}
+
+/// The last section of `INFO`. As in Redis, an empty database has no line.
+fn keyspace(store: &Store) -> String {
+    match store.keys.len() {
+        0 => "# Keyspace\r\n".into(),
+        keys => {
+            let expires = store.until.len();
+            format!("# Keyspace\r\ndb0:keys={keys},expires={expires},avg_ttl=0\r\n")
+        }
+    }
 }

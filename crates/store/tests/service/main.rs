@@ -13,6 +13,7 @@ mod fuzzed;
 mod hostile;
 mod leaders;
 mod limits;
+mod monitoring;
 mod moves;
 mod operate;
 mod releases;
