@@ -76,9 +76,9 @@ impl Obstacle {
 
     pub(crate) fn event(&self) -> Event {
         // A large state takes its time, and needs no operator.
-        let level =
-            if matches!(self, Obstacle::State | Obstacle::Lag) { Event::info } else { Event::warn };
-        level("waiting").with("for", self.name()).with("why", self)
+        let is_usual = matches!(self, Obstacle::State | Obstacle::Lag);
+        let event = if is_usual { Event::info("waiting") } else { Event::warn("waiting") };
+        event.with("for", self.name()).with("why", self)
     }
 }
 

@@ -24,6 +24,7 @@ mod programs;
 mod proofs;
 mod reads;
 mod recovery;
+mod reference;
 mod requests;
 mod service;
 mod sharing;

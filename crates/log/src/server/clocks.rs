@@ -2,7 +2,7 @@
 
 use super::{Protocol, Server};
 use crate::cluster::wall_time::{LastingError, TOLERANCE, WallTime};
-use crate::events::Event;
+use crate::events::{Event, Level};
 use crate::machine::StateMachine;
 use crate::progress::ClockErrors;
 
@@ -40,12 +40,12 @@ impl Clocks {
         let offset = take_change(&mut self.reported.log, self.errors.log).map(|ahead| {
             let why = "the wall clocks of a majority have been set; leases keep their duration, and \
                        absolute times follow those clocks once the formats are final";
-            event("clock_offset", ahead, why)
+            event(Event::warn("clock_offset"), ahead, why)
         });
         let own = take_change(&mut self.reported.own, self.errors.own).map(|ahead| {
             let why = "the wall clock of this machine differs from those of a majority, which count; \
                        synchronise the clocks";
-            event("clock_error", ahead, why)
+            event(Event::warn("clock_error"), ahead, why)
         });
         offset.into_iter().chain(own)
     }
@@ -59,10 +59,10 @@ fn take_change(reported: &mut i64, error: i64) -> Option<i64> {
     })
 }
 
-fn event(name: &'static str, ahead: i64, why: &str) -> Event {
+fn event(warning: Event, ahead: i64, why: &str) -> Event {
     match ahead {
-        0 => Event::info(name).with("ahead_ms", ahead),
-        _ => Event::warn(name).with("ahead_ms", ahead).with("why", why),
+        0 => Event { level: Level::Info, ..warning }.with("ahead_ms", ahead),
+        _ => warning.with("ahead_ms", ahead).with("why", why),
     }
 }
 

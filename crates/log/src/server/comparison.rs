@@ -214,17 +214,19 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
     fn run_digests(&mut self) {
         let Comparison { running, states, .. } = &mut self.comparison;
         if let Some((slot, job)) = running.take_if(|(_, job)| job.is_finished()) {
-            let warn = |name, why: &str| {
-                self.events.emit(&Event::warn(name).with("slot", slot).with("why", why));
+            let warn = |warning: Event, why: &str| {
+                self.events.emit(&warning.with("slot", slot).with("why", why));
             };
             match job.join().unwrap_or(Err(DigestError::Panicked)) {
                 Ok(digest) => states.push_back((slot, Some(digest))),
                 Err(DigestError::Damaged(why)) => {
-                    warn("state_damaged", &why);
+                    warn(Event::warn("state_damaged"), &why);
                     states.push_back((slot, None));
                 }
-                Err(DigestError::Failed(why)) => warn("digest_failed", &why),
-                Err(DigestError::Panicked) => warn("digest_failed", "the state has panicked"),
+                Err(DigestError::Failed(why)) => warn(Event::warn("digest_failed"), &why),
+                Err(DigestError::Panicked) => {
+                    warn(Event::warn("digest_failed"), "the state has panicked")
+                }
                 Err(DigestError::Cancelled) => {}
             }
             states.drain(..states.len().saturating_sub(KEPT));

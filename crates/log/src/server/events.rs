@@ -91,9 +91,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let full_disk = self.disk.as_ref().map_or(0, |disk| disk.full);
         let slot = replica.applied();
         if takes_part != events.takes_part {
-            events.emit(
-                &Event::info(if takes_part { "takes_part" } else { "learns" }).with("slot", slot),
-            );
+            let event = if takes_part { Event::info("takes_part") } else { Event::info("learns") };
+            events.emit(&event.with("slot", slot));
         }
         if takes_part && events.leader != Some(leader) && !replica.has_left_epoch() {
             let peer = peers.directory.name(&members.list[leader.index()]);

@@ -192,3 +192,19 @@ fn an_operation_is_never_ignored() {
         ("--id 0 TWO --listen-peers 7100", "error: --listen-peers 7100: expected an address"),
     ]);
 }
+
+#[test]
+fn every_flag_has_its_help_and_is_in_the_book() {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/book/src");
+    let files =
+        std::fs::read_dir(directory).expect("the book").map(|it| it.expect("a file").path());
+    let pages = files.filter(|path| path.extension().is_some_and(|it| it == "md"));
+    let book = String::from_iter(pages.map(|page| std::fs::read_to_string(page).expect("text")));
+    let words = Vec::from_iter(book.split(|it: char| !it.is_ascii_alphanumeric() && it != '-'));
+
+    for option in Options::command().get_arguments() {
+        let flag = format!("--{}", option.get_long().expect("every option is a long flag"));
+        assert!(option.get_help().is_some(), "{flag} lacks its help");
+        assert!(words.contains(&&*flag), "no page of the book names {flag}");
+    }
+}
