@@ -13,7 +13,7 @@ mod panic_hook;
 mod unfinished;
 mod watchdog;
 
-pub(crate) use panic_hook::{PanicHook, Restart};
+pub(crate) use panic_hook::{PanicHook, Restart, Thread};
 pub(crate) use unfinished::{Cause, Position, Unfinished};
 pub(crate) use watchdog::Watchdog;
 
@@ -67,7 +67,7 @@ pub(crate) trait Observer: Send + Sync {
     fn fail_closing(&self, hang: Hang);
 }
 
-/// What a replica shares with its watchdog. Only the replica's thread writes the call.
+/// What a replica shares with its watchdog. Only the thread that has the state writes the call.
 #[derive(Default)]
 pub struct Activity {
     kind: AtomicU8,
@@ -81,6 +81,10 @@ pub struct Activity {
     turns: AtomicU64,
     /// The replica is to close, and a read has kept it from that.
     has_blocking_read: AtomicBool,
+    /// Another thread than the replica's has the state.
+    is_lent: AtomicBool,
+    /// The watchdog has found a hang, or no turn with the state for long.
+    is_stalled: AtomicBool,
     observer: OnceLock<Weak<dyn Observer>>,
     pub(crate) unfinished: Unfinished,
 }
@@ -103,6 +107,22 @@ pub(crate) struct Outer(u8);
 impl Activity {
     pub(crate) fn set_observer(&self, observer: Weak<dyn Observer>) {
         self.observer.get_or_init(|| observer);
+    }
+
+    /// Only the replica's thread calls this, outside of any call.
+    pub(crate) fn set_lent(&self, is_lent: bool) {
+        self.is_lent.store(is_lent, Relaxed);
+    }
+
+    /// For the replica's thread, which reports nothing while another one has the state.
+    #[inline]
+    pub(crate) fn unless_lent(&self) -> Option<&Activity> {
+        (!self.is_lent.load(Relaxed)).then_some(self)
+    }
+
+    /// Whether the replica votes, but has waited so long for its state that it is not ready.
+    pub(crate) fn is_overdue(&self) -> bool {
+        self.is_lent.load(Relaxed) && self.is_stalled.load(Relaxed)
     }
 
     #[inline]
@@ -129,7 +149,7 @@ impl Activity {
         self.unfinished.finish(index)
     }
 
-    /// The command of a typed state that is being executed. Only for the replica's thread.
+    /// The command of a typed state that is being executed. Only for the thread that has the state.
     fn running_command(&self) -> Option<Position> {
         let Call::Apply(position) = self.sample()? else { return None };
         (position.index > self.returned.load(Relaxed)).then_some(position)

@@ -406,7 +406,7 @@ impl Disk {
             replica.machine().standstill().is_some() && !injected(Bug::DoubtfulStateCopied);
         // A wrong state is not written, and the failure of this snapshot would stop the replica.
         let would_fail = self.snapshots.is_missing
-            && replica.deployment().is_some_and(|deployment| deployment.has_wrong_state());
+            && replica.deployment().is_some_and(|deployment| deployment.may_have_wrong_state());
         self.snapshots.is_barred = is_doubtful || would_fail;
 
         // The journal that ends for a snapshot first gets all decisions: the snapshot may fail.

@@ -11,6 +11,7 @@ mod decoder;
 mod encoder;
 mod erased;
 mod error;
+mod exact;
 mod fingerprint;
 mod input;
 mod layout;
@@ -31,6 +32,7 @@ use census::Census;
 use decoder::Decoder;
 use encoder::{Encoder, Output, Sink, encode};
 use erased::CborOnly;
+use exact::Exact;
 use input::Input;
 use serde::{Serialize, de::DeserializeOwned};
 use std::{io, mem};
@@ -106,23 +108,30 @@ pub(crate) fn encode_noting_buffers<T: Serialize + DeserializeOwned>(
         let start = out.len();
         encode(command, &mut Output(&mut *out))?;
 
-        let mut decoder = Decoder::new(Input::slice(&out[start..]), &[], None);
-        match T::deserialize(&mut decoder) {
+        let body = &out[start..];
+        let mut exact = Exact::new(body);
+        match T::deserialize(&mut exact) {
             // A move would stall: its wide loads wait for the narrow stores of the fields.
-            Ok(ref decoded) => {
-                decoder.finish().map_err(|error| EncodeError::Unreadable(*error))?;
-                expected.verify(decoded)?;
-            }
-            Err(error) => return Err(EncodeError::Unreadable(*error).into()),
+            Ok(ref decoded) if exact.is_complete() => expected.verify(decoded),
+            _ => verify_generally(body, expected).map(|buffered| has_buffered = buffered),
         }
-
-        has_buffered = decoder.has_buffered;
-        if decoder.owns_nothing() {
-            mem::forget(decoder);
-        }
-        Ok(())
     })?;
     Ok(has_buffered)
+}
+
+/// Returns whether serde has buffered a part of the value.
+#[inline(never)]
+fn verify_generally<T: Serialize + DeserializeOwned>(
+    body: &[u8],
+    expected: Expected<T>,
+) -> Result<bool, Box<EncodeError>> {
+    let unreadable = |error: Box<DecodeError>| EncodeError::Unreadable(*error);
+    let mut decoder = Decoder::new(Input::slice(body), &[], None);
+    let decoded = T::deserialize(&mut decoder).map_err(unreadable)?;
+    decoder.finish().map_err(unreadable)?;
+
+    expected.verify(&decoded)?;
+    Ok(decoder.has_buffered)
 }
 
 /// The format of an encoded command.
@@ -147,45 +156,47 @@ pub(crate) fn decode_command<T: Serialize + DeserializeOwned>(
     retired: &[&str],
     dropped: &mut dyn FnMut(&str),
 ) -> Result<T, DecodeError> {
-    decode_with_boxed_error(bytes, retired, dropped).map_err(|error| *error)
+    with_command(bytes, retired, dropped, |command| command).map_err(|error| *error)
 }
 
-/// [`decode_command`] with the result type of `Deserialize`, so that the command is not moved.
+/// [`decode_command`], which passes the command to `take` without moving it in between.
 #[cfg_attr(not(debug_assertions), inline(always))]
-pub(crate) fn decode_with_boxed_error<T: Serialize + DeserializeOwned>(
+pub(crate) fn with_command<T: Serialize + DeserializeOwned, R>(
     bytes: &[u8],
     retired: &[&str],
     dropped: &mut dyn FnMut(&str),
-) -> Result<T, Box<DecodeError>> {
-    match command_format(bytes)? {
-        Format::MessagePack => decode_message_pack(bytes),
-        Format::Cbor => decode_cbor_body(&bytes[2..], retired, dropped),
+    take: impl FnOnce(T) -> R,
+) -> Result<R, Box<DecodeError>> {
+    if command_format(bytes)? == Format::MessagePack {
+        return decode_message_pack(bytes).map(take);
+    }
+
+    let body = &bytes[2..];
+    let mut exact = Exact::new(body);
+    match T::deserialize(&mut exact) {
+        Ok(command) if exact.is_complete() => Ok(take(command)),
+        _ => decode_generally(body, retired, dropped).map(take),
     }
 }
 
-/// Decodes what follows the marker and the number of format 2.
-#[cfg_attr(not(debug_assertions), inline(always))]
-fn decode_cbor_body<T: Serialize + DeserializeOwned>(
+/// Decodes what follows the marker and the number of format 2, also if another type has written it.
+#[inline(never)]
+fn decode_generally<T: Serialize + DeserializeOwned>(
     body: &[u8],
     retired: &[&str],
     dropped: &mut dyn FnMut(&str),
 ) -> Result<T, Box<DecodeError>> {
     let mut decoder = Decoder::new(Input::slice(body), retired, None);
-    let decoded = T::deserialize(&mut decoder);
-    if let Ok(command) = &decoded {
-        decoder.finish()?;
-        if decoder.has_buffered && !encodes_to(command, body) {
-            decoder.dropped.append(&mut audit_command(body, retired, &mut CborOnly::<T>(None))?);
-        }
-        if !decoder.dropped.is_empty() {
-            report_once(mem::take(&mut decoder.dropped), dropped);
-        }
-    }
+    let command = T::deserialize(&mut decoder)?;
+    decoder.finish()?;
 
-    if decoder.owns_nothing() {
-        mem::forget(decoder);
+    if decoder.has_buffered && !encodes_to(&command, body) {
+        decoder.dropped.append(&mut audit_command(body, retired, &mut CborOnly::<T>(None))?);
     }
-    decoded
+    if !decoder.dropped.is_empty() {
+        report_once(mem::take(&mut decoder.dropped), dropped);
+    }
+    Ok(command)
 }
 
 #[inline(never)]

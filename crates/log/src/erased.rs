@@ -13,7 +13,7 @@ use crate::machine::digests::{DigestJob, StorageDigests};
 use crate::machine::founding::FoundingReport;
 use crate::machine::programs::{Deployment, ProgramReport};
 use crate::machine::waivers::WaiverReport;
-use crate::machine::{Committed, FaultCell, Milestone, Standstill};
+use crate::machine::{Committed, FaultCell, Milestone, Standstill, TurnStep};
 use crate::{Embedded, Protocol, ReplicaHandle, StateMachine, Wait, Wake};
 use crate::{Fault, Frozen, FrozenDigest, SnapshotReader, SnapshotWriter};
 use heardof_lean::SortedSet;
@@ -141,6 +141,21 @@ impl StateMachine for BoxedMachine<'_> {
     #[inline]
     fn enter_slot(&mut self, slot: u64) {
         self.0.enter_slot(slot);
+    }
+
+    #[inline]
+    fn leave_slot(&mut self) {
+        self.0.leave_slot();
+    }
+
+    #[inline]
+    fn run_deferred(&mut self, step: TurnStep) -> Option<u64> {
+        self.0.run_deferred(step)
+    }
+
+    #[inline]
+    fn deferred_from(&self) -> Option<u64> {
+        self.0.deferred_from()
     }
 
     #[inline]

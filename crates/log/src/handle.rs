@@ -83,7 +83,7 @@ use answers::Block;
 use command::RecordKind;
 use digest::CommandDigest;
 use executor::Executor;
-use queue::{Queue, Wake};
+use queue::{Batch, Queue};
 use request::Reply;
 use request_id::{Attempt, Tag};
 use requests::Proposal;
@@ -236,20 +236,19 @@ impl<S: Replicated> Log<S> {
         let mut answers = Vec::with_capacity(commands.size_hint().0);
         let mut block = Block::new();
         let mut scratch = Scratch::take();
+        let mut batch = Batch::new(&self.0.0, commands.size_hint().0);
 
         while let Some(command) = commands.next() {
             // An iterator without a size gets blocks that double.
             let (giver, taker) = block.next(|| commands.size_hint().0.max(answers.len()));
             answers.push(Pending::shared(taker));
-            self.encode_and_queue(
-                None,
-                &command,
-                Reply::Shared(giver),
-                Wake::Later,
-                &mut scratch.0,
-            );
+            if let Some(proposal) =
+                self.encode(None, &command, Reply::Shared(giver), &mut scratch.0)
+            {
+                batch.push(&scratch.0, proposal);
+            }
         }
-        self.0.0.wake();
+        drop(batch);
         answers
     }
 
@@ -300,17 +299,21 @@ impl<S: Replicated> Log<S> {
     }
 
     fn enqueue(&self, tag: Option<Tag<'_>>, command: &S::Command, reply: Reply<S::Answer>) {
-        self.encode_and_queue(tag, command, reply, Wake::Now, &mut Scratch::take().0);
+        let mut scratch = Scratch::take();
+        if let Some(proposal) = self.encode(tag, command, reply, &mut scratch.0) {
+            self.0.0.propose(&scratch.0, proposal);
+        }
     }
 
-    fn encode_and_queue(
+    /// Puts the command into `bytes`. `None`: it is refused, and `reply` has the reason.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn encode(
         &self,
         tag: Option<Tag<'_>>,
         command: &S::Command,
         reply: Reply<S::Answer>,
-        wake: Wake,
         bytes: &mut Vec<u8>,
-    ) {
+    ) -> Option<Proposal<S::Answer>> {
         bytes.clear();
         let format = self.0.0.format();
         if let Some(stamp) = self.0.0.stamp() {
@@ -326,14 +329,16 @@ impl<S: Replicated> Log<S> {
             let until =
                 if format == Format::MessagePack { " until all replicas are upgraded" } else { "" };
             let why = format!("the command cannot be stored{until}: {error}");
-            return reply.reject(Error::Refused(why), &self.0.0.settings.meters);
+            reply.reject(Error::Refused(why), &self.0.0.settings.meters);
+            return None;
         }
         if bytes.len() > MAX_PROPOSAL {
             let why = format!(
                 "the command has {} bytes, but the log accepts at most {MAX_PROPOSAL}",
                 bytes.len()
             );
-            return reply.reject(Error::Refused(why), &self.0.0.settings.meters);
+            reply.reject(Error::Refused(why), &self.0.0.settings.meters);
+            return None;
         }
         if let (Some(tag), Ok(is_buffered)) = (tag, is_buffered) {
             // The digest comes after the encoding, which has refused a command that is nested too
@@ -348,7 +353,7 @@ impl<S: Replicated> Log<S> {
         }
         let kind = if tag.is_some() { RecordKind::Tagged } else { RecordKind::Last };
         let required = S::Executor::required_version(command);
-        self.0.0.propose(bytes, Proposal { kind, required, reply }, wake);
+        Some(Proposal { kind, required, reply })
     }
 
     /// Follows the commands that this replica applies after this [index](Applied::index); 0 is the

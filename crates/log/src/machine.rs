@@ -106,6 +106,14 @@ pub enum Milestone {
     Failed,
 }
 
+/// Where the replica is in its turn.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum TurnStep {
+    /// The program is about to submit its requests.
+    Intake,
+    End,
+}
+
 /// For how long a machine has waited for the verdict on a command that has panicked.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Standstill {
@@ -227,6 +235,19 @@ pub trait StateMachine {
     /// The following commands are of this slot, or the following snapshot precedes it.
     #[doc(hidden)]
     fn enter_slot(&mut self, _slot: u64) {}
+    /// The commands of that slot are complete.
+    #[doc(hidden)]
+    fn leave_slot(&mut self) {}
+    /// Works off the calls that it has deferred. `Some`: it has met a fault in this slot.
+    #[doc(hidden)]
+    fn run_deferred(&mut self, _step: TurnStep) -> Option<u64> {
+        None
+    }
+    /// `Some` while it has deferred calls: it has executed at least the slots before this one.
+    #[doc(hidden)]
+    fn deferred_from(&self) -> Option<u64> {
+        None
+    }
     /// `Some` for a [`DiskState`](crate::DiskState). Its snapshots are as of its last commit.
     #[doc(hidden)]
     fn own_storage(&self) -> Option<&Committed> {

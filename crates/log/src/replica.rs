@@ -458,9 +458,10 @@ impl<S: StateMachine> Replica<S> {
             .close(slot)
             .is_some_and(|number| (batch.origin(), batch.number()) != (self.incarnation, number));
         self.machine.enter_slot(slot);
-        self.activity.enter_slot(slot);
+        self.activity.unless_lent().inspect(|activity| activity.enter_slot(slot));
         let Executed { own, foreign, has_gap } = self.execute(batch);
-        self.activity.leave_slot();
+        self.activity.unless_lent().inspect(|activity| activity.leave_slot());
+        self.machine.leave_slot();
         if own || foreign {
             self.leadership.count_own_slot(!foreign);
         }

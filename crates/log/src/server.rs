@@ -114,7 +114,7 @@ use crate::config::settings::Settings;
 use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::events::Event;
-use crate::machine::{Milestone, StateMachine};
+use crate::machine::{Milestone, StateMachine, TurnStep};
 use crate::message::Side;
 use crate::meters::Stopwatch;
 use crate::ordering::Orderings;
@@ -452,6 +452,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         if self.catch_up.is_fetching() {
             self.advance_fetch(clients);
         }
+        self.replica.run_deferred(TurnStep::End);
     }
 
     /// Whether a snapshot for the disk should wait: something else as large as the state is in

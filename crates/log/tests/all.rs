@@ -10,6 +10,7 @@ mod formats;
 mod hangs;
 mod idle;
 mod import;
+mod large_state;
 mod limits;
 #[cfg(unix)]
 mod local;

@@ -7,14 +7,22 @@
 
 use super::Activity;
 use crate::events::{COMMAND_FAILED, Event, EventSink};
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::panic::{self, PanicHookInfo};
-use std::rc::{Rc, Weak};
-use std::sync::{Arc, Once};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Once, Weak};
 
 thread_local! {
-    /// Those of the replicas on this thread.
-    static HOOKS: RefCell<Vec<Weak<PanicHook>>> = const { RefCell::new(vec![]) };
+    /// Those of the replicas whose commands this thread may execute.
+    static HOOKS: RefCell<Vec<(Weak<PanicHook>, Thread)>> = const { RefCell::new(vec![]) };
+}
+
+/// Which thread of a replica.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Thread {
+    Replica,
+    /// The one to which it lends a large state.
+    Worker,
 }
 
 /// What the next run does with a command that has aborted the process.
@@ -34,7 +42,7 @@ pub(crate) struct PanicHook {
     /// The incarnation with which this run proposes its commands.
     run: u64,
     /// A process that has outlived one panic does not abort.
-    has_recorded: Cell<bool>,
+    has_recorded: AtomicBool,
 }
 
 impl PanicHook {
@@ -44,7 +52,7 @@ impl PanicHook {
         events: EventSink,
         restart: Restart,
         run: u64,
-    ) -> Rc<Self> {
+    ) -> Arc<Self> {
         static CHAINED: Once = Once::new();
         // A thread that panics must not change the hook.
         if !std::thread::panicking() {
@@ -52,24 +60,35 @@ impl PanicHook {
                 let previous = panic::take_hook();
                 panic::set_hook(Box::new(move |info| {
                     let hooks = HOOKS.try_with(|hooks| hooks.borrow().clone()).unwrap_or_default();
-                    hooks.iter().filter_map(Weak::upgrade).for_each(|hook| hook.record(info));
+                    for (hook, thread) in hooks {
+                        hook.upgrade().inspect(|hook| hook.record(info, thread));
+                    }
                     previous(info);
                 }));
             });
         }
 
-        let has_recorded = Cell::new(false);
-        let hook = Rc::new(PanicHook { activity, events, restart, run, has_recorded });
-        HOOKS.with_borrow_mut(|hooks| {
-            hooks.retain(|hook| hook.strong_count() > 0);
-            hooks.push(Rc::downgrade(&hook));
-        });
+        let has_recorded = AtomicBool::new(false);
+        let hook = Arc::new(PanicHook { activity, events, restart, run, has_recorded });
+        hook.watch(Thread::Replica);
         hook
     }
 
-    fn record(&self, info: &PanicHookInfo<'_>) {
-        let Some(position) = self.activity.running_command() else { return };
-        if self.has_recorded.replace(true) {
+    /// Watches the calling thread, unless it does so already.
+    pub(crate) fn watch(self: &Arc<Self>, thread: Thread) {
+        let entry = Arc::downgrade(self);
+        HOOKS.with_borrow_mut(|hooks| {
+            let is_same = |hook: &Weak<Self>, of: Thread| hook.ptr_eq(&entry) && of == thread;
+            hooks.retain(|(hook, of)| hook.strong_count() > 0 && !is_same(hook, *of));
+            hooks.push((entry.clone(), thread));
+        });
+    }
+
+    fn record(&self, info: &PanicHookInfo<'_>, thread: Thread) {
+        // A panic in the other thread is not that of the command.
+        let has_state = self.activity.unless_lent().is_some() == (thread == Thread::Replica);
+        let Some(position) = self.activity.running_command().filter(|_| has_state) else { return };
+        if self.has_recorded.swap(true, Relaxed) {
             return;
         }
 
@@ -100,9 +119,14 @@ mod tests {
         let sink = EventSink::new("a", Arc::new(move |event| _ = sender.send(event.to_string())));
         let activity = Arc::new(Activity::default());
         let _hook = PanicHook::install(activity.clone(), sink, Restart::Retries, 1);
-
         activity.enter_slot(1);
         activity.enter_command(7);
+
+        activity.set_lent(true);
+        assert!(panic::catch_unwind(|| panic!("in another thread than the command")).is_err());
+        assert!(events.try_recv().is_err());
+
+        activity.set_lent(false);
         assert!(panic::catch_unwind(|| panic!("a defect")).is_err());
 
         let event = events.try_recv().expect("the hook has reported");

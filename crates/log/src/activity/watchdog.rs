@@ -125,6 +125,8 @@ impl Watchdog {
 
         let limit = self.limit.saturating_add(BLOCKED_AFTER_HANG);
         let was_blocked = std::mem::replace(&mut seen.turn_duration, duration) >= limit;
+        self.activity.is_stalled.store(duration >= limit || hang.is_some(), Relaxed);
+
         let event = match (was_blocked, duration >= limit) {
             (false, true) => {
                 self.observer().inspect(|observer| observer.show_blocked());

@@ -2,7 +2,7 @@
 //! inside an untagged enum.
 
 use super::shapes::{samples, unknown_length, values};
-use super::{DecodeError, decode_cbor_body, encode_cbor_command, read_cbor, write_cbor};
+use super::{DecodeError, decode_command, encode_cbor_command, read_cbor, write_cbor};
 use proptest::prelude::*;
 use serde::{Serialize, de::DeserializeOwned};
 use std::collections::BTreeMap;
@@ -44,8 +44,7 @@ fn as_command<B: Value>(
 ) -> Result<(String, Vec<String>), DecodeError> {
     let (mut bytes, mut dropped) = (vec![], vec![]);
     encode_cbor_command(old, &mut bytes).unwrap();
-    let new: B = decode_cbor_body(&bytes[2..], retired, &mut |name| dropped.push(name.to_owned()))
-        .map_err(|error| *error)?;
+    let new: B = decode_command(&bytes, retired, &mut |name| dropped.push(name.to_owned()))?;
     Ok((format!("{new:?}"), dropped))
 }
 

@@ -60,12 +60,6 @@ impl<'r, 'de> Decoder<'r, 'de> {
         }
     }
 
-    /// Whether its drop would do nothing, as usual. Forgetting it then saves a call.
-    #[inline]
-    pub(super) fn owns_nothing(&self) -> bool {
-        self.dropped.capacity() == 0 && self.unknown_field.is_none() && self.input.is_slice()
-    }
-
     /// Checks the position after the value.
     #[inline]
     pub(super) fn finish(&self) -> Result {

@@ -85,9 +85,22 @@ impl Digest {
         a.mix(0, b.state).mix(c.state, d.state)
     }
 
+    /// Adds a well-mixed word without a multiplication. Every value ends with a [`mix`](Digest::mix),
+    /// so only a few of these follow each other.
+    #[inline]
+    fn label(self, word: u64) -> Digest {
+        Digest { state: self.state.rotate_left(23).wrapping_add(word), ..self }
+    }
+
     #[inline]
     fn kind(self, kind: Kind, size: usize) -> Digest {
-        self.mix(0, (size as u64) << 8 | kind as u64)
+        self.label(fold(size as u64, kind as u64))
+    }
+
+    /// The digest after a value without content, or after the last part of a value.
+    #[inline]
+    fn close(self) -> Result<u64> {
+        Ok(self.mix(0, u64::MAX).state)
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
@@ -111,7 +124,7 @@ impl Digest {
     /// Hashes the name separately, so that the compiler can do it at compile time.
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn named(self, kind: Kind, name: &str) -> Digest {
-        self.mix(0, Digest { state: PI[0], depth: 0 }.bytes(kind, name.as_bytes()).state)
+        self.label(Digest { state: PI[0], depth: 0 }.bytes(kind, name.as_bytes()).state)
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
@@ -180,7 +193,7 @@ impl ser::Serializer for Digest {
 
     #[inline]
     fn serialize_none(self) -> Result<u64> {
-        Ok(self.kind(Kind::None, 0).state)
+        self.kind(Kind::None, 0).close()
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<u64> {
@@ -189,12 +202,12 @@ impl ser::Serializer for Digest {
 
     #[inline]
     fn serialize_unit(self) -> Result<u64> {
-        Ok(self.kind(Kind::Unit, 0).state)
+        self.kind(Kind::Unit, 0).close()
     }
 
     #[inline]
     fn serialize_unit_struct(self, name: &'static str) -> Result<u64> {
-        Ok(self.named(Kind::Unit, name).state)
+        self.named(Kind::Unit, name).close()
     }
 
     #[inline]
@@ -204,7 +217,7 @@ impl ser::Serializer for Digest {
         _: u32,
         variant: &'static str,
     ) -> Result<u64> {
-        Ok(self.variant(name, variant).state)
+        self.variant(name, variant).close()
     }
 
     #[inline]
@@ -290,7 +303,7 @@ macro_rules! ordered {
 
             #[inline]
             fn end(self) -> Result<u64> {
-                Ok(self.mix(0, u64::MAX).state)
+                self.close()
             }
         }
     )* };

@@ -49,11 +49,6 @@ impl<'de> Input<'de> {
     }
 
     #[inline]
-    pub(super) fn is_slice(&self) -> bool {
-        self.stream.reader.is_none()
-    }
-
-    #[inline]
     pub(super) fn is_slice_empty(&self) -> bool {
         self.slice.is_empty()
     }
@@ -228,7 +223,7 @@ fn find_short_text(input: &[u8], candidates: &[&'static str]) -> Option<&'static
 /// Compares slices of the same length. For short ones, two overlapping loads are faster than a call
 /// of `memcmp`.
 #[cfg_attr(not(debug_assertions), inline(always))]
-fn are_equal(a: &[u8], b: &[u8]) -> bool {
+pub(super) fn are_equal(a: &[u8], b: &[u8]) -> bool {
     #[inline]
     fn have_equal_ends<const N: usize>(a: &[u8], b: &[u8]) -> bool {
         a.first_chunk::<N>() == b.first_chunk() && a.last_chunk::<N>() == b.last_chunk()

@@ -21,7 +21,6 @@ use heardof_lean::SortedMap;
 use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
-use std::rc::Rc;
 use std::sync::Arc;
 
 const NAME: &str = "aborted";
@@ -38,7 +37,7 @@ pub(super) struct Aborted {
     commands: SortedMap<u64, Abort>,
     /// The incarnation of this run.
     run: u64,
-    _hook: Rc<PanicHook>,
+    pub(super) hook: Arc<PanicHook>,
 }
 
 #[derive(Default)]
@@ -67,7 +66,7 @@ impl Aborted {
         files: Arc<dyn FileSystem>,
         directory: &Path,
         run: u64,
-        hook: Rc<PanicHook>,
+        hook: Arc<PanicHook>,
     ) -> Aborted {
         let last = Unfinished::read_cause(&*files, directory).ok().flatten();
         let note = Note::new(files, directory, NAME);
@@ -79,7 +78,7 @@ impl Aborted {
             let earlier = std::mem::replace(&mut abort.run, run);
             abort.later_runs.extend(earlier.filter(|_| earlier != run));
         }
-        Aborted { note, commands, run, _hook: hook }
+        Aborted { note, commands, run, hook }
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -14,7 +14,7 @@ pub(crate) enum Answering {
 impl Answering {
     /// Sends the answer, or returns what does that.
     #[inline]
-    pub(crate) fn send<T: 'static>(
+    pub(crate) fn send<T: Send + 'static>(
         self,
         reply: Reply<T>,
         answer: Result<T, RequestError>,

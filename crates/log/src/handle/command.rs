@@ -70,6 +70,11 @@ impl<'a> Record<'a> {
     }
 
     #[inline]
+    pub(crate) fn is_read(record: &[u8]) -> bool {
+        Record::read(record).is_some_and(|record| record.kind == RecordKind::Read)
+    }
+
+    #[inline]
     pub(crate) fn write(&self, out: &mut Vec<u8>) {
         out.push(self.kind as u8);
         out.extend_from_slice(&self.version.to_le_bytes());

@@ -49,7 +49,7 @@ pub(crate) struct Execution {
 }
 
 /// Owns a state and executes commands on it.
-pub(crate) trait Executor: Sized + 'static {
+pub(crate) trait Executor: Sized + Send + 'static {
     type State: Replicated;
     const VERSION: u16;
     const RETIRED_FIELDS: &'static [&'static str];
@@ -80,6 +80,11 @@ pub(crate) trait Executor: Sized + 'static {
     /// The head that belongs to the state at the start.
     fn load(&mut self) -> Result<Head, StateFault> {
         Ok(Head::default())
+    }
+    /// How many milliseconds the last copy of the whole state has taken, if it is new since the
+    /// last call.
+    fn take_copy_time(&mut self) -> Option<u64> {
+        None
     }
     fn state(&self) -> &Self::State;
     /// Executes an encoded command. `dropped` gets the names of empty fields that this program does

@@ -10,14 +10,14 @@ use super::snapshot::Snapshot;
 use super::state::{Answers, Entry, State};
 use super::strings::Strings;
 use crate::activity::Activity;
-use crate::encoding::{Format, Layout, decode_with_boxed_error};
+use crate::encoding::{Format, Layout, with_command};
 use crate::machine::FaultCell;
 use crate::machine::digests::{Digest, DigestJob};
 use crate::machine::founding::InitialDigest;
 use crate::platform::environment::Environment;
 use crate::{SnapshotReader, SnapshotWriter};
 use std::any::Any;
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
 /// After so many commands a new copy is taken, if that is cheap.
@@ -46,6 +46,8 @@ pub(crate) struct Undo<S> {
     /// When the copy was taken, and how long that took, in milliseconds.
     copied: u64,
     cost: u64,
+    /// See [`Executor::take_copy_time`].
+    unreported_cost: Option<u64>,
     /// See [`Executor::used_version`].
     version: u16,
     env: Environment,
@@ -60,14 +62,17 @@ impl<S: State> Executor for Undo<S> {
     const ANSWERS: Answers<S::Answer> = S::ANSWERS;
 
     fn new(state: S, env: &Environment, activity: &Arc<Activity>) -> Undo<S> {
-        let (copy, copied) = (state.clone(), env.system.unix_time());
+        let began = env.system.monotonic_time();
+        let copy = state.clone();
+        let copied = env.system.monotonic_time();
         Undo {
             state,
             copy,
             since: Strings::default(),
             revoked: vec![],
             copied,
-            cost: 0,
+            cost: copied - began,
+            unreported_cost: Some(copied - began),
             version: 0,
             env: env.clone(),
             activity: activity.clone(),
@@ -81,6 +86,11 @@ impl<S: State> Executor for Undo<S> {
 
     fn used_version(&self) -> u16 {
         self.version
+    }
+
+    #[inline]
+    fn take_copy_time(&mut self) -> Option<u64> {
+        self.unreported_cost.take()
     }
 
     fn state(&self) -> &S {
@@ -217,14 +227,15 @@ impl<S: State> Undo<S> {
 
     #[cold]
     fn copy_if_due(&mut self) {
-        let now = self.env.system.unix_time();
-        if self.since.size() >= BYTES || now.abs_diff(self.copied) >= SHARE * self.cost {
+        let now = self.env.system.monotonic_time();
+        if self.since.size() >= BYTES || now - self.copied >= SHARE * self.cost {
             let outer = self.activity.suspend();
             self.copy = self.state.clone();
             self.activity.resume(outer);
 
-            self.copied = self.env.system.unix_time();
-            self.cost = self.copied.saturating_sub(now);
+            self.copied = self.env.system.monotonic_time();
+            self.cost = self.copied - now;
+            self.unreported_cost = Some(self.cost);
             self.since.clear();
             self.revoked.clear();
         }
@@ -238,10 +249,19 @@ fn execute<S: State>(
     entry: &Entry,
     dropped: &mut dyn FnMut(&str),
 ) -> Result<S::Answer, Failure> {
-    match decode_with_boxed_error(command, S::RETIRED_FIELDS, dropped) {
-        Ok(command) => catch_unwind(AssertUnwindSafe(|| state.apply(command, entry)))
-            .map_err(|panic| Failure::Panicked(message(&*panic))),
-        Err(error) => {
+    // One `catch_unwind` around both steps saves a move of the command.
+    let mut is_decoded = false;
+    let apply = |command| {
+        is_decoded = true;
+        state.apply(command, entry)
+    };
+    let run = || with_command(command, S::RETIRED_FIELDS, dropped, apply);
+
+    match catch_unwind(AssertUnwindSafe(run)) {
+        Ok(Ok(answer)) => Ok(answer),
+        Err(panic) if is_decoded => Err(Failure::Panicked(message(&*panic))),
+        Err(panic) => resume_unwind(panic),
+        Ok(Err(error)) => {
             Err(Failure::Fault(StateFault::Command { version: entry.version, error: *error }))
         }
     }

@@ -4,7 +4,7 @@
 use super::entries::Entries;
 use super::executor::{Executor, Replicated};
 use super::local::Running;
-use super::machine::Machine;
+use super::machine::{Lender, Machine};
 use super::queue::{Program, Queue};
 use super::requests::Requests;
 use super::version::ProposedVersion;
@@ -57,8 +57,13 @@ impl Parts {
             let observer = Arc::downgrade(&queue);
             move |env: &Environment| {
                 let machine = Machine::new(env, state, requests, entries, &settings);
-                machine.activity().set_observer(observer);
-                BoxedMachine::new(machine)
+                machine.activity().set_observer(observer.clone());
+                if S::Executor::IS_ON_DISK {
+                    return BoxedMachine::new(machine);
+                }
+
+                let wake = move || _ = observer.upgrade().inspect(|queue| queue.wake_again());
+                BoxedMachine::new(Lender::new(machine, settings.timeout, Arc::new(wake)))
             }
         };
         let end = move |why: &Error| {

@@ -3,8 +3,11 @@
 
 mod deployment;
 mod exceptions;
+mod lender;
 mod restart;
 mod verdicts;
+
+pub(crate) use lender::Lender;
 
 use super::aborted::Aborted;
 use super::command::{Record, RecordKind};
@@ -52,11 +55,13 @@ use verdicts::Cause;
 
 type Outcome<S> = Result<<S as Replicated>::Answer, RequestError>;
 
-/// The state machine that the replica executes.
-pub(crate) struct Machine<S: Replicated> {
+type SharedRequests<S> = Rc<RefCell<Requests<<S as Replicated>::Answer>>>;
+
+/// The state machine that the replica executes. It has another `R` only between two threads.
+pub(crate) struct Machine<S: Replicated, R = SharedRequests<S>> {
     head: Head,
     executor: S::Executor,
-    requests: Rc<RefCell<Requests<S::Answer>>>,
+    requests: R,
     entries: Arc<Entries>,
     /// The slot that is being applied, and the index of its last record so far.
     slot: u64,
@@ -246,8 +251,8 @@ impl<S: Replicated> Machine<S> {
             self.index += 1;
             match self.head.collect(&next) {
                 Some(Cow::Borrowed(command)) if next.kind == RecordKind::Last => {
-                    let outcome = self.run_inline(&next, command)?;
-                    self.note_executed(&next, Some(outcome));
+                    let answer = |this: &Self, outcome| this.note_executed(&next, Some(outcome));
+                    self.run_then(&next, command, answer)?;
                 }
                 collected => self.execute_rare(next, collected)?,
             }
@@ -360,15 +365,17 @@ impl<S: Replicated> Machine<S> {
 
     #[inline(never)]
     fn run(&mut self, record: &Record<'_>, command: &[u8]) -> Result<Outcome<S>, StateFault> {
-        self.run_inline(record, command)
+        self.run_then(record, command, |_, outcome| outcome)
     }
 
+    /// Each branch calls `then` by itself, so that a plain answer is not moved like an error.
     #[cfg_attr(not(debug_assertions), inline(always))]
-    fn run_inline(
+    fn run_then<T>(
         &mut self,
         record: &Record<'_>,
         command: &[u8],
-    ) -> Result<Outcome<S>, StateFault> {
+        then: impl FnOnce(&Self, Outcome<S>) -> T,
+    ) -> Result<T, StateFault> {
         let id = CommandId { incarnation: record.incarnation, number: record.number };
         let entry = Entry { time: Duration::from_millis(self.head.time), version: record.version };
         let encoded = S::Executor::without_stamp(command);
@@ -384,7 +391,7 @@ impl<S: Replicated> Machine<S> {
         };
         if self.has_exceptions {
             if let Some(error) = self.leave_out(id, is_upgraded()) {
-                return Ok(Err(error.into()));
+                return Ok(then(self, Err(error.into())));
             }
             self.begin_carefully()?;
         }
@@ -406,10 +413,10 @@ impl<S: Replicated> Machine<S> {
                 if self.entries.are_kept() {
                     self.publish(Label { index: self.index, entry, id }, encoded);
                 }
-                Ok(Ok(answer))
+                Ok(then(self, Ok(answer)))
             }
             Err(Failure::Fault(fault)) if injected(Bug::UndecodableSkipped) => {
-                Ok(Err(Error::Refused(fault.to_string()).into()))
+                Ok(then(self, Err(Error::Refused(fault.to_string()).into())))
             }
             Err(Failure::Fault(fault)) => {
                 self.note_failure(&fault);
@@ -419,7 +426,7 @@ impl<S: Replicated> Machine<S> {
                 self.note_finished()?;
                 self.end_carefully();
                 self.note_panic(id, &message, is_upgraded(), Cause::Panic);
-                Ok(Err(Error::Panicked(message).into()))
+                Ok(then(self, Err(Error::Panicked(message).into())))
             }
         }
     }
@@ -533,7 +540,7 @@ impl<S: Replicated> StateMachine for Machine<S> {
     }
 
     fn is_read(&self, command: &[u8]) -> bool {
-        Record::read(command).is_some_and(|record| record.kind == RecordKind::Read)
+        Record::is_read(command)
     }
 
     fn time(&mut self, now: u64) {

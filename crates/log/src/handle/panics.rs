@@ -129,7 +129,7 @@ impl Previewed {
 
 /// Sends an answer. If it is dropped instead, the caller gets
 /// [`Error::Unknown`](crate::Error::Unknown).
-pub(crate) type Delivery = Box<dyn FnOnce()>;
+pub(crate) type Delivery = Box<dyn FnOnce() + Send>;
 
 /// The open inquiries, and the answers that wait for their verdicts.
 #[derive(Default)]

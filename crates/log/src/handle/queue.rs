@@ -31,6 +31,8 @@ use std::time::Duration;
 /// the log makes progress. It is refused after ten seconds without progress, and after one if the
 /// replica reaches no majority.
 pub const MAX_QUEUED: usize = 128 << 20;
+/// So many bytes of a [`Batch`] enter the queue with one lock.
+const BATCH_BYTES: usize = 16 << 10;
 const STALL_TIMEOUT: Duration = Duration::from_secs(10);
 const STALL_TIMEOUT_WITHOUT_MAJORITY: Duration = Duration::from_secs(1);
 /// How long `open` waits for the cluster to get its identity, and with it format 2, in
@@ -92,12 +94,49 @@ enum IfFull {
     Refuse,
 }
 
-/// When the replica is woken for a command.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Wake {
-    Now,
-    /// The caller has further commands, and [wakes](Queue::wake) it after them.
-    Later,
+/// Commands of one caller that enter the queue together. The replica is woken when this is dropped:
+/// an earlier wake-up would spread them over more syncs.
+pub(crate) struct Batch<'a, S: Replicated> {
+    queue: &'a Queue<S>,
+    commands: Proposals<S>,
+}
+
+impl<'a, S: Replicated> Batch<'a, S> {
+    pub(crate) fn new(queue: &'a Queue<S>, expected: usize) -> Self {
+        let commands =
+            Strings::with_capacity(expected.min(BATCH_BYTES / REQUEST_BYTES), REQUEST_BYTES);
+        Batch { queue, commands }
+    }
+
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(crate) fn push(&mut self, command: &[u8], proposal: Proposal<S::Answer>) {
+        if self.commands.size() + command.len() > BATCH_BYTES {
+            self.flush();
+        }
+        self.commands.push(proposal, |out| out.extend_from_slice(command));
+    }
+
+    fn flush(&mut self) {
+        if self.commands.len() == 0 {
+            return;
+        }
+
+        let bytes = self.commands.size() + REQUEST_BYTES * (self.commands.len() - 1);
+        match self.queue.open(bytes, IfFull::Block) {
+            Ok(mut waiting) => self.commands.move_to(&mut waiting.commands, |proposal| proposal),
+            Err(why) => {
+                let meters = &self.queue.settings.meters;
+                self.commands.drain(|_, proposal| proposal.reply.reject(why.clone(), meters));
+            }
+        }
+    }
+}
+
+impl<S: Replicated> Drop for Batch<'_, S> {
+    fn drop(&mut self) {
+        self.flush();
+        self.queue.wake();
+    }
 }
 
 /// What has become of the replica.
@@ -207,7 +246,7 @@ impl<S: Replicated> Queue<S> {
     }
 
     #[cfg_attr(not(debug_assertions), inline(always))]
-    pub(crate) fn propose(&self, command: &[u8], proposal: Proposal<S::Answer>, when: Wake) {
+    pub(crate) fn propose(&self, command: &[u8], proposal: Proposal<S::Answer>) {
         // Blocking would ignore the deadline of a request.
         match self.open(
             command.len(),
@@ -215,9 +254,7 @@ impl<S: Replicated> Queue<S> {
         ) {
             Ok(mut waiting) => {
                 waiting.commands.push(proposal, |out| out.extend_from_slice(command));
-                if when == Wake::Now {
-                    wake(waiting);
-                }
+                wake(waiting);
             }
             Err(why) => proposal.reply.reject(why, &self.settings.meters),
         }
@@ -231,6 +268,13 @@ impl<S: Replicated> Queue<S> {
 
     pub(crate) fn wake(&self) {
         wake(self.waiting());
+    }
+
+    /// Wakes the replica even if it was woken before, and could not take the requests then.
+    pub(crate) fn wake_again(&self) {
+        let mut waiting = self.waiting();
+        waiting.woken = false;
+        wake(waiting);
     }
 
     pub(crate) fn ask(&self, question: Question) {
@@ -317,6 +361,8 @@ pub(crate) struct Program<S: Replicated> {
     /// Changes places with the queue, so that both keep their memory.
     taken: Proposals<S>,
     opening: Opening,
+    /// The replica has forgotten the requests that it had, and they do not know it yet.
+    is_forgotten: bool,
     /// Those of the state, until the queue has them.
     stamps: Stamps,
     system: Arc<dyn System>,
@@ -353,6 +399,7 @@ impl<S: Replicated> Program<S> {
             requests,
             taken: Strings::default(),
             opening: Opening::Starting,
+            is_forgotten: false,
             stamps,
             system,
         }
@@ -361,6 +408,9 @@ impl<S: Replicated> Program<S> {
     /// Takes what handles have put into the queue.
     fn take(&mut self, replica: &dyn ReplicaHandle) {
         let mut requests = self.requests.borrow_mut();
+        if std::mem::take(&mut self.is_forgotten) {
+            requests.submit_again();
+        }
         if !requests.version.is_fixed()
             && let Some(health) = replica.health()
         {
@@ -469,12 +519,14 @@ fn follow_health<A>(requests: &mut Requests<A>, health: &Health) {
 
 impl<S: Replicated> Embedded for Program<S> {
     fn begin(&mut self, waker: Waker) {
-        self.requests.borrow_mut().submit_again();
+        self.is_forgotten = true;
         self.queue.waiting().waker = Some(waker);
     }
 
     fn submit(&mut self, kind: crate::Requests, replica: &mut dyn ReplicaHandle) -> bool {
         match kind {
+            // The replica is woken when they return.
+            _ if self.requests.borrow().are_lent => false,
             crate::Requests::Commands => {
                 self.take(replica);
                 self.post_status(replica);
@@ -528,7 +580,9 @@ impl<S: Replicated> Embedded for Program<S> {
 
     fn note_answers(&mut self) {
         let mut requests = self.requests.borrow_mut();
-        self.latencies.note_answers(requests.open_records(), requests.questions.take_ended());
+        if !requests.are_lent {
+            self.latencies.note_answers(requests.open_records(), requests.questions.take_ended());
+        }
     }
 
     fn end_turn(&mut self, began: u64, answered_at: u64) {
@@ -537,7 +591,8 @@ impl<S: Replicated> Embedded for Program<S> {
 
     fn ends(&self) -> bool {
         // An attempt that was accepted before `close` gets its turn.
-        if self.requests.borrow().catch_up == CatchUp::Passed {
+        let requests = self.requests.borrow();
+        if requests.are_lent || requests.catch_up == CatchUp::Passed {
             return false;
         }
 

@@ -6,6 +6,8 @@
 //! | `read` | a majority | the replica's thread |
 //! | `read_snapshot` | a majority; on disk also the end of the open batch | the caller's thread |
 //! | `read_stale` | nothing | the replica's thread |
+//!
+//! A worker takes the place of the replica's thread while the state is [lent](super::machine::Lender).
 
 use super::disk_state::{OnDisk, ViewOnDisk};
 use super::questions::{Admits, Freshness, Question};
@@ -100,8 +102,8 @@ impl<S: Replicated> Log<S> {
 
 impl<S: State> Log<S> {
     /// A linearizable [read](Log::read) that returns a clone of the state. Examine it on any thread
-    /// and for any time, while commands go on. The replica's thread makes the clone, so a large
-    /// state should have maps with cheap clones.
+    /// and for any time, while commands go on. This replica answers nothing while it makes the
+    /// clone, so a large state should have maps with cheap clones.
     ///
     /// # Errors
     /// Those of a read.

@@ -1,5 +1,5 @@
-//! Requests of this program that have no answer yet. The replica's thread owns them: the state
-//! machine answers, the queue submits.
+//! Requests of this program that have no answer yet. They are in the thread that has the state: the
+//! state machine answers, the queue submits.
 
 mod holding;
 #[cfg(test)]
@@ -118,11 +118,21 @@ pub(crate) struct Requests<A> {
     /// Memory for the record that is submitted.
     record: Vec<u8>,
     sweep_at: u64,
+    /// The real ones are [in another thread](super::machine::Lender), and these only hold their place.
+    pub(crate) are_lent: bool,
 }
 
-impl<A: 'static> Requests<A> {
+impl<A: Send + 'static> Requests<A> {
     pub(crate) fn new(system: Arc<dyn System>, version: ProposedVersion) -> Requests<A> {
-        let incarnation = system.random();
+        Requests::of_run(system.random(), system, version)
+    }
+
+    /// What holds the place of lent requests.
+    pub(crate) fn placeholder(system: Arc<dyn System>) -> Requests<A> {
+        Requests { are_lent: true, ..Requests::of_run(0, system, ProposedVersion::new(0, None)) }
+    }
+
+    fn of_run(incarnation: u64, system: Arc<dyn System>, version: ProposedVersion) -> Requests<A> {
         Requests {
             incarnation,
             version,
@@ -147,6 +157,7 @@ impl<A: 'static> Requests<A> {
             protocol: 0,
             record: vec![],
             sweep_at: 0,
+            are_lent: false,
         }
     }
 

@@ -11,8 +11,9 @@ use std::time::Duration;
 /// [`apply`](State::apply) must depend on nothing but its arguments: no clock, no random numbers,
 /// no map with an order of its own.
 ///
-/// The state is cloned for snapshots while commands go on. For a large state take maps of which a
-/// clone is cheap, such as those of the crate `imbl`.
+/// The state is cloned for snapshots, and to undo a command that panics. A replica goes on voting
+/// during a long clone, but gives no answers. For a large state take maps of which a clone is cheap,
+/// such as those of the crate `imbl`.
 pub trait State: Clone + Serialize + DeserializeOwned + Send + Sync + 'static {
     /// What changes the state.
     type Command: Serialize + DeserializeOwned;

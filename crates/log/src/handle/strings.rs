@@ -21,6 +21,12 @@ impl<T> Default for Strings<T> {
 }
 
 impl<T> Strings<T> {
+    /// Room for so many strings of this length.
+    pub(crate) fn with_capacity(count: usize, length: usize) -> Strings<T> {
+        let entries = VecDeque::with_capacity(count);
+        Strings { bytes: Vec::with_capacity(count * length), removed: 0, entries }
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.entries.len()
     }

@@ -122,6 +122,27 @@ pub struct Needs {
     pub(crate) has_requests: bool,
 }
 
+impl Needs {
+    /// Takes the result of a later review, and keeps the wishes that were not reported yet.
+    pub(crate) fn follow(&mut self, later: Option<Needs>) {
+        let Some(later) = later else { return };
+        *self = Needs {
+            wants_snapshot: self.wants_snapshot || later.wants_snapshot,
+            has_requests: self.has_requests || later.has_requests,
+            ..later
+        };
+    }
+
+    /// Each wish is reported once.
+    pub(crate) fn report(&mut self) -> Needs {
+        Needs {
+            wants_snapshot: std::mem::take(&mut self.wants_snapshot),
+            has_requests: std::mem::take(&mut self.has_requests),
+            ..self.clone()
+        }
+    }
+}
+
 /// A typed state, as the server sees it.
 pub trait Deployment {
     /// Is called at least with each heartbeat.
@@ -133,7 +154,7 @@ pub trait Deployment {
     /// Why this program cannot decode the command.
     fn try_command(&self, command: &[u8]) -> Option<String>;
     fn hear(&mut self, reply: Reply<'_>);
-    fn has_wrong_state(&self) -> bool;
+    fn may_have_wrong_state(&self) -> bool;
     /// Whether a caller waits for a reply from another replica.
     fn has_waiting_callers(&self) -> bool;
 }

@@ -54,6 +54,10 @@ pub(crate) trait System: Send + Sync {
     fn executable(&self) -> u64 {
         0
     }
+    /// How many milliseconds a copy of a state counts at least. No simulated time passes in one.
+    fn least_copy_time(&self) -> u64 {
+        0
+    }
     /// Whether a panic may end the process of the replica. A simulated one has no panic hook.
     fn may_abort(&self) -> bool {
         false
@@ -67,6 +71,8 @@ pub(crate) trait Worker: Send + Sync {
     fn submit(&self, task: Task);
     /// Blocks until all queued tasks have run.
     fn drain(&self);
+    /// The same for at most this long.
+    fn drain_within(&self, limit: Duration);
 }
 
 /// The machine of a replica.
@@ -259,9 +265,13 @@ impl Worker for Sender<Task> {
     }
 
     fn drain(&self) {
+        self.drain_within(Duration::MAX);
+    }
+
+    fn drain_within(&self, limit: Duration) {
         let (done, wait) = channel::<()>();
         self.submit(Box::new(move || drop(done)));
         // The channel closes when the task runs or is dropped.
-        let _ = wait.recv();
+        let _ = wait.recv_timeout(limit);
     }
 }

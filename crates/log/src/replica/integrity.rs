@@ -8,7 +8,7 @@ use super::Replica;
 use crate::activity::{Activity, Watchdog};
 use crate::batch::{Batch, Record};
 use crate::error::{MachineStep, ReplicaError};
-use crate::machine::StateMachine;
+use crate::machine::{StateMachine, TurnStep};
 use heardof_node::lineage::extend_history;
 use std::num::NonZeroU64;
 use std::sync::Arc;
@@ -44,6 +44,16 @@ impl<S: StateMachine> Replica<S> {
 
     pub(crate) fn activity(&self) -> &Arc<Activity> {
         &self.activity
+    }
+
+    /// Lets the machine work off the calls that it has deferred.
+    #[inline]
+    pub(crate) fn run_deferred(&mut self, step: TurnStep) {
+        if !self.has_failed()
+            && let Some(slot) = self.machine.run_deferred(step)
+        {
+            self.fail_machine(MachineStep::Apply { slot });
+        }
     }
 
     /// Keeps its watchdog running through all epochs.

@@ -18,6 +18,7 @@ pub(super) use question::Question;
 pub(crate) use queue::{Barrier, ReadQueue};
 
 use super::{Access, Replica};
+use crate::activity::Activity;
 use crate::injected_bug::{Bug, injected};
 use crate::machine::StateMachine;
 use heardof_core::Pid;
@@ -163,7 +164,7 @@ impl<S: StateMachine> Replica<S> {
     fn answer_reads(&mut self) {
         self.reads.pass_barriers();
 
-        let outer = self.activity.enter_read();
+        let outer = self.activity.unless_lent().map(Activity::enter_read);
         self.reads.drain_asked(|session, read| {
             let from = self.answers.bytes.len();
             if !self.answers.is_dropped(session) {
@@ -171,7 +172,7 @@ impl<S: StateMachine> Replica<S> {
             }
             self.answers.push(session, self.commands.next_number(session), from);
         });
-        self.activity.resume(outer);
+        outer.into_iter().for_each(|outer| self.activity.resume(outer));
         self.submit_held();
     }
 

@@ -48,7 +48,7 @@ impl<S: StateMachine> Replica<S> {
         }
 
         self.machine.enter_slot(slot);
-        self.activity.enter_slot(slot);
+        self.activity.unless_lent().inspect(|activity| activity.enter_slot(slot));
         let mut place = head.sessions.of(batch.origin());
         for record in batch.records() {
             match record {
@@ -62,6 +62,7 @@ impl<S: StateMachine> Replica<S> {
                 }
             }
         }
-        self.activity.leave_slot();
+        self.activity.unless_lent().inspect(|activity| activity.leave_slot());
+        self.machine.leave_slot();
     }
 }

@@ -11,9 +11,14 @@ use crate::machine::StateMachine;
 use crate::obstacle::Obstacle;
 use crate::ordering::choice::{self, Decision};
 use crate::progress::{Health, Load, Progress, Role, VersionReport, VersionSurvey};
-use crate::replica::Access;
+use crate::replica::{Access, Replica};
 use heardof_core::Pid;
 use heardof_node::lineage::is_majority;
+
+/// How many slots the state has. A replica has caught up only when its state has.
+fn executed<S: StateMachine>(replica: &Replica<S>) -> u64 {
+    replica.machine().deferred_from().unwrap_or(replica.applied())
+}
 
 impl<S: StateMachine, F: Protocol> Server<S, F> {
     /// The members in their order, and then the learners.
@@ -56,6 +61,8 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let obstacle = self.review_warm_up(obstacle.or_else(|| self.programs.obstacle()));
         let obstacle = self.renewal.has_expired().then_some(Obstacle::Certificate).or(obstacle);
         self.events.report_wait(self.now, obstacle.as_ref());
+        // The watchdog has logged this one.
+        let obstacle = obstacle.or(self.replica.activity().is_overdue().then_some(Obstacle::Turn));
         let is_ready = obstacle.is_none();
         if is_ready {
             self.acceptance.note_ready();
@@ -69,7 +76,7 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let reported = of_members.fold(self.table.learner_protocol(), u32::min);
         let protocol = self.replica.membership.formats().writable(reported);
         let is_caught_up =
-            is_serving && self.table.furthest(self.now) <= Some(self.replica.applied());
+            is_serving && self.table.furthest(self.now) <= Some(executed(&self.replica));
         if is_caught_up {
             self.catch_up.note_caught_up();
         }
@@ -118,7 +125,13 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let report_wait = self.table.awaits_first_report().then_some(age);
         let durable = durable.filter(|_| !self.replica.lacks_founding());
         let standstill = self.replica.machine().standstill();
-        let facts = warm_up::Facts { applied, furthest, report_wait, durable, standstill };
+        let facts = warm_up::Facts {
+            applied: executed(&self.replica),
+            furthest,
+            report_wait,
+            durable,
+            standstill,
+        };
 
         if obstacle.is_some() {
             self.warm_up.interrupt();

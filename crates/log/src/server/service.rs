@@ -7,7 +7,7 @@ use super::{Protocol, Server, catch_up};
 use crate::batch::Batch;
 use crate::disk::Disk;
 use crate::events::Event;
-use crate::machine::StateMachine;
+use crate::machine::{StateMachine, TurnStep};
 use heardof_algorithms_log::SlotVoting;
 use heardof_core::Pid;
 use heardof_net::{
@@ -62,7 +62,6 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
     }
 
     fn turn(&mut self, node: &mut Node<SlotVoting<Batch>>, now: u64) -> bool {
-        self.replica.activity().count_turn();
         self.disk.iter_mut().for_each(Disk::keep_journal);
         self.update_timing(node, now);
         self.update_cluster_name(node);
@@ -70,6 +69,8 @@ impl<S: StateMachine, F: Protocol> Service<SlotVoting<Batch>> for Server<S, F> {
             node.handle_frame(now, from, &frame, self);
         }
         let patience = self.timing.election_timeout();
+        self.replica.run_deferred(TurnStep::Intake);
+        self.replica.activity().unless_lent().inspect(|activity| activity.count_turn());
         self.review_requests(now);
         self.submit_embedded();
         self.replica.turn(node, now, patience);

@@ -5,7 +5,7 @@ use super::MS;
 use crate::platform::environment::{Periodic, System, Task, Worker, lock};
 use heardof_sim::platform::Random;
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
@@ -21,6 +21,8 @@ pub(super) struct Process {
     random: Mutex<Random>,
     workers: Mutex<Vec<Tasks>>,
     periodic: Mutex<Vec<Weak<dyn Periodic>>>,
+    /// Its typed state counts as large, so a worker executes the commands.
+    pub(super) has_large_state: bool,
 }
 
 impl Process {
@@ -31,6 +33,7 @@ impl Process {
             random: Random::new(seed).into(),
             workers: Mutex::default(),
             periodic: Mutex::default(),
+            has_large_state: false,
         }
     }
 
@@ -93,11 +96,15 @@ impl System for Process {
     fn worker(&self) -> Box<dyn Worker> {
         let tasks = Tasks::default();
         lock(&self.workers).push(tasks.clone());
-        Box::new(tasks)
+        Box::new(Thread { tasks, is_late: AtomicBool::new(false) })
     }
 
     fn repeat(&self, work: Weak<dyn Periodic>) {
         lock(&self.periodic).push(work);
+    }
+
+    fn least_copy_time(&self) -> u64 {
+        if self.has_large_state { 1000 } else { 0 }
     }
 
     fn pause(&self, _: Duration) {}
@@ -107,14 +114,26 @@ impl System for Process {
     }
 }
 
-impl Worker for Tasks {
+struct Thread {
+    tasks: Tasks,
+    is_late: AtomicBool,
+}
+
+impl Worker for Thread {
     fn submit(&self, task: Task) {
-        lock(self).push_back(task);
+        lock(&self.tasks).push_back(task);
     }
 
     fn drain(&self) {
-        while let Some(task) = { lock(self).pop_front() } {
+        while let Some(task) = { lock(&self.tasks).pop_front() } {
             task();
+        }
+    }
+
+    /// Half of the limits are met.
+    fn drain_within(&self, _: Duration) {
+        if !self.is_late.fetch_not(Ordering::Relaxed) {
+            self.drain();
         }
     }
 }

@@ -48,6 +48,7 @@ fn random_runs_lose_no_acknowledged_write() {
         "rolling upgrades",
         "held formats",
         "local replicas",
+        "large states",
         "entries for subscribers",
         "resumed subscriptions",
         "subscriptions that begin with a read",

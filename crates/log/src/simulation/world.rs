@@ -272,7 +272,14 @@ impl World {
     pub(super) fn prepare(&mut self, host: usize) -> (Arc<Process>, Launch) {
         let (config, start, contact) = self.command_line(host);
         self.trace(format_args!("host {host} starts as {start:?}"));
-        let process = Arc::new(Process::new(self.random.number()));
+        let seed = self.random.number();
+        let mut process = Process::new(seed);
+        if self.shape.is_typed && seed.is_multiple_of(4) {
+            self.count("large states");
+            process.has_large_state = true;
+        }
+
+        let process = Arc::new(process);
         let Host { machine, volume, .. } = &self.hosts[host];
         let env = Environment {
             system: process.clone(),
@@ -469,6 +476,9 @@ impl World {
                         .running
                         .iter()
                         .for_each(|(_, process)| process.run_task(&mut self.random));
+                    if self.hosts[host].running.iter().any(|(_, it)| it.has_large_state) {
+                        self.wake(host);
+                    }
                     self.after_work(host, Poll::Pending);
                 }
             }

@@ -71,6 +71,16 @@ impl Dealings {
     }
 }
 
+/// Why this program cannot decode the command.
+pub(super) fn refusal_of<S: Replicated>(command: &[u8]) -> Option<String> {
+    let decoded = catch_unwind(|| super::decode::<S>(command).map(drop));
+    let why = match decoded {
+        Ok(result) => result.err()?.to_string(),
+        Err(panic) => format!("decoding has panicked: {}", message(&*panic)),
+    };
+    Some(why.chars().take(MAX_REFUSAL_CHARS).collect())
+}
+
 impl<S: Replicated> Machine<S> {
     pub(super) fn report(&self) -> ProgramReport {
         ProgramReport {
@@ -324,15 +334,10 @@ impl<S: Replicated> Deployment for Machine<S> {
     }
 
     fn try_command(&self, command: &[u8]) -> Option<String> {
-        let decoded = catch_unwind(|| super::decode::<S>(command).map(drop));
-        let why = match decoded {
-            Ok(result) => result.err()?.to_string(),
-            Err(panic) => format!("decoding has panicked: {}", message(&*panic)),
-        };
-        Some(why.chars().take(MAX_REFUSAL_CHARS).collect())
+        refusal_of::<S>(command)
     }
 
-    fn has_wrong_state(&self) -> bool {
+    fn may_have_wrong_state(&self) -> bool {
         self.lineage.is_wrong()
     }
 

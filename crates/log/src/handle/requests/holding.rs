@@ -7,7 +7,7 @@ use crate::handle::gate::Intake;
 use crate::handle::lineage::{Access, Takeover};
 use crate::handle::panics::Delivery;
 
-impl<A: 'static> Requests<A> {
+impl<A: Send + 'static> Requests<A> {
     #[inline]
     pub(in crate::handle) fn may_answer(&self) -> bool {
         self.doubts.is_empty() && self.gate.is_open()

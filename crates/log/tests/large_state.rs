@@ -1,0 +1,115 @@
+//! A replica votes and leads while its state is busy with a clone or a command.
+
+use crate::cluster::configs;
+use heardof_log::{Entry, Error, Log, State};
+use heardof_test_support::{deliberate_delay, wait_until};
+use serde::{Deserialize, Serialize};
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+/// A state that takes as long to copy as a large one.
+#[derive(Default, Serialize, Deserialize)]
+struct Heavy {
+    count: u64,
+    #[serde(skip)]
+    gate: Arc<Gate>,
+}
+
+/// Holds up the clones of one replica, and the commands that ask for it.
+#[derive(Default)]
+struct Gate {
+    lock: Mutex<()>,
+    is_reached: AtomicBool,
+}
+
+impl Gate {
+    fn pass(&self) {
+        self.is_reached.store(true, SeqCst);
+        drop(self.lock.lock());
+    }
+}
+
+impl Clone for Heavy {
+    fn clone(&self) -> Heavy {
+        self.gate.pass();
+        deliberate_delay(Duration::from_millis(60));
+        Heavy { count: self.count, gate: self.gate.clone() }
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+enum Command {
+    Add,
+    PassGate,
+    Panic,
+}
+
+impl State for Heavy {
+    type Command = Command;
+    type Answer = u64;
+
+    fn apply(&mut self, command: Command, _: &Entry) -> u64 {
+        match command {
+            Command::Add => self.count += 1,
+            Command::PassGate => self.gate.pass(),
+            Command::Panic => panic!("it was asked to"),
+        }
+        self.count
+    }
+}
+
+/// Stops the state of the leader in the call that `begin` causes, while a follower writes.
+fn writes_go_on_during<T>(begin: impl FnOnce(&Log<Heavy>) -> T, end: impl FnOnce(T)) {
+    let open = |config| {
+        let state = Heavy::default();
+        (state.gate.clone(), Log::open_with(config, state))
+    };
+    let opening = Vec::from_iter(configs(3).into_iter().map(open));
+    let mut members =
+        Vec::from_iter(opening.into_iter().map(|(gate, log)| (log.wait().unwrap(), gate)));
+    wait_until("all are ready", || members.iter().all(|(log, _)| log.status().health.is_ready));
+
+    members.sort_by_key(|(log, _)| !log.status().leads);
+    let [(leader, gate), (follower, _), _] = &members[..] else { unreachable!() };
+    let first_leader = follower.status().leader;
+
+    let closed = gate.lock.lock().unwrap();
+    gate.is_reached.store(false, SeqCst);
+    let call = begin(leader);
+    wait_until("the state is busy", || gate.is_reached.load(SeqCst));
+
+    // They take more than a window of slots.
+    for count in 1..=200 {
+        assert_eq!(follower.propose(Command::Add).wait(), Ok(count));
+    }
+    assert_eq!(follower.status().leader, first_leader);
+
+    // The leader has decided these slots, and its read waits until its state has them.
+    let read = leader.read(|state| state.count);
+    drop(closed);
+    assert_eq!(read.wait(), Ok(200));
+    end(call);
+}
+
+#[test]
+fn the_leader_stays_during_the_clone_for_a_read() {
+    writes_go_on_during(Log::<Heavy>::read_snapshot, |copy| {
+        assert_eq!(copy.wait().unwrap().count, 0)
+    });
+}
+
+#[test]
+fn the_leader_stays_during_a_slow_command() {
+    writes_go_on_during(|log| log.propose(Command::PassGate), |it| assert_eq!(it.wait(), Ok(0)));
+}
+
+#[test]
+fn a_large_state_is_rebuilt_after_a_panic() {
+    let log = Log::<Heavy>::open(configs(1).remove(0)).wait().unwrap();
+    let answers = log.propose_all([Command::Add, Command::Panic, Command::Add]);
+    let answers = Vec::from_iter(answers.into_iter().map(|answer| answer.wait()));
+
+    assert_eq!(answers, [Ok(1), Err(Error::Panicked("it was asked to".into())), Ok(2)]);
+    log.close().wait().unwrap();
+}
