@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The directories with Markdown files.
-const DIRECTORIES: [&str; 4] = [".", "benches/peers", "docs/book/src", "docs/reasons"];
+const DIRECTORIES: [&str; 5] = [".", "benches/peers", "docs", "docs/book/src", "docs/reasons"];
 
 fn pages() -> impl Iterator<Item = PathBuf> {
     DIRECTORIES
