@@ -32,14 +32,42 @@ const TURN: u64 = 100_000;
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Report {
-    /// The calls that have not failed, by key.
-    pub calls: BTreeMap<Option<String>, Vec<Call>>,
+    /// The calls that have not failed.
+    pub calls: Counts,
+    /// How many keys these have.
+    pub keys: usize,
     /// How many calls are known to have had no effect.
     pub failed: usize,
     /// The lines without a record.
     pub skipped: Skipped,
     /// The verdict.
     pub outcome: Outcome,
+}
+
+/// How many calls there are.
+#[derive(Default, Debug)]
+#[non_exhaustive]
+pub struct Counts {
+    /// With an answer.
+    pub answered: usize,
+    /// With an answer whose result is compared.
+    pub compared: usize,
+    /// With an unknown outcome.
+    pub unknown: usize,
+    /// By their [kind](Call::kind).
+    pub kinds: BTreeMap<String, usize>,
+}
+
+impl Counts {
+    /// Returns how many calls precede this one.
+    fn add(&mut self, call: &Call) -> usize {
+        let before = self.answered + self.unknown;
+        self.answered += usize::from(call.end().is_some());
+        self.compared += usize::from(call.result().is_some());
+        self.unknown += usize::from(call.end().is_none());
+        *self.kinds.entry(call.kind().into()).or_default() += 1;
+        before
+    }
 }
 
 /// The verdict on a history.
@@ -84,35 +112,66 @@ pub fn judge(
     keys: Keys,
     progress: &dyn Fn(usize),
 ) -> Result<Report, Malformed> {
-    let calls::History { calls, failed, skipped } = calls::read(semantics, files, keys)?;
+    // A call takes ten times the memory of its operation. So the few that a report shows are read
+    // again, and found by their positions.
     let steps = Steps::new(semantics)?;
-    let relevant = Vec::from_iter(calls.values().map(|calls| {
-        let observations = Vec::from_iter(calls.iter().map(Call::observation));
-        Vec::from_iter(semantics.relevant(&observations).into_iter().map(|k| &calls[k]))
-    }));
-    let operations = Vec::from_iter(relevant.iter().map(|calls| steps.operations(calls)));
+    let mut counts = Counts::default();
+    let mut by_key: BTreeMap<Option<String>, Vec<_>> = BTreeMap::new();
+    let calls::Rest { failed, skipped } = calls::read(semantics, files, keys, &mut |key, call| {
+        by_key.entry(key).or_default().push((counts.add(&call), steps.operation(&call)));
+    })?;
+
+    let (positions, operations): (Vec<Vec<usize>>, Vec<Vec<_>>) = by_key
+        .values_mut()
+        .map(|calls| {
+            calls.sort_unstable_by_key(|(position, operation)| (operation.called, *position));
+            let relevant = steps.relevant(calls.iter().map(|(_, operation)| operation));
+            let calls = std::mem::take(calls).into_iter().zip(relevant);
+            calls.filter_map(|(call, is_relevant)| is_relevant.then_some(call)).unzip()
+        })
+        .unzip();
 
     let outcome = match first_obstacle(&steps, &operations, progress) {
         None => Outcome::Linearizable,
         Some(Obstacle { key, call, is_certain }) => {
-            let name = calls.keys().nth(key).expect("each key has its operations");
-            let calls = &relevant[key];
-            let line = calls[call].answer_line().unwrap_or(calls[call].line);
-            if is_certain {
-                let part = smallest::part(&steps, &operations[key], call);
-                let calls = part.calls.iter().map(|k| calls[*k].clone()).collect();
-                let is_smallest = part.is_smallest;
-                Outcome::Violated(Violation { key: name.clone(), line, calls, is_smallest })
-            } else {
-                Outcome::TooManyOrders(line)
-            }
+            let part = is_certain.then(|| smallest::part(&steps, &operations[key], call));
+            let shown = part.as_ref().map_or(std::slice::from_ref(&call), |part| &part.calls);
+            let wanted = Vec::from_iter(shown.iter().map(|k| positions[key][*k]));
+            let calls = read_again(semantics, files, keys, &wanted)?;
+
+            let wrong = &calls[shown.binary_search(&call).expect("a part has the wrong call")];
+            let line = wrong.answer_line().unwrap_or(wrong.line);
+            let key = by_key.keys().nth(key).expect("each key has its operations").clone();
+            part.map_or(Outcome::TooManyOrders(line), |part| {
+                Outcome::Violated(Violation { key, line, calls, is_smallest: part.is_smallest })
+            })
         }
     };
 
     match steps.take_failure() {
         Some(why) => Err(Problem::Model(format!("`execute` has no result: {why}")).into()),
-        None => Ok(Report { calls, failed, skipped, outcome }),
+        None => Ok(Report { calls: counts, keys: by_key.len(), failed, skipped, outcome }),
     }
+}
+
+/// The calls at these positions of a reading, in the order of `positions`.
+fn read_again(
+    semantics: &Semantics,
+    files: &[File],
+    keys: Keys,
+    positions: &[usize],
+) -> Result<Vec<Call>, Malformed> {
+    let mut found = BTreeMap::from_iter(positions.iter().map(|position| (*position, None)));
+    let mut next = 0;
+    calls::read(semantics, files, keys, &mut |_, call| {
+        if let Some(place) = found.get_mut(&next) {
+            *place = Some(call);
+        }
+        next += 1;
+    })?;
+
+    let take = |position| found.remove(position).flatten().expect("the first reading has had it");
+    Ok(positions.iter().map(take).collect())
 }
 
 /// The call whose answer a search has not passed.

@@ -7,9 +7,8 @@ use crate::show::spinner;
 use crate::{Failure, Verdict, args, explore};
 use heardof_check::scope::counted;
 use heardof_judge::File;
-use heardof_judge::history::{self, Call, Keys, Outcome, Semantics, Violation};
+use heardof_judge::history::{self, Call, Counts, Keys, Outcome, Semantics, Violation};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
 
 pub fn judge(semantics: &Semantics, files: &[File], args: &args::Judge) -> Result<Report, Failure> {
     if args.save.is_some() {
@@ -22,18 +21,12 @@ pub fn judge(semantics: &Semantics, files: &[File], args: &args::Judge) -> Resul
     bar.finish_and_clear();
     let found = found.map_err(|error| failure(files, args, &error))?;
 
-    let calls = || found.calls.values().flatten();
-    let answered = calls().filter(|call| call.end().is_some()).count();
-    let unknown = calls().count() - answered;
-    let compared = calls().filter(|call| call.result().is_some()).count();
-    let mut kinds: BTreeMap<&str, usize> = BTreeMap::new();
-    calls().for_each(|call| *kinds.entry(call.kind()).or_default() += 1);
-
+    let Counts { answered, compared, unknown, ref kinds, .. } = found.calls;
     let each = Vec::from_iter(kinds.iter().map(|(kind, count)| format!("{count} {kind}")));
     let mut lines = vec![format!(
         "calls: {answered} answered, {unknown} with an unknown outcome, {} failed; {}",
         found.failed,
-        counted(found.calls.len(), "key")
+        counted(found.keys, "key")
     )];
     lines.extend((!each.is_empty()).then(|| format!("operations: {}", each.join(", "))));
     if compared < answered {
@@ -44,7 +37,7 @@ pub fn judge(semantics: &Semantics, files: &[File], args: &args::Judge) -> Resul
 
     let mut figures = json!({
         "answered": answered, "unknown": unknown, "failed": found.failed, "compared": compared,
-        "keys": found.calls.len(), "operations": kinds, "skipped_lines": found.skipped.others,
+        "keys": found.keys, "operations": kinds, "skipped_lines": found.skipped.others,
     });
     let (verdict, last) = match &found.outcome {
         Outcome::Violated(violation) => {

@@ -1,9 +1,9 @@
-//! Pairs the records of each client into calls, and sorts these by key.
+//! Pairs the records of each client into calls.
 //!
 //! Example: `invoke` and then `info` is a call that may take effect at any later time, or never.
 
 use super::formats::each_record;
-use super::semantics::{Observation, Semantics};
+use super::semantics::Semantics;
 use crate::lines::{File, Line, Malformed, Problem, Record, Skipped};
 use heardof_core::Datum;
 use serde_json::Value;
@@ -52,11 +52,6 @@ impl Call {
         word.filter(|word| !word.is_empty()).unwrap_or("other")
     }
 
-    pub(super) fn observation(&self) -> Observation<'_> {
-        let is_answered = self.answer.is_some();
-        Observation { operation: &self.operation, result: self.reported(), is_answered }
-    }
-
     fn reported(&self) -> Option<&Datum> {
         self.answer.as_ref()?.value.as_ref()
     }
@@ -77,33 +72,35 @@ impl Call {
     }
 }
 
+/// Gets each call with its key.
+pub(super) type Take<'a> = &'a mut dyn FnMut(Option<String>, Call);
+
+/// What the files contain besides the calls that may have had an effect.
 #[derive(Default)]
-pub(super) struct History {
-    pub(super) calls: BTreeMap<Option<String>, Vec<Call>>,
+pub(super) struct Rest {
     pub(super) failed: usize,
     pub(super) skipped: Skipped,
 }
 
+/// Each reading of the same files gives the calls in the same order.
 pub(super) fn read(
     semantics: &Semantics,
     files: &[File],
     keys: Keys,
-) -> Result<History, Malformed> {
-    let mut history = History::default();
-    let mut skipped = Skipped::default();
+    take: Take<'_>,
+) -> Result<Rest, Malformed> {
+    let mut rest = Rest::default();
     for (index, file) in files.iter().enumerate() {
         let has_clock = files.len() > 1;
         let open = BTreeMap::new();
-        let mut reader = Reader { semantics, keys, has_clock, count: 0, open, history };
-        each_record(file, index, &mut skipped, &mut |line, record| reader.take(line, &record))?;
-        history = reader.finish();
+        let mut reader = Reader { semantics, keys, has_clock, count: 0, open, failed: 0, take };
+        each_record(file, index, &mut rest.skipped, &mut |line, it| reader.add(line, &it))?;
+        rest.failed += reader.finish();
     }
-
-    history.calls.values_mut().for_each(|calls| calls.sort_by_key(|call| call.start));
-    Ok(History { skipped, ..history })
+    Ok(rest)
 }
 
-/// Adds the calls of one file.
+/// Reads the calls of one file.
 struct Reader<'a> {
     semantics: &'a Semantics,
     keys: Keys,
@@ -112,11 +109,12 @@ struct Reader<'a> {
     count: u64,
     /// The unanswered call of each client, with its key.
     open: BTreeMap<String, (Option<String>, Call)>,
-    history: History,
+    failed: usize,
+    take: Take<'a>,
 }
 
 impl Reader<'_> {
-    fn take(&mut self, line: Line, record: &Record) -> Result<(), Problem> {
+    fn add(&mut self, line: Line, record: &Record) -> Result<(), Problem> {
         let process = record.get("process").ok_or_else(|| Problem::key("process", "a client"))?;
         let process = plain(process);
         // Jepsen records the faults that it injects under this name.
@@ -154,9 +152,9 @@ impl Reader<'_> {
         }
 
         if kind == "fail" || call.reported().is_some_and(|it| self.semantics.is_refusal(it)) {
-            self.history.failed += 1;
+            self.failed += 1;
         } else {
-            self.history.calls.entry(key).or_default().push(call);
+            (self.take)(key, call);
         }
         Ok(())
     }
@@ -179,7 +177,7 @@ impl Reader<'_> {
 
         // A client that has crashed has not recorded the end of its last call.
         if let Some((key, earlier)) = self.open.insert(process, (key, call)) {
-            self.history.calls.entry(key).or_default().push(earlier);
+            (self.take)(key, earlier);
         }
         Ok(())
     }
@@ -206,11 +204,10 @@ impl Reader<'_> {
         }
     }
 
-    fn finish(mut self) -> History {
-        for (key, call) in self.open.into_values() {
-            self.history.calls.entry(key).or_default().push(call);
-        }
-        self.history
+    /// Returns how many calls have failed.
+    fn finish(self) -> usize {
+        self.open.into_values().for_each(|(key, call)| (self.take)(key, call));
+        self.failed
     }
 }
 

@@ -9,6 +9,7 @@ use heardof_core::machine::Stuck;
 use heardof_core::typed::Typed;
 use heardof_core::{Datum, MAX_PROCESSES, Sort};
 use heardof_drivers::json_values::Reader;
+use rustc_hash::FxHashSet;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -177,11 +178,11 @@ impl Semantics {
         })
     }
 
-    /// The indices of the calls of one key that an order may need. A call of unknown outcome is
+    /// For each call of one key, whether an order may need it. A call of unknown outcome is
     /// not needed if no other has seen its effect, and each one would double the orders to try.
-    pub(super) fn relevant(&self, calls: &[Observation<'_>]) -> Vec<usize> {
-        if matches!(self.0, Kind::Model { .. }) {
-            return Vec::from_iter(0..calls.len());
+    pub(super) fn relevant(&self, calls: &[Observation<'_>]) -> Vec<bool> {
+        if matches!(self.0, Kind::Model { .. }) || calls.iter().all(|call| call.is_answered) {
+            return vec![true; calls.len()];
         }
 
         // A `cas` that fails has seen some value, and does not say which.
@@ -191,23 +192,25 @@ impl Semantics {
             (Method::Swap, [old, _]) => Some(old),
             _ => call.result,
         });
-        let seen = BTreeSet::from_iter(seen);
 
         // With appends, a value is seen as a part of another. Only the longest ones matter then.
         let has_appends = calls.iter().any(|call| parts(call.operation).0 == Method::Append);
+        let unknown = calls.iter().filter(|call| !call.is_answered);
+        let doubtful = FxHashSet::from_iter(unknown.flat_map(|call| parts(call.operation).1));
+        let seen = BTreeSet::from_iter(seen.filter(|it| has_appends || doubtful.contains(it)));
         let mut texts = Vec::from_iter(seen.iter().rev().filter_map(|it| text(it)));
         texts.dedup_by(|shorter, longer| longer.starts_with(*shorter));
         let is_part = |part: &str| has_appends && texts.iter().any(|whole| whole.contains(part));
 
-        let is_needed = |k: &usize| match parts(calls[*k].operation) {
-            _ if calls[*k].is_answered => true,
+        let is_needed = |call: &Observation<'_>| match parts(call.operation) {
+            _ if call.is_answered => true,
             (Method::Read, _) => false,
             (Method::Write | Method::Append, [new]) if !has_failed_swap => {
                 *new == Datum::Unit || seen.contains(new) || text(new).is_some_and(is_part)
             }
             _ => true,
         };
-        (0..calls.len()).filter(is_needed).collect()
+        calls.iter().map(is_needed).collect()
     }
 }
 

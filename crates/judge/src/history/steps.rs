@@ -4,13 +4,15 @@
 //! Example: the first state has the number 0, which is the default of the search.
 
 use super::calls::Call;
-use super::semantics::Semantics;
+use super::semantics::{Observation, Semantics};
 use crate::lines::Problem;
+use hashbrown::HashTable;
 use heardof_core::Datum;
 use heardof_core::machine::Stuck;
 use heardof_linear::{Object, Operation};
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use std::cell::RefCell;
+use std::hash::BuildHasher;
 
 /// An estimate for a value or a step in the tables, without what the value contains.
 const BYTES_PER_ENTRY: usize = 64;
@@ -23,7 +25,8 @@ pub(super) struct Steps<'a> {
 #[derive(Default)]
 struct Tables {
     values: Vec<Datum>,
-    numbers: FxHashMap<Datum, u32>,
+    /// The hash and the number of each value. Growing the table then reads no value.
+    numbers: HashTable<(u32, u32)>,
     /// By state and operation. A state has its own table, which stays in the cache while it matters.
     results: Vec<FxHashMap<u32, (u32, Output)>>,
     /// The operations that have changed some state.
@@ -58,17 +61,35 @@ impl<'a> Steps<'a> {
         Ok(Steps { semantics, tables: RefCell::new(tables) })
     }
 
-    pub(super) fn operations(&'a self, calls: &[&Call]) -> Vec<Operation<Input<'a>>> {
+    /// All that a search needs of a call.
+    pub(super) fn operation(&'a self, call: &Call) -> Operation<Input<'a>> {
         let tables = &mut *self.tables.borrow_mut();
-        let operation = |call: &&Call| {
-            let input = Input { steps: self, operation: tables.number(&call.operation) };
-            let returned = call.answer.as_ref().map(|answer| {
-                let value = answer.value.as_ref().map(|value| tables.number(value));
-                (answer.end, value.map_or(Output::Any, Output::Value))
-            });
-            Operation { key: 0, input, called: call.start, returned }
+        let input = Input { steps: self, operation: tables.number(&call.operation) };
+        let returned = call.answer.as_ref().map(|answer| {
+            let value = answer.value.as_ref().map(|value| tables.number(value));
+            (answer.end, value.map_or(Output::Any, Output::Value))
+        });
+        Operation { key: 0, input, called: call.start, returned }
+    }
+
+    /// For each operation of one key, whether an order may need it.
+    pub(super) fn relevant<'o>(
+        &'a self,
+        operations: impl Iterator<Item = &'o Operation<Input<'a>>>,
+    ) -> Vec<bool>
+    where
+        'a: 'o,
+    {
+        let values = &self.tables.borrow().values;
+        let observation = |it: &Operation<Input<'_>>| Observation {
+            operation: &values[it.input.operation as usize],
+            result: match it.returned {
+                Some((_, Output::Value(number))) => Some(&values[number as usize]),
+                _ => None,
+            },
+            is_answered: it.returned.is_some(),
         };
-        calls.iter().map(operation).collect()
+        self.semantics.relevant(&Vec::from_iter(operations.map(observation)))
     }
 
     /// An estimate of the memory of the tables.
@@ -84,14 +105,17 @@ impl<'a> Steps<'a> {
 
 impl Tables {
     fn number(&mut self, value: &Datum) -> u32 {
-        if let Some(number) = self.numbers.get(value) {
+        let hash = FxBuildHasher.hash_one(value) as u32;
+        let wide = |hash: u32| u64::from(hash) << 32 | u64::from(hash);
+        let is_equal = |it: &(u32, u32)| it.0 == hash && self.values[it.1 as usize] == *value;
+        if let Some((_, number)) = self.numbers.find(wide(hash), is_equal) {
             return *number;
         }
 
         let number = u32::try_from(self.values.len()).expect("the limit on memory is lower");
         self.values.push(value.clone());
         self.results.push(FxHashMap::default());
-        self.numbers.insert(value.clone(), number);
+        self.numbers.insert_unique(wide(hash), (hash, number), |it| wide(it.0));
         self.bytes += 2 * BYTES_PER_ENTRY + contents(value);
         number
     }
