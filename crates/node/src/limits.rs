@@ -105,6 +105,9 @@ pub(crate) const SHORTEST_REST_DIVISOR: u64 = 8;
 /// The longest pause between two phases of a long-lived instance, in round time-outs.
 pub const LONGEST_REST: u64 = 20;
 
+/// The further pause of an instance that has a request and hears no majority, in round time-outs.
+pub(crate) const REST_WITHOUT_MAJORITY: u64 = 200;
+
 /// How many entries a service keeps of each collection in a ghost field.
 pub const GHOST_ENTRIES: usize = 64;
 

@@ -18,7 +18,7 @@ pub(crate) use stream::Stream;
 pub(crate) use waiting::{OpenRound, Wait};
 
 use crate::detector::review_interval;
-use crate::limits::{LONGEST_REST, SHORTEST_REST_DIVISOR};
+use crate::limits::{LONGEST_REST, REST_WITHOUT_MAJORITY, SHORTEST_REST_DIVISOR};
 use crate::links::{Lenience, Links};
 use crate::long_lived::{Attempt, LongLived, Offer, Shortcuts};
 use crate::quorums::Quorums;
@@ -242,7 +242,10 @@ impl Pacing {
     #[inline]
     pub(crate) fn rests_until(&self, allowance: u64) -> u64 {
         if self.offer == Offer::Waiting {
-            return self.wake_at;
+            // Each futile phase would send and journal the request again. Any frame of a missing
+            // peer ends this rest.
+            let timeouts = if self.lacks_majority() { REST_WITHOUT_MAJORITY } else { 0 };
+            return self.wake_at.saturating_add(self.links.round_timeout.saturating_mul(timeouts));
         }
 
         // The opener ends a phase last. An idle phase must not get ahead of its next request.
@@ -313,6 +316,12 @@ impl Pacing {
     pub(crate) fn has_suspects(&self) -> bool {
         Pid::all(self.trust.len()).any(|q| self.suspects(q))
             && self.quorums.has_majority(|q| !self.suspects(q))
+    }
+
+    /// Whether so many peers have not answered their probes that no phase can commit.
+    fn lacks_majority(&self) -> bool {
+        self.has_shortcuts()
+            && !self.quorums.has_majority(|q| self.trust[q.index()] != Trust::Suspected)
     }
 
     /// Whether `q` is probably down, or too slow to wait for.
