@@ -429,3 +429,27 @@ impl Pacing {
         };
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use heardof_core::describe::describe;
+
+    #[test]
+    fn a_request_rests_long_only_while_a_majority_is_silent() {
+        const TIMEOUT: u64 = 50;
+        let raft = describe::<heardof_algorithms::Raft<u8>>().unwrap();
+        let mut pacing = Pacing::new(LongLived::of(&raft), Pid::new(0), 5, TIMEOUT, None);
+        pacing.set_offer(0, Offer::Waiting, Attempt::Retry);
+
+        let mut miss_twice = |q| {
+            (0..2).for_each(|_| pacing.missed(Pid::new(q)));
+            pacing.rests_until(0)
+        };
+        assert_eq!([4, 3, 2].map(&mut miss_twice), [0, 0, REST_WITHOUT_MAJORITY * TIMEOUT]);
+        assert!(pacing.is_rest_extended(TIMEOUT), "it probes the peers meanwhile");
+
+        pacing.heard(Pid::new(3));
+        assert_eq!(pacing.rests_until(0), 0);
+    }
+}

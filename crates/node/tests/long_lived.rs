@@ -174,33 +174,6 @@ fn a_dead_process_costs_time_only_once_and_a_stale_one_gets_its_requests_through
 }
 
 #[test]
-fn a_request_without_a_majority_causes_few_phases_until_a_peer_returns() {
-    let mut cluster = Cluster::new();
-    cluster.nodes[1..].fill_with(|| None);
-    let offer = |cluster: &mut Cluster, attempt| {
-        let now = cluster.cost.time;
-        cluster.node(0).handle_offer(now, Some("command".into()), attempt, &mut NoApp);
-    };
-    // As a service does, it offers the request again after each phase that has read it.
-    let retry = |cluster: &mut Cluster| {
-        if cluster.node(0).offer() != Offer::Waiting && cluster.node(0).rests() {
-            offer(cluster, Attempt::Retry);
-        }
-    };
-
-    offer(&mut cluster, Attempt::First);
-    cluster.run(|cluster| (retry(cluster), cluster.cost.time > 200 * TIMEOUT).1);
-    let round = cluster.node(0).round(0).unwrap();
-    cluster.run(|cluster| (retry(cluster), cluster.cost.time > 1200 * TIMEOUT).1);
-    let phases = (cluster.node(0).round(0).unwrap() - round) / 5;
-    assert!(phases <= 15, "{phases} phases");
-
-    cluster.restart(1);
-    let cost = cluster.run(|cluster| (retry(cluster), cluster.applied(0) > 0).1);
-    assert!(cost.time < 30 * TIMEOUT, "{cost:?}");
-}
-
-#[test]
 fn recovery_restores_the_state_and_refuses_a_journal_with_a_gap() {
     let mut cluster = Cluster::new();
     (0..60).for_each(|k| _ = cluster.request(k % 3, "command"));
