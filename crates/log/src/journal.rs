@@ -61,6 +61,9 @@ pub struct Journal {
     epoch: u64,
     /// Votes in slots that are not applied.
     votes: BTreeMap<u64, Vote>,
+    /// The slots whose last vote is still to be written. While the disk is full, a slot may have
+    /// any number of rounds, and only the last one counts.
+    unwritten: Vec<u64>,
     /// What the slots from the first to the second have decided can be read. What was before is in
     /// the snapshot, if that was written in time, or in journals before: a replica that has taken
     /// the state of another one has slots of which neither knows.
@@ -142,6 +145,7 @@ impl Journal {
             waits: vec![],
             epoch: replica.epoch(),
             votes,
+            unwritten: vec![],
             begun: noted,
             noted,
             size: 0,
@@ -232,14 +236,19 @@ impl Journal {
             // What a slot has decided may have been learned while its instance went on here. Its
             // votes must not be taken for that.
             if slot >= self.noted && !injected(Bug::VoteUnkept) {
-                self.size += kept.x.bytes().len();
-                put_vote(&mut self.log, slot, &kept);
                 self.votes.insert(slot, kept);
+                if !self.unwritten.contains(&slot) {
+                    self.unwritten.push(slot);
+                }
             }
         }
         let Some(batches) = replica.log_from(self.noted) else { return false };
         for batch in batches {
-            if self.votes.remove(&self.noted).is_none_or(|kept| kept.x.bytes() != batch)
+            // Only a vote that is written can stand for the decision.
+            let is_unwritten =
+                self.unwritten.extract_if(.., |slot| *slot == self.noted).count() > 0;
+            let written = self.votes.remove(&self.noted).filter(|_| !is_unwritten);
+            if written.is_none_or(|kept| kept.x.bytes() != batch)
                 && !rounds.write_reference(self.noted, batch, &mut self.log)
             {
                 self.size += batch.len();
@@ -273,6 +282,10 @@ impl Journal {
     }
 
     fn seal<S: StateMachine>(&mut self, replica: &Replica<S>) -> Write {
+        for slot in self.unwritten.drain(..) {
+            put_vote(&mut self.log, slot, &self.votes[&slot]);
+        }
+
         self.reserved = replica.applied() + AHEAD;
         self.votes_from = replica.votes_from();
         let from = self.votes_from.unwrap_or(u64::MAX);
@@ -363,6 +376,34 @@ mod tests {
             let mut replica = replica.in_epoch(&Members { epoch, list: vec![] });
             assert_eq!(write.done(&mut replica), expected, "epoch {epoch}");
         }
+    }
+
+    #[test]
+    fn only_the_last_vote_of_a_slot_waits_for_a_full_disk() {
+        let owner = Owner { cluster: 1, fingerprint: 2, process: Pid::new(0) };
+        let mut replica = Replica::new(Pid::new(0), 3, 7, Plain::default());
+        let (mut journal, first) = Journal::new(&owner, &replica, BTreeMap::new());
+        for round in 1..=100 {
+            for slot in 0..2 {
+                let ts = Some(Phase::new(round as usize));
+                let state =
+                    SlotVoting { x: batch(slot), ts, vote: None, ready: false, decision: None };
+                replica.keep(slot, round, &state);
+            }
+            assert!(journal.note(&mut replica));
+        }
+        learn(&mut replica, 0..1);
+        assert!(journal.note(&mut replica));
+
+        let file = [first.bytes, journal.write(&replica).unwrap().bytes].concat();
+        let copies = |value: Batch| {
+            file.windows(value.bytes().len()).filter(|it| *it == value.bytes()).count()
+        };
+        assert_eq!([0, 1].map(batch).map(copies), [1, 1]);
+
+        let past = Past::read(&owner, None, [&file[..]]).unwrap();
+        assert_eq!(past.decided, BTreeMap::from([(0, batch(0))]));
+        assert_eq!(past.votes[&1].round, 100);
     }
 
     /// What slot `slot` decides.
