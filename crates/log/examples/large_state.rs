@@ -18,11 +18,14 @@ type Result<T = ()> = std::result::Result<T, Box<dyn std::error::Error>>;
 const MEMBERS: usize = 3;
 const ENTRIES_PER_COMMAND: u64 = 10_000;
 const PAUSE: Duration = Duration::from_millis(1);
+const PANIC: &str = "the benchmark asks for this panic";
 const COMPARE_EVERY: Duration = Duration::from_secs(30);
 
-#[derive(Clone, Default, Serialize, Deserialize)]
 #[expect(clippy::disallowed_types, reason = "applications use this map")]
-struct Table(std::collections::HashMap<u64, u64>);
+type Map = std::collections::HashMap<u64, u64>;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Table(Map);
 
 #[derive(Serialize, Deserialize)]
 enum Command {
@@ -41,7 +44,7 @@ impl State for Table {
                 self.0.extend((first..first + ENTRIES_PER_COMMAND).map(|key| (key, key)));
             }
             Command::Add { key } => *self.0.entry(key).or_default() += 1,
-            Command::Panic => panic!("the benchmark asks for this panic"),
+            Command::Panic => std::panic::panic_any(PANIC),
         }
     }
 }
@@ -136,6 +139,14 @@ fn main() -> Result {
     };
     let entries: u64 = entries.parse()?;
     std::fs::create_dir(directory)?;
+
+    // The deliberate panic would break the table.
+    let report = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        if panic.payload_as_str() != Some(PANIC) {
+            report(panic);
+        }
+    }));
     let members = &mut open(Path::new(directory))?;
 
     println!("| step | ms | changes of the leader | longest wait at another replica, ms |");

@@ -447,7 +447,9 @@ impl Disk {
             replica.commit_storage();
         }
         if let Some(job) = self.snapshots.job.take_if(|job| job.is_finished()) {
-            match self.end_snapshot(job, replica) {
+            let ended = self.end_snapshot(job, replica);
+            self.snapshots.lacks_space = ended.as_ref().is_err_and(is_full);
+            match ended {
                 // The older files are still there, and the next snapshot may find space.
                 Err(error) if is_full(&error) => self.save_space(now),
                 result => result?,
@@ -467,6 +469,11 @@ impl Disk {
             resumed.extend(self.free_space(replica, now)?);
         }
         Ok(resumed)
+    }
+
+    /// Whether a write, or a snapshot that it needs, waits for space.
+    pub(crate) fn is_full(&self) -> bool {
+        self.stuck.is_some() || self.snapshots.lacks_space && self.snapshots.has_gap()
     }
 
     /// How many bytes a segment is expected to take, if several fit into a journal.

@@ -35,6 +35,8 @@ pub(crate) enum Obstacle {
     /// The directories of these members have no vote, and the others are too few to admit them.
     Directories(Names),
     State,
+    /// It would store the state or a vote, and its disk is full.
+    Space,
     Lag,
     /// A command has panicked.
     Verdict,
@@ -63,6 +65,7 @@ impl Obstacle {
             Obstacle::DuplicateName(_) => "duplicate_name",
             Obstacle::Remnant(_) | Obstacle::Directories(_) => "directories",
             Obstacle::State => "state",
+            Obstacle::Space => "space",
             Obstacle::Lag => "catch_up",
             Obstacle::Verdict => "verdict",
             Obstacle::Confirmation => "confirmation",
@@ -127,6 +130,10 @@ impl fmt::Display for Obstacle {
                 names.join(", ")
             ),
             Obstacle::State => f.write_str("the replica is fetching or storing the state"),
+            Obstacle::Space => f.write_str(
+                "the disk of this replica is full; free at least 100 MB and the size of the state. \
+                 See `heardof manual recovery#a-disk-is-full`",
+            ),
             Obstacle::Lag => f.write_str("the replica is catching up with the log"),
             Obstacle::Verdict => f.write_str(
                 "a command has panicked, and the replicas that may have answered it have not all \

@@ -53,7 +53,7 @@ pub enum NetError {
         error: io::Error,
     },
     /// Another process uses the log.
-    #[error("{path}: {process} is already running and uses this log")]
+    #[error("{path}: another process is already running and uses this log")]
     Locked {
         /// The log.
         path: PathBuf,

@@ -46,7 +46,10 @@ pub fn main_with_version(version: &'static str) -> ExitCode {
     match options.task().and_then(run) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("error: {error}");
+            let is_refused = matches!(error, Error::Replica(heardof_net::NetError::Refused { .. }));
+            let remedy =
+                if is_refused { "; see `heardof manual recovery#find-the-cause`" } else { "" };
+            eprintln!("error: {error}{remedy}");
             ExitCode::from(FAILURE)
         }
     }
@@ -91,8 +94,8 @@ fn certify(folder: &str, replicas: &Config, issuance: Issuance) -> Result<(), Er
     let stems = names.iter().flat_map(|names| names.first()?.split('.').next());
     for (location, stem) in locations.iter().zip(stems) {
         // Scripts read the standard output as a list of files.
-        eprintln!("note: for the member {}:", location.name());
         println!("{folder}/{stem}.pem");
+        eprintln!("note: {stem}.pem and its .key are for the member {}", location.name());
     }
     eprintln!("note: the certificates are {issuance} (--days)");
     Ok(())

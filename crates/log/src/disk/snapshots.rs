@@ -30,6 +30,8 @@ pub(super) struct Snapshots {
     pub(super) fault: FaultCell,
     /// How many have, and the last reason.
     pub(super) failures: (u64, String),
+    /// The last job has found the disk full.
+    pub(super) lacks_space: bool,
     /// The length of the last one.
     pub(super) bytes: u64,
     /// The journals of earlier incarnations are still to be replaced.

@@ -45,9 +45,8 @@ pub(super) enum Refusal {
     Finished(PathBuf, u64),
     #[error(
         "no directory shows that the member {0} cannot finish the command at index {1}, so it is \
-         not skipped; add its directory. If that has no record, first run a recovery without the \
-         skip there: see \"A command that no replica can finish\" in \
-         `heardof manual log-failures`"
+         not skipped; add its directory. If you have, that has no record of the command: see \
+         `heardof manual log-failures#skip-the-command-in-a-recovery`"
     )]
     NoEvidence(String, u64),
     #[error("the log that is recovered executes no command at index {0}, so none is skipped")]

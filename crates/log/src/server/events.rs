@@ -8,12 +8,17 @@ use crate::obstacle::{Obstacle, Reporter};
 use crate::ordering::segment::{Abandoned, OrderingId, Segment, Support};
 use heardof_core::Pid;
 
+/// The least time between two reports of a full disk, in nanoseconds.
+const FULL_DISK_INTERVAL: u64 = 10_000_000_000;
+
 /// Where events go, and what was reported last.
 pub(super) struct Events {
     pub(super) sink: EventSink,
     leader: Option<Pid>,
     takes_part: bool,
     full_disk: u64,
+    /// When a full disk may be reported again.
+    full_disk_due: u64,
     failed_snapshots: u64,
     ordering: OrderingId,
     abandoned: Abandoned,
@@ -31,6 +36,7 @@ impl Events {
             leader: None,
             takes_part: false,
             full_disk: 0,
+            full_disk_due: 0,
             failed_snapshots,
             ordering: OrderingId::Slots,
             abandoned: Abandoned::default(),
@@ -115,8 +121,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
             events.emit(&event.with("slot", slot).with("ordering", &events.ordering));
             heartbeats.hurry();
         }
-        if full_disk > events.full_disk {
-            events.emit(&Event::warn("disk_full").with("slot", slot));
+        if full_disk > events.full_disk && self.now >= events.full_disk_due {
+            let why = "a write has found no space in the data directory; see \
+                       `heardof manual recovery#a-disk-is-full`";
+            events.emit(&Event::warn("disk_full").with("slot", slot).with("why", why));
+            events.full_disk_due = self.now + FULL_DISK_INTERVAL;
         }
         if let Some((count, why)) = self.disk.as_ref().map(Disk::failed_snapshots)
             && std::mem::replace(&mut events.failed_snapshots, *count) < *count

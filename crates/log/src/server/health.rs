@@ -6,6 +6,7 @@ use super::identity::Verdict;
 use super::readiness::{Reach, Stage};
 use super::{Protocol, Server, warm_up};
 use crate::cluster::formats::ENDING_PROTOCOL;
+use crate::disk::Disk;
 use crate::error::ReplicaError;
 use crate::machine::StateMachine;
 use crate::obstacle::Obstacle;
@@ -59,6 +60,11 @@ impl<S: StateMachine, F: Protocol> Server<S, F> {
         let is_serving = obstacle.is_none();
         self.review_programs(is_serving);
         let obstacle = self.review_warm_up(obstacle.or_else(|| self.programs.obstacle()));
+        let is_full = self.disk.as_ref().is_some_and(Disk::is_full);
+        let obstacle = obstacle.map(|obstacle| match obstacle {
+            Obstacle::State | Obstacle::Commit if is_full => Obstacle::Space,
+            other => other,
+        });
         let obstacle = self.renewal.has_expired().then_some(Obstacle::Certificate).or(obstacle);
         self.events.report_wait(self.now, obstacle.as_ref());
         // The watchdog has logged this one.

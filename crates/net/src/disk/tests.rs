@@ -156,7 +156,10 @@ fn what_is_durable_comes_back() {
         assert_eq!(disk.commit(0).expect("durable"), [(8, round)]);
     }
     let error = refused(&folder);
-    assert!(error.ends_with("p3.log: p3 is already running and uses this log"), "{error}");
+    assert!(
+        error.ends_with("p3.log: another process is already running and uses this log"),
+        "{error}"
+    );
     let long = disk.length();
     drop(disk);
     let (disk, entries) = open(&folder);

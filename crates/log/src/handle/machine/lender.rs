@@ -158,7 +158,10 @@ impl<S: Replicated> Keeper<S> {
     }
 
     fn note(&mut self, outcome: Outcome) {
-        outcome.panic.into_iter().for_each(|panic| std::panic::resume_unwind(panic));
+        if let Some(panic) = outcome.panic {
+            std::panic::resume_unwind(panic);
+        }
+
         self.needs.follow(outcome.needs);
         self.executed = outcome.executed.unwrap_or(self.executed);
         if outcome.failed_slot.is_some() {
@@ -468,7 +471,7 @@ impl<S: Replicated> StateMachine for Lender<S> {
     }
 
     fn founding(&self) -> Option<FoundingReport> {
-        self.ask(Machine::founding, |summary| summary.founding.clone())
+        self.ask(Machine::founding, |summary| summary.founding)
     }
 
     fn program(&self) -> Option<ProgramReport> {
