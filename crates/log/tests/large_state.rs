@@ -1,7 +1,7 @@
 //! A replica votes and leads while its state is busy with a clone or a command.
 
 use crate::cluster::configs;
-use heardof_log::{Entry, Error, Log, State};
+use heardof_log::{Entry, Error, Log, Pending, State};
 use heardof_test_support::{deliberate_delay, wait_until};
 use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
@@ -13,10 +13,17 @@ use std::time::Duration;
 struct Heavy {
     count: u64,
     #[serde(skip)]
-    gate: Arc<Gate>,
+    gates: Arc<Gates>,
 }
 
-/// Holds up the clones of one replica, and the commands that ask for it.
+/// Those of one replica.
+#[derive(Default)]
+struct Gates {
+    clone: Gate,
+    command: Gate,
+}
+
+/// Holds up a call while it is locked.
 #[derive(Default)]
 struct Gate {
     lock: Mutex<()>,
@@ -32,9 +39,9 @@ impl Gate {
 
 impl Clone for Heavy {
     fn clone(&self) -> Heavy {
-        self.gate.pass();
+        self.gates.clone.pass();
         deliberate_delay(Duration::from_millis(60));
-        Heavy { count: self.count, gate: self.gate.clone() }
+        Heavy { count: self.count, gates: Arc::clone(&self.gates) }
     }
 }
 
@@ -52,26 +59,30 @@ impl State for Heavy {
     fn apply(&mut self, command: Command, _: &Entry) -> u64 {
         match command {
             Command::Add => self.count += 1,
-            Command::PassGate => self.gate.pass(),
+            Command::PassGate => self.gates.command.pass(),
             Command::Panic => panic!("it was asked to"),
         }
         self.count
     }
 }
 
-/// Stops the state of the leader in the call that `begin` causes, while a follower writes.
-fn writes_go_on_during<T>(begin: impl FnOnce(&Log<Heavy>) -> T, end: impl FnOnce(T)) {
+/// Stops the state of the leader at the gate to which `begin` leads, while a follower writes.
+fn writes_go_on_during<T>(
+    gate: fn(&Gates) -> &Gate,
+    begin: impl FnOnce(&Log<Heavy>) -> Pending<T>,
+) -> T {
     let open = |config| {
         let state = Heavy::default();
-        (state.gate.clone(), Log::open_with(config, state))
+        (Arc::clone(&state.gates), Log::open_with(config, state))
     };
     let opening = Vec::from_iter(configs(3).into_iter().map(open));
     let mut members =
-        Vec::from_iter(opening.into_iter().map(|(gate, log)| (log.wait().unwrap(), gate)));
+        Vec::from_iter(opening.into_iter().map(|(gates, log)| (log.wait().unwrap(), gates)));
     wait_until("all are ready", || members.iter().all(|(log, _)| log.status().health.is_ready));
 
     members.sort_by_key(|(log, _)| !log.status().leads);
-    let [(leader, gate), (follower, _), _] = &members[..] else { unreachable!() };
+    let [(leader, gates), (follower, _), _] = &members[..] else { unreachable!() };
+    let gate = gate(gates);
     let first_leader = follower.status().leader;
 
     let closed = gate.lock.lock().unwrap();
@@ -89,19 +100,20 @@ fn writes_go_on_during<T>(begin: impl FnOnce(&Log<Heavy>) -> T, end: impl FnOnce
     let read = leader.read(|state| state.count);
     drop(closed);
     assert_eq!(read.wait(), Ok(200));
-    end(call);
+    call.wait().unwrap()
 }
 
 #[test]
 fn the_leader_stays_during_the_clone_for_a_read() {
-    writes_go_on_during(Log::<Heavy>::read_snapshot, |copy| {
-        assert_eq!(copy.wait().unwrap().count, 0)
-    });
+    // A clone that the replica makes for itself may reach the gate before that of the read.
+    let copy = writes_go_on_during(|gates| &gates.clone, Log::<Heavy>::read_snapshot);
+    assert!(copy.count <= 200);
 }
 
 #[test]
 fn the_leader_stays_during_a_slow_command() {
-    writes_go_on_during(|log| log.propose(Command::PassGate), |it| assert_eq!(it.wait(), Ok(0)));
+    let count = writes_go_on_during(|gates| &gates.command, |log| log.propose(Command::PassGate));
+    assert_eq!(count, 0);
 }
 
 #[test]

@@ -489,9 +489,10 @@ impl<'de> de::VariantAccess<'de> for Variant<'_, 'de> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::encoding::shapes::{Shape, samples, shape, values};
+    use crate::encoding::shapes::{Shape, leaf, samples, shape, values};
     use crate::encoding::{decode_generally, write_cbor};
-    use proptest::prelude::any;
+    use proptest::collection::vec;
+    use proptest::prelude::{Strategy, prop_oneof};
     use serde::Serialize;
     use serde::de::DeserializeOwned;
     use std::fmt::Debug;
@@ -511,17 +512,24 @@ mod tests {
 
     #[test]
     fn both_decoders_read_the_same_from_whole_and_damaged_values() {
-        let mut exact = [0; 2];
-        for (value, position, bit) in samples((shape(), any::<usize>(), 0..u8::BITS), 1, 3000) {
-            let mut bytes = write_cbor(&value).unwrap();
-            exact[0] += usize::from(is_exact::<Shape>(&bytes));
+        // Most deep shapes have a part that serde buffers, and so are not read exactly.
+        let values = prop_oneof![shape(), vec(leaf(), 1..4).prop_map(Shape::List)];
+        let mut whole = 0;
+        let mut damaged = 0;
 
-            let position = position % bytes.len();
-            is_exact::<Shape>(&bytes[..position]);
-            bytes[position] ^= 1 << bit;
-            exact[1] += usize::from(is_exact::<Shape>(&bytes));
+        for (value, bit) in samples((values, 0..u8::BITS), 1, 1000) {
+            let mut bytes = write_cbor(&value).unwrap();
+            whole += usize::from(is_exact::<Shape>(&bytes));
+
+            for position in 0..bytes.len() {
+                assert!(!is_exact::<Shape>(&bytes[..position]), "{bytes:02X?} up to {position}");
+
+                bytes[position] ^= 1 << bit;
+                damaged += usize::from(is_exact::<Shape>(&bytes));
+                bytes[position] ^= 1 << bit;
+            }
         }
-        assert!(exact[0] > 500 && exact[1] > 20, "{exact:?}");
+        assert!(whole > 400 && damaged > 2000, "{whole} whole and {damaged} damaged values");
     }
 
     values! {

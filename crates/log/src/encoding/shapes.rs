@@ -108,8 +108,13 @@ pub(crate) fn samples<S: Strategy>(strategy: S, seed: u8, count: usize) -> Vec<S
 
 /// Recursive values that format 2 represents.
 pub(crate) fn shape() -> BoxedStrategy<Shape> {
+    leaf().prop_recursive(4, 48, 2, |inner| composite(&inner)).boxed()
+}
+
+/// Those that contain no other shape.
+pub(crate) fn leaf() -> BoxedStrategy<Shape> {
     let integers = (any::<(u8, i16, u64, i64)>(), 0..64u32);
-    let leaf = prop_oneof![
+    prop_oneof![
         Just(Shape::Unit),
         Just(Shape::Marker((), Marker)),
         integers.prop_map(|((a, b, c, d), shift)| Shape::Integers(a, b, c >> shift, d >> shift)),
@@ -125,8 +130,8 @@ pub(crate) fn shape() -> BoxedStrategy<Shape> {
         vec(any::<u8>(), 0..30).prop_map(|bytes| Shape::Bytes(Blob(bytes))),
         any::<IpAddr>().prop_map(Shape::Address),
         any::<Option<()>>().prop_map(Shape::MaybeUnit),
-    ];
-    leaf.prop_recursive(4, 48, 2, |inner| composite(&inner)).boxed()
+    ]
+    .boxed()
 }
 
 /// Values of which some would be read back differently.

@@ -6,7 +6,8 @@ use heardof_log::ReplicaHandle;
 /// What clients look at to know which commands there are.
 pub(super) const VERSION: &str = "7.0.0";
 
-/// `INFO` up to the section on keys, which the store adds. Every replica takes writes, so each is a master.
+/// `INFO` up to the section on keys, which the store adds. Every replica takes writes, so each is a
+/// master.
 pub(super) fn info(replica: &dyn ReplicaHandle) -> String {
     let figures = replica.figures();
     let mut text = format!(
