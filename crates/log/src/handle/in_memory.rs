@@ -228,7 +228,10 @@ impl<S: State> Undo<S> {
     #[cold]
     fn copy_if_due(&mut self) {
         let now = self.env.system.monotonic_time();
-        if self.since.size() >= BYTES || now - self.copied >= SHARE * self.cost {
+        // The last copy may have read the clock on another thread.
+        let age = now.saturating_sub(self.copied);
+
+        if self.since.size() >= BYTES || age >= SHARE * self.cost {
             let outer = self.activity.suspend();
             self.copy = self.state.clone();
             self.activity.resume(outer);
