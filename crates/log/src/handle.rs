@@ -233,6 +233,11 @@ impl<S: Replicated> Log<S> {
         commands: impl IntoIterator<Item = S::Command>,
     ) -> Vec<Pending<S::Answer>> {
         let mut commands = commands.into_iter();
+        // A batch would cost a single command more than it saves.
+        if commands.size_hint().1 == Some(1) {
+            return commands.map(|command| self.propose(command)).collect();
+        }
+
         let mut answers = Vec::with_capacity(commands.size_hint().0);
         let mut block = Block::new();
         let mut scratch = Scratch::take();

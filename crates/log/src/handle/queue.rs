@@ -422,8 +422,9 @@ impl<S: Replicated> Program<S> {
 
         let mut waiting = self.queue.waiting();
         waiting.woken = false;
-        let has_shrunk = requests.size() < waiting.taken_bytes;
-        waiting.taken_bytes = requests.size() + waiting.untaken_bytes();
+        let size = requests.size();
+        let has_shrunk = size < waiting.taken_bytes;
+        waiting.taken_bytes = size + waiting.untaken_bytes();
         if has_shrunk && std::mem::replace(&mut waiting.pressure, Pressure::None) != Pressure::None
         {
             self.queue.has_room.notify_all();
@@ -564,7 +565,8 @@ impl<S: Replicated> Embedded for Program<S> {
                     requests = self.requests.borrow_mut();
                 }
 
-                while replica.room() > 0
+                while requests.questions.has_unasked()
+                    && replica.room() > 0
                     && let Some(record) = requests.questions.ask()
                 {
                     replica.submit(&record);
