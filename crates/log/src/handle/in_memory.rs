@@ -132,8 +132,8 @@ impl<S: State> Executor for Undo<S> {
     }
 
     fn digest(&mut self) -> Option<DigestJob> {
-        let state = self.state.clone();
-        Some(Box::new(move || Ok(Digest::new(None, unordered_digest(&state, None)))))
+        let state = self.env.bulky(self.state.clone());
+        Some(Box::new(move || Ok(Digest::new(None, unordered_digest(state.get(), None)))))
     }
 
     fn digest_within(&self, fields: &Layout) -> Option<Digest> {
@@ -159,7 +159,9 @@ impl<S: State> Executor for Undo<S> {
     }
 
     fn writer(&self, head: Head, format: Format, fault: FaultCell) -> SnapshotWriter {
-        Snapshot::writer(self.version, head, Box::new(self.state.clone()), format, fault)
+        let state = Box::new(self.state.clone());
+        let writer = self.env.bulky(Snapshot::writer(self.version, head, state, format, fault));
+        Arc::new(move |take| writer.get()(take))
     }
 
     fn reader(&self) -> Box<dyn SnapshotReader> {
@@ -266,6 +268,47 @@ fn execute<S: State>(
         Err(panic) => resume_unwind(panic),
         Ok(Err(error)) => {
             Err(Failure::Fault(StateFault::Command { version: entry.version, error: *error }))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde::{Deserialize, Serialize};
+    use std::sync::mpsc::{Sender, channel};
+    use std::thread::{self, ThreadId};
+
+    /// Reports the thread that drops it.
+    #[derive(Clone, Default, Serialize, Deserialize)]
+    struct Traced {
+        #[serde(skip)]
+        drops: Option<Sender<ThreadId>>,
+    }
+
+    impl Drop for Traced {
+        fn drop(&mut self) {
+            self.drops.iter().for_each(|drops| _ = drops.send(thread::current().id()));
+        }
+    }
+
+    impl State for Traced {
+        type Command = ();
+        type Answer = ();
+
+        fn apply(&mut self, (): (), _: &Entry) {}
+    }
+
+    #[test]
+    fn a_frozen_state_is_not_dropped_by_the_thread_that_releases_it() {
+        let (drops, dropped) = channel();
+        let state = Traced { drops: Some(drops) };
+        let mut executor = Undo::new(state, &Environment::os(), &Arc::default());
+
+        drop(executor.writer(Head::default(), Format::Cbor, FaultCell::default()));
+        drop(executor.digest());
+        for _ in 0..2 {
+            assert_ne!(dropped.recv(), Ok(thread::current().id()));
         }
     }
 }

@@ -109,8 +109,32 @@ impl Environment {
     #[inline]
     pub(crate) fn free<T: Send + 'static>(&self, value: Option<T>) {
         if let Some(value) = value {
-            self.system.worker().submit(Box::new(move || drop(value)));
+            drop(self.bulky(value));
         }
+    }
+
+    /// The same for a value that is still in use.
+    pub(crate) fn bulky<T: Send + 'static>(&self, value: T) -> Bulky<T> {
+        Bulky { value: Some(value), system: self.system.clone() }
+    }
+}
+
+/// A large value that is dropped in the background, whichever thread releases it.
+pub(crate) struct Bulky<T: Send + 'static> {
+    value: Option<T>,
+    system: Arc<dyn System>,
+}
+
+impl<T: Send> Bulky<T> {
+    pub(crate) fn get(&self) -> &T {
+        self.value.as_ref().expect("only `drop` takes the value")
+    }
+}
+
+impl<T: Send> Drop for Bulky<T> {
+    fn drop(&mut self) {
+        let value = self.value.take();
+        self.system.worker().submit(Box::new(move || drop(value)));
     }
 }
 
