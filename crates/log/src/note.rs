@@ -7,7 +7,7 @@ use crate::Disk;
 use crate::config::settings::Settings;
 use crate::events::{Event, EventSink};
 use crate::platform::environment::Environment;
-use crate::platform::fs::{FileSystem, Mode};
+use crate::platform::fs::{FileSystem, Mode, parent};
 use heardof_core::value::digest_bytes;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -70,6 +70,11 @@ impl Note {
         Ok(())
     }
 
+    fn sync(&self) -> io::Result<()> {
+        self.files.open(&self.path, Mode::Overwrite)?.sync_all()?;
+        self.files.sync_directory(parent(&self.path))
+    }
+
     fn header(&self, format: u8, body: &[u8]) -> String {
         format!("{} {format} {:x}\n", self.name, digest_bytes(body))
     }
@@ -113,6 +118,11 @@ impl LogNote {
     /// A power failure may damage it, and the next read then fails.
     pub(crate) fn overwrite(&self, format: u8, body: &[u8]) -> io::Result<()> {
         self.note.overwrite(format, body)
+    }
+
+    /// Makes durable what an [overwrite](LogNote::overwrite) has left, also that of an earlier run.
+    pub(crate) fn sync(&self) {
+        self.report(self.note.sync());
     }
 
     /// The replica is about to write its first journal, after which the file would count.

@@ -1,5 +1,5 @@
 //! The file `progress`, from which a run learns how far the earlier ones have come. It is overwritten
-//! in place and never synced. So it survives the end of a process, and after a power failure it may be
+//! in place without a sync. So it survives the end of a process, and after a power failure it may be
 //! old or damaged, which only makes the next run know less.
 //!
 //! ```text
@@ -57,7 +57,8 @@ impl Progress {
         let mut content = body.and_then(|body| Content::parse(&body)).unwrap_or_default();
 
         if content.program != Some(program) {
-            let attested = content.attested;
+            // If this program is refused for its results, it must be after a power failure, too.
+            let attested = content.attested.inspect(|_| note.sync());
             content = Content { program: Some(program), attested, ..Content::default() };
         }
         if let Some(index) = content.inside.take() {

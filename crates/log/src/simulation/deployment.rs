@@ -413,6 +413,36 @@ mod tests {
     }
 
     #[test]
+    fn a_program_that_was_refused_is_refused_after_a_power_failure() {
+        let shape = Shape {
+            replicas: 1,
+            has_disks: true,
+            is_typed: true,
+            has_store: false,
+            size_divisor: 1 << 8,
+        };
+
+        for seed in 0..10 {
+            let mut world = World::new(seed, shape);
+            world.use_orderings(orderings_named("slots"));
+            world.make_whole();
+            world.write_more(5);
+            world.run_for(10 * TIMEOUT);
+
+            world.hosts[0].program = Program::Revised { below: u32::MAX, form: Form::Same };
+            for crash in [Crash::Process, Crash::Power] {
+                world.crash(0, crash);
+                world.start(0);
+                world.run_for(10 * TIMEOUT);
+
+                let fault = world.hosts[0].error.as_ref().and_then(state_fault);
+                let is_refused = matches!(fault, Some(StateFault::OtherResults { .. }));
+                assert!(is_refused, "seed {seed}, after {crash:?}: {fault:?}");
+            }
+        }
+    }
+
+    #[test]
     #[ignore = "slow"]
     fn no_deployment_changes_an_acknowledged_result() {
         let events = [
