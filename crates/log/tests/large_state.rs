@@ -111,6 +111,24 @@ fn the_leader_stays_during_the_clone_for_a_read() {
 }
 
 #[test]
+#[ignore = "slow"]
+fn the_clone_for_a_read_is_no_hang() {
+    let state = Heavy::default();
+    let gates = Arc::clone(&state.gates);
+    let log = Log::open_with(configs(1).remove(0), state).wait().unwrap();
+    // After this read, the replica has made the clones that it needs for its start.
+    log.read(|_| ()).wait().unwrap();
+
+    let closed = gates.clone.lock.lock().unwrap();
+    let copy = log.read_snapshot();
+    wait_until("it is not ready", || !log.status().health.is_ready);
+    assert_eq!(log.status().health.hang(), None);
+
+    drop(closed);
+    assert_eq!(copy.wait().unwrap().count, 0);
+}
+
+#[test]
 fn the_leader_stays_during_a_slow_command() {
     let count = writes_go_on_during(|gates| &gates.command, |log| log.propose(Command::PassGate));
     assert_eq!(count, 0);

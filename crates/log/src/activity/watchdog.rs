@@ -120,12 +120,17 @@ impl Watchdog {
     fn watch_turns(&self, seen: &mut Seen, hang: Option<Hang>) {
         let turn = self.activity.turns.load(Relaxed);
         // Before its first turn, a replica loads its state and is not ready anyway.
-        let is_same = std::mem::replace(&mut seen.turn, turn) == turn && turn > 0 && hang.is_none();
-        let duration = if is_same { seen.turn_duration + TICK } else { Duration::ZERO };
+        let is_same = std::mem::replace(&mut seen.turn, turn) == turn && turn > 0;
+        let duration =
+            if is_same && hang.is_none() { seen.turn_duration + TICK } else { Duration::ZERO };
 
         let limit = self.limit.saturating_add(BLOCKED_AFTER_HANG);
         let was_blocked = std::mem::replace(&mut seen.turn_duration, duration) >= limit;
-        self.activity.is_stalled.store(duration >= limit || hang.is_some(), Relaxed);
+
+        // After a hang, a lent state still has to execute what has arrived meanwhile.
+        let stays_stalled = is_same && self.activity.is_stalled.load(Relaxed);
+        let is_stalled = duration >= limit || hang.is_some() || stays_stalled;
+        self.activity.is_stalled.store(is_stalled, Relaxed);
 
         let event = match (was_blocked, duration >= limit) {
             (false, true) => {
@@ -264,6 +269,25 @@ mod tests {
             assert_eq!(blocked.load(Relaxed), expected);
             watchdog.activity.count_turn();
         }
+    }
+
+    #[test]
+    fn a_lent_state_is_overdue_from_a_hang_until_its_next_turn() {
+        let watchdog = watchdog(TICK);
+        let activity = &watchdog.activity;
+        activity.count_turn();
+        activity.set_lent(true);
+        activity.enter_slot(3);
+        assert_eq!([tick(&watchdog), tick(&watchdog)], [None, Some(Hang::Slot { slot: 3 })]);
+
+        // The commands that have arrived meanwhile are still to be executed.
+        activity.leave_slot();
+        assert_eq!(tick(&watchdog), None);
+        assert!(activity.is_overdue());
+
+        activity.count_turn();
+        watchdog.tick();
+        assert!(!activity.is_overdue());
     }
 
     #[test]

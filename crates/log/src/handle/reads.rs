@@ -108,7 +108,7 @@ impl<S: State> Log<S> {
     /// # Errors
     /// Those of a read.
     pub fn read_snapshot(&self) -> Pending<S> {
-        self.read(S::clone)
+        self.read(|state| running_read::unwatched(|| state.clone()))
     }
 }
 

@@ -48,3 +48,14 @@ pub(super) fn run<T>(
     let answer = read();
     RUNNING.replace(outer).and_then(|running| running.abandoned).map_or(answer, Err)
 }
+
+/// Runs a part of the read that may take any time without being a [hang](crate::Hang).
+pub(super) fn unwatched<T>(work: impl FnOnce() -> T) -> T {
+    let activity = RUNNING.with_borrow(|running| running.as_ref().map(|it| it.activity.clone()));
+    let Some(activity) = activity else { return work() };
+
+    let outer = activity.suspend();
+    let result = work();
+    activity.resume(outer);
+    result
+}
