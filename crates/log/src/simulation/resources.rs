@@ -316,7 +316,9 @@ mod tests {
             });
             assert!(has_closed, "{}", world.describe());
 
-            let host = (leader + 3 - distance) % 3;
+            // The lead may have moved since the limits were imposed.
+            let is_quick = |host: &usize| world.network.borrow().limits[*host].sync == 0;
+            let host = (0..3).filter(|host| *host != leader).find(is_quick).expect("one is slow");
             world.measure_writes(vec![Writer { host, lengths: vec![10], open: None }], 2000 * MS);
         }
     }
